@@ -1,11 +1,10 @@
-/** Asks a supervisor to change its run. `stop`, `restart`, `scale` and `reload` share this with their forms below `run`. */
+/** Asks a supervisor to change its run, for `stop`, `restart`, `scale`, `reload` and their forms below `run`. */
 
 import { warning } from '../base/notice.ts';
-import { askSupervisor } from '../supervisor/control/client.ts';
 import type { AnyRequest, ControlWarning, StartingRequest } from '../supervisor/control/protocol.ts';
 import { parseFormation } from '../supervisor/formation.ts';
 import { complain, failed, misused, quoteOutput } from './complain.ts';
-import { findSupervisor, type TargetValues } from './control-target.ts';
+import { askTarget, findSupervisor, type TargetValues } from './control-target.ts';
 import { exitCode } from './exit-codes.ts';
 import { switchFlag, type Values } from './flags.ts';
 import { type OutputValues, printResult } from './output.ts';
@@ -35,7 +34,7 @@ export async function restartProcesses(
   flags: ChangeValues & Values<typeof restartFlags>,
 ): Promise<number> {
   const { rolling, tty, deadline } = flags;
-  if (rolling && tty) return misused(`--tty is for run restart NAME, not for ${form} --rolling`);
+  if (rolling && tty) return misused(`--tty cannot be used with --rolling: leave out one of them`);
   const isGoreman = form !== 'restart';
   const failures: FailureCodes = isGoreman
     ? {}
@@ -51,7 +50,7 @@ export async function restartProcesses(
       failures,
     );
   if (names.length === 0 && (isGoreman || tty))
-    return misused(`${form}${tty ? ' --tty' : ''} needs the names of processes`);
+    return misused(`${form}${tty ? ' --tty' : ''} needs the names of processes: clusterctl status lists them`);
   const command = names.length === 0 ? 'restart-all' : 'restart';
   const watch = isGoreman ? {} : { watchMs: deadline ?? defaultWatchMs };
   return changeRun({ command, names, ...watch, ...(tty && { tty }) }, flags, failures);
@@ -80,19 +79,14 @@ export async function changeRun(
 ): Promise<number> {
   const target = await findSupervisor(flags);
   if (!target.ok) return failed(target.error);
-  const supervisor = `the supervisor (process ${target.value.status.pid})`;
-  const reply = await askSupervisor(target.value.address, request);
-  if (reply === null) return failed(`${supervisor} exited without a response`);
-  if (reply.ok) {
-    const { status, warnings = [] } = reply;
-    printResult(flags, status, []);
-    for (const { code, message, output = '' } of warnings) {
-      const hint = code === 'run-ended' && request.command === 'stop' ? ' (clusterctl stop NAME keeps it alive)' : '';
-      complain(code in failures ? message : warning(message + hint));
-      quoteOutput(output);
-    }
-    return warnings.flatMap(({ code }) => failures[code] ?? [])[0] ?? exitCode.ok;
+  const reply = await askTarget(target.value, request);
+  if (!reply.ok) return failed(reply.error);
+  const { status, warnings = [] } = reply;
+  printResult(flags, status, []);
+  for (const { code, message, output = '' } of warnings) {
+    const hint = code === 'run-ended' && request.command === 'stop' ? ' (clusterctl stop NAME keeps it alive)' : '';
+    complain(code in failures ? message : warning(message + hint));
+    quoteOutput(output);
   }
-  const isOld = reply.code === 'unknown-command';
-  return failed(isOld ? `${supervisor} is too old to ${request.command}: start it again` : reply.error);
+  return warnings.flatMap(({ code }) => failures[code] ?? [])[0] ?? exitCode.ok;
 }

@@ -1,4 +1,4 @@
-/** The commands of `clusterctl`, in the order of the help. The first ones get a line there, and the others are only named. */
+/** The commands of `clusterctl`, in help order. The overview describes the first ones, and only lists the rest. */
 import type { CommandTable } from './command.ts';
 
 export const commands: CommandTable = {

@@ -24,9 +24,9 @@ export interface Command<F extends Flags = Flags> {
   readonly supervises?: boolean;
   /** Loads the commands that are named by a second word, as in `chaos run`. */
   subcommands?(): Promise<CommandTable>;
-  /** Whether `word`, the first after the command, begins the command line of another program. Flags after it belong to that program. */
+  /** Whether the first argument starts another program's command line, which then owns all later flags. */
   isVerbatim?(word: string): boolean;
-  /** Whether the command parses this flag itself, after `words`. Such flags stay among the words, and so do unknown ones. */
+  /** Whether the command parses this flag itself, after `words`. Such flags, and unknown ones, stay in `words`. */
   ownsFlag?(name: string, words: readonly string[]): boolean;
   /** Returns the flags that this form of the command does not read, and what the warning calls the form. */
   ignores?(words: readonly string[], flags: Values<F>): Ignored<keyof F> | null;
@@ -60,8 +60,8 @@ export interface Invocation<F extends Flags> {
 }
 
 /**
- * Commands by name. Each is loaded only when it is needed. The overview loads them all, so a command imports large packages in `run`. Help
- * and completion leave out names that begin with `_`.
+ * Commands by name. Each is loaded only when it is needed. The overview loads them all, so a command imports large
+ * packages in `run`. Help and completion leave out names that begin with `_`.
  */
 export type CommandTable = Readonly<Record<string, () => Promise<{ readonly command: Command }>>>;
 

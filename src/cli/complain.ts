@@ -4,7 +4,7 @@ import { type Notice, noticeText } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import { exitCode } from './exit-codes.ts';
 
-/** Set for the process that `start --detach` starts, to the file that gets its standard error. Its parent has warned about the flags already. */
+/** Set in the child of `start --detach` to the path of its stderr file. The parent has printed the flag warnings. */
 export const detachedVariable = 'CLUSTERCTL_DETACHED';
 
 /** Prints a line in the form of all our errors. Control characters from elsewhere are shown as text. */

@@ -1,4 +1,4 @@
-/** Finds the supervisor that a command in another terminal means: the one of this project, or the one that flags name. */
+/** Finds the supervisor that a command addresses: that of this project, or the one that flags select. */
 
 import { existsSync, statSync } from 'node:fs';
 import { basename, isAbsolute, relative, resolve } from 'node:path';
@@ -18,7 +18,7 @@ import {
   socketPath,
   sourceText,
 } from '../supervisor/control/path.ts';
-import type { ProcessStatus, RunStatus } from '../supervisor/control/protocol.ts';
+import type { AnyRequest, ControlReply, ProcessStatus, RunStatus } from '../supervisor/control/protocol.ts';
 import { readToken, tokenBeside } from '../supervisor/control/token.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
 import { complain } from './complain.ts';
@@ -38,9 +38,9 @@ export interface ControlTarget {
 }
 
 /**
- * Returns the supervisor that flags name, or else the one of this folder's Procfile or generated cluster, or else the only one that was
- * started from this folder. It never returns another one: what a command changes must be what its user means. The error lists what runs
- * instead, with the words that choose it.
+ * Returns the supervisor that flags name, or else the one of this folder's Procfile or generated cluster, or else the
+ * only one that was started from this folder. It never returns another one: what a command changes must be what its
+ * user means. The error lists what runs instead, with the words that choose it.
  */
 export async function findSupervisor(flags: TargetValues): Promise<Result<ControlTarget, string>> {
   const found = await search(flags);
@@ -48,8 +48,8 @@ export async function findSupervisor(flags: TargetValues): Promise<Result<Contro
 }
 
 /**
- * Does the same for commands that change nothing. In a folder without a Procfile they may show the only supervisor that runs, and say on
- * standard error whose it is.
+ * Does the same for commands that change nothing. In a folder without a Procfile they may show the only supervisor that
+ * runs, and say on standard error whose it is.
  */
 export async function findSupervisorToShow(flags: TargetValues): Promise<Result<ControlTarget, string>> {
   const found = await search(flags);
@@ -58,8 +58,20 @@ export async function findSupervisorToShow(flags: TargetValues): Promise<Result<
   const isClear =
     !isChosen(flags) && !existsSync(resolve(projectFolder(), procfileOf(runOptions(flags)))) && !(await mayRun(flags));
   if (only === undefined || found.others.length > 1 || !isClear) return err(found.problem);
-  complain(`nothing runs here: this is ${only.status.source} (process ${only.status.pid})`);
+  complain(`nothing runs here: showing ${only.status.source} (process ${only.status.pid})`);
   return ok(only);
+}
+
+/** Sends a request. A supervisor that exits, or does not know the request, becomes an error for the user. */
+export async function askTarget(target: ControlTarget, request: AnyRequest): Promise<ControlReply> {
+  const reply = await askSupervisor(target.address, request);
+  if (reply === null)
+    return err(`the supervisor (process ${target.status.pid}) exited without a response: see clusterctl logs`);
+  return !reply.ok && reply.code === 'unknown-command' ? err(versionMismatch(target)) : reply;
+}
+
+export function versionMismatch({ status }: ControlTarget): string {
+  return `the supervisor (process ${status.pid}) runs another version of clusterctl: stop the run and start it again`;
 }
 
 type Search =
@@ -85,7 +97,8 @@ async function search(flags: TargetValues): Promise<Search> {
   const all = await Promise.all(filesIn(folder.value, '.sock').map(targetAt));
   const others = all.filter((target) => target !== null);
   const list = others.map(({ status }) => `\n  ${wordsFor(status.source)}   (process ${status.pid})`).join('');
-  const advice = others.length === 0 ? '' : `; to select a run in another folder, add:${list}`;
+  const advice =
+    others.length === 0 ? ': start one with clusterctl start' : `; to select a run in another folder, add:${list}`;
   return missing(`no supervisor runs ${sourcesHere(flags).slice(0, 1).map(sourceText)}${advice}`, others);
 }
 
@@ -102,7 +115,7 @@ function wordsFor(source: string): string {
   return `${isFolder(source) ? '--state-dir' : '-f'} ${shellWord(source)}`;
 }
 
-/** Returns the words that commands in this folder need to mean a run. Empty if they mean it anyway. They stand before the command. */
+/** Returns the flags that select a run from this folder, to put before the command. Empty for the default run. */
 export function wordsNaming(source: Source): readonly string[] {
   switch (source.type) {
     case 'number':
@@ -143,7 +156,7 @@ export async function findRunHere(flags: RunName): Promise<ControlTarget | null>
   return target?.status.pid === only.pid ? target : null;
 }
 
-/** Returns the other runs that were started from this folder, also those that have ended. None if the command names a run. */
+/** Returns the other runs started from this folder, including ended ones. Empty if the command selects a run. */
 function originsHere(flags: RunName): Origin[] {
   if (isChosen(flags)) return [];
   const project = projectFolder();
@@ -203,7 +216,8 @@ async function findOverTcp(
   if (!token.ok) return token;
   const address = { host, port, token: token.value };
   const reply = await askSupervisor(address, { command: 'status', names: [] });
-  if (reply === null) return err(`no supervisor answers at ${host}:${port}`);
+  if (reply === null)
+    return err(`no supervisor answers at ${host}:${port}: use the address that start --control-tcp printed`);
   return reply.ok ? ok({ address, status: reply.status }) : err(`${host}:${port}: ${reply.error}`);
 }
 
@@ -252,7 +266,7 @@ function isNamed(flags: RunName): boolean {
   return hasNumber || [flags.procfile, flags['state-dir'], flags.members].some((value) => value !== null);
 }
 
-/** Resolves to true once a supervisor has ended, or to false if it still runs after `timeoutMs`. It closes its control a little earlier. */
+/** Resolves to whether a supervisor exits within `timeoutMs`. It closes its control socket shortly before. */
 export async function hasEnded(pid: number, timeoutMs = 2_000): Promise<boolean> {
   const poll = async () => (isAlive(pid) ? err(null) : ok(null));
   return (await pollUntil(poll, { timeoutMs, pause: () => sleep(10) })).ok;
@@ -263,7 +277,7 @@ export function isCalled({ name, entry }: ProcessStatus, names: readonly string[
   return names.includes(name) || names.includes(entry);
 }
 
-/** Resolves to the same names, with the processes in place of each group, `leader` or `infra1`. Unknown ones stay as they are. */
+/** Resolves groups, roles and member names such as `infra1` to process names. Unknown names are kept. */
 export async function processNames(
   { address, status }: ControlTarget,
   names: readonly string[],
@@ -272,10 +286,10 @@ export async function processNames(
   const groups = new Map(Object.entries(status.groups ?? {}));
   for (const name of names) {
     // A run may have left out a part of a group.
-    const ofGroup = status.processes.filter((one) => isCalled(one, groups.get(name) ?? []));
-    own.push(...ofGroup.map((one) => one.name));
+    const ofGroup = status.processes.filter((process) => isCalled(process, groups.get(name) ?? []));
+    own.push(...ofGroup.map((process) => process.name));
     if (ofGroup.length > 0) continue;
-    const isOwn = status.processes.some((one) => isCalled(one, [name]));
+    const isOwn = status.processes.some((process) => isCalled(process, [name]));
     const reply = isOwn ? null : await askSupervisor(address, { command: 'status', names: [name] });
     if (reply?.ok === false && reply.code !== 'unknown-process') return reply;
     own.push((reply?.ok === true ? reply.names?.[0] : undefined) ?? name);

@@ -35,7 +35,7 @@ export function resultOf([warning]: readonly ControlWarning[]): Result<string, s
 export function requestOf(words: readonly string[]): Result<ControlRequest, string> {
   const [verb = '', word = '', ...args] = words;
   const command = args.includes('--rolling') ? 'rolling-restart' : controlCommands.find((name) => name === word);
-  if (verb !== 'run' || command === undefined) return err(`there is no command ${words.join(' ')}`);
+  if (verb !== 'run' || command === undefined) return err(`unknown command ${words.join(' ')}`);
   const names = args.filter((arg) => !arg.startsWith('--'));
   return ok({ command, names, ...(args.includes('--tty') && { tty: true }) });
 }

@@ -41,14 +41,14 @@ export class RunLoad implements DashboardLoad {
       return 'The load has ended.';
     }
     const prefix = this.#run.writePrefix;
-    if (prefix === null) return 'This cluster runs elsewhere: --write-prefix PREFIX allows a load.';
+    if (prefix === null) return 'This cluster runs elsewhere: start with --write-prefix PREFIX to allow writes.';
     const members = await this.#members();
     if (members.length === 0) return 'This run has no etcd member to write to.';
-    // The client is loaded when somebody wants it.
+    // The client is loaded on first use.
     const { GentleLoad, gentleKey, writesPerSecond } = await import('../chaos/load/gentle-load.ts');
     const key = prefix + gentleKey;
     if (!this.#isClosed) this.#load ??= new GentleLoad(members, this.#earlier, key);
-    return `Writing ${key} ${writesPerSecond} times a second; press again to end that.`;
+    return `Writing ${key} ${writesPerSecond} times a second; press again to stop.`;
   }
 
   async read(member: string, consistency: 'linearizable' | 'serializable'): Promise<string | null> {

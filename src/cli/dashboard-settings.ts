@@ -1,4 +1,4 @@
-/** Finds out the theme and keys of the dashboard, from clusterctl.yaml beside the Procfile and from the user's own configuration. */
+/** Reads the dashboard's theme and keys from clusterctl.yaml and from the user's configuration. */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -37,8 +37,8 @@ function userFile(): string | null {
 }
 
 /**
- * Returns the settings of the dashboard. The run's file wins over the user's own. Null means lines instead of a dashboard, which `--tui`
- * overrides. The error is for the user and contains the name of the file.
+ * Returns the settings of the dashboard. The run's file wins over the user's own. Null means lines instead of a
+ * dashboard, which `--tui` overrides. The error is for the user and contains the name of the file.
  */
 export function dashboardSettings(
   ofRun: DashboardConfig,
@@ -76,7 +76,7 @@ async function readOwn(): Promise<Result<DashboardConfig, string>> {
   return problems.length > 0 ? err(problems.map(formatProblem).join('\n')) : ok(dashboard);
 }
 
-/** Guesses the theme from COLORFGBG. Where a terminal sets it, it ends with the number of the background colour: 7 and 15 are light. */
+/** Guesses the theme from COLORFGBG, which ends with the background colour: 7 and 15 are light. */
 function terminalTheme(): ThemeName {
   const [, background] = /;(\d+)$/.exec(process.env['COLORFGBG'] ?? '') ?? [];
   if (background === undefined) return 'neutral';

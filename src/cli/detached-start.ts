@@ -1,7 +1,7 @@
 /**
- * `clusterctl start --detach` runs everything in another process of this program, which has a session of its own. This process returns when
- * the other one reports that all is ready. What the other one prints goes to a file beside its control socket, and from there to our
- * standard error.
+ * `clusterctl start --detach` runs everything in another process of this program, which has a session of its own. This
+ * process returns when the other one reports that all is ready. What the other one prints goes to a file beside its
+ * control socket, and from there to our standard error.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
@@ -58,7 +58,7 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
   if (other !== null) {
     const { pid } = other.status;
     return failed(
-      `${sourceText(source)} is run by process ${pid} already: clusterctl stop ends it, reload changes it, and run start NAME starts a process in it`,
+      `${sourceText(source)} is already running (process ${pid}): use clusterctl dashboard to join it, reload to apply changes, run start NAME to add a process, or stop to end it`,
     );
   }
   const file = socketPath(folder.value, source).replace(/\.sock$/, '.said');
@@ -134,7 +134,7 @@ function outcomeOf(child: ChildProcess, onProgress: (progress: Progress) => void
   });
 }
 
-/** Returns the task of a run that was started like this, else null. Call it only once: what it starts must not take itself for one. */
+/** Returns the task of a detached run, or null. Call it once: it unsets the variable, so children do not inherit it. */
 export function detachedTask(timeoutMs: number | null): RunTask | null {
   const file = process.env[detachedVariable];
   delete process.env[detachedVariable];
@@ -168,7 +168,7 @@ class DetachedTask implements RunTask {
     const became = run.hasControl ? await becomeReady(run, this.#timeoutMs) : err(exitCode.failed);
     clearInterval(progress);
     process.off('disconnect', left);
-    const specs = run.supervisor.processes.filter((one) => !one.dormant).map(({ spec }) => spec);
+    const specs = run.supervisor.processes.filter((process) => !process.dormant).map(({ spec }) => spec);
     const endpoints = run.remote?.address.endpoints ?? specs.flatMap(({ endpoint }) => endpoint?.url ?? []);
     const ready: Ready = { processes: specs.length, endpoints, certificates: madeCertificatesEnv(specs) };
     if (became.ok && process.connected) {

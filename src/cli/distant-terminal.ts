@@ -34,7 +34,7 @@ export async function connectTerminal({ address }: ControlTarget, name: string):
   };
   const onResize = () => terminal.send(size());
   stdin.setRawMode(true);
-  // The other terminal has already turned line feeds into new lines. Node leaves that on, and undoes this with the raw mode.
+  // The remote terminal has translated line feeds already. Node's raw mode leaves that on; leaving it undoes this.
   spawnSync('stty', ['-opost'], { stdio: ['inherit', 'ignore', 'ignore'] });
   stdin.on('data', onKeys);
   stdout.on('resize', onResize);

@@ -5,7 +5,7 @@ import { configFile } from '../run/read-config.ts';
 import { envFilesOf } from '../run/read-env.ts';
 import { projectFolder } from './project-folder.ts';
 
-/** Changes to the folder of the project if that is the user's own, unless the options name paths or the working folder has files itself. */
+/** Enters the project's folder if the user owns it, unless options name paths or this folder has project files. */
 export function enterProject(options: RunOptions, project = projectFolder()): void {
   const { procfile, config, envFiles, stateDir, etcd } = options;
   if ([procfile, config, envFiles, stateDir, etcd].some((path) => path !== null)) return;

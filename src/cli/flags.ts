@@ -1,4 +1,4 @@
-/** How a flag of `clusterctl` is declared: its parser, its spellings, its line in the help, and what completes its value. Pure. */
+/** The declaration of a flag: its parser, spellings, help line and completion. Pure. */
 import { parseDuration } from '../base/duration.ts';
 import { listed } from '../base/english.ts';
 import type { FlagValues, Flag as GoFlag } from '../base/go/flags.ts';
@@ -27,9 +27,9 @@ export interface Flag<T> extends GoFlag<T> {
   readonly group?: (typeof flagGroups)[number];
   /** Other spellings, without dashes. */
   readonly aliases?: readonly string[];
-  /** Spellings that mean this flag only in commands that declare it. There they win, as `-f` for `--follow` does over `--procfile`. */
+  /** Aliases only in commands that declare this flag. They win there, as `-f` for `--follow` over `--procfile`. */
   readonly localAliases?: readonly string[];
-  /** How help and completion offer the flag, if not by its name. With `=…` it is the value that the flag is useful for. */
+  /** The spelling in help and completion, if not the name. It may include a value, as in `fsync=false`. */
   readonly spelling?: string;
   /** True if the flag works, but help and completion leave it out. */
   readonly isUnlisted?: boolean;
@@ -38,7 +38,7 @@ export interface Flag<T> extends GoFlag<T> {
 /** Flags, keyed by their long names. */
 export type Flags = Readonly<Record<string, Flag<unknown>>>;
 
-/** The Procfile and the port of a settings file. They change the default, whereas the same flags on the command line name a run. */
+/** The Procfile and port of a settings file. They change the default, whereas the same flags select a run. */
 export interface FileDefaults {
   readonly procfile?: string;
   readonly 'rpc-port'?: number;
@@ -108,7 +108,7 @@ export function choiceFlag<const T extends readonly [string, ...string[]]>(
   ...allowed: T
 ): Flag<T[number]> {
   const parse = (text: string) => {
-    const word: T[number] | undefined = allowed.find((one) => one === text);
+    const word: T[number] | undefined = allowed.find((choice) => choice === text);
     return word === undefined ? err(`expected ${listed(allowed, 'or')}`) : ok(word);
   };
   return { summary, value: oneOf(...allowed), default: allowed[0], standsAlone: false, parse };
@@ -133,12 +133,12 @@ export function durationFlag(summary: string): Flag<number | null> {
   const flag = valueFlag(summary, (text) => {
     const ms = durationMs(/^\d+(?:\.\d+)?$/.test(text) ? `${text}s` : text);
     if (ms === null) return err('expected a duration such as 10s, 500ms or 1m');
-    return ms >= 0 && ms <= durationMaxMs ? ok(ms) : err('expected between 0s and 24h');
+    return ms >= 0 && ms <= durationMaxMs ? ok(ms) : err('expected a duration between 0s and 24h');
   });
   return { ...flag, valueName: 'TIME' };
 }
 
-/** Returns the milliseconds of a duration as Go writes it, or with weeks and days, as in `1d12h`. Null if the text is none. */
+/** Parses a Go duration, or one with weeks and days such as `1d12h`, into milliseconds. Null if it is invalid. */
 export function durationMs(text: string): number | null {
   const inHours = text.replace(
     /(?<![\d.])(\d+(?:\.\d+)?)([dw])/g,

@@ -48,7 +48,7 @@ export function runInForeground(
 }
 
 function whyNot(program: string, cwd: string, code: string | undefined, cause: unknown): string {
-  if (!existsSync(cwd)) return `there is no folder ${cwd}`;
+  if (!existsSync(cwd)) return `the working folder ${cwd} does not exist`;
   if (code !== 'ENOENT') return reasonOf(cause);
   return existsSync(resolve(cwd, program)) && program.includes('/')
     ? 'the interpreter in its first line was not found'

@@ -1,13 +1,11 @@
 /** Opens the dashboard on the run of another process. Leaving the dashboard stops nothing. */
-import { err, ok } from '../base/result.ts';
-import { askSupervisor } from '../supervisor/control/client.ts';
+import { ok } from '../base/result.ts';
 import { connectDashboard, type DashboardConnection } from '../supervisor/control/dashboard-client.ts';
-import type { AnyRequest } from '../supervisor/control/protocol.ts';
 import { readUnfinished } from '../supervisor/history/unfinished.ts';
 import { withLeaveKey } from '../ui/input/keymap.ts';
 import { commandText, type DashboardSource, type LogHistory } from '../ui/source.ts';
 import { complain, failed } from './complain.ts';
-import { type ControlTarget, nearby, wordsNaming } from './control-target.ts';
+import { askTarget, type ControlTarget, nearby, versionMismatch, wordsNaming } from './control-target.ts';
 import { requestOf, resultOf } from './dashboard-actions.ts';
 import { RunLoad } from './dashboard-load.ts';
 import { type DashboardSettings, dashboardSettings } from './dashboard-settings.ts';
@@ -22,11 +20,8 @@ const silenceTimeoutMs = 3_000;
 export async function joinRun(target: ControlTarget, color: ColourChoice): Promise<number> {
   const connection = await connectDashboard(target.address);
   if (!connection.ok) {
-    const reason =
-      connection.code === 'unknown-command'
-        ? 'it is an older clusterctl; restart the run, or follow its output with clusterctl attach'
-        : connection.error;
-    return failed(`cannot open the dashboard of process ${target.status.pid}: ${reason}`);
+    const reason = connection.code === 'unknown-command' ? versionMismatch(target) : connection.error;
+    return failed(`cannot open the dashboard: ${reason}`);
   }
   try {
     const settings = await dashboardSettings(connection.value.setup.config, { tui: true, color });
@@ -79,10 +74,9 @@ function watchSilence(connection: DashboardConnection, listener: (isSilent: bool
   void connection.closed.then(() => clearInterval(timer));
 }
 
-function dashboardSource({ address, status }: ControlTarget, connection: DashboardConnection): DashboardSource {
+function dashboardSource(target: ControlTarget, connection: DashboardConnection): DashboardSource {
   const { setup, observation, terminals, closed } = connection;
-  const ask = async (request: AnyRequest) =>
-    (await askSupervisor(address, request)) ?? err('the supervisor did not respond');
+  const { status } = target;
   return {
     title: nearby(status.source),
     named: wordsNaming(setup.source),
@@ -97,17 +91,17 @@ function dashboardSource({ address, status }: ControlTarget, connection: Dashboa
       writePrefix: setup.writePrefix,
       observation,
       async endpoints() {
-        const reply = await ask({ command: 'status', names: [] });
+        const reply = await askTarget(target, { command: 'status', names: [] });
         return reply.ok ? reply.status.processes : [];
       },
     }),
     async scanPorts(name) {
-      const reply = await ask({ command: 'ports' });
+      const reply = await askTarget(target, { command: 'ports' });
       return reply.ok ? reply.status.processes.find((process) => process.name === name)?.listening : undefined;
     },
     async act(action) {
       const request = action.fault ? ok({ command: 'fault', fault: action.fault } as const) : requestOf(action.words);
-      const reply = request.ok ? await ask(request.value) : request;
+      const reply = request.ok ? await askTarget(target, request.value) : request;
       if (!reply.ok) return reply;
       return reply.fault === undefined ? resultOf(reply.warnings ?? []) : ok(reply.fault.text);
     },

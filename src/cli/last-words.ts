@@ -55,7 +55,7 @@ function linesOf(history: string, name: string, sinceMs: number, count: number):
   }
 }
 
-/** Returns a line without its colours. Of a record in JSON, as etcd logs them, only level, message and error are left. */
+/** Strips colours from a line, and reduces a JSON log record to its level, message and error. */
 export function readableLine(line: string): string {
   const { level, msg, error } = parseObject(line) ?? {};
   const parts = [level, msg, error].filter((part) => typeof part === 'string');

@@ -41,7 +41,9 @@ async function execute(command: Command, line: CommandLine): Promise<number> {
   const { words } = line;
   // With only a warning, the command would act on a cluster of this machine instead.
   if (line.typed.has('endpoints') && !('endpoints' in command.flags))
-    return misused(`${line.path.join(' ')} takes no --endpoints: it works on a run, such as that of start --endpoints`);
+    return misused(
+      `${line.path.join(' ')} takes no --endpoints: run clusterctl start --endpoints first, then repeat this command without the flag`,
+    );
   // Programs that share our output would find a pipe that Node has made non-blocking.
   if (command.supervises !== true && command.isVerbatim?.(words[0] ?? '') !== true) endWithOutput();
   const hasProject = 'basedir' in command.flags;
@@ -77,7 +79,7 @@ main(process.argv.slice(2)).then(
     process.exitCode = code;
   },
   (error: unknown) => {
-    // Errors of the system (no permission, no space) say everything in their message. Any other error is a bug, and shows its stack.
+    // A system error, such as EACCES, needs only its message. Any other error is a bug, and shows its stack.
     const refusal = error instanceof Error && 'syscall' in error;
     process.exitCode = failed(refusal ? messageOf(error) : String(error instanceof Error ? error.stack : error));
   },

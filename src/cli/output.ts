@@ -48,7 +48,7 @@ export function wantsColour(choice: ColourChoice): boolean {
 export function endWithOutput(): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code === 'EPIPE') process.exit(exitCode.ok);
-    process.exit(failed(`the output cannot be written: ${errnoText(error)}`));
+    process.exit(failed(`cannot write the output: ${errnoText(error)}`));
   });
 }
 

@@ -48,7 +48,7 @@ export function overmindSettings(variables: readonly Variable[], environment: En
       problems.push({ file, line, column: 0, severity, code: 'settings', message });
     const meaning = meanings.get(key);
     if (meaning === undefined) {
-      report('warning', `${key} has no effect here`);
+      report('warning', `${key} is ignored, because clusterctl does not support it`);
       continue;
     }
     const declared: Flag<unknown> = settingsFlags[meaning.flag];

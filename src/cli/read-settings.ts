@@ -33,7 +33,7 @@ export const settingsFiles = ['.goreman', '.foreman'];
 /** The flags that `--members` replaces. */
 const beatenByMembers = ['procfile', 'formation'];
 
-/** Returns the flags of the command line with the settings. If a file is wrong, prints its errors and returns the exit code. */
+/** Merges the settings files into the flags. If a file is invalid, prints its errors and returns the exit code. */
 export async function withSettingsFiles(given: Given): Promise<Result<Settled, number>> {
   const found: FileSetting[] = [];
   for (const file of settingsFiles) {
@@ -54,7 +54,7 @@ export async function withSettingsFiles(given: Given): Promise<Result<Settled, n
   return ok(settle(given, found));
 }
 
-/** Adds what overmind's variables set, which wins over the other files. Call this in the folder of `--basedir`, where the env files are. */
+/** Adds the OVERMIND_ variables, which override the settings files. Call this in `--basedir`. */
 export async function withOvermind(typed: Given, settled: Settled): Promise<Result<Settled, number>> {
   const [{ readEnvFiles }, { overmindSettings }] = [
     await import('../run/read-env.ts'),
@@ -69,7 +69,7 @@ export async function withOvermind(typed: Given, settled: Settled): Promise<Resu
   return ok(settle(typed, [...settings, ...settled.settings]));
 }
 
-/** Adds the Procfile that `clusterctl.yaml` names, unless a flag or another file names one. Call this in the folder of `--basedir`. */
+/** Adds the Procfile of `clusterctl.yaml`, unless a flag or a settings file names one. Call this in `--basedir`. */
 export async function withDeclaredProcfile({ given, fileDefaults }: Settled): Promise<FileDefaults> {
   if (given.has('procfile') || fileDefaults.procfile !== undefined) return fileDefaults;
   const { procfile } = await withDeclaredFiles(runOptions(valuesOf(fileFlags, given)));
@@ -92,7 +92,7 @@ function winner(setting: FileSetting, given: Given, all: readonly FileSetting[])
   const { flag } = setting;
   if (given.has(flag)) return `--${flag} of the command line`;
   if (given.has('members') && beatenByMembers.includes(flag)) return '--members of the command line';
-  const first = all.find((one) => one.flag === flag);
+  const first = all.find((other) => other.flag === flag);
   return first === undefined || first === setting ? null : `${first.file}:${first.line}`;
 }
 

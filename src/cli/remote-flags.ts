@@ -1,4 +1,4 @@
-/** The flags that point a command at a cluster that runs elsewhere. Those that reach it are spelled as in etcdctl. Pure. */
+/** The flags for a remote cluster. The connection flags are spelled as in etcdctl. Pure. */
 import { err, ok, type Result } from '../base/result.ts';
 import type { RemoteOptions } from '../run/options.ts';
 import { files } from './completion/wanted.ts';
@@ -43,7 +43,7 @@ export function remoteOptions(flags: RemoteValues, cwd: string): RemoteOptions {
   return { endpoints: endpoints ?? [], cacert, cert, key, isVerified, user, password, writePrefix, faults, cwd };
 }
 
-/** Returns what is wrong if the flags do not fit where the cluster runs, or null. `local` are those that only a cluster here can follow. */
+/** Returns an error if flags for local and remote clusters are mixed, or null. `local` are the local-only flags. */
 export function remoteFlagProblem(flags: RemoteValues, local: Readonly<Record<string, unknown>>): string | null {
   const isRemote = (flags.endpoints ?? null) !== null;
   const others = isRemote ? Object.entries(local) : Object.entries(flags).filter(([name]) => name in remoteFlags);
@@ -55,6 +55,6 @@ export function remoteFlagProblem(flags: RemoteValues, local: Readonly<Record<st
 }
 
 function parseEndpoints(text: string): Result<readonly string[], string> {
-  const endpoints = text.split(',').map((one) => one.trim());
+  const endpoints = text.split(',').map((url) => url.trim());
   return endpoints.includes('') ? err('expected URLs with commas between them') : ok(endpoints);
 }

@@ -38,11 +38,11 @@ export interface RunHere {
   screenFor(dashboard: DashboardConfig): Promise<Result<RunScreen, string>>;
 }
 
-/** How long to wait at the end for a terminal that takes nothing, and for any other reader if somebody has ended the run. */
+/** Timeout of the final flush to a terminal, or to any reader if the user has stopped the run. */
 const flushTimeoutMs = 1_000;
 /**
- * How long another reader may take nothing if the run has ended by itself. Some programs wait for our exit before they read, and must get
- * it.
+ * How long another reader may take nothing if the run has ended by itself. Some programs wait for our exit before they
+ * read, and must get it.
  */
 const readerTimeoutMs = 30_000;
 
@@ -138,7 +138,7 @@ function isFull(error: Error): boolean {
   return ['ENOSPC', 'EDQUOT', 'EFBIG'].includes(errnoCode(error) ?? '');
 }
 
-/** Says why the plan cannot follow `--tls` or `--snapshot`, and fails with the exit code. Call this before `--fresh` deletes anything. */
+/** Validates `--tls` and `--snapshot`, printing any error. Call this before `--fresh` deletes data. */
 async function checkClusterFlags({ options: { tls, snapshot }, planned }: RunPlan): Promise<Result<void, number>> {
   if (!tls && snapshot === null) return ok(undefined);
   const members = planned.specs.filter(({ cluster }) => cluster !== null);
@@ -164,8 +164,8 @@ async function restoreSnapshot({ supervisor }: Run, { options }: RunPlan): Promi
   const restored = await restoreMembers(specs, snapshot);
   if (restored.ok) return restored;
   const { type, text } = restored.error;
-  const advice = 'leave out --snapshot to go on with it, add --fresh to replace it, or choose another --state-dir';
+  const advice = 'leave out --snapshot to keep the data, add --fresh to replace it, or choose another --state-dir';
   return err(
-    type === 'data' ? `${stateDirOf(options)} has data already (${text}): ${advice}` : notRestorable(snapshot, text),
+    type === 'data' ? `${stateDirOf(options)} already has data (${text}): ${advice}` : notRestorable(snapshot, text),
   );
 }

@@ -9,7 +9,7 @@ import { runFlags } from './shared-flags.ts';
 /** goreman's default when there is no `-p`. Giving it explicitly does not name another supervisor. */
 const goremanPort = 8555;
 
-/** Flags that the command does not take have their defaults. `names` are the entries or instances to run; empty means all. */
+/** Undeclared flags have their defaults. `names` are the entries or instances to run; empty means all. */
 export function runOptions(
   some: Partial<Values<typeof runFlags>> & RemoteValues,
   names: readonly string[] = [],

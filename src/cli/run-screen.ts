@@ -1,4 +1,4 @@
-/** The screen of a run. It shows lines on standard output, or the dashboard, which holds the lines back until it closes. */
+/** The screen of a run: lines on standard output, or the dashboard, which buffers the lines until it closes. */
 
 import { messageOf } from '../base/thrown.ts';
 import { noOutput } from '../run/headless.ts';
@@ -28,13 +28,13 @@ const messagesMax = 100;
 export interface RunScreen {
   /** Where the lines of processes go. */
   readonly output: Output;
-  /** Shows the run from now on. Resolves when it is visible, or cannot be. `onQuit` is called each time the user wants to quit. */
+  /** Shows the run. Resolves when it is visible, or cannot be. `onQuit` is called at each request to quit. */
   open(run: Run, onQuit: () => void): Promise<void>;
   /** Settles when the pager that has the terminal at the moment has ended. Null if there is none. */
   lent(): Promise<void> | null;
   /** Gives the terminal back. From now on, lines go to standard output. */
   close(): void;
-  /** Resolves when everything said on standard error is written, or when the terminal has taken nothing for this long. */
+  /** Resolves when standard error is flushed, or when the terminal has been blocked for this long. */
   flush(timeoutMs: number): Promise<void>;
 }
 
@@ -156,14 +156,15 @@ function titleOf({ remote, source }: Run): string {
 
 /** What is left on the screen of a run whose dashboard has closed. */
 interface ClosingOutput {
-  /** Whether the last lines of all processes are printed: if they have all done their work, or if a failure has no other record. */
+  /** Whether to print the last lines of all processes: if all are done, or if a failure has no other record. */
   needsLines(): boolean;
   text(): string;
 }
 
 function closingOutputOf(run: Run, logs: string | null): ClosingOutput {
   const failures = watchFailures(run);
-  const areDone = () => run.remote === null && run.supervisor.processes.every((one) => outcomeOf(one) === 'done');
+  const areDone = () =>
+    run.remote === null && run.supervisor.processes.every((process) => outcomeOf(process) === 'done');
   return {
     needsLines: () => (failures.size === 0 ? areDone() : run.history === null),
     text() {
@@ -197,7 +198,7 @@ function divertErrors(onText: (text: string) => void): void {
   };
 }
 
-/** Standard error while the dashboard has the terminal. Messages are shown in the dashboard, and printed again when it is gone. */
+/** Standard error while the dashboard is open. Messages appear in it, and are printed again when it closes. */
 class HeldErrors {
   readonly #write = process.stderr.write;
   #messages: string[] = [];

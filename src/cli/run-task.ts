@@ -1,4 +1,4 @@
-/** The purpose of a run that is started for another program: one that waits until the run is ready, or a command that needs it. */
+/** The task for which a run is started: to report readiness to a parent, or to run a test command. */
 import { err, type Result } from '../base/result.ts';
 import { untilReady } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
@@ -7,7 +7,7 @@ import { complain, quoteOutput } from './complain.ts';
 import { exitCode } from './exit-codes.ts';
 
 export interface RunTask {
-  /** Called when everything has been started. Resolves to the exit code with which the run is to end, or to null if it goes on. */
+  /** Called when all processes have started. Resolves to the run's exit code, or to null if the run continues. */
   begin(run: Run): Promise<number | null>;
   /** Called at the first signal. Returns false if the run is to end at once. */
   interrupt(signal: Signal): boolean;
@@ -15,7 +15,7 @@ export interface RunTask {
   kill(): void;
 }
 
-/** Resolves when all processes are ready. If they cannot be, says why, quotes the one that has failed, and fails with the exit code. */
+/** Resolves when all processes are ready. On failure, prints the reason and the output, and returns the exit code. */
 export async function becomeReady(run: Run, timeoutMs: number): Promise<Result<void, number>> {
   const ready = await untilReady(run, timeoutMs);
   if (ready.ok) return ready;

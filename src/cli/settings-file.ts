@@ -87,7 +87,7 @@ export function parseSettings(file: string, text: string): SettingsFile {
       continue;
     }
     if (flag === null) {
-      report(at, 'warning', `${name} has no effect here`);
+      report(at, 'warning', `${name} is ignored, because clusterctl does not support it`);
       continue;
     }
     const parsed = parseValue(flag, value);

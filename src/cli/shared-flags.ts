@@ -23,7 +23,7 @@ import { remoteFlags } from './remote-flags.ts';
 export type ColourChoice = 'auto' | 'always' | 'never';
 
 const historyFilesMax = 100;
-/** The smallest file that makes sense, so that not every chunk of output starts a new one. The largest is less than a reader can hold. */
+/** Size limits of a history file: a smaller one would rotate at every chunk, and a reader must hold a whole one. */
 const historySizeMin = 64 * 1024;
 const historySizeMax = 1024 * 1024 * 1024;
 
@@ -33,7 +33,7 @@ export const commonFlags = {
   version: { ...switchFlag('Print the version'), aliases: ['v'] },
 };
 
-/** Which Procfile or generated cluster is meant. A command that takes `basedir` also reads `.goreman` and `.foreman`. */
+/** Selects a Procfile or a generated cluster. A command with `basedir` also reads `.goreman` and `.foreman`. */
 export const projectFlags = {
   procfile: { ...textFlag('The Procfile (default Procfile; - reads stdin)', files), aliases: ['f'] },
   members: { ...numberFlag('A generated cluster of N etcd members', 1, membersMax), value: oneOf('1', '3', '5') },
@@ -241,11 +241,11 @@ function parseBasePort(text: string): Result<number | 'auto', string> {
   return port.ok ? port : err('expected a port number or auto');
 }
 
-/** Parses a signal, with or without SIG. `same` passes on the signal that the supervisor got, or SIGTERM if it got none. */
+/** Parses a signal, with or without SIG. `same` forwards the supervisor's signal, or SIGTERM if it got none. */
 function parseStopSignal(text: string): Result<'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT' | 'same', string> {
   if (text === 'same') return ok(text);
   const name = text.toUpperCase().replace(/^SIG/, '');
-  const signal = (['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const).find((one) => one === `SIG${name}`);
+  const signal = (['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const).find((known) => known === `SIG${name}`);
   return signal === undefined ? err('expected TERM, INT, HUP, QUIT or same') : ok(signal);
 }
 

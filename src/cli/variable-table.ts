@@ -1,4 +1,4 @@
-/** The environment variables that clusterctl sets and reads, for `clusterctl help variables` and the reference. Pure. */
+/** The variables that clusterctl sets and reads, for `clusterctl help variables` and the reference. Pure. */
 import type { HelpSection } from './command.ts';
 
 export const variableSections: readonly HelpSection[] = [

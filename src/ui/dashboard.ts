@@ -42,7 +42,7 @@ export interface DashboardOptions {
   readonly tour: Language | null;
   /** Called each time the user wants to quit. The dashboard stays until it is closed. */
   onQuit(): void;
-  /** Called with the text that gives the terminal back, before the terminal is taken, and with an empty text afterwards. */
+  /** Called with the sequence that restores the terminal before it is taken, and with '' once it is restored. */
   onTerminalTaken(undo: string): void;
   /** Called when the dashboard has closed itself because of a bug. The run goes on. */
   onFailed(error: unknown): void;

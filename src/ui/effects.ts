@@ -44,14 +44,15 @@ export class Effects {
         this.copy(effect.text);
         return;
       case 'quit':
-        if (!this.#tools.source.isJoined) this.#tools.report('stopping everything; once more kills what is left');
+        if (!this.#tools.source.isJoined) this.#tools.report('stopping everything; press again to kill what is left');
         this.#tools.quit();
         return;
       case 'load':
         void this.toggleLoad();
         return;
       case 'type':
-        if (!this.#tools.type(effect.into, effect.text)) this.#tools.report(`${effect.into} has no terminal any more`);
+        if (!this.#tools.type(effect.into, effect.text))
+          this.#tools.report(`${effect.into} no longer has a terminal: restart it to type into it`);
         return;
       case 'show-logs':
         pane?.showOnly(effect.of);
@@ -98,7 +99,7 @@ export class Effects {
   }
 
   async toggleLoad(): Promise<void> {
-    this.#tools.report((await this.#tools.source.load?.toggle()) ?? 'Nothing can be written to a recording.');
+    this.#tools.report((await this.#tools.source.load?.toggle()) ?? 'A recording is read-only.');
   }
 
   /** Copies with OSC 52. Terminals that do not know it, or must not do it, ignore it. */
@@ -123,7 +124,7 @@ export class Effects {
 /** A browser that still runs after this time has started. Some stay in the foreground. */
 const startedMs = 2_000;
 
-/** Opens an address with the desktop's program for it. Resolves to false if there is no such program, or if it reports a failure. */
+/** Opens a URL in the default browser. Resolves to false if the opener is missing or fails. */
 export function openInBrowser(url: string): Promise<boolean> {
   return new Promise((resolve) => {
     const program = process.platform === 'darwin' ? 'open' : 'xdg-open';

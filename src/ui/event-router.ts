@@ -1,4 +1,4 @@
-/** Decides which part of the dashboard gets a key, a click or a pasted text: the tour, the log pane, or the rest of the screen. */
+/** Routes keys, clicks and pasted text to the tour, the log pane, or the rest of the screen. */
 import { unreachable } from '../base/assert.ts';
 import type { Effects } from './effects.ts';
 import type { Guide } from './guide.ts';
@@ -70,7 +70,7 @@ export class EventRouter {
   #pressedInBar(event: InputEvent, { layout, keyBar }: Context): InputEvent | null {
     if (event.type !== 'mouse' || event.action !== 'press' || event.button !== 'left') return null;
     if (event.row !== layout.keys.row || this.#isElsewhere()) return null;
-    const hit = keyBar.find((one) => event.column >= one.from && event.column < one.to);
+    const hit = keyBar.find((cell) => event.column >= cell.from && event.column < cell.to);
     return hit === undefined ? null : { type: 'key', key: hit.key, text: '' };
   }
 
@@ -87,7 +87,7 @@ export class EventRouter {
   /** Returns true if the log pane had a use for the event. */
   #offeredToPane(event: InputEvent, layout: Layout): boolean {
     const { pane, scene, keymap } = this.#to;
-    const rect = layout.sections.find((one) => one.name === 'logs')?.rect;
+    const rect = layout.sections.find((section) => section.name === 'logs')?.rect;
     if (pane === null || rect === undefined || scene.state.dialog !== null) return false;
     // A text that is being typed gets the keys until it is done, even if somebody has clicked elsewhere.
     const focused = scene.state.focus === 'logs' || pane.typing;
@@ -107,7 +107,7 @@ export class EventRouter {
     }
   }
 
-  /** Passes mouse events to the pane. A drag belongs to it if it began there, until the button is released, wherever that happens. */
+  /** Passes mouse events to the pane. A drag that began there belongs to it until the button is released. */
   #mouseToPane(pane: Pane, event: MouseEvent, rect: Rect): boolean {
     const row = event.row - rect.row - 1;
     const column = event.column - rect.column;

@@ -134,7 +134,7 @@ export class Frame {
       keyBar: bars.hits,
       inputModes: processScreen?.modes,
     };
-    // A screen smaller than the smallest layout shows the upper left part of it. Text beyond the last column would overwrite that column.
+    // A screen below the smallest layout is cropped: text beyond the last column would overwrite that column.
     const rows = screen.rows.slice(0, size.height);
     return { rows: size.width < layout.width ? rows.map((row) => sliceRow(row, 0, size.width)) : rows, around };
   }
@@ -156,7 +156,7 @@ export class Frame {
     const { keymap, isOver, named } = this.#setting;
     const command = state.lastAction === null ? null : commandText(state.lastAction, named);
     const copyKey = keymap.keysOf('copy').slice(0, 1).map(keyText)[0] ?? null;
-    const selected = observation.processes.find((one) => one.name === state.selected) ?? null;
+    const selected = observation.processes.find((process) => process.name === state.selected) ?? null;
     const situation = {
       selected,
       hasFaults: observation.faults.length > 0,
@@ -169,7 +169,7 @@ export class Frame {
     const urls =
       isOver || state.tour !== null || state.dialog !== null
         ? []
-        : observation.processes.flatMap((one) => one.member?.clientUrl || []);
+        : observation.processes.flatMap((process) => process.member?.clientUrl || []);
     const bar = keyBarView(state.focus, situation, keymap, width);
     const line = (name: string, text: Line, rect: Rect) =>
       this.#draw(name, text, () => <LineText line={text} width={rect.width} />, rect, theme);

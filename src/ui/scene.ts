@@ -1,4 +1,4 @@
-/** What there is to draw: an observation of the run, and what the user has chosen. It knows whether the last frame shows all of that. */
+/** What to draw: an observation and the UI state. It tracks whether the last frame is out of date. */
 import type { Observation } from '../supervisor/observe/model.ts';
 import type { FrameInput } from './frame.tsx';
 import { RecentPast } from './past.ts';
@@ -76,7 +76,7 @@ export class Scene {
     this.state = { ...this.#state, notice: null };
   }
 
-  /** Fits the state to a frame that has just been drawn. Returns true if that has changed it, so that it has to be drawn again. */
+  /** Fits the state to the frame just drawn. Returns true if the state has changed and needs another frame. */
   settle(layout: Layout): boolean {
     const settled = settle(this.#state, this.#observation, layout);
     if (settled === this.#state) return false;

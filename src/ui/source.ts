@@ -8,8 +8,8 @@ import type { Terminals } from '../supervisor/process/terminals.ts';
 import type { Past } from './past.ts';
 
 /**
- * Something to do to the run. It consists of the words that do the same on the command line after `clusterctl`, such as `fault kill leader`
- * or `run restart web`. So everything that the dashboard does can be shown, copied and repeated.
+ * Something to do to the run. It consists of the words that do the same on the command line after `clusterctl`, such as
+ * `fault kill leader` or `run restart web`. So everything that the dashboard does can be shown, copied and repeated.
  */
 export interface DashboardAction {
   readonly words: readonly string[];
@@ -22,7 +22,8 @@ export interface LogHistory {
   /** The folder that HistoryReader reads, with a file for each process. */
   readonly folder: string;
   /**
-   * Returns what processes have printed without a line end, such as a question, in UTF-8. It is in the files only once its line has ended.
+   * Returns what processes have printed without a line end, such as a question, in UTF-8. It is in the files only once
+   * its line has ended.
    */
   unfinished(): readonly { readonly name: string; readonly bytes: Buffer }[];
 }
@@ -34,7 +35,7 @@ export interface DashboardLoad {
   toggle(): Promise<string>;
   /** Returns the writes of the load since the dashboard was opened, oldest first. */
   writes(): readonly WriteFacts[];
-  /** Reads the key of the load from one member. Resolves to its value, or to null if there is no answer within a second. */
+  /** Reads the load's key from one member. Resolves to its value, or to null after a timeout of a second. */
   read(member: string, consistency: 'linearizable' | 'serializable'): Promise<string | null>;
 }
 
@@ -63,7 +64,7 @@ export interface DashboardSource {
   act(action: DashboardAction): Promise<Result<string, string>>;
 }
 
-/** Returns the command line that does the same, ready for a shell. `named` are the words that name the run, if it needs any. */
+/** Returns the equivalent shell command. `named` are the flags that select the run, if it needs any. */
 export function commandText({ words }: DashboardAction, named: readonly string[] = []): string {
   return ['clusterctl', ...named, ...words].map(shellWord).join(' ');
 }

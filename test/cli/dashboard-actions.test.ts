@@ -49,6 +49,6 @@ describe('an action of the dashboard', () => {
   it.each(['exec ls', 'run nonsense', 'status'])('%s is refused', async (line) => {
     const { requests, faults, result } = await orders(line);
     expect([...requests, ...faults]).toEqual([]);
-    expect(result).toEqual({ ok: false, error: `there is no command ${line}` });
+    expect(result).toEqual({ ok: false, error: `unknown command ${line}` });
   });
 });

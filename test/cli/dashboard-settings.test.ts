@@ -47,7 +47,7 @@ describe('settings of the dashboard', () => {
     expect(await asked({ tui: false }, [])).toEqual(ok(null));
   });
 
-  it('are readable on any background, with the default keys, where nobody says anything', async () => {
+  it('are readable on any background, with the default keys, if nothing is configured', async () => {
     const made = await settings();
     expect(made.ok ? [made.value.theme, made.value.keymap.bindingOf('k')] : made.error).toEqual(['neutral', 'kill']);
   });
@@ -79,7 +79,7 @@ describe('settings of the dashboard', () => {
     ]);
   });
 
-  it('take a key of the run from what has it in the own file, and say so where nothing is left', async () => {
+  it('let project keys override user keys, and report an action left without a key', async () => {
     user('keys: { kill: x, quit: q }\n');
     const made = await settings({ keys: { pause: 'x' } });
     expect(made.ok ? [made.value.keymap.bindingOf('x'), made.value.keymap.keysOf('kill')] : made.error).toEqual([
@@ -88,7 +88,7 @@ describe('settings of the dashboard', () => {
     ]);
     expect(await settings({ keys: { pause: 'q' } })).toEqual({
       ok: false,
-      error: 'keys: nothing would quit any more: give quit a key',
+      error: 'keys: no key is left to quit: give quit a key',
     });
   });
 
@@ -112,7 +112,10 @@ describe('settings of the dashboard', () => {
     ['colours: 3\n', /config\.yaml:1:1: unknown key colours/],
     ['theme: [\n', /config\.yaml:\d:\d: /],
     ['keys: { kil: x }\n', /config\.yaml:1:9: keys: unknown action kil \(did you mean kill\?\)/],
-    ['theme: dark\nkeys:\n  kill: x\n  pause: [p, x]\n', /config\.yaml:4:14: keys: x cannot be both kill and pause$/],
+    [
+      'theme: dark\nkeys:\n  kill: x\n  pause: [p, x]\n',
+      /config\.yaml:4:14: keys: x is bound to both kill and pause \(remove one/,
+    ],
   ])('say what is wrong with %j', async (text, problem) => {
     user(text);
     const made = await settings();

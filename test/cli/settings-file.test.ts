@@ -45,7 +45,7 @@ describe('a settings file', () => {
       settings: [],
       problems: [
         '.goreman:1:1: warning: unknown setting procfil is ignored: did you mean procfile?',
-        '.goreman:2:1: warning: args has no effect here',
+        '.goreman:2:1: warning: args is ignored, because clusterctl does not support it',
         '.goreman:4:11: baseport: expected a port number or auto',
         '.goreman:5:1: port: expected one value',
       ],

@@ -52,7 +52,7 @@ describe('a wait for all to be ready', () => {
     expect(whyDown([killed], [])).toMatchObject({ type: 'never' });
   });
 
-  it('goes on while something may still come', () => {
+  it('goes on while a process may still become ready', () => {
     expect(whyDown([web, status('slow', {})], [])).toEqual({ type: 'later', reason: 'web is stopped' });
     // Many programs exit with a code of their own when they are told to end, and somebody may start them again.
     const told = status('told', { state: 'stopped', exit: { code: 143, signal: null } });
@@ -101,7 +101,7 @@ it('a wait for the exit goes on after the socket of the run is gone, as at a log
   expect(code).toBe(exitCode.ok);
 });
 
-it('a wait for the exit goes on while somebody listens, even if that one does not answer to us', async () => {
+it('a wait for the exit goes on while the supervisor listens but does not respond', async () => {
   vi.stubEnv('CLUSTERCTL_TOKEN', 'wrong');
   const server = await ControlServer.listenTcp('127.0.0.1', 0, 'secret', {
     answer: async () => ({ ok: false, error: '' }),

@@ -1,6 +1,6 @@
 /**
- * `clusterctl attach` shows the output of a running supervisor in another terminal. It ends with the supervisor, or with Ctrl-C, which
- * stops nothing. For a single process on a pseudo-terminal, it connects the two terminals instead.
+ * `clusterctl attach` shows the output of a running supervisor in another terminal. It ends with the supervisor, or
+ * with Ctrl-C, which stops nothing. For a single process on a pseudo-terminal, it connects the two terminals instead.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { followLines, supervisorGone } from '../../supervisor/control/client.ts';
@@ -45,14 +45,14 @@ export async function attach(given: readonly string[], flags: OwnValues): Promis
   const names = named.value;
   const { status, address } = target.value;
   const { processes } = status;
-  const unknown = names.find((name) => !processes.some((one) => isCalled(one, [name])));
+  const unknown = names.find((name) => !processes.some((process) => isCalled(process, [name])));
   if (unknown !== undefined) return failed(`unknown proc: ${unknown}`);
 
   if (process.stdin.isTTY && process.stdout.isTTY && !wantsLines(flags)) {
-    const [only] = names.length === 1 ? processes.filter((one) => isCalled(one, names)) : [];
-    // Only this folder's run, or the one that flags name, gets what somebody types.
+    const [only] = names.length === 1 ? processes.filter((process) => isCalled(process, names)) : [];
+    // Only this folder's run, or the one that flags name, gets keyboard input.
     if (only?.tty === true && (await findSupervisor(flags)).ok) return connectTerminal(target.value, only.name);
-    const [asking] = processes.filter((one) => one.tty && (names.length === 0 || isCalled(one, names)));
+    const [asking] = processes.filter((process) => process.tty && (names.length === 0 || isCalled(process, names)));
     if (asking !== undefined) complain(`clusterctl attach ${asking.name} lets you type into ${asking.name}`);
   }
   process.once('SIGINT', () => process.exit(exitCode.ok));
@@ -86,7 +86,7 @@ async function attachLive(
   flags: OwnValues,
 ): Promise<number> {
   complain(`process ${status.pid} keeps no log history: earlier output is not shown`);
-  const known = status.processes.map((one) => one.name);
+  const known = status.processes.map((process) => process.name);
   const wanted = wantedLines(0, flags);
   const followed = await followLines(address, names, (record) => {
     const line = lineOf(record);
@@ -99,13 +99,15 @@ async function attachLive(
     printLines([line], known, styleOf(known, flags));
   });
   if (!followed.ok)
-    return failed(`process ${status.pid} keeps no log history, and refused to stream its output: ${followed.error}`);
+    return failed(
+      `process ${status.pid} keeps no log history, and refused to stream its output (${followed.error}): restart the run without --history=false`,
+    );
   return (await hasEnded(status.pid))
     ? exitCode.ok
     : failed('disconnected: lines arrived faster than they were printed; start the run without --history=false');
 }
 
-/** Parses a record of `start --output ndjson` into a line of a process or a note of the supervisor. Returns null for other records. */
+/** Parses an NDJSON record into a process's line or a supervisor's note. Returns null for other records. */
 function lineOf(record: string): HistoryLine | null {
   const { time, process: name, stream, line, base64, text }: Readonly<Record<string, unknown>> = JSON.parse(record);
   const content = line ?? text;

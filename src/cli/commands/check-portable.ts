@@ -19,7 +19,10 @@ export function checkPortable(run: RunOptions, flags: OutputValues): number {
   const { name, text, savedAs } = read.value;
   const parsed = parseProcfile(name, text);
   // Warnings would only repeat what the comparison says.
-  const procfile = usable({ ...parsed, problems: parsed.problems.filter((one) => one.severity === 'error') }, complain);
+  const procfile = usable(
+    { ...parsed, problems: parsed.problems.filter((problem) => problem.severity === 'error') },
+    complain,
+  );
   if (!procfile.ok) return exitCode[procfile.error];
   const variables = readEnvFiles(run, complain);
   if (!variables.ok) return exitCode[variables.error];
@@ -38,11 +41,13 @@ export function checkPortable(run: RunOptions, flags: OutputValues): number {
 }
 
 function linesOf(file: string, entries: readonly string[], { differences }: Portability): string[] {
-  const lines = differences.map((one) => `${file}:${one.line}:${one.column}: ${describe(one)}`);
+  const lines = differences.map(
+    (difference) => `${file}:${difference.line}:${difference.column}: ${describe(difference)}`,
+  );
   const last =
     differences.length === 0
       ? `portable: ${listed(tools, 'and')} run the same (${entries.join(', ')})`
-      : `not portable: ${counted(differences.length, 'difference')} in ${counted(new Set(differences.map((one) => one.line)).size, 'line')}`;
+      : `not portable: ${counted(differences.length, 'difference')} in ${counted(new Set(differences.map((difference) => difference.line)).size, 'line')}`;
   return [...lines, last];
 }
 

@@ -19,7 +19,8 @@ export const command = defineCommand({
     if (!target.ok) return failed(target.error);
     const { pid, processes } = target.value.status;
     const etcds = processes.flatMap(({ name, clientUrl }) => (clientUrl === null ? [] : [{ name, clientUrl }]));
-    if (etcds.length === 0) return failed(`process ${pid} runs no etcd`);
+    if (etcds.length === 0)
+      return failed(`the run (process ${pid}) has no etcd member: start a cluster with clusterctl start --members 3`);
     const urls = etcds.map(({ clientUrl }) => clientUrl);
     const variables = Object.entries({ [endpointsVariable]: endpointsValue(urls), ...madeCertificatesEnv(processes) });
     const exports = variables.map(([name, value]) => `${name}=${shellWord(value)}`);

@@ -1,6 +1,6 @@
 /**
- * `clusterctl env` prints what the env files add to the environment of the processes. With `--explain` it says why, and also what settings
- * files do to flags.
+ * `clusterctl env` prints what the env files add to the environment of the processes. With `--explain` it says why, and
+ * also what settings files do to flags.
  */
 
 import { withDeclaredFiles } from '../../run/declared-files.ts';
@@ -53,8 +53,8 @@ export const command = defineCommand({
     const ofFlags = settings.map(explainSetting);
     const ofVariables = await explainVariables(run, read.value);
     return printResult(flags, { version: 1, variables, settings: ofFlags, definitions: ofVariables }, [
-      ...ofFlags.map((one) => lineOf(one, `--${one.name} ${one.value}`)),
-      ...ofVariables.map((one) => lineOf(one, `${one.name}=${JSON.stringify(one.value)}`)),
+      ...ofFlags.map((flag) => lineOf(flag, `--${flag.name} ${flag.value}`)),
+      ...ofVariables.map((variable) => lineOf(variable, `${variable.name}=${JSON.stringify(variable.value)}`)),
     ]);
   },
 });
@@ -83,7 +83,7 @@ async function explainVariables(options: RunOptions, variables: readonly Variabl
   const config = configFile(options);
   const ofFiles = variables.map((variable) => {
     const { key, value, file, line } = variable;
-    const others = own.filter((one) => one.key === key).map((one) => one.process);
+    const others = own.filter((variable) => variable.key === key).map((variable) => variable.process);
     const effect = effectOf(variable, options);
     const but = effect === 'used' && others.length > 0 ? `, but by ${others.join(', ')}: ${config} has it` : '';
     return { file, line, name: key, value, effect: effect + but };
@@ -114,7 +114,7 @@ interface Configured {
   readonly value: string;
 }
 
-/** Returns what `clusterctl.yaml` sets. Nothing if it or the Procfile is missing or wrong, which other commands report. */
+/** Returns what `clusterctl.yaml` sets, or nothing if it or the Procfile is missing or invalid. */
 async function configured(options: RunOptions): Promise<Configured[]> {
   const plan = await planWithConfig(options, [], { report: () => {}, checkKeys: keyProblems });
   if (!plan.ok) return [];

@@ -11,6 +11,6 @@ const tools = {
 };
 
 export function etcdTool(name: keyof typeof tools): { readonly command: Command } {
-  const run = () => misused(`${name} has to come first: clusterctl ${name} …`);
+  const run = () => misused(`${name} must be the first argument: clusterctl ${name} …`);
   return { command: { ...tools[name], usage: 'WORD…', flags: {}, run } };
 }

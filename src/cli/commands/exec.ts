@@ -1,4 +1,4 @@
-/** `clusterctl exec CMD…` runs one command in the foreground, in the environment of the Procfile's processes. It is foreman's `run`. */
+/** `clusterctl exec CMD…` runs a command in the environment of the Procfile's processes, like `foreman run`. */
 
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
@@ -54,8 +54,8 @@ export const command = defineCommand({
 });
 
 /**
- * Resolves to the exit code of the command, or to 128 plus the number of the signal that ended it. `others` are the words that the caller
- * takes in place of a command.
+ * Resolves to the exit code of the command, or to 128 plus the number of the signal that ended it. `others` are the
+ * words that the caller takes in place of a command.
  */
 export async function exec(
   words: readonly string[],
@@ -63,7 +63,7 @@ export async function exec(
   others: readonly string[] = [],
 ): Promise<number> {
   const [program, ...args] = words;
-  if (program === undefined) return misused('exec needs a command');
+  if (program === undefined) return misused('exec needs a command, as in clusterctl exec npm run migrate');
   const here = process.cwd();
   const run = await findRunHere(flags);
   const reply = run === null ? null : await askSupervisor(run.address, { command: 'environment' });
@@ -84,10 +84,11 @@ export async function exec(
   const read = await readConfig(wanted, { report: complain, checkKeys: () => [] });
   // A broken file is an error only if the user has named it, because the command may need nothing of it.
   if (!read.ok && given.config !== null) return exitCode[read.error];
-  if (!read.ok) complain(`${program} runs without the variables of ${configFile(wanted)}`);
+  if (!read.ok)
+    complain(`${program} runs without the variables of ${configFile(wanted)}: fix the errors above to load them`);
   const config = withSharedTemplates(read.ok ? read.value.config : emptyConfig, variables.value);
 
-  // A single word is a line for the shell or the name of an entry. Several words are a program and its arguments, unchanged.
+  // One argument is a shell command or an entry's name. Several are a program and its unchanged arguments.
   const ofEntry = args.length === 0 ? entryCommand(program, procfileOf(wanted)) : null;
   const instance = { name: program, entry: program, instance: 1, port: null };
   const settings = ofEntry === null ? config.defaults : processSettings(instance, config, wanted).all;
@@ -95,8 +96,8 @@ export async function exec(
   const etcd = etcdFor(wanted, environment['PATH'] ?? '', false);
   if (!etcd.ok) return failed(etcd.error);
   const etcds = run?.status.processes.map(({ endpoint }) => ({ endpoint })) ?? [];
-  // What the user sets for this command wins, as in `DATABASE_URL=test clusterctl exec …`, unless the file extends it. Every shell has a
-  // PATH, so the one in the file would never count if the user's won.
+  // What the user sets for this command wins, as in `DATABASE_URL=test clusterctl exec …`, unless the file extends it.
+  // Every shell has a PATH, so the one in the file would never count if the user's won.
   const own = Object.entries(settingsEnv(settings, { ...environment, PATH: etcd.value.path })).filter(
     ([key]) =>
       process.env[key] === undefined ||
@@ -118,7 +119,7 @@ export async function exec(
     etcd.value.close();
     const near = suggest(program, others);
     const hint = near === null ? '' : `\nDid you mean ${['run', near, ...args].map(shellWord).join(' ')}?`;
-    complain(`run ${program}: command not found, and it is none of ${others.join(', ')}${hint}`);
+    complain(`run ${program}: command not found; expected a program, or one of ${others.join(', ')}${hint}`);
     return exitCode.notFound;
   }
   for (const text of unsetVariables(args.length > 0 ? '' : (ofEntry ?? program), templates, env))

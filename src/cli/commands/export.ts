@@ -1,4 +1,4 @@
-/** `clusterctl export FORMAT LOCATION` writes the files with which an init system or an engine for containers runs the Procfile. */
+/** `clusterctl export FORMAT DIR` writes the files that run the Procfile under an init system or in containers. */
 
 import { scryptSync } from 'node:crypto';
 import { statSync } from 'node:fs';
@@ -90,11 +90,11 @@ async function planExport(options: RunOptions, variables: readonly Variable[]): 
   return planWithConfig({ ...options, basePort: defaultBasePort }, variables, reader);
 }
 
-/** The location, `--log` and `--snapshot` are relative to the folder that the user is in, not to that of `--basedir`. */
+/** The location, `--log` and `--snapshot` are relative to the user's working folder, not to `--basedir`. */
 async function exportFiles(invocation: OwnInvocation): Promise<number> {
   const { words, flags, from } = invocation;
   const [word, location, ...names] = words;
-  const format = formats.find((one) => one === word);
+  const format = formats.find((known) => known === word);
   if (format === undefined || location === undefined) return usage(word, location);
   const app = flags.app ?? 'app';
   const mistake = flagMistake(app, flags);
@@ -144,7 +144,7 @@ function flagMistake(app: string, flags: OwnInvocation['flags']): string | null 
   if (!applicationName.test(app))
     return `--app ${JSON.stringify(app)}: expected letters and digits, with single . _ - between them`;
   if (!/^(?:[A-Za-z0-9_][\w.-]*)?$/.test(flags.user ?? app))
-    return `--user ${JSON.stringify(flags.user)} is not a valid user name`;
+    return `--user ${JSON.stringify(flags.user)} is not a valid user name: expected a name such as www-data`;
   const wrong = (['image', 'etcd-image'] as const).find((flag) => !/^\w[\w.:/@-]*$/.test(flags[flag] ?? etcdImages));
   return wrong === undefined ? null : `--${wrong} ${JSON.stringify(flags[wrong])}: expected a name such as shop:1.4`;
 }
@@ -170,7 +170,7 @@ async function forInitSystem(
     // Only with upstart, the shell of a job opens its log, as the user of the job.
     const made = logs === null ? null : makeLogFolder(logs, format === 'upstart' ? user : null);
     if (made?.ok === false)
-      complain(warning(`before ${format} starts this, prepare the folder for its logs: ${made.error}`));
+      complain(warning(`create the log folder before ${format} starts the processes: ${made.error}`));
   };
   return ok({ files: generated.value, warnings: leftOut(format, app), prepare });
 }
@@ -206,9 +206,10 @@ function modeOf(file: string): number[] {
 function usage(format: string | undefined, location: string | undefined): number {
   const all = formats.join(', ');
   if (format === undefined) return misused(`export needs a format (${all}) and a folder to write to`);
-  if (location === undefined) return misused(`export ${format} needs a folder to write to`);
+  if (location === undefined)
+    return misused(`export ${format} needs a folder to write to, as in clusterctl export ${format} deploy`);
   const near = format === 'k8s' ? 'kubernetes' : format.startsWith('docker') ? 'compose' : suggest(format, formats);
-  return misused(`no format ${format}: ${near === null ? `choose among ${all}` : `did you mean ${near}?`}`);
+  return misused(`unknown format ${format}: ${near === null ? `expected one of ${all}` : `did you mean ${near}?`}`);
 }
 
 function failedAll(messages: readonly string[]): number {

@@ -4,14 +4,13 @@ import { exactTimeOfDay } from '../../base/time-of-day.ts';
 import { bareShareWarning } from '../../faults/bare-share.ts';
 import { flagsOf, parseFault } from '../../faults/parse.ts';
 import { faultVerbs, verbCalled } from '../../faults/table.ts';
-import { askSupervisor } from '../../supervisor/control/client.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';
 import { defineCommand } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
 import { wantedOfFault } from '../completion/fault-words.ts';
 import { oneOf } from '../completion/wanted.ts';
-import { findSupervisor } from '../control-target.ts';
+import { askTarget, findSupervisor, versionMismatch } from '../control-target.ts';
 import { faultSections, verbHelp } from '../fault-help.ts';
 import type { Values } from '../flags.ts';
 import { printResult } from '../output.ts';
@@ -50,12 +49,9 @@ async function fault(words: readonly string[], flags: OwnValues): Promise<number
   if (warning !== null) complain(warning);
   const target = await findSupervisor(flags);
   if (!target.ok) return failed(target.error);
-  const { pid } = target.value.status;
-  const reply = await askSupervisor(target.value.address, { command: 'fault', fault: parsed.value, words });
-  if (reply === null) return failed(`the supervisor (process ${pid}) exited without a response`);
+  const reply = await askTarget(target.value, { command: 'fault', fault: parsed.value, words });
   if (!reply.ok) return failed(`fault ${parsed.value.type}: ${reply.error}`);
-  if (reply.fault === undefined)
-    return failed(`the supervisor (process ${pid}) runs another version of clusterctl: restart the run`);
+  if (reply.fault === undefined) return failed(versionMismatch(target.value));
   return printResult(flags, reply.fault, linesOf(reply.fault, parsed.value.type === 'list'));
 }
 

@@ -18,7 +18,8 @@ export const command = defineCommand({
   example: 'clusterctl init',
   flags: { basedir: projectFlags.basedir, ...outputFlags },
   async run({ words: [word], flags }) {
-    if (word !== undefined) return misused(`init takes only flags, not ${word}: -d names another folder`);
+    if (word !== undefined)
+      return misused(`unexpected argument ${word}: to set up another folder, use clusterctl init -d DIR`);
     const { findStack, setUp } = await import('../init/set-up.ts');
     const stack = findStack();
     if (!stack.ok) {

@@ -60,14 +60,15 @@ async function logs(given: readonly string[], flags: OwnValues): Promise<number>
   if (!named.ok) return failed(named.error);
   const names = named.value;
   const isCalled = chooser(processes, known);
-  const unknown = names.find((name) => !known.some((one) => isCalled(one, name)));
-  if (unknown !== undefined) return failed(`no log history of ${unknown} (there is: ${known.join(', ')})`);
+  const unknown = names.find((name) => !known.some((logged) => isCalled(logged, name)));
+  if (unknown !== undefined) return failed(`no log history of ${unknown} (available: ${known.join(', ')})`);
 
   const history = new MergedHistory(folder);
   /** Adds what is to be shown, also of processes that have started since. Returns all names that there are. */
   const addNames = () => {
     const now = historyNames(folder);
-    for (const one of now) if (names.length === 0 || names.some((name) => isCalled(one, name))) history.add(one);
+    for (const logged of now)
+      if (names.length === 0 || names.some((name) => isCalled(logged, name))) history.add(logged);
     return now;
   };
   addNames();
@@ -89,16 +90,16 @@ async function logs(given: readonly string[], flags: OwnValues): Promise<number>
 }
 
 /**
- * Returns a function that tells whether a history is meant by a name: that of a process, or of an entry with instances. The supervisor knows
- * its processes. Of others, `web.1` belongs to `web`, and `etcd1` to `etcd` unless there is a process `etcd`. `known` are the histories that
- * are there already, perhaps from an earlier run.
+ * Returns a function that tells whether a history is meant by a name: that of a process, or of an entry with instances.
+ * The supervisor knows its processes. Of others, `web.1` belongs to `web`, and `etcd1` to `etcd` unless there is a
+ * process `etcd`. `known` are the histories that are there already, perhaps from an earlier run.
  */
 function chooser(
   processes: readonly ProcessStatus[],
   known: readonly string[],
 ): (history: string, name: string) => boolean {
-  const entries = new Map(processes.map((one) => [one.name, one.entry]));
-  const runs = (name: string) => processes.some((one) => one.name === name || one.entry === name);
+  const entries = new Map(processes.map((process) => [process.name, process.entry]));
+  const runs = (name: string) => processes.some((process) => process.name === name || process.entry === name);
   return (history, name) => {
     const isRunning = entries.has(history);
     if (isRunning && (history === name || entries.get(history) === name)) return true;
@@ -108,7 +109,7 @@ function chooser(
   };
 }
 
-/** Resolves to the same names, with the entry of the Procfile in place of each name of an etcd that has no history of its own. */
+/** Replaces each etcd member name that has no history of its own by its Procfile entry. */
 async function entriesOf(
   names: readonly string[],
   known: readonly string[],
@@ -139,7 +140,7 @@ async function folderHere(flags: OwnValues): Promise<Result<HistoryFolder, strin
     : err('no log history here: name the Procfile that was started with --procfile');
 }
 
-/** Returns the folder that a running supervisor names. A control port is always one of this machine, so the files are here too. */
+/** Returns the history folder of a running supervisor. Control ports are on loopback, so the folder is local. */
 async function folderOfRun(flags: OwnValues): Promise<Result<HistoryFolder, string>> {
   const target = await findSupervisorToShow(flags);
   return target.ok ? folderOf(target.value) : target;
@@ -152,6 +153,6 @@ function folderOf(run: ControlTarget): Result<HistoryFolder, string> {
     accessSync(history, constants.R_OK | constants.X_OK);
     return ok({ folder: history, run });
   } catch {
-    return err(`${history}: the log history of process ${pid} belongs to another user`);
+    return err(`${history}: the log history of process ${pid} belongs to another user: run the command as that user`);
   }
 }

@@ -10,7 +10,7 @@ export const command = defineCommand({
   example: 'clusterctl mcp --read-only',
   flags: { ...targetFlags, 'read-only': switchFlag('Offer only the tools that change nothing') },
   async run({ words: [word], flags }) {
-    if (word !== undefined) return misused(`mcp takes only flags, not ${word}`);
+    if (word !== undefined) return misused(`unexpected argument ${word}: mcp takes only flags`);
     const { serve } = await import('../mcp/server.ts');
     serve({ isReadOnly: flags['read-only'], target: targetWords(flags) });
     return exitCode.ok;

@@ -1,4 +1,4 @@
-/** `clusterctl replay FILE` opens the recording of a run in the dashboard. Where there is no terminal, it tells what happened. */
+/** `clusterctl replay FILE` opens a recording in the dashboard, or prints its events if there is no terminal. */
 import { basename } from 'node:path';
 import { plainText } from '../../base/plain-text.ts';
 import { err, ok } from '../../base/result.ts';

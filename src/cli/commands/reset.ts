@@ -18,7 +18,8 @@ export const command = defineCommand({
     'root-password': textFlag('Password of root, if authentication is enabled'),
   },
   run({ words: [word], flags }) {
-    if (word !== undefined) return misused(`reset empties the whole cluster, and takes only flags, not ${word}`);
+    if (word !== undefined)
+      return misused(`unexpected argument ${word}: reset empties the whole cluster, and takes only flags`);
     const user = environmentUser();
     const rootPassword = flags['root-password'] ?? (user?.name === 'root' ? user.password : null);
     return changeRun({ command: 'reset', rootPassword, timeoutMs: flags.deadline ?? defaultTimeoutMs }, flags);

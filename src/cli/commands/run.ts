@@ -61,8 +61,9 @@ function isRolling(word: string, { rolling }: OwnValues): boolean {
 /** Carries out `run WORD NAMES…` and prints what goreman prints. */
 async function remote(word: string, names: readonly string[], flags: OwnValues): Promise<number> {
   if (word === 'restart' || isRolling(word, flags)) return restartProcesses(`run ${word}`, names, flags);
-  if (needNames.includes(word) && names.length === 0) return misused(`run ${word} needs the names of processes`);
-  if (flags.tty) return misused(`--tty is for run restart NAME, not for run ${word}`);
+  if (needNames.includes(word) && names.length === 0)
+    return misused(`run ${word} needs the names of processes: clusterctl status lists them`);
+  if (flags.tty) return misused(`--tty cannot be used with run ${word}: use clusterctl restart --tty NAME`);
   if (word === 'scale') return scaleEntries('run scale', names, flags);
   // `list` is the only word without a request of its own. It prints part of a status.
   const command = controlCommands.find((one) => one === word) ?? 'status';

@@ -55,7 +55,7 @@ export const command = defineCommand({
     const choosesEntries =
       words.length > 0 || (flags.formation !== null && !settings.some(({ flag }) => flag === 'formation'));
     if (flags.endpoints !== null && flags.procfile === null && choosesEntries)
-      return misused('--endpoints runs no Procfile by itself: name it with -f');
+      return misused('with --endpoints, no Procfile is read by default: add -f Procfile to start its entries');
     const task = detachedTask(flags.deadline);
     if (flags.detach && task === null) {
       const spelling = typed.get('grace');

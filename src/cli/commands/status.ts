@@ -78,15 +78,15 @@ export function faultLines({ faults }: RunStatus): string[] {
 function statusTable(processes: readonly ProcessStatus[]): string[] {
   return tableLines([
     ['NAME', 'STATE', 'READY', 'PID', 'PORT', 'UPTIME', 'RESTARTS', 'LAST EXIT'],
-    ...processes.map((one) => [
-      one.name,
-      one.paused ? 'paused' : one.outcome === 'done' ? 'done' : one.state,
-      one.ready ? 'yes' : 'no',
-      String(one.pid ?? '-'),
-      portsText(one),
-      one.uptimeMs === null ? '-' : uptimeText(one.uptimeMs),
-      String(one.restarts),
-      one.exit === null ? '-' : describeExit(one.exit),
+    ...processes.map((process) => [
+      process.name,
+      process.paused ? 'paused' : process.outcome === 'done' ? 'done' : process.state,
+      process.ready ? 'yes' : 'no',
+      String(process.pid ?? '-'),
+      portsText(process),
+      process.uptimeMs === null ? '-' : uptimeText(process.uptimeMs),
+      String(process.restarts),
+      process.exit === null ? '-' : describeExit(process.exit),
     ]),
   ]);
 }
@@ -141,7 +141,7 @@ const columns = [
 ] as const;
 
 function declaredLines({ processes, clusters = [] }: Observation): string[] {
-  const members = processes.filter(isMember).filter((one) => !isEtcd(one));
+  const members = processes.filter(isMember).filter((process) => !isEtcd(process));
   if (members.length === 0) return [];
   const rows = members.map(({ name, state, member: { role, term, clusterId } }) => [
     name,
@@ -164,7 +164,7 @@ function etcdLines({ processes }: Observation): string[] {
   if (etcds.length === 0) return [];
   const names = new Map(processes.map(({ name, member }) => [member?.memberId ?? '', name]));
   return [
-    ...tableLines([columns, ...etcds.map((one) => memberRow(one, one.member, names))]),
+    ...tableLines([columns, ...etcds.map((process) => memberRow(process, process.member, names))]),
     ...etcds.flatMap(silenceOf),
     ...processes.flatMap(({ name, state, proxy }) =>
       proxy === undefined ? [] : [`${name}: a proxy at ${proxy}, ${state}`],

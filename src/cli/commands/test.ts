@@ -67,7 +67,7 @@ async function test(words: readonly string[], flags: OwnValues): Promise<number>
   try {
     const screenFor = async () => ok(noScreen());
     const code = await runHere({ options: run.options, flags: valuesOf(screenFlags, new Map()), task, screenFor });
-    if (flags.keep) complain(`kept: clusterctl logs --state-dir ${shellWord(run.stateDir)}`);
+    if (flags.keep) complain(`data and logs are kept: clusterctl logs --state-dir ${shellWord(run.stateDir)}`);
     else if (task.hasFailed && run.folders.length > 0)
       complain('run again with --keep to keep the data and logs of a failure');
     return code;

@@ -1,6 +1,6 @@
 /**
- * `clusterctl wait` returns when the processes of a run are ready or have ended, or when its clusters have a leader or have caught up. It
- * is meant for scripts.
+ * `clusterctl wait` returns when the processes of a run are ready or have ended, or when its clusters have a leader or
+ * have caught up. It is meant for scripts.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,7 +8,7 @@ import { unreachable } from '../../base/assert.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
-import { askSupervisor, supervisorGone } from '../../supervisor/control/client.ts';
+import { askSupervisor, type ControlAddress, supervisorGone } from '../../supervisor/control/client.ts';
 import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
 import {
   type ClusterMilestone,
@@ -21,7 +21,7 @@ import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import { etcdHealth } from '../../supervisor/ready/attempt.ts';
 import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
-import { findSupervisor, isCalled, mayRun, processNames } from '../control-target.ts';
+import { type ControlTarget, findSupervisor, isCalled, mayRun, processNames } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
 import { choiceFlag, type Values } from '../flags.ts';
 import { noCluster } from '../observed-run.ts';
@@ -39,7 +39,7 @@ type Missing = { readonly type: 'later' | 'never'; readonly reason: string } | n
 interface Goal {
   /** Says why the clusters have not reached the milestone. Null until it is first needed. */
   problemOf: ((now: Observation) => string | null) | null;
-  /** True while a connection to the supervisor is open. It stays open when the socket's file is deleted, as at a logout. */
+  /** True while connected to the supervisor. The connection outlives the socket file, which a logout deletes. */
   isConnected: boolean;
   /** The source of the run whose exit is awaited. Null until it is found. */
   source: string | null;
@@ -93,17 +93,22 @@ async function notYet(given: readonly string[], flags: OwnValues, goal: Goal): P
   if (!target.ok) {
     if (flags.for !== 'exit') return { type: 'later', reason: target.error };
     const mayBeAlive = goal.isConnected || (await mayRun(flags));
-    return mayBeAlive ? { type: 'later', reason: `the supervisor does not answer: ${target.error}` } : null;
+    return mayBeAlive
+      ? { type: 'later', reason: 'the supervisor does not answer: if it is suspended, resume it with fg' }
+      : null;
   }
   const { status, address } = target.value;
   goal.source ??= status.source;
   // Another run of this folder is found only once the first has ended.
   if (flags.for === 'exit' && goal.source !== status.source)
-    return goal.isConnected ? { type: 'later', reason: 'the supervisor is ending' } : null;
+    return goal.isConnected ? { type: 'later', reason: 'the supervisor is still shutting down' } : null;
   const services = (status.services ?? []).flatMap(({ name }) => (given.includes(name) ? name : []));
   if (services.length > 0) {
     if (flags.for !== 'ready')
-      return { type: 'never', reason: `--for ${flags.for} works only on processes, and ${services[0]} is a service` };
+      return {
+        type: 'never',
+        reason: `--for ${flags.for} works only on processes, and ${services[0]} is a service: use --for ready`,
+      };
     const others = given.filter((name) => !services.includes(name));
     const missing = others.length === 0 ? null : await notYet(others, flags, goal);
     return missing ?? serviceDown(services, status) ?? serviceDownNow(services, address);
@@ -115,7 +120,9 @@ async function notYet(given: readonly string[], flags: OwnValues, goal: Goal): P
   if (flags.for !== 'exit' && flags.for !== 'ready') return clustersMissing(flags.for, names, target.value, goal);
   const unknown = unknownName(names, status);
   if (unknown !== null) return unknown;
-  const chosen = status.processes.filter((one) => (names.length === 0 ? one.dormant !== true : isCalled(one, names)));
+  const chosen = status.processes.filter((process) =>
+    names.length === 0 ? process.dormant !== true : isCalled(process, names),
+  );
   switch (flags.for) {
     case 'exit': {
       if (!goal.isConnected) {
@@ -124,7 +131,7 @@ async function notYet(given: readonly string[], flags: OwnValues, goal: Goal): P
           goal.isConnected = false;
         });
       }
-      const alive = chosen.find((one) => one.state !== 'stopped');
+      const alive = chosen.find((process) => process.state !== 'stopped');
       return alive === undefined ? null : { type: 'later', reason: `${alive.name} is ${alive.state}` };
     }
     case 'ready':
@@ -142,16 +149,13 @@ function serviceDown(names: readonly string[], { services = [] }: RunStatus): Mi
 }
 
 /** A plain status may still list a service as up that has gone down. */
-async function serviceDownNow(
-  names: readonly string[],
-  address: Parameters<typeof askSupervisor>[0],
-): Promise<Missing> {
+async function serviceDownNow(names: readonly string[], address: ControlAddress): Promise<Missing> {
   const reply = await askSupervisor(address, { command: 'ports' });
   return reply?.ok ? serviceDown(names, reply.status) : { type: 'later', reason: 'the supervisor does not answer' };
 }
 
 function unknownName(names: readonly string[], { processes }: RunStatus): Missing {
-  const unknown = names.find((name) => !processes.some((one) => isCalled(one, [name])));
+  const unknown = names.find((name) => !processes.some((process) => isCalled(process, [name])));
   return unknown === undefined ? null : { type: 'never', reason: `unknown proc: ${unknown}` };
 }
 
@@ -159,13 +163,13 @@ function unknownName(names: readonly string[], { processes }: RunStatus): Missin
 async function clustersMissing(
   milestone: ClusterMilestone,
   names: readonly string[],
-  { status, address }: { readonly status: RunStatus; readonly address: Parameters<typeof askSupervisor>[0] },
+  { status, address }: ControlTarget,
   goal: Goal,
 ): Promise<Missing> {
   const later = (reason: string | null): Missing => (reason === null ? null : { type: 'later', reason });
   const reply = await askSupervisor(address, { command: 'observation' });
   if (reply?.ok !== true || reply.observation === undefined)
-    return later(`the supervisor (process ${status.pid}) does not report its members`);
+    return later(`the supervisor (process ${status.pid}) does not report its members: restart the run`);
   const { observation } = reply;
   const declared = (observation.clusters ?? []).map(({ name }) => name);
   const unknown = unknownName(
@@ -173,24 +177,26 @@ async function clustersMissing(
     status,
   );
   if (unknown !== null) return unknown;
-  const chosen = status.processes.filter((one) => names.length === 0 || isCalled(one, names));
-  const etcds = chosen.filter((one) => one.endpoint !== null);
-  const members = observation.processes.filter(isMember).filter(({ name }) => chosen.some((one) => one.name === name));
+  const chosen = status.processes.filter((process) => names.length === 0 || isCalled(process, names));
+  const etcds = chosen.filter((process) => process.endpoint !== null);
+  const members = observation.processes
+    .filter(isMember)
+    .filter(({ name }) => chosen.some((process) => process.name === name));
   const clusters = declared.filter(
-    (name) => names.includes(name) || members.some((one) => clusterNameOf(one) === name),
+    (name) => names.includes(name) || members.some((member) => clusterNameOf(member) === name),
   );
   if (etcds.length === 0 && clusters.length === 0) return { type: 'never', reason: noCluster };
   // Etcds that are named must follow the leader themselves. Some report nothing but their health.
-  const isObserved = names.length === 0 && members.some((one) => isEtcd(one) && one.member.leader !== null);
+  const isObserved = names.length === 0 && members.some((member) => isEtcd(member) && member.member.leader !== null);
   const observed = isObserved ? [etcdCluster, ...clusters] : clusters;
   goal.problemOf ??= milestoneCheck(milestone);
   const problem = observed.length === 0 ? null : goal.problemOf(withClusters(observation, observed));
   return later(problem) ?? (isObserved ? null : firstUnhealthy(etcds));
 }
 
-/** Returns why a process is not ready: one that has failed, because others may wait for it, or else the first. Null if none is down. */
+/** Returns why a process is not ready, or null. Failed processes come first, because others may wait for them. */
 export function whyDown(processes: readonly ProcessStatus[], faults: RunStatus['faults']): Missing {
-  const down = processes.filter((one) => !one.ready && one.outcome !== 'done');
+  const down = processes.filter((process) => !process.ready && process.outcome !== 'done');
   for (const { name, state, exit, outcome } of down) {
     // A process that its restart policy starts again is `waiting`, not `stopped`.
     const comesBack = faults.some(({ targets, healsMs }) => healsMs != null && targets.includes(name));
@@ -206,15 +212,15 @@ export function whyDown(processes: readonly ProcessStatus[], faults: RunStatus['
 }
 
 /**
- * Whether the exit is a failure. A process that was stopped on purpose, by the supervisor or by a signal from elsewhere, has not failed:
- * somebody may start it again. One that was killed will not come back.
+ * Whether the exit is a failure. A process that was stopped on purpose, by the supervisor or by a signal from
+ * elsewhere, has not failed: somebody may start it again. One that was killed will not come back.
  */
 function hasFailed(outcome: ProcessStatus['outcome'], { signal }: Exit): boolean {
   if (outcome === null) return signal === 'SIGKILL';
   return outcome === 'failed' && !['SIGTERM', 'SIGINT', 'SIGHUP'].includes(signal ?? '');
 }
 
-/** Returns why the first unhealthy etcd is not healthy, or null if all are. An etcd is healthy once it knows a leader. */
+/** Returns the error of the first unhealthy member, or null. A member is healthy once it knows a leader. */
 async function firstUnhealthy(processes: readonly ProcessStatus[]): Promise<Missing> {
   const reasons = await Promise.all(
     processes.map(async ({ name, endpoint }) => {

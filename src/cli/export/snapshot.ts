@@ -9,7 +9,7 @@ const snapshotMebibytesMax = 256;
 /** Kubernetes keeps it in about 125 Secrets, and so in its own etcd. */
 const packedMebibytesMax = 16;
 
-/** Resolves to the file, gzipped and in base64. The error says why it is no snapshot, or too large. */
+/** Resolves to the file, gzipped and in base64. The error says why it is not a snapshot, or too large. */
 export async function packSnapshot(file: string): Promise<Result<string, string>> {
   const tooLarge = err(
     `too large: the limit is ${snapshotMebibytesMax} MiB, and ${packedMebibytesMax} MiB when gzipped: ` +

@@ -1,4 +1,4 @@
-/** Works out what an export runs: first what holds on any machine, then what an init system on this one needs as well. */
+/** Plans what an export runs: first the portable part, then what a local init system also needs. */
 
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import { referencedVariables } from '../../base/expand.ts';
@@ -37,14 +37,14 @@ export interface Exported {
 /** Returns all instances for an engine for containers, where every replica listens on the ports of the first. */
 export function containerUnits(exported: Exported): readonly Unit[] {
   const { specs, config } = exported;
-  const firsts = new Map(specs.toReversed().map((one) => [one.entry, portsOf(config, one)]));
-  const ports = portVariables(specs.map((one) => ({ ...one, ...firsts.get(one.entry) })));
+  const firsts = new Map(specs.toReversed().map((spec) => [spec.entry, portsOf(config, spec)]));
+  const ports = portVariables(specs.map((spec) => ({ ...spec, ...firsts.get(spec.entry) })));
   return specs.map((spec) => portableUnit(spec, exported, ports));
 }
 
 /**
- * Returns an instance without the paths and addresses of this machine. `ports` has the variables for the ports of all instances, and `path`
- * is what a PATH in its settings extends.
+ * Returns an instance without the paths and addresses of this machine. `ports` has the variables for the ports of all
+ * instances, and `path` is what a PATH in its settings extends.
  */
 function portableUnit(
   spec: Spec,
@@ -55,7 +55,7 @@ function portableUnit(
   const { all, cwd, ports: named, graceMs, stopSignal } = processSettings(spec, config, options);
   // An init system has no signal of its own that could be passed on.
   const ofAll = options.stopSignal === null || options.stopSignal === 'same' ? 'SIGTERM' : options.stopSignal;
-  const finishes = (one: Spec) => processSettings(one, config, options).all.ready?.type === 'finished';
+  const finishes = (other: Spec) => processSettings(other, config, options).all.ready?.type === 'finished';
   const needed = dependenciesOf(config, spec, specs);
   // It gets only the ports that its command mentions. Otherwise every new entry would change the files of all others.
   const used = Object.entries(ports).filter(([name]) => referencedVariables(spec.command).includes(name));
@@ -67,7 +67,9 @@ function portableUnit(
     instance: spec.instance,
     command: spec.command,
     env: { ...added, ...own },
-    templates: Object.fromEntries(Object.entries(templates).filter(([, one]) => mentionedIn(one).some(isOurs))),
+    templates: Object.fromEntries(
+      Object.entries(templates).filter(([, template]) => mentionedIn(template).some(isOurs)),
+    ),
     ports: named,
     fromEnvFiles: [...Object.keys(added).filter(keepsValue), ...(all.fromEnvFiles ?? [])],
     cwd,
@@ -79,8 +81,8 @@ function portableUnit(
     ready: all.ready,
     finishes: finishes(spec),
     dependsOn: specs
-      .filter((one) => needed.includes(one.name))
-      .map((one) => ({ entry: one.entry, instance: one.instance, finishes: finishes(one) })),
+      .filter((other) => needed.includes(other.name))
+      .map((other) => ({ entry: other.entry, instance: other.instance, finishes: finishes(other) })),
   };
 }
 
@@ -97,8 +99,8 @@ export async function localUnits(exported: Exported): Promise<Result<readonly Un
   for (const [name, { peers }] of clusters.value) {
     if (peers.route === 'fabric') {
       return err(
-        `the members of ${name} in ${stateDir} reach each other through the fault fabric, which is part of clusterctl start: ` +
-          'export a cluster of another --state-dir',
+        `the members of ${name} in ${stateDir} connect through the fault proxy, which runs only under clusterctl start: ` +
+          'pass a new --state-dir to export a cluster without it',
       );
     }
   }
@@ -111,7 +113,7 @@ export async function localUnits(exported: Exported): Promise<Result<readonly Un
     if (!mentionsEtcd(spec) || etcd.value === null) return found;
     return [etcd.value, ...node, found ?? systemPath, ...tools].join(delimiter);
   };
-  const ports = portVariables(specs.map((one) => ({ ...one, ...portsOf(config, one) })));
+  const ports = portVariables(specs.map((spec) => ({ ...spec, ...portsOf(config, spec) })));
   const units: Unit[] = [];
   const endpoints: (MemberEndpoint | null)[] = [];
   for (const spec of specs) {
@@ -154,8 +156,8 @@ export function settingsLeftOut(format: ExportFormat | Engine, exported: Exporte
 }
 
 /**
- * Returns `ours` if the command mentions a program that is only there, such as one of nvm, rbenv or node_modules/.bin. Such a program may
- * need others from there. Returns null if the PATH of the system is enough.
+ * Returns `ours` if the command mentions a program that is only there, such as one of nvm, rbenv or node_modules/.bin.
+ * Such a program may need others from there. Returns null if the PATH of the system is enough.
  */
 function servicePath(command: string, ours: string): string | null {
   const words = new Set(command.split(/[\s;&|()]+/).filter((word) => /^[\w.+-]+$/.test(word)));
@@ -172,7 +174,7 @@ function memberOf(
   stateDir: string,
 ): Record<string, string> {
   for (const cluster of clusters.values()) {
-    const member = cluster.members.find((one) => one.name === name);
+    const member = cluster.members.find((candidate) => candidate.name === name);
     if (member !== undefined) return generatedEnv(cluster, member, stateDir);
   }
   return {};

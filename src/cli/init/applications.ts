@@ -1,4 +1,4 @@
-/** Finds the applications of a project that has no supervisor yet, by `package.json` and by the usual files of frameworks. */
+/** Finds the applications of a project without a supervisor, by `package.json` and the files of frameworks. */
 
 import { existsSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';

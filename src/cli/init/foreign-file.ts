@@ -1,4 +1,4 @@
-/** Reads the YAML file of another supervisor by a schema of what can be carried over, and lists everything else in it. Pure. */
+/** Reads another supervisor's YAML file by a schema of the supported keys, and lists all other keys. Pure. */
 
 import * as z from 'zod';
 import { readYaml } from '../../base/files/checked-yaml.ts';

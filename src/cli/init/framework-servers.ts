@@ -55,7 +55,7 @@ function unknownAddress(file: string): ConfiguredServers {
   return { urls: [], notes: [`${file}: cannot read the database's address: check the services in clusterctl.yaml`] };
 }
 
-/** Evaluates a literal, or the lookup of a variable with an optional default, such as `ENV.fetch("DB_PORT") { 5432 }`. */
+/** Evaluates a literal, or a variable lookup with an optional default, such as `ENV.fetch("DB_PORT") { 5432 }`. */
 function evaluate(expression: string, env: EnvironmentVariables): string {
   const [, variable, fallback = ''] = /^[\w.([\s]+["']([A-Z][A-Z\d_]*)["'](.*)$/s.exec(expression.trim()) ?? [];
   if (variable === undefined) return literal(expression.trim());

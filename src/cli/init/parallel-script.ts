@@ -1,4 +1,4 @@
-/** Splits a script of `package.json` that only calls concurrently or npm-run-all into the commands that it runs. Pure. */
+/** Splits a `package.json` script that only calls concurrently or npm-run-all into its commands. Pure. */
 import picomatch from 'picomatch';
 import { shellWords } from '../../base/shell-word.ts';
 

@@ -69,7 +69,7 @@ function unusedDevScript(procfile: string): readonly string[] {
   return ['package.json: the script dev is not run: check that the Procfile is meant for development'];
 }
 
-/** Names the variables that get another value than under foreman, because of their syntax or because the shell sets them. */
+/** Names the variables whose value differs under foreman, because of their syntax or because the shell sets them. */
 function foremanDifferences(file: string): readonly string[] {
   const ours = { ...variablesInFiles([file]), ...process.env };
   const theirs = variablesInFiles([file], 'foreman');

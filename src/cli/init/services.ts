@@ -1,4 +1,4 @@
-/** Finds the servers on this machine that a project uses but does not run. Only names and ports leave this file. Pure. */
+/** Finds the local servers that a project uses but does not run. Only names and ports are returned. Pure. */
 
 import * as z from 'zod';
 import { isLocalhost, parseConnectionString } from '../../supervisor/services/connection-string.ts';

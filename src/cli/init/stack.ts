@@ -38,7 +38,7 @@ export class EntryNames {
   }
 }
 
-/** Returns the process that runs a script. A Procfile has no continuation lines, so a script of several lines goes into a variable. */
+/** Returns the process for a script. A multi-line script goes into a variable, as a Procfile entry is one line. */
 export function scriptProcess(name: string, script: string, shell: string, settings: RawSettings): StackProcess {
   if (!script.trim().includes('\n')) return { name, command: script.trim(), settings };
   // The script may set PORT itself, so its variables are left to the shell.

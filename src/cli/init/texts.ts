@@ -43,7 +43,9 @@ export function configText(stack: Stack): string {
   }
   visit(document, {
     Collection(_, node, above) {
-      const keys = above.flatMap((one) => ('key' in one && isScalar(one.key) ? [one.key.value] : []));
+      const keys = above.flatMap((ancestor) =>
+        'key' in ancestor && isScalar(ancestor.key) ? [ancestor.key.value] : [],
+      );
       const json = JSON.stringify(node);
       const isSetting = keys.length > (keys[0] === 'processes' ? 2 : 1);
       node.flow =

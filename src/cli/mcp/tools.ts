@@ -1,6 +1,7 @@
 /**
- * The tools of `clusterctl mcp`. Each is a command of clusterctl, so that agents and people get the same answers and errors. What an agent
- * sends becomes the value of a flag or stands after `--`, where it can never choose another run or another command. Pure.
+ * The tools of `clusterctl mcp`. Each is a command of clusterctl, so that agents and people get the same answers and
+ * errors. What an agent sends becomes the value of a flag or stands after `--`, where it can never choose another run
+ * or another command. Pure.
  */
 
 import { z } from 'zod';

@@ -1,4 +1,4 @@
-/** The requests of `clusterctl session`, as docs/reference/session.md describes them. The library checks the ranges of their values. */
+/** The requests of `clusterctl session` (docs/reference/session.md). The library checks the ranges of values. */
 import {
   anyNumber,
   anyText,
@@ -127,7 +127,7 @@ function optional<T>(check: Check<T>): Check<T | undefined> {
 
 function anyOf<T>(checks: readonly Check<T>[], expected: string): Check<T> {
   return (value, at) =>
-    checks.map((check) => check(value, at)).find((one) => one.ok) ?? err(`${at}: expected ${expected}`);
+    checks.map((check) => check(value, at)).find((result) => result.ok) ?? err(`${at}: expected ${expected}`);
 }
 
 function recordOf<T>(check: Check<T>): Check<Readonly<Record<string, T>>> {

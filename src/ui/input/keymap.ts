@@ -44,8 +44,8 @@ export interface Keymap {
 type Keys = Map<AnyBinding, readonly string[]>;
 
 /**
- * Returns the default keys with those of the files over them, in the order of the files. A key that is given to one binding is taken from
- * whichever had it in the same place. The error lists everything that is wrong with one file.
+ * Returns the default keys with those of the files over them, in the order of the files. A key that is given to one
+ * binding is taken from whichever had it in the same place. The error lists everything that is wrong with one file.
  */
 export function keymapOf(...files: readonly KeySettings[]): Result<Keymap, readonly KeyProblem[]> {
   const keys: Keys = new Map(namesOf(allBindings).map((name) => [name, allBindings[name].keys]));
@@ -91,26 +91,31 @@ function givenKeys(settings: KeySettings): Result<Keys, readonly KeyProblem[]> {
   const problems: KeyProblem[] = [];
   const given: Keys = new Map();
   for (const [name, value] of Object.entries(settings)) {
-    const binding = namesOf(allBindings).find((one) => one === name);
+    const binding = namesOf(allBindings).find((candidate) => candidate === name);
     if (binding === undefined) {
       problems.push({
         name,
         index: null,
         target: 'key',
         message: `unknown action ${name}`,
-        hint: known(name),
+        hint: actionHint(name),
       });
       continue;
     }
     const wanted = typeof value === 'string' ? [value] : value;
     for (const [index, key] of wanted.entries()) {
       const at = { name, index: typeof value === 'string' ? null : index, target: 'value' } as const;
-      const other = [...given].find(([one, keys]) => keys.includes(key) && meet(one, binding))?.[0];
-      if (!isKey(key)) problems.push({ ...at, ...noKey(name, key) });
-      else if (other !== undefined) problems.push({ ...at, message: `${key} cannot be both ${other} and ${name}` });
+      const other = [...given].find(([candidate, keys]) => keys.includes(key) && shareScope(candidate, binding))?.[0];
+      if (!isKey(key)) problems.push({ ...at, ...invalidKey(name, key) });
+      else if (other !== undefined)
+        problems.push({
+          ...at,
+          message: `${key} is bound to both ${other} and ${name}`,
+          hint: 'remove one of the bindings',
+        });
       else if ((binding.startsWith('text-') || binding === 'type-end') && typesText(key)) {
         const message = `${name}: ${key} is reserved for text input`;
-        problems.push({ ...at, message, hint: 'give it one such as ctrl-k or f5' });
+        problems.push({ ...at, message, hint: 'choose a key such as ctrl-k or f5' });
       }
     }
     given.set(binding, wanted);
@@ -122,7 +127,7 @@ function givenKeys(settings: KeySettings): Result<Keys, readonly KeyProblem[]> {
 function give(keys: Keys, given: Keys): void {
   for (const [binding, own] of keys) {
     const left = own.filter(
-      (key) => ![...given].some(([other, wanted]) => wanted.includes(key) && meet(other, binding)),
+      (key) => ![...given].some(([other, wanted]) => wanted.includes(key) && shareScope(other, binding)),
     );
     keys.set(binding, left);
   }
@@ -135,26 +140,27 @@ function missingKeys(keys: Keys, settings: KeySettings): KeyProblem[] {
     const taken = allBindings[binding].keys;
     const taker = Object.entries(settings).find(([, value]) => taken.some((key) => [value].flat().includes(key)));
     const name = binding in settings ? binding : (taker?.[0] ?? binding);
-    const message = `nothing would ${what} any more`;
+    const message = `no key is left to ${what}`;
     return [{ name, index: null, target: 'value', message, hint: `give ${binding} a key` }];
   });
 }
 
-/** Whether there is a place where keys of both are told apart. */
-function meet(one: AnyBinding, other: AnyBinding): boolean {
-  return places.some((place) => place.includes(one) && place.includes(other));
+/** Whether both bindings are active at the same time, so that they cannot share a key. */
+function shareScope(binding: AnyBinding, other: AnyBinding): boolean {
+  return places.some((place) => place.includes(binding) && place.includes(other));
 }
 
-/** Returns a hint on an unknown name: the one that was meant, if letters are missing or too many, or else similar ones, or all. */
-function known(name: string): string {
+/** Returns a hint for an unknown action: the likely spelling, or else similar names, or else all names. */
+function actionHint(name: string): string {
   const all = namesOf(allBindings);
   const start = name.replace(/-.*/, '').slice(0, 3);
   const meant = all.find(
-    (one) => Math.abs(one.length - name.length) <= 2 && (hasLetters(one, name) || hasLetters(name, one)),
+    (candidate) =>
+      Math.abs(candidate.length - name.length) <= 2 && (hasLetters(candidate, name) || hasLetters(name, candidate)),
   );
   if (meant !== undefined) return `did you mean ${meant}?`;
-  const alike = all.filter((one) => one.split('-').some((word) => word.startsWith(start)));
-  return `known are ${(alike.length > 0 ? alike : all).join(', ')}`;
+  const alike = all.filter((candidate) => candidate.split('-').some((word) => word.startsWith(start)));
+  return `expected one of ${(alike.length > 0 ? alike : all).join(', ')}`;
 }
 
 /** Whether `text` contains all letters of `part` in their order. */
@@ -164,13 +170,13 @@ function hasLetters(text: string, part: string): boolean {
   return at === part.length;
 }
 
-function noKey(name: string, key: string): { readonly message: string; readonly hint: string } {
+function invalidKey(name: string, key: string): { readonly message: string; readonly hint: string } {
   const sent = sentAs[key];
   if (sent !== undefined)
     return { message: `${name}: ${key} is not a distinct key`, hint: `terminals send ${sent} for it` };
   return {
     message: `${name}: ${JSON.stringify(key)} is not a key`,
-    hint: 'expected one such as x, ctrl-k, f5 or page-up',
+    hint: 'expected a key such as x, ctrl-k, f5 or page-up',
   };
 }
 

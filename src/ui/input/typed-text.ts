@@ -68,7 +68,7 @@ function sentFor(key: string): string {
 }
 
 function sequence(end: string | number, modifiers: string): string {
-  const bits = (['shift-', 'alt-', 'ctrl-'] as const).map((one, at) => (modifiers.includes(one) ? 1 << at : 0));
+  const bits = (['shift-', 'alt-', 'ctrl-'] as const).map((prefix, at) => (modifiers.includes(prefix) ? 1 << at : 0));
   const code = 1 + bits.reduce((sum, bit) => sum + bit, 0);
   if (typeof end === 'number') return code === 1 ? `\x1b[${end}~` : `\x1b[${end};${code}~`;
   return code === 1 ? `\x1b[${end}` : `\x1b[1;${code}${end}`;

@@ -34,7 +34,7 @@ const catchUpDrawMs = 100;
 /** How much is read at once. A pattern is tried on no more than this of a longer line. */
 const bufferBytes = 1024 * 1024;
 
-const wrappedNote = { 1: 'on from the oldest', [-1]: 'on from the newest' } as const;
+const wrappedNote = { 1: 'wrapped to the oldest', [-1]: 'wrapped to the newest' } as const;
 
 /** Whether an unfinished line may have grown from `before` to `now`. The beginning of a long one is left out. */
 function continues(before: Buffer, now: Buffer): boolean {

@@ -1,4 +1,4 @@
-/** The log pane of the dashboard. It turns keys, mouse events and typed text into calls of the view and of what feeds it. */
+/** The dashboard's log pane. It turns keys, mouse events and typed text into calls of the view and its feed. */
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { LogBinding } from '../input/bindings.ts';
 import type { KeyEvent, MouseEvent } from '../input/event.ts';
@@ -234,7 +234,7 @@ export class LogPane implements Pane {
   #want(direction: 1 | -1): void {
     if (this.#view.lines.search === null) {
       const key = this.#keyOf('log-search');
-      this.#note = `nothing is searched for${key === null ? '' : `: ${key} begins a search`}`;
+      this.#note = `no active search${key === null ? '' : `: ${key} begins a search`}`;
       return;
     }
     this.#feed.want(direction);
@@ -268,7 +268,7 @@ export class LogPane implements Pane {
     if (lines.isCleared) lines.unclear();
     else lines.clear();
     const key = this.#keyOf('log-clear');
-    this.#note = !lines.isCleared ? '' : key === null ? 'cleared' : `cleared: ${key} again brings all back`;
+    this.#note = !lines.isCleared ? '' : key === null ? 'cleared' : `cleared: ${key} again restores it`;
     viewport.follow();
   }
 

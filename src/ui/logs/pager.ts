@@ -45,7 +45,7 @@ async function feed(
   });
   // On a busy machine, we may hear that the pager has died of an interrupt before we get the interrupt ourselves.
   if (signal === 'SIGINT' || exitCode === 130) await within(interrupted, interruptMs);
-  if (exitCode === 127) return err(`cannot run ${command}: PAGER names another pager`);
+  if (exitCode === 127) return err(`cannot run ${command}: set PAGER to another pager`);
   return exitCode === undefined && signal === undefined
     ? err(`cannot run ${command}: ${reasonOf(cause)}`)
     : ok(undefined);

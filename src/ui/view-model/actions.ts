@@ -73,7 +73,7 @@ export function intentOf(binding: ActionBinding, process: ProcessFacts | null, o
       types.includes(action.fault?.type ?? ''),
     );
     return offer === undefined
-      ? { type: 'nothing', reason: `${name} runs elsewhere, and there is no command for ${binding}.` }
+      ? { type: 'nothing', reason: `${name} runs elsewhere, and --faults has no command for ${binding}.` }
       : at(offer);
   }
   if (isRunBinding(binding)) return runIntent(binding, observation);
@@ -136,7 +136,7 @@ function runIntent(binding: RunBinding, observation: Observation): Intent {
 export function allChoices(observation: Observation): readonly Choice[] {
   const { processes, faults } = observation;
   const members = withClusters(observation).processes;
-  const remote = processes.find((one) => one.remote !== undefined)?.remote;
+  const remote = processes.find((process) => process.remote !== undefined)?.remote;
   const onLeader = leaderOf(observation) === null ? [] : [kill('Kill the leader', 'leader'), isolateLeader];
   const onCluster = [
     ...(members.length > 2 ? shapes(members[0]?.name ?? '', members.length) : []),
@@ -168,18 +168,18 @@ export function allChoices(observation: Observation): readonly Choice[] {
     const onLinks = [
       isolate(name),
       ...peersOf(process, observation).map((peer) => cut(name, peer)),
-      ...delayChoices(name).map((one) => ({ ...one, label: `Delay messages of ${name}: ${one.label}` })),
+      ...delayChoices(name).map((choice) => ({ ...choice, label: `Delay messages of ${name}: ${choice.label}` })),
     ];
     if (!isEtcd(process)) return [...life, ...onLinks, ...onOwnDisk];
     return [
       ...life,
       ...onLinks,
-      ...lossChoices(name).map((one) => ({ ...one, label: `Lose messages of ${name}: ${one.label}` })),
+      ...lossChoices(name).map((choice) => ({ ...choice, label: `Lose messages of ${name}: ${choice.label}` })),
       ...onDisk,
       ...faultKinds.flatMap((kind) => kind.memberOffers?.(name) ?? []).map(offered),
     ];
   });
-  const here = processes.filter((one) => one.remote === undefined).length;
+  const here = processes.filter((process) => process.remote === undefined).length;
   return [...ofAll, ...ofEach, ...(remote !== undefined && here === 0 ? [] : wholeRun(here))];
 }
 
@@ -214,7 +214,7 @@ function wholeRun(count: number): Choice[] {
   ];
 }
 
-/** Returns cuts through the whole cluster, which has `size` members. `name` is the member that a bridge goes through. */
+/** Returns partitions of a whole cluster of `size` members. `name` is the member that forms the bridge. */
 function shapes(name: string, size: number): Choice[] {
   return [
     partition('The leader with a minority', { type: 'minority' }),
@@ -228,7 +228,7 @@ function shapes(name: string, size: number): Choice[] {
   ];
 }
 
-/** Each kind of cut keeps its place in the list, whoever is selected and whoever leads, so that people can learn its number. */
+/** Each partition keeps its position whatever the selection and the leader, so that users can learn its number. */
 function partitions(process: ProcessFacts, observation: Observation): Choice[] {
   const peers = peersOf(process, observation);
   const isMain = withClusters(observation).processes.some(({ name }) => name === process.name);
@@ -283,7 +283,9 @@ function diskChoices({ name: target, hasData }: ProcessFacts): Choice[] {
 
 function moves(observation: Observation): Choice[] {
   const led = new Set(
-    leadersOf(observation).map((leader) => observation.processes.find((one) => one.name === leader)?.member?.clusterId),
+    leadersOf(observation).map(
+      (leader) => observation.processes.find((process) => process.name === leader)?.member?.clusterId,
+    ),
   );
   return observation.processes
     .filter(isEtcd)
@@ -302,8 +304,8 @@ export function leaderOf(observation: Pick<Observation, 'processes' | 'clusters'
 }
 
 /**
- * Returns the names of the leaders, one for each cluster that has one. If several etcds of a cluster lead, because an old leader has not
- * heard of the new one, this is the one with the highest term.
+ * Returns the names of the leaders, one for each cluster that has one. If several etcds of a cluster lead, because an
+ * old leader has not heard of the new one, this is the one with the highest term.
  */
 export function leadersOf({
   processes,
@@ -316,7 +318,7 @@ export function leadersOf({
     const known = leaders.get(member.clusterId);
     if (known === undefined || term > known.term) leaders.set(member.clusterId, { name, term });
   }
-  return [...clusters.flatMap(({ leader }) => leader ?? []), ...[...leaders.values()].map((one) => one.name)];
+  return [...clusters.flatMap(({ leader }) => leader ?? []), ...[...leaders.values()].map((leader) => leader.name)];
 }
 
 /** Whether quitting ends the process. */
@@ -335,7 +337,7 @@ function ofEtcd(process: ProcessFacts, title: string, choices: readonly Choice[]
 }
 
 function notRunning(name: string): Intent {
-  return { type: 'nothing', reason: `${name} does not run.` };
+  return { type: 'nothing', reason: `${name} is not running.` };
 }
 
 function at(choice: Choice): Intent {

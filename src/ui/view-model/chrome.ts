@@ -36,7 +36,7 @@ export function headerLine(title: string, observation: Observation, view: ViewNa
   const facts = [countSpan(processes)];
   if (members.length > 0) {
     const leaders = leadersOf(observation);
-    const term = Math.max(0, ...members.map((one) => one.member.term ?? 0));
+    const term = Math.max(0, ...members.map((process) => process.member.term ?? 0));
     facts.push(span('  '));
     facts.push(
       leaders.length === 0 ? span('∘ no leader', 'bad') : span(`★ ${printable(leaders.join(', '))}`, 'leader'),
@@ -107,11 +107,11 @@ export function statusLine(
     [span(` ${copyKey} copies: `, 'dim'), span(command, 'accent'), span(' ')],
     [span(` ${copyKey} copies the command `, 'dim')],
   ];
-  const hint = hints.find((one) => lineWidth(spans) + lineWidth(one) + 1 <= width);
+  const hint = hints.find((candidate) => lineWidth(spans) + lineWidth(candidate) + 1 <= width);
   return hint === undefined ? padLine(spans, width) : spread(spans, hint, width);
 }
 
-/** Returns the most complete form of the URLs that fits: as they are, without `http://`, or with their host only once. */
+/** Returns the longest form of the URLs that fits: unchanged, without `http://`, or with the host only once. */
 function clientsLine(urls: readonly string[], width: number): Line {
   if (urls.length === 0) return [];
   const title = span(' clients ', 'dim');
@@ -174,7 +174,7 @@ const ofMember: readonly AnyBinding[] = [
   'loss',
 ];
 
-/** Returns the keys that make sense now, the most important first. A fault that is active can be healed from everywhere. */
+/** Returns the keys that apply now, the most important first. An active fault can be healed in every view. */
 function offered(focus: SectionName, situation: Situation, keymap: Keymap): readonly AnyBinding[] {
   const { selected, hasFaults, isTyping, isOver } = situation;
   if (isTyping) return ['type-end'];
@@ -219,10 +219,10 @@ function needsNaming(name: LogBinding): boolean {
 export function keyBarView(focus: SectionName, situation: Situation, keymap: Keymap, width: number): KeyBarView {
   const right = (situation.isTyping ? [] : always)
     .map((binding) => keyCell(keymap, binding))
-    .filter((one) => one !== null);
+    .filter((cell) => cell !== null);
   const own = offered(focus, situation, keymap)
     .map((name) => keyCell(keymap, name, situation.isFrozen ? frozenLabels[name] : undefined))
-    .filter((one) => one !== null);
+    .filter((cell) => cell !== null);
   while (right.length > 2 && cellsWidth(right) > width / 3) right.shift();
   const rightWidth = cellsWidth(right);
   const left: KeyCell[] = [];
@@ -232,7 +232,7 @@ export function keyBarView(focus: SectionName, situation: Situation, keymap: Key
   }
   const leftWidth = cellsWidth(left);
   const filler = span(' '.repeat(Math.max(0, width - leftWidth - rightWidth)), 'bar');
-  const line = [...left.flatMap((one) => one.spans), filler, ...right.flatMap((one) => one.spans)];
+  const line = [...left.flatMap((cell) => cell.spans), filler, ...right.flatMap((cell) => cell.spans)];
   const hits: { from: number; to: number; key: string }[] = [];
   for (const [cells, start] of [
     [left, 0],
@@ -263,7 +263,7 @@ function cellSpans(key: string, label: string): Line {
 }
 
 function cellsWidth(cells: readonly KeyCell[]): number {
-  return cells.reduce((sum, one) => sum + lineWidth(one.spans), 0);
+  return cells.reduce((sum, cell) => sum + lineWidth(cell.spans), 0);
 }
 
 /** Returns the help: all keys as they are set, and the meaning of the signs. */
@@ -294,7 +294,7 @@ export function helpLines(keymap: Keymap, hasLogs: boolean, observation: Observa
     ),
     [],
     [span('Every action is shown as the command that does the same.', 'dim')],
-    [span('keys: in clusterctl.yaml gives all of them other keys.', 'dim')],
+    [span('To rebind a key, set keys in clusterctl.yaml.', 'dim')],
   ];
 }
 

@@ -10,7 +10,7 @@ import { helpLines } from './chrome.ts';
 import type { Dialog } from './dialog-state.ts';
 import type { Size } from './layout.ts';
 import { clip, clipStart, type Line, padLine, padTo, printable, span, spread, wrapWords } from './line.ts';
-import { paletteItems } from './palette.ts';
+import { paletteItems, queryProblem } from './palette.ts';
 
 export interface DialogView {
   readonly title: string;
@@ -88,17 +88,16 @@ export function dialogView(
       const items = paletteItems(dialog.query, dialog.observation, keymap);
       const count = Math.max(1, Math.min(room - 1, paletteRowsMax));
       const index = Math.min(dialog.index, Math.max(0, items.length - 1));
-      const list = listLines(items, index, count, inner);
-      const empty: Line = [span('Nothing is called so.', 'dim')];
+      const problem = items.length > 0 ? [] : wrapWords(printable(queryProblem(dialog.query)), inner).slice(0, count);
+      const list = [...listLines(items, index, count, inner), ...problem.map((text): Line => [span(text, 'dim')])];
       const lines = [
         [span('> ', 'accent'), span(clipStart(printable(dialog.query), inner - 3)), span(' ', 'match')],
         ...list,
       ];
       const padding = Array.from({ length: count - list.length }, (): Line => []);
-      const body = items.length === 0 ? [...lines, empty, ...padding.slice(1)] : [...lines, ...padding];
       return sized(
         'Commands',
-        body,
+        [...lines, ...padding],
         `${shown('dialog-accept')} does it   ${shown('dialog-up')}${shown('dialog-down')} choose   ${closes}`,
         width,
       );

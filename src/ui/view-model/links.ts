@@ -1,4 +1,4 @@
-/** Shows the links between members as a matrix of senders and receivers, who calls whom through the relay, and the active faults. Pure. */
+/** Shows the matrix of links between members, the calls through the relay, and the active faults. Pure. */
 
 import { displayWidth } from '../../base/display-width.ts';
 import { elapsedText, latencyText } from '../../supervisor/observe/format.ts';
@@ -44,7 +44,7 @@ export function linksView(
 }
 
 function matrixLines(members: Observation['processes'], observation: Observation, width: number): Line[] {
-  const labelWidth = Math.min(labelWidthMax, Math.max(...members.map((one) => displayWidth(one.name)))) + 2;
+  const labelWidth = Math.min(labelWidthMax, Math.max(...members.map((member) => displayWidth(member.name)))) + 2;
   const share = Math.floor((width - labelWidth) / members.length);
   const isWide = share >= wideCell;
   const cellWidth = isWide ? Math.min(widestCell, share) : narrowCell;
@@ -55,7 +55,7 @@ function matrixLines(members: Observation['processes'], observation: Observation
   const rows = members.map((from): Line => {
     const cells = members.map((to): Line => {
       if (from === to) return [span(padTo('·', cellWidth), 'dim')];
-      const link = observation.links.find((one) => one.from === from.name && one.to === to.name);
+      const link = observation.links.find((link) => link.from === from.name && link.to === to.name);
       if (link === undefined) return fitCell(unknown, cellWidth);
       const late = delayOf(link, observation);
       const felt = link.rttMs === null ? link : { ...link, rttMs: link.rttMs + late };
@@ -109,13 +109,13 @@ function cell(link: LinkFacts, faults: readonly FaultFacts[], isWide: boolean): 
 }
 
 /**
- * Returns how much later faults make the answer to a message, on its way there and back. The members measure round trips with requests of
- * their own, which no fault delays.
+ * Returns how much later faults make the answer to a message, on its way there and back. The members measure round
+ * trips with requests of their own, which no fault delays.
  */
 function delayOf({ from, to }: LinkFacts, { links, faults }: Observation): number {
-  const both = links.filter((one) => (one.from === from && one.to === to) || (one.from === to && one.to === from));
+  const both = links.filter((link) => (link.from === from && link.to === to) || (link.from === to && link.to === from));
   const ids = both.flatMap((link) => link.faults);
-  return faults.reduce((sum, { id, delayMs }) => sum + ids.filter((one) => one === id).length * (delayMs ?? 0), 0);
+  return faults.reduce((sum, { id, delayMs }) => sum + ids.filter((other) => other === id).length * (delayMs ?? 0), 0);
 }
 
 /** Returns a sign for what a fault does. */
@@ -126,11 +126,11 @@ function faultSign({ type }: FaultFacts): string {
 
 function fitCell(line: Line, width: number): Line {
   const clipped = clipLine(line, width - 1);
-  const used = clipped.reduce((sum, one) => sum + displayWidth(one.text), 0);
+  const used = clipped.reduce((sum, link) => sum + displayWidth(link.text), 0);
   return [...clipped, span(' '.repeat(width - used))];
 }
 
-/** Describes each fault, and says whether its effect has been observed, in one line or, if that is too long and there is room, in two. */
+/** Describes each fault and whether its effect was observed, in two lines if one is too short and there is room. */
 function faultLines({ faults, atMs }: Observation, width: number, room: number): Line[] {
   if (faults.length === 0) return [[span('No faults.', 'dim')]];
   const shown = faults.slice(-room);

@@ -31,7 +31,7 @@ interface Column {
   readonly align: 'left' | 'right';
   /** If there is no room, the columns with the lowest priority are left out first. */
   readonly priority: number;
-  /** The smallest width, for cells whose width keeps changing, so that columns do not move. The default is the width of the title. */
+  /** Minimum width, so that changing cells do not move the columns. The default is the width of the title. */
   readonly widthMin?: number;
   /** Wider cells are clipped. */
   readonly widthMax: number;
@@ -216,7 +216,7 @@ const plainColumns = columns
   .map((column) => (column.title === 'ROLE' ? { ...column, title: 'STATE', widthMin: 16 } : column))
   .map((column) => (column.title === 'ENDPOINT' ? { ...column, priority: 71 } : column));
 
-/** Returns the columns for which any of the processes can have a value. Members of declared clusters have no figures. */
+/** Returns the columns in which any process can have a value. Members of declared clusters have no metrics. */
 function columnsFor(processes: readonly ProcessFacts[]): readonly Column[] {
   const areElsewhere = processes.length > 0 && processes.every(({ remote }) => remote !== undefined);
   if (areElsewhere) return columns.filter(({ title }) => !localTitles.includes(title));

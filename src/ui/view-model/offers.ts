@@ -1,4 +1,4 @@
-/** Decides which keys and views a run has any use for. Without a cluster, the dashboard says nothing of leaders. Pure. */
+/** Decides which keys and views apply to a run. Without a cluster, those about leaders are hidden. Pure. */
 import { isMember, type Observation } from '../../supervisor/observe/model.ts';
 import type { AnyBinding } from '../input/bindings.ts';
 

@@ -1,6 +1,7 @@
 /** The palette offers everything that can be done, and finds it by a few of its letters. Pure. */
 
 import { parseFault } from '../../faults/parse.ts';
+import { verbCalled } from '../../faults/table.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import type { Binding } from '../input/bindings.ts';
 import { type Keymap, keyText } from '../input/keymap.ts';
@@ -53,11 +54,9 @@ export function paletteItems(query: string, observation: Observation, keymap: Ke
   return typed === null ? found : [typed, ...found.filter((item) => item.hint !== typed.hint)];
 }
 
-/** Returns the fault that the query spells out, such as `delay 300ms`. What somebody types in full is what they want. */
+/** Returns the fault that the query spells out, such as `delay 300ms`. It ranks above all fuzzy matches. */
 function typedFault(query: string): PaletteItem | null {
-  const words = (query.match(/'[^']*'|"[^"]*"|\S+/g) ?? []).map((word) => word.replace(/(['"])(.*?)(?:\1|$)/g, '$2'));
-  const [first] = words;
-  const fault = words.slice(first === 'clusterctl' ? 2 : first === 'fault' ? 1 : 0);
+  const fault = faultArguments(query);
   const parsed = parseFault(fault);
   if (!parsed.ok || parsed.value.type === 'list') return null;
   const action = { words: ['fault', ...fault], fault: parsed.value };
@@ -65,16 +64,30 @@ function typedFault(query: string): PaletteItem | null {
   return { type: 'choice', label: 'As typed', hint, choice: { label: 'As typed', action, question: null } };
 }
 
+/** Explains a query that matches no item. If it starts like a fault, this is the fault's syntax error. */
+export function queryProblem(query: string): string {
+  const args = faultArguments(query);
+  const parsed = parseFault(args);
+  return parsed.ok || verbCalled(args[0]) === undefined ? 'No matching command.' : parsed.error;
+}
+
+/** Splits the query into arguments, without a leading `clusterctl fault`. */
+function faultArguments(query: string): readonly string[] {
+  const words = (query.match(/'[^']*'|"[^"]*"|\S+/g) ?? []).map((word) => word.replace(/(['"])(.*?)(?:\1|$)/g, '$2'));
+  const [first] = words;
+  return words.slice(first === 'clusterctl' ? 2 : first === 'fault' ? 1 : 0);
+}
+
 /**
- * Returns how well `query` matches, where higher is better, or null if it does not. All characters must occur in order, in any case. Those
- * at the start of words and those in a row count more. The words of the query may come in any order.
+ * Returns how well `query` matches, where higher is better, or null if it does not. All characters must occur in order,
+ * in any case. Those at the start of words and those in a row count more. The words of the query may come in any order.
  */
 export function fuzzyScore(query: string, text: string): number | null {
   let total = 0;
   for (const word of query
     .toLowerCase()
     .split(/\s+/)
-    .filter((one) => one !== '')) {
+    .filter((part) => part !== '')) {
     const score = wordScore(word, text.toLowerCase());
     if (score === null) return null;
     total += score;
@@ -104,7 +117,7 @@ function isWordStart(text: string, at: number): boolean {
 export function fuzzyFilter<T>(query: string, items: readonly T[], textOf: (item: T) => string): readonly T[] {
   return items
     .map((item) => ({ item, score: fuzzyScore(query, textOf(item)) }))
-    .filter((one) => one.score !== null)
+    .filter((match) => match.score !== null)
     .sort((a, b) => (b.score ?? 0) - (a.score ?? 0))
-    .map((one) => one.item);
+    .map((match) => match.item);
 }

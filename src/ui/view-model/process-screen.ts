@@ -12,7 +12,7 @@ export interface ProcessScreen extends ScreenSnapshot {
   readonly name: string;
 }
 
-/** Returns the process whose screen is shown. A focused log pane shows log lines, which can be scrolled and searched. */
+/** Returns the process whose screen is shown. A focused log pane shows lines instead, to scroll and search. */
 export function processOnScreen({ typing, focus, logsOf }: UiState, { processes }: Observation): ProcessFacts | null {
   const name = typing ?? (focus === 'logs' ? null : logsOf);
   return processes.find((process) => process.name === name && process.tty) ?? null;

@@ -1,4 +1,4 @@
-/** Describes the state of a process with a word and a sign. The sign works without colours, and the word without knowing the sign. Pure. */
+/** Describes the state of a process with a word and a symbol, so that it is readable without colours. Pure. */
 import { isCut } from '../../supervisor/observe/links.ts';
 import { isEtcd, type Observation, type ProcessFacts, type ServiceFacts } from '../../supervisor/observe/model.ts';
 import type { StyleName } from '../theme.ts';
@@ -85,7 +85,7 @@ function withReach(role: RoleView, reach: Reach): RoleView {
   return reach === 'partly' ? { ...role, text: `${role.text} ≠` } : role;
 }
 
-/** Returns the role of a member that is cut off. It campaigns again and again, so this is the same during a campaign and between two. */
+/** Returns the role of an isolated member. It campaigns repeatedly, so the role stays the same between campaigns. */
 function cutOffRole({ badge, text }: RoleView): string {
   return badge === '▲' || badge === '△' ? 'no leader' : text;
 }

@@ -39,13 +39,13 @@ export interface UiState {
   readonly zoomed: boolean;
   /** The name of the selected process or service. Null until there is one. */
   readonly selected: string | null;
-  /** The process whose log lines are shown, because somebody has selected it. Null shows all. */
+  /** The process whose log lines are shown, because the user has selected it. Null shows all. */
   readonly logsOf: string | null;
   readonly window: TimelineWindow;
   /** The moment that is shown while the run goes on, and the step that happened then. Null shows the present. */
   readonly frozen: Stop | null;
   readonly dialog: Dialog | null;
-  /** The process that gets the keys, until somebody ends that. */
+  /** The process that gets the keys, until the user leaves it. */
   readonly typing: string | null;
   readonly theme: ThemeName;
   readonly notice: Notice | null;
@@ -60,7 +60,7 @@ export type UiEffect =
   | { readonly type: 'copy'; readonly text: string }
   /** Type the text into the terminal of this process. */
   | { readonly type: 'type'; readonly into: string; readonly text: string }
-  /** Show only the log lines of this process, or those of all. The log pane may have been told otherwise since this was last asked. */
+  /** Show the log lines of this process, or of all. The pane's own filter may have changed since the last request. */
   | { readonly type: 'show-logs'; readonly of: string | null }
   /** Show what this process asks, and what is typed into it. */
   | { readonly type: 'show-answered'; readonly name: string }
@@ -80,7 +80,7 @@ export interface Context extends DialogContext {
   readonly observation: Observation;
   /** What is known now, even if an earlier moment is on the screen. */
   readonly newest: Observation;
-  /** True if there is no present, only a recording. */
+  /** True for a recording. */
   readonly isOver: boolean;
   /** True if quitting stops nothing, because another process supervises the run. */
   readonly isJoined?: boolean;
@@ -114,45 +114,45 @@ export function initialState(theme: ThemeName): UiState {
   };
 }
 
-/** Returns a state that fits the observation. The selected process exists, and the part that has the focus is visible. */
+/** Returns a state that fits the observation: the selected process exists, and the focused part is visible. */
 export function settle(state: UiState, observation: Observation, layout: Layout): UiState {
   const { processes } = observation;
   const names = rowNames(observation);
   const selected = names.find((name) => name === state.selected) ?? names[0] ?? null;
-  const shown = layout.sections.map((one) => one.name);
+  const shown = layout.sections.map((section) => section.name);
   const focus = shown.includes(state.focus) ? state.focus : (shown[0] ?? 'members');
-  const typing = processes.some((one) => one.name === state.typing && one.tty) ? state.typing : null;
+  const typing = processes.some((process) => process.name === state.typing && process.tty) ? state.typing : null;
   const isSettled = selected === state.selected && focus === state.focus && typing === state.typing;
   if (isSettled) return state;
-  // Whoever still types must know that keys act on the run again.
+  // A user who is still typing must know that keys act on the run again.
   const settled = typing === state.typing ? state : withNotice(state, `${state.typing} has ended: ${typingEnded}`);
   return { ...settled, selected, focus, typing };
 }
 
-export function update(state: UiState, event: InputEvent, around: Context): UiTransition {
+export function update(state: UiState, event: InputEvent, context: Context): UiTransition {
   const { dialog, typing } = state;
   if (typing !== null) {
     if (event.type === 'mouse') {
-      // Whoever clicks on the process, perhaps to get back to this window, still types into it.
-      const isElsewhere = sectionAt(around.layout, event.row, event.column) !== 'logs';
+      // A click on the process may only focus this window, so it does not end typing.
+      const isElsewhere = sectionAt(context.layout, event.row, event.column) !== 'logs';
       return only(
         event.action === 'press' && isElsewhere
           ? withNotice({ ...state, typing: null }, `You have left ${typing}: ${typingEnded}`)
           : state,
       );
     }
-    if (event.type === 'key' && around.keymap.typingBindingOf(event.key) === 'type-end')
+    if (event.type === 'key' && context.keymap.typingBindingOf(event.key) === 'type-end')
       return only({ ...state, typing: null, notice: null });
-    return { state, effects: [{ type: 'type', into: typing, text: typedText(event, around.inputModes) }] };
+    return { state, effects: [{ type: 'type', into: typing, text: typedText(event, context.inputModes) }] };
   }
   switch (event.type) {
     case 'key':
-      if (dialog === null || isEverywhere(event, dialog, around))
-        return onKey({ ...state, dialog: null }, event, around);
-      return after(state, stepDialog(dialog, event, around), around);
+      if (dialog === null || isEverywhere(event, dialog, context))
+        return onKey({ ...state, dialog: null }, event, context);
+      return after(state, stepDialog(dialog, event, context), context);
     case 'mouse':
-      if (dialog === null) return onMouse(state, event, around);
-      return after(state, pointAtDialog(dialog, event, around), around);
+      if (dialog === null) return onMouse(state, event, context);
+      return after(state, pointAtDialog(dialog, event, context), context);
     case 'paste':
       return only(dialog === null ? state : { ...state, dialog: pasteInto(dialog, event.text) });
     default:
@@ -160,7 +160,7 @@ export function update(state: UiState, event: InputEvent, around: Context): UiTr
   }
 }
 
-const typingEnded = 'keys are for the dashboard again';
+const typingEnded = 'keys control the dashboard again';
 
 /** Whether a key does the same in this dialog as elsewhere. */
 function isEverywhere({ key }: KeyEvent, dialog: Dialog, { keymap }: Context): boolean {
@@ -169,7 +169,7 @@ function isEverywhere({ key }: KeyEvent, dialog: Dialog, { keymap }: Context): b
   return (key === 'ctrl-c' && binding === 'quit' && !leavesText) || (key === 'ctrl-z' && binding === 'suspend');
 }
 
-function after(state: UiState, step: DialogStep, around: Context): UiTransition {
+function after(state: UiState, step: DialogStep, context: Context): UiTransition {
   const closed = { ...state, dialog: null };
   switch (step.type) {
     case 'show':
@@ -177,9 +177,9 @@ function after(state: UiState, step: DialogStep, around: Context): UiTransition 
     case 'close':
       return only(closed);
     case 'choose':
-      return step.sure ? act(closed, step.choice.action, around) : choose(closed, step.choice, around);
+      return step.sure ? act(closed, step.choice.action, context) : choose(closed, step.choice, context);
     case 'perform':
-      return perform(closed, step.binding, around);
+      return perform(closed, step.binding, context);
     case 'quit':
       return { state: closed, effects: [{ type: 'quit' }] };
     default:
@@ -191,22 +191,22 @@ function only(state: UiState): UiTransition {
   return { state, effects: [] };
 }
 
-function onKey(state: UiState, { key }: KeyEvent, around: Context): UiTransition {
-  const binding = around.keymap.bindingOf(key);
+function onKey(state: UiState, { key }: KeyEvent, context: Context): UiTransition {
+  const binding = context.keymap.bindingOf(key);
   // Ctrl-C means it, here as in any program.
   if (binding === 'quit' && key === 'ctrl-c') return { state, effects: [{ type: 'quit' }] };
-  return binding === null ? only(state) : perform(state, binding, around);
+  return binding === null ? only(state) : perform(state, binding, context);
 }
 
-function perform(state: UiState, binding: Binding, around: Context): UiTransition {
-  const { observation, layout } = around;
+function perform(state: UiState, binding: Binding, context: Context): UiTransition {
+  const { observation, layout } = context;
   // Any recording has steps to go through.
-  if (!around.isOver && !isOffered(binding, around.newest))
+  if (!context.isOver && !isOffered(binding, context.newest))
     return only(withNotice(state, 'That key is for clusters, and this run has none.'));
   switch (binding) {
     case 'quit':
       // While everything is being stopped, the key ends what is left. A replay has no processes to stop.
-      return !around.isOver && !around.isJoined && around.newest.processes.some(isAlive)
+      return !context.isOver && !context.isJoined && context.newest.processes.some(isAlive)
         ? only({ ...state, dialog: { type: 'quit' } })
         : { state, effects: [{ type: 'quit' }] };
     case 'suspend':
@@ -216,7 +216,7 @@ function perform(state: UiState, binding: Binding, around: Context): UiTransitio
     case 'help':
       return only({ ...state, dialog: { type: 'help', scroll: 0 } });
     case 'palette':
-      return only({ ...state, dialog: { type: 'palette', query: '', index: 0, observation: around.newest } });
+      return only({ ...state, dialog: { type: 'palette', query: '', index: 0, observation: context.newest } });
     case 'theme': {
       const next = themeNames[(themeNames.indexOf(state.theme) + 1) % themeNames.length] ?? state.theme;
       return only({ ...state, theme: next, notice: { level: 'info', text: `theme: ${next}` } });
@@ -227,13 +227,13 @@ function perform(state: UiState, binding: Binding, around: Context): UiTransitio
     case 'logs':
       return only(withView(state, binding));
     case 'focus-next':
-      return only(moveFocus(state, around, 1));
+      return only(moveFocus(state, context, 1));
     case 'focus-previous':
-      return only(moveFocus(state, around, -1));
+      return only(moveFocus(state, context, -1));
     case 'zoom':
       return only({ ...state, zoomed: !state.zoomed });
     case 'back':
-      if (state.frozen !== null && !around.isOver) return only({ ...state, frozen: null });
+      if (state.frozen !== null && !context.isOver) return only({ ...state, frozen: null });
       if (state.zoomed) return only({ ...state, zoomed: false });
       return {
         state: { ...state, view: 'overview', notice: null, logsOf: null },
@@ -248,16 +248,16 @@ function perform(state: UiState, binding: Binding, around: Context): UiTransitio
       return { state: hasLogs ? { ...state, focus: 'logs' } : withView(state, 'logs'), effects: [{ type: 'search' }] };
     }
     case 'freeze':
-      return only(state.frozen === null || around.isOver ? freeze(state, around) : { ...state, frozen: null });
+      return only(state.frozen === null || context.isOver ? freeze(state, context) : { ...state, frozen: null });
     case 'earlier':
-      return only(state.frozen === null ? scroll(state, observation, -0.25) : stepBy(state, around, -1));
+      return only(state.frozen === null ? scroll(state, observation, -0.25) : stepBy(state, context, -1));
     case 'later':
-      return only(state.frozen === null ? scroll(state, observation, 0.25) : stepBy(state, around, 1));
+      return only(state.frozen === null ? scroll(state, observation, 0.25) : stepBy(state, context, 1));
     case 'first':
-      if (state.frozen !== null) return only(stepBy(state, around, Number.NEGATIVE_INFINITY));
+      if (state.frozen !== null) return only(stepBy(state, context, Number.NEGATIVE_INFINITY));
       return only({ ...state, window: { ...state.window, endMs: observation.startedMs } });
     case 'live':
-      if (state.frozen !== null && around.isOver) return only(stepBy(state, around, Number.POSITIVE_INFINITY));
+      if (state.frozen !== null && context.isOver) return only(stepBy(state, context, Number.POSITIVE_INFINITY));
       return only({ ...state, frozen: null, window: { ...state.window, endMs: null } });
     case 'closer':
       return only(zoomBy(state, -1));
@@ -265,15 +265,15 @@ function perform(state: UiState, binding: Binding, around: Context): UiTransitio
       return only(zoomBy(state, 1));
     case 'copy': {
       if (state.lastAction === null) return only(withNotice(state, 'No command to copy: perform an action first.'));
-      const text = commandText(state.lastAction, around.named);
+      const text = commandText(state.lastAction, context.named);
       return { state: withNotice(state, `copied: ${text}`), effects: [{ type: 'copy', text }] };
     }
     case 'load':
       return { state, effects: [{ type: 'load' }] };
     case 'type':
-      return typeInto(state, around);
+      return typeInto(state, context);
     case 'open':
-      return openAddress(state, around);
+      return openAddress(state, context);
     case 'kill':
     case 'kill-leader':
     case 'pause':
@@ -287,25 +287,25 @@ function perform(state: UiState, binding: Binding, around: Context): UiTransitio
     case 'undo':
     case 'stop':
     case 'restart':
-      return followIntent(state, binding, around);
+      return followIntent(state, binding, context);
     default:
       return unreachable(binding);
   }
 }
 
 /** Lets the user type into the selected process, or offers to give it a terminal first. */
-function typeInto(state: UiState, around: Context): UiTransition {
-  const { newest, layout, isOver, keymap } = around;
-  const process = newest.processes.find((one) => one.name === state.selected);
+function typeInto(state: UiState, context: Context): UiTransition {
+  const { newest, layout, isOver, keymap } = context;
+  const process = newest.processes.find((process) => process.name === state.selected);
   if (process === undefined || isOver) return only(withNotice(state, 'No running process accepts input.'));
   const { name, pid, tty } = process;
-  if (pid === null) return only(withNotice(state, `${name} does not run.`));
+  if (pid === null) return only(withNotice(state, `${name} is not running.`));
   if (!tty) {
     const action = { words: ['run', 'restart', '--tty', name] };
     const question = `${name} has no terminal to type into. Restart it with one?`;
-    return choose(state, { label: `Restart ${name} with a terminal`, action, question }, around);
+    return choose(state, { label: `Restart ${name} with a terminal`, action, question }, context);
   }
-  const shown = layout.sections.some((one) => one.name === 'logs') ? state : withView(state, 'logs');
+  const shown = layout.sections.some((section) => section.name === 'logs') ? state : withView(state, 'logs');
   const [end = ''] = keymap.keysOf('type-end');
   const text = `You type into ${name}; ${keyText(end)} comes back`;
   return {
@@ -315,7 +315,7 @@ function typeInto(state: UiState, around: Context): UiTransition {
 }
 
 function openAddress(state: UiState, { newest, isOver }: Context): UiTransition {
-  const process = newest.processes.find((one) => one.name === state.selected);
+  const process = newest.processes.find((process) => process.name === state.selected);
   if (process === undefined || isOver || process.pid === null)
     return only(withNotice(state, 'No running process has an address.'));
   const { name, member, listening } = process;
@@ -348,7 +348,7 @@ function moveFocus(state: UiState, { layout, newest }: Context, by: number): UiS
     const next = views[(views.indexOf(state.view) + by + views.length) % views.length] ?? 'overview';
     return withView(state, next);
   }
-  const shown = layout.sections.map((one) => one.name);
+  const shown = layout.sections.map((section) => section.name);
   const next = shown[(shown.indexOf(state.focus) + by + shown.length) % shown.length];
   return { ...state, focus: next ?? state.focus };
 }
@@ -398,24 +398,25 @@ function zoomBy(state: UiState, by: number): UiState {
   return { ...state, window: { ...state.window, zoom } };
 }
 
-function followIntent(state: UiState, binding: ActionBinding, around: Context): UiTransition {
-  const process = around.newest.processes.find((one) => one.name === state.selected) ?? null;
-  const intent = relayIntent(binding, state.selected ?? '', around.newest) ?? intentOf(binding, process, around.newest);
+function followIntent(state: UiState, binding: ActionBinding, context: Context): UiTransition {
+  const process = context.newest.processes.find((process) => process.name === state.selected) ?? null;
+  const intent =
+    relayIntent(binding, state.selected ?? '', context.newest) ?? intentOf(binding, process, context.newest);
   switch (intent.type) {
     case 'nothing':
       return only(withNotice(state, intent.reason));
     case 'choose':
       return only({ ...state, dialog: { type: 'menu', title: intent.title, choices: intent.choices, index: 0 } });
     case 'do':
-      return choose(state, intent.choice, around);
+      return choose(state, intent.choice, context);
     default:
       return unreachable(intent);
   }
 }
 
-function choose(state: UiState, choice: Choice, around: Context): UiTransition {
+function choose(state: UiState, choice: Choice, context: Context): UiTransition {
   if (choice.question !== null) return only({ ...state, dialog: { type: 'confirm', choice } });
-  return act(state, choice.action, around);
+  return act(state, choice.action, context);
 }
 
 function act(state: UiState, action: DashboardAction, { named }: Context): UiTransition {
@@ -423,8 +424,8 @@ function act(state: UiState, action: DashboardAction, { named }: Context): UiTra
   return { state: { ...state, dialog: null, lastAction: action, notice }, effects: [{ type: 'act', action }] };
 }
 
-function onMouse(state: UiState, event: MouseEvent, around: Context): UiTransition {
-  const { layout, observation } = around;
+function onMouse(state: UiState, event: MouseEvent, context: Context): UiTransition {
+  const { layout, observation } = context;
   const section = sectionAt(layout, event.row, event.column);
   if (event.action === 'wheel-up' || event.action === 'wheel-down') {
     const by = event.action === 'wheel-up' ? -1 : 1;
@@ -434,5 +435,5 @@ function onMouse(state: UiState, event: MouseEvent, around: Context): UiTransiti
   if (event.action !== 'press' || event.button !== 'left' || section === null) return only(state);
   const focused = { ...state, focus: section };
   if (section !== 'members') return only(focused);
-  return select(focused, observation, around.shownProcesses[event.row - around.firstProcessRow] ?? -1);
+  return select(focused, observation, context.shownProcesses[event.row - context.firstProcessRow] ?? -1);
 }

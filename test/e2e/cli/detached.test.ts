@@ -21,7 +21,7 @@ it('returns when all is ready, and stop ends it', async () => {
 
   const again = await clusterctl('start', '--detach');
   expect([again.run.stderr, again.code]).toEqual([
-    expect.stringMatching(/Procfile is run by process \d+ already.*run start NAME/),
+    expect.stringMatching(/Procfile is already running \(process \d+\).*run start NAME/),
     1,
   ]);
   expect((await clusterctl('stop', 'nosuch')).run.stderr).toContain('unknown proc: nosuch');

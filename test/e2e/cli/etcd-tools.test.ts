@@ -55,7 +55,7 @@ describe('clusterctl', () => {
     });
     expect(await run(bin, ['-f', 'x', 'etcdctl', 'get'])).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining('clusterctl: etcdctl has to come first: clusterctl etcdctl …\n'),
+      stderr: expect.stringContaining('clusterctl: etcdctl must be the first argument: clusterctl etcdctl …\n'),
     });
   });
 });

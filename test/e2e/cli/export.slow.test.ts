@@ -266,11 +266,14 @@ describe('clusterctl export', () => {
       [],
       'export needs a format (systemd, upstart, supervisord, launchd, compose, kubernetes) and a folder to write to',
     ],
-    [['sistemd', 'out'], 'no format sistemd: did you mean systemd?'],
-    [['runit', 'out'], 'no format runit: choose among systemd, upstart, supervisord, launchd, compose, kubernetes'],
-    [['systemd'], 'export systemd needs a folder to write to'],
+    [['sistemd', 'out'], 'unknown format sistemd: did you mean systemd?'],
+    [
+      ['runit', 'out'],
+      'unknown format runit: expected one of systemd, upstart, supervisord, launchd, compose, kubernetes',
+    ],
+    [['systemd'], 'export systemd needs a folder to write to, as in clusterctl export systemd deploy'],
     [['systemd', 'o', '-a', 'a/b'], '--app "a/b": expected letters and digits, with single . _ - between them'],
-    [['systemd', 'o', '-u', 'a b'], '--user "a b" is not a valid user name'],
+    [['systemd', 'o', '-u', 'a b'], '--user "a b" is not a valid user name: expected a name such as www-data'],
   ])('%j: %s', async (args, message) => {
     write('Procfile', 'web: true\n');
     const { code, stderr } = await run('export', ...args);

@@ -78,7 +78,7 @@ describe('a generated cluster', () => {
     await type('stop');
 
     const again = 'start --members 1 --detach --snapshot';
-    expect((await type(`${again} backup.db`)).stderr).toContain('has data already');
+    expect((await type(`${again} backup.db`)).stderr).toContain('already has data');
     expect(await type(`${again} nothing.db --fresh`)).toMatchObject({
       code: 1,
       stderr: expect.stringMatching(/^clusterctl: nothing.db cannot be restored.*\n$/),
@@ -152,7 +152,9 @@ describe('files for other tools', () => {
     expect(ignored.stderr).toContain('warning: .overmind.env is ignored: --env-rules overmind reads it\n');
     const read = await type('start --env-rules overmind', { A: 'shell', C: 'shell' });
     expect(read.stdout).toContain('development 3000 file file-shell');
-    expect(read.stderr).toContain('.overmind.env:4: warning: OVERMIND_TITLE has no effect here\n');
+    expect(read.stderr).toContain(
+      '.overmind.env:4: warning: OVERMIND_TITLE is ignored, because clusterctl does not support it\n',
+    );
   });
 
   it('get a warning from env and check if a $NAME vanishes', async () => {

@@ -124,7 +124,7 @@ describe('clusterctl run, from another terminal', () => {
     const [output, note, code] = await command(['run', 'status'], elsewhere);
     expect([output, code]).toEqual(['*web\n*db\n', 0]);
     expect(note).toBe(
-      `clusterctl: nothing runs here: this is ${join(realpathSync(cwd), 'Procfile')} (process ${child.pid})\n`,
+      `clusterctl: nothing runs here: showing ${join(realpathSync(cwd), 'Procfile')} (process ${child.pid})\n`,
     );
     expect((await command(['logs', '-n', '1'], elsewhere))[1]).toBe(note);
     const another = place.run(['run', 'status'], { CLUSTERCTL_RUN: elsewhere }, elsewhere);
@@ -237,11 +237,11 @@ describe('clusterctl wait', () => {
     expect(await command(['wait', 'nosuch'])).toEqual(['', 'clusterctl: unknown proc: nosuch\n', 1]);
   });
 
-  it('does not wait for a leader where none of the processes is an etcd', async () => {
+  it('does not wait for a leader where this run has no cluster', async () => {
     await started();
     expect(await command(['wait', '--for=leader'])).toEqual([
       '',
-      expect.stringContaining('none of the processes is an etcd'),
+      expect.stringContaining('this run has no cluster'),
       1,
     ]);
   });

@@ -121,7 +121,7 @@ describe('clusterctl logs', () => {
     await clusterctl('start').ended;
     const unknown = clusterctl('logs', 'x');
     expect((await unknown.ended).code).toBe(1);
-    expect(unknown.stderr).toBe('clusterctl: no log history of x (there is: a)\n');
+    expect(unknown.stderr).toBe('clusterctl: no log history of x (available: a)\n');
   });
 
   it('keeps two runs of one Procfile apart, and a writer that is gone stops nobody', async () => {

@@ -77,6 +77,6 @@ describe('a run without an etcd', () => {
     await run.seen(/web \| up/);
     const asked = new Run(built, { cwd, args: ['status', '--cluster'] });
     expect((await asked.ended).code).toBe(1);
-    expect(asked.stderr).toMatch(/^clusterctl: none of the processes is an etcd, or a member of/);
+    expect(asked.stderr).toMatch(/^clusterctl: this run has no cluster/);
   });
 });

@@ -47,7 +47,7 @@ it('end with a supervisor that is killed', async () => {
 
 it.each([['restart-all'], ['restart', '--rolling', 'job']])('are not for run %s %s', async (...words) => {
   const { exitCode, stderr } = await execa(bin, ['run', '--tty', ...words], { cwd, reject: false });
-  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('--tty is for run restart NAME, not for')]);
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('--tty cannot be used with')]);
 });
 
 it('say which folder is missing', async () => {

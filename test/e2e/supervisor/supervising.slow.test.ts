@@ -72,7 +72,7 @@ describe('clusterctl.yaml', () => {
     files('web: echo up\n', 'defaults: { env: { PATH: "/tools:/usr/bin:/bin" } }\n');
     expect(await command('exec', 'sh', '-c', 'echo $PATH')).toEqual(['/tools:/usr/bin:/bin\n', '', 0]);
     files('web: echo up\n', 'defaults: { env: 7 }\n');
-    const complaint = expect.stringContaining('clusterctl: sh runs without the variables of clusterctl.yaml\n');
+    const complaint = expect.stringContaining('clusterctl: sh runs without the variables of clusterctl.yaml: ');
     expect(await exec()).toEqual(['mine\n', complaint, 0]);
     expect(await exec('--config', 'clusterctl.yaml')).toEqual(['', expect.any(String), 2]);
   });

@@ -49,7 +49,7 @@ describe('the log pane in a terminal', () => {
     await screen.shows(/\/ 5\[0-4\] of 5 of 5/);
     await screen.shows(/^(?![\s\S]*line 999)[\s\S]*line 54 of many/);
     screen.type('n');
-    await screen.shows(/on from the oldest.*1 of 5/);
+    await screen.shows(/wrapped to the oldest.*1 of 5/);
     writeFileSync(join(cwd, 'go'), '');
     await screen.shows(/2 new lines|3 new lines/);
     screen.type('G');

@@ -205,7 +205,7 @@ describe('the dashboard', () => {
     const refused = open(['start'], small);
     expect(await refused.ended).toBe(2);
     expect(refused.bytes).toContain('clusterctl.yaml:2:3: keys: unknown action stopp (did you mean stop?)');
-    expect(refused.bytes).toContain('clusterctl.yaml:4:14: keys: u cannot be both log-next and log-mark');
+    expect(refused.bytes).toContain('clusterctl.yaml:4:14: keys: u is bound to both log-next and log-mark');
   });
 
   it('goes to the shell and comes back', async () => {

@@ -28,7 +28,7 @@ describe('the keymap', () => {
     for (const name of namesOf(allBindings)) expect(keysOf(name)).toEqual(allBindings[name].keys);
   });
 
-  it('takes a key that the user gives to one thing from another', () => {
+  it('removes a rebound key from its default action', () => {
     const { bindingOf, keysOf } = keymapWith({ kill: 'x', partition: ['ctrl-x'] });
     expect(bindingOf('x')).toBe('kill');
     expect(bindingOf('k')).toBeNull();
@@ -41,7 +41,7 @@ describe('the keymap', () => {
     expect([logBindingOf('n'), logBindingOf('x'), bindingOf('x')]).toEqual([null, 'log-mark', 'partition']);
   });
 
-  it('but for what is the same everywhere', () => {
+  it('reserves the keys of global bindings in the log pane too', () => {
     const taken = keymapWith({ 'log-next': '1' });
     expect([taken.logBindingOf('1'), taken.bindingOf('1')]).toEqual(['log-next', null]);
     const given = keymapWith({ help: 'w' });
@@ -67,32 +67,32 @@ describe('the keymap', () => {
     [{ kill: ['a', 'ctrl-i'] }, { name: 'kill', index: 1, message: 'kill: ctrl-i is not a distinct key' }],
     [
       { kill: 'x', pause: ['p', 'x'] },
-      { name: 'pause', index: 1, message: 'x cannot be both kill and pause' },
+      { name: 'pause', index: 1, message: 'x is bound to both kill and pause' },
     ],
     [
       { 'log-next': 'x', 'log-mark': 'x' },
-      { name: 'log-mark', message: 'x cannot be both log-next and log-mark' },
+      { name: 'log-mark', message: 'x is bound to both log-next and log-mark' },
     ],
     [
       { help: 'x', 'log-mark': 'x' },
-      { name: 'log-mark', message: 'x cannot be both help and log-mark' },
+      { name: 'log-mark', message: 'x is bound to both help and log-mark' },
     ],
     [{ 'text-erase': 'x' }, { name: 'text-erase', message: 'text-erase: x is reserved for text input' }],
-    [{ quit: [] }, { name: 'quit', message: 'nothing would quit any more', hint: 'give quit a key' }],
-    [{ kill: ['q', 'ctrl-c'] }, { name: 'kill', message: 'nothing would quit any more' }],
-    [{ 'dialog-close': [] }, { name: 'dialog-close', message: 'nothing would close a dialog any more' }],
+    [{ quit: [] }, { name: 'quit', message: 'no key is left to quit', hint: 'give quit a key' }],
+    [{ kill: ['q', 'ctrl-c'] }, { name: 'kill', message: 'no key is left to quit' }],
+    [{ 'dialog-close': [] }, { name: 'dialog-close', message: 'no key is left to close a dialog' }],
   ])('refuses %j', (settings, problem) => {
     const made = keymapOf(settings);
     expect(made.ok ? [] : made.error).toMatchObject([problem]);
   });
 
-  it('tells all that is wrong at once, and what may have been meant', () => {
+  it('reports all errors at once, with suggestions', () => {
     const made = keymapOf({ 'log-serch': 'x', stopp: 'x', kill: '', 'log-wander': 'z', nosuch: 'y' });
     const hints = made.ok ? [] : made.error.map((one) => one.hint);
     expect(hints).toHaveLength(5);
     expect(hints.slice(0, 2)).toEqual(['did you mean log-search?', 'did you mean stop?']);
-    expect(hints[3]).toMatch(/^known are logs, log-search, log-next, /);
-    expect(hints[4]).toMatch(/^known are kill, .*, tour-c$/);
+    expect(hints[3]).toMatch(/^expected one of logs, log-search, log-next, /);
+    expect(hints[4]).toMatch(/^expected one of kill, .*, tour-c$/);
   });
 
   it.each([

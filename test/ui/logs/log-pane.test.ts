@@ -220,11 +220,11 @@ describe('the log pane', () => {
       expect(driver.status).toContain('/5 leader (any case) 10 of 10');
       driver.key('n');
       await driver.settled();
-      expect(driver.status).toContain('on from the oldest · /5 leader (any case) 1 of 10');
+      expect(driver.status).toContain('wrapped to the oldest · /5 leader (any case) 1 of 10');
       expect((await driver.rows(10))[3]).toBe('15:00:00 etcd1   line 5 Leader');
       driver.key('N');
       await driver.settled();
-      expect(driver.status).toMatch(/on from the newest · \/5 leader \(any case\) 10 of 10/);
+      expect(driver.status).toMatch(/wrapped to the newest · \/5 leader \(any case\) 10 of 10/);
       driver.append('etcd1', localTime(15, 0, 1), 'line 105 Leader\n');
       await driver.rows(10);
       expect(driver.status).toContain('10 of 11');
@@ -444,7 +444,7 @@ describe('the log pane', () => {
     });
   });
 
-  it('reads a long history in turns, and tells when it is through', async () => {
+  it('reads a long history incrementally, and reports completion', async () => {
     await withPane(async (driver) => {
       const block = `${'x'.repeat(99)}\n`.repeat(10_000);
       for (let at = 0; at < 30; at++) driver.append('etcd2', localTime(15, 0, at), block);
@@ -486,7 +486,7 @@ describe('the log pane', () => {
     });
   });
 
-  it('leaves keys that it has no use for', async () => {
+  it('ignores unbound keys', async () => {
     await withPane(async (driver) => {
       for (const key of ['z', 'k', 'x', 'tab', 'q', 'escape']) expect(driver.key(key)).toBe(false);
     });
@@ -510,7 +510,7 @@ describe('the log pane', () => {
       expect(['/', 'g', 'b', 'C'].map((key) => driver.key(key, key))).toEqual([false, false, false, false]);
       driver.key('n');
       expect(driver.key('x')).toBe(true);
-      expect(driver.status).toContain('nothing is searched for: F2 begins a search');
+      expect(driver.status).toContain('no active search: F2 begins a search');
       driver.key('f2');
       expect((await driver.rows(10)).at(-1)).toBe('/  a pattern (F5: in any case)');
       driver.type('2');
@@ -529,7 +529,7 @@ describe('the log pane', () => {
       expect(driver.pane.typing).toBe(false);
       expect(driver.status).toContain('etcd2, web');
       driver.key('ctrl-x');
-      expect(driver.status).toContain('cleared: ^X again brings all back');
+      expect(driver.status).toContain('cleared: ^X again restores it');
     };
     await withPane(use, {}, keys);
   });

@@ -4,6 +4,7 @@ import type { Observation } from '../../../src/supervisor/observe/model.ts';
 import { headerLine } from '../../../src/ui/view-model/chrome.ts';
 import type { Line } from '../../../src/ui/view-model/line.ts';
 import { membersView } from '../../../src/ui/view-model/members.ts';
+import { queryProblem } from '../../../src/ui/view-model/palette.ts';
 import { allRelayChoices, relayIntent } from '../../../src/ui/view-model/relay-actions.ts';
 import { calm, facts } from '../observations.ts';
 
@@ -43,4 +44,9 @@ it('offers every link fault of the relay, as a command that parses to the same f
 it('says why a key does not work on a service', () => {
   expect(relayIntent('kill', 'db', stack)).toMatchObject({ reason: expect.stringContaining('only link faults') });
   expect(relayIntent('delay', 'db', withoutRelay)).toMatchObject({ reason: expect.stringContaining('--links') });
+});
+
+it('explains what a fault typed into the palette lacks', () => {
+  expect(queryProblem('call --link "web>db" --match "insert into"')).toContain('--lose-response');
+  expect(queryProblem('xyzzy')).toBe('No matching command.');
 });

@@ -99,7 +99,7 @@ describe('keys that do something to the run', () => {
 
   it('say why where there is nothing to do', () => {
     expect(press(calm, 'h').state.notice?.text).toBe('No fault is active.');
-    expect(press(leaderKilled, 'k').state.notice?.text).toBe('etcd1 does not run.');
+    expect(press(leaderKilled, 'k').state.notice?.text).toBe('etcd1 is not running.');
     expect(press(calm, 'end', 'down', 'down', 'down', 'd').state.notice?.text).toBe(
       'web has no data folder: set data in clusterctl.yaml.',
     );
@@ -182,7 +182,7 @@ describe('typing into a process', () => {
     const without = { ...calm, processes: [{ ...web, tty: false }] };
     expect(press(without, 'a').state.dialog?.type).toBe('confirm');
     expect(commands(without, 'a', 'y')).toEqual(['clusterctl run restart --tty web']);
-    expect(press({ ...calm, processes: [{ ...web, pid: null }] }, 'a').state.notice?.text).toBe('web does not run.');
+    expect(press({ ...calm, processes: [{ ...web, pid: null }] }, 'a').state.notice?.text).toBe('web is not running.');
   });
 
   it('goes on after a click on its output, and ends with one elsewhere, which the status line says', () => {
@@ -193,7 +193,7 @@ describe('typing into a process', () => {
     expect(click(logs + 1)).toEqual(state);
     expect(click(2)).toMatchObject({
       typing: null,
-      notice: { text: 'You have left web: keys are for the dashboard again' },
+      notice: { text: 'You have left web: keys control the dashboard again' },
     });
   });
 
@@ -202,11 +202,11 @@ describe('typing into a process', () => {
     expect(settle(state, observation, aroundOf(state, observation).layout).typing).toBe('web');
     const ended = settle(state, calm, aroundOf(state, calm).layout);
     expect(ended.typing).toBeNull();
-    expect(ended.notice?.text).toBe('web has ended: keys are for the dashboard again');
+    expect(ended.notice?.text).toBe('web has ended: keys control the dashboard again');
   });
 });
 
-describe('standing still', () => {
+describe('the frozen view', () => {
   const shown = (...keys: readonly string[]) => press(leaderCutOff, ...keys).state.frozen;
 
   it('begins at the last election, and goes through its messages one by one', () => {
@@ -221,7 +221,7 @@ describe('standing still', () => {
     for (const key of ['space', 'escape', 'end']) expect(shown('space', 'left', key)).toBeNull();
   });
 
-  it('does not keep anybody from acting on the run as it is now', () => {
+  it('applies actions to the live run', () => {
     expect(commands(leaderCutOff, 'space', 'K')).toEqual(['clusterctl fault kill leader']);
   });
 });
@@ -376,7 +376,7 @@ describe('keys in dialogs, as the user gave them', () => {
     expect(outcome(...asked, 'o').words).toEqual(['clusterctl run restart-all']);
   });
 
-  it('in the palette type what types something', () => {
+  it('insert printable characters in the palette', () => {
     expect(outcome(':', 'j', 'o', 'f3', 'backspace').dialog).toMatchObject({ query: 'j' });
     expect(outcome(':', 'j', 'f10').dialog).toBeNull();
   });
@@ -394,7 +394,7 @@ describe('keys in dialogs, as the user gave them', () => {
     expect(lines).toContain('/           Search the whole history for a pattern');
     expect(
       helpLines(keymapWith({ undo: [] }), false, calm).map((line) => line.map((one) => one.text).join('')),
-    ).toContain('-           Heal the youngest fault');
+    ).toContain('-           Heal the latest fault');
     const menu = dialogView({ type: 'menu', title: '', choices: [], index: 0 }, calm, keys, true, {
       width: 80,
       height: 24,
