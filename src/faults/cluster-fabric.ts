@@ -8,18 +8,12 @@ import type { ProxyThread } from './proxy/thread.ts';
 /** Whether members of new clusters reach each other through the fault fabric. `auto`: if they are not bundled. */
 export type FabricChoice = 'auto' | 'off' | 'socks';
 
-interface Joined {
-  /** Only members of the same cluster have links. */
-  readonly cluster: string;
-  /** True if its peers speak TLS to it. */
-  readonly tls: boolean;
-}
-
 export class ClusterFabric {
   readonly #choice: FabricChoice;
   readonly #hasRealMembers: boolean;
   readonly #proxy: ProxyThread;
-  readonly #members = new Map<string, Joined>();
+  /** The cluster of each member. Only members of the same cluster have links. */
+  readonly #members = new Map<string, string>();
   /** Members of generated clusters that do not use the fabric. */
   readonly #direct = new Set<string>();
   /** Null until the first cluster needs the SOCKS server. */
@@ -46,7 +40,7 @@ export class ClusterFabric {
       if (!checked.ok) return checked;
       for (const member of cluster.members) {
         if (cluster.peers.route === 'fabric') {
-          this.#members.set(member.name, { cluster: name, tls: cluster.peers.scheme === 'https' });
+          this.#members.set(member.name, name);
           members.push({ name: member.name, host: peerHost(cluster, member), port: member.peerPort });
         } else this.#direct.add(member.name);
       }
@@ -75,19 +69,14 @@ export class ClusterFabric {
   }
 
   /** Fails if the fabric cannot apply this rule. The error says what to do instead. */
-  checkRule({ from, to, loss }: LinkRule): Result<void, string> {
+  checkRule({ from, to }: LinkRule): Result<void, string> {
     // Without a fabric, only a rule whose bundled members have left the run gets here, and it has nothing to apply to.
     if (this.#socks === null) return ok(undefined);
     const [source, target] = [this.#members.get(from), this.#members.get(to)];
     if (source === undefined || target === undefined) {
       return err(`the fabric knows no member ${source === undefined ? from : to}`);
     }
-    if (from === to || source.cluster !== target.cluster) return err(`there is no link from ${from} to ${to}`);
-    if (loss > 0 && (source.tls || target.tls)) {
-      return err(
-        `no loss on the link from ${from} to ${to}: TLS hides the Raft messages; use delay or partition, --etcd bundled, or peers without TLS`,
-      );
-    }
+    if (from === to || source !== target) return err(`there is no link from ${from} to ${to}`);
     return ok(undefined);
   }
 

@@ -92,6 +92,11 @@ const linkRules = {
     isMet: ({ isRelayed }, ends) => isRelayed || ends.some(({ etcd }) => etcd?.isBundled),
     refusal: (link) => `needs a bundled member at one end of ${link}: leave out the flag, or use --etcd bundled`,
   },
+  'readable-link': {
+    isMet: (_, ends) => ends.some(({ etcd }) => etcd?.isBundled) || !ends.some(({ etcd }) => etcd?.hasPeerTls),
+    refusal: (link) =>
+      `does not work on ${link}, because TLS hides the Raft messages: use delay or partition, --etcd bundled, or peers without TLS`,
+  },
   'relayed-link': {
     isMet: ({ isRelayed }) => isRelayed === true,
     refusal: (link) =>

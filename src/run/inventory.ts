@@ -2,6 +2,7 @@
 import { clustersWith, etcdCluster } from '../supervisor/config/clusters.ts';
 import { dependenciesOf } from '../supervisor/config/settings.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
+import { peerScheme } from '../supervisor/etcd/members.ts';
 import { type Participant, remoteParticipant } from '../supervisor/participant.ts';
 import { programWord, type Spec } from '../supervisor/plan.ts';
 import { serviceParticipant } from '../supervisor/services/service.ts';
@@ -53,6 +54,7 @@ function plannedParticipant(spec: Spec, plan: RunPlan, etcds: Etcds): Participan
     isBundled,
     isGenerated,
     hasTls: options.tls,
+    hasPeerTls: isGenerated && (options.tls || peerScheme(command) === 'https'),
     hasFsync: options.fsync !== false,
   };
   return { ...participant, cluster: etcdCluster, etcd };

@@ -41,6 +41,8 @@ export interface EtcdTraits {
   /** Whether clusterctl has generated its cluster, and so owns its data. */
   readonly isGenerated: boolean;
   readonly hasTls: boolean;
+  /** Whether its peers speak TLS to it. Known only for generated clusters. */
+  readonly hasPeerTls?: boolean;
   readonly hasFsync: boolean;
 }
 
@@ -105,6 +107,7 @@ export function processParticipant(spec: ProcessSpec): Participant {
     isBundled: spec.adminSocket !== null,
     isGenerated: spec.generated !== null,
     hasTls: endpoint.cert !== null,
+    hasPeerTls: spec.generated?.peerUrl.startsWith('https:') === true,
     hasFsync: spec.env['ETCD_UNSAFE_NO_FSYNC'] !== 'true',
   };
   return { ...participant, cluster: etcdCluster, etcd };

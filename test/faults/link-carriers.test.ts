@@ -11,7 +11,7 @@ const seen = (from: string, to: string) => ({ from, to, passed: 1, hit: 0 });
 const relayed = { ...wholeLink('web', 'bundled'), isRelayed: true } as const;
 
 /** Returns the links of a cluster on the fabric whose members are `bundled`, `real1` and `real2`. */
-async function setUp(scheme = 'http') {
+async function setUp() {
   const answers: Readonly<Record<string, unknown>> = {
     addMembers: { port: 1080, password: 'secret' },
     observed: [seen('real1', 'real2'), seen('real1', 'bundled'), { ...seen('web', 'bundled'), isRelayed: true }],
@@ -25,7 +25,7 @@ async function setUp(scheme = 'http') {
   } satisfies LinkBackend;
   const fabric = new ClusterFabric('auto', true, proxy);
   const members = ['bundled', 'real1', 'real2'].map((name) => ({ name, peerPort: 2380 }));
-  const cluster = { peers: { route: 'fabric', scheme }, members } as unknown as GeneratedCluster;
+  const cluster = { peers: { route: 'fabric', scheme: 'http' }, members } as unknown as GeneratedCluster;
   await fabric.join(new Map([['etcd', cluster]]));
   return { links: linksOf({ admin, fabric, proxy, whyUnused: () => null }), admin, fabric, ask };
 }
@@ -51,11 +51,10 @@ it('supports members on the fabric, and gives them its address', async () => {
 });
 
 it.each<[Partial<LinkRule>, RegExp]>([
-  [{ loss: 0.5 }, /^no loss on the link from real1 to real2: TLS hides the Raft messages; use delay or partition/],
   [{ to: 'other' }, /^the fabric knows no member other$/],
   [{ to: 'real1' }, /^there is no link from real1 to real1$/],
-])('refuses %j on the fabric under TLS, and changes nothing', async (rule, message) => {
-  const { links, admin, ask } = await setUp('https');
+])('refuses %j on the fabric, and changes nothing', async (rule, message) => {
+  const { links, admin, ask } = await setUp();
   expect(await links.setLinks([{ ...wholeLink('real1', 'real2'), ...rule }])).toEqual(
     err(expect.stringMatching(message)),
   );

@@ -23,7 +23,7 @@ import { findOnPath } from '../../supervisor/etcd/binary.ts';
 import { endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
 import { isEtcd, type Participant, remoteParticipant, selectorsOf } from '../../supervisor/participant.ts';
 import { isGenerable } from '../../supervisor/plan.ts';
-import { referenceComplaints } from '../scenario/references.ts';
+import { referenceComplaints, referenceWarnings, type Scope } from '../scenario/references.ts';
 import { remoteComplaints, targetsIn } from '../scenario/remote.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { awaitCallsComplaints } from './await-calls.ts';
@@ -34,12 +34,17 @@ import { type ClusterFlags, folderOf, runOptionsOf } from './run-options.ts';
 const noFlags = { etcd: null, members: null, procfile: null, formation: null };
 
 /** Resolves to a line for each problem. */
-export async function lintScenario(...args: Parameters<typeof scenarioProblems>): Promise<readonly string[]> {
+export async function lintScenario(...args: Parameters<typeof errorsAndWarnings>): Promise<readonly string[]> {
   return (await scenarioProblems(...args)).map(formatProblem);
 }
 
+/** Resolves to the problems that keep a scenario from running. */
+export async function scenarioProblems(...args: Parameters<typeof errorsAndWarnings>): Promise<readonly Problem[]> {
+  return (await errorsAndWarnings(...args)).filter(({ severity }) => severity === 'error');
+}
+
 /** `members` are the names in a cluster that runs elsewhere. Without them, any name may be a member. */
-export async function scenarioProblems(
+export async function errorsAndWarnings(
   scenario: Scenario,
   file: string,
   flags: ClusterFlags,
@@ -78,12 +83,13 @@ export async function scenarioProblems(
   const contents = { participants, variables: variablesOf(plan.value, participants), variablesIn };
   const { remote } = plan.value;
   const ofProbes = [...readyProbeComplaints(scenario, plan.value), ...awaitCallsComplaints(scenario, plan.value)];
-  if (remote === undefined)
-    return scenario.problemsOf([
-      ...ofProbes,
-      ...flagComplaints(scenario, options),
-      ...referenceComplaints(scenario, contents),
-    ]);
+  const withReferences = (complaints: readonly Complaint[], scope: Scope): readonly Problem[] => [
+    ...scenario.problemsOf([...ofProbes, ...complaints, ...referenceComplaints(scenario, scope)]),
+    ...scenario
+      .problemsOf(referenceWarnings(scenario, scope))
+      .map((problem): Problem => ({ ...problem, severity: 'warning' })),
+  ];
+  if (remote === undefined) return withReferences([...flagComplaints(scenario, options)], contents);
   const local = participants.flatMap((participant) => (isEtcd(participant) ? [] : selectorsOf(participant)));
   const mayWrite = options.remote?.writePrefix != null;
   // Without the members, a role such as `follower` counts as a name, because their number is unknown.
@@ -91,11 +97,8 @@ export async function scenarioProblems(
     (roleIn(target)?.cluster ?? etcdCluster) === etcdCluster && ![allTarget, ...local].includes(target);
   const named = [...new Set(members ?? targetsIn(scenario).filter(mayBeMember))];
   const withMembers = [...participants, ...named.map((name) => remoteParticipant({ name }))];
-  return scenario.problemsOf([
-    ...ofProbes,
-    ...remoteComplaints(scenario, { commands: remote.commands, mayWrite, local }),
-    ...referenceComplaints(scenario, { ...contents, participants: withMembers }),
-  ]);
+  const ofRemote = remoteComplaints(scenario, { commands: remote.commands, mayWrite, local });
+  return withReferences([...ofRemote], { ...contents, participants: withMembers });
 }
 
 /** Finds the settings of a cluster here in a scenario whose cluster runs elsewhere, and the other way round. */

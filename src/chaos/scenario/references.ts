@@ -3,7 +3,8 @@
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { faultProblem } from '../../faults/dry-run.ts';
-import { isInjection } from '../../faults/table.ts';
+import { withNestedFaults } from '../../faults/parse.ts';
+import { type FaultCommand, isInjection } from '../../faults/table.ts';
 import { clusterNames, isEtcd, type Participant, selectorsOf } from '../../supervisor/participant.ts';
 import { targetOf } from '../../supervisor/ready/check.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
@@ -49,7 +50,7 @@ export function referenceComplaints(scenario: Scenario, scope: Scope): readonly 
     ...unknownVariables(app?.ready ?? '', ['run', 'ready'], scope),
     ...scenario.probes.flatMap((probe) => probeReferences(probe, scope)),
     ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, run)]),
-    ...faultComplaints(scenario, run),
+    ...faultComplaints(splitAtInventoryChange(scenario)[0], run),
     ...healComplaints(scenario),
     ...actionComplaints(scenario, run),
     ...needsComplaints(scenario, run),
@@ -115,12 +116,40 @@ function* stepComplaints({ action, expect, path }: Step, run: Scope): Generator<
   yield* expectComplaints(expect, [...path, 'expect'], run);
 }
 
-function* faultComplaints({ setup, steps }: Scenario, { participants }: Scope): Generator<Complaint> {
-  for (const { action, path } of leavesOf([...setup, ...steps])) {
-    // The inventory after such a command is unknown.
-    if (action.type === 'run' && /\bclusterctl\b.*\b(?:scale|reload)\b/i.test(action.command)) return;
+/** Returns the faults that work only if a command or a process does something that the scenario does not show. */
+export function referenceWarnings(scenario: Scenario, scope: Scope): readonly Complaint[] {
+  const [, later] = splitAtInventoryChange(scenario);
+  const hint = `ignore this if the command in line ${later[0]?.line} changes that`;
+  return [...faultComplaints(later, scope).map((complaint) => ({ ...complaint, hint })), ...resumeWarnings(scenario)];
+}
+
+/** Splits the steps before the first `scale` or `reload`, after which the run may have other processes. */
+function splitAtInventoryChange({ setup, steps }: Scenario): readonly [readonly Step[], readonly Step[]] {
+  const leaves = leavesOf([...setup, ...steps]);
+  const index = leaves.findIndex(
+    ({ action }) => action.type === 'run' && /\bclusterctl\b.*\b(?:scale|reload)\b/i.test(action.command),
+  );
+  return index < 0 ? [leaves, []] : [leaves.slice(0, index), leaves.slice(index)];
+}
+
+function faultComplaints(steps: readonly Step[], { participants }: Scope): readonly Complaint[] {
+  return steps.flatMap(({ action, path }) => {
     const message = action.type === 'fault' ? faultProblem(action.command, participants) : null;
-    if (message !== null) yield { path: [...path, 'fault'], target: 'value', message };
+    return message === null ? [] : { path: [...path, 'fault'], target: 'value', message };
+  });
+}
+
+/** These are not errors, because `resume` also continues a process to which a script has sent SIGSTOP. */
+function* resumeWarnings({ setup, steps }: Scenario): Generator<Complaint> {
+  const pauses = (command: FaultCommand) =>
+    isInjection(command) && withNestedFaults(command).some(({ type }) => type === 'pause');
+  for (const { action, path } of leavesOf([...setup, ...steps])) {
+    if (action.type === 'run' && /pause|STOP/.test(action.command)) return;
+    if (action.type !== 'fault') continue;
+    if (pauses(action.command)) return;
+    if (action.command.type !== 'resume') continue;
+    const message = 'nothing to resume: no earlier step pauses a process';
+    yield { path: [...path, 'fault'], target: 'value', message, hint: `add fault: pause ${action.command.target}` };
   }
 }
 

@@ -2,13 +2,13 @@
 
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatProblem } from '../../base/files/problem.ts';
+import { formatProblem, noticeOf } from '../../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
 import { errnoText } from '../../base/go/errno.ts';
 import { type Warning, warning } from '../../base/notice.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { tryOr } from '../../base/try-or.ts';
-import { lintScenario } from '../../chaos/runner/lint.ts';
+import { errorsAndWarnings } from '../../chaos/runner/lint.ts';
 import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
 import { openFaults } from '../../chaos/scenario/ending.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
@@ -73,8 +73,10 @@ async function checkScenario(file: string, flags: ClusterFlags): Promise<Result<
   const read = readScenario(file);
   const { setup = [], steps = [] } = read.ok ? read.value.scenario : {};
   reportAll(shareWarnings(file, [...setup, ...steps]), complain);
-  const mistakes = read.ok ? await lintScenario(read.value.scenario, file, flags) : [];
-  return mistakes.length === 0 ? read : err(mistakes);
+  const problems = read.ok ? await errorsAndWarnings(read.value.scenario, file, flags) : [];
+  reportAll(problems.filter(({ severity }) => severity === 'warning').map(noticeOf), complain);
+  const errors = problems.filter(({ severity }) => severity === 'error');
+  return errors.length === 0 ? read : err(errors.map(formatProblem));
 }
 
 function openEndWarnings({ file, scenario }: ScenarioFile): readonly Warning[] {

@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { lintScenario } from '../../../src/chaos/runner/lint.ts';
+import { formatProblem } from '../../../src/base/files/problem.ts';
+import { errorsAndWarnings } from '../../../src/chaos/runner/lint.ts';
 import type { ClusterFlags } from '../../../src/chaos/runner/run-options.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 
@@ -21,7 +22,9 @@ async function lint(text: string, flags: Partial<ClusterFlags> = {}): Promise<re
   const scenario = parseScenario(file, text);
   if (!scenario.ok) throw new Error(scenario.error[0]?.message);
   const all = { etcd: null, members: null, procfile: null, formation: null, ...flags };
-  return (await lintScenario(scenario.value, file, all)).map((line) => line.replaceAll(`${folder}/`, ''));
+  return (await errorsAndWarnings(scenario.value, file, all)).map((problem) =>
+    formatProblem(problem).replaceAll(`${folder}/`, ''),
+  );
 }
 
 it.each([
@@ -114,6 +117,8 @@ it.each([
   ['members: 3', 'partition --ring', 'a ring needs four members'],
   ['members: 3', 'rate 1K', 'rate works only on links through the relay'],
   [`etcd: ${process.execPath}`, 'partition --halves --mode drop', '--mode drop needs a bundled member'],
+  [`etcd: ${process.execPath}, tls: true`, 'loss 5%', 'TLS hides the Raft messages'],
+  [`etcd: ${process.execPath}, flags: { peer-auto-tls: true }`, 'loss 5%', 'TLS hides the Raft messages'],
   ['members: 1', 'heal f9', 'nothing to heal'],
   ['members: 1', 'kill follower', 'no follower is running'],
   ['members: 2', 'remove etcd1', 'a quorum is 2'],
@@ -131,9 +136,18 @@ it.each([
   '{ fault: partition --link leader=etcd1 }',
   '{ fault: partition --link leader=random }',
   '{ fault: partition --link used-by:web=leader }',
-  '{ run: clusterctl scale etcd=5 }, { fault: partition --ring }',
+  '{ fault: pause leader }, { fault: resume etcd1 }',
+  '{ run: clusterctl scale etcd=5 }, { fault: kill leader }',
 ])('accepts %s, which depends on the state of the run', async (steps) => {
   expect(await lint(`cluster: { procfile: Procfile, members: 3 }\nsteps: [${steps}]`)).toEqual([]);
+});
+
+it.each([
+  ['{ fault: resume etcd1 }, { fault: pause etcd1 }', /warning: nothing to resume/],
+  ['{ run: clusterctl scale etcd=5 }, { fault: kill leeder }', /warning: .*leeder.*the command in line 1/],
+  ['{ run: clusterctl reload }, { fault: rate 1K }', /warning: rate works only on/],
+])('warns about %s, which a command may make possible', async (steps, warning) => {
+  expect(await lint(`steps: [${steps}]`)).toEqual([expect.stringMatching(warning)]);
 });
 
 it.each(['follower', 'follower:etcd', 'leader', 'random', 'all'])(
