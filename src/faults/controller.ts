@@ -9,6 +9,7 @@ import { pause } from '../base/pause.ts';
 import type { Random } from '../base/ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { Turns } from '../base/turns.ts';
+import type { FaultReply } from '../supervisor/control/protocol.ts';
 import { isSevered } from '../supervisor/observe/links.ts';
 import type { FaultFacts, RunEvent } from '../supervisor/observe/model.ts';
 import { type ActiveFault, ActiveFaults } from './active-faults.ts';
@@ -48,18 +49,6 @@ export interface FaultOptions extends FaultTools {
   readonly onEvent: (event: RunEvent) => void;
 }
 
-/** The result of a command. */
-export interface FaultOutcome {
-  /** The result for people, with a line for each fault. */
-  readonly text: string;
-  /** The faults that were injected, healed or listed. */
-  readonly faults: readonly FaultFacts[];
-  /** Why the injected fault has shown no effect, if that is known. */
-  readonly hint?: string;
-  /** See `Plan.doubt` and `FaultReport.doubt`. */
-  readonly doubt?: string;
-}
-
 /** Faults that are being healed. */
 interface Lifted {
   /** The ids that were asked for, also of faults that were healed before. */
@@ -69,10 +58,10 @@ interface Lifted {
 }
 
 /** A fault that has begun. `done` resolves when its command can be answered. */
-interface Begun {
+interface Begun extends FaultReport {
   readonly active: ActiveFault;
   readonly done: Promise<Outcome>;
-  readonly doubt?: string | undefined;
+  readonly gaps: readonly string[];
 }
 
 /** If a fault shows no effect within this time, its command is answered anyway, and the supervisor keeps watching. */
@@ -128,7 +117,7 @@ export class FaultController {
   }
 
   /** Carries out a command. Resolves when the effect has been observed, or after a few seconds. */
-  async execute(command: FaultCommand): Promise<Result<FaultOutcome, string>> {
+  async execute(command: FaultCommand): Promise<Result<FaultReply, string>> {
     switch (command.type) {
       case 'list':
         return ok(this.#list());
@@ -191,13 +180,13 @@ export class FaultController {
     return this.#closing;
   }
 
-  #list(): FaultOutcome {
+  #list(): FaultReply {
     const faults = this.faults();
     const lines = faults.map(({ id, text }) => `${id}: ${text}`);
     return { text: lines.length === 0 ? 'no fault is active' : lines.join('\n'), faults };
   }
 
-  async #inject(command: Injection): Promise<Result<FaultOutcome, string>> {
+  async #inject(command: Injection): Promise<Result<FaultReply, string>> {
     const begun = await this.#turns.take(async () => {
       if (this.#closing !== null) return err('cannot inject a fault while the run is stopping');
       const participants = await this.#participants();
@@ -215,7 +204,8 @@ export class FaultController {
       return ok(await Promise.all(plans.map((plan) => this.#begin(plan, command))));
     });
     if (!begun.ok) return begun;
-    const all = begun.value.flatMap((result) => (result.ok ? [result.value.active] : []));
+    const faults = begun.value.flatMap((result) => (result.ok ? result.value : []));
+    const all = faults.map(({ active }) => active);
     const outcome = firstFailure(
       await Promise.all(begun.value.map((result) => (result.ok ? result.value.done : result))),
     );
@@ -227,12 +217,16 @@ export class FaultController {
     const described = all.map((active) => this.#describe(active));
     const hint = described.find((description) => description.hint !== null)?.hint ?? null;
     const text = described.map(({ line }) => line).join('\n');
-    const doubt = all[0]?.plan.doubt ?? begun.value.flatMap((fault) => (fault.ok ? (fault.value.doubt ?? []) : []))[0];
+    const doubt = all[0]?.plan.doubt ?? faults.find((fault) => fault.doubt !== undefined)?.doubt;
+    const gaps = faults.flatMap((fault) => fault.gaps);
+    const isPowerFailure = faults.some(({ lostWrites }) => lostWrites !== undefined);
     return ok({
       text,
       faults: all.map(({ facts }) => facts),
       ...(hint !== null && { hint }),
       ...(doubt !== undefined && { doubt }),
+      ...(gaps.length > 0 && { gaps }),
+      ...(isPowerFailure && { lostWrites: faults.flatMap(({ lostWrites = [] }) => lostWrites) }),
     });
   }
 
@@ -269,9 +263,10 @@ export class FaultController {
   async #begin(plan: FaultPlan, request: Injection): Promise<Result<Begun, string>> {
     const kind = carrierOf(plan);
     if ('steps' in kind) {
+      const gaps = kind.gaps ? await kind.gaps(plan, this.#options) : [];
       const active = this.#active.add(plan, request);
-      this.#active.injected(active);
-      return ok({ active, done: kind.lasts ? this.#proceed(active) : this.#finish(active) });
+      this.#active.injected(active, gaps);
+      return ok({ active, gaps, done: kind.lasts ? this.#proceed(active) : this.#finish(active) });
     }
     const isEffective = await kind.watch(plan, this.#options);
     const active = this.#active.add(plan, request);
@@ -281,13 +276,13 @@ export class FaultController {
       await lift([plan], this.#active.plans, this.#options);
       return applied;
     }
-    const { summary, doubt }: FaultReport = applied.value ?? {};
+    const report: FaultReport = applied.value ?? {};
     const gaps = kind.gaps ? await kind.gaps(plan, this.#options) : [];
-    this.#active.injected(active, [summary ?? [], doubt ?? [], gaps].flat());
+    this.#active.injected(active, [report.summary ?? [], report.doubt ?? [], gaps].flat());
     const polled = new AbortController();
     const observed = this.#observe(active, () => this.#poll(active, isEffective).finally(() => polled.abort()));
     const late = pause(kind.effectTimeoutMs ?? effectTimeoutMs, polled.signal);
-    return ok({ active, doubt, done: late.then(() => (polled.signal.aborted ? observed : success)) });
+    return ok({ ...report, active, gaps, done: late.then(() => (polled.signal.aborted ? observed : success)) });
   }
 
   /** Reports a fault as effective when `poll` has seen its effect. One that has hit only a stand-in is healed instead. */
@@ -367,7 +362,7 @@ export class FaultController {
     if (this.#closing === null) await this.#options.links.setLinks(composeLinks(this.#active.plans));
   }
 
-  async #heal(ids: readonly string[] | 'all'): Promise<Result<FaultOutcome, string>> {
+  async #heal(ids: readonly string[] | 'all'): Promise<Result<FaultReply, string>> {
     const lifted = await this.#turns.take(() => this.#liftChosen(ids));
     if (!lifted.ok) return lifted;
     const { known, chosen } = lifted.value;
@@ -431,7 +426,7 @@ export class FaultController {
   }
 
   /** `target` is the name of a paused process, or what `pause` called it, such as `leader`. */
-  async #resume(target: string): Promise<Result<FaultOutcome, string>> {
+  async #resume(target: string): Promise<Result<FaultReply, string>> {
     // A pause that was requested earlier may not have begun yet.
     await this.#turns.done;
     const paused = this.#active.all.filter(({ request }) => request.type === 'pause');

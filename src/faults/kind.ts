@@ -64,12 +64,12 @@ export interface Verb<C extends Command> {
   needsLeader?(command: C): boolean;
 }
 
-/** A kind as the controller sees it. Kinds are written with one of the three `define…Fault` functions. */
+/** A kind as the controller sees it. Kinds are written with one of the `define…Fault` functions. */
 export type FaultKind<C extends Command> = Definition<C, FaultTools> &
   ProcessEffects<C> &
   ClusterEffects & { readonly family: 'process' | 'link' | 'etcd'; readonly requires: Requires<C> };
 
-type Definition<C extends Command, Tools> = Verb<C> & Traits<C> & (Immediate<C, Tools> | Stepwise<C, Tools>);
+type Definition<C extends Command, Tools> = Verb<C> & Traits<C, Tools> & (Immediate<C, Tools> | Stepwise<C, Tools>);
 
 /** Defines a fault on any process of the run. */
 export function defineProcessFault<C extends Command>(
@@ -115,7 +115,7 @@ export type Harm = 'stops' | 'stops-in-turn' | 'stops-cluster' | 'slows' | 'rese
  */
 export type Sample = readonly [rank: 1 | 2 | 3, words: string, says?: string, behind?: string];
 
-export interface Traits<C extends Command> {
+export interface Traits<C extends Command, Tools> {
   /** What its targets and links must be. Lint, refusals, the search and the manual's tables follow from this. */
   readonly requires?: Requires<C>;
   /** Returns the closest fault that works where a requirement is not met, as words. */
@@ -135,7 +135,9 @@ export interface Traits<C extends Command> {
   /** If absent, the fault stops what it hits. */
   harm?(command: C): Harm;
   /** Refuses a fault that is impossible in the current state of the run, or beside the active ones. */
-  admit?(plan: Plan<C>, tools: FaultTools, active: readonly Plan[]): Outcome;
+  admit?(plan: Plan<C>, tools: Tools, active: readonly Plan[]): Outcome;
+  /** Resolves to a clause for everything that the fault misses. The clauses become a part of its text. */
+  gaps?(plan: Plan<C>, tools: Tools): Promise<readonly string[]>;
 }
 
 interface ProcessEffects<C extends Command> {
@@ -187,12 +189,10 @@ export interface Immediate<C extends Command, Tools> {
   readonly whyUnseen?: string;
   /** Returns what keeps the fault from having any effect in this run, if that is known. */
   hint?(plan: Plan<C>, tools: Tools): string | null;
-  /** Called after `apply`. Resolves to a clause for everything that the fault misses. They become a part of its text. */
-  gaps?(plan: Plan<C>, tools: Tools): Promise<readonly string[]>;
 }
 
 /** A fault that takes several steps, while other faults come and go. It observes its effect itself, and has its own time limits. */
-interface Stepwise<C extends Command, Tools> {
+export interface Stepwise<C extends Command, Tools> {
   steps(plan: Plan<C>, tools: Tools): Steps;
   /** Names what the steps change. They begin only when no fault with the same subject is being undone. */
   subject?(command: C): string;

@@ -101,7 +101,7 @@ function isSocketOf({ addresses }: Service): (socket: { readonly path: string })
 }
 
 /** Says how a process reaches a service over TCP. */
-export function tcpAdvice({ addresses: [address], env }: Service): string {
+function tcpAdvice({ addresses: [address], env }: Service): string {
   // MySQL's clients take `localhost` to mean the socket.
   const where = address && formatAddress(isLocalhost(address.host) ? { ...address, host: '127.0.0.1' } : address);
   return `use TCP, with ${where ?? 'a host and a port'} in ${env.join(' and ') || "the application's configuration"}`;

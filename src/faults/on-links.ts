@@ -1,13 +1,14 @@
+import { err } from '../base/result.ts';
 import { composeLinks } from './compose.ts';
-import type { Command, FaultKind, Immediate, Plan, Traits, Verb } from './kind.ts';
+import type { Command, FaultKind, Immediate, Plan, Stepwise, Traits, Verb } from './kind.ts';
 import type { LinkRule } from './link-backend.ts';
 import { endsOf, namesOf } from './links.ts';
 import { isAwake } from './live-state.ts';
-import { firstFailure, type LinkTools, type Outcome } from './tools.ts';
+import { firstFailure, type LinkTools, type Outcome, success } from './tools.ts';
 
 /** Defines a fault on links. Its `plan` returns the rules, and everything else is the same for all such faults. */
 export function defineLinkFault<C extends Command>(
-  kind: Verb<C> & Omit<Traits<C>, 'admit'> & Pick<Immediate<C, LinkTools>, 'whyUnseen'>,
+  kind: Verb<C> & Omit<Traits<C, LinkTools>, 'admit'> & Pick<Immediate<C, LinkTools>, 'whyUnseen'>,
 ): FaultKind<C> {
   return {
     family: 'link',
@@ -22,6 +23,22 @@ export function defineLinkFault<C extends Command>(
     apply: setLinks,
     lift: setLinks,
     ...kind,
+  };
+}
+
+/** Defines a fault on single connections or calls in the relay. It is refused while a connection bypasses the relay. */
+export function defineRelayFault<C extends Command>(
+  kind: Verb<C> & Omit<Traits<C, LinkTools>, 'admit'> & Stepwise<C, LinkTools>,
+): FaultKind<C> {
+  return {
+    ...kind,
+    family: 'link',
+    requires: ['relayed-link', ...(kind.requires ?? [])],
+    gaps,
+    admit({ links = [] }, tools) {
+      const bypass = tools.links.bypass?.(links) ?? null;
+      return bypass === null ? success : err(bypass);
+    },
   };
 }
 

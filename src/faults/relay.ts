@@ -6,7 +6,7 @@ import type { Service } from '../supervisor/services/service.ts';
 import { RelayCalls } from './calls/relay-calls.ts';
 import { directlyConnected } from './direct-connections.ts';
 import type { Link, LinkRule } from './link-backend.ts';
-import { gapsOf, tcpAdvice } from './link-gaps.ts';
+import { gapsOf } from './link-gaps.ts';
 import { endsOf, namesOf, othersThan } from './links.ts';
 import type { LiveParticipant } from './live-state.ts';
 import type { ProcessHandle } from './processes.ts';
@@ -86,17 +86,12 @@ export class Relay {
 
   /** See `LinkBackend.whyUnused`. `tapped` has the names of the processes that run under the tap. */
   whyUnused(links: readonly Link[], tapped: readonly string[]): string | null {
-    const isUsed = ({ from, to }: Link) =>
-      this.#proxy.calls.some(({ caller, server }) => [from, to].includes(caller) && [from, to].includes(server));
-    if (links.some(isUsed)) return null;
+    if (links.some(({ from, to }) => this.#hasCalled(from, to) || this.#hasCalled(to, from))) return null;
     const isTapped = tapped.some((name) => endsOf(links).includes(name));
     const service = this.#serviceOn(links);
     if (service !== undefined) {
-      const advice = [
-        `a unix socket is not hit, so ${tcpAdvice(service)}`,
-        ...(isTapped ? [] : [variableAdvice(service)]),
-      ];
-      return `no connection to ${service.name} has passed the relay: ${advice.join('; ')}`;
+      const advice = isTapped ? '' : `; ${variableAdvice(service)}`;
+      return `no connection to ${service.name} has passed the relay yet: make the application connect over TCP, not a unix socket${advice}`;
     }
     const why = isTapped
       ? 'these processes have not connected to each other over TCP'
@@ -107,12 +102,34 @@ export class Relay {
   /** See `LinkBackend.gaps`. */
   async gaps(rules: readonly LinkRule[], processes: readonly ProcessHandle[]): Promise<readonly string[]> {
     const launchers = await this.#proxy.ask('launchers');
-    const gaps = gapsOf(rules, processes, launchers.ok ? launchers.value : [], this.#services);
+    const gaps = [
+      ...gapsOf(rules, processes, launchers.ok ? launchers.value : [], this.#services),
+      ...this.#services.flatMap((service) => this.#unseenCallers(service, rules)),
+    ];
     if (this.#whyNoDrop === null || !rules.some(drops)) return gaps;
     return [
       `no packet is dropped (${this.#whyNoDrop}): bytes are held, but connect() and keep-alives succeed`,
       ...gaps,
     ];
+  }
+
+  /**
+   * Names the processes that have the relay's address for a service, but have never used it. They may read the real
+   * address from a file, and `bypass` finds only the connections that are open at the moment.
+   */
+  #unseenCallers(service: Service, links: readonly Link[]): readonly string[] {
+    const { name } = service;
+    const callers = endsOf(links.filter(({ from, to }) => from === name || to === name)).filter(
+      (caller) => this.ownServers.get(caller)?.has(name) && !this.#hasCalled(caller, name),
+    );
+    if (callers.length === 0) return [];
+    return [
+      `no connection from ${callers.join(', ')} to ${name} has passed the relay, and direct ones are not hit: ${variableAdvice(service)}`,
+    ];
+  }
+
+  #hasCalled(caller: string, server: string): boolean {
+    return this.#proxy.calls.some((call) => call.caller === caller && call.server === server);
   }
 
   /** Adds whom each process can call and whom it uses, and a participant for each caller that is not a process of the run. */

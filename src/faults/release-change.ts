@@ -1,12 +1,12 @@
-/** What `restart` and `rolling-restart` share for --etcd-version: members come back as another release of the bundled etcd. */
+/** Adds --etcd-version to the faults that restart processes: bundled members come back as another release. */
 
 import { oneOf, orElse } from '../base/json-check.ts';
 import { pollUntil } from '../base/poll-until.ts';
-import { err, ok, type Result } from '../base/result.ts';
+import { err, ok } from '../base/result.ts';
 import { parseReleaseName, type ReleaseName, releaseNames } from '../etcd/releases.ts';
-import type { FlagRequirement } from './requirements.ts';
-import { type Outcome, type ProcessTools, processCalled, success } from './tools.ts';
-import { type Flags, flagValue, flagWords, type Words } from './words.ts';
+import type { Command, FaultKind, Plan, Traits, Verb } from './kind.ts';
+import { type FaultTools, type Outcome, type ProcessTools, processCalled, success } from './tools.ts';
+import { flagValue, flagWords } from './words.ts';
 
 export interface ReleaseChange {
   /** Absent if the members stay what they are. */
@@ -15,32 +15,43 @@ export interface ReleaseChange {
 
 const startTimeoutMs = 60_000;
 
-export const releaseFlags: Flags = {
-  'etcd-version': { takes: 'value', summary: 'Come back as this version of etcd', values: releaseNames },
-};
-
-export const releaseRequirement: FlagRequirement<ReleaseChange> = {
-  flag: '--etcd-version',
-  isSet: ({ etcdVersion }) => etcdVersion !== undefined,
-  requires: ['bundled'],
-};
-
 export const releaseFields = { etcdVersion: orElse(oneOf(releaseNames), undefined) };
 
-export function releaseIn(words: Words): Result<ReleaseChange, string> {
-  const text = flagValue(words, 'etcd-version');
-  if (text === null) return ok({});
-  const release = parseReleaseName(text);
-  return release.ok ? ok({ etcdVersion: release.value }) : err(`--etcd-version ${text}: ${release.error}`);
-}
-
-export function releaseWords({ etcdVersion }: ReleaseChange): readonly string[] {
-  return flagWords({ 'etcd-version': etcdVersion ?? null });
-}
-
-/** Returns the words that follow "restarted" in the text of a fault. */
-export function releaseText({ etcdVersion }: ReleaseChange): string {
-  return etcdVersion ? ` as etcd ${etcdVersion}` : '';
+/** Defines a fault that restarts the targets of its plan. The kind itself gets only the tools for processes. */
+export function defineRestartFault<C extends Command & ReleaseChange>(
+  kind: Omit<Verb<C> & Traits<C, ProcessTools>, 'flags' | 'requires'> & {
+    restart(plan: Plan<C>, tools: ProcessTools): Promise<Outcome>;
+  },
+): FaultKind<C> {
+  return {
+    ...kind,
+    family: 'process',
+    flags: { 'etcd-version': { takes: 'value', summary: 'Come back as this version of etcd', values: releaseNames } },
+    requires: [
+      'supervised',
+      { flag: '--etcd-version', isSet: ({ etcdVersion }) => etcdVersion !== undefined, requires: ['bundled'] },
+    ],
+    onProcess: 'hinders',
+    causesExits: true,
+    parse(words) {
+      const command = kind.parse(words);
+      const text = flagValue(words, 'etcd-version');
+      if (!command.ok || text === null) return command;
+      const release = parseReleaseName(text);
+      return release.ok
+        ? ok({ ...command.value, etcdVersion: release.value })
+        : err(`--etcd-version ${text}: ${release.error}`);
+    },
+    format: (command) => [...kind.format(command), ...flagWords({ 'etcd-version': command.etcdVersion ?? null })],
+    plan(command, resolver) {
+      const plan = kind.plan(command, resolver);
+      if (!plan.ok || !command.etcdVersion) return plan;
+      return ok({ ...plan.value, text: `${plan.value.text}, as etcd ${command.etcdVersion}` });
+    },
+    steps: (plan, tools) => ({
+      begin: (signal) => restartAs(plan.command, plan.targets, () => kind.restart(plan, tools), tools, signal),
+    }),
+  };
 }
 
 /**
@@ -51,8 +62,8 @@ export async function restartAs(
   { etcdVersion }: ReleaseChange,
   names: readonly string[],
   restart: () => Promise<Outcome>,
-  tools: ProcessTools,
-  over: AbortSignal,
+  tools: FaultTools,
+  signal: AbortSignal,
 ): Promise<Outcome> {
   if (!etcdVersion) return restart();
   const changes: { readonly name: string; readonly starts: number; undo(): void }[] = [];
@@ -67,7 +78,7 @@ export async function restartAs(
     if (!restarted.ok) return restarted;
     for (const name of names) {
       const now = () => processCalled(name, tools);
-      await pollUntil(() => now().ready || now().state === 'stopped', { timeoutMs: startTimeoutMs, signal: over });
+      await pollUntil(() => now().ready || now().state === 'stopped', { timeoutMs: startTimeoutMs, signal });
       if (!now().ready) return err(`${name} is not ready as etcd ${etcdVersion}: clusterctl logs ${name} says why`);
     }
     return success;

@@ -6,6 +6,7 @@ import type { EtcdClient } from '../etcd/client/etcd-client.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
 import type { RestoreOptions, RestoreProblem } from '../server/restore/restore.ts';
+import type { FaultReply } from '../supervisor/control/protocol.ts';
 import type { CallFault } from './calls/call.ts';
 import type { Link, LinkBackend } from './link-backend.ts';
 import type { FaultProcesses, GeneratedMember, ProcessHandle } from './processes.ts';
@@ -22,12 +23,8 @@ export function firstFailure(outcomes: readonly Outcome[]): Outcome {
 
 export interface ProcessTools {
   readonly processes: FaultProcesses;
-  /** What a process can be told to do to itself. Only commands that require `bundled` may use it. */
-  readonly members: MemberBackend;
   /** Fails if the process is neither traced nor a bundled member. */
   diskOf(name: string): Result<Disk, string>;
-  /** Lets a bundled member be this release from its next start on. Returns the function that reverts the choice. */
-  chooseRelease(name: string, release: ReleaseName): Result<() => void, string>;
 }
 
 export interface LinkTools {
@@ -60,6 +57,10 @@ export interface Trigger {
 
 /** All tools. Only faults on etcd get them. */
 export interface FaultTools extends ProcessTools, LinkTools {
+  /** Only commands that require `bundled` may use it. */
+  readonly members: MemberBackend;
+  /** Sets the release of a bundled member from its next start on. Returns the function that reverts the choice. */
+  chooseRelease(name: string, release: ReleaseName): Result<() => void, string>;
   /** Returns a client of these members, which the caller has to close. */
   connect(endpoints: readonly MemberEndpoint[]): Promise<EtcdClient>;
   /** Absent unless the cluster runs elsewhere. */
@@ -112,11 +113,9 @@ export function failsCalls(rule: DiskRule | null): boolean {
   return rule !== null && (rule.error !== null || rule.isFull);
 }
 
-/** What applying a fault has revealed. Both clauses become a part of its text. */
-export interface FaultReport {
+/** What applying a fault has revealed. `summary` and `doubt` become a part of its text. */
+export interface FaultReport extends Pick<FaultReply, 'doubt' | 'lostWrites'> {
   readonly summary?: string;
-  /** Why the fault may have tested nothing. It makes a scenario inconclusive. */
-  readonly doubt?: string;
 }
 
 export type Applied = Outcome | Result<FaultReport, string>;

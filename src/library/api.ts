@@ -76,8 +76,18 @@ export interface Fault extends AsyncDisposable {
   readonly id: string;
   /** The names of the affected processes, even if the target was given as `leader`. */
   readonly targets: readonly string[];
+  /** What a power failure (`loseUnsynced`) has taken back. Absent for other faults. */
+  readonly lostWrites?: readonly LostWrites[];
   /** Undoes the fault, and resolves when its end has been observed. Does nothing if the fault is already healed. */
   heal(): Promise<void>;
+}
+
+/** The unsynced bytes that one file has lost. */
+export interface LostWrites {
+  readonly process: string;
+  /** Relative to the data folder. Null for a bundled member, which reports one total for all its files. */
+  readonly file: string | null;
+  readonly bytes: number;
 }
 
 export interface FaultOptions {

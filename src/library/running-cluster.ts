@@ -63,7 +63,7 @@ import { writtenSince } from './process-log.ts';
 import { monotonicMs, setTimeout } from './real-time.ts';
 import type { SupervisorProcess } from './supervisor-process.ts';
 import { milliseconds } from './time.ts';
-import { warn, warnOfUnknown } from './warnings.ts';
+import { warn, warnOfMisses, warnOfUnknown } from './warnings.ts';
 
 const timeoutMs = 10_000;
 /** How long the members may take to catch up before a check, or in a reset. */
@@ -83,10 +83,8 @@ export class RunningCluster implements Cluster {
   #load: Promise<CheckedLoad> | null = null;
   /** Until a load is judged, no other one may begin, because it would write to the same file. */
   #isChecking = false;
-  /** Why faults had shown no effect when they were injected, by their ids. */
-  readonly #hints = new Map<string, string>();
-  /** The ids of the faults that `all` has injected together, by the first of them. */
-  readonly #companions = new Map<string, readonly string[]>();
+  /** The response to each injection, by the id of its first fault. The target `all` injects several. */
+  readonly #injections = new Map<string, FaultReply>();
   readonly #resets = new Turns();
   /** The calls that change the cluster, until they settle. The supervisor may not know of one yet, or of its next step. */
   readonly #changes = new Activity();
@@ -238,16 +236,16 @@ export class RunningCluster implements Cluster {
 
   async during<T>(fault: Fault | Promise<Fault>, block: (fault: Fault) => T | Promise<T>): Promise<T> {
     const injected = await fault;
-    let hadEffect = true;
+    const { faults = [injected], hint, doubt, lostWrites } = this.#injections.get(injected.id) ?? {};
     try {
       const result = await block(injected);
-      const ids = this.#companions.get(injected.id) ?? [injected.id];
-      hadEffect = (await Promise.all(ids.map((id) => this.#hadEffect(id)))).every((had) => had);
-      if (hadEffect) return result;
+      // A power failure always kills its process, but that alone does not test durability.
+      if (lostWrites !== undefined && doubt !== undefined) throw new ClusterError('inconclusive', doubt);
+      const effects = await Promise.all(faults.map(({ id }) => this.#hadEffect(id)));
+      if (effects.every(Boolean)) return result;
     } finally {
       await injected.heal();
     }
-    const hint = this.#hints.get(injected.id);
     const why = hint === undefined ? '' : ` (when it began, ${hint})`;
     throw new ClusterError('inconclusive', `the fault on ${injected.targets.join(', ')} has had no effect${why}`);
   }
@@ -337,22 +335,19 @@ export class RunningCluster implements Cluster {
   }
 
   /** Returns what a command has injected as one fault, or null if it has injected nothing. */
-  #faultOf({ faults: injected, hint }: FaultReply): Fault | null {
+  #faultOf(reply: FaultReply): Fault | null {
+    const { faults: injected, lostWrites } = reply;
     const [fault] = injected;
     if (fault === undefined) return null;
-    if (hint !== undefined) this.#hints.set(fault.id, hint);
+    // `resume` returns the fault that it has healed.
+    if (!this.#injections.has(fault.id)) this.#injections.set(fault.id, reply);
     const heal = async (): Promise<void> => {
       const { faults } = await this.#execute({ type: 'list' });
       const ids = injected.map(({ id }) => id).filter((id) => faults.some((active) => active.id === id));
       if (ids.length > 0) await this.#execute({ type: 'heal', ids });
     };
-    if (injected.length > 1)
-      this.#companions.set(
-        fault.id,
-        injected.map(({ id }) => id),
-      );
     const targets = [...new Set(injected.flatMap((facts) => facts.targets))];
-    return { id: fault.id, targets, heal, [Symbol.asyncDispose]: heal };
+    return { id: fault.id, targets, ...(lostWrites && { lostWrites }), heal, [Symbol.asyncDispose]: heal };
   }
 
   async #inject(command: FaultCommand): Promise<Fault> {
@@ -419,8 +414,11 @@ export class RunningCluster implements Cluster {
 
   async #execute(command: FaultCommand): Promise<FaultReply> {
     const ask = () => this.#supervisor.ask({ command: 'fault', fault: command });
-    const { fault } = await (command.type === 'list' ? ask() : this.#changes.track(ask));
-    return fault ?? { text: '', faults: [] };
+    const { fault = { text: '', faults: [] }, status } = await (command.type === 'list'
+      ? ask()
+      : this.#changes.track(ask));
+    warnOfMisses(fault, status.services ?? []);
+    return fault;
   }
 
   /** If there are several clusters, this is about the first. */

@@ -1,5 +1,6 @@
 /** Warns the program that uses the library, in the way that Node offers: on standard error, or through `process.on('warning')`. */
 import { suggest } from '../base/suggest.ts';
+import type { FaultReply } from '../supervisor/control/protocol.ts';
 
 /** The warnings so far. A test suite may start many clusters with the same mistake, and needs only one warning. */
 const given = new Set<string>();
@@ -8,6 +9,17 @@ export function warn(message: string): void {
   if (given.has(message)) return;
   given.add(message);
   process.emitWarning(message, 'ClusterctlWarning');
+}
+
+/** Warns if a fault may test less than the program assumes, because a program does not see the text of a fault. */
+export function warnOfMisses(
+  { faults, doubt, hint, gaps = [] }: FaultReply,
+  services: readonly { readonly name: string }[],
+): void {
+  if (doubt !== undefined) warn(doubt);
+  if (!services.some(({ name }) => faults.some(({ targets }) => targets.includes(name)))) return;
+  for (const gap of gaps) warn(gap);
+  if (hint !== undefined) warn(hint);
 }
 
 /** Warns about each option that is not one of `known`. `caller` is the function that was given them. */

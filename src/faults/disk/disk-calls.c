@@ -39,8 +39,8 @@ void end_call(Call *call) {
   if (call->change == BUFFERED) stamp_file(call->file);
   else forget_file(call->file);
   struct stat status;
-  if (call->change == REWRITE && fstat(call->rewritten, &status) == 0) {
-    if (status.st_size == 0) log_rewrite(link_to(0, call->rewritten), &status);
+  if (call->change == REWRITE) {
+    if (fstat(call->rewritten, &status) == 0 && status.st_size == 0) log_rewrite(link_to(0, call->rewritten), &status);
     close(call->rewritten);
   }
   call->change = UNCHANGED;
@@ -65,7 +65,8 @@ static int check_hidden(const Call *call) {
 
 static bool inspect(const Call *call, Link link, struct stat *status) {
   if (stat(link.path, status) == 0) return true;
-  if (errno != ENOENT) check_hidden(call);
+  /* ENOENT need not mean a closed descriptor: /proc may be mounted with hidepid. */
+  check_hidden(call);
   return false;
 }
 
@@ -76,9 +77,7 @@ static int refuse_space(void) {
 
 /* Applies the faults to a sync in the data folder. */
 static int admit_sync(const Call *call) {
-  disk.calls++;
-  if (disk.holds_syncs) return HOLD;
-  if (disk.rule.delay_ms > 0 && !call->was_delayed) {
+  if (disk.holds_syncs || (disk.rule.delay_ms > 0 && !call->was_delayed)) {
     disk.delayed_syncs++;
     return HOLD;
   }
@@ -178,7 +177,7 @@ static int write_file(Call *call, int descriptor, off_t start, uint64_t length, 
   if (length > WRITE_BYTES_MAX) length = WRITE_BYTES_MAX;
   bool is_invalid = (flags & O_ACCMODE) == O_RDONLY || start < 0 || __builtin_add_overflow(start, length, &end);
   if (is_invalid || length == 0) return PROCEED;
-  disk.calls++;
+  disk.writes++;
   if (disk.rule.is_full && needs_space(link, &status, start, end)) return refuse_space();
   /* O_SYNC includes the bit of O_DSYNC. */
   if ((flags & O_DSYNC) || (options & (RWF_DSYNC | RWF_SYNC))) {
@@ -188,6 +187,17 @@ static int write_file(Call *call, int descriptor, off_t start, uint64_t length, 
   check_untraced_change(&status);
   log_write(link, &status, start, end, is_append);
   return begin_change(call, BUFFERED, &status);
+}
+
+/* Writes to a shared mapping need no system call, so the log can only report the file. */
+static int map_file(const Call *call, Link link, int protection, int flags) {
+  struct stat status;
+  if (!(protection & PROT_WRITE) || (flags & MAP_ANONYMOUS) || !inspect(call, link, &status)) return PROCEED;
+  if (status.st_nlink == 0 || !is_in_folder(link)) return PROCEED;
+  if (!disk.has_mapped) disk.writes = 0;
+  disk.has_mapped = true;
+  log_mapping(link, &status);
+  return PROCEED;
 }
 
 /* Truncation, allocation and cloning count as syncs: the log cannot take them back. */
@@ -255,6 +265,7 @@ int begin_call(Call *call) {
     case SYS_splice:
     case SYS_copy_file_range:
       return write_file(call, args[2], offset_at(call, args[3]), copy_length(call, args[0], args[1], args[4]), 0);
+    case SYS_mmap: return map_file(call, link_to(call->thread, args[4]), args[2], args[3]);
     case SYS_fsync:
     case SYS_fdatasync: return sync_file(call, first);
     case SYS_msync: return args[2] & MS_SYNC ? sync_mappings(call, args[0], args[1]) : PROCEED;

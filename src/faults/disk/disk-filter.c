@@ -2,6 +2,7 @@
 #include "disk.h"
 
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 
 #include <linux/filter.h>
@@ -13,8 +14,8 @@
 /* Skips the next `length` instructions unless the loaded value passes the test. */
 #define IF(test, value, length) BPF_JUMP(BPF_JMP | test | BPF_K, value, 0, length)
 #define STOP(value) IF(BPF_JEQ, value, 1), RETURN(SECCOMP_RET_TRACE)
-#define STOP_IF_TRUNCATING(call, flags) \
-  IF(BPF_JEQ, call, 4), LOAD(flags), IF(BPF_JSET, O_TRUNC, 1), RETURN(SECCOMP_RET_TRACE), RETURN(SECCOMP_RET_ALLOW)
+#define STOP_IF_SET(call, flags, flag) \
+  IF(BPF_JEQ, call, 4), LOAD(flags), IF(BPF_JSET, flag, 1), RETURN(SECCOMP_RET_TRACE), RETURN(SECCOMP_RET_ALLOW)
 #define REFUSE(call) IF(BPF_JEQ, call, 1), RETURN(SECCOMP_RET_ERRNO | ENOSYS)
 
 /* Filters this process and its descendants. Without a tracer, the stopped calls fail with ENOSYS. */
@@ -25,10 +26,10 @@ void install_filter(void) {
       STOP(SYS_write), STOP(SYS_writev), STOP(SYS_pwrite64), STOP(SYS_pwritev), STOP(SYS_pwritev2),
       STOP(SYS_sendfile), STOP(SYS_splice), STOP(SYS_copy_file_range),
       STOP(SYS_fsync), STOP(SYS_fdatasync), STOP(SYS_msync), STOP(SYS_syncfs), STOP(SYS_sync),
-      STOP(SYS_ftruncate), STOP(SYS_truncate), STOP(SYS_fallocate), STOP_IF_TRUNCATING(SYS_openat, args[2]),
-      STOP(SYS_renameat), STOP(SYS_renameat2), STOP(SYS_utimensat),
+      STOP(SYS_ftruncate), STOP(SYS_truncate), STOP(SYS_fallocate), STOP_IF_SET(SYS_openat, args[2], O_TRUNC),
+      STOP(SYS_renameat), STOP(SYS_renameat2), STOP(SYS_utimensat), STOP_IF_SET(SYS_mmap, args[3], MAP_SHARED),
 #ifdef __x86_64__
-      STOP(SYS_rename), STOP(SYS_creat), STOP_IF_TRUNCATING(SYS_open, args[1]),
+      STOP(SYS_rename), STOP(SYS_creat), STOP_IF_SET(SYS_open, args[1], O_TRUNC),
 #endif
       /* Asynchronous I/O would hide syncs. Most programs fall back to ordinary calls. */
       REFUSE(SYS_io_uring_setup), REFUSE(SYS_io_setup),

@@ -7,7 +7,7 @@
  *   disk-tracer --check                         fails and says why if the kernel refuses what the tracer needs
  *
  * `serve` reads Requests from standard input. A response consists of NUL-terminated records, of which the last is
- * "status CALLS DELAYED FAILED REFUSED BLINDNESS". A power failure first reports files: "lost BYTES NAME",
+ * "status WRITES DELAYED FAILED REFUSED BLINDNESS". A power failure first reports files: "lost BYTES NAME",
  * "kept REASON NAME" and "failed ERRNO NAME".
  */
 #include "disk.h"
@@ -84,7 +84,7 @@ static bool handle_request(void) {
     undo_all(request.operation == CUT_POWER_STRICTLY);
     disk.holds_syncs = false;
   }
-  printf("status %lu %lu %lu %lu %s%c", disk.calls, disk.delayed_syncs, disk.failed_syncs, disk.refused_writes,
+  printf("status %lu %lu %lu %lu %s%c", disk.writes, disk.delayed_syncs, disk.failed_syncs, disk.refused_writes,
          blindness(), '\0');
   return fflush(stdout) == 0;
 }

@@ -12,8 +12,8 @@ enum { PAGE_BYTES = 4096 };
 #ifndef PAGES_MAX
 enum { PAGES_MAX = 65536, FILES_MAX = 4000 };
 #endif
-/* The log leaves this many descriptors for inspecting calls. */
-enum { SPARE_DESCRIPTORS = 64 };
+/* The log leaves this many descriptors for inspecting calls, and for mapped files. */
+enum { SPARE_DESCRIPTORS = 64, MAPPED_MAX = 16 };
 
 typedef struct Page {
   off_t offset; /* Comes first, so that an offset is a search key. */
@@ -44,6 +44,9 @@ static File files[FILES_MAX];
 static size_t file_count, page_count;
 /* Whether a file was left out of the log. */
 static bool has_missed_files;
+/* The first files with a writable shared mapping. No sync removes one, because its mapping may be written again. */
+static struct { FileId id; int descriptor; } mapped[MAPPED_MAX];
+static size_t mapped_count;
 
 static File *find_file(FileId id) {
   for (File *file = files; file < files + file_count; file++)
@@ -150,6 +153,21 @@ void log_replacement(FileId id) {
   if (file != NULL) write_back_replacement(file);
 }
 
+/* Call this when a file gets a writable shared mapping. */
+void log_mapping(Link link, const struct stat *status) {
+  for (size_t i = 0; i < mapped_count; i++)
+    if (is_same_file(mapped[i].id, id_of(status))) return;
+  int descriptor = mapped_count < MAPPED_MAX ? open(link.path, O_PATH) : -1;
+  if (descriptor < 0) return;
+  mapped[mapped_count].id = id_of(status);
+  mapped[mapped_count++].descriptor = descriptor;
+}
+
+static void remove_mapping(size_t index) {
+  close(mapped[index].descriptor);
+  mapped[index] = mapped[--mapped_count];
+}
+
 /* Call this after a write. */
 void stamp_file(FileId id) {
   File *file = find_file(id);
@@ -169,11 +187,17 @@ void forget_file(FileId id) {
   if (file != NULL) remove_file(file);
 }
 
+static bool is_deleted(int descriptor) {
+  struct stat status;
+  return fstat(descriptor, &status) < 0 || status.st_nlink == 0;
+}
+
 /* Releases the space of deleted files. */
 void forget_deleted(void) {
-  struct stat status;
   for (size_t i = file_count; i-- > 0;)
-    if (fstat(files[i].descriptor, &status) < 0 || status.st_nlink == 0) remove_file(&files[i]);
+    if (is_deleted(files[i].descriptor)) remove_file(&files[i]);
+  for (size_t i = mapped_count; i-- > 0;)
+    if (is_deleted(mapped[i].descriptor)) remove_mapping(i);
 }
 
 void forget_all(void) {
@@ -199,7 +223,9 @@ static off_t restore(const File *file, int writable, off_t length) {
     char present[PAGE_BYTES];
     ssize_t size = pread(file->descriptor, present, page->size, page->offset), changed = 0;
     for (ssize_t i = 0; i < size; i++) changed += present[i] != page->image[i];
-    if (size < 0 || (changed > 0 && pwrite(writable, page->image, size, page->offset) != size)) return -1;
+    if (size < 0) return -1;
+    errno = ENOSPC; /* A short write sets no errno. */
+    if (changed > 0 && pwrite(writable, page->image, size, page->offset) != size) return -1;
     lost += changed;
   }
   return lost;
@@ -256,6 +282,10 @@ static void undo_file(File *file, bool is_strict) {
 void undo_all(bool is_strict) {
   forget_deleted();
   find_relinked_files();
+  for (char path[PATH_MAX]; mapped_count > 0; remove_mapping(0)) {
+    const char *name = name_in_folder(link_to(0, mapped[0].descriptor), path);
+    if (name != NULL) printf("kept mapped %s%c", name, '\0');
+  }
   for (File *file = files; file < files + file_count; file++) undo_file(file, is_strict);
   if (has_missed_files) printf("kept limit %c", '\0');
   forget_all();

@@ -58,6 +58,7 @@ int open_path(pid_t thread, int folder, uint64_t address, int flags);
 void log_write(Link link, const struct stat *status, off_t start, off_t end, bool is_append);
 void log_rewrite(Link link, const struct stat *status);
 void log_replacement(FileId id);
+void log_mapping(Link link, const struct stat *status);
 void stamp_file(FileId id);
 void check_stamp(const struct stat *status);
 void forget_file(FileId id);
@@ -71,8 +72,11 @@ typedef struct {
   Rule rule;
   /* A power failure is imminent, so no sync completes. */
   bool holds_syncs;
-  /* Counts the writes and syncs in the folder, and those that each part of the rule has hit. */
-  unsigned long calls, delayed_syncs, failed_syncs, refused_writes;
+  /* Counts the writes in the folder. The first writable mapping resets it: earlier writes only prepare the files. */
+  unsigned long writes;
+  bool has_mapped;
+  /* Counts the calls that each part of the rule has hit. */
+  unsigned long delayed_syncs, failed_syncs, refused_writes;
   /* Why a sync may have gone unseen, or NULL. */
   const char *blindness;
 } Disk;

@@ -13,6 +13,7 @@ import {
   success,
 } from '../tools.ts';
 import { findUntracedWriter, locateDataFolder } from './folder.ts';
+import type { TracerResponse } from './protocol.ts';
 import { blindBecause, describeFailures, describeLoss, fileName } from './report.ts';
 import type { DiskTracer } from './tracer.ts';
 
@@ -37,7 +38,7 @@ export function memberDisk(name: string, members: MemberBackend, processes: Faul
       if (!lost.ok) return lost;
       await processes.kill(name);
       processes.note(name, `${lost.value} bytes were not synced, and are lost`);
-      return success;
+      return ok({ lostWrites: lost.value === 0 ? [] : [{ process: name, file: null, bytes: lost.value }] });
     },
   };
 }
@@ -58,6 +59,17 @@ export function tracedDisk(name: string, tracer: DiskTracer, stateDir: string, p
     if (!status.ok) return status;
     const { blindness } = status.value;
     return blindness === null ? success : err(unseenSyncs(blindBecause[blindness]));
+  }
+
+  function doubtAbout(response: TracerResponse): string | undefined {
+    const { writes, blindness, failed, kept } = response;
+    if (blindness !== null) return `the tracer ${unseenSyncs(blindBecause[blindness])}: use a plain kill`;
+    if (failed.length > 0)
+      return `cannot take back writes to ${describeFailures(response)}: check permissions and free space`;
+    if (writes > 0) return undefined;
+    return kept.some(({ reason }) => reason === 'mapped')
+      ? `${name} writes only through mmap, so the power failure cannot reveal a missing sync: turn off mmap in ${name}, or use a plain kill`
+      : `${name} has not written to ${tracer.folder}: check its data setting`;
   }
 
   return {
@@ -88,14 +100,11 @@ export function tracedDisk(name: string, tracer: DiskTracer, stateDir: string, p
       const release = processes.hold();
       // The supervisor kills first, so that it does not take the exit for a crash.
       const [, cut] = await Promise.all([processes.kill(name), tracer.cutPower(isStrict)]).finally(release);
-      if (!cut.ok) return ok({ doubt: `the power failure of ${name} is incomplete: ${cut.error}` });
+      if (!cut.ok) return ok({ lostWrites: [], doubt: `the power failure of ${name} is incomplete: ${cut.error}` });
       const { summary, lines } = describeLoss(cut.value);
       for (const line of lines) processes.note(name, line);
-      const { calls, blindness, failed } = cut.value;
-      if (blindness !== null) return ok({ summary, doubt: `the tracer ${unseenSyncs(blindBecause[blindness])}` });
-      if (failed.length > 0) return ok({ summary, doubt: `cannot take back writes to ${describeFailures(cut.value)}` });
-      if (calls > 0) return ok({ summary });
-      return ok({ summary, doubt: `${name} has not written to ${tracer.folder}: check its data setting` });
+      const lostWrites = cut.value.lost.map((loss) => ({ process: name, ...loss }));
+      return ok({ summary, lostWrites, doubt: doubtAbout(cut.value) });
     },
   };
 }

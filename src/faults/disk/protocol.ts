@@ -11,14 +11,14 @@ const blindnesses = ['hidden', '32-bit', 'synchronous'] as const;
 /** Why the tracer cannot know of every sync. */
 export type Blindness = (typeof blindnesses)[number];
 
-const keptReasons = ['replaced', 'untraced', 'linked', 'synchronous', 'limit'] as const;
+const keptReasons = ['mapped', 'replaced', 'untraced', 'linked', 'synchronous', 'limit'] as const;
 /** Why unsynced writes have survived a power failure. */
 export type KeptReason = (typeof keptReasons)[number];
 
 /** Files are relative to the data folder. The lists are empty except after a power failure. */
 export interface TracerResponse {
-  /** Rises with each write and sync in the data folder. */
-  readonly calls: number;
+  /** The write calls in the data folder. The first writable mapping of a file resets the count. */
+  readonly writes: number;
   readonly delayedSyncs: number;
   readonly failedSyncs: number;
   /** The calls that a full disk has refused. */
@@ -42,14 +42,14 @@ export function endsResponse(record: string): boolean {
 }
 
 export function decodeResponse(records: readonly string[]): TracerResponse {
-  const [, calls, delayed, failed, refused, blindness] = records.at(-1)?.split(' ') ?? [];
+  const [, writes, delayed, failed, refused, blindness] = records.at(-1)?.split(' ') ?? [];
   const filesOf = (type: string) =>
     records.flatMap((record) => {
       const [found, value, ...name] = record.split(' ');
       return found === type ? { file: name.join(' '), value } : [];
     });
   return {
-    calls: Number(calls),
+    writes: Number(writes),
     delayedSyncs: Number(delayed),
     failedSyncs: Number(failed),
     refusedWrites: Number(refused),

@@ -6,6 +6,7 @@ import type { Blindness, KeptReason, TracerResponse } from './protocol.ts';
 const filesMax = 3;
 
 const keptBecause: Readonly<Record<KeptReason, string>> = {
+  mapped: 'writes through mmap cannot be taken back, and are not tested',
   replaced: 'it replaced another file: see --strict',
   untraced: 'changed through mmap or by another process',
   linked: 'it has another hard link',

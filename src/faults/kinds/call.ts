@@ -2,14 +2,13 @@
 import { ok } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { type CallCommand, callFields, callFlags, callText, callWords, parseCall } from '../calls/call-words.ts';
-import type { FaultKind } from '../kind.ts';
 import { retargetLinks } from '../link-words.ts';
 import { hitBy, rulesOn, specifiedLinks } from '../links.ts';
+import { defineRelayFault } from '../on-links.ts';
 import { relayOf } from '../tools.ts';
 
-export const call: FaultKind<CallCommand> = {
+export const call = defineRelayFault<CallCommand>({
   type: 'call',
-  family: 'link',
   usage: 'call FLAGS',
   summary: 'Fail single calls on a link',
   example: "call --link 'web>db' --match commit --lose-response",
@@ -28,7 +27,6 @@ export const call: FaultKind<CallCommand> = {
   // The sweep aims these at the calls of actions.
   samples: [],
   harm: ({ effect }) => (effect.type === 'late' ? 'slows' : 'resets'),
-  requires: ['relayed-link'],
   plan(command, resolver) {
     const chosen = specifiedLinks(command.links, resolver);
     if (!chosen.ok) return chosen;
@@ -41,4 +39,4 @@ export const call: FaultKind<CallCommand> = {
     });
   },
   steps: ({ command, links = [] }, tools) => relayOf(tools).calls.steps(command, links),
-};
+});

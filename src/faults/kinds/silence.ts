@@ -1,7 +1,6 @@
 /** Makes the open connections on links drop all packets for good, as after a fail-over or a NAT timeout. */
 import { pollUntil } from '../../base/poll-until.ts';
 import { err } from '../../base/result.ts';
-import type { FaultKind } from '../kind.ts';
 import {
   type LinkScope,
   messagesRequirement,
@@ -12,13 +11,13 @@ import {
   withScope,
 } from '../link-words.ts';
 import { planInScope } from '../links.ts';
+import { defineRelayFault } from '../on-links.ts';
 import { relayOf, success } from '../tools.ts';
 
 const connectionTimeoutMs = 3_000;
 
-export const silence: FaultKind<LinkScope & { readonly type: 'silence' }> = {
+export const silence = defineRelayFault<LinkScope & { readonly type: 'silence' }>({
   type: 'silence',
-  family: 'link',
   usage: 'silence',
   summary: 'Silence open connections, while new ones work',
   example: 'silence --link web=db',
@@ -33,15 +32,13 @@ export const silence: FaultKind<LinkScope & { readonly type: 'silence' }> = {
   retarget: retargetScope,
   samples: [[1, '--link CALLER=SERVER', "CALLER's open connections to SERVER go silent"]],
   harm: () => 'resets',
-  requires: ['relayed-link', messagesRequirement],
+  requires: [messagesRequirement],
   plan: (command, resolver) => planInScope(command, resolver, {}, 'open connections go silent for good'),
   steps: ({ links = [] }, tools) => ({
     async begin(signal) {
-      const bypass = tools.links.bypass?.(links) ?? null;
-      if (bypass !== null) return err(bypass);
       const isHit = await pollUntil(() => relayOf(tools).silence(links), { timeoutMs: connectionTimeoutMs, signal });
       const reason = tools.links.whyUnused?.(links) ?? 'the processes keep none open on these links';
       return isHit ? success : err(`no open connection: ${reason}`);
     },
   }),
-};
+});

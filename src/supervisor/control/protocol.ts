@@ -94,6 +94,12 @@ export type FaultRequest =
 
 /** The result of a fault request. */
 export interface FaultReply {
+  /** Why the injected fault may have tested nothing, or the wrong process. It makes a scenario inconclusive. */
+  readonly doubt?: string | undefined;
+  /** The traffic that a fault on links may miss. `text` includes these clauses. */
+  readonly gaps?: readonly string[];
+  /** What a power failure has taken back. `file` is null for a bundled member, which reports only a total. */
+  readonly lostWrites?: readonly { readonly process: string; readonly file: string | null; readonly bytes: number }[];
   /** Why the injected fault has shown no effect, if that is known. */
   readonly hint?: string;
   /** The result for people, with a line for each fault. */

@@ -7,9 +7,9 @@ import type { StepContext } from '../../../src/chaos/runner/step-context.ts';
 import { StepRunner } from '../../../src/chaos/runner/steps.ts';
 import type { PlannedStep } from '../../../src/chaos/scenario/schedule.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
-import type { FaultOutcome } from '../../../src/faults/controller.ts';
 import { formatFault } from '../../../src/faults/parse.ts';
 import type { FaultCommand } from '../../../src/faults/table.ts';
+import type { FaultReply } from '../../../src/supervisor/control/protocol.ts';
 import type { FaultFacts } from '../../../src/supervisor/observe/model.ts';
 import { faultOf } from '../../support/fault-words.ts';
 
@@ -38,7 +38,7 @@ const fault: FaultFacts = {
 };
 
 /** Carries out the alarm, in a cluster that lacks a quorum to disarm it until everything is healed. `healAll` does that. */
-async function afterAlarm(healAll: () => Promise<Result<FaultOutcome, string>>): Promise<StepRunner> {
+async function afterAlarm(healAll: () => Promise<Result<FaultReply, string>>): Promise<StepRunner> {
   const active = new Set<FaultFacts>();
   let healed = () => {};
   const isHealed = new Promise<void>((resolve) => {

@@ -7,6 +7,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { readProc, readStatus } from '../../../src/base/system/proc.ts';
 import type { RunStatus } from '../../../src/supervisor/control/protocol.ts';
 import { runPage } from '../../manual/run-page.ts';
+import { FaultRun } from '../../support/fault-run.ts';
 import { whyNoTap } from '../../support/tap.ts';
 import { until } from '../../support/until.ts';
 
@@ -14,6 +15,9 @@ const program = join(import.meta.dirname, '../../../bin/clusterctl');
 /** Leaves 5 unsynced bytes in `journal`, and then syncs another file until that fails. */
 const store = `mkdir -p "$1" && cd "$1" && echo kept >> journal && sync journal && echo lost >> journal || exit 1
 touch idle; echo written; while sync idle; do sleep 0.1; done; exit 1`;
+const mapper = `import mmap, os, sys, time
+os.makedirs(sys.argv[1], exist_ok=True); fd = os.open(sys.argv[1] + '/pages', os.O_RDWR | os.O_CREAT)
+os.write(fd, b'old'); os.fsync(fd); mmap.mmap(fd, 0)[:] = b'new'; print('written'); time.sleep(600)`;
 const command = 'sh store.sh "$CLUSTERCTL_STATE_DIR/$PS"';
 const ready = { log: 'written' };
 const settings = { data: '$CLUSTERCTL_STATE_DIR/$PS', ready };
@@ -36,6 +40,7 @@ function project(procfile: string, processes: object) {
     rmSync(cwd, { recursive: true });
   });
   return {
+    cwd,
     run,
     write,
     start: (flags = '--disks') => run(`start --detach --exit-on-stop=false --set-ports=false ${flags}`.trim()),
@@ -83,6 +88,20 @@ describe.skipIf(whyNoTap !== null)(`disk faults on any process${whyNoTap ?? ''}`
     const { run, write } = project(`db: ${command}`, { db: { ready, data: '$CLUSTERCTL_STATE_DIR/typo' } });
     write('disk.yaml', '{ cluster: { procfile: Procfile }, steps: [{ fault: kill db --lose-unsynced, for: 100ms }] }');
     expect(await run('chaos run disk.yaml', 3)).toContain('db has not written to');
+  });
+
+  it('report the lost writes to the library, and are inconclusive if all writes go through mmap', async () => {
+    const { cwd, write } = project('', { db: settings, mapper: settings });
+    write('Procfile', `db: cd ${cwd} && ${command}\nmapper: python3 -u ${cwd}/mapper.py "$CLUSTERCTL_STATE_DIR/$PS"`);
+    write('mapper.py', mapper);
+    await using run = await FaultRun.start({ procfile: join(cwd, 'Procfile'), disks: true });
+    const cutPower = (name: string) =>
+      run.cluster.during(run.cluster.kill(name, { loseUnsynced: true }), ({ lostWrites }) => lostWrites);
+    expect(await cutPower('db')).toEqual([{ process: 'db', file: 'journal', bytes: 5 }]);
+    await expect(cutPower('mapper')).rejects.toMatchObject({
+      code: 'inconclusive',
+      message: expect.stringContaining('mapper writes only through mmap'),
+    });
   });
 
   it('are not reported as effective because another disk fault is', async () => {

@@ -1,5 +1,5 @@
 /** Faults on the links to a server outside the run, under the tap where there is one, and without it. */
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { echoProject, echoService } from '../../support/echo-service.ts';
 import { FaultRun } from '../../support/fault-run.ts';
 import { whyNoTap } from '../../support/tap.ts';
@@ -26,6 +26,16 @@ it.each(whyNoTap === null ? ['on', 'off'] : ['off'])(
       await run.inject(...line.split(' '));
       await run.cluster.heal();
     }
+    for (const line of ["call --link 'web>db' --lose-response", 'silence --link web=db']) {
+      const healedMs = Date.now();
+      await until(() => db.heard('web', healedMs));
+      await run.cluster.during(run.cluster.fault(line), () =>
+        until(async () => (await run.status()).faults?.length === 0),
+      );
+    }
+    const silencedMs = Date.now();
+    await until(() => db.heard('worker', silencedMs + 200));
+    expect(db.heard('web', silencedMs)).toBe(false);
     await run.cluster.partition({ isolate: 'db' }, { mode: 'refuse' });
     await until(() => run.log('worker').includes('ECONNREFUSED'));
 
@@ -36,3 +46,23 @@ it.each(whyNoTap === null ? ['on', 'off'] : ['off'])(
     expect(JSON.stringify(status)).not.toContain('hunter2');
   },
 );
+
+it('without the tap, a fault reports a process that does not read the address from the variable', async () => {
+  const db = await echoService();
+  const url = `postgres://127.0.0.1:${db.port}`;
+  const procfile = echoProject(`services: { db: { env: UNUSED_URL } }`);
+  const env = { CLUSTERCTL_TAP: 'off', DB_URL: url, UNUSED_URL: url };
+  const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  onTestFinished(() => emitWarning.mockRestore());
+  await using run = await FaultRun.start({ procfile, links: true, env });
+  await until(() => db.heard('web', 0));
+  const call = "call --link 'web>db' --lose-response";
+  for (const line of [call, 'silence --link web=db'])
+    await expect(run.cluster.fault(line)).rejects.toThrow('must take the address from UNUSED_URL');
+
+  // Short-lived connections are not open when the fault looks for them.
+  db.close();
+  await until(() => run.log('web').includes('ECONNREFUSED'));
+  await expect(run.cluster.during(run.cluster.fault(call), () => {})).rejects.toMatchObject({ code: 'inconclusive' });
+  expect(emitWarning.mock.lastCall?.[0]).toContain('no connection from web to db has passed the relay');
+});

@@ -55,7 +55,7 @@ threading.Thread(target=os.execv, args=['echo', ['echo', 'executed']]).start(); 
     });
 
     it('releases deleted files', async () => {
-      await folder.run(`os.write(opened('f'), b'x'); os.unlink('f')`);
+      await folder.run(`fd = opened('f'); os.write(fd, b'x'); mmap.mmap(fd, 0); os.unlink('f')`);
       await until(() => !filesOf(folder.tracer.pid ?? 0).some((file) => file.startsWith(folder.root)));
     });
 
@@ -122,7 +122,7 @@ for slot in range(3):
     it('takes back a write whose sync is held', async () => {
       await folder.tracer.holdSyncs();
       const running = await folder.start(`synced('f', b'x'); print('acknowledged')`);
-      await until(async () => (await responseOf(folder.tracer.status())).calls === 2);
+      await until(async () => (await responseOf(folder.tracer.status())).delayedSyncs === 1);
       await folder.cutPower();
       expect([folder.read('f'), await running.lines()]).toEqual(['', []]);
     });
@@ -194,6 +194,21 @@ for slot in range(3):
       await folder.run(append('x'.repeat(further)));
       expect((await folder.cutPower()).kept).toEqual([{ file: 'f', reason: 'untraced' }]);
       expect(folder.read('f')).toBe('own foreign');
+    });
+
+    it.each([
+      ['only through mmap', '', 0],
+      ['through mmap and write', `synced('log', b'x'); mmap.mmap(fd, 0)`, 1],
+    ])('reports the mapped file of a program that writes %s', async (_, code, writes) => {
+      await folder.run(`fd = synced('f', b'old'); mmap.mmap(fd, 0)[:] = b'new'; os.rename('f', 'g'); ${code}`);
+      expect(await folder.cutPower()).toMatchObject({ writes, lost: [], kept: [{ file: 'g', reason: 'mapped' }] });
+    });
+
+    it('ignores mappings that cannot change the folder', async () => {
+      await folder.run(`
+fd = synced('f', b'old'); mmap.mmap(fd, 0, prot=mmap.PROT_READ); mmap.mmap(fd, 0, mmap.MAP_PRIVATE)
+mmap.mmap(-1, 1); mmap.mmap(synced('../outside', b'old'), 0)`);
+      expect(await folder.cutPower()).toMatchObject({ writes: 1, kept: [] });
     });
 
     it('takes nothing back from a hidden process', async () => {
