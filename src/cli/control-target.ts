@@ -32,6 +32,8 @@ export type TargetValues = Values<typeof targetFlags>;
 /** The flags that name a run, without those that reach it over TCP. */
 type RunName = Omit<TargetValues, 'control-tcp' | 'control-token-file'>;
 
+export const notResponding = 'the supervisor does not respond: if it is suspended (Ctrl-Z), resume it with fg';
+
 export interface ControlTarget {
   readonly address: ControlAddress;
   readonly status: RunStatus;
@@ -55,8 +57,7 @@ export async function findSupervisorToShow(flags: TargetValues): Promise<Result<
   const found = await search(flags);
   if (found.type === 'found') return ok(found.target);
   const [only] = found.others;
-  const isClear =
-    !isChosen(flags) && !existsSync(resolve(projectFolder(), procfileOf(runOptions(flags)))) && !(await mayRun(flags));
+  const isClear = !isChosen(flags) && !existsSync(resolve(projectFolder(), procfileOf(runOptions(flags))));
   if (only === undefined || found.others.length > 1 || !isClear) return err(found.problem);
   complain(`nothing runs here: showing ${only.status.source} (process ${only.status.pid})`);
   return ok(only);
@@ -94,6 +95,7 @@ async function search(flags: TargetValues): Promise<Search> {
   if (here !== null) return { type: 'found', target: here };
   const several = await severalRunsProblem(flags);
   if (several !== null) return missing(several);
+  if (await mayRun(flags)) return missing(notResponding);
   const all = await Promise.all(filesIn(folder.value, '.sock').map(targetAt));
   const others = all.filter((target) => target !== null);
   const list = others.map(({ status }) => `\n  ${wordsFor(status.source)}   (process ${status.pid})`).join('');

@@ -1,5 +1,6 @@
 /** The screen of a run: lines on standard output, or the dashboard, which buffers the lines until it closes. */
 
+import { counted } from '../base/english.ts';
 import { messageOf } from '../base/thrown.ts';
 import { noOutput } from '../run/headless.ts';
 import type { Run } from '../run/run.ts';
@@ -20,7 +21,7 @@ import { RunLoad } from './dashboard-load.ts';
 import type { DashboardSettings } from './dashboard-settings.ts';
 import { lastWords, watchFailures } from './last-words.ts';
 
-/** How many lines of the log are left on the screen if the dashboard closes without anybody having asked for that. */
+/** How many lines of the log are left on the screen if the dashboard closes unexpectedly. */
 const linesLeft = 10;
 /** How many messages on standard error are kept to be shown afterwards. */
 const messagesMax = 100;
@@ -96,7 +97,7 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
       try {
         ui = await (await import('./load-dashboard.ts')).loadDashboard();
       } catch (error) {
-        complain(`no dashboard, lines instead: ${messageOf(error)}`);
+        complain(`cannot load the dashboard, so lines are printed instead: ${messageOf(error)}`);
         close();
         return;
       }
@@ -183,9 +184,9 @@ export function summaryOf(
   const gaps = changes.flatMap((event) => (event.downtimeMs === null ? [] : [event.downtimeMs]));
   const faults = events.filter((event) => event.type === 'fault-injected').length;
   const parts = [`ran ${durationText(Date.now() - startedMs)}`];
-  if (changes.length > 0) parts.push(`${changes.length} ${changes.length === 1 ? 'leadership' : 'leaderships'}`);
+  if (changes.length > 0) parts.push(counted(changes.length, 'leadership'));
   if (gaps.length > 0) parts.push(`at most ${durationText(Math.max(...gaps))} without a leader`);
-  if (faults > 0) parts.push(`${faults} ${faults === 1 ? 'fault' : 'faults'}`);
+  if (faults > 0) parts.push(counted(faults, 'fault'));
   return `clusterctl: ${parts.join(', ')}\n${logs === null ? '' : `${logs} shows the output of the processes\n`}`;
 }
 

@@ -21,7 +21,14 @@ import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import { etcdHealth } from '../../supervisor/ready/attempt.ts';
 import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
-import { type ControlTarget, findSupervisor, isCalled, mayRun, processNames } from '../control-target.ts';
+import {
+  type ControlTarget,
+  findSupervisor,
+  isCalled,
+  mayRun,
+  notResponding,
+  processNames,
+} from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
 import { choiceFlag, type Values } from '../flags.ts';
 import { noCluster } from '../observed-run.ts';
@@ -93,9 +100,7 @@ async function notYet(given: readonly string[], flags: OwnValues, goal: Goal): P
   if (!target.ok) {
     if (flags.for !== 'exit') return { type: 'later', reason: target.error };
     const mayBeAlive = goal.isConnected || (await mayRun(flags));
-    return mayBeAlive
-      ? { type: 'later', reason: 'the supervisor does not answer: if it is suspended, resume it with fg' }
-      : null;
+    return mayBeAlive ? { type: 'later', reason: notResponding } : null;
   }
   const { status, address } = target.value;
   goal.source ??= status.source;
@@ -151,7 +156,7 @@ function serviceDown(names: readonly string[], { services = [] }: RunStatus): Mi
 /** A plain status may still list a service as up that has gone down. */
 async function serviceDownNow(names: readonly string[], address: ControlAddress): Promise<Missing> {
   const reply = await askSupervisor(address, { command: 'ports' });
-  return reply?.ok ? serviceDown(names, reply.status) : { type: 'later', reason: 'the supervisor does not answer' };
+  return reply?.ok ? serviceDown(names, reply.status) : { type: 'later', reason: notResponding };
 }
 
 function unknownName(names: readonly string[], { processes }: RunStatus): Missing {

@@ -190,7 +190,7 @@ describe('clusterctl run, from another terminal', () => {
     first.child.kill('SIGSTOP');
     const [, complaint, code] = await command(['run', 'list']);
     first.child.kill('SIGCONT');
-    expect([complaint, code]).toEqual([expect.stringContaining('no supervisor runs'), 1]);
+    expect([complaint, code]).toEqual([expect.stringContaining('does not respond: if it is suspended'), 1]);
   });
 
   it('has no socket if none is wanted', async () => {
