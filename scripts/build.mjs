@@ -42,7 +42,7 @@ const late = {
   chaos: 'src/cli/commands/chaos-table.ts',
   recording: 'src/chaos/recording/read.ts',
   'fault-line': 'src/library/fault-line.ts',
-  judge: 'src/chaos/runner/judge.ts',
+  'history-checks': 'src/chaos/runner/history-checks.ts',
   'go-yaml': 'src/base/files/go-yaml.ts',
   'file-watch': 'src/supervisor/watch/file-watch.ts',
   'terminal-screen': 'src/supervisor/process/terminal-screen.ts',
