@@ -102,7 +102,8 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     const bundled = this.supports(name);
     if (!bundled.ok) return bundled;
     const reply = await askMember(this.#process(name)?.adminSocket ?? '', { op: 'lose-power' }, powerTimeoutMs);
-    if (reply.type !== 'answer') return err(`${name} does not answer: leave out --lose-unsynced`);
+    if (reply.type !== 'answer')
+      return err(`${name} does not respond on its admin socket: wait until it is ready, or leave out --lose-unsynced`);
     return reply.answer.ok ? ok(reply.answer.lostBytes ?? 0) : err(reply.answer.error);
   }
 
@@ -235,7 +236,9 @@ export class AdminBackend implements LinkBackend, MemberBackend {
         // The next command is sent even if it is the same.
         if (!isSure) this.#sent.set(kind, '');
         if (reply.type === 'silent' && now !== undefined && isAwake(now))
-          return err(`${name} did not confirm within ${answerTimeoutMs / 1000} s`);
+          return err(
+            `${name} did not confirm the fault within ${answerTimeoutMs / 1000} s: see clusterctl logs ${name}`,
+          );
         return reply.type === 'answer' && !reply.answer.ok ? err(`${name}: ${reply.answer.error}`) : success;
       }),
     );

@@ -31,7 +31,9 @@ export function planFaults(
   if (!commands.ok) return commands;
   const plans = commands.value.map((single) => planFault(single, processes, random));
   const possible = plans.flatMap((plan) => (plan.ok ? [plan.value] : []));
-  return possible.length > 0 ? ok(possible) : (plans.find((plan) => !plan.ok) ?? err('no process is running'));
+  return possible.length > 0
+    ? ok(possible)
+    : (plans.find((plan) => !plan.ok) ?? err('no process is running: start one, or heal the active faults'));
 }
 
 function onEach(

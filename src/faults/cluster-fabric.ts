@@ -74,9 +74,12 @@ export class ClusterFabric {
     if (this.#socks === null) return ok(undefined);
     const [source, target] = [this.#members.get(from), this.#members.get(to)];
     if (source === undefined || target === undefined) {
-      return err(`the fabric knows no member ${source === undefined ? from : to}`);
+      return err(
+        `${source === undefined ? from : to} does not use the fault fabric: name members of one generated cluster`,
+      );
     }
-    if (from === to || source !== target) return err(`there is no link from ${from} to ${to}`);
+    if (from === to || source !== target)
+      return err(`there is no link from ${from} to ${to}: name two members of the same cluster`);
     return ok(undefined);
   }
 

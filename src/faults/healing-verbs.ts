@@ -25,7 +25,7 @@ export const heal: Verb<{ readonly type: 'heal'; readonly ids: readonly string[]
   fields: { ids: (value, at) => (value === 'all' ? ok(value) : listOf(text(/./, 'the id of a fault'))(value, at)) },
   parse({ operands, flags }) {
     const ids = [...new Set(operands)];
-    if (flags.has('all') && ids.length > 0) return err('--all takes no ids');
+    if (flags.has('all') && ids.length > 0) return err('--all cannot be used with fault ids: pass one or the other');
     if (flags.has('all') || (ids.length === 1 && ids[0] === 'all')) return ok({ type: 'heal', ids: 'all' });
     return ids.length === 0 ? err('missing fault id: use heal f1, or heal --all') : ok({ type: 'heal', ids });
   },

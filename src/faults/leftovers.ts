@@ -20,7 +20,7 @@ export async function settleLeftovers(
   for (const { name, dataDir } of members) {
     const alarm = readAlarmNote(dataDir);
     if (alarm === null) continue;
-    processes.note(name, 'the last run has ended with an alarm of this member: disarming it');
+    processes.note(name, 'the last run left an alarm on this member: disarming it');
     const isDisarmed = () =>
       disarmAll(name, alarm, tools).then(
         () => true,
@@ -36,6 +36,6 @@ export async function settleLeftovers(
     if (!(await pollUntil(hasOther, { timeoutMs, signal: over }))) return;
     processes.note(name, 'the last run has ended while this member was removed: replacing it');
     const replaced = await replace(name);
-    if (!replaced.ok) processes.note(name, `it has not been replaced: use clusterctl fault replace ${name}`);
+    if (!replaced.ok) processes.note(name, `${name} could not be replaced: use clusterctl fault replace ${name}`);
   }
 }

@@ -86,7 +86,7 @@ export function peersOf(
   if (other === undefined) return ok(namesOf(cluster));
   return group.some(isTapped)
     ? ok(namesOf(resolver.everybody))
-    : err(`${first?.name} and ${other.name} are members of different clusters`);
+    : err(`${first?.name} and ${other.name} are members of different clusters: name members of the same cluster`);
 }
 
 /** Returns the rules for the links that exist, and marks those that the relay carries. Members under the tap have no other way. */
@@ -105,7 +105,7 @@ function isTapped({ relay }: LiveParticipant): boolean {
   return relay?.isTapped === true;
 }
 
-export const noLinks = err('a cluster of one member has no links');
+export const noLinks = err('a cluster of one member has no links: start it with --members 3');
 
 export function specifiedLinks(
   specs: readonly LinkSpec[],
@@ -134,13 +134,16 @@ function linkBetween(a: LiveParticipant, b: LiveParticipant, resolver: TargetRes
   const [from, to] = [a.name, b.name];
   if (isEtcd(a) && isEtcd(b)) {
     if (resolver.clusterOf(from).includes(b)) return ok({ from, to });
-    if (!areRelayed(a, b)) return err(`${from} and ${to} are members of different clusters`);
+    if (!areRelayed(a, b))
+      return err(`${from} and ${to} are members of different clusters: name members of the same cluster`);
   }
   if (a.isService && b.isService) return err(`${from} and ${to} both run outside the run: name a process at one end`);
   if (a.relay === undefined) return withoutRelay(isEtcd(a) ? to : from);
   return areRelayed(a, b)
     ? ok({ from, to, isRelayed: true })
-    : err(`${from} and ${to} have no link: neither has an address for the other in its CLUSTERCTL_ variables`);
+    : err(
+        `${from} and ${to} have no link through the relay: without the tap, one must connect to the other through CLUSTERCTL_PORT_NAME`,
+      );
 }
 
 /** All links of what a target means. */

@@ -12,7 +12,7 @@ export type Damage = (typeof damages)[number];
 /** Leaves a record at the end of the log of which only the first sector was written. Nothing that was complete is lost. */
 export async function tearWal(dataDir: string): Promise<Result<void, string>> {
   const path = await newest(join(dataDir, 'member', 'wal'), '.wal');
-  if (path === null) return err('it has no log yet');
+  if (path === null) return err('the member has no write-ahead log yet: start it once first');
   const { end } = await recordsIn(path);
   const file = await open(path, 'r+');
   try {
@@ -47,7 +47,7 @@ async function changesFor(dataDir: string, what: Damage): Promise<Result<readonl
     case 'wal': {
       const path = await newest(join(member, 'wal'), '.wal');
       const record = path === null ? null : (await recordsIn(path)).middle;
-      if (path === null || record === null) return err('its log has no records yet');
+      if (path === null || record === null) return err('the write-ahead log has no records yet: write a key first');
       // The member may cut off the log, so it gets a copy.
       return ok([{ type: 'moved', from: path, to: join(takenAway(dataDir), 'wal'), damagedAt: record.last }]);
     }
@@ -59,7 +59,7 @@ async function changesFor(dataDir: string, what: Damage): Promise<Result<readonl
     case 'snapshot': {
       const path = await newest(join(member, 'snap'), '.snap');
       return path === null
-        ? err('it has no snapshot file yet: etcd writes one after --snapshot-count entries')
+        ? err('the member has no snapshot file yet: etcd writes one after --snapshot-count entries')
         : ok([{ type: 'moved', from: path, to: join(takenAway(dataDir), 'snapshot') }]);
     }
     case 'wipe':

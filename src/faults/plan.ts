@@ -27,7 +27,9 @@ export function planFault(
   if (links?.length === 0 && participants.every(({ relay }) => relay === undefined))
     return err(`faults on the links of processes other than etcd members need the relay: ${needsRelay}`);
   if (links?.length === 0)
-    return err('these processes have no addresses for each other in their CLUSTERCTL_ variables');
+    return err(
+      'these processes have no link through the relay: without the tap, they must connect through CLUSTERCTL_PORT_NAME',
+    );
   const refusal = unmetRequirement({ ...plan.value, ...(links && { links }) }, participants);
   if (refusal !== null) return err(refusal);
   const doubts = [...new Set(targetsOf(command))].flatMap((target) => resolver.doubtAbout(target) ?? []);

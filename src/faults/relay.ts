@@ -66,7 +66,7 @@ export class Relay {
       service === undefined
         ? 'take every address from CLUSTERCTL_ENDPOINTS or CLUSTERCTL_PORT_NAME, none from a configuration or the member list'
         : variableAdvice(service);
-    return `${direct.from} and ${direct.to} have a connection that goes past the relay: ${advice}`;
+    return `${direct.from} and ${direct.to} have a connection that bypasses the relay: ${advice}`;
   }
 
   #serviceOn(links: readonly Link[]): Service | undefined {
@@ -95,7 +95,7 @@ export class Relay {
     }
     const why = isTapped
       ? 'these processes have not connected to each other over TCP'
-      : 'a process goes past it unless it takes its addresses from CLUSTERCTL_ENDPOINTS or CLUSTERCTL_PORT_NAME';
+      : 'a process bypasses the relay unless it takes its addresses from CLUSTERCTL_ENDPOINTS or CLUSTERCTL_PORT_NAME';
     return `no connection on these links has passed the relay: ${why}`;
   }
 

@@ -15,8 +15,7 @@ interface LinkRequirement {
   refusal(link: string): string;
 }
 
-export const inProcessRefusal =
-  'needs a process, but the members are objects of one process: leave out processes: false';
+export const inProcessRefusal = 'needs a process for each member, but they share one: leave out processes: false';
 
 const targetRules = {
   supervised: {
@@ -37,7 +36,8 @@ const targetRules = {
   },
   bundled: {
     isMet: ({ etcd }) => etcd?.isBundled === true,
-    refusal: (name) => `works only on bundled etcd members, and ${name} is not a bundled member`,
+    refusal: (name) =>
+      `works only on bundled etcd members, and ${name} is not a bundled member: name one, or start etcd with --etcd bundled`,
   },
   generated: {
     isMet: ({ etcd }) => etcd?.isGenerated === true,
@@ -86,7 +86,7 @@ function sharersOf(name: string, all: readonly Participant[]): readonly string[]
 const linkRules = {
   'raft-link': {
     isMet: ({ isRelayed }) => !isRelayed,
-    refusal: (link) => `needs Raft messages, but ${link} carries bytes: use a plain partition or delay`,
+    refusal: (link) => `needs Raft messages, but ${link} is a plain TCP link: use a plain partition or delay`,
   },
   'bundled-link': {
     isMet: ({ isRelayed }, ends) => isRelayed || ends.some(({ etcd }) => etcd?.isBundled),

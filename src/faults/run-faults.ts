@@ -172,7 +172,7 @@ async function moveLeadership(
   if (leader?.adminSocket != null) return admin.moveLeader(from, to);
   const successor = (await factsOf()).get(to)?.memberId ?? null;
   if (leader?.endpoint == null || successor === null)
-    return err(`${successor === null ? to : from} does not report its id`);
+    return err(`${successor === null ? to : from} does not report its member id: wait until it is ready`);
   const { moveLeader } = await import('../etcd/client/move-leader.ts');
   return moveLeader(leader.endpoint, successor, moveTimeoutMs);
 }
@@ -246,7 +246,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
 
   async startNewMember(name: string): Promise<Outcome> {
     const process = this.#find(name);
-    if (process === undefined) return err(`there is no process ${name} any more`);
+    if (process === undefined) return err(`${name} was removed from the run: clusterctl status lists the processes`);
     const dependsOn = process.spec.dependsOn.filter((other) => other !== name);
     const spec = { ...process.spec, dependsOn };
     const joining = { ...spec, env: { ...spec.env, ...joiningEnv } };

@@ -154,7 +154,8 @@ export class TargetResolver {
 
   /** Returns the members of the only etcd cluster. */
   cluster(): Result<readonly LiveParticipant[], string> {
-    if (this.members().length === 0) return err('no process is an etcd');
+    if (this.members().length === 0)
+      return err('the run has no etcd cluster: start it with --members 3, or add etcd to the Procfile');
     const count = this.#etcdClusterCount();
     return count < 2 ? ok(this.members()) : err(`there are ${count} clusters: name the members`);
   }
@@ -212,19 +213,22 @@ export class TargetResolver {
   }
 
   #byRole({ role, cluster: name }: RoleTarget): Result<LiveParticipant, string> {
-    if (role === 'random' && !this.hasCluster) return this.#anyOf(this.awake(), 'no process is running');
+    if (role === 'random' && !this.hasCluster)
+      return this.#anyOf(this.awake(), 'no process is running: start one, or heal the active faults');
     if (name === null && !this.hasCluster)
-      return err(`there is no ${role}: no process is an etcd or a member of a declared cluster`);
+      return err(
+        `there is no ${role}, because the run has no cluster: name a process, or declare clusters in clusterctl.yaml`,
+      );
     const cluster = name === null ? this.mainCluster() : this.#clusterCalled(name);
     if (!cluster.ok) return cluster;
     const running = cluster.value.filter(isAwake);
-    if (role === 'random') return this.#anyOf(running, 'no member is running');
+    if (role === 'random') return this.#anyOf(running, 'no member is running: start one, or heal the active faults');
     const member = running.find((candidate) => candidate.role === role);
     if (member !== undefined) return ok(member);
     return err(
       role === 'leader'
         ? 'the cluster has no leader: wait for an election, or name a member'
-        : 'no follower is running',
+        : 'no follower is running: name a member instead',
     );
   }
 

@@ -176,7 +176,7 @@ export function findProcess(
 
 export function processCalled(name: string, tools: ProcessTools): ProcessHandle {
   const found = findProcess(name, tools);
-  if (found === undefined) throw new Error(`there is no process ${name} any more`);
+  if (found === undefined) throw new Error(`${name} was removed from the run: clusterctl status lists the processes`);
   return found;
 }
 

@@ -132,7 +132,10 @@ export class RunningCluster implements Cluster {
     const name = await this.#nameOf(target);
     const { status } = await this.#supervisor.ask({ command: 'status', names: [] });
     if (status.history === null)
-      throw new ClusterError('refused', 'no log is available, because the log history could not be written');
+      throw new ClusterError(
+        'refused',
+        'no log is available, because the log history could not be written: check the permissions and free space of stateDir',
+      );
     return writtenSince(status.startedAt, status.history, name);
   }
 
@@ -458,7 +461,10 @@ function hadEffectIn(events: readonly RunEvent[], id: string): boolean {
 }
 
 function noEtcd(): ClusterError {
-  return new ClusterError('refused', 'none of the processes is an etcd');
+  return new ClusterError(
+    'refused',
+    'this method needs an etcd cluster: pass members to startCluster(), or add etcd to the Procfile',
+  );
 }
 
 function stillChecking(): ClusterError {

@@ -21,7 +21,10 @@ export async function startSupervisor(
   }
   if (reply?.type === 'ready') return new SupervisorProcess(host, reply);
   const code = reply?.type === 'failed' ? reply.code : 'not-ready';
-  throw new ClusterError(code, host.output || 'the supervisor has ended without a message');
+  throw new ClusterError(
+    code,
+    host.output || 'the supervisor exited without output: check whether it was killed, for example for lack of memory',
+  );
 }
 
 export class SupervisorProcess {

@@ -51,8 +51,8 @@ it('supports members on the fabric, and gives them its address', async () => {
 });
 
 it.each<[Partial<LinkRule>, RegExp]>([
-  [{ to: 'other' }, /^the fabric knows no member other$/],
-  [{ to: 'real1' }, /^there is no link from real1 to real1$/],
+  [{ to: 'other' }, /^other does not use the fault fabric/],
+  [{ to: 'real1' }, /^there is no link from real1 to real1:/],
 ])('refuses %j on the fabric, and changes nothing', async (rule, message) => {
   const { links, admin, ask } = await setUp();
   expect(await links.setLinks([{ ...wholeLink('real1', 'real2'), ...rule }])).toEqual(

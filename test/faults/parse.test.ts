@@ -168,7 +168,7 @@ describe('the words of a fault', () => {
     ['call --link a=b --before kill', /^fault kill: missing target/],
     ['call --link a=b --before restore', /^fault call cannot trigger restore/],
     ['heal', /^fault heal: missing fault id: use heal f1, or heal --all$/],
-    ['heal --all f1', /^fault heal: --all takes no ids$/],
+    ['heal --all f1', /^fault heal: --all cannot be used with fault ids/],
     ['list all', /^fault list: expected no arguments$/],
   ])('%s is refused in words', (line, error) => expect(refused(line)).toMatch(error));
 

@@ -54,24 +54,27 @@ describe('who is meant', () => {
       'partition --isolate web',
       'web is not an etcd member, so faults on its links need the relay: start the run with --links, or startCluster({ links: true })',
     ],
-    ['move-leader etcd2', 'etcd2 leads already'],
+    ['move-leader etcd2', 'etcd2 is already the leader: name another member'],
     ['partition --link leader=etcd2', 'leader and etcd2 are both etcd2: a link needs two different ends'],
     ['partition --ring', 'a ring needs four members or more: a smaller ring would not cut any link'],
-    ['partition --halves etcd1,etcd2,etcd3', 'both halves need a member'],
+    [
+      'partition --halves etcd1,etcd2,etcd3',
+      'one half of the partition is empty: name some of the members, but not all',
+    ],
   ])('%s is refused', (line, error) => expect(plan(line)).toBe(error));
 
   it('depends on who runs', () => {
     const noLeader = three.map((one) => (one.name === 'etcd2' ? member('etcd2', { paused: true }) : one));
     expect(plan('kill leader', noLeader)).toBe('the cluster has no leader: wait for an election, or name a member');
-    expect(plan('pause etcd2', noLeader)).toBe('etcd2 is paused already');
+    expect(plan('pause etcd2', noLeader)).toBe('etcd2 is already paused: resume it first');
     const down = [member('etcd1', { state: 'stopped' }), member('etcd2', { role: 'leader' })];
     expect(plan('kill etcd1', down)).toBe('etcd1 is not running');
     expect(plan('move-leader etcd1', down)).toBe('etcd1 is not running');
-    expect(plan('move-leader', down)).toBe('etcd2 is the only running member');
-    expect(plan('kill leader', [web])).toMatch(/^there is no leader: no process is an etcd/);
+    expect(plan('move-leader', down)).toBe('etcd2 is the only running member: start another one first');
+    expect(plan('kill leader', [web])).toMatch(/^there is no leader, because the run has no cluster/);
     for (const line of ['kill random', 'rolling-restart']) {
       expect(plan(line, [{ ...web, name: 'task', state: 'stopped' }, web])).toMatchObject({ targets: ['web'] });
-      expect(plan(line, [{ ...web, state: 'stopped' }])).toBe('no process is running');
+      expect(plan(line, [{ ...web, state: 'stopped' }])).toContain('no process is running');
     }
     // A member that is paused or starting cannot say to which cluster it belongs.
     const silent = three.map((one) =>
@@ -79,7 +82,7 @@ describe('who is meant', () => {
     );
     expect(cuts('partition --isolate etcd3', silent)).toHaveLength(4);
     expect(cuts('partition --isolate etcd1', silent)).toHaveLength(4);
-    expect(plan('partition --isolate etcd1', [member('etcd1')])).toBe('a cluster of one member has no links');
+    expect(plan('partition --isolate etcd1', [member('etcd1')])).toContain('a cluster of one member has no links');
   });
 
   it('has to be said where there are two clusters', () => {
@@ -91,7 +94,7 @@ describe('who is meant', () => {
     expect(plan('kill leader', two)).toBe('there are 2 clusters: name the members');
     expect(plan('partition --halves', two)).toBe('there are 2 clusters: name the members');
     expect(cuts('partition --isolate other1', two)).toEqual(['other1>other2', 'other2>other1']);
-    expect(plan('partition --link etcd1=other1', two)).toBe('etcd1 and other1 are members of different clusters');
+    expect(plan('partition --link etcd1=other1', two)).toContain('etcd1 and other1 are members of different clusters');
     expect(plan('move-leader other2', two)).toMatchObject({ text: 'other1 hands leadership to other2' });
   });
 

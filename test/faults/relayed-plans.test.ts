@@ -98,7 +98,7 @@ it.each([
   ['partition --isolate leader', [...realMembers.slice(0, 1), ...bundledMembers.slice(1)], 'etcd1>etcd2 etcd2>etcd1'],
   ['partition --halves web,etcd1', [...bundledMembers, tapped('web')], 'etcd1>etcd2 etcd2>etcd1 web~etcd2 etcd2~web'],
   ['delay 1s', [tapped('web'), tapped('db')], 'web~db db~web'],
-  ['delay 1s', [view('web', []), view('db', [])], expect.stringContaining('no addresses for each other')],
+  ['delay 1s', [view('web', []), view('db', [])], expect.stringContaining('no link through the relay')],
 ])('gives %s to the relay where nobody else can carry it out (%#)', (words, among, expected) => {
   expect(routes(words, among)).toEqual(expected);
 });

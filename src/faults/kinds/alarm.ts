@@ -61,7 +61,8 @@ function raising({ target, alarm }: AlarmCommand, tools: FaultTools): Steps {
     async begin(over) {
       const process = processCalled(target, tools);
       const { endpoint, generated } = process;
-      if (endpoint === null) return err(`${target} has no client endpoint`);
+      if (endpoint === null)
+        return err(`${target} has no client endpoint: set etcd.endpoint for it in clusterctl.yaml`);
       const client = await tools.connect([endpoint]);
       try {
         const status = await insist(() => client.call('/etcdserverpb.Maintenance/Status', {}, callOptions), over);

@@ -97,7 +97,7 @@ function damaging({ target, what }: DamageCommand, tools: FaultTools): Steps {
       if (hasRun) processes.note(target, 'it runs in spite of the damage');
       return isSeen || over.aborted
         ? success
-        : err(`${target} neither became ready nor exited within ${timeoutMs / 1000} s`);
+        : err(`${target} neither became ready nor exited within ${timeoutMs / 1000} s: see clusterctl logs ${target}`);
     },
     async end() {
       const { dataDir } = ownMember(target, tools);

@@ -25,7 +25,7 @@ export const defrag = defineEtcdFault<CommandOn<'defrag'>>({
 
 async function defragment(name: string, tools: FaultTools): Promise<Outcome> {
   const { endpoint } = processCalled(name, tools);
-  if (endpoint === null) return err(`${name} has no client endpoint`);
+  if (endpoint === null) return err(`${name} has no client endpoint: set etcd.endpoint for it in clusterctl.yaml`);
   const client = await tools.connect([endpoint]);
   try {
     const done = await client.call('/etcdserverpb.Maintenance/Defragment', {}, maintenanceOptions);

@@ -76,7 +76,9 @@ function storming(names: readonly string[], everyMs: number, tools: FaultTools):
       storm = goOn(over);
       return hasMoved || over.aborted
         ? success
-        : err(`no other member has taken over leadership within ${timeoutMs / 1000} s`);
+        : err(
+            `no other member has taken over leadership within ${timeoutMs / 1000} s: check with clusterctl status that a quorum is running`,
+          );
     },
     end: () => storm,
   };

@@ -157,7 +157,9 @@ export function limiting(command: LimitCommand, tools: ProcessTools, limits: Sof
     const wanted = limits.add(command, pid, limit, limitFor(pid, limit), now);
     const set = now === wanted ? success : await limits.set(pid, limit, wanted);
     if (!set.ok) return err(`cannot limit ${target}: ${set.error}`);
-    return softLimit(pid, limit) === wanted ? success : err(`${target} does not have the limit that was set`);
+    return softLimit(pid, limit) === wanted
+      ? success
+      : err(`the limit did not take effect on ${target}: check whether the program raises its own limits`);
   };
   /** Gives each process the limit that `limitOf` returns, if any. */
   const change = (pids: readonly number[], limitOf: (pid: number) => string | undefined) => {

@@ -29,11 +29,11 @@ export const moveLeader = defineEtcdFault<{ readonly type: 'move-leader'; readon
     if (!cluster.ok) return cluster;
     const running = cluster.value.filter(isAwake);
     const leader = running.find(({ role }) => role === 'leader');
-    if (leader === undefined) return err('the cluster has no leader');
+    if (leader === undefined) return err('the cluster has no leader: wait for an election');
     const others = running.filter((member) => member !== leader);
     const successor = wanted?.value ?? others.find(({ name }) => leader.cutFrom?.has(name) !== true) ?? others[0];
-    if (successor === undefined) return err(`${leader.name} is the only running member`);
-    if (successor.name === leader.name) return err(`${leader.name} leads already`);
+    if (successor === undefined) return err(`${leader.name} is the only running member: start another one first`);
+    if (successor.name === leader.name) return err(`${leader.name} is already the leader: name another member`);
     if (!running.includes(successor)) return err(`${successor.name} is not running`);
     const text = `${leader.name} hands leadership to ${successor.name}`;
     return ok({ command: { type, to: successor.name }, text, targets: [leader.name, successor.name] });

@@ -142,7 +142,8 @@ export const partition = defineLinkFault<PartitionCommand>({
     const cut = cutOf(command.partition, resolver);
     if (!cut.ok) return cut;
     const { links, shape, text, targets } = cut.value;
-    if (links.length === 0) return err('this partition would not cut any link');
+    if (links.length === 0)
+      return err('this partition would not cut any link: name processes that are connected to each other');
     return ok({
       command: { ...command, partition: shape },
       text: messages === null ? text : `${text} (${messages.join(', ')} only)`,
@@ -239,7 +240,8 @@ function cutHalves(group: readonly Target[] | null, resolver: TargetResolver): R
 
 function halves(group: readonly string[], names: readonly string[]): Result<Cut, string> {
   const rest = othersThan(group, names);
-  if (rest.length === 0 || group.length === 0) return err('both halves need a member');
+  if (rest.length === 0 || group.length === 0)
+    return err('one half of the partition is empty: name some of the members, but not all');
   return ok({
     links: between(group, rest),
     shape: { type: 'halves', group },

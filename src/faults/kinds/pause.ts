@@ -25,7 +25,9 @@ export const pause = defineProcessFault<CommandOn<'pause'>>({
     const found = resolver.running(command.target);
     if (!found.ok) return found;
     const { name, paused } = found.value;
-    return paused ? err(`${name} is paused already`) : ok(planOn(name, command, `${name} is paused (SIGSTOP)`));
+    return paused
+      ? err(`${name} is already paused: resume it first`)
+      : ok(planOn(name, command, `${name} is paused (SIGSTOP)`));
   },
   onProcess: 'silences',
   healsFirst: true,

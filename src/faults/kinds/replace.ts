@@ -145,7 +145,8 @@ async function startNewMember(name: string, tools: FaultTools, over: AbortSignal
 
 async function becomesReady(name: string, tools: FaultTools, over: AbortSignal): Promise<Outcome> {
   const isReady = await pollUntil(() => processCalled(name, tools).ready, { timeoutMs: startTimeoutMs, signal: over });
-  if (!isReady) return err(`the new ${name} is not ready after ${startTimeoutMs / 1000} s`);
+  if (!isReady)
+    return err(`the new ${name} is not ready after ${startTimeoutMs / 1000} s: see clusterctl logs ${name}`);
   dropFaultNote(ownMember(name, tools).dataDir);
   return success;
 }

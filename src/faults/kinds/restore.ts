@@ -93,7 +93,9 @@ function admit({ targets }: Plan, tools: FaultTools, active: readonly Plan[]): O
   const conflict = active.find(({ command }) => conflicts.includes(command.type));
   if (conflict !== undefined) return err(`${conflict.text}: heal that fault first`);
   const isWhole = targets.every((name) => processCalled(name, tools).cluster().peers.size === targets.length);
-  return isWhole ? success : err('the run must have exactly one cluster, with all its members');
+  return isWhole
+    ? success
+    : err('snapshot and restore need a run with exactly one cluster: start it with all its members');
 }
 
 function filesOf([first = '']: readonly string[], tools: FaultTools) {
@@ -216,5 +218,5 @@ async function restartWithNewData(members: readonly Member[], tools: FaultTools,
   const isBack = () => running.filter((name) => processCalled(name, tools).ready).length >= quorumOf(members.length);
   return (await pollUntil(isBack, { timeoutMs: startTimeoutMs, signal: over }))
     ? success
-    : err(`the data are restored, but no quorum is ready after ${startTimeoutMs / 1000} s`);
+    : err(`the data are restored, but no quorum is ready after ${startTimeoutMs / 1000} s: see clusterctl logs`);
 }

@@ -19,7 +19,9 @@ export const rollingRestart = defineRestartFault<{ readonly type: 'rolling-resta
     }
     const targets = resolver.awake().map(({ name }) => name);
     const text = 'the processes are restarted, one after the other';
-    return targets.length === 0 ? err('no process is running') : ok({ command, text, targets });
+    return targets.length === 0
+      ? err('no process is running: start one, or heal the active faults')
+      : ok({ command, text, targets });
   },
   restart: ({ targets }, { processes }) => processes.rollingRestart(targets),
 });

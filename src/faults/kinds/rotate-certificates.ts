@@ -22,7 +22,8 @@ export const rotateCertificates = defineEtcdFault<{ readonly type: 'rotate-certi
   requires: ['generated', 'tls'],
   plan(command, resolver) {
     const members = resolver.members();
-    if (members.length === 0) return err('no process is an etcd');
+    if (members.length === 0)
+      return err('the run has no etcd cluster: start it with --members 3, or add etcd to the Procfile');
     const absent = members.find((member) => !isAwake(member));
     if (absent !== undefined) return err(`${absent.name} is not running, but every member must restart: heal it first`);
     const text = 'the authority and all certificates are replaced, and the old ones are refused';

@@ -37,7 +37,8 @@ export const silence = defineRelayFault<LinkScope & { readonly type: 'silence' }
   steps: ({ links = [] }, tools) => ({
     async begin(signal) {
       const isHit = await pollUntil(() => relayOf(tools).silence(links), { timeoutMs: connectionTimeoutMs, signal });
-      const reason = tools.links.whyUnused?.(links) ?? 'the processes keep none open on these links';
+      const reason =
+        tools.links.whyUnused?.(links) ?? 'the processes close their connections after use, so try partition or call';
       return isHit ? success : err(`no open connection: ${reason}`);
     },
   }),

@@ -87,7 +87,10 @@ function throttling({ target, share }: ThrottleCommand, tools: ProcessTools): St
       // On a busy machine, a thread may have to wait for its turn before it takes the signal.
       const isSuspended = await pollUntil(() => process.isSuspended() !== false, { timeoutMs, signal: over });
       process.signal('SIGCONT');
-      if (!isSuspended) return err(`${target} was not suspended within ${timeoutMs / 1000} s`);
+      if (!isSuspended)
+        return err(
+          `${target} was not suspended within ${timeoutMs / 1000} s: check that all its processes run as your user`,
+        );
       cycle = goOn(over);
       return success;
     },

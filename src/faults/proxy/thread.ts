@@ -70,7 +70,7 @@ export class ProxyThread {
       channel.close(message);
       this.#report(message);
     });
-    worker.on('exit', () => channel.close('the proxy for links has ended'));
+    worker.on('exit', () => channel.close('the proxy for links has exited: restart the run'));
     return { worker, channel };
   }
 }

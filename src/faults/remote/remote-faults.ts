@@ -105,7 +105,7 @@ class RemoteFault {
     const { type, member, lines } = this.#task;
     if (this.#stage === 'harmless' || lines.heal === undefined) return null;
     const variables = Object.entries(variablesOf(member)).map(([name, value]) => `${name}=${shellWord(value)}`);
-    return `${type} ${this.#name} is not healed; this heals it: ${variables.join(' ')} sh -c ${shellWord(lines.heal)}`;
+    return `${type} ${this.#name} is not healed; to heal it, run: ${variables.join(' ')} sh -c ${shellWord(lines.heal)}`;
   }
 
   async begin(over: AbortSignal): Promise<Outcome> {

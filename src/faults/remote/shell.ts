@@ -62,7 +62,7 @@ export class FaultShell {
     const exit = await withDeadline(this.#timeoutMs, null, async () => ok(await exited));
     if (exit.ok) return exit.value.code === 0 ? null : describeExit(exit.value);
     kill('SIGKILL');
-    return `was not done within ${this.#timeoutMs / 1000} s`;
+    return `timed out after ${this.#timeoutMs / 1000} s`;
   }
 }
 

@@ -124,7 +124,7 @@ describe('pause', () => {
     const paused = await process(name);
     expect(paused).toMatchObject({ state: 'running', paused: true });
     expect(stateOf(paused.pid)).toBe('T');
-    expect(await run.refusal('pause', name)).toBe(`${name} is paused already`);
+    expect(await run.refusal('pause', name)).toBe(`${name} is already paused: resume it first`);
     // The paused member gets its rules when it continues.
     const cut = await run.inject('partition', '--link', run.names.filter((one) => one !== name).join('='));
     expect((await run.do('resume', name)).text).toBe(`${id} healed: \`pause ${name}\` is undone`);
@@ -153,7 +153,7 @@ describe('move-leader', () => {
     await run.until(`${heir} leads`, async () => (await run.leader()) === heir);
     await run.inject('move-leader');
     await run.until('another leads', async () => ![null, heir].includes(await run.leader()));
-    expect(await run.refusal('move-leader', (await run.leader()) ?? '')).toMatch(/leads already$/);
+    expect(await run.refusal('move-leader', (await run.leader()) ?? '')).toMatch(/is already the leader/);
     expect((await run.status()).faults).toEqual([]);
   });
 });

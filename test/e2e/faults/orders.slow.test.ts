@@ -58,7 +58,7 @@ describe('a member that is down', () => {
 describe('a member that is paused', () => {
   it('can be cut off, and is when it goes on', async () => {
     await run.inject('pause', 'etcd3');
-    expect(await run.refusal('pause', 'etcd3')).toBe('etcd3 is paused already');
+    expect(await run.refusal('pause', 'etcd3')).toBe('etcd3 is already paused: resume it first');
     const [fault] = (await run.do('partition', '--isolate', 'etcd3')).faults;
     expect(fault?.links).toHaveLength(4);
     await run.do('resume', 'etcd3');

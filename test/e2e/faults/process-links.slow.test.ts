@@ -59,7 +59,7 @@ it('cuts one named client off under TLS, while another goes on', async () => {
   await expect(cluster.endpointsOf('leader')).rejects.toThrow('leader is already the name of a process or role');
 });
 
-it('does not call a fault effective while a connection goes past the relay', async () => {
+it('does not call a fault effective while a connection bypasses the relay', async () => {
   const both = `require('net').connect(Number(require('fs').readFileSync('${cwd}/real')), '127.0.0.1', () => require('${cwd}/web.cjs'))`;
   writeFileSync(join(cwd, 'both.cjs'), both);
   writeFileSync(
@@ -69,7 +69,7 @@ it('does not call a fault effective while a connection goes past the relay', asy
   await using cluster = await startCluster({ links: true, procfile: join(cwd, 'Both'), env: withoutTap });
   await until(async () => (await cluster.log('web')).includes('answered'), { everyMs: 50 });
   await expect(cluster.during(cluster.partition({ links: ['web=db'] }), () => {})).rejects.toThrow(
-    'web and db have a connection that goes past the relay',
+    'web and db have a connection that bypasses the relay',
   );
 });
 

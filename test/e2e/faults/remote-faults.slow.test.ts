@@ -49,7 +49,7 @@ it('commands that do nothing, fail or hang give no green verdict, and are healed
     expect.stringMatching(/exited with 0, but had no effect within 3 s: etcd\d still answers/),
     expect.stringContaining('still knows a leader'),
     expect.stringContaining('exited with code 7: no such etcd1'),
-    expect.stringContaining('was not done within 3 s'),
+    expect.stringContaining('timed out after 3 s'),
   ]);
   expect([...'abcd'].filter((file) => !existsSync(join(cwd, file)))).toEqual([]);
 
@@ -88,7 +88,7 @@ it('a fault is healed after Ctrl-C and SIGKILL, and one that cannot be is named 
   await expect.poll(active).toBe(0);
 
   const { all } = await interrupt('SIGINT', { ...faults.kill, heal: 'false' });
-  expect(all).toMatch(/kill etcd\d is not healed; this heals it: MEMBER=etcd\d .* sh -c false/);
+  expect(all).toMatch(/kill etcd\d is not healed; to heal it, run: MEMBER=etcd\d .* sh -c false/);
   expect(all).not.toContain('everything is healed');
 });
 

@@ -9,7 +9,7 @@ it('a member comes back if the command that has paused it fails, hangs, or is in
   const [{ pid } = expect.fail('no member is running')] = (await outside.status()).processes;
   const endings = [
     ['exit 7', 3, 'exited with code 7'],
-    ['sleep 600', 3, 'was not done within 5 s'],
+    ['sleep 600', 3, 'timed out after 5 s'],
     ['kill -INT $(cat runner); sleep 600', 130, 'everything is healed'],
   ] as const;
   for (const [ending, exitCode, text] of endings) {

@@ -45,7 +45,7 @@ describe('a cluster whose members are objects', () => {
     ['limit', () => cluster.starve('etcd1', { files: 0 })],
     ['another etcd', () => cluster.restart('etcd1', { etcd: process.execPath })],
   ])('refuses %s, which needs a process', async (what, act) => {
-    const message = `${what} needs a process, but the members are objects of one process: leave out processes: false`;
+    const message = `${what} needs a process for each member, but they share one: leave out processes: false`;
     await expect(act()).rejects.toMatchObject({ code: 'refused', message: expect.stringContaining(message) });
   });
 });

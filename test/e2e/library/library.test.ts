@@ -374,7 +374,10 @@ describe('what cannot be', () => {
     writeFileSync(procfile, 'web: exec sleep 60\n');
     const run = await started(startCluster({ procfile }));
     for (const waiting of [run.leader(), run.newLeader(), run.caughtUp()])
-      await expect(waiting).rejects.toMatchObject({ code: 'refused', message: 'none of the processes is an etcd' });
+      await expect(waiting).rejects.toMatchObject({
+        code: 'refused',
+        message: expect.stringContaining('needs an etcd cluster'),
+      });
   });
 
   it('names the version of Node that is needed', async () => {

@@ -48,7 +48,7 @@ it.each(['auto', 'off'])('with the tap %s, status prints the lines that declare 
   expect((await run.command('status')).stdout).not.toContain('services:');
 });
 
-it('a fault is not effective while another connection goes past the relay', async () => {
+it('a fault is not effective while another connection bypasses the relay', async () => {
   const db = await echoService();
   const url = `redis://127.0.0.1:${db.port}`;
   const procfile = echoProject('services: { db: { env: DB_URL } }');
@@ -58,7 +58,7 @@ it('a fault is not effective while another connection goes past the relay', asyn
   await until(() => db.heard('relayed', 0) && db.heard('direct', 0));
   expect(await run.do('partition', '--link', 'web=db')).toMatchObject({
     faults: [{ effectiveMs: null }],
-    hint: expect.stringContaining('goes past the relay: the process must take the address from DB_URL'),
+    hint: expect.stringContaining('bypasses the relay: the process must take the address from DB_URL'),
   });
 });
 
