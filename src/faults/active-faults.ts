@@ -1,7 +1,4 @@
-/**
- * The faults of a run that nobody has healed yet. What becomes of each is told here, as events and in the logs of its processes. The
- * controller decides what happens to them, and in which order.
- */
+/** The active faults of a run. Reports their changes as events and log lines; the controller decides on them. */
 import type { Turns } from '../base/turns.ts';
 import type { FaultFacts, RunEvent } from '../supervisor/observe/model.ts';
 import { effectiveAt } from '../supervisor/observe/upgrade.ts';
@@ -132,7 +129,7 @@ export class ActiveFaults {
     flapping?.end();
   }
 
-  /** Tells that a fault has been applied, and what it misses. */
+  /** Reports that a fault has been applied, and what it misses. */
   injected(active: ActiveFault, gaps: readonly string[] = []): void {
     active.facts = { ...active.facts, text: [active.facts.text, ...gaps].join('; ') };
     const { facts } = active;
@@ -140,7 +137,7 @@ export class ActiveFaults {
     this.#options.onEvent({ type: 'fault-injected', atMs: facts.injectedMs, fault: facts });
   }
 
-  /** Tells that the effect of a fault has been observed. */
+  /** Reports that the effect of a fault has been observed. */
   markEffective(active: ActiveFault): void {
     const { id, injectedMs } = active.facts;
     const atMs = Math.max(this.#options.now(), injectedMs);
@@ -154,7 +151,7 @@ export class ActiveFaults {
     this.#note(active.facts, reason);
   }
 
-  /** Tells that a fault is about to be undone, which may take a while. */
+  /** Reports that a fault is about to be undone, which may take a while. */
   healing({ facts, over }: ActiveFault): void {
     over.abort();
     this.#note(facts, 'is being healed');

@@ -1,6 +1,7 @@
 /**
- * Passes faults to bundled members, which carry them out themselves. Commands go over their admin sockets. The faults are also written to
- * files beside the sockets, for members that start later. Both ends of a link get its rules, so a cut holds even while one end is restarting.
+ * Passes faults to bundled members, which carry them out themselves. Commands go over their admin sockets. The faults
+ * are also written to files beside the sockets, for members that start later. Both ends of a link get its rules, so a
+ * cut holds even while one end is restarting.
  */
 
 import { renameSync, writeFileSync } from 'node:fs';
@@ -35,11 +36,11 @@ export class AdminBackend implements LinkBackend, MemberBackend {
   readonly #knownIds: () => Promise<ReadonlyMap<string, string>>;
   /** The last known member ids, keyed by process name. */
   readonly #ids = new Map<string, string>();
-  /** How often the process of a member had been started when it last reported its id. A new member in its place has another one. */
+  /** The start count at which each member last reported its id. A replacement has another id. */
   readonly #startsAtId = new Map<string, number>();
   /**
-   * The path of each member's admin socket, keyed by process name. A member that a reload has removed stays here: another reload may bring it
-   * back, and then it reads the file beside its socket.
+   * The path of each member's admin socket, keyed by process name. A member that a reload has removed stays here:
+   * another reload may bring it back, and then it reads the file beside its socket.
    */
   readonly #sockets = new Map<string, string>();
   /** What each member is to do, keyed by process name. */
@@ -51,7 +52,10 @@ export class AdminBackend implements LinkBackend, MemberBackend {
   /** Counters start again with each process, so what the earlier ones counted is added. */
   readonly #totals = new Map<string, { base: number; last: number }>();
 
-  /** `knownIds` returns the ids of members that are not bundled or are down, keyed by process name, as far as others have heard of them. */
+  /**
+   * `knownIds` returns the ids of members that are not bundled or are down, keyed by process name, as far as others
+   * have heard of them.
+   */
   constructor(processes: FaultProcesses, knownIds: () => Promise<ReadonlyMap<string, string>>) {
     this.#processes = processes;
     this.#knownIds = knownIds;

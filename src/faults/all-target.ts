@@ -7,7 +7,7 @@ import { type FaultPlan, isOnDisk, isOnLinks, planFault, retarget, targetsOf, un
 import { type FaultCommand, type Injection, verbOf } from './table.ts';
 import { TargetResolver } from './target-resolver.ts';
 
-/** Stands for all members of the main cluster, or for all processes if there is no cluster. A process with this name has priority. */
+/** All members of the main cluster, or without one all processes. A process with this name has priority. */
 export const allTarget = 'all';
 
 /** Returns why this command cannot have the target `all`, or null if it can. */
@@ -19,7 +19,7 @@ function allProblem(command: FaultCommand): string | null {
     : `${command.type} does not accept the target all: name one member`;
 }
 
-/** Plans the faults of a command: one, or with `all` one for each process that it can hit. Those that are down already are left out. */
+/** Plans one fault, or with `all` one for each process. Skips processes that are already down. */
 export function planFaults(
   command: Injection,
   processes: readonly LiveParticipant[],

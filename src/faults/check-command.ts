@@ -21,7 +21,7 @@ export function checkFaultCommand(value: object): Result<FaultCommand, string> {
   return together?.ok === false ? together : checked;
 }
 
-/** Returns the typed command of a fault. Null if another release has reported it without one that this release knows. */
+/** Returns the typed command of a fault, or null if another release has sent none or an unknown one. */
 export function injectionOf({ injection = {} }: Pick<FaultFacts, 'injection'>): Injection | null {
   const checked = checkFaultCommand(injection);
   return checked.ok && isInjection(checked.value) ? checked.value : null;

@@ -1,4 +1,4 @@
-/** Asks a cluster for changes of its membership. A cluster that has just lost a member refuses them for a while, so calls are repeated. */
+/** Requests membership changes, with retries: a cluster that has just lost a member refuses them for a while. */
 
 import type { Result } from '../base/result.ts';
 import { isAboutRights } from '../etcd/client/call-failure.ts';
@@ -16,8 +16,8 @@ const waitMaxMs = 30_000;
 const pauseMs = 100;
 
 /**
- * Returns the etcds of the run that may belong to the same cluster as this one, whether they run or not. It is among them itself, unless a
- * reload has taken it out of the run.
+ * Returns the etcds of the run that may belong to the same cluster as this one, whether they run or not. It is among
+ * them itself, unless a reload has taken it out of the run.
  */
 export function clusterOf(member: ProcessHandle, { processes }: FaultTools): readonly ProcessHandle[] {
   return processes
@@ -57,8 +57,8 @@ function endpointsOf(members: readonly ProcessHandle[]): readonly MemberEndpoint
 }
 
 /**
- * Throws if the cluster has authentication, and the run no user who may change its members. Must be called before anything is done to a member
- * that only such a change can undo.
+ * Throws if the cluster has authentication, and the run no user who may change its members. Must be called before
+ * anything is done to a member that only such a change can undo.
  */
 export async function requireRoot(name: string, tools: FaultTools): Promise<void> {
   const client = await clientWithout(name, tools);
@@ -77,18 +77,18 @@ export function explained({ message }: { readonly message: string }): string {
 }
 
 /**
- * Tries until the step succeeds. Returns its value, or throws the last error when the time is up, the fault is over, or this client lacks the
- * rights.
+ * Tries until the step succeeds. Returns its value, or throws the last error when the time is up, the fault is over, or
+ * this client lacks the rights.
  */
 export async function insist<T>(
   step: () => Promise<Result<T, { readonly message: string }>>,
-  over: AbortSignal,
+  signal: AbortSignal,
 ): Promise<T> {
   const endMs = performance.now() + waitMaxMs;
   for (;;) {
     const done = await step();
     if (done.ok) return done.value;
-    const isFinal = over.aborted || performance.now() > endMs || isAboutRights(done.error);
+    const isFinal = signal.aborted || performance.now() > endMs || isAboutRights(done.error);
     if (isFinal) throw new Error(explained(done.error));
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }

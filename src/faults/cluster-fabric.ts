@@ -1,4 +1,4 @@
-/** The fault fabric of one run. It decides whether there is one and which members use it, and which faults their links can have. */
+/** The fault fabric of a run: whether it exists, which members use it, and which links it carries. */
 import { err, ok, type Result } from '../base/result.ts';
 import { type GeneratedCluster, type PeerLinks, peerHost, proxyEnv } from '../supervisor/etcd/members.ts';
 import type { LinkRule } from './link-backend.ts';
@@ -32,7 +32,7 @@ export class ClusterFabric {
     return this.#choice === 'socks' || this.#hasRealMembers ? 'fabric' : 'direct';
   }
 
-  /** Adds the members of the clusters that use the fabric. The error says why one of the clusters cannot run like this. */
+  /** Adds the members that use the fabric. Fails if a cluster was created with another fabric setting. */
   async join(clusters: ReadonlyMap<string, GeneratedCluster>): Promise<Result<void, string>> {
     const members: FabricMember[] = [];
     for (const [name, cluster] of clusters) {
@@ -52,7 +52,7 @@ export class ClusterFabric {
     return ok(undefined);
   }
 
-  /** Returns the variables that make a member dial its peers through the fabric. Empty if it does not use the fabric. */
+  /** Returns the variables that route a member's peer traffic through the fabric, if it uses the fabric. */
   envOf(memberName: string): Record<string, string> {
     if (this.#socks === null || !this.#members.has(memberName)) return {};
     const { password, port } = this.#socks;

@@ -1,8 +1,9 @@
 /**
- * Injects, watches and heals the faults of one run. The files in `kinds` know what each fault does, and how it is carried out.
- * This file keeps things in order: there is one change at a time, a fault is reported as active only after its effect has been
- * observed, and everything is healed at the end. There is one exception to the order. If a cluster has to agree before a fault can be
- * undone, other changes go on meanwhile, because one of them may bring back the quorum.
+ * Injects, watches and heals the faults of one run. The files in `kinds` know what each fault does, and how it is
+ * carried out. This file keeps things in order: there is one change at a time, a fault is reported as active only after
+ * its effect has been observed, and everything is healed at the end. There is one exception to the order. If a cluster
+ * has to agree before a fault can be undone, other changes go on meanwhile, because one of them may bring back the
+ * quorum.
  */
 
 import { pause } from '../base/pause.ts';
@@ -38,7 +39,7 @@ import {
 
 export interface FaultOptions extends FaultTools {
   readonly procedures: Pick<Procedures, 'begin' | 'end' | 'close'>;
-  /** Returns a plan as the commands for a cluster that runs elsewhere carry it out. Absent if the run has no such cluster. */
+  /** Adapts a plan to the fault commands of a remote cluster. Absent if the run has none. */
   adopt?(plan: FaultPlan): Result<FaultPlan, string>;
   readonly standIns?: StandIns;
   /** Returns who runs, and who leads which cluster, at this moment. */
@@ -66,7 +67,7 @@ interface Begun extends FaultReport {
 
 /** If a fault shows no effect within this time, its command is answered anyway, and the supervisor keeps watching. */
 const effectTimeoutMs = 3_000;
-/** The delays between two polls for an effect: short at first, because most faults show within some milliseconds, then longer. */
+/** Poll intervals for an effect. They start short, because most faults show within milliseconds. */
 const firstPollMs = 2;
 const earlyPollMs = 10;
 const earlyMs = 500;
@@ -141,7 +142,7 @@ export class FaultController {
     }
   }
 
-  /** Call this when the folder of the admin sockets was lost and is there again, so that members that start later get their faults. */
+  /** Call this after the admin socket folder was recreated, so that members still get their faults at a start. */
   rewriteOrders(): void {
     this.#options.members.rewriteOrders();
   }
@@ -156,7 +157,7 @@ export class FaultController {
     return this.#options.standIns?.admit(name) ?? success;
   }
 
-  /** Finishes the faults that an earlier run was killed in the middle of. Call this when the processes have been told to start. */
+  /** Completes the faults that a killed run has left. Call this after starting the processes. */
   async settle(): Promise<void> {
     const replace = (target: string) =>
       this.execute({ type: 'replace', target, isLearnerFirst: false, isForced: true });
@@ -285,7 +286,7 @@ export class FaultController {
     return ok({ ...report, active, gaps, done: late.then(() => (polled.signal.aborted ? observed : success)) });
   }
 
-  /** Reports a fault as effective when `poll` has seen its effect. One that has hit only a stand-in is healed instead. */
+  /** Marks a fault as effective when `poll` resolves, or heals it if it has hit only a stand-in. */
   async #observe(active: ActiveFault, poll: () => Promise<void>): Promise<Outcome> {
     const { standIns, processes } = this.#options;
     const { kind, plan, over } = active;

@@ -1,7 +1,4 @@
-/**
- * What a file in `kinds` says about its fault: how people and programs write it, what it would do now, and how it is carried out. Everything
- * here is pure, except for the functions that are given the tools of the run.
- */
+/** The definition of a fault kind: syntax, planning and execution. Only functions that take tools are impure. */
 import type { Fields } from '../base/json-check.ts';
 import { ok, type Result } from '../base/result.ts';
 import type { LinkRule } from './link-backend.ts';
@@ -37,14 +34,14 @@ export interface Verb<C extends Command> {
   readonly summary: string;
   /** Valid words for the help. By default, `usage` with a member's name. */
   readonly example?: string;
-  /** What completion offers after the verb: what a fault can hit, the ids of active faults, or the flags. Nothing if absent. */
+  /** What completion offers after the verb: targets, ids of active faults, or flags. */
   readonly operands?: 'targets' | 'faults' | 'flags';
   /** The operand may be `all`. */
   readonly takesAll?: true;
   readonly flags?: Flags;
   /** The fault stays until it is healed, and takes `--for`. Without this, it is over as soon as its steps are done. */
   readonly lasts?: true;
-  /** The fault waits for a call. Its command returns when it is armed, and its steps report the effect to a `Trigger`. */
+  /** The fault waits for a call. Its command returns once it is armed, and a `Trigger` reports the effect. */
   readonly isArmed?: true;
   /** Returns the words of the fault that this one injects when it hits a call. `caller` is absent before that. */
   setsOff?(command: C, caller?: string): string | null;
@@ -109,9 +106,10 @@ export type Offer<C extends Command> = readonly [label: string, command: C, ques
 export type Harm = 'stops' | 'stops-in-turn' | 'stops-cluster' | 'slows' | 'resets' | 'none';
 
 /**
- * A way in which `chaos explore` tries a fault. Rank 1 is the likeliest to find a bug. `words` follow the verb, and `says` is a clause for
- * people. In both, PROCESS stands for any process, MEMBER for one of a cluster, and CALLER and SERVER for the ends of a link that is in use.
- * `behind` is another sample, with its verb, during which this one is also tried on the same processes.
+ * A way in which `chaos explore` tries a fault. Rank 1 is the likeliest to find a bug. `words` follow the verb, and
+ * `says` is a clause for people. In both, PROCESS stands for any process, MEMBER for one of a cluster, and CALLER and
+ * SERVER for the ends of a link that is in use. `behind` is another sample, with its verb, during which this one is
+ * also tried on the same processes.
  */
 export type Sample = readonly [rank: 1 | 2 | 3, words: string, says?: string, behind?: string];
 
@@ -141,17 +139,17 @@ export interface Traits<C extends Command, Tools> {
 }
 
 interface ProcessEffects<C extends Command> {
-  /** Whether the fault ends its process, at once or as soon as it writes. No other fault that is healed starts it meanwhile. */
+  /** Whether the fault ends its process, at once or at a write. Healing another fault does not restart it. */
   keepsDown?(command: C): boolean;
   /** Whether healing starts the process again if it is down. If absent: whether the fault keeps it down. */
   bringsBack?(command: C, process: ProcessHandle): boolean;
-  /** Whether somebody has undone the fault without healing it. `hasStarted`: the process was started since, or has left the run. */
+  /** Whether the fault was undone without a heal. `hasStarted`: the process has restarted, or left the run. */
   isUndone?(hasStarted: boolean, process: ProcessHandle | undefined): boolean;
-  /** The fault reaches an etcd only through its process. `silences`: the etcd answers nobody once the effect has shown. */
+  /** The fault reaches an etcd only through its process. `silences`: the etcd stops responding. */
   readonly onProcess?: 'silences' | 'hinders';
   /** Processes may exit because of the fault, although it does not keep them down. */
   readonly causesExits?: true;
-  /** Whether the fault explains that its process has exited without being told to. If absent, such an exit is a crash. */
+  /** Whether the fault explains an unrequested exit of its process. By default, such an exit is a crash. */
   explainsExit?(exit: { readonly isMember: boolean; readonly isHealed: boolean }, command: C): boolean;
   /** The fault suspends and resumes its process all the time, which must not be shown as paused. */
   readonly isSuspending?: true;
@@ -176,12 +174,12 @@ interface ClusterEffects {
   readonly bringsNewMember?: true;
 }
 
-/** A fault that is applied at once, and then polled until its effect shows. `active` are the faults that are to have an effect now. */
+/** A fault that is applied at once, and polled until its effect shows. `active` lists the faults in force. */
 export interface Immediate<C extends Command, Tools> {
   /** Called before `apply`. Resolves to a function that tells whether the effect has shown since. */
   watch(plan: Plan<C>, tools: Tools): Promise<() => boolean | Promise<boolean>>;
   apply(plan: Plan<C>, tools: Tools, active: readonly Plan[]): Promise<Applied>;
-  /** Called once for all faults of this kind on one process that are healed together, and once for all faults on links. */
+  /** In one heal, it is called once for each kind and process, and once for all link faults. */
   lift?(plan: Plan<C>, tools: Tools, active: readonly Plan[]): Promise<Outcome>;
   /** How long the command waits for the effect, if not 3 s. The supervisor keeps watching afterwards. */
   readonly effectTimeoutMs?: number;
@@ -191,7 +189,7 @@ export interface Immediate<C extends Command, Tools> {
   hint?(plan: Plan<C>, tools: Tools): string | null;
 }
 
-/** A fault that takes several steps, while other faults come and go. It observes its effect itself, and has its own time limits. */
+/** A fault whose steps run concurrently with other faults. It observes its own effect, with its own timeouts. */
 export interface Stepwise<C extends Command, Tools> {
   steps(plan: Plan<C>, tools: Tools): Steps;
   /** Names what the steps change. They begin only when no fault with the same subject is being undone. */

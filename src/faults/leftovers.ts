@@ -1,4 +1,4 @@
-/** Finishes what a run could not undo because it was killed in the middle of a fault: members that were removed, and alarms. */
+/** Undoes the faults that a killed run has left: removed members, and alarms. */
 import { pollUntil } from '../base/poll-until.ts';
 import { hasToBeReplaced, readAlarmNote, removeAlarmNote } from '../supervisor/etcd/fault-notes.ts';
 import { disarmAll } from './kinds/alarm.ts';
@@ -10,7 +10,7 @@ const timeoutMs = 60_000;
 export async function settleLeftovers(
   tools: FaultTools,
   replace: (name: string) => Promise<{ readonly ok: boolean }>,
-  over: AbortSignal,
+  signal: AbortSignal,
 ): Promise<void> {
   const { processes } = tools;
   const members = processes
@@ -26,14 +26,14 @@ export async function settleLeftovers(
         () => true,
         () => false,
       );
-    if (await pollUntil(isDisarmed, { timeoutMs, signal: over })) removeAlarmNote(dataDir);
+    if (await pollUntil(isDisarmed, { timeoutMs, signal })) removeAlarmNote(dataDir);
     else processes.note(name, 'the alarm cannot be disarmed: use etcdctl alarm disarm');
   }
   for (const { name, dataDir } of members) {
     if (!hasToBeReplaced(dataDir)) continue;
     const hasOther = () =>
       processes.all().some((other) => other.endpoint !== null && other.ready && other.name !== name);
-    if (!(await pollUntil(hasOther, { timeoutMs, signal: over }))) return;
+    if (!(await pollUntil(hasOther, { timeoutMs, signal }))) return;
     processes.note(name, 'the last run has ended while this member was removed: replacing it');
     const replaced = await replace(name);
     if (!replaced.ok) processes.note(name, `${name} could not be replaced: use clusterctl fault replace ${name}`);

@@ -1,4 +1,4 @@
-/** Lifts the faults that were applied at once, and starts the processes that faults have ended. `active` are the faults that go on. */
+/** Lifts immediate faults, and restarts the processes that they ended. `active` lists the remaining faults. */
 import type { FaultPlan } from './plan.ts';
 import type { ProcessHandle } from './processes.ts';
 import { carrierOf, kindOf } from './table.ts';
@@ -31,7 +31,8 @@ export async function startAgain(
   active: readonly FaultPlan[],
   { processes }: FaultTools,
 ): Promise<Outcome> {
-  // These are undone later. A member that was removed, for example, starts only when a new one has been added in its place.
+  // These are undone later. A member that was removed, for example, starts only when a new one has been added in its
+  // place.
   const later = faults.map(({ plan }) => plan).filter(({ command }) => kindOf(command).needsQuorum);
   const kept = new Set([...active, ...later].filter(keepsDown).map(({ process }) => process));
   const returns = (process: ProcessHandle) =>

@@ -1,9 +1,10 @@
 /**
- * Puts faults on the links between processes. Bundled members do it themselves over their admin sockets; for real ones and for
- * other processes, the proxy does it.
+ * Puts faults on the links between processes. Bundled members do it themselves over their admin sockets; for real ones
+ * and for other processes, the proxy does it.
  *
- * Names are process names. A rule is about Raft messages in one direction of one link: `from` sends, `to` receives. Bytes inside a stream
- * are never dropped. A cut holds them all back or resets connections, and a loss takes whole messages.
+ * Names are process names. A rule is about Raft messages in one direction of one link: `from` sends, `to` receives.
+ * Bytes inside a stream are never dropped. A cut holds them all back or resets connections, and a loss takes whole
+ * messages.
  */
 
 import type { Result } from '../base/result.ts';
@@ -19,7 +20,7 @@ export interface Link {
 
 export interface LinkRule extends Link {
   readonly cut: boolean;
-  /** What a cut does to messages and connections. A fabric cannot drop. The relay drops packets, which TCP sends again. */
+  /** What a cut does to traffic. The fabric cannot drop; the relay drops packets, which TCP retransmits. */
   readonly mode: CutMode;
   /** How late each message is, plus or minus up to the jitter. */
   readonly delayMs: number;
@@ -27,8 +28,9 @@ export interface LinkRule extends Link {
   /** The share of lost messages, from 0 to 1. */
   readonly loss: number;
   /**
-   * The types of Raft messages (`MsgApp`, `MsgHeartbeat`…) that the rule applies to, or all if absent. A link has at most one rule without
-   * types and any number with them. All rules that match a message apply to it. Only for bundled members.
+   * The types of Raft messages (`MsgApp`, `MsgHeartbeat`…) that the rule applies to, or all if absent. A link has at
+   * most one rule without types and any number with them. All rules that match a message apply to it. Only for bundled
+   * members.
    */
   readonly messages?: readonly string[];
   /** The cut resets open connections, and new ones are refused. Only for the relay. */
@@ -51,18 +53,19 @@ export interface LinkBackend {
   /** Fails if the links of this member cannot have faults here. The error says what to do about it. */
   supports(name: string): Result<void, string>;
   /**
-   * Replaces the rules of all links at once. A link without a rule is healthy. Resolves when the rules apply to every member that runs. One
-   * that starts later gets its rules before it talks to its peers. The error says what could not be done.
+   * Replaces the rules of all links at once. A link without a rule is healthy. Resolves when the rules apply to every
+   * member that runs. One that starts later gets its rules before it talks to its peers. The error says what could not
+   * be done.
    */
   setLinks(rules: readonly LinkRule[]): Promise<Result<void, string>>;
-  /** Returns the counters of the links among the members that can be asked now. If `among` is given, at least its members are included. */
+  /** Returns the link counters of the reachable members: of all, or at least of those in `among`. */
   observed(among?: ReadonlySet<string>): Promise<readonly LinkObservation[]>;
   /**
-   * Sends a message along each of these links, so that a rule shows its effect even on an idle link, such as one between
-   * followers. It can send from every member that is supported.
+   * Sends a message along each of these links, so that a rule shows its effect even on an idle link, such as one
+   * between followers. It can send from every member that is supported.
    */
   probe?(links: readonly Link[]): Promise<void>;
-  /** Says which connection on these links goes past the relay now, or returns null if none does. */
+  /** Says which connection on these links bypasses the relay now, or returns null if none does. */
   bypass?(links: readonly Link[]): string | null;
   /** Says why no connection on any of these links has ever passed the relay, or returns null if one has. */
   whyUnused?(links: readonly Link[]): string | null;

@@ -11,7 +11,7 @@ export interface Carriers extends Pick<LinkBackend, 'bypass' | 'whyUnused' | 'ga
 }
 
 export function linksOf({ admin, fabric, proxy, ...ofRelay }: Carriers): LinkBackend {
-  /** The admin socket comes before the fabric, because it needs only one end of a link, and sees the types of messages. */
+  /** Prefers the admin socket to the fabric, because it needs only one end of a link, and sees message types. */
   const carrierOf = ({ from, to, isRelayed }: Link): 'relay' | 'admin' | 'fabric' => {
     if (isRelayed) return 'relay';
     return admin.supports(from).ok || admin.supports(to).ok ? 'admin' : 'fabric';

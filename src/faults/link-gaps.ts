@@ -20,7 +20,7 @@ interface End {
   readonly launchers: readonly LauncherFacts[];
 }
 
-/** Returns a clause for each gap. Members speak only TCP, and processes that are down speak nothing. Takes some milliseconds. */
+/** Returns a clause for each gap. Skips stopped processes, and members, which use only TCP. Takes milliseconds. */
 export function gapsOf(
   rules: readonly LinkRule[],
   processes: readonly Pick<ProcessHandle, 'name' | 'pids' | 'endpoint'>[],
@@ -56,7 +56,7 @@ function datagramGaps(rules: readonly LinkRule[], ends: readonly End[]): string[
   return receivers.length === 0 ? [] : [`UDP to ${receivers.map(({ name }) => name).join(', ')} is not hit`];
 }
 
-/** The kernel does not tell which sockets are in a group. But those of one group on one machine are bound to the same address. */
+/** The kernel does not list a multicast group's sockets, but on one machine they are bound to one address. */
 function multicastGaps(rules: readonly LinkRule[], ends: readonly End[]): string[] {
   const tapped = ends.filter(({ launchers }) => launchers.length > 0);
   const owners = new Map(tapped.flatMap(({ name, pids }) => pids.flatMap(filesOf).map((file) => [file, name])));

@@ -65,14 +65,14 @@ function chosenLinks(choice: LinkChoice, resolver: TargetResolver): Result<Chose
   }
 }
 
-/** Returns among whom a fault applies that names nobody: the members of the main cluster, or all processes if none is a member. */
+/** Returns the scope of a fault without targets: the main cluster, or without one all participants. */
 export function allPeers(resolver: TargetResolver): Result<readonly string[], string> {
   if (!resolver.hasCluster) return peersOf(resolver.everybody, resolver);
   const cluster = resolver.mainCluster();
   return cluster.ok ? ok(namesOf(cluster.value)) : cluster;
 }
 
-/** Returns among whom a fault applies that names this group: its cluster if it has only members of one, or else everybody. */
+/** Returns the scope of a fault on this group: the cluster that contains it, or else all participants. */
 export function peersOf(
   group: readonly LiveParticipant[],
   resolver: TargetResolver,
@@ -89,7 +89,7 @@ export function peersOf(
     : err(`${first?.name} and ${other.name} are members of different clusters: name members of the same cluster`);
 }
 
-/** Returns the rules for the links that exist, and marks those that the relay carries. Members under the tap have no other way. */
+/** Returns the rules of existing links, and marks relayed ones. Links between tapped members are always relayed. */
 export function routed(rules: readonly LinkRule[], resolver: TargetResolver): LinkRule[] {
   const views = new Map(resolver.everybody.map((view) => [view.name, view]));
   return rules.flatMap((rule) => {

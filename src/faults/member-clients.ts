@@ -1,6 +1,6 @@
 /**
- * Reaches members over their client addresses, and restores their data. Faults get this among their tools, so that whoever only parses or
- * offers faults, such as the dashboard, bundles neither a client nor a database.
+ * Reaches members over their client addresses, and restores their data. Faults get this among their tools, so that
+ * whoever only parses or offers faults, such as the dashboard, bundles neither a client nor a database.
  */
 
 import { writeFile } from 'node:fs/promises';

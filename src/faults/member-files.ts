@@ -5,11 +5,16 @@ import { err, ok, type Result } from '../base/result.ts';
 import { type Change, takenAway, writeFaultNote } from '../supervisor/etcd/fault-notes.ts';
 import { isProtected, lengthBytes, recordAt, tornRecord, type WalRecord } from './wal-records.ts';
 
-/** What can be wrong with the data of a member: a record in the log, the first pages of the database, the newest snapshot file, or all. */
+/**
+ * What can be wrong with the data of a member: a record in the log, the first pages of the database, the newest
+ * snapshot file, or all.
+ */
 export const damages = ['wal', 'database', 'snapshot', 'wipe'] as const;
 export type Damage = (typeof damages)[number];
 
-/** Leaves a record at the end of the log of which only the first sector was written. Nothing that was complete is lost. */
+/**
+ * Leaves a record at the end of the log of which only the first sector was written. Nothing that was complete is lost.
+ */
 export async function tearWal(dataDir: string): Promise<Result<void, string>> {
   const path = await newest(join(dataDir, 'member', 'wal'), '.wal');
   if (path === null) return err('the member has no write-ahead log yet: start it once first');
@@ -67,7 +72,9 @@ async function changesFor(dataDir: string, what: Damage): Promise<Result<readonl
   }
 }
 
-/** The position of a meta in its page, and that of the page size in a meta (bbolt). The first two pages have one each. */
+/**
+ * The position of a meta in its page, and that of the page size in a meta (bbolt). The first two pages have one each.
+ */
 const metaAt = 16;
 const pageSizeAt = 8;
 

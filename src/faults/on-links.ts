@@ -63,8 +63,9 @@ function setLinks(_: Plan, { links }: LinkTools, active: readonly Plan[]): Promi
 }
 
 /**
- * The effect shows when every link that can be probed has lost or delayed a message. One is enough if losses are rare or nothing can be sent.
- * Links of the relay cannot be probed, so one of them is enough as well, unless a connection goes past the relay.
+ * The effect shows when every link that can be probed has lost or delayed a message. One is enough if losses are rare
+ * or nothing can be sent. Links of the relay cannot be probed, so one of them is enough as well, unless a connection
+ * bypasses the relay.
  */
 async function watch({ links: rules = [] }: Plan, { processes, links }: LinkTools): Promise<() => Promise<boolean>> {
   const hits = async () =>

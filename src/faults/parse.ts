@@ -5,7 +5,7 @@ import type { Verb } from './kind.ts';
 import { type FaultCommand, faultVerbs, type Injection, isInjection, kindOf, verbCalled, verbOf } from './table.ts';
 import { type Flags, flagValue, formatMs, milliseconds, splitWords } from './words.ts';
 
-/** The times that a fault can have, with the trait that allows each. Nothing would be seen of a fault that flaps faster. */
+/** The duration flags, with the trait that allows each. Faster flapping would have no visible effect. */
 export const times = [
   { flag: 'flap', field: 'flapMs', trait: 'flaps', minMs: 20, summary: 'On for this time, then off, and so on' },
   { flag: 'for', field: 'forMs', trait: 'lasts', minMs: 1, summary: 'Heal it after this time' },

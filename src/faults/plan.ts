@@ -90,8 +90,8 @@ export function isOnLinks(command: FaultCommand): boolean {
 }
 
 /**
- * Returns the clusters that must have a leader before a command can be planned. Null is the main cluster. `resume leader` is not planned: it
- * means whoever was paused as the leader.
+ * Returns the clusters that must have a leader before a command can be planned. Null is the main cluster.
+ * `resume leader` is not planned: it means whoever was paused as the leader.
  */
 export function ledClustersOf(command: FaultCommand): readonly (string | null)[] {
   if (!isInjection(command)) return [];

@@ -27,7 +27,7 @@ export class Procedures {
     this.#tools = tools;
   }
 
-  /** Must be called before the faults are healed because the run is ending. What is being undone then gives up soon. Safe to repeat. */
+  /** Call this before the final heal of a run: it shortens the timeouts for undoing. Idempotent. */
   close(): void {
     const { begun, over } = this.#closing;
     if (begun.signal.aborted) return;
@@ -52,7 +52,7 @@ export class Procedures {
     return done;
   }
 
-  /** Undoes what must not stay, even if the run is ending. Others start processes that are down. Never rejects, and can be repeated. */
+  /** Undoes a fault, even if the run is ending. The caller restarts processes. Idempotent; never rejects. */
   async end(plan: FaultPlan): Promise<Outcome> {
     const running = this.#running.get(plan);
     if (running === undefined) return success;

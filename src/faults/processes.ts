@@ -13,15 +13,15 @@ export interface ProcessHandle {
   readonly isWanted: boolean;
   /** Whether a fault has killed or stopped it since its last start. */
   readonly wasEndedByFault: boolean;
-  /** Returns whether the kernel has suspended all that a pause or `pids` has last found, or null on systems that cannot tell. */
+  /** Whether all processes last found by a pause or by `pids` are suspended. Null if the system cannot tell. */
   isSuspended(): boolean | null;
   /** Returns whether any process of its group is suspended, which the supervisor shows as paused. */
   isPartlySuspended(): boolean;
-  /** Sends a signal to its group, and to what `pids` has last found. The supervisor does not show the process as paused then. */
+  /** Signals its group and the processes last found by `pids`. The supervisor does not show it as paused. */
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void;
   /**
-   * Returns the ids of all its processes, also of daemons and of children in other sessions. The results of one call of `all` share one look
-   * at the machine, which takes some milliseconds.
+   * Returns the ids of all its processes, also of daemons and of children in other sessions. The results of one call of
+   * `all` share one look at the machine, which takes some milliseconds.
    */
   pids(): readonly number[];
   /** Returns the names of the processes that it waits for when it is started, directly or indirectly. */
@@ -46,7 +46,7 @@ export interface GeneratedMember {
 
 export interface FaultProcesses {
   all(): readonly ProcessHandle[];
-  /** Sends SIGKILL to the whole process. Resolves when nothing of it is alive. It stays down, whatever its restart policy. */
+  /** Sends SIGKILL to the process and its children, and waits for their exit. The restart policy is ignored. */
   kill(name: string): Promise<void>;
   /** Does the same as `clusterctl run`: only `start` also starts what the process needs. Resolves when that is done. */
   control(command: 'start' | 'stop' | 'restart', name: string): Promise<Result<void, string>>;

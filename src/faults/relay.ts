@@ -1,4 +1,4 @@
-/** The relay of a run (`--links`), as the supervisor sees it: how processes get into the proxy, and whom they call through it. */
+/** The supervisor's side of the relay (`--links`): how processes enter the proxy, and which servers they call. */
 
 import type { Address } from '../supervisor/participant.ts';
 import { localAddressesOf } from '../supervisor/services/network.ts';
@@ -32,7 +32,7 @@ export class Relay {
     this.#whyNoDrop = whyNoDrop;
   }
 
-  /** Resolves to the port at which the caller reaches this address of the server. It stays the same. Rejects if no port is free. */
+  /** Resolves to the stable port at which the caller reaches this server address. Rejects if no port is free. */
   async portFor(call: Call, address: Address): Promise<number> {
     const port = await this.#proxy.ask('portFor', call, address);
     if (!port.ok) throw new Error(port.error);
@@ -57,7 +57,7 @@ export class Relay {
     await this.#proxy.ask('setServices', await Promise.all(local));
   }
 
-  /** Says which connection on these links goes past the relay now, and how to change that. Null if none does. */
+  /** Says which connection on these links bypasses the relay now, and how to change that. Null if none does. */
   bypass(links: readonly Link[], processes: readonly ProcessHandle[]): string | null {
     const direct = directlyConnected(links, processes, this.#services);
     if (direct === null) return null;
@@ -132,7 +132,7 @@ export class Relay {
     return this.#proxy.calls.some((call) => call.caller === caller && call.server === server);
   }
 
-  /** Adds whom each process can call and whom it uses, and a participant for each caller that is not a process of the run. */
+  /** Adds the relay state to each participant, and a participant for each caller outside the run. */
   async withCalls(
     processes: readonly LiveParticipant[],
     tapped: readonly string[],

@@ -55,8 +55,8 @@ export function defineRestartFault<C extends Command & ReleaseChange>(
 }
 
 /**
- * Runs `restart`, which starts these members as the wanted release, and waits until they are ready. If that fails, those that do not run as
- * the new release keep the old one, so that their next start works.
+ * Runs `restart`, which starts these members as the wanted release, and waits until they are ready. If that fails,
+ * those that do not run as the new release keep the old one, so that their next start works.
  */
 export async function restartAs(
   { etcdVersion }: ReleaseChange,

@@ -32,8 +32,8 @@ import { StandIns } from './stand-ins.ts';
 import { type FaultTools, firstFailure, type Outcome, success } from './tools.ts';
 
 /**
- * How long to wait for members to say who leads. The supervisor mostly knows that already, and a paused or cut-off member does not answer,
- * however long we wait.
+ * How long to wait for members to say who leads. The supervisor mostly knows that already, and a paused or cut-off
+ * member does not answer, however long we wait.
  */
 const viewTimeoutMs = 300;
 /** A transfer takes at most an election timeout. etcd answers within this time, whatever the outcome. */
@@ -125,10 +125,7 @@ export function newRunFaults({
   });
 }
 
-/**
- * Heals the faults of a run that is to end, if one of them would outlast it. Resolves when the processes may be told to end. Null means at
- * once.
- */
+/** Heals all faults if one would outlast the run. Resolves when the processes may stop; null means at once. */
 export function healBeforeEnd(faults: FaultController): Promise<void> | null {
   if (!faults.wantsMembers) return null;
   const healed = new AbortController();
@@ -284,7 +281,10 @@ class SupervisedFaultProcesses implements FaultProcesses {
   }
 }
 
-/** Call this before a process is ended: some children are known only by their parent. Members have none, and `kill all` must be swift. */
+/**
+ * Call this before a process is ended: some children are known only by their parent. Members have none, and `kill all`
+ * must be swift.
+ */
 function noteParts(process: SupervisedProcess | undefined): void {
   if (process?.state.type === 'running' && process.spec.endpoint === null) process.group?.findParts();
 }

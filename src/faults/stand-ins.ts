@@ -1,6 +1,6 @@
 /**
- * `etcd.endpoint` makes any process an etcd. It may be a script that runs one, or only a stand-in that points to one, so that a fault on the
- * process would leave the etcd alone. This tells the two apart.
+ * `etcd.endpoint` makes any process an etcd. It may be a script that runs one, or only a stand-in that points to one,
+ * so that a fault on the process would leave the etcd alone. This tells the two apart.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -35,7 +35,10 @@ export class StandIns {
     this.#answers = answers;
   }
 
-  /** Call this before any process starts. An etcd that answers then belongs to none, unless a stop command or a pid file leads to it. */
+  /**
+   * Call this before any process starts. An etcd that answers then belongs to none, unless a stop command or a pid file
+   * leads to it.
+   */
   async survey(): Promise<void> {
     const look = async (spec: ProcessSpec) => {
       if (spec.endpoint !== null && (await this.#answers(spec.endpoint))) this.#known.add(spec);

@@ -67,7 +67,7 @@ const table = [
 type Entry = (typeof table)[number];
 type Parsed<E extends Entry> = Extract<ReturnType<E['parse']>, { readonly ok: true }>['value'];
 
-/** A command with which people break a run, or heal it. Which member `leader` means is decided when the fault is injected. */
+/** A command that injects, heals or lists faults. Targets such as `leader` are resolved at injection. */
 export type FaultCommand = Timed & Parsed<Entry>;
 export type CommandOf<Type extends FaultCommand['type']> = Extract<FaultCommand, { readonly type: Type }>;
 /** A command that injects a fault. */

@@ -11,8 +11,8 @@ import { isAwake, type LiveParticipant } from './live-state.ts';
 export type Target = string;
 
 /**
- * Words that stand for a member of the main cluster: the one that `clusterctl.yaml` declares, or else that of the etcds. Without a cluster,
- * `random` is any process. A process with such a name has priority.
+ * Words that stand for a member of the main cluster: the one that `clusterctl.yaml` declares, or else that of the
+ * etcds. Without a cluster, `random` is any process. A process with such a name has priority.
  */
 export const roleTargets = ['leader', 'follower', 'random'] as const;
 
@@ -67,7 +67,7 @@ export class TargetResolver {
     return err(`there is no process ${target} (${known}; or leader, follower, random)`);
   }
 
-  /** Returns who is meant at one end of a link: a process, a client, all instances of an entry, or for `etcd` all members. */
+  /** Resolves one end of a link: a process, a client, all instances of an entry, or for `etcd` all members. */
   ends(target: Target): Result<readonly LiveParticipant[], string> {
     const named = this.everybody.filter(({ name }) => name === target);
     if (named.length > 0) return ok(named);
@@ -115,7 +115,7 @@ export class TargetResolver {
         );
   }
 
-  /** Like `expendable`, but one of the others must also reach a quorum, which is needed to change who belongs to the cluster. */
+  /** Like `expendable`, but another member must also reach a quorum, which a membership change needs. */
   removable(target: Target, isForced: boolean): Result<string, string> {
     const found = this.expendable(target, isForced);
     if (!found.ok || isForced) return found;

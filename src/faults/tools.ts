@@ -73,11 +73,11 @@ export interface FaultTools extends ProcessTools, LinkTools {
   saveSnapshot(
     client: EtcdClient,
     path: string,
-    over: AbortSignal,
+    signal: AbortSignal,
   ): Promise<Result<void, { readonly message: string }>>;
   /** Makes a data directory from a snapshot. */
   restoreMember(options: RestoreOptions): Promise<Result<void, RestoreProblem>>;
-  /** Makes a new authority and certificates for the files of the run, and writes nothing. Null if the run has made none. */
+  /** Creates a new authority and certificates in memory. Null if the run has no generated certificates. */
   newCertificates(): NewCertificates | null;
   /** Gives a member of a generated cluster new ports, which it uses from its next start on. */
   giveNewAddress(name: string): Promise<Outcome>;
@@ -143,17 +143,17 @@ export interface MemberBackend {
   rewriteOrders(): void;
   /** Makes a member lose what it has not synced. It has to be killed then. Resolves to the number of bytes. */
   losePower(name: string): Promise<Result<number, string>>;
-  /** Resolves to the number of a member's syncs and writes that a rule has touched since the run began, or to null if it cannot be asked. */
+  /** Resolves to the number of syncs and writes that rules have hit in this run. Null if the member is unreachable. */
   syncsHit(name: string): Promise<number | null>;
 }
 
 /** The steps of one fault. An error that they throw counts as their failure. */
 export interface Steps {
-  /** Succeeds when the effect has been observed. Ends soon after `over` is aborted. Armed faults get a trigger. */
-  begin(over: AbortSignal, trigger?: Trigger): Promise<Outcome>;
+  /** Succeeds when the effect has been observed. Ends soon after `signal` is aborted. Armed faults get a trigger. */
+  begin(signal: AbortSignal, trigger?: Trigger): Promise<Outcome>;
   /**
-   * Undoes what must not stay. Called after `begin` has ended, and again if it has failed. Nothing may be started once the run is closing,
-   * but the next run of the cluster must find everything in order.
+   * Undoes what must not stay. Called after `begin` has ended, and again if it has failed. Nothing may be started once
+   * the run is closing, but the next run of the cluster must find everything in order.
    */
   end?(closing: Closing): Promise<Outcome>;
 }

@@ -96,7 +96,7 @@ export function flagWords(flags: Readonly<Record<string, string | boolean | null
   );
 }
 
-/** Returns null if the text is no time from 0 to `maxMs`. */
+/** Returns null if the text is not a duration from 0 to `maxMs`. */
 export function milliseconds(text: string, maxMs = delayMaxMs): number | null {
   const ms = signedMilliseconds(text);
   return ms !== null && ms >= 0 && ms <= maxMs ? ms : null;

@@ -1,11 +1,12 @@
-/** What `import … from 'clusterctl'` offers to programs. It imports nothing, because it is also the package's type declarations. */
+/** The public API. This file imports nothing, because it is also the package's type declarations. */
 
 /** Milliseconds, or a text such as `500ms`, `5s` or `1m30s`. */
 export type Time = number | string;
 
 /**
- * The name of a process, or `leader`, `follower` or `random` for a member of the cluster. `used-by:NAME` is the member that NAME uses. `all`
- * makes a fault hit every member at once. With several clusters, `leader:NAME` is the leader of that one.
+ * The name of a process, or `leader`, `follower` or `random` for a member of the cluster. `used-by:NAME` is the member
+ * that NAME uses. `all` makes a fault hit every member at once. With several clusters, `leader:NAME` is the leader of
+ * that one.
  */
 export type Target = string;
 
@@ -13,13 +14,13 @@ export interface ClusterOptions {
   /** The number of etcd members. The default is 3, unless `procfile` or a list in `etcd` is given. */
   readonly members?: number;
   /**
-   * Runs the processes of this Procfile, with or without etcd among them. `members`, `flags` and `tls` apply to its entry `etcd: etcd`, which
-   * `members` adds if there is no etcd.
+   * Runs the processes of this Procfile, with or without etcd among them. `members`, `flags` and `tls` apply to its
+   * entry `etcd: etcd`, which `members` adds if there is no etcd.
    */
   readonly procfile?: string;
   /**
-   * Which etcd to run: `bundled` (the default), `system` for the one on the PATH, or the path of a program. A list has one for each member, so
-   * that releases can be mixed.
+   * Which etcd to run: `bundled` (the default), `system` for the one on the PATH, or the path of a program. A list has
+   * one for each member, so that releases can be mixed.
    */
   readonly etcd?: string | readonly string[];
   /** The version that bundled members behave like. The default is 3.6. */
@@ -27,25 +28,35 @@ export interface ClusterOptions {
   /** etcd flags for all members, without dashes: `{ 'quota-backend-bytes': 8e9 }`. */
   readonly flags?: Readonly<Record<string, string | number | boolean>>;
   /**
-   * Makes certificates for the cluster. Members then serve TLS only, and ask clients for a certificate. `cluster.tls` has what clients need.
+   * Makes certificates for the cluster. Members then serve TLS only, and ask clients for a certificate. `cluster.tls`
+   * has what clients need.
    */
   readonly tls?: boolean;
-  /** Puts a relay between the processes, so that faults can hit the links of any of them, and of clients from `endpointsOf()`. */
+  /**
+   * Puts a relay between the processes, so that faults can hit the links of any of them, and of clients from
+   * `endpointsOf()`.
+   */
   readonly links?: boolean;
   /** Traces real members and the processes with a `data` folder, for `disk()` and `loseUnsynced`. Needs Linux. */
   readonly disks?: boolean;
   /**
-   * False runs all members in one process beside this one, which starts sooner and takes less memory. `kill`, `pause` and `starve` are
-   * refused then, and so are `procfile` and a real `etcd`.
+   * False runs all members in one process beside this one, which starts sooner and takes less memory. `kill`, `pause`
+   * and `starve` are refused then, and so are `procfile` and a real `etcd`.
    */
   readonly processes?: boolean;
-  /** False lets the members acknowledge writes without waiting for the disk. If the machine crashes, their data may be lost or damaged. */
+  /**
+   * False lets the members acknowledge writes without waiting for the disk. If the machine crashes, their data may be
+   * lost or damaged.
+   */
   readonly fsync?: boolean;
   /** The cluster begins with the keys in this file, which `etcdctl snapshot save` has written. */
   readonly snapshot?: string;
   /** Variables for all processes, in addition to those of this process. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Keeps the data in this folder, where the next cluster continues with them. Without it, the data are deleted with the cluster. */
+  /**
+   * Keeps the data in this folder, where the next cluster continues with them. Without it, the data are deleted with
+   * the cluster.
+   */
   readonly stateDir?: string;
   /** How long it may take until everything is ready. The default is a minute. */
   readonly readyWithin?: Time;
@@ -97,8 +108,8 @@ export interface FaultOptions {
 
 export interface RestartOptions {
   /**
-   * Starts the member with this etcd, on the same data: `bundled`, `system` or a path. It remains the member's program, also when a fault is
-   * healed.
+   * Starts the member with this etcd, on the same data: `bundled`, `system` or a path. It remains the member's program,
+   * also when a fault is healed.
    */
   readonly etcd?: string;
   /** Starts a bundled member as this version of etcd, on the same data. It keeps the version. */
@@ -114,10 +125,16 @@ export interface KillOptions extends FaultOptions {
 
 export type DiskTrouble = { readonly slow: Time } | { readonly fail: string } | { readonly full: true };
 
-/** `jump`: how far ahead, or behind if negative. `strobe`: the clock jumps back and forth by this time. `drift`: 0.1 is 10 % too fast. */
+/**
+ * `jump`: how far ahead, or behind if negative. `strobe`: the clock jumps back and forth by this time. `drift`: 0.1 is
+ * 10 % too fast.
+ */
 export type ClockTrouble = { readonly jump: Time } | { readonly strobe: Time } | { readonly drift: number };
 
-/** `cpu`: the share of the time that is left, from 0 to 1. `files` and `memory` (such as `100M`): how much more the process may take. */
+/**
+ * `cpu`: the share of the time that is left, from 0 to 1. `files` and `memory` (such as `100M`): how much more the
+ * process may take.
+ */
 export type Shortage = { readonly cpu: number } | { readonly files: number } | { readonly memory: string };
 
 export interface Forceable {
@@ -126,7 +143,10 @@ export interface Forceable {
 }
 
 export type ClusterChange =
-  /** Removes the member for good, and puts a new one without data in its place. With `newAddress`, `members`, `endpoints` and `env` change. */
+  /**
+   * Removes the member for good, and puts a new one without data in its place. With `newAddress`, `members`,
+   * `endpoints` and `env` change.
+   */
   | ({ readonly replace: Target; readonly learner?: boolean; readonly newAddress?: boolean } & Forceable)
   /** Healing adds a new member in its place. */
   | ({ readonly remove: Target } & Forceable)
@@ -158,8 +178,8 @@ export type PartitionShape =
   | { readonly ring: true }
   | { readonly links: readonly string[] }
   /**
-   * `outbound`: the others do not hear the leader. `inbound`: the leader hears nobody. `majority`, `minority`: the part of the cluster that
-   * the leader stays with.
+   * `outbound`: the others do not hear the leader. `inbound`: the leader hears nobody. `majority`, `minority`: the part
+   * of the cluster that the leader stays with.
    */
   | { readonly leader: 'outbound' | 'inbound' | 'majority' | 'minority' };
 
@@ -172,9 +192,9 @@ export interface MessageOptions extends FaultOptions {
 
 export interface PartitionOptions extends MessageOptions {
   /**
-   * Without a mode, the cut is like a firewall that drops packets. `hold` accepts everything and delivers it after the heal, `drop` loses
-   * messages between members and packets elsewhere, and `reset` resets the connection. `refuse` also refuses new connections, and is not
-   * for links between members.
+   * Without a mode, the cut is like a firewall that drops packets. `hold` accepts everything and delivers it after the
+   * heal, `drop` loses messages between members and packets elsewhere, and `reset` resets the connection. `refuse` also
+   * refuses new connections, and is not for links between members.
    */
   readonly mode?: 'hold' | 'drop' | 'reset' | 'refuse';
 }
@@ -192,8 +212,8 @@ export interface WaitOptions {
 }
 
 /**
- * What clients do at the same time: how often each operation is started, in operations a second for all clients together. Without any,
- * they write, read and watch a little.
+ * What clients do at the same time: how often each operation is started, in operations a second for all clients
+ * together. Without any, they write, read and watch a little.
  */
 export interface LoadOptions {
   readonly puts?: number;
@@ -217,7 +237,9 @@ export interface LoadOptions {
   readonly timeout?: Time;
   /** Decides keys, values and the order of operations. */
   readonly seed?: number;
-  /** The file that gets the history, for `clusterctl chaos check`. Without it, the history is deleted with the cluster. */
+  /**
+   * The file that gets the history, for `clusterctl chaos check`. Without it, the history is deleted with the cluster.
+   */
   readonly history?: string;
 }
 
@@ -235,7 +257,10 @@ export interface CheckOptions {
 }
 
 export interface ResetOptions {
-  /** The password of the user root. It is needed if authentication is on, unless the cluster was started with ETCDCTL_USER. */
+  /**
+   * The password of the user root. It is needed if authentication is on, unless the cluster was started with
+   * ETCDCTL_USER.
+   */
   readonly rootPassword?: string;
   /** The default is 30 seconds. */
   readonly within?: Time;
@@ -260,8 +285,8 @@ export interface Cluster extends AsyncDisposable {
   /** The certificates for clients, or null if the cluster was started without `tls`. */
   readonly tls: Certificates | null;
   /**
-   * Variables for other programs: CLUSTERCTL_ENDPOINTS, CLUSTERCTL_PORT_…, and CLUSTERCTL_RUN, which makes clusterctl's commands act on
-   * this cluster. With `tls` also ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY.
+   * Variables for other programs: CLUSTERCTL_ENDPOINTS, CLUSTERCTL_PORT_…, and CLUSTERCTL_RUN, which makes clusterctl's
+   * commands act on this cluster. With `tls` also ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY.
    */
   readonly env: Readonly<Record<string, string>>;
 
@@ -279,8 +304,9 @@ export interface Cluster extends AsyncDisposable {
   caughtUp(options?: WaitOptions): Promise<void>;
 
   /**
-   * Resolves to everything that the process has written since the cluster was started, over all its restarts, whether it runs or not. Lines of
-   * the last few milliseconds may be missing. Of a process that writes more than 16 MiB, the oldest lines may be gone.
+   * Resolves to everything that the process has written since the cluster was started, over all its restarts, whether
+   * it runs or not. Lines of the last few milliseconds may be missing. Of a process that writes more than 16 MiB, the
+   * oldest lines may be gone.
    */
   log(target: Target): Promise<string>;
 
@@ -291,8 +317,8 @@ export interface Cluster extends AsyncDisposable {
   /** Suspends the process with SIGSTOP until the fault is healed. */
   pause(target: Target, options?: FaultOptions): Promise<Fault>;
   /**
-   * Stops the process, and resolves when it has been started again. With another etcd, it resolves when the member is ready, or after 10 s
-   * if it still runs, because its cluster may have no quorum. It rejects if the member has ended.
+   * Stops the process, and resolves when it has been started again. With another etcd, it resolves when the member is
+   * ready, or after 10 s if it still runs, because its cluster may have no quorum. It rejects if the member has ended.
    */
   restart(target: Target, options?: RestartOptions): Promise<void>;
   /** Hands leadership over to this member, unless it leads already, or to any other if none is given. */
@@ -302,11 +328,14 @@ export interface Cluster extends AsyncDisposable {
   delay(by: Time, options?: LinkOptions & { readonly jitter?: Time }): Promise<Fault>;
   /** Loses this share of the messages, from 0 to 1. */
   loss(share: number, options?: LinkOptions): Promise<Fault>;
-  /** Limits each connection to this many bytes a second. Needs `links: true`, and links with an end that is no member. */
+  /** Limits each connection to this many bytes a second. Needs `links: true`; not for links between members. */
   rate(bytesPerSecond: number, options: LinkOptions): Promise<Fault>;
   /** Resets each connection when it would carry more than this many bytes from now on. Needs the same as `rate`. */
   cutAfter(bytes: number, options: LinkOptions): Promise<Fault>;
-  /** Makes syncs take longer or fail with an error such as `EIO`, or the disk full. Needs a bundled member, or `disks: true`. */
+  /**
+   * Makes syncs take longer or fail with an error such as `EIO`, or the disk full. Needs a bundled member, or
+   * `disks: true`.
+   */
   disk(target: Target, trouble: DiskTrouble, options?: FaultOptions): Promise<Fault>;
   /** Makes the clock of a bundled member wrong. */
   clock(target: Target, trouble: ClockTrouble, options?: FaultOptions): Promise<Fault>;
@@ -328,24 +357,24 @@ export interface Cluster extends AsyncDisposable {
   /** Heals all faults. */
   heal(): Promise<void>;
   /**
-   * Waits until the fault has taken effect, runs the block, and heals the fault, even if the block throws. Rejects if the fault had no
-   * effect, because the block has proved nothing then.
+   * Waits until the fault has taken effect, runs the block, and heals the fault, even if the block throws. Rejects if
+   * the fault had no effect, because the block has proved nothing then.
    */
   during<T>(fault: Fault | Promise<Fault>, block: (fault: Fault) => T | Promise<T>): Promise<T>;
 
   /** Starts clients that read and write, and note what they see. There can be one load at a time. */
   load(options?: LoadOptions): Promise<Load>;
   /**
-   * Heals all faults, ends the load, and checks whether the cluster has kept its promises to the clients. Rejects with `broken-promise` if
-   * not; the message shows the few operations that contradict each other.
+   * Heals all faults, ends the load, and checks whether the cluster has kept its promises to the clients. Rejects with
+   * `broken-promise` if not; the message shows the few operations that contradict each other.
    */
   check(options?: CheckOptions): Promise<readonly PassedCheck[]>;
 
   /**
-   * Makes the cluster empty and whole for the next test. It ends the load without a check, heals all faults, including those that are still
-   * being injected, starts members that are down, turns authentication off, and removes all users, roles, alarms, leases, keys and their
-   * history. It takes back a downgrade, changed peer URLs and scaling. The revision does not go back, and clients stay connected: their
-   * watches see the keys being deleted.
+   * Makes the cluster empty and whole for the next test. It ends the load without a check, heals all faults, including
+   * those that are still being injected, starts members that are down, turns authentication off, and removes all users,
+   * roles, alarms, leases, keys and their history. It takes back a downgrade, changed peer URLs and scaling. The
+   * revision does not go back, and clients stay connected: their watches see the keys being deleted.
    */
   reset(options?: ResetOptions): Promise<void>;
 

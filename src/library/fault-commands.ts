@@ -1,4 +1,4 @@
-/** Translates the calls of a cluster into typed faults. What somebody writes as a text, such as a link, is read here. Pure. */
+/** Converts the arguments of `Cluster` methods into typed fault commands. Pure. */
 import type { Result } from '../base/result.ts';
 import type { Timed } from '../faults/kind.ts';
 import { type LinkChoice, type LinkSpec, parseLinks } from '../faults/link-words.ts';

@@ -1,6 +1,6 @@
 /**
- * The messages between a program and the process that runs clusters for it, one after the other, over their IPC channel. If the channel
- * closes, the host ends everything.
+ * The messages between a program and the process that runs clusters for it, one after the other, over their IPC
+ * channel. If the channel closes, the host ends everything.
  */
 
 import type { LoadTarget } from '../chaos/load/etcd/api.ts';
@@ -8,7 +8,10 @@ import type { ReleaseName } from '../etcd/releases.ts';
 import type { ResetProblem, ResetRequest } from '../run/reset.ts';
 import type { Certificates, ClusterErrorCode, Member } from './api.ts';
 
-/** What a program asks for. `close` ends the cluster; another one may follow. Only `close` may be sent while a `reset` has no answer. */
+/**
+ * What a program asks for. `close` ends the cluster; another one may follow. Only `close` may be sent while a `reset`
+ * has no answer.
+ */
 export type HostRequest =
   | ({ readonly type: 'start' } & ClusterRequest)
   | ({ readonly type: 'reset' } & ResetRequest)

@@ -27,7 +27,7 @@ const knownOptions: Record<keyof ClusterOptions, true> = {
   readyWithin: true,
 };
 
-/** Resolves when the cluster is ready. Rejects with a TypeError if the options are wrong, and otherwise with a ClusterError. */
+/** Resolves when the cluster is ready. Rejects with a TypeError for invalid options, or with a ClusterError. */
 export async function openCluster(options: ClusterOptions): Promise<RunningCluster> {
   warnOfUnknown('startCluster()', options, knownOptions);
   const { etcd: wanted } = options;

@@ -86,7 +86,7 @@ export class RunningCluster implements Cluster {
   /** The response to each injection, by the id of its first fault. The target `all` injects several. */
   readonly #injections = new Map<string, FaultReply>();
   readonly #resets = new Turns();
-  /** The calls that change the cluster, until they settle. The supervisor may not know of one yet, or of its next step. */
+  /** Pending calls that change the cluster. The supervisor may not have received all their requests yet. */
   readonly #changes = new Activity();
 
   constructor(supervisor: SupervisorProcess) {
@@ -401,7 +401,7 @@ export class RunningCluster implements Cluster {
     throw new ClusterError('refused', `${target} has several instances: name one of them`);
   }
 
-  /** Waits for a process that has been started. One that keeps running may lack a quorum, so the time limit is no error. */
+  /** Waits until a process is ready. A timeout is not an error, because a running member may lack a quorum. */
   async #becomeReady(name: string): Promise<void> {
     for (const endMs = monotonicMs() + timeoutMs; monotonicMs() < endMs; await nextPoll()) {
       const { status } = await this.#supervisor.ask({ command: 'status', names: [] });

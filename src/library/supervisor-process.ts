@@ -6,7 +6,10 @@ import { ClusterError, type Member } from './api.ts';
 import { type HostProcess, type HostProgram, takeHost } from './host-process.ts';
 import type { ClusterRequest, HostReady } from './host-protocol.ts';
 
-/** Starts a cluster, whose processes get `env` besides the environment of this process. Resolves when everything is ready. */
+/**
+ * Starts a cluster, whose processes get `env` besides the environment of this process. Resolves when everything is
+ * ready.
+ */
 export async function startSupervisor(
   program: HostProgram,
   wanted: ClusterRequest,

@@ -1,4 +1,4 @@
-/** Warns the program that uses the library, in the way that Node offers: on standard error, or through `process.on('warning')`. */
+/** Emits Node warnings, which appear on standard error and at `process.on('warning')`. */
 import { suggest } from '../base/suggest.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
 

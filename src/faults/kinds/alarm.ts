@@ -79,7 +79,8 @@ function raising({ target, alarm }: AlarmCommand, tools: FaultTools): Steps {
       if (raised === null) return success;
       const { memberId, process } = raised;
       const members = clusterOf(process, tools);
-      // A reload has taken the cluster out of the run. If it is a generated one, its next run disarms the alarm, because the note is left.
+      // A reload has taken the cluster out of the run. If it is a generated one, its next run disarms the alarm,
+      // because the note is left.
       if (members.length === 0) return success;
       const client = await clientOf(members, tools);
       try {
@@ -97,7 +98,7 @@ function raising({ target, alarm }: AlarmCommand, tools: FaultTools): Steps {
   };
 }
 
-/** Disarms whatever alarms a member has raised, which runs as `name`. Rejects if no quorum is there for some seconds. */
+/** Disarms all alarms of the member `name`. Rejects after some seconds without a quorum. */
 export async function disarmAll(name: string, memberId: bigint, tools: FaultTools): Promise<void> {
   const client = await clientOf(clusterOf(processCalled(name, tools), tools), tools);
   try {

@@ -15,14 +15,14 @@ export const compact = defineEtcdFault<{ readonly type: 'compact' }>({
   samples: [[2, '']],
   harm: () => 'none',
   plan: (command, resolver) => planOnCluster(resolver, command, 'the cluster forgets all earlier revisions'),
-  steps: (_, tools) => ({ begin: (over) => compactAll(tools, over) }),
+  steps: (_, tools) => ({ begin: (signal) => compactAll(tools, signal) }),
 });
 
-async function compactAll(tools: FaultTools, over: AbortSignal): Promise<Outcome> {
+async function compactAll(tools: FaultTools, signal: AbortSignal): Promise<Outcome> {
   const client = await clientOf(tools.processes.all(), tools);
   try {
     const read = () => client.call('/etcdserverpb.KV/Range', { key: Buffer.from('\0') }, callOptions);
-    const revision = (await insist(read, over)).header?.revision ?? 0;
+    const revision = (await insist(read, signal)).header?.revision ?? 0;
     const done = await client.call('/etcdserverpb.KV/Compact', { revision, physical: true }, maintenanceOptions);
     // Nothing has been written since the last compaction.
     return done.ok || done.error.message.includes('has been compacted') ? success : err(explained(done.error));

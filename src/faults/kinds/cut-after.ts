@@ -1,4 +1,4 @@
-/** Resets each connection on links of the relay when it would carry more than some bytes, so that a request can arrive and lose its answer. */
+/** Resets each relayed connection at a byte limit, so that a request can arrive and lose its response. */
 import { integerFrom } from '../../base/json-check.ts';
 import { err } from '../../base/result.ts';
 import {

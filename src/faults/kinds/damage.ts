@@ -1,6 +1,7 @@
 /**
- * Starts a member with damaged data. etcd refuses to run on most kinds of damage. So the fault has taken effect when the member has exited
- * by itself, or when it runs in spite of the damage. Undoing the fault puts the old data back, unless the member has written more since.
+ * Starts a member with damaged data. etcd refuses to run on most kinds of damage. So the fault has taken effect when
+ * the member has exited by itself, or when it runs in spite of the damage. Undoing the fault puts the old data back,
+ * unless the member has written more since.
  */
 
 import { flag, oneOf } from '../../base/json-check.ts';
@@ -80,7 +81,7 @@ function damaging({ target, what }: DamageCommand, tools: FaultTools): Steps {
   const process = () => processCalled(target, tools);
   let hasRun = false;
   return {
-    async begin(over) {
+    async begin(signal) {
       const { dataDir } = ownMember(target, tools);
       await processes.kill(target);
       const damaged = await damageFiles(dataDir, what);
@@ -92,17 +93,18 @@ function damaging({ target, what }: DamageCommand, tools: FaultTools): Steps {
         const { ready, state, starts: now } = process();
         return now > starts && (ready || state === 'stopped' || now > starts + 1);
       };
-      const isSeen = await pollUntil(isDecided, { timeoutMs, signal: over });
+      const isSeen = await pollUntil(isDecided, { timeoutMs, signal });
       hasRun = process().ready;
       if (hasRun) processes.note(target, 'it runs in spite of the damage');
-      return isSeen || over.aborted
+      return isSeen || signal.aborted
         ? success
         : err(`${target} neither became ready nor exited within ${timeoutMs / 1000} s: see clusterctl logs ${target}`);
     },
     async end() {
       const { dataDir } = ownMember(target, tools);
       if (hasRun || process().ready) {
-        // The member has acknowledged entries on the basis of these data. If it has been removed since, another fault needs the note.
+        // The member has acknowledged entries on the basis of these data. If it has been removed since, another fault
+        // needs the note.
         if (readFaultNote(dataDir)?.type === 'damaged') dropFaultNote(dataDir);
         return success;
       }

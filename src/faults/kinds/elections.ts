@@ -1,4 +1,4 @@
-/** An election storm: leadership moves to another member after each interval. Observed when it has moved for the first time. */
+/** An election storm: the leadership moves after each interval. Effective after the first transfer. */
 
 import { numberFrom } from '../../base/json-check.ts';
 import { pause } from '../../base/pause.ts';
@@ -42,7 +42,7 @@ function storming(names: readonly string[], everyMs: number, tools: FaultTools):
   /** The members that could not take over when they were last asked to. */
   const failed = new Set<string>();
   /** Hands over to the next member in the order that runs and can take over. Resolves to whether one has. */
-  const move = async (over: AbortSignal) => {
+  const move = async (signal: AbortSignal) => {
     const leader = await tools.leaderOf(names);
     if (leader === null) return false;
     const at = names.indexOf(leader);
@@ -53,7 +53,7 @@ function storming(names: readonly string[], everyMs: number, tools: FaultTools):
       ...successors.filter((name) => !failed.has(name)),
       ...successors.filter((name) => failed.has(name)),
     ]) {
-      if (over.aborted) return false;
+      if (signal.aborted) return false;
       if ((await tools.moveLeader(leader, successor)).ok) {
         failed.delete(successor);
         return true;
@@ -62,19 +62,19 @@ function storming(names: readonly string[], everyMs: number, tools: FaultTools):
     }
     return false;
   };
-  const goOn = async (over: AbortSignal) => {
-    while (!over.aborted) {
-      await pause(everyMs, over);
-      if (!over.aborted) await move(over);
+  const goOn = async (signal: AbortSignal) => {
+    while (!signal.aborted) {
+      await pause(everyMs, signal);
+      if (!signal.aborted) await move(signal);
     }
     return success;
   };
   let storm = Promise.resolve(success);
   return {
-    async begin(over) {
-      const hasMoved = await pollUntil(() => move(over), { timeoutMs, signal: over });
-      storm = goOn(over);
-      return hasMoved || over.aborted
+    async begin(signal) {
+      const hasMoved = await pollUntil(() => move(signal), { timeoutMs, signal });
+      storm = goOn(signal);
+      return hasMoved || signal.aborted
         ? success
         : err(
             `no other member has taken over leadership within ${timeoutMs / 1000} s: check with clusterctl status that a quorum is running`,

@@ -1,4 +1,4 @@
-/** Kills a process, with the losses of a power failure if they are asked for. It stays down until the fault is healed. */
+/** Kills a process, optionally as a power failure. It stays down until the fault is healed. */
 import { flag, orElse } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';

@@ -1,6 +1,6 @@
 /**
- * Limits what a process may still open or allocate, with prlimit(1), which needs no root for processes of the same user. Observed in what
- * the kernel reports as its limits. A restart ends the limit.
+ * Limits what a process may still open or allocate, with prlimit(1), which needs no root for processes of the same
+ * user. Observed in what the kernel reports as its limits. A restart ends the limit.
  */
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -95,7 +95,8 @@ export const limit = defineProcessFault<LimitCommand>({
     return ok(planOn(name, command, `${name} ${text}`));
   },
   causesExits: true,
-  // Few programs can survive without memory, and etcd ends on purpose if it cannot open its log. Others have to cope with EMFILE.
+  // Few programs can survive without memory, and etcd ends on purpose if it cannot open its log. Others have to cope
+  // with EMFILE.
   explainsExit: ({ isMember, isHealed }, { limit }) => !isHealed && (isMember || limit.resource === 'memory'),
   // A process that somebody has stopped stays down.
   bringsBack: (_, { isWanted }) => isWanted,
@@ -110,9 +111,9 @@ export const limit = defineProcessFault<LimitCommand>({
   },
 });
 
-/** The soft limits that faults have changed. Several faults can limit the same process, and the lowest limit applies. */
+/** The soft limits that faults have changed. If several faults limit one process, the lowest limit applies. */
 export class SoftLimits {
-  /** Faults change `SoftLimits` and the limit in the kernel within one turn. Otherwise, the kernel could get an outdated limit last. */
+  /** Serializes changes of `SoftLimits` and the kernel's limit, so that an outdated limit is never set last. */
   readonly turns = new Turns();
   readonly set: typeof setLimit;
   readonly #limits = new Map<string, { readonly original: string; readonly wanted: Map<object, number> }>();
@@ -122,7 +123,7 @@ export class SoftLimits {
     this.set = set;
   }
 
-  /** Adds or changes the limit that a fault wants. `now` is what the kernel reports. Returns the limit that has to apply. */
+  /** Sets the limit of a fault. `now` is the kernel's current limit. Returns the limit to apply. */
   add(fault: object, pid: number, { resource }: ResourceLimit, limit: number, now: string): string {
     const key = `${resource} ${pid}`;
     const known = this.#limits.get(key) ?? { original: now, wanted: new Map<object, number>() };
@@ -131,7 +132,7 @@ export class SoftLimits {
     return String(Math.min(...known.wanted.values()));
   }
 
-  /** Forgets what a fault wants. Returns the limit until now and the one that has to apply then, or null if the fault has changed none. */
+  /** Removes the limit of a fault. Returns the previous and the new limit, or null if the fault has set none. */
   remove(
     fault: object,
     pid: number,
@@ -174,15 +175,15 @@ export function limiting(command: LimitCommand, tools: ProcessTools, limits: Sof
   };
   let limited: readonly number[] = [];
   return {
-    async begin(over) {
+    async begin(signal) {
       limited = living();
-      for (let round = 0; round < rounds && !over.aborted; round++) {
+      for (let round = 0; round < rounds && !signal.aborted; round++) {
         for (const pid of limited) {
           const imposed = await limits.turns.take(() => impose(pid));
           if (!imposed.ok) return imposed;
         }
         // Connections of a moment, such as those of the supervisor, do not count.
-        if (limit.resource === 'files') await pause(settlingMs, over);
+        if (limit.resource === 'files') await pause(settlingMs, signal);
       }
       return success;
     },
@@ -208,7 +209,7 @@ function limitFor(pid: number, { resource, more }: ResourceLimit): number {
   return Number(kilobytes ?? 0) * 1024 + more;
 }
 
-/** The kernel limits the numbers of descriptors, not how many there are. A new one gets the lowest number that is free. */
+/** The kernel limits descriptor numbers, not their count. A new descriptor gets the lowest free number. */
 export function descriptorLimit(open: readonly number[], more: number): number {
   const taken = new Set(open);
   let limit = 0;

@@ -1,8 +1,9 @@
 /**
- * Keeps a member down while the log goes on, until the others no longer have the entries that it needs next. When it starts again, it
- * catches up by a snapshot.
+ * Keeps a member down while the log goes on, until the others no longer have the entries that it needs next. When it
+ * starts again, it catches up by a snapshot.
  *
- * The entries revoke a lease that does not exist. They go through the log like any others, but change nothing, so that no client notices.
+ * The entries revoke a lease that does not exist. They go through the log like any others, but change nothing, so that
+ * no client notices.
  */
 import { err, ok } from '../../base/result.ts';
 import { isAboutRights } from '../../etcd/client/call-failure.ts';
@@ -18,7 +19,7 @@ const noLease = 0n;
 /** Proposals that are under way at the same time. etcd refuses more than some thousands. */
 const atOnce = 200;
 const roundsAtOnce = 5;
-/** Real members keep this many entries before a snapshot, for members that are slightly behind (etcd's DefaultSnapshotCatchUpEntries). */
+/** The entries that real members keep for slow followers (etcd's DefaultSnapshotCatchUpEntries). */
 const keptEntries = 5_000;
 /** With default settings, members from 3.6 on need 15,000 entries, and earlier ones 105,000. */
 const entriesMax = 250_000;
@@ -45,10 +46,10 @@ export const outdate = defineEtcdFault<CommandOn<'outdate'>>({
   // A member may need several starts until it is back in its cluster.
   explainsExit: ({ isMember }) => isMember,
   isUndone: (hasStarted) => hasStarted,
-  steps: ({ command }, tools) => ({ begin: (over) => leaveBehind(command.target, tools, over) }),
+  steps: ({ command }, tools) => ({ begin: (signal) => leaveBehind(command.target, tools, signal) }),
 });
 
-async function leaveBehind(name: string, tools: FaultTools, over: AbortSignal): Promise<Outcome> {
+async function leaveBehind(name: string, tools: FaultTools, signal: AbortSignal): Promise<Outcome> {
   const client = await clientWithout(name, tools);
   try {
     // Without the rights for an entry, the member would be down for nothing.
@@ -59,12 +60,12 @@ async function leaveBehind(name: string, tools: FaultTools, over: AbortSignal): 
     const others = othersOf(name, tools).filter(({ state }) => state === 'running');
     const logs = others.map((process) => watchLog(process, last, tools));
     await Promise.all(logs.map((hasMoved) => hasMoved(0)));
-    for (let entries = 0; entries < entriesMax && !over.aborted; ) {
+    for (let entries = 0; entries < entriesMax && !signal.aborted; ) {
       entries += await propose(client);
       const moved = await Promise.all(logs.map((hasMoved) => hasMoved(entries)));
       if (moved.every((has) => has)) return success;
     }
-    return over.aborted
+    return signal.aborted
       ? success
       : err(
           `after ${entriesMax} entries, the other members have not compacted their logs: start them with a lower --snapshot-count`,
@@ -94,8 +95,9 @@ async function propose(client: EtcdClient): Promise<number> {
 }
 
 /**
- * Returns a function that tells whether the log of a running member begins after what the member that is down needs next. It is given the
- * number of entries added so far. `last` is the last index of the member that is down, or null if that is a real one.
+ * Returns a function that tells whether the log of a running member begins after what the member that is down needs
+ * next. It is given the number of entries added so far. `last` is the last index of the member that is down, or null if
+ * that is a real one.
  */
 function watchLog({ name, endpoint }: ProcessHandle, last: number | null, tools: FaultTools) {
   /** The number of snapshots of a real member when last asked. */

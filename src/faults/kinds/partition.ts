@@ -50,7 +50,7 @@ const aroundLeader = ['leader-outbound', 'leader-inbound', 'majority', 'minority
 interface PartitionCommand {
   readonly type: 'partition';
   readonly partition: Shape;
-  /** Null is like a firewall that drops packets: `drop` in the relay, and `hold` for Raft messages, which TCP would send again. */
+  /** Null imitates a firewall: `drop` in the relay, and `hold` for Raft messages, which TCP would retransmit. */
   readonly mode: (typeof modes)[number] | null;
   readonly messages: readonly string[] | null;
 }
@@ -295,7 +295,7 @@ function cutLeader(type: 'leader-outbound' | 'leader-inbound', resolver: TargetR
   return ok({ links, shape, text, targets: [name] });
 }
 
-/** Leaves the leader in the smallest majority, or in the minority beside one. The others are chosen in the order of the processes. */
+/** Puts the leader into the smallest majority or the largest minority. Others are chosen in process order. */
 function cutAround(type: 'majority' | 'minority', resolver: TargetResolver): Result<Cut, string> {
   const leader = resolver.process('leader');
   if (!leader.ok) return leader;

@@ -1,6 +1,6 @@
 /**
- * Removes a member from its cluster, which goes on as a smaller one. Undoing it adds a new member at the same address: etcd never takes one
- * back that it has removed.
+ * Removes a member from its cluster, which goes on as a smaller one. Undoing it adds a new member at the same address:
+ * etcd never takes one back that it has removed.
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';

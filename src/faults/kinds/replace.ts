@@ -1,6 +1,6 @@
 /**
- * Replaces a member as an operator does who has lost its machine: the others remove it, add a new one at the same address or at another,
- * and that starts with an empty folder. Observed when the new member runs, and votes.
+ * Replaces a member as an operator does who has lost its machine: the others remove it, add a new one at the same
+ * address or at another, and that starts with an empty folder. Observed when the new member runs, and votes.
  */
 
 import { rm } from 'node:fs/promises';
@@ -71,7 +71,7 @@ export const replace = defineEtcdFault<ReplaceCommand>({
   explainsExit: ({ isMember }) => isMember,
   bringsNewMember: true,
   subject: membershipOf,
-  steps: ({ command }, tools) => ({ begin: (over) => replaceMember(command, tools, over) }),
+  steps: ({ command }, tools) => ({ begin: (signal) => replaceMember(command, tools, signal) }),
 });
 
 /** Returns the subject of the faults that change whether a member belongs to its cluster. */
@@ -82,28 +82,29 @@ export function membershipOf({ target }: CommandOn<string>): string {
 async function replaceMember(
   { target, isLearnerFirst, hasNewAddress }: ReplaceCommand,
   tools: FaultTools,
-  over: AbortSignal,
+  signal: AbortSignal,
 ): Promise<Outcome> {
   const { dataDir, peerUrl } = ownMember(target, tools);
   await requireRoot(target, tools);
   const client = await clientWithout(target, tools);
   try {
-    // After a run that was killed, the member waits for its replacement. Killing it would end that wait, and seem to end the member.
+    // After a run that was killed, the member waits for its replacement. Killing it would end that wait, and seem to
+    // end the member.
     const isWaiting = hasToBeReplaced(dataDir) && processCalled(target, tools).state === 'changing';
     if (!isWaiting) await tools.processes.kill(target);
     writeFaultNote(dataDir, { type: 'removed' });
-    await removeMember(client, peerUrl, over);
+    await removeMember(client, peerUrl, signal);
     const moved = hasNewAddress ? await tools.giveNewAddress(target) : success;
     if (!moved.ok) return notReplaced(target, moved.error);
-    const id = await addMember(client, ownMember(target, tools).peerUrl, isLearnerFirst, over);
+    const id = await addMember(client, ownMember(target, tools).peerUrl, isLearnerFirst, signal);
     // The old data are useless from here on, because their member no longer exists.
     await rm(join(dataDir, 'member'), { recursive: true, force: true });
     writeFaultNote(dataDir, { type: 'joining' });
-    const started = await startNewMember(target, tools, over);
+    const started = await startNewMember(target, tools, signal);
     if (!started.ok) return started;
     if (isLearnerFirst)
-      await insist(() => client.call('/etcdserverpb.Cluster/MemberPromote', { id }, callOptions), over);
-    return await becomesReady(target, tools, over);
+      await insist(() => client.call('/etcdserverpb.Cluster/MemberPromote', { id }, callOptions), signal);
+    return await becomesReady(target, tools, signal);
   } catch (error) {
     return notReplaced(target, error);
   } finally {
@@ -118,16 +119,16 @@ export function notReplaced(name: string, error: unknown): Outcome {
 }
 
 /** Starts a new member that has been added and has no data yet. */
-export async function startReplacement(name: string, tools: FaultTools, over: AbortSignal): Promise<Outcome> {
-  const started = await startNewMember(name, tools, over);
-  return started.ok ? becomesReady(name, tools, over) : started;
+export async function startReplacement(name: string, tools: FaultTools, signal: AbortSignal): Promise<Outcome> {
+  const started = await startNewMember(name, tools, signal);
+  return started.ok ? becomesReady(name, tools, signal) : started;
 }
 
 /**
- * Starts the process once all others know the new member. A real etcd asks only one of them who belongs to the cluster, and exits if it is not
- * on that list.
+ * Starts the process once all others know the new member. A real etcd asks only one of them who belongs to the cluster,
+ * and exits if it is not on that list.
  */
-async function startNewMember(name: string, tools: FaultTools, over: AbortSignal): Promise<Outcome> {
+async function startNewMember(name: string, tools: FaultTools, signal: AbortSignal): Promise<Outcome> {
   const { peerUrl } = ownMember(name, tools);
   await Promise.all(
     endpointsWithout(name, tools).map(async (endpoint) => {
@@ -136,15 +137,15 @@ async function startNewMember(name: string, tools: FaultTools, over: AbortSignal
         const found = await memberAt(client, peerUrl, false);
         return found.ok && found.value?.name === '';
       };
-      await pollUntil(isKnown, { timeoutMs: newsTimeoutMs, signal: over });
+      await pollUntil(isKnown, { timeoutMs: newsTimeoutMs, signal });
       client.close();
     }),
   );
   return tools.processes.startNewMember(name);
 }
 
-async function becomesReady(name: string, tools: FaultTools, over: AbortSignal): Promise<Outcome> {
-  const isReady = await pollUntil(() => processCalled(name, tools).ready, { timeoutMs: startTimeoutMs, signal: over });
+async function becomesReady(name: string, tools: FaultTools, signal: AbortSignal): Promise<Outcome> {
+  const isReady = await pollUntil(() => processCalled(name, tools).ready, { timeoutMs: startTimeoutMs, signal });
   if (!isReady)
     return err(`the new ${name} is not ready after ${startTimeoutMs / 1000} s: see clusterctl logs ${name}`);
   dropFaultNote(ownMember(name, tools).dataDir);
@@ -152,17 +153,22 @@ async function becomesReady(name: string, tools: FaultTools, over: AbortSignal):
 }
 
 /** Removes the member at this address, if it has ever started. */
-export async function removeMember(client: EtcdClient, peerUrl: string, over: AbortSignal): Promise<void> {
+export async function removeMember(client: EtcdClient, peerUrl: string, signal: AbortSignal): Promise<void> {
   await insist(async () => {
     const known = await memberAt(client, peerUrl);
     if (!known.ok || known.value === undefined || known.value.name === '') return known;
     const removed = await client.call('/etcdserverpb.Cluster/MemberRemove', { id: known.value.id }, callOptions);
     return removed.ok ? { ok: true, value: undefined } : removed;
-  }, over);
+  }, signal);
 }
 
 /** Adds a member at this address, unless one is there that has not started yet. Resolves to its id. */
-export function addMember(client: EtcdClient, peerUrl: string, isLearner: boolean, over: AbortSignal): Promise<bigint> {
+export function addMember(
+  client: EtcdClient,
+  peerUrl: string,
+  isLearner: boolean,
+  signal: AbortSignal,
+): Promise<bigint> {
   return insist(async () => {
     const known = await memberAt(client, peerUrl);
     if (!known.ok) return known;
@@ -172,7 +178,7 @@ export function addMember(client: EtcdClient, peerUrl: string, isLearner: boolea
     const added = await client.call('/etcdserverpb.Cluster/MemberAdd', { peerUrls, isLearner }, callOptions);
     if (!added.ok) return added;
     return { ok: true, value: added.value.member?.id ?? 0n };
-  }, over);
+  }, signal);
 }
 
 async function memberAt(client: EtcdClient, peerUrl: string, linearizable = true) {

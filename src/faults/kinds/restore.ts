@@ -1,6 +1,6 @@
 /**
- * Saves a snapshot of the cluster, and later restores all members from it, as an operator does after a disaster. The restore takes back
- * everything that was written in between, and the cluster hands out the same revisions again.
+ * Saves a snapshot of the cluster, and later restores all members from it, as an operator does after a disaster. The
+ * restore takes back everything that was written in between, and the cluster hands out the same revisions again.
  */
 
 import { existsSync } from 'node:fs';
@@ -51,7 +51,7 @@ export const snapshot = defineEtcdFault<{ readonly type: 'snapshot' }>({
   plan: (command, resolver) => planOnCluster(resolver, command, 'a snapshot of the cluster is saved'),
   admit,
   isExclusive: true,
-  steps: ({ targets }, tools) => ({ begin: (over) => save(targets, tools, over) }),
+  steps: ({ targets }, tools) => ({ begin: (signal) => save(targets, tools, signal) }),
 });
 
 export const restore = defineEtcdFault<RestoreCommand>({
@@ -85,7 +85,7 @@ export const restore = defineEtcdFault<RestoreCommand>({
   causesExits: true,
   bringsNewMember: true,
   steps: ({ command, targets }, tools) => ({
-    begin: (over) => restoreAll(command, targets, tools, over),
+    begin: (signal) => restoreAll(command, targets, tools, signal),
   }),
 });
 
@@ -104,7 +104,7 @@ function filesOf([first = '']: readonly string[], tools: FaultTools) {
 }
 
 /** The snapshot has every write that was acknowledged before. */
-async function save(names: readonly string[], tools: FaultTools, over: AbortSignal): Promise<Outcome> {
+async function save(names: readonly string[], tools: FaultTools, signal: AbortSignal): Promise<Outcome> {
   const files = filesOf(names, tools);
   const part = `${files.database}.part`;
   await mkdir(files.folder, { recursive: true, mode: 0o700 });
@@ -115,14 +115,14 @@ async function save(names: readonly string[], tools: FaultTools, over: AbortSign
     try {
       const read = await client.call('/etcdserverpb.KV/Range', { key: Buffer.from('\0') }, callOptions);
       if (!read.ok) return read;
-      const saved = await tools.saveSnapshot(client, part, over);
+      const saved = await tools.saveSnapshot(client, part, signal);
       return saved.ok ? ok(read.value.header?.revision ?? 0) : saved;
     } finally {
       client.close();
     }
   };
   try {
-    const revision = await insist(attempt, over);
+    const revision = await insist(attempt, signal);
     await writeFile(files.revision, String(revision));
     await rename(part, files.database);
     return success;
@@ -135,7 +135,7 @@ async function restoreAll(
   { bump, isForced }: RestoreCommand,
   names: readonly string[],
   tools: FaultTools,
-  over: AbortSignal,
+  signal: AbortSignal,
 ): Promise<Outcome> {
   const files = filesOf(names, tools);
   if (!existsSync(files.database)) return err('there is no snapshot yet: save one with fault snapshot');
@@ -151,7 +151,7 @@ async function restoreAll(
     await Promise.all(members.map(({ dataDir }) => rm(takenAway(dataDir), { recursive: true, force: true })));
     return firstFailure(made);
   }
-  return restartWithNewData(members, tools, over);
+  return restartWithNewData(members, tools, signal);
 }
 
 function checkRestorable({ name, dataDir }: Member): Outcome {
@@ -197,7 +197,11 @@ async function makeData(
 }
 
 /** No member starts before all have their new data. Those that were down stay down. */
-async function restartWithNewData(members: readonly Member[], tools: FaultTools, over: AbortSignal): Promise<Outcome> {
+async function restartWithNewData(
+  members: readonly Member[],
+  tools: FaultTools,
+  signal: AbortSignal,
+): Promise<Outcome> {
   const { processes } = tools;
   const running = members.map(({ name }) => name).filter((name) => processCalled(name, tools).state !== 'stopped');
   const release = processes.hold();
@@ -216,7 +220,7 @@ async function restartWithNewData(members: readonly Member[], tools: FaultTools,
   }
   // A fault on links may keep the others from becoming ready.
   const isBack = () => running.filter((name) => processCalled(name, tools).ready).length >= quorumOf(members.length);
-  return (await pollUntil(isBack, { timeoutMs: startTimeoutMs, signal: over }))
+  return (await pollUntil(isBack, { timeoutMs: startTimeoutMs, signal }))
     ? success
     : err(`the data are restored, but no quorum is ready after ${startTimeoutMs / 1000} s: see clusterctl logs`);
 }

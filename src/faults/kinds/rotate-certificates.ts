@@ -1,9 +1,9 @@
 /**
- * Replaces the authority and all certificates of a run with TLS, as an operator does without downtime. The files keep their names. A client
- * that has read them only once is refused afterwards, and does not trust the members any more.
+ * Replaces the authority and all certificates of a run with TLS, as an operator does without downtime. The files keep
+ * their names. A client that has read them only once is refused afterwards, and does not trust the members any more.
  *
- * etcd reads its certificate again for each connection, but the authorities only when it starts. So the members restart twice. After each
- * step the files fit together, also for the next run if this one is killed.
+ * etcd reads its certificate again for each connection, but the authorities only when it starts. So the members restart
+ * twice. After each step the files fit together, also for the next run if this one is killed.
  */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { err, ok } from '../../base/result.ts';

@@ -1,4 +1,4 @@
-/** Starves a process of CPU time: it is suspended and resumed many times a second. Observed when the kernel reports it as suspended. */
+/** Suspends and resumes a process many times a second. Effective when the kernel reports it as suspended. */
 
 import { where } from '../../base/json-check.ts';
 import { pause } from '../../base/pause.ts';
@@ -15,7 +15,7 @@ interface ThrottleCommand extends CommandOn<'throttle'> {
 
 /** The time in which a process runs once and stands still once. */
 const periodMs = 50;
-/** Looking for new children outside of the process group takes some milliseconds, so it is done once in this many periods. */
+/** The periods between two scans for children outside the process group. A scan takes some milliseconds. */
 const searchPeriods = 10;
 /** How long a process may take to stand still. */
 const timeoutMs = 5000;
@@ -60,8 +60,9 @@ export const throttle = defineProcessFault<ThrottleCommand>({
 
 function throttling({ target, share }: ThrottleCommand, tools: ProcessTools): Steps {
   /**
-   * Sends a signal to the process as it is now, since a restart gives it another group. One that somebody has paused stays paused. One that
-   * has been told to end is not suspended again, and is resumed so that it can handle the signal.
+   * Sends a signal to the process as it is now, since a restart gives it another group. One that somebody has paused
+   * stays paused. One that has been told to end is not suspended again, and is resumed so that it can handle the
+   * signal.
    */
   const send = (signal: 'SIGSTOP' | 'SIGCONT') => {
     const process = findProcess(target, tools);

@@ -40,6 +40,6 @@ export interface SupervisorCommands {
   callHit(ruleId: number, caller: string): Promise<void>;
   callRuleSpent(ruleId: number): Promise<void>;
   updateCall(call: CallFacts): void;
-  /** Only the supervisor's thread knows a process from the moment of its start. The search also takes too long to hold up bytes for it. */
+  /** Runs in the supervisor's thread, which knows a process from its start. In the proxy, it would stall traffic. */
   ownerOfSocket(inode: number, launchers: ReadonlyMap<number, string>): string | null;
 }

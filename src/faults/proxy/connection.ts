@@ -1,4 +1,4 @@
-/** One connection through the proxy. It carries bytes as the rules of its link say, and passes on how each side ends. */
+/** One connection through the proxy. Forwards bytes, closes and resets according to the rules of its link. */
 import type { Socket } from 'node:net';
 import { errnoCode } from '../../base/go/errno.ts';
 import type { Random } from '../../base/ports.ts';
@@ -21,7 +21,7 @@ import { RequestSniffer } from './rafthttp/request-sniffer.ts';
 import { StreamResponse } from './rafthttp/stream-response.ts';
 
 export interface ConnectionOptions {
-  /** True if the connection is between two members. The rules then apply to the Raft messages on it, not to all its bytes. */
+  /** Whether both ends are members. The rules then apply to Raft messages, not to all bytes. */
   readonly readsRaftHttp: boolean;
   readonly random: Random;
   /** Returns the current rules. */
@@ -34,7 +34,7 @@ export interface ConnectionOptions {
   onClosed(): void;
 }
 
-/** The state of the socket at the other end of one of ours. `closed`: its kernel still sends its last bytes and its end. */
+/** The state of the peer's socket. `closed`: its kernel still sends the last bytes and the FIN. */
 export type FarEnd = 'open' | 'closed' | 'gone';
 
 /** The share of lost messages is decided in steps of a millionth. */
@@ -114,8 +114,9 @@ export class Connection {
   }
 
   /**
-   * Call this before packets flow again. If one side has left unheard, the other must learn that from its own next packet, and not earlier.
-   * So the connection is reset now if `isUnheard` says that the reset will be lost. Otherwise it stays until the other side writes.
+   * Call this before packets flow again. If one side has left unheard, the other must learn that from its own next
+   * packet, and not earlier. So the connection is reset now if `isUnheard` says that the reset will be lost. Otherwise
+   * it stays until the other side writes.
    */
   settle(
     farEndOf: (socket: Socket, direction: Direction) => FarEnd,
@@ -151,7 +152,7 @@ export class Connection {
     this.#passRefusal();
   }
 
-  /** Sends an empty message to the caller, if this is a stream. It shows the effect of the rules while the members are silent. */
+  /** On a stream, sends an empty message to the caller, so that rules show their effect on an idle link. */
   probe(): void {
     const bytes = this.#response?.linkHeartbeat() ?? null;
     if (bytes === null) return;
@@ -271,7 +272,8 @@ export class Connection {
 
   #passEnd(direction: Direction, source: Socket, target: Socket): void {
     target.end();
-    // Members do not half-close. One that gives up on held messages tries again, so its old connections must not pile up.
+    // Members do not half-close. One that gives up on held messages tries again, so its old connections must not pile
+    // up.
     const awaitsAnswer = direction === 'up' && !isCut(this.#kind, 'down', this.#rules);
     if (this.#requests === null || awaitsAnswer) return;
     this.#closeLanes();

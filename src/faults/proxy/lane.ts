@@ -1,6 +1,6 @@
 /**
- * One direction of a connection. Bytes leave in the order in which they came. They can be late or held back, but are never lost. Hot path:
- * every chunk of every link passes here, nearly always without waiting.
+ * One direction of a connection. Bytes leave in the order in which they came. They can be late or held back, but are
+ * never lost. Hot path: every chunk of every link passes here, nearly always without waiting.
  */
 import type { Socket } from 'node:net';
 import type { Random } from '../../base/ports.ts';

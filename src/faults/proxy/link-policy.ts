@@ -1,10 +1,10 @@
 /**
  * Decides what the rules of a link do to a connection on it. Pure.
  *
- * Raft messages do not always flow the way connections are opened (etcd server/etcdserver/api/rafthttp). A stream is a GET whose response
- * never ends: there the server sends them to the caller. A POST to /raft or /raft/snapshot brings them from the caller to the server. The
- * other lane of each only carries handshakes or acknowledgements. A connection that is opaque, as under TLS or in the relay, has no
- * such lanes, so each rule applies to all bytes of its direction.
+ * Raft messages do not always flow the way connections are opened (etcd server/etcdserver/api/rafthttp). A stream is a
+ * GET whose response never ends: there the server sends them to the caller. A POST to /raft or /raft/snapshot brings
+ * them from the caller to the server. The other lane of each only carries handshakes or acknowledgements. A connection
+ * that is opaque, as under TLS or in the relay, has no such lanes, so each rule applies to all bytes of its direction.
  */
 import { unreachable } from '../../base/assert.ts';
 import type { LinkRule } from '../link-backend.ts';
@@ -58,7 +58,7 @@ export function admissionOfPeer(rules: ConnectionRules): 'connect' | 'wait' | 'r
   return isReset('unknown', rules) ? 'refuse' : 'wait';
 }
 
-/** Whether a new connection through the relay is refused. A caller cannot learn across a cut that the server is down. */
+/** Whether the relay refuses a new connection. A caller cannot learn across a cut that the server is down. */
 export function isRefused({ up, down }: ConnectionRules, isServerUp: boolean): boolean {
   return up.refuses === true || down.refuses === true || (!isServerUp && !up.cut && !down.cut);
 }
@@ -68,7 +68,7 @@ export function drops({ cut, mode }: LinkRule): boolean {
   return cut && mode === 'drop';
 }
 
-/** Whether packets are dropped in either direction, so that no handshake succeeds. A cut that resets is more severe, and wins. */
+/** Whether packets are dropped in either direction, so that no handshake succeeds. A reset takes precedence. */
 export function isDropping(rules: ConnectionRules): boolean {
   return (drops(rules.up) || drops(rules.down)) && !isReset('opaque', rules);
 }

@@ -1,6 +1,6 @@
 /**
- * The way into the proxy that needs nothing but Node: each caller gets a loopback port of its own for each address of a server, so the port
- * tells who calls. A port is closed while its connections are to be refused.
+ * The way into the proxy that needs nothing but Node: each caller gets a loopback port of its own for each address of a
+ * server, so the port tells who calls. A port is closed while its connections are to be refused.
  */
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -19,7 +19,7 @@ interface Listener {
   readonly server: Server;
 }
 
-/** The ports are apart from those of generated clusters, and below the kernel's range for outgoing connections, which could take a closed one. */
+/** Outside the range of generated clusters, and below the ephemeral range, where a closed port could be taken. */
 const portMin = 28_000;
 const portMax = 32_000;
 const attemptsMax = 100;
@@ -40,7 +40,7 @@ export class OwnPorts {
     this.#onFailed = onFailed;
   }
 
-  /** Resolves to the port at which the caller reaches this address of the server. It stays the same. Rejects if no port is free. */
+  /** Resolves to the stable port at which the caller reaches this server address. Rejects if no port is free. */
   portFor(call: Call, address: Address): Promise<number> {
     return this.#turns.take(async () => {
       if (this.#isClosed) throw new Error('the relay is closed');
@@ -59,14 +59,14 @@ export class OwnPorts {
     return this.applyRules();
   }
 
-  /** Call this when the proxy has new rules. Resolves when exactly those ports are open whose connections are not refused. */
+  /** Call this after the rules change. Closes the ports that must refuse connections, and opens the others. */
   applyRules(): Promise<void> {
     return this.#turns.take(async () => {
       await Promise.all([...this.#listeners.values()].map((listener) => this.#reconcile(listener)));
     });
   }
 
-  /** Counts a hit for each port that drops packets, if somebody waits at it or has used it. The kernel does not report attempts. */
+  /** Counts a hit for each dropping port with a waiting or earlier caller. The kernel does not report attempts. */
   countDropped(): void {
     const deaf = [...this.#listeners.values()].filter(({ call }) => this.#proxy.dropsPackets(call));
     if (deaf.length === 0) return;

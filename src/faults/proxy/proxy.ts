@@ -1,6 +1,7 @@
 /**
- * The proxy for links: their rules, their counters, and the connections on them. Connections come in through `socks.ts`, `own-ports.ts` or
- * the tap. Each of these says who calls whom, so nothing here depends on how a connection has arrived.
+ * The proxy for links: their rules, their counters, and the connections on them. Connections come in through
+ * `socks.ts`, `own-ports.ts` or the tap. Each of these says who calls whom, so nothing here depends on how a connection
+ * has arrived.
  */
 import type { Server, Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -27,7 +28,7 @@ export interface Call {
 /** The options of every socket that the proxy carries. */
 export const socketOptions = { allowHalfOpen: true, noDelay: true } as const;
 
-/** The most connections of one caller to one server. One more replaces the oldest that was abandoned behind a cut, or else is reset. */
+/** The limit per caller and server. A further connection replaces the oldest abandoned one, or else is reset. */
 export const connectionsMax = 4_096;
 
 /** A cut waits this long at most for the answers to requests that have arrived while it was being prepared. */
@@ -79,9 +80,9 @@ export class LinkProxy {
   }
 
   /**
-   * Call this before `setRules`. While the firewall is being set, the kernel still acknowledges requests. Their callers would wait for an
-   * answer with nothing to send again, so TCP_USER_TIMEOUT would not fire, which is rare behind a real firewall. So callers are cut first,
-   * and those requests get their answers.
+   * Call this before `setRules`. While the firewall is being set, the kernel still acknowledges requests. Their callers
+   * would wait for an answer with nothing to send again, so TCP_USER_TIMEOUT would not fire, which is rare behind a
+   * real firewall. So callers are cut first, and those requests get their answers.
    */
   async prepareCuts(rules: readonly LinkRule[]): Promise<void> {
     const cut = rules.filter(drops).flatMap(({ from, to }) => this.#routes.get(keyOf(from, to)) ?? []);
@@ -111,7 +112,7 @@ export class LinkProxy {
     return set;
   }
 
-  /** Call this whenever a port of the relay has begun to listen. Across a cut that drops packets, it answers no attempt to connect. */
+  /** Call this when a relay port starts listening. Across a cut that drops packets, it ignores handshakes. */
   guard(call: Call, listener: Server): void {
     this.#listeners.set(listener, call);
     if (this.dropsPackets(call)) this.#setNewGates([this.#gateOf(listener, call)]);
@@ -216,7 +217,7 @@ export class LinkProxy {
     return [...this.#counters.values()].map((counter) => ({ ...counter }));
   }
 
-  /** Returns the calls that have open connections through the relay. The one with the most bytes on them comes first. */
+  /** Returns the calls with open connections through the relay, in descending order of bytes. */
   openCalls(): readonly Call[] {
     const bytesOf = ({ connections }: Route) => [...connections].reduce((sum, { bytes }) => sum + bytes, 0);
     return [...this.#routes.values()]

@@ -1,8 +1,8 @@
 /**
  * The fabric's way into the proxy: a SOCKS5 server for members. They log in with their own name, which tells who calls.
  *
- * Go never uses a proxy for a loopback address. So members advertise addresses that exist nowhere (`FabricMember.host`), and this server
- * knows which port on 127.0.0.1 each one stands for.
+ * Go never uses a proxy for a loopback address. So members advertise addresses that exist nowhere
+ * (`FabricMember.host`), and this server knows which port on 127.0.0.1 each one stands for.
  */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';

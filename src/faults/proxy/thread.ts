@@ -1,4 +1,4 @@
-/** The supervisor's handle on the thread of the proxy. The first command starts the thread, so a run that needs no proxy has none. */
+/** The supervisor's handle on the proxy thread, which starts with the first command. */
 import type { Worker } from 'node:worker_threads';
 import { type Notice, warning } from '../../base/notice.ts';
 import { startThread } from '../../base/own-files.ts';
@@ -33,7 +33,7 @@ export class ProxyThread {
     return this.#started !== null;
   }
 
-  /** Who has ever connected to whom through the relay, in the order of their first connections. The numbers lag by some milliseconds. */
+  /** All pairs that have connected through the relay, oldest first. The counts lag by some milliseconds. */
   get calls(): readonly CallFacts[] {
     return [...this.#calls.values()];
   }

@@ -1,4 +1,4 @@
-/** The commands that carry out faults on a cluster that runs elsewhere: what they are, and which faults they allow. Pure. */
+/** The shell commands that inject faults into a remote cluster, and the faults that they support. Pure. */
 import { requirementsOf } from '../requirements.ts';
 import { faultKinds, type Injection, kindOf } from '../table.ts';
 

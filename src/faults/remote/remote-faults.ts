@@ -1,6 +1,6 @@
 /**
- * Carries out faults on members that run elsewhere, by the user's commands. An exit code of 0 proves nothing: a fault counts once the members
- * have shown its effect, and a heal once its member is back.
+ * Carries out faults on members that run elsewhere, by the user's commands. An exit code of 0 proves nothing: a fault
+ * counts once the members have shown its effect, and a heal once its member is back.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -162,7 +162,7 @@ class RemoteFault {
     return type === 'partition' && answer.value.leader === '0' ? err(`${this.#name} knows no leader`) : answer;
   }
 
-  /** Asks the member. Resolves to whether it refuses connections, or has been silent for longer than a busy machine explains. */
+  /** Resolves to whether the member refuses connections, or has been silent for longer than load explains. */
   async #isGone(): Promise<boolean> {
     const { member } = this.#task;
     const askedMs = performance.now();

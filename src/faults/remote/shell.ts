@@ -24,8 +24,8 @@ export class FaultShell {
   }
 
   /**
-   * Starts a shell that runs `heal` if this process ends before `dismissGuard`, even by SIGKILL. It waits for the end of its input, which
-   * commands hold open as well, so that it never overtakes one.
+   * Starts a shell that runs `heal` if this process ends before `dismissGuard`, even by SIGKILL. It waits for the end
+   * of its input, which commands hold open as well, so that it never overtakes one.
    */
   postGuard(heal: string): void {
     this.#guard = standBy(heal, 'clusterctl-heal', this.#place);

@@ -1,4 +1,4 @@
-/** Tells each launcher which links of its process are cut, and keeps what it reports. `tap-cuts.c` is the other side. */
+/** Sends each launcher the cuts of its process, and keeps its reports. `tap-cuts.c` is the other side. */
 import type { Socket } from 'node:net';
 import { within } from '../../base/within.ts';
 import type { Link } from '../link-backend.ts';
@@ -25,7 +25,9 @@ interface Launcher extends Pick<LauncherFacts, 'name' | 'pid'> {
   dropped: number;
 }
 
-/** Marks are TTLs that no system has as its default. The datagrams of further processes are not cut, and faults say so. */
+/**
+ * Marks are TTLs that no system has as its default. The datagrams of further processes are not cut, and faults say so.
+ */
 const firstMark = 129;
 const marksMax = 126;
 /** The size of `Cuts` in tap-cuts.h. */
@@ -93,7 +95,10 @@ export class Launchers {
     await Promise.all(concerned.map((launcher) => this.#order(launcher)));
   }
 
-  /** Resolves to the cuts whose receivers have dropped datagrams since the last look. The kernel does not say whose they were. */
+  /**
+   * Resolves to the cuts whose receivers have dropped datagrams since the last look. The kernel does not say whose they
+   * were.
+   */
   async hitCuts(): Promise<readonly Link[]> {
     const hit = [...this.#all].map(async (launcher) => {
       const { name, dropped } = launcher;

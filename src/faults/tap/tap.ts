@@ -1,7 +1,7 @@
 /**
- * The way into the proxy that leaves addresses as they are. Processes run under the launcher in `tap.c`, which asks here before each
- * connection to this machine. If the server belongs to the run or is a declared service, the answer is a port of the relay that
- * only this caller is told.
+ * The way into the proxy that leaves addresses as they are. Processes run under the launcher in `tap.c`, which asks
+ * here before each connection to this machine. If the server belongs to the run or is a declared service, the answer is
+ * a port of the relay that only this caller is told.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -25,7 +25,10 @@ interface Request extends Address {
   readonly caller: string;
 }
 
-/** Resolves to the process of the run that has a socket, or to null. `launchers` has the names of processes by the ids of their launchers. */
+/**
+ * Resolves to the process of the run that has a socket, or to null. `launchers` has the names of processes by the ids
+ * of their launchers.
+ */
 type OwnerOf = (inode: number, launchers: ReadonlyMap<number, string>) => Promise<string | null>;
 
 interface Listener {
@@ -44,7 +47,7 @@ const refuse = -1;
 const socketNameBytes = 107;
 /** A launcher whose request is longer loses its connection. */
 const requestBytesMax = 4_096;
-/** The most addresses that are remembered, and the most ports that are open. The one that was unused for the longest time makes room. */
+/** The limit of remembered addresses, and of open ports. The least recently used one is evicted. */
 export const addressesMax = 1_024;
 /** A launcher keeps no more source ports free. */
 const sourcePortsMax = 256;
@@ -103,7 +106,7 @@ export class Tap {
     for (const { server } of this.#listeners.values()) this.#proxy.closePort(server);
   }
 
-  /** A launcher has two connections. On one it sends requests, and waits for each answer. On the other it says who it is. */
+  /** A launcher has two connections: one for synchronous requests, and one on which it identifies itself. */
   #serve(launcher: Socket): void {
     this.#sockets.add(launcher);
     launcher.on('close', () => this.#sockets.delete(launcher)).on('error', () => {});
@@ -167,8 +170,8 @@ export class Tap {
   }
 
   /**
-   * Listens at the server's host, so that both ends see the hosts that they would see without the tap. A connection that cannot be relayed
-   * is refused, because it would escape all faults.
+   * Listens at the server's host, so that both ends see the hosts that they would see without the tap. A connection
+   * that cannot be relayed is refused, because it would escape all faults.
    */
   #newListener(call: Call, address: Address): Listener {
     const { host } = address;
