@@ -9,7 +9,9 @@ function clusterWith(faults: readonly Pick<FaultFacts, 'id' | 'effectiveMs'>[], 
   const supervisor = {
     ready: { members: [], tls: null },
     ask: async ({ command }: { readonly command: string }) =>
-      command === 'observation' ? { observation: { events: look(), faults } } : { fault: { text: '', faults } },
+      command === 'observation'
+        ? { observation: { events: look(), faults } }
+        : { status: {}, fault: { text: '', faults } },
   };
   return new RunningCluster(supervisor as unknown as SupervisorProcess);
 }
@@ -44,7 +46,7 @@ describe('a member that is restarted with another etcd', () => {
   const restarted = (...states: readonly { readonly state: string; readonly ready: boolean }[]) => {
     const left = [...states];
     const ask = async ({ command }: { readonly command: string }) => {
-      if (command !== 'status') return { fault: { text: '', faults: [] } };
+      if (command !== 'status') return { status: {}, fault: { text: '', faults: [] } };
       const now = (left.length > 1 ? left.shift() : left[0]) ?? { state: 'running', ready: true };
       return { status: { processes: [{ name: 'etcd1', ...now }] } };
     };

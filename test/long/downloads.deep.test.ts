@@ -32,15 +32,6 @@ END
   clusterctl chaos run kill.yaml`;
 const killed = /passed +fault kill leader.* is killed \(SIGKILL\)[\s\S]*passed +lost writes/;
 
-/** Passes only if the disk tracer takes back the unsynced line. */
-const cutsPower = `
-  cd "$(mktemp -d)"
-  if command -v cc; then exit 1; fi
-  echo 'db: mkdir -p data; cd data; echo kept >> log; sync log; echo lost >> log; echo written; sleep 600' > Procfile
-  echo 'processes: { db: { data: data, ready: { log: written } } }' > clusterctl.yaml
-  clusterctl test --disks -- clusterctl fault kill all --lose-unsynced --force
-  test "$(cat data/log)" = kept`;
-
 let folder = '';
 let base = '';
 
@@ -149,10 +140,6 @@ END
       expect(printed).toMatch(/the tap sends TCP connections[\s\S]*passed +fault partition/);
     });
 
-    it('cuts the power with the disk tracer, without a compiler', async () => {
-      expect(await use(cutsPower)).toContain('took back 5 bytes');
-    });
-
     it('gives a process a terminal, and leaves no file for it', async () => {
       const printed = await use(`
         mkdir tmp
@@ -205,7 +192,6 @@ END
         cp ${shellWord(home)}/clusterctl .
         PATH=$PWD:/usr/bin
         clusterctl export systemd units --members 1 || echo "exit code $?"
-        ${cutsPower}
         ${killsLeader}`);
       expect(printed).toMatch(/was copied without its links.*\nexit code [12]\n/);
       expect(printed).toMatch(killed);

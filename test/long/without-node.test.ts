@@ -108,6 +108,20 @@ END
     expect(output).not.toContain('compiler');
   });
 
+  it.each([
+    ['the archive', 'PATH=$ARCHIVE:$PATH'],
+    ['the wheel', 'PATH=$VENV/bin:$PATH'],
+    ['a copy of the executable', 'cp "$ARCHIVE/clusterctl" .; PATH=$PWD:$PATH'],
+  ])('%s takes back unsynced writes, without a compiler or a cache', async (_, install) => {
+    const script = `
+      ${install}
+      echo 'db: mkdir -p data; cd data; echo kept >> log; sync log; echo lost >> log; echo written; sleep 600' > Procfile
+      echo 'processes: { db: { data: data, ready: { log: written } } }' > clusterctl.yaml
+      XDG_CACHE_HOME=$PWD/cache clusterctl test --disks -- clusterctl fault kill all --lose-unsynced --force
+      test "$(cat data/log)" = kept`;
+    expect(await shell(script, { PATH: pathWithout(/^(?:etcd|node|cc$)/) })).toContain('took back 5 bytes');
+  });
+
   describe('Go', () => {
     it('passes gofmt, vet and its tests, with the race detector', async () => {
       const output = await shell(`
