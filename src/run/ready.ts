@@ -6,6 +6,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import { OutputExcerpt } from '../supervisor/output/excerpt.ts';
 import { describeExit } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
+import { outcomeOf } from '../supervisor/process/process-status.ts';
 import { describeCheck } from '../supervisor/ready/check.ts';
 import { type RunReadiness, readinessOf } from '../supervisor/ready/run-readiness.ts';
 import { describeDependencies } from '../supervisor/services/service.ts';
@@ -88,7 +89,8 @@ export function describeWait(process: SupervisedProcess, { processes, downServic
   if (state.type !== 'waiting' && spec.ready.type === 'finished') return `${spec.name} has not finished yet`;
   if (state.type !== 'waiting') return `${spec.name} is waiting for ${describeCheck(spec.ready)}`;
   if (state.for === 'delay' && exit !== null) return `${spec.name} ${describeExit(exit)}, and is waiting to restart`;
-  const unready = [...processes.flatMap((other) => (other.ready ? [] : other.spec)), ...downServices];
+  const awaited = processes.filter((other) => !other.ready && outcomeOf(other) !== 'done');
+  const unready = [...awaited.map((other) => other.spec), ...downServices];
   const pending = spec.dependsOn.filter((name) => unready.some((other) => other.name === name));
   return `${spec.name} is waiting for ${describeDependencies(pending, downServices) || 'its dependencies'}`;
 }

@@ -32,8 +32,11 @@ export function describeExit(exit: Exit): string {
 type Next = 'rest' | 'start' | 'wait';
 
 export type State =
-  /** Nothing is alive. `retry`: it ended by itself and nobody has told it to stay down, so its restart policy may act. */
-  | { readonly type: 'idle'; readonly retry: boolean }
+  /**
+   * Nothing is alive. `retry`: the process exited by itself and has not been stopped since, so its restart policy may
+   * act. `isStoppedAfterExit`: it exited by itself, and has been stopped since.
+   */
+  | { readonly type: 'idle'; readonly retry: boolean; readonly isStoppedAfterExit?: true }
   /** Nothing is alive. The process starts when its dependencies are ready, or when the delay before a restart is over. */
   | { readonly type: 'waiting'; readonly for: 'dependencies' | 'delay' }
   | { readonly type: 'running' }
@@ -143,7 +146,7 @@ function stepIdle(state: StateOf<'idle'>, input: Input): Transition {
       return { state: { type: 'waiting', for: 'delay' }, effects: [{ type: 'armDelay', delayMs: input.delayMs }] };
     case 'stop':
     case 'kill':
-      return same(idle);
+      return same(state.retry ? { type: 'idle', retry: false, isStoppedAfterExit: true } : state);
     case 'exited':
     case 'turn':
     case 'graceElapsed':

@@ -2,11 +2,13 @@
 import type { Outcome, ProcessStatus } from '../control/protocol.ts';
 import type { Exit, State } from './machine.ts';
 import type { ProcessSpec } from './spec.ts';
+import type { Wish } from './wish.ts';
 
 /** What the status of a process is made of. */
 export interface Described {
   readonly spec: ProcessSpec;
   readonly state: State;
+  readonly wish: Wish | null;
   /** Nothing is alive or about to start, and all output has been read. */
   readonly over: boolean;
   readonly ready: boolean;
@@ -48,10 +50,11 @@ export function statusOf(process: Described, now: Date): ProcessStatus {
   };
 }
 
-/** Returns what it means that the process has ended by itself. Null if it is alive, was told to end, or starts again. */
-export function outcomeOf({ spec, state, over, exit }: Described): Outcome | null {
-  if (!over || state.type !== 'idle' || !state.retry || exit === null) return null;
-  return isDone(spec, exit) ? 'done' : 'failed';
+/** Classifies the process's own exit. Null if it is alive, will restart, or was stopped without being done. */
+export function outcomeOf({ spec, state, over, exit, wish }: Described): Outcome | null {
+  if (!over || state.type !== 'idle' || exit === null) return null;
+  if (state.retry) return isDone(spec, exit) ? 'done' : 'failed';
+  return state.isStoppedAfterExit && wish?.type !== 'run' && isDone(spec, exit) ? 'done' : null;
 }
 
 /** Whether the process would run if nothing had ended it: nobody has told it to end, and it is not a task that is done. */

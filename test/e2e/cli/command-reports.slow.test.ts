@@ -116,3 +116,10 @@ it('start --detach shows what it waits for, and that --timeout is not its limit'
   await started.complained(/web is waiting for db/);
   expect(started.stderr).toMatch(/--timeout sets the grace period.*--deadline.*\n.*db is waiting for .*never/);
 });
+
+it('stop leaves a finished task done', async () => {
+  write({ Procfile: `migrate: true\nweb: ${idle}` });
+  await (await start()).seen(/migrate \| exited/);
+  await command('stop', 'migrate', 'web');
+  expect((await command('status'))[0]).toMatch(/^migrate +done .*\nweb +stopped /m);
+});
