@@ -1,4 +1,5 @@
 /** Finds the addresses at which the processes of a run listen. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { groupBy } from '../../base/group-by.ts';
 import type { EnvironmentTable, Listener } from '../../base/system/api.ts';
@@ -7,6 +8,7 @@ import { Turns } from '../../base/turns.ts';
 import type { Address } from '../participant.ts';
 import { hasDaemon, type ProcessSpec } from '../process/spec.ts';
 import { assignedPorts, checkedAddresses, portsIn } from '../ready/checked-addresses.ts';
+import { usesContainers } from '../ready/container-command.ts';
 
 export interface RunningProcess {
   readonly spec: ProcessSpec;
@@ -19,7 +21,6 @@ const cpuShare = 0.003;
 const intervalMinMs = 2_000;
 /** Limits the effect of a scan that took long only because the machine was busy or asleep. */
 const intervalMaxMs = 60_000;
-const containerClient = /\b(?:docker|podman|nerdctl)\b/;
 
 export class PortObserver {
   readonly #running: () => readonly RunningProcess[];
@@ -105,7 +106,7 @@ function processTrees(table: EnvironmentTable): (leader: number) => readonly num
 /** Returns the ports on which a container or a daemon may listen for the process, outside its tree. */
 function delegatedPorts({ spec, ready }: RunningProcess): readonly number[] {
   if (!ready) return [];
-  const isLauncher = hasDaemon(spec) || containerClient.test(spec.command);
+  const isLauncher = hasDaemon(spec) || usesContainers(spec.command);
   const mentioned = isLauncher ? portsIn(spec.command, spec.env) : [];
   return [
     ...checkedAddresses(spec).map(({ port }) => port),

@@ -2,10 +2,12 @@
 
 import { unreachable } from '../../base/assert.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { system } from '../../base/system/system.ts';
 import type { ProcessStatus } from '../control/protocol.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import { checkedAddresses } from '../ready/checked-addresses.ts';
-import { findPriorListeners, type PriorListener } from '../ready/prior-listeners.ts';
+import { reusesContainer } from '../ready/container-command.ts';
+import { findPriorListeners, type PriorListener, type PriorServers } from '../ready/prior-listeners.ts';
 import { Readiness } from '../ready/readiness.ts';
 import { Daemon } from './daemon.ts';
 import { type ProcessGroup, type Streams, startGroup, taggedEnvironment } from './group.ts';
@@ -117,7 +119,7 @@ export class SupervisedProcess {
     if (!isCheckNew) return;
     const ports = checkedAddresses(spec).map(({ port }) => port);
     const priors = this.#priorListeners.filter(({ port }) => this.portConflict !== null && ports.includes(port));
-    this.#readiness.replace(spec.ready, spec.cwd, priors);
+    this.#readiness.replace(spec.ready, spec.cwd, this.#priorServers(priors));
     this.#changed();
   }
 
@@ -378,6 +380,12 @@ export class SupervisedProcess {
     this.#priorLookup = lookup;
   }
 
+  #priorServers(listeners: readonly PriorListener[]): PriorServers {
+    const isClient = (pid: number) => reusesContainer(system.program(pid).command);
+    const isOwnContainer = () => reusesContainer(this.#spec.command) || (this.#group?.findParts() ?? []).some(isClient);
+    return { listeners, isOwnContainer };
+  }
+
   /** Starts the next instance if one is to start and nothing is missing for it. */
   #trySpawn(): void {
     if (!this.#spawnWaits || this.#draining > 0 || this.#priorLookup !== null) return;
@@ -433,7 +441,11 @@ export class SupervisedProcess {
         onChanged: () => this.#changed(),
       });
     }
-    this.#readiness.begin(ready, { cwd, env: { ...env, ...this.#spec.readyEnv } }, this.#priorListeners);
+    this.#readiness.begin(
+      ready,
+      { cwd, env: { ...env, ...this.#spec.readyEnv } },
+      this.#priorServers(this.#priorListeners),
+    );
   }
 
   #leaderOver(exit: Exit): void {

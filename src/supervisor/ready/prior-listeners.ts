@@ -12,6 +12,12 @@ export interface PriorListener extends Address {
   readonly sockets: readonly Listener[];
 }
 
+export interface PriorServers {
+  readonly listeners: readonly PriorListener[];
+  /** Whether the process has taken over a running container, whose listeners they are. May read all processes. */
+  isOwnContainer(): boolean;
+}
+
 /** Call this before the process starts. Never rejects. */
 export async function findPriorListeners(addresses: readonly Address[]): Promise<readonly PriorListener[]> {
   const isTaken = await Promise.all(addresses.map(({ host, port }) => answers(host, port)));

@@ -4,7 +4,7 @@ import type { ShellPlace } from '../../base/shell.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import type { LogEvent } from '../output/ndjson-format.ts';
 import type { ReadyCheck } from './check.ts';
-import type { PriorListener } from './prior-listeners.ts';
+import type { PriorServers } from './prior-listeners.ts';
 import { ReadyWatch } from './watch.ts';
 
 export class Readiness {
@@ -35,19 +35,19 @@ export class Readiness {
   }
 
   /** Call this when an instance has started. */
-  begin(check: ReadyCheck, { cwd, env }: ShellPlace, priorListeners: readonly PriorListener[] = []): void {
+  begin(check: ReadyCheck, { cwd, env }: ShellPlace, priors?: PriorServers): void {
     this.#startMs = performance.now();
     this.#env = env;
     this.#isRunning = true;
-    this.#poll(check, cwd, priorListeners);
+    this.#poll(check, cwd, priors);
   }
 
   /** Applies another check to the running instance, if there is one. */
-  replace(check: ReadyCheck, cwd: string, priorListeners: readonly PriorListener[] = []): void {
+  replace(check: ReadyCheck, cwd: string, priors?: PriorServers): void {
     // The log may have contained the expected line already, so a check for a line applies from the next start.
     if (check.type === 'log' || !this.#isRunning) return;
     this.#watch?.close();
-    this.#poll(check, cwd, priorListeners);
+    this.#poll(check, cwd, priors);
   }
 
   /** Call this when the instance has ended. */
@@ -58,7 +58,7 @@ export class Readiness {
     this.#isRunning = false;
   }
 
-  #poll(check: ReadyCheck, cwd: string, priorListeners: readonly PriorListener[]): void {
+  #poll(check: ReadyCheck, cwd: string, priors?: PriorServers): void {
     this.#watch = null;
     this.#ready = check.type === 'started';
     if (check.type === 'started' || check.type === 'finished') return;
@@ -69,7 +69,7 @@ export class Readiness {
     };
     this.#watch = new ReadyWatch(
       check,
-      { cwd, env: this.#env, listen, priorListeners },
+      { cwd, env: this.#env, listen, priors },
       {
         onReady: () => {
           const afterMs = Math.round(performance.now() - this.#startMs);

@@ -6,7 +6,7 @@ import { holderText } from '../ports/holder.ts';
 import { attempt, stillListens } from './attempt.ts';
 import { describeCheck, type PolledCheck, type ReadyCheck } from './check.ts';
 import { shellRunner } from './command.ts';
-import { type PriorListener, remainingListeners } from './prior-listeners.ts';
+import { type PriorServers, remainingListeners } from './prior-listeners.ts';
 
 /** If a process is not ready after this time, the log says what is missing. */
 const slowAfterMs = 10_000;
@@ -14,6 +14,8 @@ const slowAfterMs = 10_000;
 const livenessIntervalMs = 1_000;
 /** The interval at which a port in use is examined again. That costs more than a check. */
 const conflictIntervalMs = 500;
+/** A container client exits within this time if the port belongs to another project's container. */
+const containerStartMs = 3_000;
 /** An etcd prints this when it begins to serve clients. The check is then repeated at once. */
 const servesClients = 'ready to serve client requests';
 /** A process counts as lost after this many failed attempts in a row. A single one may be a coincidence. */
@@ -21,7 +23,7 @@ const failuresUntilLost = 2;
 
 export interface Watched extends ShellPlace {
   /** The check is not attempted while one of these servers would answer it. */
-  readonly priorListeners?: readonly PriorListener[];
+  readonly priors?: PriorServers | undefined;
   /** Passes its output to `onOutput`, in blocks of lines, until `signal` aborts. */
   listen(onOutput: (block: Buffer) => void, signal: AbortSignal): void;
 }
@@ -74,7 +76,7 @@ export class ReadyWatch {
     const { signal } = this.#abort;
     /** Null if no such line is expected, or if the attempt that follows it has been taken. */
     let served = check.type === 'etcd' ? this.#untilServed(watched) : null;
-    await this.#untilReleased(watched.priorListeners ?? []);
+    if (watched.priors !== undefined) await this.#untilReleased(watched.priors);
     while (!signal.aborted) {
       const result = await attempt(check, { timeoutMs: check.timeoutMs, signal, run: shellRunner(watched) });
       if (result.type === 'passed') {
@@ -89,14 +91,24 @@ export class ReadyWatch {
     if (check.type !== 'exec') await this.#keepPolling(check, watched);
   }
 
-  async #untilReleased(priorListeners: readonly PriorListener[]): Promise<void> {
-    const port = priorListeners[0]?.port;
+  async #untilReleased({ listeners, isOwnContainer }: PriorServers): Promise<void> {
+    const port = listeners[0]?.port;
     if (port === undefined) return;
-    this.#conflict = `port ${port} was already in use${holderText(port)}, so its ready check cannot pass`;
-    this.#events.onSlow(this.#conflict);
-    for (let priors = priorListeners; priors.length > 0; priors = await remainingListeners(priors)) {
+    let wasContainer = isOwnContainer();
+    if (!wasContainer) {
+      this.#conflict = `port ${port} was already in use${holderText(port)}, so its ready check cannot pass: stop that server, or choose another port`;
+      this.#events.onSlow(this.#conflict);
+    }
+    let dueMs = performance.now() + (wasContainer ? containerStartMs : 0);
+    for (let priors = listeners; priors.length > 0; priors = await remainingListeners(priors)) {
       await pause(conflictIntervalMs);
       if (this.#abort.signal.aborted) return;
+      if (performance.now() < dueMs) continue;
+      // A script may run the container client at any time. It counts once it has been seen twice in a row.
+      const isContainer = isOwnContainer();
+      if (isContainer && wasContainer) break;
+      wasContainer = isContainer;
+      dueMs = performance.now() + containerStartMs;
     }
     this.#conflict = null;
   }

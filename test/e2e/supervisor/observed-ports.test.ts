@@ -49,3 +49,18 @@ it.each(['port', '{ http: / }', '{ exec: "true $PORT" }'])(
     expect((await processes())[0]).toMatchObject({ ready: true, listening: [{ port }] });
   },
 );
+
+it('accepts a running container, unless docker compose fails on its port', async () => {
+  const [port = 0] = await freePorts(1);
+  await serve(port);
+  write({
+    Procfile: 'db: sh docker compose up db\nscript: sh db.sh\nclash: sh docker compose up clash\nseed: echo seeded',
+    docker: 'test $3 = db || exit 1; sleep 100 & wait',
+    'db.sh': 'sh docker compose up db',
+    'clusterctl.yaml': `defaults: { ready: { port: ${port} } }\nprocesses: { seed: { ready: finished, dependsOn: [db, script] } }`,
+  });
+  const started = run('start', '--set-ports=false');
+  await started.seen(/seeded/);
+  await started.seen(/clash \| exited with code 1/);
+  expect(started.stdout).not.toMatch(/clash \| ready/);
+});

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { parseLsofListeners } from '../../../src/base/system/listings.ts';
 import { type Check, defaultTiming } from '../../../src/supervisor/ready/check.ts';
 import { checkedAddresses } from '../../../src/supervisor/ready/checked-addresses.ts';
+import { reusesContainer } from '../../../src/supervisor/ready/container-command.ts';
 import { isSuperseded } from '../../../src/supervisor/ready/prior-listeners.ts';
 
 const exec = (command: string): Check => ({ type: 'exec', command });
@@ -31,4 +32,16 @@ it.each([
 ])('a listener at %s is superseded by one at %s: %s', (earlier, later, expected) => {
   const table = parseLsofListeners(`p1\nf8\nd0xa1\nn${earlier}\np2\nf9\nd0xb2\nn${later}\n`);
   expect(isSuperseded({ host: '127.0.0.1', port: 5000, sockets: table.of(1) }, table.of(2))).toBe(expected);
+});
+
+it.each([
+  ['docker compose -f dev.yml up db 2>&1 | cat', true],
+  ['cd infra && /usr/bin/docker-compose up', true],
+  ['podman start -a db', true],
+  ['docker compose up -d db && exec sleep infinity', true],
+  ['docker compose up -d db && npm start', false],
+  ['docker run -p 3000:3000 app npm start', false],
+  ['node docker/server.js start', false],
+])('%s reuses a running container: %s', (command, expected) => {
+  expect(reusesContainer(command)).toBe(expected);
 });
