@@ -49,7 +49,7 @@ export function applicationProcess(
   spec: Spec,
   others: Others,
   stateDir: string,
-): Result<ProcessSpec, string> {
+): Result<Omit<ProcessSpec, 'participant'>, string> {
   const { name, entry, command, port } = spec;
   const variablesFor = (specs: readonly Addressed[]) => ({
     ...besideRunEnv(specs, stateDir),

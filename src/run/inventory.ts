@@ -1,41 +1,40 @@
-/** The inventory of a run that has been planned but not opened. `Run.participants` has the same with addresses. */
+/** Builds the inventory of a run from its plan. Lint uses it as it is, and a run adds the addresses. */
+
+import { locateDataFolder } from '../faults/disk/folder.ts';
 import { clustersWith, etcdCluster } from '../supervisor/config/clusters.ts';
 import { dependenciesOf } from '../supervisor/config/settings.ts';
-import { isMember } from '../supervisor/etcd/endpoint.ts';
+import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
+import { commandOption, isMember } from '../supervisor/etcd/endpoint.ts';
 import { peerScheme } from '../supervisor/etcd/members.ts';
-import { type Participant, remoteParticipant } from '../supervisor/participant.ts';
+import { type DataFolder, type Participant, remoteParticipant } from '../supervisor/participant.ts';
 import { programWord, type Spec } from '../supervisor/plan.ts';
 import { serviceParticipant } from '../supervisor/services/service.ts';
-import { dataFolderOf } from './data-folder.ts';
 import type { Etcds } from './etcds.ts';
+import { stateDirOf } from './options.ts';
 import type { RunPlan } from './plan.ts';
-import { etcdNameOf } from './planned-specs.ts';
-import { processSettings } from './process-settings.ts';
+import { processSettings, settingPath } from './process-settings.ts';
 
 /** A cluster that runs elsewhere has not been contacted yet, so one participant called `etcd` stands for it. */
 export function plannedParticipants(plan: RunPlan, etcds: Etcds): readonly Participant[] {
+  const isDefaultEtcd = plan.options.etcd === null && plan.options.memberEtcds.length === 0;
   return [
     ...(plan.options.remote === null ? [] : [remoteParticipant({ name: etcdCluster })]),
-    ...plan.planned.specs.map((spec) => plannedParticipant(spec, plan, etcds)),
+    ...plan.planned.specs.map((spec) => plannedParticipant(spec, plan, isDefaultEtcd || etcds.of(spec.name).isBundled)),
     ...plan.services.map(serviceParticipant),
   ];
 }
 
-/** Whether a command runs a member with the chosen etcd. A program with a folder may be any etcd. */
-export function runsChosenEtcd(command: string): boolean {
-  return programWord(command) === 'etcd' && isMember(command);
-}
-
-function plannedParticipant(spec: Spec, plan: RunPlan, etcds: Etcds): Participant {
+/** `findsBundledEtcd`: whether `etcd` on the PATH of the process is the bundled one. */
+export function plannedParticipant(spec: Spec, plan: RunPlan, findsBundledEtcd: boolean): Participant {
   const { options, planned, config } = plan;
   const { name, entry, command } = spec;
-  const isApplication = spec === planned.application;
+  const isApplication = name === planned.application?.name;
   const runtime = options.inProcess === undefined ? process.platform : 'in-process';
   const dependsOn = isApplication
     ? []
     : dependenciesOf(config, spec, [...planned.specs, ...plan.services.map(serviceParticipant)]);
-  const isDefaultEtcd = options.etcd === null && options.memberEtcds.length === 0;
-  const isBundled = runsChosenEtcd(command) && (isDefaultEtcd || etcds.of(name).isBundled);
+  // A program with a path may be any etcd.
+  const isBundled = findsBundledEtcd && programWord(command) === 'etcd' && isMember(command);
   const data = isApplication ? null : dataFolderOf(spec, plan, isBundled);
   const participant: Participant = {
     name,
@@ -44,18 +43,30 @@ function plannedParticipant(spec: Spec, plan: RunPlan, etcds: Etcds): Participan
     process: { runtime, dependsOn, ...(data && { data }) },
   };
   if (isApplication) return participant;
-  if (!isMember(command) && processSettings(spec, config, options).all.etcd.endpoint === null) {
+  const settings = processSettings(spec, config, options).all;
+  if (!isMember(command) && settings.etcd.endpoint === null) {
     const [declared] = clustersWith(config.clusters, spec);
     return { ...participant, ...(declared && { cluster: declared.name }) };
   }
   const isGenerated = spec.cluster !== null;
+  const env = { ...plan.environment, ...(isGenerated && options.variables), ...settings.env };
   const etcd = {
-    name: isGenerated ? name : etcdNameOf(command),
+    name: isGenerated ? name : commandOption(command, env)('name'),
     isBundled,
     isGenerated,
     hasTls: options.tls,
     hasPeerTls: isGenerated && (options.tls || peerScheme(command) === 'https'),
-    hasFsync: options.fsync !== false,
+    hasFsync: options.fsync !== false && env['ETCD_UNSAFE_NO_FSYNC'] !== 'true',
   };
   return { ...participant, cluster: etcdCluster, etcd };
+}
+
+/** Returns the folder that disk faults hit. A bundled member has one only if its Procfile entry sets `data`. */
+function dataFolderOf(spec: Spec, { config, options }: RunPlan, isBundled: boolean): DataFolder | null {
+  if (options.inProcess !== undefined) return null;
+  const { all, port } = processSettings(spec, config, options);
+  const stateDir = stateDirOf(options);
+  // The run chooses where a generated member keeps its data.
+  if (spec.cluster !== null) return isBundled ? null : locateDataFolder(memberDataDir(stateDir, spec.name), stateDir);
+  return all.data === null ? null : locateDataFolder(settingPath(all.data, spec, port, options), stateDir);
 }

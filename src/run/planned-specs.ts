@@ -159,7 +159,7 @@ function planFile(
 }
 
 /** Returns the name that a command gives its etcd, or null. */
-export function etcdNameOf(command: string): string | null {
+function etcdNameOf(command: string): string | null {
   return isMember(command) ? commandOption(command, {})('name') : null;
 }
 

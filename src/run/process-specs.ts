@@ -9,27 +9,27 @@ import type { ProxyThread } from '../faults/proxy/thread.ts';
 import type { Relay } from '../faults/relay.ts';
 import { membershipOf } from '../supervisor/config/clusters.ts';
 import type { Settings } from '../supervisor/config/setting-table.ts';
-import { dependenciesOf, restartPolicy } from '../supervisor/config/settings.ts';
+import { restartPolicy } from '../supervisor/config/settings.ts';
 import { filledIn, type Templates, textOf } from '../supervisor/env-file/template.ts';
 import type { AdminFolder } from '../supervisor/etcd/admin-folder.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
 import { endpointsVariable, neighbourEnv } from '../supervisor/etcd/endpoint.ts';
 import { hasToBeReplaced, hasToJoin, undoDamage } from '../supervisor/etcd/fault-notes.ts';
 import { type GeneratedCluster, joiningEnv } from '../supervisor/etcd/members.ts';
+import { type Participant, withAddresses } from '../supervisor/participant.ts';
 import { programOf, programWord, type Spec } from '../supervisor/plan.ts';
 import { loadTerminals } from '../supervisor/process/on-terminal.ts';
 import { defaultRestart, type RestartPolicy } from '../supervisor/process/restart-policy.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import type { ReadyCheck } from '../supervisor/ready/check.ts';
+import { assignedPorts } from '../supervisor/ready/checked-addresses.ts';
 import { keepPorts } from '../supervisor/reload-plan.ts';
 import type { ServiceMonitor } from '../supervisor/services/monitor.ts';
-import { serviceParticipant } from '../supervisor/services/service.ts';
 import { applicationProcess } from './application.ts';
 import { generatedEnv, makeCertificates } from './certificates.ts';
-import { dataFolderOf } from './data-folder.ts';
 import type { Etcds } from './etcds.ts';
 import { asObject } from './in-process.ts';
-import { runsChosenEtcd } from './inventory.ts';
+import { plannedParticipant } from './inventory.ts';
 import { isolatedData, isolatedPortStart } from './isolated.ts';
 import { type RunOptions, stateDirOf } from './options.ts';
 import { seenBy, withOwnAddresses } from './own-addresses.ts';
@@ -94,6 +94,8 @@ export async function prepare(
   const prepared: Prepared[] = [];
   for (const spec of specs) {
     const others = prepared.map(({ process }) => process);
+    const findsBundledEtcd = resources.etcds.of(spec.name).isBundled && resources.admin !== null;
+    const outline = plannedParticipant(spec, plan, findsBundledEtcd);
     const process =
       options.application !== null && spec.name === planned.application?.name
         ? applicationProcess(
@@ -105,8 +107,10 @@ export async function prepare(
             },
             stateDir,
           )
-        : await processSpec(spec, plan, { ...resources, clusters: clusters.value, stateDir, specs });
-    const adapted = process.ok ? asWanted(process.value, options) : process;
+        : await processSpec(spec, outline, plan, { ...resources, clusters: clusters.value, stateDir });
+    if (!process.ok) return err(`${spec.name}.${process.error}`);
+    const participant = withAddresses(outline, assignedPorts(process.value), process.value);
+    const adapted = withRunOptions({ ...process.value, participant }, options);
     const traced = adapted.ok ? await resources.tracers.wrap(adapted.value) : adapted;
     if (!traced.ok) return err(`${spec.name}.${traced.error}`);
     prepared.push({ spec, process: underTap(traced.value, resources) });
@@ -117,7 +121,7 @@ export async function prepare(
     return err('fsync can be turned off only for etcd, and none runs here: leave it on, or add members');
   const added = neighbourEnv(all, process.env[endpointsVariable]);
   const ports = portVariables(all);
-  const withAddresses = async (process: ProcessSpec): Promise<ProcessSpec> =>
+  const withAddressVariables = async (process: ProcessSpec): Promise<ProcessSpec> =>
     relay === null || process.endpoint !== null
       ? {
           ...process,
@@ -125,7 +129,7 @@ export async function prepare(
         }
       : withOwnAddresses(process, all, relay);
   const completed = async ({ spec, process }: Prepared): Promise<Prepared> => {
-    const { env, ...rest } = await withAddresses(process);
+    const { env, ...rest } = await withAddressVariables(process);
     // What the run has set in place of a variable of the settings stays.
     const own = Object.entries(templatesOf(spec, plan, resources)).filter(
       ([name, template]) => env[name] === textOf(template),
@@ -150,7 +154,7 @@ function templatesOf(
 }
 
 /** Returns the process without syncs, or as an object, if the options ask for that. */
-function asWanted(spec: ProcessSpec, { fsync = true, inProcess }: RunOptions): Result<ProcessSpec, string> {
+function withRunOptions(spec: ProcessSpec, { fsync = true, inProcess }: RunOptions): Result<ProcessSpec, string> {
   const synced = fsync ? ok(spec) : withoutFsync(spec);
   return synced.ok && inProcess !== undefined ? asObject(synced.value, inProcess, process.cwd()) : synced;
 }
@@ -190,24 +194,23 @@ async function clustersFor(
 }
 
 /** Ports and folders that two etcds cannot share. Other variables of this kind are set for each member anyway. */
-const withoutThoseOfOneEtcd = {
+const unsetExclusiveVariables = {
   ETCD_WAL_DIR: undefined,
   ETCD_LISTEN_METRICS_URLS: undefined,
   ETCD_LISTEN_CLIENT_HTTP_URLS: undefined,
 };
 
-interface Surroundings extends RunResources {
+interface SpecContext extends RunResources {
   readonly clusters: ReadonlyMap<string, GeneratedCluster>;
   readonly stateDir: string;
-  /** All specs of the run. */
-  readonly specs: readonly Spec[];
 }
 
 async function processSpec(
   spec: Spec,
+  participant: Participant,
   plan: RunPlan,
-  { clusters, stateDir, etcds, admin, fabric, specs, remote }: Surroundings,
-): Promise<Result<ProcessSpec, string>> {
+  { clusters, stateDir, etcds, admin, fabric, remote }: SpecContext,
+): Promise<Result<Omit<ProcessSpec, 'participant'>, string>> {
   const { options, environment, config } = plan;
   const cluster = spec.cluster === null ? undefined : clusters.get(spec.cluster);
   const member = cluster?.members.find((candidate) => candidate.name === spec.name);
@@ -215,8 +218,7 @@ async function processSpec(
   const isEtcd = programOf(spec.command) === 'etcd';
   const hasTls = [...clusters.values()].some(({ peers }) => peers.scheme === 'https');
   const etcd = etcds.of(spec.name);
-  const adminSocket =
-    etcd.isBundled && runsChosenEtcd(spec.command) && admin !== null ? admin.socketOf(spec.name) : null;
+  const adminSocket = participant.etcd?.isBundled && admin !== null ? admin.socketOf(spec.name) : null;
   const ofProcess = processSettings(spec, config, options);
   const { all: settings, cwd, port, ports, graceMs, stopSignal } = ofProcess;
   const told = cluster === undefined || member === undefined ? {} : generatedEnv(cluster, member, stateDir);
@@ -228,7 +230,7 @@ async function processSpec(
   const env: Record<string, string | undefined> = {
     ...environment,
     ...remote?.variables,
-    ...(isOneOfSeveral && withoutThoseOfOneEtcd),
+    ...(isOneOfSeveral && unsetExclusiveVariables),
     ...(cluster !== undefined && meant),
     ...(hasTls && !isEtcd && certificateVariables(stateDir)),
     PATH: etcd.path,
@@ -254,7 +256,7 @@ async function processSpec(
     const terminals = await loadTerminals();
     if (!terminals.ok) return err(`tty: ${terminals.error}`);
   }
-  const data = dataFolderOf(spec, plan, adminSocket !== null);
+  const { data, dependsOn = [] } = participant.process ?? {};
   return ok({
     name: spec.name,
     command: spec.command,
@@ -276,10 +278,7 @@ async function processSpec(
     ],
     ready,
     // A member that was removed waits for itself, until the faults have put a new one in its place.
-    dependsOn: [
-      ...dependenciesOf(config, spec, [...specs, ...plan.services.map(serviceParticipant)]),
-      ...(hasToBeReplaced(dataDir) ? [spec.name] : []),
-    ],
+    dependsOn: [...dependsOn, ...(hasToBeReplaced(dataDir) ? [spec.name] : [])],
     restart: restartOf(settings, ready),
     tty: settings.tty ?? false,
     stopSignal,

@@ -26,7 +26,7 @@ import type { OutputStyle } from '../supervisor/output/line-format.ts';
 import { type LogChannel, LogMux, type UnfinishedLine } from '../supervisor/output/log-mux.ts';
 import { runEventRecord } from '../supervisor/output/ndjson-format.ts';
 import type { Output } from '../supervisor/output/output.ts';
-import { type Participant, processParticipant, remoteParticipant } from '../supervisor/participant.ts';
+import { type Participant, remoteParticipant } from '../supervisor/participant.ts';
 import { programWord } from '../supervisor/plan.ts';
 import { portConflicts } from '../supervisor/ports/preflight.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
@@ -243,7 +243,7 @@ export class Run {
   get participants(): readonly Participant[] {
     return [
       ...this.#remoteSpecs().map(remoteParticipant),
-      ...this.supervisor.processes.map(({ spec }) => processParticipant(spec)),
+      ...this.supervisor.processes.map(({ spec }) => spec.participant),
       ...this.services.declared.map(serviceParticipant),
     ];
   }

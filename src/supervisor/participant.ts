@@ -4,7 +4,6 @@
  */
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { etcdCluster } from './config/clusters.ts';
-import type { DataFolder, ProcessSpec } from './process/spec.ts';
 
 export interface Participant {
   readonly name: string;
@@ -34,6 +33,14 @@ export interface ProcessTraits {
   readonly data?: DataFolder;
 }
 
+export interface DataFolder {
+  /** An absolute path. */
+  readonly path: string;
+  /** The same without symbolic links, as far as it existed when the run was planned. */
+  readonly realPath: string;
+  readonly isInStateDir: boolean;
+}
+
 export interface EtcdTraits {
   /** Its name in its cluster, such as `infra1`. */
   readonly name: string | null;
@@ -44,6 +51,12 @@ export interface EtcdTraits {
   /** Whether its peers speak TLS to it. Known only for generated clusters. */
   readonly hasPeerTls?: boolean;
   readonly hasFsync: boolean;
+}
+
+interface EtcdAddress {
+  readonly endpoint?: MemberEndpoint | null;
+  readonly etcdName?: string;
+  readonly generated?: { readonly peerUrl: string } | null;
 }
 
 export function isEtcd({ etcd }: Participant): boolean {
@@ -88,39 +101,25 @@ export function clusterNames(participants: readonly Participant[]): readonly str
   return [...declaredClusters(participants), ...(participants.some(isEtcd) ? [etcdCluster] : [])];
 }
 
-export function processParticipant(spec: ProcessSpec): Participant {
-  const { name, entry, port, ports = {}, endpoint, membership, dependsOn, data } = spec;
-  const ownPorts = [...(port === null ? [] : [port]), ...Object.values(ports)];
-  const participant: Participant = {
-    name,
-    entry,
-    addresses: [...ownPorts.map((port) => ({ host: 'localhost', port })), ...addressesOf(endpoint)],
-    process: {
-      runtime: spec.inProcess === undefined ? process.platform : 'in-process',
-      dependsOn,
-      ...(data && { data }),
-    },
+/** Adds to a planned participant what is known only once the run has chosen its ports and its environment. */
+export function withAddresses(
+  planned: Participant,
+  ports: readonly number[],
+  { endpoint, etcdName, generated }: EtcdAddress,
+): Participant {
+  // A saved cluster keeps its TLS without the option.
+  const tls = { hasTls: endpoint?.cert != null, hasPeerTls: generated?.peerUrl.startsWith('https:') === true };
+  return {
+    ...planned,
+    addresses: [...ports.map((port) => ({ host: 'localhost', port })), ...addressesOf(endpoint ?? null)],
+    ...(planned.etcd && { etcd: { ...planned.etcd, name: etcdName ?? null, ...tls } }),
   };
-  if (endpoint === null) return { ...participant, ...(membership && { cluster: membership.cluster }) };
-  const etcd = {
-    name: spec.etcdName ?? null,
-    isBundled: spec.adminSocket !== null,
-    isGenerated: spec.generated !== null,
-    hasTls: endpoint.cert !== null,
-    hasPeerTls: spec.generated?.peerUrl.startsWith('https:') === true,
-    hasFsync: spec.env['ETCD_UNSAFE_NO_FSYNC'] !== 'true',
-  };
-  return { ...participant, cluster: etcdCluster, etcd };
 }
 
-export function remoteParticipant({
-  name,
-  etcdName,
-  endpoint = null,
-}: Pick<ProcessSpec, 'name' | 'etcdName'> & Partial<Pick<ProcessSpec, 'endpoint'>>): Participant {
-  const hasTls = endpoint?.cert != null;
-  const etcd = { name: etcdName ?? null, isBundled: false, isGenerated: false, hasTls, hasFsync: true };
-  return { name, entry: name, addresses: addressesOf(endpoint), cluster: etcdCluster, etcd };
+export function remoteParticipant(member: EtcdAddress & { readonly name: string }): Participant {
+  const { name } = member;
+  const etcd = { name: null, isBundled: false, isGenerated: false, hasTls: false, hasFsync: true };
+  return withAddresses({ name, entry: name, addresses: [], cluster: etcdCluster, etcd }, [], member);
 }
 
 function addressesOf(endpoint: MemberEndpoint | null): readonly Address[] {

@@ -69,7 +69,7 @@ function restartingSettings(spec: ProcessSpec): readonly unknown[] {
 
 /** Covers every field that is not listed here, so that a reload cannot overlook a new one. */
 function treatmentText(spec: ProcessSpec): string {
-  const { env, readyEnv, greeting, isManual, generated, ...compared } = spec;
+  const { env, readyEnv, greeting, isManual, generated, participant, ...compared } = spec;
   return JSON.stringify(Object.entries(compared).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 

@@ -71,6 +71,7 @@ export class PretendRun {
         port: null,
         endpoint: null,
         adminSocket: null,
+        participant: { name, entry: name, addresses: [] },
         generated: null,
         greeting: [],
         tty: true, // so that it needs no pipes

@@ -16,6 +16,7 @@ function process(name: string, changes: Partial<ProcessSpec> = {}): ProcessSpec 
     port: null,
     endpoint: null,
     adminSocket: null,
+    participant: { name, entry: name, addresses: [] },
     generated: null,
     greeting: [],
     ready: { type: 'started' },

@@ -2,7 +2,7 @@
 
 import type { Run } from '../../run/run.ts';
 import { type FaultFacts, isEtcd } from '../../supervisor/observe/model.ts';
-import { groupOf, processParticipant } from '../../supervisor/participant.ts';
+import { groupOf } from '../../supervisor/participant.ts';
 import { clockMs } from '../recording/recorder.ts';
 import type { ReportedTopology, Topology } from '../topology.ts';
 import type { BoundProbe } from './bound-probe.ts';
@@ -100,7 +100,7 @@ function isStarting({ targets, injectedMs }: FaultFacts, { observer }: Run): boo
 export function topologyOf({ participants, supervisor, observer }: Run): ReportedTopology {
   const processes = supervisor.processes.map(({ spec, starts }) => {
     const { name, port, cwd, dependsOn } = spec;
-    const participant = processParticipant(spec);
+    const { participant } = spec;
     const isTask = spec.ready.type === 'finished' || starts === 0;
     const type = participant.etcd ? 'etcd' : participant.cluster ? 'member' : isTask ? 'task' : 'service';
     return {

@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { isWithin } from '../../base/paths.ts';
 import { numbersIn, readProc, writableFilesOf } from '../../base/system/proc.ts';
 import { tryOr } from '../../base/try-or.ts';
-import type { DataFolder } from '../../supervisor/process/spec.ts';
+import type { DataFolder } from '../../supervisor/participant.ts';
 
 export interface UntracedWriter {
   readonly pid: number;

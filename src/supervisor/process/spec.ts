@@ -5,6 +5,7 @@ import type { StartInProcess } from '../../base/in-process.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { Membership } from '../config/clusters.ts';
 import type { CopiedSettings } from '../config/setting-table.ts';
+import type { DataFolder, Participant } from '../participant.ts';
 import type { ReadyCheck } from '../ready/check.ts';
 import type { WatchSettings } from '../watch/settings.ts';
 import type { Signal } from './machine.ts';
@@ -13,6 +14,8 @@ import type { RestartPolicy } from './restart-policy.ts';
 /** Everything that is needed to run and supervise a process. */
 export interface ProcessSpec extends CopiedSettings {
   readonly name: string;
+  /** Its row in the inventory of the run. */
+  readonly participant: Participant;
   /** The command line for `/bin/sh -c`. */
   readonly command: string;
   /** The program that starts the command, with its first arguments: see launcher.ts. Absent if the supervisor does that itself. */
@@ -59,14 +62,6 @@ export interface ProcessSpec extends CopiedSettings {
   readonly watch?: WatchSettings;
   /** It starts only when somebody asks for it, or for a process that depends on it. */
   readonly isManual?: boolean;
-}
-
-export interface DataFolder {
-  /** An absolute path. */
-  readonly path: string;
-  /** The same without symbolic links, as far as it existed when the run was planned. */
-  readonly realPath: string;
-  readonly isInStateDir: boolean;
 }
 
 /** Whether the command may leave a daemon running, which its pid file or its stop command ends. */

@@ -37,6 +37,7 @@ function spec(name: string, changes: Partial<ProcessSpec> = {}): ProcessSpec {
     port: null,
     endpoint: plainEndpoint(`http://${name}`),
     adminSocket: null,
+    participant: { name, entry: name, addresses: [] },
     generated: null,
     greeting: [],
     ready: { type: 'started' },

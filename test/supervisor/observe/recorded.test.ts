@@ -42,6 +42,7 @@ function specOf(name: string): ProcessSpec {
     },
     ...{
       adminSocket: null,
+      participant: { name, entry: name, addresses: [] },
       generated: null,
       ready: { type: 'started' },
       dependsOn: [],

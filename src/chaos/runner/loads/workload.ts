@@ -8,7 +8,7 @@ import { runShell } from '../../../base/shell.ts';
 import { isInjection } from '../../../faults/table.ts';
 import { seenBy } from '../../../run/own-addresses.ts';
 import { portVariables } from '../../../run/variables.ts';
-import { processParticipant, selectorsOf } from '../../../supervisor/participant.ts';
+import { selectorsOf } from '../../../supervisor/participant.ts';
 import { endStrays } from '../../../supervisor/process/end-strays.ts';
 import { taggedEnvironment } from '../../../supervisor/process/group.ts';
 import { describeExit } from '../../../supervisor/process/machine.ts';
@@ -87,7 +87,7 @@ function storeNodes(plan: WorkloadPlan, context: StepContext): Promise<readonly 
 
 function isNode(spec: ProcessSpec, { nodes }: WorkloadPlan): boolean {
   if (nodes === null) return spec.membership !== undefined;
-  return selectorsOf(processParticipant(spec)).some((name) => nodes.includes(name));
+  return selectorsOf(spec.participant).some((name) => nodes.includes(name));
 }
 
 async function storeNode(node: ProcessSpec, plan: WorkloadPlan, context: StepContext): Promise<StoreNode> {
