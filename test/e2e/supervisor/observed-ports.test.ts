@@ -55,12 +55,12 @@ it('accepts a running container, unless docker compose fails on its port', async
   await serve(port);
   write({
     Procfile: 'db: sh docker compose up db\nscript: sh db.sh\nclash: sh docker compose up clash\nseed: echo seeded',
-    docker: 'test $3 = db || exit 1; sleep 100 & wait',
+    docker: 'test $3 = db || { sleep 0.2; exit 1; }; sleep 100 & wait',
     'db.sh': 'sh docker compose up db',
     'clusterctl.yaml': `defaults: { ready: { port: ${port} } }\nprocesses: { seed: { ready: finished, dependsOn: [db, script] } }`,
   });
   const started = run('start', '--set-ports=false');
   await started.seen(/seeded/);
   await started.seen(/clash \| exited with code 1/);
-  expect(started.stdout).not.toMatch(/clash \| ready/);
+  expect(started.stdout.toString()).not.toMatch(/clash \| ready/);
 });

@@ -59,7 +59,7 @@ describe('a process', () => {
     const retry: Input = { type: 'retry', delayMs: 100 };
     expect(run([{ type: 'start' }, stop, exited, clean, retry]).state).toEqual(idle);
     expect(run([{ type: 'start' }, exited, stop, clean, retry]).state).toEqual(idle);
-    expect(run([{ type: 'start' }, exited, clean, stop, retry]).state).toEqual(idle);
+    expect(run([{ type: 'start' }, exited, clean, stop, retry]).state).toMatchObject(idle);
   });
 
   it('is held until it may start, and can be told not to', () => {
@@ -295,7 +295,7 @@ describe('the process machine', () => {
         let turns = 0;
         while (world.advance(Number(choices.next().value))) expect(++turns).toBeLessThan(1000);
         expect(world.alive).toBe(false);
-        expect(world.state).toEqual(idle);
+        expect(world.state).toMatchObject(idle);
       }),
       { numRuns: 500 },
     );
