@@ -68,7 +68,7 @@ export function connectUnverified(url: URL): Socket {
 function connectTo({ protocol, hostname, port }: URL, tls = {}): Socket {
   const host = hostname.replace(/^\[|\]$/g, '');
   if (protocol === 'http:') return createConnection({ host, port: Number(port || 80) });
-  if (protocol !== 'https:') throw new Error(`${protocol} is neither http: nor https:`);
+  if (protocol !== 'https:') throw new Error(`unsupported protocol ${protocol} (expected http: or https:)`);
   const { connect } = process.getBuiltinModule('node:tls'); // plain connections do not pay for loading it
   return connect({ host, port: Number(port || 443), ...(isIP(host) === 0 && { servername: host }), ...tls });
 }

@@ -72,7 +72,7 @@ async function openChecked(name: Name, bytes: Buffer): Promise<Result<CProgram, 
   const isLibrary = name.endsWith('.so');
   // Only root's processes can become other users, who cannot open our descriptors.
   const file = isLibrary && process.geteuid?.() === 0 ? writePublic(name, bytes) : writeNameless(name, bytes);
-  const ifMissing = `programs in ${tmpdir()} cannot be run: set TMPDIR`;
+  const ifMissing = `programs in ${tmpdir()} cannot be run: set TMPDIR to a folder that is not mounted noexec`;
   const checked = isLibrary
     ? await outputOf('/bin/sh', ['-c', 'LD_PRELOAD=$0 /bin/sh -c : 2>&1', file.path], ifMissing)
     : await outputOf(file.path, ['--check'], ifMissing);

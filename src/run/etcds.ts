@@ -74,7 +74,7 @@ export class Etcds {
     if (process === undefined || process.spec.adminSocket === null)
       return err(`${name} is not a bundled member, and only those can change their version: leave out --etcd-version`);
     if (process.spec.command.includes('--etcd-version'))
-      return err(`the command of ${name} has an --etcd-version of its own: remove it there`);
+      return err(`the command of ${name} already sets --etcd-version: remove the flag from the command`);
     const set = (value: string | undefined): void => {
       this.#releases.set(name, value);
       process.adopt({ ...process.spec, env: { ...process.spec.env, ...this.releaseEnv(name) } });

@@ -147,7 +147,9 @@ export class SourceFiles implements RunFiles {
     const read = await this.#readFor(withoutMissing(this.#options, this.#config), silently);
     if (!read.ok) return read;
     const found = read.value.find(({ spec }) => spec.name === name);
-    return found === undefined ? err(`${name} is no longer in the Procfile`) : ok(found.process);
+    return found === undefined
+      ? err(`${name} is no longer in the Procfile: restore its entry, or run clusterctl reload`)
+      : ok(found.process);
   }
 
   applied(plan: ReloadPlan): void {

@@ -64,7 +64,7 @@ export async function clientEndpoints(
   const urls = specs.flatMap(({ name: server, endpoint }) =>
     endpoint === null ? [] : [relayedUrl(name, server, endpoint.url, ports)],
   );
-  if (urls.length === 0) return err('no process is an etcd');
+  if (urls.length === 0) return err('this run has no etcd member: add one to the Procfile, or start with --members 3');
   return Promise.all(urls).then(ok, (error) => err(messageOf(error)));
 }
 

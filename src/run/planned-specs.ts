@@ -295,7 +295,11 @@ export async function beginAnew(
   const own = specs.filter(({ command, cluster }) => cluster === null && programOf(command) === 'etcd');
   if (own.length > 0) {
     const names = own.map(({ name }) => name).join(', ');
-    report(warning(`--fresh leaves the data of ${names} alone: only generated clusters (-m, --members) begin anew`));
+    report(
+      warning(
+        `--fresh keeps the data of ${names}: it resets only generated clusters (-m, --members), so delete other data folders by hand`,
+      ),
+    );
   }
   return ok(undefined);
 }

@@ -117,7 +117,9 @@ async function findMembers(
     return new RemoteMember({ ...identity, endpoint: at(url) }, facts, status, probe);
   });
   await Promise.all(members.filter(({ spec }) => !ids.has(spec.endpoint.url)).map((member) => member.ask(timeoutMs)));
-  return members.length === 0 ? err(`${first.url} lists no member that has started`) : ok(members);
+  return members.length === 0
+    ? err(`${first.url} lists no member that has started: start the cluster first`)
+    : ok(members);
 }
 
 /** Looks first, because a delete goes into the log even if it finds nothing. */

@@ -30,7 +30,8 @@ export async function remoteSettings(options: RemoteOptions): Promise<Result<Rem
   const urls = remoteUrls(options.endpoints, tls.value !== null);
   if (!urls.ok) return urls;
   const isPlain = urls.value.some((url) => url.startsWith('http:'));
-  if (isPlain && (options.cacert ?? options.cert) !== null) return err('certificates need endpoints with https');
+  if (isPlain && (options.cacert ?? options.cert) !== null)
+    return err('certificates need endpoints with https: change the endpoints, or remove cacert, cert and key');
   const user = options.user ?? env['ETCDCTL_USER'] ?? '';
   // A password in the environment does not belong to a user who comes with one.
   const password = options.password ?? (options.user?.includes(':') ? '' : (env['ETCDCTL_PASSWORD'] ?? ''));

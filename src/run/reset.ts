@@ -177,7 +177,7 @@ export class Resets {
       for (let isOpened = false; ; await pause(retryMs, attempt.over)) {
         attempt.over.throwIfAborted();
         if (process.over) await this.#startOnce(process, attempt);
-        if (process.over || endpoint === null) throw new Error(`${name} has ended: its log says why`);
+        if (process.over || endpoint === null) throw new Error(`${name} has exited: see its log for the reason`);
         const limits = { timeoutMs: options.timeoutMs ?? callTimeoutMs, signal: attempt.over };
         const answer = await this.#clientOf(process, endpoint).call(path, request, limits);
         if (answer.ok) return answer.value;

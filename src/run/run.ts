@@ -374,7 +374,7 @@ export class Run {
     // Somebody with the token for the port must not be able to start any program.
     if (this.#plan.options.control.tcp !== null) return err('cannot change the etcd binary while --control-tcp is on');
     if (programWord(process.spec.command) !== 'etcd')
-      return err(`the command of ${name} has a path to its program: write only etcd there`);
+      return err(`the command of ${name} names etcd by a path: replace the path with etcd`);
     const { etcds } = this.#resources;
     const chosen = etcds.choose(name, etcd);
     if (!chosen.ok) return err(`${name}: ${chosen.error}`);

@@ -96,7 +96,7 @@ export class GeneratedMembers {
       if (learner?.dormant) orThrow(await this.#run.supervisor.execute({ command: 'start', names: [name] }));
       learner?.note('joining as a learner');
       await insist(async () => {
-        if (learner?.over !== false) throw new Error(`${name} has ended: clusterctl logs ${name} says why`);
+        if (learner?.over !== false) throw new Error(`${name} has exited: see clusterctl logs ${name}`);
         const known = await memberAt(client, peerUrl);
         // The answer to an earlier try may have been lost.
         if (!known.ok || known.value?.isLearner === false) return known.ok ? ok(null) : known;
@@ -116,7 +116,8 @@ export class GeneratedMembers {
 
   async #shrink(process: SupervisedProcess, client: EtcdClient): Promise<void> {
     const { name, endpoint, generated } = process.spec;
-    if (endpoint === null || generated === null) throw new Error(`${name} is not a generated member`);
+    if (endpoint === null || generated === null)
+      throw new Error(`${name} is not a generated member: only clusters started with -m or --members can be scaled`);
     const successor = await insist(
       () => memberAt(client, this.#members[0]?.spec.generated?.peerUrl ?? ''),
       this.#run.ending,

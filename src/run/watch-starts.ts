@@ -68,7 +68,10 @@ export async function watchStarts(
 function exitWarning(process: SupervisedProcess): ControlWarning | null {
   const { spec, state, wish, exit } = process;
   if (wish?.type === 'run' && wish.isGivenUp)
-    return { code: 'failed', message: `${spec.name} was not started, because a dependency is down` };
+    return {
+      code: 'failed',
+      message: `${spec.name} was not started, because a dependency is down: see clusterctl status`,
+    };
   const willRetry = state.type === 'waiting' && state.for === 'delay';
   if (exit === null || process.ready || (outcomeOf(process) === null && !willRetry)) return null;
   return {

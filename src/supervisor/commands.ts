@@ -97,7 +97,9 @@ export class Commands {
     if (this.#run.isStopping() && !['status', 'stop-all'].includes(request.command)) return stopped;
     const leaving = named.find((one) => !processes.keeps(one));
     if (leaving !== undefined && request.command.endsWith('start') && !named.some((one) => processes.keeps(one)))
-      return err(`${leaving.spec.name} is being removed from the run`);
+      return err(
+        `${leaving.spec.name} is being removed from the run: add it to the Procfile and reload, or scale its entry up`,
+      );
     const restart: Restart = (some) =>
       asker === 'user' ? this.#restart(some, warn) : this.#untilRestarted(some, () => processes.restartAlone(some));
     switch (request.command) {
@@ -267,13 +269,13 @@ export class Commands {
       ready: async () => {
         const isOver = () => process.over || this.#run.isStopping();
         const inTime = await Promise.race([process.until(() => process.ready || isOver(), stepTimeoutMs), calledOff]);
-        if (!inTime) return err(`${stepTimeoutMs / 1000} s have passed`);
+        if (!inTime) return err(`timed out after ${stepTimeoutMs / 1000} s`);
         // Without a check, a process that cannot run looks ready until it ends, and again once its restart policy has started it.
         const hasEnded = () => isOver() || process.state.type === 'waiting';
         if (process.spec.ready.type === 'started') await process.until(hasEnded, steadyMs);
         return process.ready || outcomeOf(process) === 'done' || !this.#run.processes.keeps(process)
           ? ok(undefined)
-          : err('it has ended');
+          : err(`it exited (see clusterctl logs ${process.spec.name})`);
       },
     }));
     return rollingRestart(rolling);

@@ -72,7 +72,8 @@ export function planProcesses(entries: readonly Entry[], options: PlanOptions): 
       errors.push(`PORT of ${spec.name} would be ${spec.port}: choose a smaller base port, or --set-ports=false`);
     }
   }
-  if (errors.length === 0 && specs.length === 0) errors.push('nothing to run: the formation leaves no instance');
+  if (errors.length === 0 && specs.length === 0)
+    errors.push('nothing to run: the formation leaves no instance: give an entry a count above 0 with -m or replicas');
   return errors.length > 0 ? err(errors) : ok(specs);
 }
 

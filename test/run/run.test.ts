@@ -117,7 +117,7 @@ describe('a run', () => {
     expect(await reasonFor(run, 'db')).toBeNull();
     expect(await reasonFor(run, 'db', 'system')).toBe('db: there is no etcd on the PATH: name a binary or its folder');
     expect(await reasonFor(run, 'fixed')).toContain('the settings of fixed have a PATH');
-    expect(await reasonFor(run, 'own')).toContain('the command of own has a path to its program');
+    expect(await reasonFor(run, 'own')).toContain('the command of own names etcd by a path');
     expect(await reasonFor(run, 'none')).toBe('there is no process none');
     const control = { ...defaultOptions.control, tcp: { host: '127.0.0.1', port: 0 } };
     expect(await reasonFor(await opened('b', procfile, { etcd, control }), 'db')).toContain('--control-tcp');
@@ -408,7 +408,7 @@ describe('a run', () => {
       writeFileSync(join(folder, 'broken'), '');
       expect(await run.supervisor.execute({ command: 'rolling-restart', names: [] })).toEqual({
         ok: false,
-        error: 'web is not ready after its restart: it has ended; not restarted: work',
+        error: 'web is not ready after its restart: it exited (see clusterctl logs web); not restarted: work',
       });
       expect(work?.starts).toBe(1);
     },

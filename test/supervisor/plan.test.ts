@@ -92,7 +92,9 @@ describe('the plan', () => {
   it('says what it does not know', () => {
     expect(planned({ only: ['nosuch'] })).toEqual(['unknown proc: nosuch (entries: web, db, etcd)']);
     expect(planned({ formation: formation('x=1') })[0]).toBe('formation: no entry x (entries: web, db, etcd)');
-    expect(planned({ formation: formation('web=0') })).toEqual(['nothing to run: the formation leaves no instance']);
+    expect(planned({ formation: formation('web=0') })).toEqual([
+      'nothing to run: the formation leaves no instance: give an entry a count above 0 with -m or replicas',
+    ]);
     expect(planned({ basePort: 65_300 })).toEqual([
       'PORT of etcd would be 65600: choose a smaller base port, or --set-ports=false',
     ]);

@@ -92,7 +92,7 @@ export class ValueReader {
       const name = keyText(key);
       if (isScalar(key) && key.type === 'PLAIN' && name === '<<') this.#merge(value, entries);
       else if (written.has(name) && !this.#lenient)
-        throw new Unreadable(key, `${name} is there twice`, 'merge the two entries');
+        throw new Unreadable(key, `duplicate key ${name}`, 'merge the two entries');
       else if (!merged || !entries.has(name)) entries.set(name, this.#valueAt(name, value));
       written.add(name);
     }
@@ -110,7 +110,8 @@ export class ValueReader {
 
   #behind<T>(alias: Alias, read: (target: Node) => T): T {
     const target = this.#targets.get(alias);
-    if (target === undefined) throw new Unreadable(alias, `there is no &${alias.source} before this`);
+    if (target === undefined)
+      throw new Unreadable(alias, `unknown alias: define &${alias.source} before its first use`);
     if (this.#open.has(target)) throw new Unreadable(alias, `*${alias.source} would contain itself`);
     this.#aliases++;
     const value = read(target);

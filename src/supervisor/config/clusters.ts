@@ -86,7 +86,8 @@ export function membershipOf(
   const [unset] = missing;
   if (unset !== undefined) return refuse(`$${unset} has no value: set it in the env of ${process.name}`);
   const url = membership.question?.type === 'http' ? membership.question.url : null;
-  if (url !== null && !URL.canParse(url)) return refuse(`${shownUrl(url)} is not a valid URL`);
+  if (url !== null && !URL.canParse(url))
+    return refuse(`${shownUrl(url)} is not a valid URL: expected a URL such as http://127.0.0.1:$PORT/status`);
   const wrong = Object.values(membership.patterns).find((pattern) => pattern !== null && !isPattern(pattern));
   return wrong === undefined ? ok(membership) : refuse(`${wrong} is not a regular expression`);
 }

@@ -132,7 +132,12 @@ function* unknownNames(config: Config, { entries, specs }: KnownProcesses): Gene
       yield { path: ['processes', name], target: 'key', message: `there is no process ${name}`, hint };
     } else if (replicas !== null && !entries.includes(name)) {
       const message = `${name}.replicas: ${name} is a single instance`;
-      yield { path: ['processes', name, 'replicas'], target: 'key', message, hint: 'put this under its entry' };
+      yield {
+        path: ['processes', name, 'replicas'],
+        target: 'key',
+        message,
+        hint: 'set replicas under the name of its Procfile entry',
+      };
     }
     for (const [index, other] of dependsOn.entries()) {
       if (isKnown(other) || config.groups.has(other) || services.includes(other)) continue;

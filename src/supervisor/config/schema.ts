@@ -87,7 +87,8 @@ const clusterSchema = z
     else if (cluster.log !== undefined)
       for (const key of Object.keys(answerKeys).filter((one) => one in cluster))
         complain('this key requires exec or http', key);
-    else if (cluster.leader === undefined) complain('missing the response of a leader, as in leader: primary');
+    else if (cluster.leader === undefined)
+      complain('missing key leader: set it to the response of a leader, as in leader: primary');
     else if (cluster.term !== undefined && cluster.path === undefined)
       complain('term requires path; for a plain-text response, use a group: (?<term>\\d+)', 'term');
   })

@@ -40,7 +40,8 @@ export function readToken(file: string): Result<string, string> {
   try {
     const descriptor = openSync(file, 'r');
     try {
-      if ((fstatSync(descriptor).mode & 0o077) !== 0) return err(`${file} may be read by others: chmod 600 it`);
+      if ((fstatSync(descriptor).mode & 0o077) !== 0)
+        return err(`${file} is readable by other users: run chmod 600 on it`);
       const token = readBytes(descriptor).toString().trim();
       return token === '' ? err(`${file} is empty: remove it, or write a token into it`) : ok(token);
     } finally {

@@ -238,7 +238,7 @@ function defectOf(value: string): (Pick<Problem, 'code' | 'message'> & { readonl
   const undecoded = findUndecoded(value);
   if (undecoded !== null) return { code: 'encoding', message: undecoded.message, hint: undecoded.hint };
   return value.includes('\0')
-    ? { code: 'nul', message: 'a NUL byte, which no variable can hold', hint: 'remove it' }
+    ? { code: 'nul', message: 'a variable cannot contain a NUL byte', hint: 'remove it' }
     : null;
 }
 

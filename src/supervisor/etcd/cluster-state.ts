@@ -150,14 +150,15 @@ export async function withNewMember(
   const { kept, others } = oneOf(known.value, cluster);
   if (kept === undefined) return err(`${stateDir} no longer contains the cluster ${cluster}: restart the run`);
   const old = recordsOf(stateDir, name).find((folder) => existsSync(folder));
-  if (old !== undefined) return err(`${old} has the data of another ${name}: move it away`);
+  if (old !== undefined) return err(`${old} contains the data of an earlier ${name}: move or delete the folder`);
   const taken = portsOf(known.value);
   const found =
     portChoice.first === null
       ? await allocate([name], taken, portChoice.start, portsElsewhere(portChoice.known, stateDir))
       : await allocateFrom(portChoice.first, [name], taken);
   const [member] = found.ok ? found.value : [];
-  if (member === undefined) return found.ok ? err(`there are no free ports for ${name}`) : found;
+  if (member === undefined)
+    return found.ok ? err(`there are no free ports for ${name}: stop other clusters, and try again`) : found;
   const grown = { ...kept, members: [...kept.members, member] };
   writeFaultNote(memberDataDir(stateDir, name), { type: 'removed' });
   const written = writeClusters(stateDir, { ...others, [cluster]: grown });

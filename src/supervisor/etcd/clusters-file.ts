@@ -75,6 +75,6 @@ export function writeClusters(stateDir: string, clusters: Clusters): Result<void
     return ok(undefined);
   } catch (error) {
     const advice = 'choose a folder that you can write to with --state-dir';
-    return err(`cannot keep the cluster in ${stateDir}: ${advice} (${messageOf(error)})`);
+    return err(`cannot save the cluster in ${stateDir}: ${advice} (${messageOf(error)})`);
   }
 }

@@ -148,7 +148,8 @@ function flagIn(word: string): string {
 function serviceOf(workload: Workload, root: string): Result<Service, string> {
   const { command, cwd, env } = workload.unit;
   const prefix = root.replace(/\/?$/, '/');
-  if (!`${cwd}/`.startsWith(prefix)) return err(`its cwd ${cwd} is not below ${root}, so the image would not have it`);
+  if (!`${cwd}/`.startsWith(prefix))
+    return err(`its cwd ${cwd} is not below ${root}, so the image would not have it: move the folder there`);
   const folder = cwd.slice(prefix.length);
   const own = Number(env['PORT']) || null;
   const resolved = resolveReady(workload.unit.ready ?? { type: 'started' }, own, env);
@@ -188,7 +189,10 @@ function withExec(line: string): string | null {
 function differences(workload: Cluster | Service, group: readonly Unit[]): string[] {
   const { unit, env, secrets, replicas } = workload;
   const shapes = new Set(group.map(shapeOf));
-  const unlike = shapes.size > 1 ? ['its instances have different settings, and all get those of the first'] : [];
+  const unlike =
+    shapes.size > 1
+      ? ['its instances have different settings, and all get those of the first: give each an entry of its own']
+      : [];
   if ('flags' in workload) return unlike;
   const local = Object.entries({ 'its command': unit.command, ...env, ...secrets }).filter(([, text]) =>
     thisMachine.test(text),
@@ -202,13 +206,15 @@ function differences(workload: Cluster | Service, group: readonly Unit[]): strin
       'replicas are identical, so it cannot reach a single one by its port: give each an entry of its own',
     usesStateDir(workload) &&
       `CLUSTERCTL_STATE_DIR will be ${stateDir} of its own container, and be lost with it: mount a volume there`,
-    'PATH' in unit.env && 'its PATH replaces that of the image',
+    'PATH' in unit.env && 'its PATH replaces that of the image: remove PATH from its env',
     workload.ready.type === 'http' &&
       (workload.ready.contains ?? workload.ready.json) !== undefined &&
       'the engine checks only the status of its ready check, not the body: use exec',
     workload.ready.type === 'log' &&
       'containers have no log check, so it counts as ready at once: check a port or a URL',
-    !unit.finishes && withExec(unit.command) === null && 'only its shell will get the stop signal: use a script',
+    !unit.finishes &&
+      withExec(unit.command) === null &&
+      'only its shell will get the stop signal: use a script that starts the program with exec',
   ];
   return [...unlike, ...found.filter((text) => text !== false)];
 }

@@ -51,7 +51,8 @@ export function generate(format: ExportFormat, app: Application): Result<readonl
       errors.add(`${entry}: launchd stops with SIGTERM, never ${stopSignal}: set stopSignal: TERM`);
     if (impossible.test(command)) errors.add(`${entry}: ${format} cannot represent ${found(impossible, command)}`);
     for (const [key, value] of Object.entries(env)) {
-      if (!/^[A-Za-z_]\w*$/.test(key)) errors.add(`${JSON.stringify(key)} is not a variable name that ${format} takes`);
+      if (!/^[A-Za-z_]\w*$/.test(key))
+        errors.add(`${JSON.stringify(key)} is not a valid variable name for ${format}: rename the variable`);
       if (impossible.test(value)) errors.add(`${key}: ${format} cannot represent ${found(impossible, value)}`);
     }
   }

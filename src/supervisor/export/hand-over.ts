@@ -40,9 +40,9 @@ export function handOver(
     errors.add(`${name} has more than ${nameMax} characters: shorten the entry's name, or --app`);
   for (const { entry, command, env } of units) {
     for (const key of Object.keys(env).filter((one) => !/^[A-Za-z_][\w.-]*$/.test(one)))
-      errors.add(`${JSON.stringify(key)} is not a variable name that ${engine} takes`);
+      errors.add(`${JSON.stringify(key)} is not a valid variable name for ${engine}: rename the variable`);
     if ([command, ...Object.values(env)].some((text) => text.includes('\0')))
-      errors.add(`${entry}: no command or variable can hold the character NUL`);
+      errors.add(`${entry}: a command or variable contains a NUL byte: remove it`);
   }
   if (errors.size > 0) return err([...errors]);
   return ok({ files: files(deployment), warnings: [...warnings, ...leftOut(deployment)] });

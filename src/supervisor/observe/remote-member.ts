@@ -69,7 +69,10 @@ export class RemoteMember {
     const given = await this.#probe.status(this.spec.endpoint, timeoutMs);
     const isOther = given.ok && given.value.memberId !== this.id;
     const answer = isOther
-      ? err<MemberFailure>({ type: 'other', text: `the member ${given.value.memberId} answers there, not ${this.id}` })
+      ? err<MemberFailure>({
+          type: 'other',
+          text: `the member ${given.value.memberId} answers there, not ${this.id}: check the endpoints`,
+        })
       : given;
     const wasSilent = this.isSilent;
     this.#failedMs = answer.ok ? null : (this.#failedMs ?? performance.now());

@@ -177,7 +177,7 @@ export class Daemon {
     else if (this.lacksPid && performance.now() - atMs > pidFileMs) {
       this.#isLost = true;
       log.note(
-        `no daemon has written its id to ${this.#instance.spec.pidFile} within ${pidFileMs / 1000} s: check pidFile`,
+        `no daemon wrote its process id to ${this.#instance.spec.pidFile} within ${pidFileMs / 1000} s: check pidFile`,
       );
     } else return this.#stop === 'done' ? exit : null;
     return { code: 1, signal: null };

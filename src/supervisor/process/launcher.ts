@@ -37,5 +37,7 @@ export function commandOf(launcherPid: number): number {
     if (stat === '' || stat.includes(') Z ')) return launcherPid;
   }
   trySignal(launcherPid, 'SIGKILL');
-  throw new Error(`its launcher has not started it within ${timeoutMs / 1_000} s`);
+  throw new Error(
+    `the tap did not start the command within ${timeoutMs / 1_000} s: try again, or set CLUSTERCTL_TAP=off`,
+  );
 }

@@ -148,7 +148,7 @@ function* undecodable(line: Extract<Line, { type: 'pair' | 'text' }>): Generator
     const nul = columnOf(piece, /\0/);
     if (nul > 0) {
       const hint = 'is this a Procfile?';
-      yield { column: nul, code: 'nul', message: 'a NUL byte, which no command can contain', hint };
+      yield { column: nul, code: 'nul', message: 'a command cannot contain a NUL byte', hint };
     }
     const undecoded = findUndecoded(piece.text);
     if (undecoded !== null) {
@@ -159,7 +159,7 @@ function* undecodable(line: Extract<Line, { type: 'pair' | 'text' }>): Generator
   if (line.type !== 'pair') return;
   // biome-ignore lint/suspicious/noControlCharactersInRegex: finding them is the point.
   const control = columnOf(line.name, /[\x01-\x1f\x7f-\x9f]/);
-  if (control > 0) yield { column: control, code: 'control', message: 'a control character in a name' };
+  if (control > 0) yield { column: control, code: 'control', message: 'a name cannot contain a control character' };
 }
 
 function columnOf(piece: Piece, pattern: RegExp): number {

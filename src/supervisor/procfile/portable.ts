@@ -106,7 +106,7 @@ function verdict(tool: Tool, reading: Reading, entry: Entry | null): string | nu
     case 'lost':
       return entry === null ? null : `line ${reading.to} runs instead, which has the same name`;
     case 'entry':
-      if (entry === null) return `${reading.name} runs all the same`;
+      if (entry === null) return `${reading.name} runs anyway`;
       if (reading.name !== entry.name) return `its name is ${JSON.stringify(reading.name)}`;
       if (reading.command !== entry.command) return `its command is ${JSON.stringify(reading.command)}`;
       // The command is blank. goreman runs it as we do, and it succeeds at once.
@@ -153,7 +153,7 @@ function causeOfPair({ name, command }: Extract<Line, { type: 'pair' }>, raw: st
   const afterName = name.column + characters(name.text);
   if (/^\s/.test(raw)) return { column: 1, code: 'indented', hint: 'begin the line with the name' };
   if (/^[^:]*\s:/.test(raw))
-    return { column: afterName, code: 'blank-before-colon', hint: 'remove the blank before the colon' };
+    return { column: afterName, code: 'blank-before-colon', hint: 'remove the space before the colon' };
   if (isDuplicate) return { column: name.column, code: 'duplicate', hint: 'give each entry its own name' };
   if (command.text === '')
     return { column: command.column, code: 'empty-command', hint: 'give it a command, or remove it' };
@@ -162,7 +162,7 @@ function causeOfPair({ name, command }: Extract<Line, { type: 'pair' }>, raw: st
     const column = command.column + characters(command.text.slice(0, carriageReturn));
     return { column, code: 'carriage-return', hint: 'end lines with a line feed' };
   }
-  return { column: afterName + 1, code: 'no-blank', hint: 'put a blank after the colon' };
+  return { column: afterName + 1, code: 'no-blank', hint: 'put a space after the colon' };
 }
 
 /** Yields differences in what a command is turned into. */

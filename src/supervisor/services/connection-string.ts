@@ -48,7 +48,7 @@ export function isSameAddress(a: Address, b: Address): boolean {
 }
 
 function parseUrl(text: string, scheme: string, afterScheme: number): Result<ConnectionString, string> {
-  if (scheme.endsWith('+srv')) return err('its hosts are in DNS: list them in the URL');
+  if (scheme.endsWith('+srv')) return err('+srv URLs are not supported: list the hosts in the URL');
   // Passwords often have an unescaped `/` or `#`, and parameters an `@`.
   const [beforeParameters = ''] = text.split(/[?;]\w+=/);
   const start = Math.max(afterScheme, beforeParameters.lastIndexOf('@') + 1);
@@ -67,7 +67,7 @@ function parseUrl(text: string, scheme: string, afterScheme: number): Result<Con
       return err('expected host and port before the path of the URL, not as parameters');
   }
   return hosts === '' && defaultPort === undefined
-    ? err('the URL has no host')
+    ? err('the URL has no host: add one, such as localhost')
     : parseHosts(text, start, hosts, defaultPort);
 }
 
@@ -104,7 +104,7 @@ function parseKeywords(text: string): Result<ConnectionString, string> {
   if (host.startsWith('/') || (host === '' && /\bdbname=/.test(text)))
     return onPostgresSocket(text, host, Number(port ?? postgresPort));
   if (host === '') return invalid;
-  if (port === undefined) return err('it has a host but no port: add port=');
+  if (port === undefined) return err('the connection string has a host but no port: add port=NUMBER');
   return single(host, port, (address) =>
     text.replace(hostPattern, address.host).replace(portPattern, String(address.port)),
   );

@@ -83,7 +83,7 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
   });
   let hasFailed = false;
   watcher.on('error', (error) => {
-    if (!hasFailed) events.onNote(`some changes of files may be seen late or not at all: ${reasonOf(error)}`);
+    if (!hasFailed) events.onNote(`cannot watch all files, so changes may be missed: ${reasonOf(error)}`);
     hasFailed = true;
   });
   watcher.watch({

@@ -21,11 +21,11 @@ describe('a YAML file', () => {
   });
 
   it.each([
-    ['a: *x', '1:4: there is no &x before this'],
+    ['a: *x', '1:4: unknown alias: define &x before its first use'],
     ['a: &a [*a]', '1:8: *a would contain itself'],
     ['a: &a {<<: *a}', '1:12: *a would contain itself'],
     ['<<: 1', '1:5: << takes a map, or a list of them'],
-    ['a: 1\nb: 2\na: 3', '3:1: a is there twice'],
+    ['a: 1\nb: 2\na: 3', '3:1: duplicate key a'],
     ['a: 1\n---\nb: 2', '2:1: a second document begins here'],
     [
       'a: 1\né: s\udce9cret',

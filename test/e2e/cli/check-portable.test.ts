@@ -32,7 +32,7 @@ describe('clusterctl check --portable', () => {
     expect(await check('web:node server.js\ndb: cd data && postgres\n')).toEqual({
       code: 1,
       stdout:
-        'Procfile:1:5: in overmind and hivemind, this line is ignored (put a blank after the colon)\n' +
+        'Procfile:1:5: in overmind and hivemind, this line is ignored (put a space after the colon)\n' +
         'Procfile:2:5: in forego, it does not run: exec is put before it, and cd is not a program ' +
         "(put it into a script, or into sh -c '…')\n" +
         'not portable: 2 differences in 2 lines\n',
@@ -59,7 +59,7 @@ describe('clusterctl check --portable', () => {
           code: 'no-blank',
           tools: ['overmind', 'hivemind'],
           message: 'this line is ignored',
-          hint: 'put a blank after the colon',
+          hint: 'put a space after the colon',
         },
       ],
       lines: [

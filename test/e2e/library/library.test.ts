@@ -330,9 +330,7 @@ describe('a cluster of several programs', () => {
     );
     const cluster = await started(startCluster({ procfile }));
     expect(cluster.members).toMatchObject([{ name: 'db', dataDir: null }]);
-    await expect(cluster.restart('db', { etcd: 'bundled' })).rejects.toThrow(
-      'the command of db has a path to its program',
-    );
+    await expect(cluster.restart('db', { etcd: 'bundled' })).rejects.toThrow('the command of db names etcd by a path');
   });
 });
 

@@ -72,7 +72,7 @@ it.each([
     'db: etcd --listen-client-urls unix://c:1 --advertise-client-urls unix://c:1 --listen-peer-urls unix://p:1',
     'db.fsync: it can be turned off only for generated clusters',
   ],
-  ['etcd: etcd --unsafe-no-fsync=false', 'fsync: it is off, which contradicts --unsafe-no-fsync=false'],
+  ['etcd: etcd --unsafe-no-fsync=false', 'fsync: false conflicts with --unsafe-no-fsync=false: remove one of the two'],
 ])('fsync: false is refused for the Procfile %s', async (line, message) => {
   const procfile = join(scratchFolder(), 'Procfile');
   writeFileSync(procfile, `${line}\n`);

@@ -120,7 +120,7 @@ describe('control over TCP', () => {
     writeFileSync(join(cwd, 'open'), 'secret\n', { mode: 0o644 });
     const open = clusterctl(['status', '--control-tcp', port, '--control-token-file', 'open']);
     expect((await open.ended).code).toBe(1);
-    expect(open.stderr).toContain('may be read by others: chmod 600 it');
+    expect(open.stderr).toContain('is readable by other users: run chmod 600 on it');
   });
 
   it('finds the token of a run in the state folder of this folder', async () => {

@@ -78,7 +78,9 @@ describe('watch', () => {
       'web.2 | ready',
     ]);
     write({ 'web.sh': 'exit 1' });
-    await started.seen(/web.1 is not ready after its restart: it has ended; not restarted: web.2/);
+    await started.seen(
+      /web.1 is not ready after its restart: it exited \(see clusterctl logs web.1\); not restarted: web.2/,
+    );
   });
 });
 

@@ -493,7 +493,7 @@ describe('a rolling restart', () => {
     writeFileSync(join(cwd, 'broken'), '');
     expect(await command('run', 'restart', '--rolling', 'a', 'b')).toEqual([
       '',
-      'clusterctl: a is not ready after its restart: it has ended; not restarted: b\n',
+      'clusterctl: a is not ready after its restart: it exited (see clusterctl logs a); not restarted: b\n',
       1,
     ]);
     expect(await pidOf('b')).toBe(pid);
@@ -509,7 +509,7 @@ describe('a rolling restart', () => {
     writeFileSync(join(cwd, 'broken'), '');
     expect(await command('run', 'restart', '--rolling', '--timeout', '300ms', 'a', 'b')).toEqual([
       '',
-      'clusterctl: a is not ready after its restart: 0.3 s have passed; not restarted: b\n',
+      'clusterctl: a is not ready after its restart: timed out after 0.3 s; not restarted: b\n',
       1,
     ]);
   });

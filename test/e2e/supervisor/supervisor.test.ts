@@ -409,12 +409,7 @@ describe('clusterctl start', () => {
       'Procfile: no such file: create it, name another with -f, or start a cluster without one',
     ],
     ['empty', '# nothing here\n', 1, 'Procfile: no valid entry: write a line such as `web: node server.js`'],
-    [
-      'broken',
-      'ok: true\nweb: a\0b\n',
-      2,
-      'Procfile:2:7: a NUL byte, which no command can contain (is this a Procfile?)',
-    ],
+    ['broken', 'ok: true\nweb: a\0b\n', 2, 'Procfile:2:7: a command cannot contain a NUL byte (is this a Procfile?)'],
   ])('says what is wrong with a Procfile that is %s', async (_, text, code, message) => {
     if (text !== undefined) procfile(text);
     const run = clusterctl('start');

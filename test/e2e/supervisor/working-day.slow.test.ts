@@ -56,7 +56,7 @@ it('scales while a watch waits for code that never becomes ready', async () => {
   write({ code: 'stuck\n' });
   await started.seen(/stuck/);
   expect(await command('run', 'scale', 'web=3')).toEqual(['', '', 0]);
-  expect(started.stdout.toString()).not.toContain('have passed');
+  expect(started.stdout.toString()).not.toContain('timed out after');
 });
 
 it('hands the port of a process to its first replica when it has ended', async () => {

@@ -33,7 +33,7 @@ it('fills in the variables of a member, and reads patterns as they are written',
 
 it.each([
   ['x: { members: [db], leader: a }', 'clusters.x: expected exactly one of exec, http, log'],
-  ['x: { members: [db], exec: a }', 'clusters.x: missing the response of a leader'],
+  ['x: { members: [db], exec: a }', 'clusters.x: missing key leader'],
   ['x: { members: [db], exec: a, leader: "(" }', 'clusters.x.leader: expected a regular expression'],
   ['x: { members: [db], exec: a, leader: a, term: t }', 'clusters.x.term: term requires path'],
   ['x: { members: [db], exec: a, leader: a, path: $.role }', 'clusters.x.path: expected keys with dots'],

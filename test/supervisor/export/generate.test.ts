@@ -93,7 +93,7 @@ describe.each(exportFormats)('export to %s', (format) => {
     });
     expect(generate(format, application([unit({ env: { 'A.B': 'x' } })]))).toEqual({
       ok: false,
-      error: [`"A.B" is not a variable name that ${format} takes`],
+      error: [`"A.B" is not a valid variable name for ${format}: rename the variable`],
     });
     const lineBreak = generate(format, application([unit({ env: { A: 'x\ny' } })]));
     if (format === 'systemd' || format === 'launchd') expect(lineBreak.ok).toBe(true);

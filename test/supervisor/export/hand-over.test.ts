@@ -67,7 +67,7 @@ describe.each(engineNames)('%s', (engine) => {
     ['two exported objects would be named', [{ entry: 'a_b' }, { entry: 'A-B' }]],
     ['has more than', [{ entry: 'a'.repeat(64) }]],
     ['is not below /srv/app', [{ cwd: '/srv/other' }]],
-    ['is not a variable name', [{ env: { 'A=\nB': '' } }]],
+    ['is not a valid variable name', [{ env: { 'A=\nB': '' } }]],
     ['--snapshot needs one etcd cluster', [{}], { snapshot: 'AAAA' }],
     ['--cert-file cannot be exported', [{ command: 'etcd --cert-file=a.pem' }]],
     ['ETCD_FORCE_NEW_CLUSTER cannot be exported', [{ command: 'etcd', env: { ETCD_FORCE_NEW_CLUSTER: 'true' } }]],

@@ -118,7 +118,7 @@ describe('the comparison', () => {
       '2:1 encoding goreman,foreman,forego,overmind,hivemind,node-foreman: the file cannot be read: it is saved as UTF-16',
       '2:1 folder foreman,forego,overmind,hivemind: commands run in app, not in the current folder',
       '2:6 backslash overmind: the backslash at the end is dropped',
-      '3:1 continued goreman: --url http runs all the same',
+      '3:1 continued goreman: --url http runs anyway',
       `3:1 continued node-foreman: ${refusal}`,
     ]);
   });
@@ -127,7 +127,7 @@ describe('the comparison', () => {
     const { differences } = compare('a: echo first\na: echo second\nb: echo $PORT\n');
     expect(differences.map(brief)).toEqual([
       '1:1 duplicate node-foreman: line 2 runs instead, which has the same name',
-      '2:1 duplicate foreman,forego,node-foreman: a runs all the same',
+      '2:1 duplicate foreman,forego,node-foreman: a runs anyway',
       `2:1 duplicate overmind,hivemind: ${refusal}`,
       '3:9 port forego: PORT is 5300, not 5200',
       '3:9 port node-foreman: PORT is 5100, not 5200',
