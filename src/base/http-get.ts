@@ -1,4 +1,4 @@
-/** Sends a request, by default a GET, over a new connection. It does without node:http and fetch, which would add an eighth to the supervisor's memory. */
+/** Sends one request per connection. node:http or fetch would add an eighth to the supervisor's memory. */
 import { createConnection, isIP, type Socket } from 'node:net';
 import { type PartialAnswer, readAnswer } from './http-answer.ts';
 
@@ -35,10 +35,10 @@ const redirectStatuses = [301, 302, 303, 307, 308];
 /** The room for the headers and the sizes of chunks, and for what is read after the answer. */
 const extraBytesMax = 256 * 1024;
 const drainMs = 1_000;
-/** A long answer is parsed only when it has doubled, or has paused for this long. Doing so for each chunk would take quadratic time. */
+/** To avoid quadratic time, a long response is parsed only when it has doubled, or has paused for this long. */
 const quietMs = 20;
 
-/** A user and password in the URL are sent along. Rejects if there is no answer, with the error of the connection if there is one. */
+/** Sends the URL's credentials. Rejects if there is no response, with the connection's error if it has one. */
 export async function httpGet(address: string, options: GetOptions): Promise<HttpAnswer> {
   const { bodyBytesMax, followsRedirects = false } = options;
   const isRedirect = ({ status, location }: PartialAnswer) =>
@@ -60,7 +60,7 @@ export async function httpGet(address: string, options: GetOptions): Promise<Htt
   throw new Error(`more than ${redirectsMax} redirects`);
 }
 
-/** Connects whatever the certificate is. This is for the processes of a run, whose certificates are often made for a test. */
+/** Connects without verifying the certificate, because the processes of a run often have self-signed ones. */
 export function connectUnverified(url: URL): Socket {
   return connectTo(url, { rejectUnauthorized: false });
 }
@@ -133,7 +133,7 @@ function requestFor(
   return `${method} ${pathname}${search} HTTP/1.1\r\n${[...lines.values()].join('')}\r\n${body}`;
 }
 
-/** Reads the rest of an answer for a moment, because some servers log an error if they cannot send it. Nothing waits for that. */
+/** Drains the response briefly in the background, because some servers log an error if they cannot send it. */
 function drain(socket: Socket): void {
   const bytesMax = socket.bytesRead + extraBytesMax;
   const timer = setTimeout(() => socket.destroy(), drainMs).unref();

@@ -1,4 +1,4 @@
-/** Cuts texts between characters, because strict readers of JSON refuse half of a surrogate pair. Lengths are in UTF-16 units. */
+/** Truncates strings without splitting surrogate pairs, which strict JSON parsers reject. Lengths are UTF-16 units. */
 
 /** An error or a log line shows no more than this of a text that a client has sent. */
 const shownCharsMax = 1024;

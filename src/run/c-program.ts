@@ -49,7 +49,7 @@ export async function openCProgram(folder: string, name: Name): Promise<Result<C
   return opened.ok ? opened : err(opened.error.replace(errorPrefix, 'the kernel refuses it: '));
 }
 
-/** A copy in the installation or in the cache may be damaged, or made for another C library. Throws if files cannot be read or written. */
+/** An installed or cached binary may be corrupt, or built for another C library. Throws on I/O errors. */
 async function openFirstThatRuns(folder: string, name: Name): Promise<Result<CProgram, string>> {
   const sources = new Map(recipes[name].sources.map((source) => [source, readOwnFile(join(folder, source))]));
   const hash = createHash('sha256').update(Buffer.concat([...sources.values()]));

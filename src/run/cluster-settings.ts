@@ -1,4 +1,4 @@
-/** Takes back what clients can change about an etcd cluster besides its data: the peer URLs of its members, and its version. */
+/** Restores what clients can change in an etcd cluster besides its data: peer URLs and the cluster version. */
 import { rpcErrors } from '../etcd/grpc/status.ts';
 import { downgradeAction } from '../etcd/proto/etcdserverpb-maintenance.ts';
 import type { CallMember } from './empty-cluster.ts';
@@ -35,7 +35,7 @@ export async function identify(members: readonly MemberToReset[]): Promise<reado
   return [...clusterIds].map((id) => all.filter(({ clusterId }) => clusterId === id));
 }
 
-/** Gives the members of a cluster their peer URLs back. Rejects if it has further members, and finds that out without a quorum. */
+/** Restores the peer URLs. Rejects if the cluster has additional members, which it detects without a quorum. */
 export async function restoreMembership(cluster: readonly IdentifiedMember[]): Promise<void> {
   const lists = await Promise.all(cluster.map(({ call }) => call('/etcdserverpb.Cluster/MemberList', {})));
   const listed = lists.flatMap(({ members }) => members);
@@ -69,7 +69,7 @@ export async function cancelDowngrade(cluster: readonly IdentifiedMember[]): Pro
   const minor = Math.min(...cluster.map((member) => member.minor));
   const call = cluster[0]?.call;
   if (call === undefined || minor < downgradeMinorMin) return true;
-  // No call returns the cluster's version. But only a cluster with the right one, and without a downgrade, accepts this target.
+  // No RPC returns the cluster version, but only the right version, without a downgrade, accepts this target.
   const { version } = await call(
     '/etcdserverpb.Maintenance/Downgrade',
     { action: downgradeAction.validate, version: `3.${minor - 1}` },

@@ -10,14 +10,14 @@ import type { RunOptions } from './options.ts';
 
 type EtcdOptions = Pick<RunOptions, 'etcd'>;
 
-/** Returns the chosen etcd. `path` is the PATH to build on. Unless an etcd is `needed`, the bundled one may be missing. */
+/** Returns the chosen etcd. `path` is the base PATH. Unless an etcd is `needed`, the bundled one may be missing. */
 export function etcdFor({ etcd }: EtcdOptions, path: string, needed: boolean): Result<EtcdChoice, string> {
   const bundled = bundledFolders();
   const chosen = bundled.ok ? chooseEtcd(etcd ?? 'bundled', bundled.value, path, process.cwd()) : bundled;
   return chosen.ok || needed ? chosen : ok({ path, description: '', isBundled: false, isProgram: false, close() {} });
 }
 
-/** Returns the variable that makes the bundled programs the release that the options choose. It is an error if no member is bundled. */
+/** Returns the variable that selects the release of the bundled programs. Fails if no member is bundled. */
 export function releaseEnvOf({
   etcd,
   memberEtcds,
@@ -31,7 +31,7 @@ export function releaseEnvOf({
   );
 }
 
-/** Returns a permanent folder that must come first in a PATH for the chosen etcd to be found, or null if PATH stays as it is. */
+/** Returns a permanent folder to prepend to PATH for the chosen etcd, or null if PATH needs no change. */
 export function etcdFolder({ etcd }: EtcdOptions): Result<string | null, string> {
   // This makes the checks. The folder that it creates for the processes of a run does not outlive that run.
   const chosen = etcdFor({ etcd }, '', true);

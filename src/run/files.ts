@@ -1,4 +1,4 @@
-/** Reads the files of a run again while it runs: on a reload, and when somebody starts, restarts or scales processes. */
+/** Rereads the files of a run on a reload, and when processes are started, restarted or scaled. */
 import { type Notice, noticeText, warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';

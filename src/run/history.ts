@@ -1,4 +1,4 @@
-/** Keeps the log history of a run, which `clusterctl logs` reads. If it cannot be written, the processes run without it. */
+/** Writes the log history that `clusterctl logs` reads. A write error does not stop the run. */
 
 import { warning } from '../base/notice.ts';
 import { messageOf } from '../base/thrown.ts';
@@ -12,7 +12,7 @@ import type { Report } from './report.ts';
 export interface RunHistory {
   /** The folder of the history, or null if none is kept. */
   readonly folder: string | null;
-  /** The process that keeps the history of this source at the moment, if it is not this one. The history can be opened when it has ended. */
+  /** The other process that holds the history of this source. The history can be opened once it exits. */
   readonly takenBy: number | null;
   /** Returns the writer for a process, which is the same each time. Null if there is no history. */
   writerOf(name: string): HistoryWriter | null;

@@ -4,7 +4,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import { inProcessRefusal } from '../faults/requirements.ts';
 import { hasDaemon, type ProcessSpec } from '../supervisor/process/spec.ts';
 
-/** Returns the same member as an object. The error names the setting that needs a process. `folder` is that of this process. */
+/** Returns the member as an in-process object. The error names the unsupported setting. `folder` is our cwd. */
 export function asObject(spec: ProcessSpec, start: StartInProcess, folder: string): Result<ProcessSpec, string> {
   if (spec.cwd !== folder) return err(needsProcess('cwd'));
   if (spec.tty) return err(needsProcess('tty'));

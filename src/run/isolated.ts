@@ -25,7 +25,7 @@ import { readConfig } from './read-config.ts';
 const basePortMin = 6_000;
 const basePortMax = 11_000;
 const attemptsMax = 100;
-/** The ports above the smallest base port that browsers and `fetch` refuse (https://fetch.spec.whatwg.org/#port-blocking). */
+/** Ports above the lowest base port that browsers and `fetch` block: https://fetch.spec.whatwg.org/#port-blocking */
 const blockedPorts: ReadonlySet<number> = new Set([6000, 6566, 6665, 6666, 6667, 6668, 6669, 6679, 6697, 10080]);
 
 export interface IsolatedRun {
@@ -81,7 +81,7 @@ export function isolatedData(
   return { ETCD_DATA_DIR: dataDir, ETCD_WAL_DIR: meant['ETCD_WAL_DIR'] };
 }
 
-/** Returns a base port with which every entry has a PORT that browsers accept, and that nobody listens on or has claimed. */
+/** Returns a base port that gives every entry a PORT that is free, unclaimed, and not blocked by browsers. */
 async function freeBasePort(options: RunOptions, draw: () => number): Promise<number> {
   // Mistakes in the files are reported when they are read for the run itself.
   const read = await readConfig(options, { report: () => {}, checkKeys: () => [] });
@@ -108,7 +108,7 @@ function fixedPorts(config: Config, spec: Spec): readonly number[] {
   return Object.values(declaredPorts(config, { ...spec, port: null })).map(Number);
 }
 
-/** Resolves to a sentence for each fixed port that is taken. Ready checks and tests would talk to whoever has it, and might pass. */
+/** Resolves to an error for each fixed port in use. Checks and tests would reach the wrong server, and might pass. */
 export async function takenFixedPorts(config: Config, specs: readonly Spec[]): Promise<readonly string[]> {
   const owners = new Map(specs.flatMap((spec) => fixedPorts(config, spec).map((port) => [port, spec.name])));
   const taken = owners.size === 0 ? [] : await system.listening([...owners.keys()]);

@@ -34,7 +34,7 @@ export interface RunOptions {
   readonly application: Application | null;
   /** How many instances of each entry run. */
   readonly formation: Formation | null;
-  /** The file with the settings of the processes. The default is `clusterctl.yaml` beside the Procfile, if there is one. False means none. */
+  /** The settings file, or false for none. The default is `clusterctl.yaml` beside the Procfile, if it exists. */
   readonly config: string | false | null;
   /** The env files. The default is `.env`, if there is one. */
   readonly envFiles: readonly string[] | null;
@@ -97,7 +97,7 @@ export interface RunOptions {
   readonly isIsolated: boolean;
 }
 
-/** How to reach a cluster that runs elsewhere, and what may be done to it. Etcdctl's variables stand in for certificates and user. */
+/** How to reach a remote cluster, and what may be done to it. Credentials default to etcdctl's variables. */
 export interface RemoteOptions {
   readonly endpoints: readonly string[];
   readonly cacert: string | null;
@@ -117,7 +117,7 @@ export interface RemoteOptions {
 }
 
 export interface ProcfileCluster {
-  /** How many members the first entry has that runs an etcd without addresses. It is added if there is no etcd. Null changes nothing. */
+  /** The size of the first etcd entry without addresses, which is added if there is no etcd. Null changes nothing. */
   readonly members: number | null;
   /** More flags for the members, as words for a shell. */
   readonly flags: string;

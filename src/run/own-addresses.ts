@@ -47,7 +47,7 @@ export async function withOwnAddresses(
   return { ...spec, env: { ...spec.env, ...own }, readyEnv: variablesFor(specs) };
 }
 
-/** Returns the client URLs of all members for a client that is no process of the run. Faults on links can name it from then on. */
+/** Returns the members' client URLs for a client outside the run. Link faults can name that client from then on. */
 export async function clientEndpoints(
   name: string,
   specs: readonly ProcessSpec[],
@@ -68,7 +68,7 @@ export async function clientEndpoints(
   return Promise.all(urls).then(ok, (error) => err(messageOf(error)));
 }
 
-/** Only the port changes, so that certificates still match. Unix sockets, and hosts on which the relay does not listen, stay direct. */
+/** Changes only the port, so that certificates still match. Unix sockets and hosts without the relay stay direct. */
 async function relayedUrl(caller: string, server: string, url: string, ports: Relay): Promise<string> {
   const [, scheme, host, port] = /^(https?):\/\/(localhost|127\.0\.0\.1|0\.0\.0\.0):(\d+)\/?$/.exec(url) ?? [];
   if (host === undefined) return url;

@@ -53,7 +53,7 @@ export async function planRun(options: RunOptions, reader: Reader, scaled?: Scal
   return whole.ok ? whole : err('usage');
 }
 
-/** Reads the Procfile and `clusterctl.yaml`, which decide together what runs. `shared` are the variables of the shared env files. */
+/** Plans from the Procfile and `clusterctl.yaml`. `shared` are the variables of the shared env files. */
 export async function planWithConfig(
   wanted: RunOptions,
   shared: readonly Variable[],

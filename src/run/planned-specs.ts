@@ -29,7 +29,7 @@ import { defaultBasePort, procfileOf, type RunOptions, stateDirOf } from './opti
 import { readProcfile } from './read-procfile.ts';
 import { type Refusal, type Report, reportAll } from './report.ts';
 
-/** Returns the options of the same run with entries, instances or members that it had left out. `entries` are those of the Procfile. */
+/** Returns options that also run the given entries, instances or members. `entries` are those of the Procfile. */
 export function alsoRunning(options: RunOptions, more: readonly string[], entries: readonly string[]): RunOptions {
   const { names, formation } = options;
   const counted = formation === null ? options : alsoCounted(options, formation, more, entries);
@@ -170,7 +170,7 @@ export function entryCalled(name: string, entries: readonly Entry[]): string {
   return (members.length === 1 ? members[0]?.name : undefined) ?? name;
 }
 
-/** Returns the entries of a Procfile with the generated cluster that the options ask for, and which of them has how many members. */
+/** Adds the generated cluster that the options request to the entries, and returns its entry and size too. */
 function withCluster(
   written: readonly Entry[],
   { procfileCluster, formation }: RunOptions,
@@ -277,8 +277,8 @@ export async function clustersOf(
   return ok(clusters);
 }
 
-/** Deletes what the generated clusters of these specs have written, after saying so. Data of an etcd that names its own folder stays. */
-export async function beginAnew(
+/** Reports and deletes the data of generated clusters. An etcd with its own data folder keeps its data. */
+export async function deleteClusterData(
   specs: readonly Spec[],
   stateDir: string,
   links: WantedLinks,

@@ -1,4 +1,4 @@
-/** Finds out how clients reach an etcd: from the user's settings, or from its command line, environment or config file. */
+/** Finds the client endpoint of an etcd in the settings, or in its command line, environment or config file. */
 
 import { dirname, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';

@@ -1,4 +1,4 @@
-/** Chooses how the supervisor tells that a process is ready. `start` and `check` both ask here, so that they refuse the same settings. */
+/** Chooses the ready check of a process. `start` and `check` share this, so that they reject the same settings. */
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { ok, type Result } from '../base/result.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';

@@ -34,7 +34,7 @@ export interface ProcessSettings extends Ports {
   readonly stopSignal: Signal | null;
 }
 
-/** Returns the settings of one process. Its own settings win over an option, and an option wins over the settings for all processes. */
+/** Returns the settings of one process. Its own settings override options, which override `defaults`. */
 export function processSettings(spec: Instance, config: Config, options: RunOptions): ProcessSettings {
   const own = ownSettings(config, spec);
   const all = mergeSettings(config.defaults, own);
@@ -48,14 +48,14 @@ export function processSettings(spec: Instance, config: Config, options: RunOpti
   };
 }
 
-/** Returns the variables of the settings for a process that has the environment `base` without them. Only `$CLUSTERCTL_…` is left open. */
+/** Expands the `env` setting against the environment `base`. Only `$CLUSTERCTL_…` stays unexpanded. */
 export function settingsEnv({ env }: Settings, base: EnvironmentVariables): Templates {
   const own = extended(env, (name) => protect(base[name] ?? ''));
   const ports = Object.entries({ ...base, ...filledIn(own, {}) }).filter(([name]) => name.startsWith('PORT'));
   return withValues(own, Object.fromEntries(ports));
 }
 
-/** Returns a sentence for each variable of the `environment` that `env` mentions in vain, because only some are filled in. */
+/** Returns a warning for each variable of `environment` that `env` references, but that is not expanded there. */
 export function leftAsText({ defaults, processes }: Config, environment: EnvironmentVariables): readonly string[] {
   return [['defaults', defaults] as const, ...processes].flatMap(([owner, { env }]) =>
     Object.entries(env).flatMap(([name, value]) =>
@@ -69,7 +69,7 @@ export function leftAsText({ defaults, processes }: Config, environment: Environ
 }
 
 /** Returns the settings that the table copies into a spec, and those that decide when the process starts. */
-export function lifeOf(
+export function lifecycleSettings(
   spec: Spec,
   { all, port }: ProcessSettings,
   options: RunOptions,

@@ -37,7 +37,7 @@ import type { RunPlan } from './plan.ts';
 import { clustersOf, portOptions } from './planned-specs.ts';
 import { etcdOptionOf } from './process-endpoint.ts';
 import { readyCheckOf } from './process-ready.ts';
-import { lifeOf, processSettings, settingsEnv } from './process-settings.ts';
+import { lifecycleSettings, processSettings, settingsEnv } from './process-settings.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
 import { withRelayedServices } from './services.ts';
 import { unsetVariables } from './unset-variables.ts';
@@ -47,7 +47,7 @@ import { certificateVariables, portVariables, unlessSet } from './variables.ts';
 export interface Prepared {
   readonly spec: Spec;
   readonly process: ProcessSpec;
-  /** A sentence for each of our variables that it mentions in vain. */
+  /** A warning for each unset clusterctl variable that it references. */
   readonly unset?: readonly string[];
 }
 
@@ -159,7 +159,7 @@ function withRunOptions(spec: ProcessSpec, { fsync = true, inProcess }: RunOptio
   return synced.ok && inProcess !== undefined ? asObject(synced.value, inProcess, process.cwd()) : synced;
 }
 
-/** Returns the process with the tap's launcher, if there is one. Bundled members and those on the fabric have their own ways. */
+/** Adds the tap's launcher, if there is one. Bundled members and members on the fabric do not need it. */
 function underTap(process: ProcessSpec, { relay, fabric }: RunResources): ProcessSpec {
   const { name, adminSocket } = process;
   const tap = relay?.tap ?? null;
@@ -167,7 +167,7 @@ function underTap(process: ProcessSpec, { relay, fabric }: RunResources): Proces
   return { ...process, launcher: [...tap, name] };
 }
 
-/** Returns the generated clusters of these specs. Their ports are claimed, and the fabric and the certificates are there. */
+/** Loads or creates the generated clusters, claims their ports, and sets up the fabric and the certificates. */
 async function clustersFor(
   options: RunOptions,
   specs: readonly Spec[],
@@ -282,11 +282,11 @@ async function processSpec(
     restart: restartOf(settings, ready),
     tty: settings.tty ?? false,
     stopSignal,
-    ...lifeOf(spec, ofProcess, options),
+    ...lifecycleSettings(spec, ofProcess, options),
   });
 }
 
-/** Returns when the process restarts. A task that has succeeded is done, so `always` repeats it only if it has failed. */
+/** Returns the restart policy. A successful task is done, so `always` repeats it only after a failure. */
 function restartOf(settings: Settings, ready: ReadyCheck): RestartPolicy {
   const policy = restartPolicy(settings) ?? defaultRestart;
   return ready.type === 'finished' && policy.when === 'always' ? { ...policy, when: 'on-failure' } : policy;
@@ -298,7 +298,7 @@ function greeting(spec: Spec, clientUrl: string | undefined, dataDir: string): s
   return spec.port === null ? `Starting ${spec.name}` : `Starting ${spec.name} on port ${spec.port}`;
 }
 
-/** Returns the same process, which makes no syncs if it is a generated member. Other etcds may keep data that somebody needs. */
+/** Turns fsync off for a generated member. Other etcds are refused, because their data may matter. */
 function withoutFsync(spec: ProcessSpec): Result<ProcessSpec, string> {
   if (spec.endpoint === null) return ok(spec);
   // etcd refuses to have both a flag and its variable.

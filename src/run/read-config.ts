@@ -94,7 +94,7 @@ export function ownEnvFiles({ envFiles }: Settings, options: ConfigChoice): read
   });
 }
 
-/** Adds those variables of the shared env files to the defaults that have another value for each process, as `localhost:$PORT` has. */
+/** Adds to the defaults the shared variables whose value differs per process, such as `localhost:$PORT`. */
 export function withSharedTemplates(config: Config, shared: readonly Variable[]): Config {
   const open = shared.filter(({ key, template }) => template !== undefined && key !== 'PORT' && key !== 'PS');
   return { ...config, defaults: withFileVariables(config.defaults, open) };

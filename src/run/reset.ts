@@ -63,7 +63,7 @@ export async function resetOnce(run: ResetRun, request: ResetRequest): Promise<R
   return done.ok ? done : err(done.error.message);
 }
 
-/** Resets the clusters of one run, one call at a time. It keeps its connections for the next call, and must be closed. */
+/** Resets the clusters of a run, one call at a time. It keeps its connections open, and must be closed. */
 export class Resets {
   readonly #run: ResetRun;
   /** How many members each generated cluster had at the start. */
@@ -170,7 +170,7 @@ export class Resets {
     return etcds.toSorted((a, b) => leads(b) - leads(a));
   }
 
-  /** Returns a function that repeats a call until it succeeds. It starts the member, and turns authentication off, if that is needed. */
+  /** Returns a function that retries a call until it succeeds. It starts the member or disables auth if needed. */
   #caller(process: SupervisedProcess, attempt: Attempt): CallMember {
     const { name, endpoint } = process.spec;
     return async (path, request, options = {}) => {
@@ -224,7 +224,7 @@ interface Attempt {
   readonly progress: { waitsFor: string };
 }
 
-/** Resolves when all members follow the current leader. Until then, a request that one of them forwards can get lost. */
+/** Resolves when all members follow the current leader. Until then, a forwarded request can get lost. */
 function followLeader(members: readonly CallMember[]): Promise<unknown> {
   return Promise.all(members.map((call) => call('/etcdserverpb.Cluster/MemberList', { linearizable: true })));
 }

@@ -1,4 +1,4 @@
-/** Opens what the processes of a run have in common: the `etcd` that they find, their admin sockets, the fault fabric and the relay. */
+/** Opens the resources that the processes of a run share: etcd binaries, admin sockets, the fabric and the relay. */
 
 import { join } from 'node:path';
 import { warning } from '../base/notice.ts';

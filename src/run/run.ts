@@ -47,7 +47,7 @@ import { type RunOptions, sourceOf, stateDirOf } from './options.ts';
 import { openOutsideCalls } from './outside-calls.ts';
 import { clientEndpoints } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
-import { beginAnew, portOptions } from './planned-specs.ts';
+import { deleteClusterData, portOptions } from './planned-specs.ts';
 import { settingsEnv } from './process-settings.ts';
 import { type Prepared, prepare, warningsOf } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
@@ -86,7 +86,7 @@ export async function openRun(plan: RunPlan, surroundings: RunSurroundings): Pro
     if (plan.options.fresh) {
       const { options, planned } = plan;
       const links = { route: resources.value.fabric.route, tls: options.tls };
-      const renewed = await beginAnew(planned.specs, stateDirOf(options), links, portOptions(options), report);
+      const renewed = await deleteClusterData(planned.specs, stateDirOf(options), links, portOptions(options), report);
       if (!renewed.ok) return failed(renewed.error);
     }
     const prepared = await prepare(plan, [], resources.value);
@@ -101,7 +101,7 @@ export async function openRun(plan: RunPlan, surroundings: RunSurroundings): Pro
   }
 }
 
-/** Returns false if a process could not listen, after saying why. The ports of generated clusters have just been tested. */
+/** Reports port conflicts, and returns false if one is fatal. Generated clusters have been checked already. */
 async function portsAreFree(prepared: readonly Prepared[], report: Report): Promise<boolean> {
   const others = prepared.filter(
     ({ spec, process }) => process.isManual !== true && (spec.cluster === null || process.port !== null),
@@ -303,7 +303,7 @@ export class Run {
     return this.supervisor.processes.find(({ spec }) => spec.name === this.#plan.planned.application?.name);
   }
 
-  /** Lets other programs reach the run, and starts these processes with those they wait for. Does nothing once the run is being closed. */
+  /** Opens the remote control, and starts these processes and their dependencies. Does nothing while closing. */
   async start(processes = this.supervisor.processes): Promise<void> {
     if (this.#closing !== null) return;
     this.#opening = openControl(this, this.#mux, this.#plan.options.control, this.#report);
@@ -390,7 +390,7 @@ export class Run {
     return this.#resources.relay;
   }
 
-  /** Resolves to client URLs of the members that lead through the relay, for a client beside the run that is to have this name. */
+  /** Resolves to the members' client URLs through the relay, for an outside client of this name. */
   endpointsOf(name: string): Promise<Result<readonly string[], string>> {
     const specs = this.supervisor.processes.map(({ spec }) => spec);
     return clientEndpoints(name, specs, this.#resources.relay);

@@ -1,4 +1,4 @@
-/** Changes how many instances of entries run, while the others keep running. The instances with the highest numbers come and go. */
+/** Changes the instance counts of entries during a run. The highest-numbered instances are added or removed. */
 
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/controller.ts';

@@ -51,7 +51,7 @@ function variablesOf(specs: readonly Addressed[], stateDir: string): Variables {
   };
 }
 
-/** Returns CLUSTERCTL_PORT_WEB for `web` and its first instance, CLUSTERCTL_PORT_WEB_ADMIN for its port `admin`, and so on. */
+/** Returns CLUSTERCTL_PORT_WEB for `web` or its first instance, CLUSTERCTL_PORT_WEB_ADMIN for its port `admin`, etc. */
 export function portVariables(specs: readonly Pick<Addressed, 'name' | 'entry' | 'port' | 'ports'>[]): Variables {
   const variables: Record<string, string> = {};
   const add = (names: readonly string[], port: number) => {
@@ -63,7 +63,7 @@ export function portVariables(specs: readonly Pick<Addressed, 'name' | 'entry' |
   return variables;
 }
 
-/** Returns those of the variables `ports` that the user has not set for a process. What it has only inherited does not count. */
+/** Returns the variables in `ports` that the user has not set for a process. Inherited values do not count. */
 export function unlessSet(ports: Variables, env: EnvironmentVariables): Variables {
   return Object.fromEntries(
     Object.entries(ports).filter(([name]) => env[name] === undefined || env[name] === process.env[name]),
@@ -75,7 +75,7 @@ export function variablesIn(text: string): readonly string[] {
   return referencedVariables(text).filter(isRunVariable);
 }
 
-/** Replaces `$PORT` and `$CLUSTERCTL_…` in a text. Those without a value stay, as does everything else that begins with `$`. */
+/** Expands `$PORT` and `$CLUSTERCTL_…`. Unset and other variables are left as written. */
 export function withVariables(text: string, variables: EnvironmentVariables): string {
   return expand(text, (name) => (isRunVariable(name) ? variables[name] : undefined));
 }

@@ -22,7 +22,7 @@ export interface RunFiles {
   read(): Promise<Result<readonly ProcessSpec[], string>>;
   /** Resolves to the specs of processes that the run has left out. Names that the files do not contain are skipped. */
   leftOut(names: readonly string[]): Promise<Result<readonly ProcessSpec[], string>>;
-  /** Resolves to the specs with which these processes would start now. Those that are to stay as they are may be missing. */
+  /** Resolves to the specs with which these processes would start now. Unchanged specs may be omitted. */
   current(specs: readonly ProcessSpec[]): Promise<Result<readonly ProcessSpec[], string>>;
   /** Called after the run has changed to what the files say. */
   applied(plan: ReloadPlan): void;
@@ -42,7 +42,7 @@ export interface RunToChange {
   changed(): void;
 }
 
-/** Changes which processes there are. `apply` starts, stops and restarts processes until those run that the specs describe. */
+/** Changes the set of processes. `apply` starts, stops and restarts processes to match the specs. */
 export type Change = (
   apply: (specs: readonly ProcessSpec[]) => Promise<Result<unknown, string>>,
 ) => Promise<Result<null, string>>;
@@ -57,7 +57,7 @@ export type Warn = (warning: ControlWarning) => void;
 
 type Restart = (processes: readonly SupervisedProcess[]) => Promise<Result<null, string>>;
 
-/** How long a rolling restart waits for one process or its cluster to be ready again, unless the request says otherwise. */
+/** Default timeout for one process or its cluster to be ready again in a rolling restart. */
 const rollingTimeoutMs = 60_000;
 
 const stopped = err('the run is already stopping');
@@ -95,8 +95,12 @@ export class Commands {
       named.push(...found);
     }
     if (this.#run.isStopping() && !['status', 'stop-all'].includes(request.command)) return stopped;
-    const leaving = named.find((one) => !processes.keeps(one));
-    if (leaving !== undefined && request.command.endsWith('start') && !named.some((one) => processes.keeps(one)))
+    const leaving = named.find((process) => !processes.keeps(process));
+    if (
+      leaving !== undefined &&
+      request.command.endsWith('start') &&
+      !named.some((process) => processes.keeps(process))
+    )
       return err(
         `${leaving.spec.name} is being removed from the run: add it to the Procfile and reload, or scale its entry up`,
       );
@@ -107,7 +111,7 @@ export class Commands {
         break;
       case 'start':
         if (asker === 'user')
-          await this.#refresh(() => processes.withNeeded(named).filter((one) => !isRunning(one)), warn);
+          await this.#refresh(() => processes.withNeeded(named).filter((process) => !isRunning(process)), warn);
         return this.#start(named);
       case 'stop':
         if (request.keepRun === true) for (const process of named) this.#keepingRun.set(process, process.startRequests);
@@ -124,7 +128,7 @@ export class Commands {
         await this.#run.stopAll();
         break;
       case 'restart-all':
-        return restart(processes.all.filter((one) => !one.dormant));
+        return restart(processes.all.filter((process) => !process.dormant));
       case 'rolling-restart': {
         const chosen = () => (named.length === 0 ? processes.all.filter(isRunning) : named);
         return this.rollings.take(() => this.#rollingRestart(chosen(), restart, request.timeoutMs ?? rollingTimeoutMs));
@@ -151,11 +155,11 @@ export class Commands {
     });
   }
 
-  /** Starts processes, with those that they wait for. A named one starts at once, even if it waits for the delay of a restart. */
+  /** Starts processes and their dependencies. A named process skips its restart delay. */
   async #start(named: readonly SupervisedProcess[]): Promise<Result<null, string>> {
     const { processes } = this.#run;
     const wanted = processes.withNeeded(named);
-    const { refused } = await portConflicts(wanted.filter((one) => one.over).map(({ spec }) => spec));
+    const { refused } = await portConflicts(wanted.filter((process) => process.over).map(({ spec }) => spec));
     if (this.#run.isStopping()) return stopped;
     processes.start(wanted, refused);
     await Promise.all(named.map((process) => process.until(() => process.settled)));
@@ -175,7 +179,7 @@ export class Commands {
   /** Restarts processes with current settings. For one that is down, this is the same as a start. */
   async #restart(named: readonly SupervisedProcess[], warn?: Warn): Promise<Result<null, string>> {
     const { processes } = this.#run;
-    const starting = () => processes.withNeeded(named.filter((one) => one.over));
+    const starting = () => processes.withNeeded(named.filter((process) => process.over));
     await this.#refresh(() => [...named, ...starting()], warn);
     return this.#untilRestarted(named, () => processes.restart(named, starting()));
   }
@@ -192,7 +196,7 @@ export class Commands {
     return ok(null);
   }
 
-  /** Gives the `chosen` processes, and all that wait to start, the settings that the files have now. Broken files change nothing. */
+  /** Applies the current files to the `chosen` and the waiting processes. Invalid files change nothing. */
   async #refresh(chosen: () => readonly SupervisedProcess[], warn?: Warn): Promise<void> {
     const { processes, files } = this.#run;
     const before = processes.all.map(({ spec }) => spec);
@@ -208,9 +212,9 @@ export class Commands {
     // New settings may name further dependencies, which are then chosen too.
     for (let left = -1; left !== fresh.size; ) {
       left = fresh.size;
-      for (const one of [...chosen(), ...processes.all.filter(({ wish }) => wish?.type === 'run')]) {
-        const spec = fresh.get(one.spec.name);
-        if (spec !== undefined && fresh.delete(spec.name)) one.adopt(spec);
+      for (const process of [...chosen(), ...processes.all.filter(({ wish }) => wish?.type === 'run')]) {
+        const spec = fresh.get(process.spec.name);
+        if (spec !== undefined && fresh.delete(spec.name)) process.adopt(spec);
       }
     }
     if (fresh.size < read.value.length) this.#run.changed();
@@ -224,20 +228,20 @@ export class Commands {
     if (this.#run.isStopping()) return ok(null);
     const hasOthers = ({ spec }: SupervisedProcess) =>
       processes.some(
-        (one) =>
-          one.spec !== spec &&
-          (one.spec.entry === spec.entry || (one.spec.endpoint !== null && spec.endpoint !== null)),
+        (process) =>
+          process.spec !== spec &&
+          (process.spec.entry === spec.entry || (process.spec.endpoint !== null && spec.endpoint !== null)),
       );
     const restart: Restart = async (some) => {
-      const wanted = () => some.filter((one) => !isKeptDown(one));
+      const wanted = () => some.filter((process) => !isKeptDown(process));
       if (some.length > 0) await this.#refresh(wanted);
       return this.#untilRestarted(wanted(), () => this.#run.processes.restart(wanted()));
     };
-    const rolling = processes.filter((one) => isRunning(one) && hasOthers(one));
-    await restart(processes.filter((one) => !rolling.includes(one)));
+    const rolling = processes.filter((process) => isRunning(process) && hasOthers(process));
+    await restart(processes.filter((process) => !rolling.includes(process)));
     const roll = () =>
       this.#rollingRestart(
-        rolling.filter((one) => !isKeptDown(one)),
+        rolling.filter((process) => !isKeptDown(process)),
         restart,
         rollingTimeoutMs,
         superseded,
@@ -270,7 +274,7 @@ export class Commands {
         const isOver = () => process.over || this.#run.isStopping();
         const inTime = await Promise.race([process.until(() => process.ready || isOver(), stepTimeoutMs), calledOff]);
         if (!inTime) return err(`timed out after ${stepTimeoutMs / 1000} s`);
-        // Without a check, a process that cannot run looks ready until it ends, and again once its restart policy has started it.
+        // Without a check, a crashing process looks ready until it exits, and again after each restart.
         const hasEnded = () => isOver() || process.state.type === 'waiting';
         if (process.spec.ready.type === 'started') await process.until(hasEnded, steadyMs);
         return process.ready || outcomeOf(process) === 'done' || !this.#run.processes.keeps(process)
@@ -281,7 +285,7 @@ export class Commands {
     return rollingRestart(rolling);
   }
 
-  /** Returns a function that waits until the cluster of an etcd is healthy. One that is down now is not waited for before its start. */
+  /** Returns a function that waits for the member's cluster to be healthy. A stopped member counts once started. */
   #healthAround(process: SupervisedProcess, stepTimeoutMs: number): () => Promise<Result<void, string>> {
     const { starts } = process;
     const members = () => {
@@ -302,7 +306,7 @@ export class Commands {
     });
   }
 
-  /** Reads the files again and changes what runs. Unless the error says that it reloaded, everything is left as it was. */
+  /** Rereads the files and applies them. An error changes nothing, unless it begins with "reloaded". */
   reload(): Promise<Result<ReloadPlan, string>> {
     return this.#inTurn(async () => {
       const { files } = this.#run;
@@ -347,7 +351,7 @@ export class Commands {
     return refused.size === 0 ? ok(plan) : err(`${excuse}${refusal(refused)}`);
   }
 
-  /** Returns which of the new processes cannot have their ports. If one cannot, those that a reload removes give up theirs first. */
+  /** Returns the new processes with port conflicts. On a conflict, removed processes release their ports first. */
   async #refusedOf(specs: readonly ProcessSpec[]): Promise<Refused> {
     const { all } = this.#run.processes;
     const added = specs.filter((spec) => !all.some((process) => process.spec.name === spec.name));

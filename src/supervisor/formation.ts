@@ -31,7 +31,7 @@ export function parseFormation(text: string): Result<Formation, string> {
   return ok({ others, counts });
 }
 
-/** Returns how many instances of an entry run. `replicas` is what its settings ask for. If nothing says otherwise, it has one. */
+/** Returns the instance count of an entry. `replicas` comes from its settings. The default is 1. */
 export function countOf(formation: Formation | null, entry: string, replicas: number | null = null): number {
   const others = formation?.others ?? 1;
   return formation?.counts.get(entry) ?? (others === 0 ? 0 : (replicas ?? others));

@@ -5,7 +5,7 @@ import type { Entry } from './procfile/parse.ts';
 
 /** One instance to run. Everything about it is decided except what only the machine knows: paths and free ports. */
 export interface Spec {
-  /** Unique among the specs. A formation appends the instance's number, as in `web.2`; members of a generated cluster look like `etcd2`. */
+  /** Unique among the specs: `web`, `web.2` in a formation, or `etcd2` in a generated cluster. */
   readonly name: string;
   readonly entry: string;
   /** The number of this instance within its entry, from 1. */
@@ -31,23 +31,23 @@ export interface PlanOptions {
   readonly basePort: number;
   /** False leaves PORT alone. */
   readonly setPorts: boolean;
-  /** True gives an etcd without addresses a cluster of its own even without a formation, instead of the one on etcd's default ports. */
+  /** Whether an etcd without addresses gets a generated cluster even without a formation, not the default ports. */
   readonly isIsolated?: boolean;
-  /** Makes one entry a cluster of so many members, and leaves the names of the others alone. It must be one that `isGenerable`. */
+  /** Makes one entry a cluster of this size, without renaming the others. The entry must pass `isGenerable`. */
   readonly members?: { readonly entry: string; readonly count: number };
   readonly scaled?: Scaled;
   /** The settings, keyed by entry. Their count applies unless the formation names the entry or leaves it out. */
   readonly settings?: ReadonlyMap<string, { readonly replicas: number | null }>;
 }
 
-/** The counts that entries have been given while the run lasts, keyed by their names. Instances that are there keep their names. */
+/** The counts set by `scale`, keyed by entry. Existing instances keep their names. */
 export type Scaled = ReadonlyMap<string, number>;
 
 /** The distance between the ports of two entries, as in goreman and foreman. Instances of one entry are 1 apart. */
 export const portStep = 100;
 /** The lowest base port for `auto`. It ends in 1, because the ports of generated clusters end in 9 and 0. */
 export const autoBasePortMin = 13_001;
-const portMax = 65_535;
+export const portMax = 65_535;
 
 /** Returns the specs in file order, or every reason why there are none. */
 export function planProcesses(entries: readonly Entry[], options: PlanOptions): Result<readonly Spec[], string[]> {
@@ -143,7 +143,7 @@ function memberNames(cluster: string, count: number): readonly string[] {
   return Array.from({ length: count }, (_, at) => `${cluster}${at + 1}`);
 }
 
-/** Returns the program that a command runs, without its folder. Skips variable assignments and `exec`. Empty if there is no other word. */
+/** Returns the base name of a command's program, skipping assignments and `exec`. Empty if there is none. */
 export function programOf(command: string): string {
   return programWord(command).split('/').at(-1) ?? '';
 }

@@ -1,4 +1,5 @@
 /** Keeps the processes of a run and what is wanted of each, and carries out what `reconcile` decides. */
+
 import { unreachable } from '../base/assert.ts';
 import { type DependencyState, withDependencies } from './dependency-order.ts';
 import type { ServiceFacts } from './observe/model.ts';
@@ -7,6 +8,7 @@ import type { SupervisedProcess } from './process/process.ts';
 import { outcomeOf } from './process/process-status.ts';
 import type { ProcessSpec } from './process/spec.ts';
 import { isKeptDown } from './process/wish.ts';
+import { assignedPorts } from './ready/checked-addresses.ts';
 import { type Action, type Facts, isAlive, reconcile } from './reconcile.ts';
 import { planReload, type ReloadPlan } from './reload-plan.ts';
 import { describeDependencies } from './services/service.ts';
@@ -43,22 +45,24 @@ export class ProcessSet {
 
   /** Returns the processes with this name, or all instances of the entry with this name. */
   called(name: string): readonly SupervisedProcess[] {
-    const found = this.#all.filter((one) => one.spec.name === name || one.spec.entry === name);
+    const found = this.#all.filter((process) => process.spec.name === name || process.spec.entry === name);
     // An entry that was scaled up has kept the name of its first instance.
     return found.length > 0
       ? found
       : this.#all.filter(({ spec }) => spec.name === spec.entry && `${spec.name}.1` === name);
   }
 
-  /** Returns these processes, and those that they wait for, directly or indirectly, and that have ended. A task that has succeeded is done. */
+  /** Returns these processes, and their transitive dependencies that are down. A successful task is not down. */
   withNeeded(processes: readonly SupervisedProcess[]): readonly SupervisedProcess[] {
     const dependencies = new Map(this.#all.map(({ spec }) => [spec.name, spec.dependsOn]));
     const needed = withDependencies(
       dependencies,
       processes.map(({ spec }) => spec.name),
     );
-    const isDown = (one: SupervisedProcess) => (one.over || isKeptDown(one)) && !one.ready;
-    return this.#all.filter((one) => processes.includes(one) || (needed.has(one.spec.name) && isDown(one)));
+    const isDown = (process: SupervisedProcess) => (process.over || isKeptDown(process)) && !process.ready;
+    return this.#all.filter(
+      (process) => processes.includes(process) || (needed.has(process.spec.name) && isDown(process)),
+    );
   }
 
   add(specs: readonly ProcessSpec[]): void {
@@ -84,23 +88,23 @@ export class ProcessSet {
       const coming = namesOf([...processes, ...starting]);
       for (const process of [...processes, ...starting]) process.startRequests++;
       const missing = this.#all.filter(
-        (one) => !coming.has(one.spec.name) && (one.ailing || asDependency(one) === 'over'),
+        (process) => !coming.has(process.spec.name) && (process.ailing || asDependency(process) === 'over'),
       );
-      for (const one of this.#all)
-        if (one.wish?.type === 'run')
-          one.wish = { ...one.wish, without: one.wish.without.filter((name) => !coming.has(name)) };
-      for (const one of processes) this.#wantAgain(one, namesOf(missing));
-      for (const one of starting) if (!refused.has(one.spec.name)) this.#want(one, namesOf(missing), []);
+      for (const process of this.#all)
+        if (process.wish?.type === 'run')
+          process.wish = { ...process.wish, without: process.wish.without.filter((name) => !coming.has(name)) };
+      for (const process of processes) this.#wantAgain(process, namesOf(missing));
+      for (const process of starting) if (!refused.has(process.spec.name)) this.#want(process, namesOf(missing), []);
     });
   }
 
-  /** Restarts processes that wait only for each other. A fault must take effect whatever other faults have done to the dependencies. */
+  /** Restarts processes without waiting for other dependencies, which another fault may have taken down. */
   restartAlone(processes: readonly SupervisedProcess[]): void {
-    const others = namesOf(this.#all.filter((one) => !processes.includes(one)));
+    const others = namesOf(this.#all.filter((process) => !processes.includes(process)));
     this.#change(() => {
-      for (const one of processes) {
-        if (one.wish?.type === 'run' && one.wish.isGivenUp) one.wish = null;
-        this.#wantAgain(one, others);
+      for (const process of processes) {
+        if (process.wish?.type === 'run' && process.wish.isGivenUp) process.wish = null;
+        this.#wantAgain(process, others);
       }
     });
   }
@@ -112,7 +116,7 @@ export class ProcessSet {
     });
   }
 
-  /** Starts, stops and restarts processes until those run that the specs describe, except the refused ones. Returns what it changes. */
+  /** Starts, stops and restarts processes to match the specs, except the refused ones. Returns the changes. */
   replace(specs: readonly ProcessSpec[], refused: Refused): ReloadPlan {
     const known = new Map(this.#all.map((process) => [process.spec.name, process]));
     const staying = this.#all.filter((process) => !this.#leaving.has(process));
@@ -131,14 +135,14 @@ export class ProcessSet {
         present[at]?.adopt(spec);
         for (const reason of refused.get(spec.name) ?? []) present[at]?.note(`not started: ${reason}`);
       }
-      const restarted = present.filter((one) => plan.restart.includes(one.spec.name) && !isKeptDown(one));
+      const restarted = present.filter((process) => plan.restart.includes(process.spec.name) && !isKeptDown(process));
       // Even with `autostart: false`, a new instance starts if its entry is running.
       const active = new Set(staying.filter((process) => !process.over).map(({ spec }) => spec.entry));
       const started = unasked.filter(
         ({ dormant, spec }) => !dormant || (!known.has(spec.name) && active.has(spec.entry)),
       );
       const waiting = present.filter(({ wish }) => wish?.type === 'run');
-      const needed = this.withNeeded([...started, ...restarted, ...waiting]).filter((one) => one.dormant);
+      const needed = this.withNeeded([...started, ...restarted, ...waiting]).filter((process) => process.dormant);
       this.stop(gone);
       this.restart(restarted, [...started, ...needed], refused);
     });
@@ -172,7 +176,7 @@ export class ProcessSet {
     if (!this.keeps(process)) return;
     const { dependsOn } = process.spec;
     const finished =
-      dependsOn.length === 0 ? [] : this.#all.filter((one) => one.spec.ready.type === 'finished' && one.ready);
+      dependsOn.length === 0 ? [] : this.#all.filter((other) => other.spec.ready.type === 'finished' && other.ready);
     const behind = withDependencies(new Map(finished.map(({ spec }) => [spec.name, spec.dependsOn])), dependsOn);
     const also = [...behind].filter((name) => !dependsOn.includes(name) && !missing.has(name));
     process.wish = { type: 'run', signal: this.#stopSignal, also, without, isGivenUp: false };
@@ -184,10 +188,10 @@ export class ProcessSet {
     this.#isBusy = true;
     try {
       wish();
-      while (isOutermost && this.#all.some((one) => one.wish !== null)) {
-        const wishes = new Map(this.#all.map((one) => [one, one.wish]));
+      while (isOutermost && this.#all.some((process) => process.wish !== null)) {
+        const wishes = new Map(this.#all.map((process) => [process, process.wish]));
         const actions = reconcile(
-          this.#all.map((one) => this.#factsOf(one)),
+          this.#all.map((process) => this.#factsOf(process)),
           this.downServices.map(({ name }) => name),
         );
         if (actions.size === 0) break;
@@ -204,8 +208,8 @@ export class ProcessSet {
 
   #factsOf(process: SupervisedProcess): Facts {
     const { spec, state, wish } = process;
-    const { name, dependsOn, port } = spec;
-    const ports = [...(port === null ? [] : [port]), ...Object.values(spec.ports ?? {})];
+    const { name, dependsOn } = spec;
+    const ports = assignedPorts(spec);
     return {
       name,
       dependsOn,
@@ -243,9 +247,9 @@ export class ProcessSet {
   #ended(names: readonly string[]): Promise<unknown> {
     const ends = this.#all
       .filter(({ spec }) => names.includes(spec.name))
-      .map((one) => {
-        const { starts } = one;
-        return one.until(() => !isAlive(one.state) || one.starts > starts);
+      .map((process) => {
+        const { starts } = process;
+        return process.until(() => !isAlive(process.state) || process.starts > starts);
       });
     return Promise.all(ends);
   }

@@ -27,14 +27,14 @@ export type Action =
   /** The process stays down, but its wish remains: it is held again when those in `because` come back. */
   | { readonly type: 'give-up'; readonly because: readonly string[] };
 
-/** Returns the next action for each process that needs one, keyed by its name. Carry them out and ask again, until there is none. */
+/** Returns the next action for each process that needs one, by name. Apply them and repeat until none is left. */
 export function reconcile(
   processes: readonly Facts[],
   downServices: readonly string[] = [],
 ): ReadonlyMap<string, Action> {
-  const states = new Map(processes.map((one) => [one.name, one.asDependency]));
+  const states = new Map(processes.map((process) => [process.name, process.asDependency]));
   for (const name of downServices) states.set(name, 'coming');
-  const leaving = processes.filter((one) => one.isLeaving && isAlive(one.state));
+  const leaving = processes.filter((process) => process.isLeaving && isAlive(process.state));
   const endsAfter = endOrder(processes);
 
   const actionOf = ({ name, state, wish, dependsOn, ports }: Facts): Action | null => {
@@ -52,18 +52,18 @@ export function reconcile(
     return isHeld(state) ? null : { type: 'hold', for: awaited };
   };
 
-  const actions = processes.flatMap((one) => {
-    const action = actionOf(one);
-    return action === null ? [] : [[one.name, action] as const];
+  const actions = processes.flatMap((process) => {
+    const action = actionOf(process);
+    return action === null ? [] : [[process.name, action] as const];
   });
   // Giving up comes last, because another action may bring a dependency back.
   const others = actions.filter(([, { type }]) => type !== 'give-up');
   return new Map(others.length > 0 ? others : actions);
 }
 
-/** Returns a function that names who must have ended before a process is asked to: all that depend on it, directly or not, and end too. */
+/** Returns a function that lists what must exit before a process is stopped: its stopping transitive dependents. */
 function endOrder(processes: readonly Facts[]): (name: string) => readonly string[] {
-  const dependencies = new Map(processes.map((one) => [one.name, one.dependsOn]));
+  const dependencies = new Map(processes.map((process) => [process.name, process.dependsOn]));
   const needs = new Map(
     processes
       .filter(

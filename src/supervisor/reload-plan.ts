@@ -1,9 +1,11 @@
 /** Decides what happens to each process when a running supervisor reads its files again. Pure. */
+
 import { referencedVariables } from '../base/expand.ts';
 import { settingRows } from './config/setting-table.ts';
 import { endpointsVariable } from './etcd/endpoint.ts';
 import { joiningEnv } from './etcd/members.ts';
 import type { Spec } from './plan.ts';
+import { portMax, portStep } from './plan.ts';
 import type { ProcessSpec } from './process/spec.ts';
 
 /** Names of processes. Each process is in exactly one of the lists. */
@@ -31,7 +33,7 @@ export function planReload(before: readonly ProcessSpec[], after: readonly Proce
   return { ...plan, stop: before.filter((spec) => !fresh.has(spec.name)).map((spec) => spec.name) };
 }
 
-/** Whether a process can keep running. It cannot if its command names the port of another process, and that port has moved. */
+/** Whether a process can keep running. It cannot if its command references another process's port that has moved. */
 export function isSameProgram(before: ProcessSpec, after: ProcessSpec): boolean {
   const hasMoved = (name: string) => {
     const [old, now] = [before.env[name], after.env[name]];
@@ -72,10 +74,6 @@ function treatmentText(spec: ProcessSpec): string {
   const { env, readyEnv, greeting, isManual, generated, participant, ...compared } = spec;
   return JSON.stringify(Object.entries(compared).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
-
-/** The distance between the ports of two entries. */
-const portStep = 100;
-const portMax = 65_535;
 
 /**
  * Returns the specs of `after` with the ports that they have in `before`, so that an entry that only moved in the file is not restarted.

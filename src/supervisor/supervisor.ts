@@ -45,15 +45,15 @@ export interface ProcessEnd {
   readonly exit: Exit;
   /** True if the process, or everything, was being ended. */
   readonly stopping: boolean;
-  /** The process was ready at some time, or its exit code was 0. If the shell found no program to run, the process was never up. */
+  /** The process was ready at some time, or exited with 0. False if the shell did not find its program. */
   readonly wasUp: boolean;
 }
 
-/** The exit codes of shells for a command that is not executable or does not exist. A command that we cannot start gets one of them too. */
+/** Shell exit codes for a command that is not executable or not found. Spawn failures use them too. */
 const unrunnableCodes = [126, 127];
 /** If a stop takes longer than this, the log names the processes that are still running. */
 const slowAfterMs = 2_000;
-/** A timer with this interval does nothing but keep Node from exiting while a run that is meant to stay has no process. */
+/** The interval of a timer that only keeps Node from exiting while a run has no process. */
 const keepAliveMs = 1 << 30;
 
 /** Receives each event of the processes at once. */
@@ -146,13 +146,13 @@ export class Supervisor {
     if (this.#running && !this.#isOver) this.#changed();
   }
 
-  /** Returns a name by which requests mean only this process. The first instance of an entry that was scaled up is called like the entry. */
+  /** Returns a name that selects only this process. The first instance of a scaled entry has the entry's name. */
   nameOfOnly(name: string): string {
     const called = this.#processes.called(name);
     return called.length > 1 && called.some(({ spec }) => spec.name === name) ? `${name}.1` : name;
   }
 
-  /** Returns a tag for a process that somebody else starts. The process ends with the run if the supervisor is killed. */
+  /** Returns a tag for a process that the caller starts. The guard ends that process if the supervisor is killed. */
   newTag(): string {
     return `${this.#runTag}${this.#instances++}`;
   }
@@ -162,7 +162,7 @@ export class Supervisor {
     for (const folder of folders) this.#guard.ownFolder(folder);
   }
 
-  /** Sets the text that gives the terminal back if this process is killed. Call it with an empty text after giving the terminal back. */
+  /** Sets the sequence that restores the terminal if this process is killed. Pass '' once it is restored. */
   terminalTaken(undo: string): void {
     this.#guard.terminalTaken(undo);
   }
@@ -184,12 +184,12 @@ export class Supervisor {
     return created;
   }
 
-  /** Starts these processes with those that they wait for, unless the run has already been told to end. Dormant ones start only for others. */
+  /** Starts these processes and their dependencies, unless stopping. Dormant ones start only as dependencies. */
   run(processes = this.processes): void {
     if (this.#stopping) return;
     this.#keepAlive = setInterval(() => {}, keepAliveMs);
     this.#watches.update();
-    this.#processes.start(this.#processes.withNeeded(processes.filter((one) => !one.dormant)));
+    this.#processes.start(this.#processes.withNeeded(processes.filter((process) => !process.dormant)));
     for (const { dormant, spec } of this.processes)
       if (dormant) this.#log(spec).note(`autostart is off: clusterctl run start ${spec.name} starts it`);
     this.#running = true;
@@ -204,7 +204,7 @@ export class Supervisor {
     this.#finishIfOver();
   }
 
-  /** Keeps the run from ending while nothing runs, because a process is to come back. The returned function lifts this. */
+  /** Keeps the run alive without processes, until the returned function is called. */
   hold(): () => void {
     this.#holds++;
     return () => {
@@ -227,7 +227,7 @@ export class Supervisor {
     return this.#stopping;
   }
 
-  /** Ends all processes, each after those that depend on it, and the run with them. What is still alive after its grace period is killed. */
+  /** Stops all processes, dependents first, and ends the run. A process is killed after its grace period. */
   stopAll(signal: Signal): void {
     if (this.#stopping) return;
     this.#stopping = true;
@@ -263,7 +263,7 @@ export class Supervisor {
     return this.#commands.execute(request, asker, warn);
   }
 
-  /** Reads the files again and changes what runs. Unless the error says that it reloaded, everything is left as it was. */
+  /** Rereads the files and applies them. An error changes nothing, unless it begins with "reloaded". */
   reload(): Promise<Result<ReloadPlan, string>> {
     return this.#commands.reload();
   }
@@ -292,7 +292,7 @@ export class Supervisor {
 
   #ended(name: string, exit: Exit, wanted: boolean, again: boolean): void {
     this.#ends.delete(name); // so that the order is that of the last ends
-    const process = this.processes.find((one) => one.spec.name === name);
+    const process = this.processes.find((candidate) => candidate.spec.name === name);
     this.#ends.set(name, { name, exit, stopping: wanted, wasUp: this.#wasUp(process, exit) });
     if (exit.code !== 0 && !wanted && !this.#stopping && process?.spec.endpoint !== null && process !== undefined)
       void this.#explain(process);
@@ -328,7 +328,7 @@ export class Supervisor {
   #awaitsUser(): boolean {
     const { processes } = this;
     if (processes.some((process) => this.#commands.keepsRunAlive(process))) return true;
-    return processes.some(awaitsChange) || (processes.length > 0 && processes.every((one) => one.dormant));
+    return processes.some(awaitsChange) || (processes.length > 0 && processes.every((process) => process.dormant));
   }
 }
 

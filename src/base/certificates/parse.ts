@@ -80,7 +80,15 @@ function certificateIn(der: Buffer): Certificate {
   demand(outer.isAtEnd(), 'trailing data');
   return {
     ...extensions,
-    ...{ der, version, serial, notBeforeMs, notAfterMs, key, algorithm, signature, commonName },
+    der,
+    version,
+    serial,
+    notBeforeMs,
+    notAfterMs,
+    key,
+    algorithm,
+    signature,
+    commonName,
     issuer: issuer.whole,
     subject: subject.whole,
     label: commonName || (attributes.find(([id]) => id === attribute.organization)?.[1] ?? `serial:${serial}`),

@@ -1,4 +1,4 @@
-/** Reads a YAML file that people write, by a schema. Whatever is wrong with the file becomes a problem with its line and column. */
+/** Reads a user's YAML file against a schema. Each error becomes a problem with its line and column. */
 import type { core, ZodType } from 'zod';
 import { err, ok, type Result } from '../result.ts';
 import type { Problem } from './problem.ts';
@@ -58,7 +58,7 @@ export function readYaml<T>(
   const checked = format.schema.safeParse(value.value ?? {});
   const lineOf = (path: YamlPath) => yaml.position(yaml.offsetAt(path, 'value')).line;
   if (checked.success) return ok({ data: checked.data, problemsOf, lineOf });
-  // Text copied from web pages can contain these. They look like spaces, so people cannot see why such a line is not a setting.
+  // Text copied from web pages can contain no-break spaces, which look like spaces but are not YAML whitespace.
   const blank = text.search(/(?<=\w:)\u00a0/);
   if (blank >= 0) {
     const hint = 'replace it with a plain space';
@@ -86,8 +86,10 @@ function complaintsOf(issue: core.$ZodIssue, above: YamlPath, format: YamlFormat
   }
   if (issue.code === 'invalid_union') {
     // The one alternative that expects this kind of value says best what is wrong with it.
-    const meant = issue.errors.find((issues) => issues.every((one) => one.path.length > 0 || !isMismatch(one)));
-    if (meant !== undefined && meant.length > 0) return meant.flatMap((one) => complaintsOf(one, path, format));
+    const meant = issue.errors.find((issues) =>
+      issues.every((nested) => nested.path.length > 0 || !isMismatch(nested)),
+    );
+    if (meant !== undefined && meant.length > 0) return meant.flatMap((nested) => complaintsOf(nested, path, format));
   }
   return [{ path, target: 'value', message: about(path, issue.message) }];
 }

@@ -1,4 +1,4 @@
-/** A mistake in a user's file, and where it is. Problems are collected, never thrown, and printed in the same form for all files. */
+/** An error in a user's file, with its position. Problems are collected, never thrown, and share one format. */
 import { atPlace, type Notice, noticeText, warning } from '../notice.ts';
 
 export interface Problem {
@@ -16,7 +16,7 @@ export interface Problem {
   readonly unknownKey?: string;
 }
 
-/** Formats a problem as one line of text: `Procfile:3:7: message (hint)`. A warning has `warning: ` before its message. */
+/** Formats a problem as `Procfile:3:7: message (hint)`. The message of a warning begins with `warning: `. */
 export function formatProblem(problem: Problem): string {
   return noticeText(noticeOf(problem));
 }

@@ -1,8 +1,8 @@
-/** Reads whole files that people write, but never more than a stated size. So a wrong file name costs neither time nor memory. */
+/** Reads a user's file up to a size limit, so that a wrong file name costs neither time nor memory. */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { type DecodedText, decodeText } from '../decode-text.ts';
 
-/** The default limit, far more than a Procfile or an env file needs. The environment of a process cannot exceed 2 MiB on Linux. */
+/** The default limit, far above any Procfile or env file: Linux limits an environment to 2 MiB. */
 const textBytesMax = 4 * 1024 * 1024;
 /** The limit for YAML, which takes longer to read. */
 export const yamlBytesMax = 1024 * 1024;

@@ -13,7 +13,7 @@ export interface YamlProblem {
   readonly hint?: string;
 }
 
-/** Returns the value of anything that is neither a list nor a map. `path` holds the keys above it, and changes after the call. */
+/** Converts a scalar. `path` holds the keys above it, and is mutated after the call. */
 export type ReadScalar = (scalar: Scalar, path: readonly PropertyKey[]) => unknown;
 
 /** An error that is thrown and caught only in this file. */

@@ -1,4 +1,4 @@
-/** A user's YAML file, with its values and the place of each. The time to read it grows with its length, whatever it contains. */
+/** A user's YAML file, with its values and their positions. Parsing takes linear time for any input. */
 import {
   Composer,
   type Document,
@@ -60,7 +60,7 @@ export class YamlText {
     return new ValueReader(this.#targets, this.#rules.lenient, readScalar).read(this.#contents);
   }
 
-  /** Returns where the value at `path` begins, or its key. If there is no such value, returns the nearest place above it. */
+  /** Returns the offset of the value or key at `path`, or else that of its nearest ancestor. */
   offsetAt(path: YamlPath, target: 'key' | 'value'): number {
     let node: unknown = this.#contents;
     let offset = startOf(node) ?? 0;
@@ -80,7 +80,7 @@ export class YamlText {
     return offset;
   }
 
-  /** Returns line and column, both from 1. Columns are in code points. Calls in the order of the text are the cheapest. */
+  /** Returns line and column (in code points), both from 1. Ascending offsets are the cheapest. */
   position(offset: number): { readonly line: number; readonly column: number } {
     const { line, col } = this.#lines.linePos(Math.min(offset, this.#text.length));
     const lineStart = offset - (col - 1);

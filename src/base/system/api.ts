@@ -1,4 +1,4 @@
-/** What clusterctl needs from the operating system, and gets in different ways from Linux and macOS. `system.ts` chooses between them. */
+/** The operating system services that differ between Linux and macOS. `system.ts` selects the implementation. */
 
 export interface System {
   /** Features that only one kernel has, such as the tap, ask for the name. */
@@ -6,7 +6,7 @@ export interface System {
 
   /** Returns null if the process has ended, is a zombie, or cannot be seen. On macOS this blocks while `ps` runs. */
   status(pid: number): ProcessStatus | null;
-  /** Returns true for a process that has ended, and that nobody is going to reap soon. It is cheap enough for polling. */
+  /** Whether a process has exited and will not be reaped soon. Cheap enough for polling. */
   isZombie(pid: number): boolean;
   /** Returns what a process runs. On macOS this blocks while `ps` runs. */
   program(pid: number): RunningProgram;
@@ -16,7 +16,7 @@ export interface System {
   environments(): Promise<EnvironmentTable>;
   /** The same for callers that cannot wait. On macOS this blocks while `ps` runs. */
   environmentsNow(): EnvironmentTable;
-  /** Returns what a descriptor of a process refers to, such as `socket:[42]`. Empty if it is closed, or if the system does not tell. */
+  /** Returns the target of a descriptor, such as `socket:[42]`. Empty if it is closed or unknown. */
   openFile(pid: number, descriptor: number): string;
   /** Returns the paths that these processes have open for writing. On macOS this blocks while `lsof` runs. */
   writableFiles(pids: readonly number[]): readonly string[];
@@ -34,9 +34,9 @@ export interface System {
    */
   lock(path: string, mode: LockMode): Promise<Release | null>;
 
-  /** Reserves the number of a TCP port among all supervisors of the machine, until the process ends. Resolves to null if it is taken. */
+  /** Reserves a TCP port among the machine's supervisors until this process exits. Null if it is taken. */
   claimPort(port: number): Promise<Release | null>;
-  /** Resolves to the reason why a server cannot have this address to itself, such as `EADDRINUSE`, or to null if it can. */
+  /** Resolves to the error code of an exclusive bind, such as `EADDRINUSE`, or to null if the address is free. */
   listenError(host: string, port: number): Promise<string | null>;
   /** Resolves to those of the ports on which somebody listens. */
   listening(ports: readonly number[]): Promise<readonly number[]>;
@@ -45,7 +45,7 @@ export interface System {
    * of this user. It costs tens of milliseconds of CPU time, outside the event loop.
    */
   listeners(): Promise<ListenerTable | null>;
-  /** Returns who listens on a port, or null if nobody is found. It looks through all processes, so call it only for ports that are in use. */
+  /** Returns the process that listens on a port, or null. Scans all processes, so call it only for ports in use. */
   portHolder(port: number): PortHolder | null;
   /** Returns the established TCP connections of these processes. */
   connections(pids: readonly number[]): readonly Connection[];

@@ -2,7 +2,7 @@
 import { connect, createServer } from 'node:net';
 import { errnoCode } from '../go/errno.ts';
 
-/** A connection to this machine that is neither accepted nor refused for this long waits at a server whose queue is full. */
+/** A local connection that is still pending after this time has reached a server with a full backlog. */
 const connectMs = 1_000;
 
 /** Listens for a moment. Resolves to the code of the error, or to null if there is none. */

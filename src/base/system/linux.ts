@@ -71,7 +71,7 @@ async function killTree(root: number): Promise<void> {
   // `children` would miss those that other threads have started.
   const parents = table.ids().map((pid) => [pid, readStatus(pid)?.parentId] as const);
   const tree = new Set([root]);
-  for (const one of tree) for (const [pid, parent] of parents) if (parent === one) tree.add(pid);
+  for (const ancestor of tree) for (const [pid, parent] of parents) if (parent === ancestor) tree.add(pid);
   for (const pid of tree) {
     try {
       process.kill(pid, 'SIGKILL');
@@ -93,7 +93,7 @@ function searchScript(variable: string, descriptors: readonly number[]): string 
 function portHolder(port: number): PortHolder | null {
   const sockets = new Set(tcpSockets('listening').flatMap(({ localPort, file }) => (localPort === port ? file : [])));
   if (sockets.size === 0) return null;
-  const pid = table.ids().find((one) => filesOf(one).some((file) => sockets.has(file)));
+  const pid = table.ids().find((candidate) => filesOf(candidate).some((file) => sockets.has(file)));
   if (pid === undefined) return { pid: null, command: '' };
   return { pid, command: Buffer.from(readProc(`${pid}/cmdline`) ?? '', 'latin1').toString() };
 }

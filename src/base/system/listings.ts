@@ -36,7 +36,7 @@ export function parsePs(text: string): ReadonlyMap<number, ListedProcess> {
   return listed;
 }
 
-/** Parses the output of `lsof -Fpn`: a line such as `p42` for each process, then one such as `n[::1]:80->[::1]:50000` for each socket. */
+/** Parses `lsof -Fpn`: a line such as `p42` per process, then one such as `n[::1]:80->[::1]:50000` per socket. */
 export function parseLsof(text: string): Connection[] {
   let pid = 0;
   return text.split('\n').flatMap((line) => {

@@ -1,4 +1,4 @@
-/** macOS has no /proc. It tells about processes through programs that are part of every installation. Locks and claims need none of them. */
+/** macOS has no /proc, so process information comes from its standard tools. Locks and claims need no tool. */
 
 import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -23,7 +23,7 @@ const ps = '/bin/ps';
 const lsof = '/usr/sbin/lsof';
 /** ps prints the environment behind the command, but not that of Apple's own programs. */
 const withEnvironments = ['-axEww', ...psColumns, '-o', 'command='];
-/** The output may have thousands of processes with their environments. A program that takes longer than the time-out is stuck. */
+/** The output may list thousands of environments. A program that exceeds the timeout is stuck. */
 const listing = {
   env: { LC_ALL: 'C', TZ: 'UTC' },
   encoding: 'utf8',
@@ -49,7 +49,7 @@ export const macos: System = {
   searchScript,
   lock,
   claimPort,
-  // The kernel lets a server have 127.0.0.1 while another one listens on all addresses, and then gives it the other's connections.
+  // The kernel lets a server bind 127.0.0.1 beside a wildcard listener, whose connections it then takes.
   listenError: async (host, port) =>
     (await bindError(host, port)) ?? ((await answers(host, port)) ? 'EADDRINUSE' : null),
   listening,
@@ -173,7 +173,7 @@ function udpUsers(pids: readonly number[]): number[] {
   return [...listed.matchAll(/^p(\d+)$/gm)].map(([, pid]) => Number(pid));
 }
 
-/** Returns what a program prints. That is nothing if it is stuck, or if a sandbox forbids it. It exits with 1 if it finds nothing. */
+/** Returns stdout, which is empty after a timeout or in a sandbox. Exit code 1 only means that nothing matched. */
 function outputOf(program: string, words: readonly string[], input: number | 'ignore' = 'ignore'): string {
   const { stdout, error } = spawnSync(program, words, { ...listing, stdio: [input, 'pipe', 'ignore'] });
   return error === undefined ? stdout : '';

@@ -1,4 +1,4 @@
-/** Reads Linux's /proc (proc(5)). Processes may end at any moment or belong to other users, so what cannot be read counts as empty. */
+/** Reads proc(5). An unreadable file counts as empty, since its process may have exited or belong to another user. */
 
 import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';

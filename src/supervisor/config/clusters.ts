@@ -54,7 +54,7 @@ export function clustersWith(clusters: readonly DeclaredCluster[], { name, entry
   return clusters.filter(({ members }) => members.includes(name) || members.includes(entry));
 }
 
-/** Returns the cluster of a process with this environment, or null if it is in none. The error says why it cannot be asked. */
+/** Returns the declared cluster of a process, or null. Fails if its role check is invalid in this environment. */
 export function membershipOf(
   clusters: readonly DeclaredCluster[],
   process: Named & { readonly env: EnvironmentVariables; readonly isEtcd: boolean },

@@ -33,7 +33,7 @@ export interface KnownProcesses {
   readonly specs: readonly Pick<Spec, 'name' | 'entry'>[];
 }
 
-/** Checks the keys of the dashboard that the file sets. The caller supplies this, because only the dashboard knows its keys. */
+/** Validates key bindings. The caller supplies this, because only the dashboard knows its actions. */
 export type CheckKeys = (keys: DashboardConfig['keys']) => readonly KeyProblem[];
 
 /** Parses the file and checks the names in it against `known`, unless that is null. Never throws on user input. */
@@ -74,7 +74,7 @@ export function parseDashboardConfig(
   return { dashboard: problems.length > 0 ? emptyConfig.dashboard : dashboard, problems };
 }
 
-/** Reads variables as the text in the file: VERSION: 1.10 must not become 1.1. So are the patterns of roles, as in `leader: true`. */
+/** Reads variables and patterns verbatim: `VERSION: 1.10` must not become 1.1, nor `leader: true` a boolean. */
 const readScalar: ReadScalar = ({ value, source }, path) => {
   const isVariable = path.at(-2) === 'env' && path.length === (path[0] === 'defaults' ? 3 : 4);
   const isRole =

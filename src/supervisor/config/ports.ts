@@ -2,12 +2,12 @@
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { Spec } from '../plan.ts';
+import { portMax } from '../plan.ts';
 import { mergeSettings } from './setting-table.ts';
 import { type Config, ownSettings } from './settings.ts';
 
-/** The distance between the named ports of an instance. With the most names, they still end below the PORT of the next entry. */
+/** The distance between the named ports of an instance. The last one is always below the next entry's PORT. */
 const namedPortStep = 10;
-const portMax = 65_535;
 
 export interface Ports {
   /** The PORT that the settings give it, or else that of the spec. */
@@ -18,7 +18,7 @@ export interface Ports {
 
 export type Instance = Pick<Spec, 'name' | 'entry' | 'instance' | 'port'>;
 
-/** A number under an entry is that of its first instance, and each further one adds 1. A number under an instance is its own. */
+/** An entry's port belongs to its first instance, and each further one adds 1. An instance's port is used as is. */
 export function portsOf(config: Config, spec: Instance): Ports {
   const all = mergeSettings(config.defaults, ownSettings(config, spec));
   const own = config.processes.get(spec.name);
@@ -42,7 +42,7 @@ export function variablePart(name: string): string {
   return name.toUpperCase().replace(/[^A-Z0-9]/g, '_');
 }
 
-/** Returns the PORT in an environment, or null if there is none or it is no number. */
+/** Returns the PORT in an environment, or null if there is none or it is not a number. */
 export function portIn(env: EnvironmentVariables): number | null {
   const text = env['PORT'] ?? '';
   return /^\d{1,5}$/.test(text) ? Number(text) : null;
@@ -69,7 +69,7 @@ export function* portProblems(config: Config, specs: readonly Instance[]): Gener
       owners.set(port, owner);
     }
   }
-  for (const spec of specs.filter((one) => ownSettings(config, one).port === null)) {
+  for (const spec of specs.filter((instance) => ownSettings(config, instance).port === null)) {
     const { port } = portsOf(config, spec);
     const other = owners.get(String(port));
     if (other !== undefined)

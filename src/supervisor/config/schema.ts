@@ -85,7 +85,7 @@ const clusterSchema = z
     if (roleSources.filter((source) => cluster[source] !== undefined).length !== 1)
       complain(`expected exactly one of ${roleSources.join(', ')}`);
     else if (cluster.log !== undefined)
-      for (const key of Object.keys(answerKeys).filter((one) => one in cluster))
+      for (const key of Object.keys(answerKeys).filter((name) => name in cluster))
         complain('this key requires exec or http', key);
     else if (cluster.leader === undefined)
       complain('missing key leader: set it to the response of a leader, as in leader: primary');

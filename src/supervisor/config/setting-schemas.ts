@@ -1,4 +1,4 @@
-/** The schemas that the rows of setting-table.ts choose from. Each converts a value of the file to its internal form. */
+/** The schemas for the rows of setting-table.ts. Each converts a value of the file to its internal form. */
 import * as z from 'zod';
 import { referencedVariables } from '../../base/expand.ts';
 import { isOurs, type Templates, templateOf } from '../env-file/template.ts';
@@ -160,9 +160,12 @@ const glob = z
   .regex(/^!?[^!\0][^\0]*$/, { error: globError })
   .max(globLengthMax, { error: `expected at most ${globLengthMax} characters` });
 const watchError = 'expected paths to watch, as in ["src/**"], or false';
-const watchedPaths = oneOrMore(glob, watchError).refine((given) => [given].flat().some((one) => !one.startsWith('!')), {
-  error: 'expected at least one pattern without !',
-});
+const watchedPaths = oneOrMore(glob, watchError).refine(
+  (given) => [given].flat().some((pattern) => !pattern.startsWith('!')),
+  {
+    error: 'expected at least one pattern without !',
+  },
+);
 export const watch = z
   .union(
     [

@@ -62,13 +62,15 @@ export function restartPolicy({ restart }: Pick<Settings, 'restart'>): RestartPo
   return restart === null ? null : { ...defaultRestart, when: 'on-failure', ...restart };
 }
 
-/** Returns the names of the instances among `specs` that `spec` depends on. Processes that this run leaves out are not waited for. */
+/** Returns the dependencies of `spec` among `specs`. Processes that the run leaves out are not waited for. */
 export function dependenciesOf(config: Config, spec: Named, specs: readonly Named[]): string[] {
   const dependsOn = withoutGroups(ownSettings(config, spec).dependsOn, config.groups);
-  return specs.filter((one) => dependsOn.includes(one.name) || dependsOn.includes(one.entry)).map((one) => one.name);
+  return specs
+    .filter((other) => dependsOn.includes(other.name) || dependsOn.includes(other.entry))
+    .map((other) => other.name);
 }
 
-/** Returns the endpoint with the PORT of the instance filled in, or null if none is set. The error says that there is no PORT. */
+/** Returns the endpoint with `$PORT` expanded, or null if none is set. Fails if it needs a missing PORT. */
 export function resolveEndpoint({ endpoint }: EtcdSettings, port: number | null): Result<string | null, string> {
   if (endpoint === null) return ok(null);
   if (port === null && referencedVariables(endpoint).includes('PORT'))

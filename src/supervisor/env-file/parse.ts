@@ -29,12 +29,12 @@ export interface EnvFile {
   readonly problems: readonly Problem[];
 }
 
-/** The limit for all values of a file together, in characters. No file is longer itself, so only values that contain others reach it. */
+/** Maximum total length of a file's values. Files are shorter, so only references between values reach it. */
 const valuesLengthMax = 4 * 1024 * 1024;
 /** A warning shows no more of a name. What follows a `$` may be part of a secret. */
 const nameShownMax = 40;
 
-/** Parses the text of a file. By overmind's rules, its values may refer to the variables `around` it. Never throws on user input. */
+/** Parses an env file. By overmind's rules, values may reference the variables in `around`. Never throws. */
 export function parseEnvFile(
   file: string,
   text: string,
@@ -133,7 +133,7 @@ class GoremanParser {
     this.#vanished = null;
   }
 
-  /** Reads a value up to the end of its line, as a template. If something is wrong with it, reports that and returns null. */
+  /** Reads a value up to the end of its line, as a template. Reports an invalid value, and returns null. */
   #value(key: string): string | null {
     const raw = this.#restOfLine();
     const text = raw.trimStart();
@@ -198,7 +198,7 @@ class GoremanParser {
     this.#at = end < 0 ? this.#text.length : end + 1;
   }
 
-  /** Returns the line of a position. Positions must never decrease between calls, so that each line is counted only once. */
+  /** Returns the line of an offset. Offsets must not decrease between calls, so that lines are counted once. */
   #lineOf(position: number): { readonly start: number; readonly number: number } {
     let { start, number } = this.#line;
     for (let end = this.#text.indexOf('\n', start); end >= 0 && end < position; end = this.#text.indexOf('\n', start)) {

@@ -62,5 +62,7 @@ export function withValues(templates: Templates, values: EnvironmentVariables): 
 
 /** Does the same, and returns the texts. */
 export function filledIn(templates: Templates, values: EnvironmentVariables): Readonly<Record<string, string>> {
-  return Object.fromEntries(Object.entries(withValues(templates, values)).map(([name, one]) => [name, textOf(one)]));
+  return Object.fromEntries(
+    Object.entries(withValues(templates, values)).map(([name, template]) => [name, textOf(template)]),
+  );
 }

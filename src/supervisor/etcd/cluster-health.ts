@@ -27,7 +27,7 @@ export async function waitForHealth(
   const endMs = performance.now() + waitMaxMs;
   for (;;) {
     const now = members();
-    const health = (await Promise.all(now.map(healthOf))).find((one) => !one.ok) ?? ok(undefined);
+    const health = (await Promise.all(now.map(healthOf))).find((result) => !result.ok) ?? ok(undefined);
     const isHopeless = now.some((member) => member.state === 'over');
     if (health.ok || isHopeless || performance.now() >= endMs) return health;
     await new Promise((resolve) => setTimeout(resolve, intervalMs));

@@ -1,11 +1,12 @@
 /** Finds ports for the members of generated clusters, and keeps them from other supervisors. */
+
 import { err, ok, type Result } from '../../base/result.ts';
 import { system } from '../../base/system/system.ts';
+import { portMax } from '../plan.ts';
 import { claimPort, releasePort } from '../ports/claims.ts';
 import { holderText } from '../ports/holder.ts';
 import { type GeneratedCluster, type MemberAddress, portCandidates } from './members.ts';
 
-const portMax = 65_535;
 /** The distance between the client ports of members whose ports were chosen by the user. */
 const chosenStep = 10;
 
@@ -50,13 +51,13 @@ export async function allocate(
     elsewhere.has(clientPort) || elsewhere.has(peerPort);
   const members: MemberAddress[] = [];
   for (const { clientPort, peerPort } of [
-    ...candidates.filter((one) => !isElsewhere(one)),
+    ...candidates.filter((candidate) => !isElsewhere(candidate)),
     ...candidates.filter(isElsewhere),
   ]) {
     const name = names[members.length];
     if (name === undefined) break;
     if (taken.has(clientPort) || taken.has(peerPort)) continue;
-    // The port is claimed before it is tested: testing the port of a member that is just starting would keep it from listening.
+    // Claim before testing: a test bind would keep a member that is just starting from listening.
     if (!(await claimPort(clientPort))) continue;
     const areFree = await Promise.all([clientPort, peerPort].map(isFree));
     if (areFree.every((isOne) => isOne)) members.push({ name, clientPort, peerPort });

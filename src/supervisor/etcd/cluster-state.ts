@@ -16,7 +16,7 @@ import { type GeneratedCluster, type MemberAddress, type PeerLinks, peerUrl } fr
 
 /** Which ports a new cluster gets. */
 export interface PortOptions {
-  /** The client port of the first member; those of the others follow, 10 apart. Null means any ports that no other cluster has. */
+  /** The client port of the first member; the others follow, 10 apart. Null means any unreserved ports. */
   readonly first: number | null;
   /** The `start` of `portCandidates`. */
   readonly start: number;
@@ -111,7 +111,7 @@ export async function renewCluster(
   return writeClusters(stateDir, { ...others, [cluster]: { token: newToken(cluster), members: members.value, peers } });
 }
 
-/** Gives a member free ports that are not `taken`, and keeps them for later starts. Resolves to the names of all members of its cluster. */
+/** Gives a member free ports that are not `taken`, and saves them. Resolves to its cluster's member names. */
 export async function moveMember(
   stateDir: string,
   name: string,
@@ -130,15 +130,17 @@ export async function moveMember(
   // Another member may have moved meanwhile.
   const clusters = readClusters(stateDir);
   if (!clusters.ok) return clusters;
-  const found = Object.entries(clusters.value).find(([, { members }]) => members.some((one) => one.name === name));
+  const found = Object.entries(clusters.value).find(([, { members }]) =>
+    members.some((member) => member.name === name),
+  );
   if (found === undefined) return err(`no cluster in ${stateDir} has a member ${name}`);
   const [key, cluster] = found;
-  const members = cluster.members.flatMap((one) => (one.name === name ? moved.value : [one]));
+  const members = cluster.members.flatMap((member) => (member.name === name ? moved.value : [member]));
   const written = writeClusters(stateDir, { ...clusters.value, [key]: { ...cluster, members } });
-  return written.ok ? ok(members.map((one) => one.name)) : written;
+  return written.ok ? ok(members.map((member) => member.name)) : written;
 }
 
-/** Gives a cluster one more member, noted as one that has yet to be added. Resolves to the URL by which the others are to know it. */
+/** Adds a member to a saved cluster, marked as not yet joined. Resolves to its peer URL. */
 export async function withNewMember(
   stateDir: string,
   cluster: string,
@@ -165,7 +167,7 @@ export async function withNewMember(
   return written.ok ? ok(peerUrl(grown, member)) : written;
 }
 
-/** Forgets the last member of a cluster, and deletes its data. It must have ended, and the others must have removed it. */
+/** Deletes the last member of a cluster and its data. It must have exited, and been removed from the cluster. */
 export async function dropLastMember(stateDir: string, cluster: string): Promise<Result<void, string>> {
   const known = readClusters(stateDir);
   if (!known.ok) return known;
@@ -182,7 +184,7 @@ export async function dropLastMember(stateDir: string, cluster: string): Promise
   return written;
 }
 
-/** Returns the members with the ports that the user asks for. They keep theirs if `first` is null or fits them already. */
+/** Returns the members with the requested ports. They are unchanged if `first` is null or already matches. */
 async function membersAt(
   first: PortOptions['first'],
   members: readonly MemberAddress[],
@@ -197,7 +199,7 @@ async function membersAt(
 }
 
 function oneOf(clusters: Clusters, name: string): { kept: GeneratedCluster | undefined; others: Clusters } {
-  const others = Object.fromEntries(Object.entries(clusters).filter(([one]) => one !== name));
+  const others = Object.fromEntries(Object.entries(clusters).filter(([other]) => other !== name));
   return { kept: Object.hasOwn(clusters, name) ? clusters[name] : undefined, others };
 }
 
@@ -228,8 +230,8 @@ function newToken(cluster: string): string {
 /** Returns the ports of the clusters in other folders, whether they run or not. */
 function portsElsewhere(known: string | null, stateDir: string): ReadonlySet<number> {
   const isOwn = (folder: string) => folder === resolve(stateDir);
-  const listed = known === null ? [] : listedFolders(known, (one) => isOwn(one) || hasClusters(one));
-  const folders = listed.filter((one) => !isOwn(one));
+  const listed = known === null ? [] : listedFolders(known, (folder) => isOwn(folder) || hasClusters(folder));
+  const folders = listed.filter((folder) => !isOwn(folder));
   return new Set(
     folders.flatMap((folder) => {
       const read = readClusters(folder);

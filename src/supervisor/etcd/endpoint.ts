@@ -21,14 +21,14 @@ export interface EndpointSources {
   readonly env: EnvironmentVariables;
   /** The folder of the process. */
   readonly cwd: string;
-  /** The folder of the supervisor. The files in ETCDCTL_ variables are relative to it, because etcdctl would be called there. */
+  /** The supervisor's cwd. Paths in ETCDCTL_ variables are relative to it, as they would be for etcdctl. */
   readonly userFolder: string;
   readonly settings: EtcdSettings;
   /** The folder of the file with the settings. */
   readonly settingsFolder: string;
 }
 
-/** Tells processes beside etcds where to reach them. ETCDCTL_ENDPOINTS would not do: etcdctl refuses to have both that and its flag. */
+/** Holds the etcd endpoints for other processes. ETCDCTL_ENDPOINTS would make etcdctl reject `--endpoints`. */
 export const endpointsVariable = 'CLUSTERCTL_ENDPOINTS';
 
 /** Returns the URLs in the form that etcdctl takes for `--endpoints`. */
@@ -104,7 +104,7 @@ export function isMember(command: string): boolean {
   return programOf(command) === 'etcd' && !/^(?:gateway|grpc-proxy)\b/.test(words[program + 1] ?? '');
 }
 
-/** Returns where clients reach the proxy that a command runs, or null if it runs none. Proxies read no flags from the environment. */
+/** Returns the listen address if the command runs an etcd proxy. Proxies read no flags from the environment. */
 export function proxyAddress(command: string, env: EnvironmentVariables): string | null {
   if (programOf(command) !== 'etcd' || isMember(command)) return null;
   return commandOption(command, { ...env, ETCD_LISTEN_ADDR: '' })('listen-addr') ?? '127.0.0.1:23790';

@@ -1,5 +1,7 @@
 /** Makes plain `etcd` processes one cluster: chooses their names and addresses, and passes them to each process in variables. Pure. */
+
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { portMax } from '../plan.ts';
 import { commandOption } from './endpoint.ts';
 
 export interface MemberAddress {
@@ -127,7 +129,6 @@ export interface ListenUrl {
   readonly isDefault: boolean;
 }
 
-const portMax = 65_535;
 const defaultPorts = { 'listen-client-urls': 2379, 'listen-peer-urls': 2380 } as const;
 /** Matches a command whose flags may be in a place that we cannot read, or that does not listen at all. */
 const namesElsewhere = /[$`]|\s(?:gateway|grpc-proxy|help|--?version|--?h(?:elp)?)\b/;

@@ -1,4 +1,4 @@
-/** The application that is exported: instances, each a command in an environment. The wording that all formats share is here too. Pure. */
+/** The exported application (instances with command and environment), and the text that all formats share. Pure. */
 
 import type { Templates } from '../env-file/template.ts';
 import type { Signal } from '../process/machine.ts';
@@ -56,7 +56,7 @@ export interface ExportFile {
   readonly isSecret?: boolean;
 }
 
-/** Returns the mode for a file that is made from others. A user who may not read a value in its source cannot read it here either. */
+/** Returns the mode of a generated file, which is no more readable than its sources. */
 export function exportMode(sources: readonly number[]): number {
   return 0o600 | sources.reduce((mode, source) => mode & source, 0o044);
 }

@@ -21,7 +21,7 @@ import { yamlFile } from './yaml-file.ts';
 
 /** A check that fails this often, a second apart, ends `docker compose up` for those that wait for it. */
 const retries = 120;
-/** Members have fixed ports on the host, because the engine would choose another one at each start, and so after each fault. */
+/** Members have fixed host ports, because the engine would choose new ones at each start, and so after each fault. */
 const firstHostPort = 23791;
 const toolsVolume = 'tools';
 const copyService = 'copy-shell';
@@ -44,7 +44,9 @@ export function compose(deployment: Deployment): readonly ExportFile[] {
     isSecret: true,
   });
   return [
-    ...[...clusters, ...services].filter(hasSecrets).map((one) => secret(envFile(app, one), envLines(deployment, one))),
+    ...[...clusters, ...services]
+      .filter(hasSecrets)
+      .map((workload) => secret(envFile(app, workload), envLines(deployment, workload))),
     ...(snapshot === null ? [] : [secret(`${app}.snapshot`, snapshot.match(/.{1,76}/g) ?? [])]),
     { name: 'compose.yaml', text: yamlFile('compose', app, [file]) },
   ];
@@ -112,7 +114,7 @@ function entryService(deployment: Deployment, service: Service): object {
   const healthcheck = healthcheckOf(ready);
   const named = Object.values(unit.ports ?? {});
   const first = port !== null && named.includes(port) ? Number(unit.env['PORT']) : (port ?? 0);
-  const numbers = new Set([first, ...named].filter((one) => one > 0));
+  const numbers = new Set([first, ...named].filter((number) => number > 0));
   return {
     image: literal(deployment.image),
     entrypoint: ['/bin/sh', '-c', literal(script)],
@@ -123,7 +125,7 @@ function entryService(deployment: Deployment, service: Service): object {
     ...(unit.tty && { tty: true, stdin_open: true }),
     // Replicas cannot share a port of the host, so the engine chooses theirs.
     ...(numbers.size > 0 &&
-      !unit.finishes && { ports: [...numbers].map((one) => `127.0.0.1:${replicas > 1 ? '' : one}:${one}`) }),
+      !unit.finishes && { ports: [...numbers].map((number) => `127.0.0.1:${replicas > 1 ? '' : number}:${number}`) }),
     ...(healthcheck !== null && { healthcheck }),
   };
 }
@@ -141,7 +143,7 @@ function shared(deployment: Deployment, workload: Workload, addresses: Record<st
   };
 }
 
-/** Docker counts restarts without a window, so only a limit that the user has chosen is passed on. It takes 0 for no limit. */
+/** Docker counts restarts without a window, so only an explicit limit is exported. 0 means unlimited. */
 function restartOf(unit: Unit): string {
   const when = restartsWhen(unit);
   if (when === 'always') return 'unless-stopped';
@@ -158,7 +160,7 @@ function dependenciesOf({ clusters, services }: Deployment, { dependsOn }: Workl
   };
   return Object.fromEntries([
     ...members.map(({ name }) => [name, { condition: 'service_healthy' }]),
-    ...others.map((one) => [one.name, { condition: conditionOf(one) }]),
+    ...others.map((workload) => [workload.name, { condition: conditionOf(workload) }]),
   ]);
 }
 
@@ -168,7 +170,7 @@ function healthcheckOf(ready: ReadyCheck): object | null {
   return { test: ['CMD-SHELL', literal(checkScript(ready))], interval, timeout, retries };
 }
 
-/** Compose can only run commands in the user's image. Debian's slim images have nothing for this but bash, and Alpine has nc and wget. */
+/** Health checks run in the user's image. Debian's slim images have only bash, and Alpine has nc and wget. */
 function checkScript(ready: Extract<ReadyCheck, { type: 'exec' | 'port' | 'http' }>): string {
   if (ready.type === 'exec') return ready.command;
   if (ready.type === 'port') return `bash -c ': < /dev/tcp/localhost/${ready.port}' || nc -z 127.0.0.1 ${ready.port}`;
@@ -193,7 +195,7 @@ function envFile(app: string, { name }: Workload): string {
 function envLines(deployment: Deployment, { secrets, unit }: Workload): string[] {
   const escapes: Readonly<Record<string, string>> = { '\\': '\\\\', '"': '\\"', $: '$$', '\n': '\\n', '\r': '\\r' };
   return Object.entries(withAddresses(secrets, unit, addressesOf(deployment))).map(
-    ([key, text]) => `${key}="${text.replace(/[\\"$\n\r]/g, (one) => escapes[one] ?? one)}"`,
+    ([key, text]) => `${key}="${text.replace(/[\\"$\n\r]/g, (character) => escapes[character] ?? character)}"`,
   );
 }
 

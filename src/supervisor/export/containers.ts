@@ -1,4 +1,4 @@
-/** Turns the instances of an application into what an engine for containers runs: clusters of real etcd, and services. Pure. */
+/** Converts the instances of an application to container workloads: clusters of real etcd, and services. Pure. */
 import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord, shellWords } from '../../base/shell-word.ts';
 import { commandOption, isMember } from '../etcd/endpoint.ts';
@@ -54,7 +54,7 @@ const thisMachine = /\blocalhost\b|\b127\.0\.0\.1\b|\[::1\]/;
 /** Words that only a shell understands, so that `exec` cannot run them. */
 const shellSyntax = /^(?:[({}!.:]|fi|done|esac|exec|exit|wait|cd|eval|export|set|trap|read|true|false)?$/;
 
-/** Returns the workloads in file order, or all that keeps them from running elsewhere. `root` is the folder that the image was made of. */
+/** Returns the workloads in file order, or all errors. `root` is the build context of the image. */
 export function containersOf(units: readonly Unit[], root: string): Result<Containers, string[]> {
   const groups = new Map<string, Unit[]>();
   for (const unit of units) groups.set(groupOf(unit), [...(groups.get(groupOf(unit)) ?? []), unit]);

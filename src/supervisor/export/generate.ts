@@ -16,7 +16,7 @@ export const engineNames = ['compose', 'kubernetes'] as const;
 export type Engine = (typeof engineNames)[number];
 
 export function isEngine(format: string): format is Engine {
-  return engineNames.some((one) => one === format);
+  return engineNames.some((engine) => engine === format);
 }
 
 interface Exporter {
@@ -66,12 +66,12 @@ export function generate(format: ExportFormat, app: Application): Result<readonl
   return errors.size > 0 ? err([...errors]) : ok(generated);
 }
 
-/** Returns the folder that must exist before the application starts, because its logs go there. Null if they go elsewhere. */
+/** Returns the log folder that must exist before the application starts, or null if the format needs none. */
 export function neededLogFolder(format: ExportFormat, app: Application): string | null {
   return format === 'supervisord' || format === 'launchd' ? logFolder(app) : app.log;
 }
 
-/** Returns what the user should know: which settings of the units the format cannot express, or only with a newer version. */
+/** Returns warnings about the settings that the format cannot express, or only in a newer version. */
 export function leftOut(format: ExportFormat, { units }: Application): string[] {
   const left: string[] = [];
   const dependent = units.filter((unit) => unit.dependsOn.length > 0).map((unit) => unit.entry);

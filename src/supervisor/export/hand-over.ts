@@ -34,12 +34,12 @@ export function handOver(
     errors.add(`name the image that runs ${services.map(({ unit }) => unit.entry).join(', ')} with --image`);
   if (snapshot !== null && clusters.length !== 1)
     errors.add(`--snapshot needs one etcd cluster, and there are ${clusters.length}: try -m all=1,etcd=3`);
-  for (const name of [names(deployment), [...clusters, ...services].map((one) => one.name)].flatMap(repeated))
+  for (const name of [names(deployment), [...clusters, ...services].map((workload) => workload.name)].flatMap(repeated))
     errors.add(`two exported objects would be named ${name}: rename an entry`);
   for (const name of names(deployment).filter(({ length }) => length > nameMax))
     errors.add(`${name} has more than ${nameMax} characters: shorten the entry's name, or --app`);
   for (const { entry, command, env } of units) {
-    for (const key of Object.keys(env).filter((one) => !/^[A-Za-z_][\w.-]*$/.test(one)))
+    for (const key of Object.keys(env).filter((variable) => !/^[A-Za-z_][\w.-]*$/.test(variable)))
       errors.add(`${JSON.stringify(key)} is not a valid variable name for ${engine}: rename the variable`);
     if ([command, ...Object.values(env)].some((text) => text.includes('\0')))
       errors.add(`${entry}: a command or variable contains a NUL byte: remove it`);

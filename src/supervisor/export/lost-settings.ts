@@ -1,4 +1,4 @@
-/** Says which settings an export leaves out. The tables are keyed by the schema, so a new setting compiles only once it has a row. Pure. */
+/** Lists the settings that an export omits. The tables are keyed by the schema, so a new setting needs a row. Pure. */
 
 import type { RawConfig } from '../config/schema.ts';
 import type { RawSettings, Settings } from '../config/setting-table.ts';
@@ -54,7 +54,7 @@ const isLost: Readonly<Record<Key, (settings: Settings, target: Target) => boole
     restart?.windowMs !== undefined && format !== 'systemd' && format !== 'upstart',
 };
 
-/** The names that each of the other sections declares. The settings of the dashboard say nothing about the application. */
+/** The names that each other section declares. Dashboard settings do not affect the application. */
 const namesIn: Readonly<
   Record<
     Exclude<

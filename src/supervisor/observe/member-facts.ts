@@ -91,7 +91,13 @@ export function withAdmin(record: TrackedMember, status: AdminStatus): TrackedMe
   const { memberId, clusterId, term, leader, dbBytes, dbInUseBytes, syncP99Ms, atMs } = status;
   const facts: MemberFacts = {
     ...counted.facts,
-    ...{ memberId, clusterId, term, leader, dbBytes, dbInUseBytes, syncP99Ms },
+    memberId,
+    clusterId,
+    term,
+    leader,
+    dbBytes,
+    dbInUseBytes,
+    syncP99Ms,
     role: status.isLearner ? 'learner' : status.role,
     heardMs: status.election?.heardMs ?? null,
     campaignInMs: status.election?.campaignInMs ?? null,

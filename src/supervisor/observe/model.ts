@@ -27,7 +27,7 @@ export interface MemberFacts {
   /** The committed index, as in `etcdctl endpoint status`. */
   readonly raftIndex: number | null;
   readonly appliedIndex: number | null;
-  /** How many entries the member was behind the highest raft index of the cluster: the last 60 samples at most, oldest first. */
+  /** The member's lag behind the cluster's highest raft index, in entries: at most 60 samples, oldest first. */
   readonly lag: readonly number[];
   readonly commitsPerSecond: number | null;
   readonly dbBytes: number | null;
@@ -46,7 +46,7 @@ export interface MemberFacts {
    * its log, or a bundled member by its admin socket, and has no health. In a declared cluster, this is why the role or the term is not known.
    */
   readonly clientError: string | null;
-  /** Bundled members push over their admin socket, and other etcds are polled. The rest are the ways of declared clusters. */
+  /** Bundled members push over their admin socket, and other etcds are polled. The rest serve declared clusters. */
   readonly source: 'admin' | 'poll' | 'exec' | 'http' | 'log';
   readonly updatedMs: number;
 }
@@ -82,7 +82,7 @@ export interface ProcessFacts {
   readonly exit: Exit | null;
   /** The same for people: "exited with code 1". */
   readonly ended: string | null;
-  /** Why it is right that the process does not run: it is a task that has succeeded, or has `autostart: false`. Absent in old recordings. */
+  /** Why the process need not run: it is a successful task, or has `autostart: false`. Absent in old recordings. */
   readonly idle?: 'done' | 'dormant' | null | undefined;
   readonly ready: boolean;
   /** Whether it runs on a pseudo-terminal. */
@@ -103,7 +103,7 @@ export interface ProcessFacts {
   readonly proxy?: string | undefined;
   /** Present if it has a data folder for disk faults. */
   readonly hasData?: true | undefined;
-  /** Present if it is a member that runs elsewhere. It has no process, and counts as stopped while it does not answer. */
+  /** Present for a remote member. It has no process, and counts as stopped while it does not respond. */
   readonly remote?: RemoteFacts | undefined;
 }
 
@@ -225,7 +225,7 @@ export type RunEvent =
       readonly from: string;
       readonly term: number | null;
     }
-  /** These members of a declared cluster claim to lead at the same time. This is reported again if they become more or fewer. */
+  /** Several members of a declared cluster claim to lead. Reported again when their number changes. */
   | {
       readonly type: 'two-leaders';
       readonly atMs: number;
@@ -278,8 +278,8 @@ export interface Observation {
   /** Absent if none is declared. */
   readonly services?: readonly ServiceFacts[];
   readonly faults: readonly FaultFacts[];
-  /** The events of the run, oldest first, at most `eventsMax`. Events are appended, and the oldest make room. `atMs` never falls. */
+  /** The last `eventsMax` events of the run, oldest first. New ones are appended, and `atMs` never decreases. */
   readonly events: readonly RunEvent[];
-  /** The last messages that decided who leads, oldest first, at most `messagesMax`. They are reported only while somebody looks. */
+  /** The last `messagesMax` election messages, oldest first. They are collected only while there is a subscriber. */
   readonly messages: readonly MessageFacts[];
 }

@@ -41,7 +41,7 @@ export interface Observed {
   colourIndexOf(name: string): number;
 }
 
-/** An observation is replaced after this time even if nothing has changed, because people see how long things have lasted. */
+/** Maximum age of an unchanged observation, so that displayed durations advance. */
 const ageMaxMs = 500;
 
 /** Returns the observation that follows `before`, or `before` itself if that is recent and nothing has changed. */
@@ -104,7 +104,7 @@ function factsOf(status: ProcessStatus, observed: Observed): ProcessFacts {
 function unchanged<T extends object>(before: readonly T[], now: readonly T[]): readonly T[] {
   return sharing(
     before,
-    now.map((one) => before.find((known) => sameFields(one, known)) ?? one),
+    now.map((item) => before.find((known) => sameFields(item, known)) ?? item),
   );
 }
 
@@ -114,7 +114,7 @@ function linkFacts(before: Observation, { processes, remote, members, faults }: 
     .filter(([name]) => names.has(name))
     .map(([name, { facts, links }]) => ({ name, memberId: facts.memberId, clusterId: facts.clusterId, links }));
   return linksOf(views, faults).map((link) => {
-    const known = before.links.find((one) => one.from === link.from && one.to === link.to);
+    const known = before.links.find((candidate) => candidate.from === link.from && candidate.to === link.to);
     const shared = { ...link, faults: sharing(known?.faults ?? [], link.faults) };
     return known !== undefined && sameFields(shared, known) ? known : shared;
   });
@@ -128,6 +128,6 @@ export function sameFields<T extends object>(a: T, b: T): boolean {
 
 /** Returns `before` if `after` holds the very same elements, else `after`. */
 export function sharing<T>(before: readonly T[], after: readonly T[]): readonly T[] {
-  const isSame = before.length === after.length && before.every((one, at) => Object.is(one, after[at]));
+  const isSame = before.length === after.length && before.every((item, at) => Object.is(item, after[at]));
   return isSame ? before : after;
 }

@@ -101,7 +101,7 @@ export class Observer {
     this.changed();
   }
 
-  /** Returns the newest observation. As long as nothing has changed, it is the same object for half a second at a time. */
+  /** Returns the newest observation. Without changes, the same object is returned for half a second. */
   observation(): Observation {
     if (this.#dirty) {
       this.#observation = observationOf(this.#observation, {
@@ -123,7 +123,7 @@ export class Observer {
     return this.#observation;
   }
 
-  /** Looks at everything, and calls `listener` after changes, at most once a turn, until the returned function is called. */
+  /** Observes everything, and calls `listener` after changes, at most once a turn. Returns the unsubscriber. */
   subscribe(listener: () => void): () => void {
     this.#listeners.add(listener);
     this.#pace();
@@ -158,7 +158,7 @@ export class Observer {
     };
   }
 
-  /** Passes on what members say about leading, until the returned function is called. Etcds are asked at every tick meanwhile. */
+  /** Reports leadership claims until the returned function is called. Meanwhile etcds are polled at every tick. */
   followRoles(listener: RoleListener): () => void {
     this.#roleListeners.add(listener);
     this.#pace();
@@ -193,7 +193,7 @@ export class Observer {
     return this.observation();
   }
 
-  /** Resolves to an observation with the current roles. It costs less than `poll` if all etcds are bundled; `timeoutMs` is for the others. */
+  /** Resolves to an observation with current roles. Cheaper than `poll` for bundled etcds; `timeoutMs` limits others. */
   async pollRoles(timeoutMs: number): Promise<Observation> {
     const running = this.#runningEtcds();
     const awake = running.filter(({ name }) => !this.#paused.has(name));
@@ -263,7 +263,7 @@ export class Observer {
     void this.#probe?.then((probe) => probe.close());
   }
 
-  /** Gives each member of a declared cluster its source, whether it runs yet or not. A reload may add, change or remove one. */
+  /** Gives each member of a declared cluster its source, running or not. A reload may change the members. */
   #noteMemberships(): void {
     const processes = this.#processes();
     if (this.#closed || processes.length === 0) return;
@@ -300,9 +300,12 @@ export class Observer {
     if (this.#members.size === 0) return;
     const isPaused = ({ spec: { name }, pid, paused }: ObservedProcess) =>
       this.#members.has(name) && (paused || this.#usage.of(name, pid)?.paused === true);
-    // Silence counts as a pause and not as an exit, because a leader that only we cannot reach goes on in the same term.
+    // Silence counts as a pause, not an exit: a leader that only we cannot reach continues in the same term.
     const silent = this.#remote.flatMap(({ spec, isSilent }) => (isSilent ? [spec.name] : []));
-    const now = new Set([...silent, ...this.#processes().flatMap((one) => (isPaused(one) ? [one.spec.name] : []))]);
+    const now = new Set([
+      ...silent,
+      ...this.#processes().flatMap((process) => (isPaused(process) ? [process.spec.name] : [])),
+    ]);
     const before = this.#paused;
     this.#paused = now;
     const atMs = Date.now();

@@ -59,7 +59,7 @@ export class UsageMeter {
     return true;
   }
 
-  /** Where measuring is slow, as on macOS, a process would otherwise count as paused for seconds after it has resumed. */
+  /** Where measuring is slow, as on macOS, a resumed process would otherwise count as paused for seconds. */
   #hasOneResumed(): boolean {
     return [...this.#samples.values()].some(
       ({ usage }) => usage.paused && usage.stopped !== null && system.status(usage.stopped)?.isSuspended !== true,
@@ -97,14 +97,14 @@ function usageOf(table: ProcessTable, pid: number): Usage | null {
   let [cpuSeconds, rssBytes] = [0, 0];
   let stopped: number | null = null;
   const pids = [pid];
-  for (const [at, one] of pids.entries()) {
-    const status = table.status(one);
+  for (const [at, descendant] of pids.entries()) {
+    const status = table.status(descendant);
     if (status === null && at === 0) return null;
     if (status === null) continue;
     cpuSeconds += status.cpuSeconds;
-    rssBytes += table.residentBytes(one);
-    if (status.isSuspended) stopped = one;
-    if (pids.length < descendantsMax) pids.push(...table.children(one));
+    rssBytes += table.residentBytes(descendant);
+    if (status.isSuspended) stopped = descendant;
+    if (pids.length < descendantsMax) pids.push(...table.children(descendant));
   }
   return { cpuSeconds, rssBytes, stopped };
 }

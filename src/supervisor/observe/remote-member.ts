@@ -56,10 +56,22 @@ export class RemoteMember {
   status(): ProcessStatus {
     const { name, entry, endpoint, etcdName } = this.spec;
     return {
-      ...{ name, entry, state: this.isSilent ? 'stopped' : 'running', ready: (this.#last?.leader ?? '0') !== '0' },
-      ...{ paused: false, tty: false, pid: null, port: null, clientUrl: endpoint.url, endpoint },
+      name,
+      entry,
+      state: this.isSilent ? 'stopped' : 'running',
+      ready: (this.#last?.leader ?? '0') !== '0',
+      paused: false,
+      tty: false,
+      pid: null,
+      port: null,
+      clientUrl: endpoint.url,
+      endpoint,
       ...(etcdName !== undefined && { etcdName }),
-      ...{ startedAt: null, uptimeMs: null, restarts: 0, exit: null, outcome: null },
+      startedAt: null,
+      uptimeMs: null,
+      restarts: 0,
+      exit: null,
+      outcome: null,
     };
   }
 

@@ -40,7 +40,7 @@ export function answerReader(
   const match = matcher(patterns, (pattern) => `^(?:${pattern})$`);
   const roleIn = (text: string): Reading => {
     const found = match(text.split('\n').map((line) => line.trim()));
-    const [first] = roles.flatMap((role) => found.filter((one) => !one.ok || one.value.role === role));
+    const [first] = roles.flatMap((role) => found.filter((match) => !match.ok || match.value.role === role));
     if (first !== undefined) return first;
     if (text === '') return ok(noRole(`${path ?? 'the answer'} is empty`));
     if (patterns.follower === null) return ok({ role: 'follower', term: null, problem: null });

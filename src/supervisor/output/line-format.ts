@@ -19,11 +19,11 @@ export interface LineStyle {
 }
 
 export interface OutputStyle extends LineStyle {
-  /** Whether escape sequences of the child are contained. They are if a terminal shows them, or if colours are asked for. */
+  /** Whether the child's escape sequences are sanitized: on a terminal, or if colours are forced. */
   readonly contained: boolean;
 }
 
-/** Returns what stands before each line: `15:04:05 name | `, as in goreman. Its characters are bytes. `time` is the text of the clock. */
+/** Returns goreman's line prefix, `15:04:05 name | `, as a byte string. `time` is already formatted. */
 export function linePrefix(name: string, colourIndex: number, time: string, style: LineStyle): string {
   if (style.isBare === true) return '';
   const padding = ' '.repeat(Math.max(0, style.nameWidth - displayWidth(name)));
@@ -31,12 +31,12 @@ export function linePrefix(name: string, colourIndex: number, time: string, styl
   return asLatin1(style.colour ? `\x1b[${palette[colourIndex % palette.length] ?? palette[0]}m${text}\x1b[m` : text);
 }
 
-/** Prefixes every line of `block`, which ends with a newline. All characters are bytes. Those of the lines are unchanged. */
+/** Prefixes every line of `block`, a byte string that ends with a newline. The lines are unchanged. */
 export function prefixLines(block: Buffer, prefix: string): string {
   return prefixed(block.toString('latin1', 0, block.length - 1), prefix);
 }
 
-/** Does the same for a terminal. A line can neither move the cursor, clear the screen, ring, nor colour what follows it. */
+/** Prefixes lines for a terminal. A line cannot move the cursor, clear the screen, ring, or leak its colour. */
 export function prefixLinesForTerminal(block: Buffer, prefix: string): string {
   const text = block.toString('latin1', 0, block.length - 1);
   if (text.search(inBytes.control) < 0) return prefixed(text, prefix);
@@ -44,7 +44,7 @@ export function prefixLinesForTerminal(block: Buffer, prefix: string): string {
   return lines.map((line) => `${prefix}${contained(line, prefix, inBytes)}\n`).join('');
 }
 
-/** Formats a part of a line for a terminal that shows what comes before it. After a bare return the line begins again with `prefix`. */
+/** Formats the continuation of a line on a terminal. A bare carriage return repeats `prefix`. */
 export function partForTerminal(part: Buffer, prefix: string): string {
   return contained(part.toString('latin1'), prefix, inBytes);
 }
@@ -61,7 +61,7 @@ function asLatin1(text: string): string {
 
 /** How the lines are represented: as text, or with each byte of their UTF-8 as a character. */
 interface Notation {
-  /** Matches the next control character except newline and tab. Those of Unicode (C1) stand for sequences of two characters. */
+  /** Matches the next control character except newline and tab. C1 controls stand for two-character sequences. */
   readonly control: RegExp;
   /** Matches the end of a string such as OSC. A return ends it too, or a window title would swallow what follows it. */
   readonly terminator: RegExp;

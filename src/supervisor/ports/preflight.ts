@@ -53,7 +53,7 @@ async function busyUrls(command: string, env: ProcessSpec['env']): Promise<reado
   });
 }
 
-/** Whether the address is still taken at a second look. Other supervisors test ports as we do, and hold them for a moment. */
+/** Whether the address is still in use on a retry. Other supervisors bind ports briefly to test them. */
 async function staysTaken(url: ListenUrl): Promise<boolean> {
   if (!(await isTaken(url))) return false;
   await new Promise((resolve) => setTimeout(resolve, secondLookMs));

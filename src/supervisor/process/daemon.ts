@@ -42,7 +42,7 @@ export interface DaemonEvents {
 export class Daemon {
   readonly #instance: DaemonInstance;
   readonly #events: DaemonEvents;
-  /** Runs the stop command if the supervisor is killed. It has no tag, or the guard would kill it together with the run. */
+  /** Runs the stop command if the supervisor is killed. It has no tag, or the guard would kill it too. */
   readonly #standby: Shell | null;
   /** How the launcher has ended, and when, on the clock of `performance.now`. */
   #launcher: { readonly exit: Exit; readonly atMs: number } | null = null;
@@ -56,7 +56,7 @@ export class Daemon {
   /** Resolves when the next instance may start. */
   closed: Promise<unknown> = Promise.resolve();
 
-  /** Returns a text that changes whenever the pid file is written. An old file may name a process that has nothing to do with us. */
+  /** Returns a stamp that changes whenever the pid file is written. A stale file may name an unrelated process. */
   static stampOf({ pidFile }: ProcessSpec): string {
     try {
       const stat = pidFile ? statSync(pidFile, { bigint: true }) : null;
@@ -88,7 +88,7 @@ export class Daemon {
     return this.#launcher?.exit.code === 0 && !this.lacksPid;
   }
 
-  /** Ends the instance with its stop command, or with the signal if there is none, if that fails, or if the signal is SIGKILL. */
+  /** Runs the stop command. Sends the signal instead if there is none, if it fails, or for SIGKILL. */
   end(signal: Signal): void {
     const { stop = null } = this.#instance.spec;
     this.#told = signal;
@@ -97,7 +97,7 @@ export class Daemon {
     this.#lookIn(0);
   }
 
-  /** Call this when the instance is over. If it was killed or lost, and no pid is known, only the stop command can still end the daemon. */
+  /** Call this when the instance is over. Without a pid, only the stop command can end a killed or lost daemon. */
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#timer);
@@ -163,7 +163,7 @@ export class Daemon {
     this.#events.onChanged();
   }
 
-  /** Returns how the instance has ended, or null if it has not. Nobody learns the exit code of a daemon, so one that ends unasked has 1. */
+  /** Returns the instance's exit, or null. A daemon's exit code is unknown, so an unexpected exit counts as 1. */
   #exit(): Exit | null {
     const { group, log } = this.#instance;
     const isKilled = this.#told === 'SIGKILL';

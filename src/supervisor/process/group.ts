@@ -29,7 +29,7 @@ const pauseRoundsMax = 10;
 /** By what the orphans of an instance are recognised. */
 type Origin = Pick<RunningInstance, 'tag' | 'launcherId'>;
 
-/** Adds the tag that marks everything which the process starts. A supervisor inside another one adds to the tag of that. */
+/** Adds the tag that marks all descendants of the process. A nested supervisor extends the outer tag. */
 export function taggedEnvironment(env: ProcessSpec['env'], tag: string): ProcessSpec['env'] {
   const outer = process.env[tagVariable];
   return { ...env, [tagVariable]: outer === undefined || outer === '' ? tag : `${outer}/${tag}` };
@@ -38,7 +38,7 @@ export function taggedEnvironment(env: ProcessSpec['env'], tag: string): Process
 /** What standard input and output of a process are. Without pipes, they are sockets. */
 export type Streams = { readonly terminal: TerminalSize } | { readonly pipes: Pipes | null };
 
-/** Starts a command as the leader of a new group. If that fails, returns null, and calls `failed` with the exit, now or a little later. */
+/** Starts a command as the leader of a new group. On failure, returns null and calls `failed`, possibly later. */
 export function startGroup(
   program: Program,
   env: ProcessSpec['env'],

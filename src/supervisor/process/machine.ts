@@ -14,7 +14,7 @@ import { unreachable } from '../../base/assert.ts';
 
 export type Signal = 'SIGINT' | 'SIGTERM' | 'SIGHUP' | 'SIGQUIT' | 'SIGUSR1' | 'SIGUSR2' | 'SIGKILL';
 
-/** How a leader ended: one of the two is not null. A command that could not be spawned has code 126, or 127 if a file is missing. */
+/** How a leader exited: by code or by signal. A spawn failure has code 126, or 127 if a file is missing. */
 export interface Exit {
   readonly code: number | null;
   readonly signal: string | null;
@@ -37,10 +37,10 @@ export type State =
    * act. `isStoppedAfterExit`: it exited by itself, and has been stopped since.
    */
   | { readonly type: 'idle'; readonly retry: boolean; readonly isStoppedAfterExit?: true }
-  /** Nothing is alive. The process starts when its dependencies are ready, or when the delay before a restart is over. */
+  /** Nothing is alive. The process starts when its dependencies are ready, or after its restart delay. */
   | { readonly type: 'waiting'; readonly for: 'dependencies' | 'delay' }
   | { readonly type: 'running' }
-  /** The leader lives and has been told to end. `isQueued`: it gets the signal only at its `turn`, because others have to end first. */
+  /** The leader is alive and being stopped. `isQueued`: the signal waits for a `turn`, after its dependents exit. */
   | { readonly type: 'stopping'; readonly sent: Signal; readonly next: Next; readonly isQueued?: true }
   /** The leader is gone. Its leftovers are being found and ended. */
   | {
@@ -64,7 +64,7 @@ export type Input =
   /** The restart policy starts the process again after this delay. */
   | { readonly type: 'retry'; readonly delayMs: number }
   | { readonly type: 'delayElapsed' }
-  /** `signal` asks politely; SIGKILL follows when the grace period is over. With `isQueued`, both wait for a `turn`, which must follow. */
+  /** Sends `signal`, and SIGKILL after the grace period. With `isQueued`, both wait for a `turn`, which must follow. */
   | { readonly type: 'stop'; readonly signal: Signal; readonly isQueued?: boolean }
   | { readonly type: 'restart'; readonly signal: Signal; readonly isQueued?: boolean }
   | { readonly type: 'turn' }
@@ -72,7 +72,7 @@ export type Input =
   | { readonly type: 'kill' }
   | { readonly type: 'exited'; readonly exit: Exit }
   | { readonly type: 'graceElapsed' }
-  /** The answer to a `survey`. `group`: the process group has a living member; `strays`: tagged processes outside of it. */
+  /** The result of a `survey`. `group`: the process group has a live member; `strays`: tagged processes outside it. */
   | { readonly type: 'surveyed'; readonly group: boolean; readonly strays: boolean };
 
 export type Effect =
@@ -247,13 +247,13 @@ function stepStopping(state: StateOf<'stopping'>, input: Input): Transition {
   }
 }
 
-/** Returns what follows if a process that is ending gets this input. One that is going to wait for its dependencies still does. */
+/** Returns what follows if a stopping process gets this input. A pending wait for dependencies is kept. */
 function nextAfter({ type }: Extract<Input, { type: 'start' | 'hold' | 'restart' }>, next: Next): Next {
   if (type === 'hold') return 'wait';
   return type === 'restart' && next === 'wait' ? 'wait' : 'start';
 }
 
-/** Treats a leader that survives SIGKILL as a leftover. No new instance starts in its place, because it still has its ports and files. */
+/** Treats a leader that survives SIGKILL as a leftover. It still has its ports and files, so it is not replaced. */
 function survivedKill(): Transition {
   const { state, effects } = leaderGone({ code: null, signal: 'SIGKILL' }, 'SIGKILL', 'rest');
   return { state, effects: [{ type: 'disown' }, ...effects] };

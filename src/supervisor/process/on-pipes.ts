@@ -50,7 +50,7 @@ function spawnLeader(program: Program, env: ProcessSpec['env'], pipes: Pipes | n
     cwd,
     // A shell would correct the PWD that it inherits, so we do it here.
     env: direct !== null && env['PWD'] !== undefined ? { ...env, PWD: cwd } : env,
-    // Standard input stays open and silent as long as the process lives: watchers such as `esbuild --watch` exit when it ends.
+    // Stdin stays open while the process lives, because watchers such as `esbuild --watch` exit at EOF.
     stdio: pipes === null ? 'pipe' : withMark(pipes),
     detached: true, // a session and group of its own: Ctrl-C reaches it only through us
   });

@@ -28,7 +28,7 @@ const outputBytesMax = 256 * 1024;
  * often whether the process is alive. Only a stall of the whole supervisor for that long can cut the end of the output.
  */
 const pollMs = 50;
-/** Queries for the cursor position, device attributes and modes. If they were replayed, a viewer would respond again. */
+/** Queries for the cursor position, device attributes and modes. A replay would make a viewer respond again. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: escape sequences begin with a control character.
 const queries = /\x1b\[[?>]?\d*(?:[nc]|\$p)/g;
 

@@ -57,7 +57,7 @@ export function outcomeOf({ spec, state, over, exit, wish }: Described): Outcome
   return state.isStoppedAfterExit && wish?.type !== 'run' && isDone(spec, exit) ? 'done' : null;
 }
 
-/** Whether the process would run if nothing had ended it: nobody has told it to end, and it is not a task that is done. */
+/** Whether the process is meant to run: it has not been stopped, and is not a finished task. */
 export function isWanted({ spec, state, exit }: Pick<Described, 'spec' | 'state' | 'exit'>): boolean {
   switch (state.type) {
     case 'idle':

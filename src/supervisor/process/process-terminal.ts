@@ -69,7 +69,7 @@ export class ProcessTerminal {
     this.#open?.resize(size);
   }
 
-  /** Call this when an instance has started, with null if it has no terminal, and with null when nothing of it is left. */
+  /** Call this when an instance starts or is gone. Null means that there is no terminal. */
   replace(terminal: OpenTerminal | null): void {
     this.#open = terminal;
   }

@@ -1,4 +1,4 @@
-/** Supervises one process through all of its instances: carries out what the state machine decides, and tells it what happened. */
+/** Supervises one process across restarts: executes the state machine's effects, and feeds it the results. */
 
 import { unreachable } from '../../base/assert.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
@@ -25,7 +25,7 @@ import type { Wish } from './wish.ts';
 export interface ProcessEvents {
   /** An instance is about to start. Returns the variables that it gets in addition to those of its spec. */
   onStarting(): EnvironmentVariables;
-  /** The process runs as the leader of this process group. `outputs` are what it writes to, as `outputsOf` returns them. */
+  /** The process has started as the leader of this group. `outputs` are as `outputsOf` returns them. */
   onStarted(groupId: number, outputs: readonly string[]): void;
   /** The process itself has ended. Other processes of its group may still be alive. */
   onExited(exit: Exit): void;
@@ -112,7 +112,7 @@ export class SupervisedProcess {
     return this.#spec;
   }
 
-  /** Takes over a new spec of the same name. A new command applies from the next start, new rules for treating the process at once. */
+  /** Replaces the spec. A new command applies from the next start; supervision settings apply at once. */
   adopt(spec: ProcessSpec): void {
     const isCheckNew = JSON.stringify(spec.ready) !== JSON.stringify(this.#spec.ready);
     this.#spec = spec;
@@ -192,7 +192,7 @@ export class SupervisedProcess {
     this.#changed();
   }
 
-  /** The process id of the leader, which is also the id of its group, or that of its daemon. 0 before the first start. */
+  /** The pid of the leader (also the group id), or of its daemon. 0 before the first start. */
   get pid(): number {
     return this.#group?.pid ?? 0;
   }
@@ -273,7 +273,7 @@ export class SupervisedProcess {
     return this.#exit;
   }
 
-  /** Resolves to true as soon as `condition` holds, or to false after `timeoutMs`. The condition is checked after every change. */
+  /** Resolves to true once `condition` holds, or to false after `timeoutMs`. It is checked after every change. */
   until(condition: () => boolean, timeoutMs: number | null = null): Promise<boolean> {
     return this.#waiters.until(condition, timeoutMs);
   }

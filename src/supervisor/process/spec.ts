@@ -18,7 +18,7 @@ export interface ProcessSpec extends CopiedSettings {
   readonly participant: Participant;
   /** The command line for `/bin/sh -c`. */
   readonly command: string;
-  /** The program that starts the command, with its first arguments: see launcher.ts. Absent if the supervisor does that itself. */
+  /** The program and arguments that start the command: see launcher.ts. Absent if it is spawned directly. */
   readonly launcher?: readonly string[];
   /** A program with its first arguments that executes the command in its own place, below the launcher. */
   readonly wrapper?: readonly string[];
@@ -44,7 +44,7 @@ export interface ProcessSpec extends CopiedSettings {
   readonly membership?: Membership;
   /** Where its admin socket is, if it is an etcd that offers one (etcd/admin-protocol.ts). */
   readonly adminSocket: string | null;
-  /** What is known of it if it is a member of a generated cluster: its folder, and the URL by which the others know it. */
+  /** Null unless it is a member of a generated cluster. */
   readonly generated: { readonly dataDir: string; readonly peerUrl: string } | null;
   /** Lines to log when it starts. */
   readonly greeting: readonly string[];

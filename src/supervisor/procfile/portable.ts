@@ -46,7 +46,9 @@ export function comparePortability(text: string, setting: Setting): Portability 
   const raws = text.split('\n');
   const parsed = parseProcfile('', text);
   const entries = new Map(parsed.entries.map((entry) => [entry.line, entry]));
-  const continued = new Set(parsed.problems.filter((one) => one.code === 'continued').map((one) => one.line));
+  const continued = new Set(
+    parsed.problems.filter((problem) => problem.code === 'continued').map((problem) => problem.line),
+  );
   const ofLines = lexProcfile(text).flatMap((line) => {
     const entry = entries.get(line.line) ?? null;
     const raw = raws[line.line - 1] ?? '';
@@ -55,7 +57,7 @@ export function comparePortability(text: string, setting: Setting): Portability 
     const runBy = (tool: Tool) => running.get(tool)?.lines[line.line - 1]?.type === 'entry';
     const port = basePort + portStep * entry.index;
     const details = [...commandDifferences(line, env), ...portDifferences(line, port, running)];
-    return [...all, ...details.filter((one) => one.tools.every(runBy))].sort((a, b) => a.column - b.column);
+    return [...all, ...details.filter((detail) => detail.tools.every(runBy))].sort((a, b) => a.column - b.column);
   });
   const ofFile = [...fileDifferences(setting, parsed.entries[0]?.line ?? 1)];
   return { readings, differences: [...ofFile, ...ofLines].sort((a, b) => a.line - b.line) };
@@ -214,7 +216,7 @@ function* pasted(
   const isQuoted = quotes(command.text);
   for (const { 0: written, 1: name = '', index } of command.text.matchAll(/\$([A-Za-z_]\w*)/g)) {
     const quoted = isQuoted(index);
-    const key = keys.find((one) => name.startsWith(one));
+    const key = keys.find((candidate) => name.startsWith(candidate));
     if (key === undefined) continue;
     if (key !== name) yield { offset: index, message: `${written} is read as $${key} and ${name.slice(key.length)}` };
     else if (quoted) yield { offset: index, message: `${written} is replaced although it is quoted` };

@@ -1,6 +1,8 @@
-/** Finds the addresses in a connection string, and replaces them. Errors never quote the string, which may hold a password. Pure. */
+/** Finds and replaces the addresses in a connection string. Errors never quote it, as it may hold a password. Pure. */
+
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Address } from '../participant.ts';
+import { portMax } from '../plan.ts';
 import { protocolOfScheme } from './protocols.ts';
 
 export interface ConnectionString {
@@ -13,7 +15,6 @@ export interface ConnectionString {
 }
 
 const lengthMax = 8_192;
-const portMax = 65_535;
 const postgresPort = 5432;
 /** Where libpq looks for its socket on Debian and Red Hat, and elsewhere. */
 const postgresFolders = ['/var/run/postgresql', '/tmp'];

@@ -3,7 +3,7 @@ import { formatAddress } from './connection-string.ts';
 import { connectionError } from './network.ts';
 import type { Service } from './service.ts';
 
-/** Docker's port forwarder accepts a connection while the container does not listen yet, and closes it within this time. */
+/** Docker's port forwarder accepts a connection before the container listens, and closes it within this time. */
 const closeWaitMs = 50;
 const downPollMs = 250;
 

@@ -43,7 +43,7 @@ it.each([
   ['sqlite:///secret.db', 'no host'],
   ['custom://u:secret@db', 'no port'],
   ['redis://:secret@db:70000', 'from 1 to 65535'],
-  ['mongodb+srv://u:secret@db', 'DNS'],
+  ['mongodb+srv://u:secret@db', '+srv URLs'],
   ['secret'.repeat(2_000), 'at most'],
 ])('refuses an invalid string without quoting it (%#)', (text, reason) => {
   expect(() => parse(text)).toThrow(reason);
