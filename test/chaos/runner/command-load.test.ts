@@ -1,7 +1,9 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
+import { shellWord } from '../../../src/base/shell-word.ts';
+import { until } from '../../support/until.ts';
 import { commandLoad } from '../../../src/chaos/runner/loads/command-load.ts';
 import { Program } from '../../../src/chaos/runner/program.ts';
 import type { StepContext } from '../../../src/chaos/runner/step-context.ts';
@@ -20,37 +22,35 @@ function contextIn(cwd: string): StepContext {
   } as unknown as StepContext;
 }
 
-async function startLoad(command: string, history: string, context: StepContext, graceMs?: number) {
-  const load = commandLoad(command, { context, history, seed: 1 }, graceMs);
+/**
+ * Starts a load with this SIGTERM handler, and resolves when it is ready for the signal. The last process of the load
+ * writes the history, because a shell can lose a signal that arrives while it forks or execs.
+ */
+async function startLoad(handler: string, history: string, cwd: string, graceMs?: number) {
+  const script = `process.on('SIGTERM', () => { ${handler} });
+    setTimeout(() => {}, 60_000);
+    fs.writeFileSync(process.env.CLUSTERCTL_HISTORY, '{}');`;
+  const command = `${shellWord(process.execPath)} -e ${shellWord(script)}; true`;
+  const load = commandLoad(command, { context: contextIn(cwd), history, seed: 1 }, graceMs);
+  onTestFinished(() => load.close());
   await load.start();
+  await until(() => existsSync(history));
   return load;
 }
 
-it('does not take the history of a load that had to be killed for a whole one', async () => {
-  const command = `trap '' TERM; echo {} > "$CLUSTERCTL_HISTORY"; exec sleep 60`;
-  const load = await startLoad(command, join(folder, 'h'), contextIn(folder), 100);
-  await expect.poll(() => existsSync(join(folder, 'h'))).toBe(true);
+it('rejects the history of a load that had to be killed', async () => {
+  const load = await startLoad('', join(folder, 'h'), folder, 100);
   await expect(load.finish()).rejects.toThrow('its history may be cut short');
 });
 
-it('notices a load that crashes in its last reads', async () => {
-  const load = await startLoad(
-    `sh -c 'trap "echo no answer; exit 1" TERM; echo {} > "$CLUSTERCTL_HISTORY"; sleep 60 & wait'; true`,
-    join(folder, 'h'),
-    contextIn(folder),
-  );
-  await expect.poll(() => existsSync(join(folder, 'h'))).toBe(true);
+it('reports a load that crashes in its final reads', async () => {
+  const load = await startLoad('console.log("no answer"); process.exit(1)', join(folder, 'h'), folder);
   await expect(load.finish()).rejects.toThrow('exited with code 1: no answer');
 });
 
-it('finds the place for its history, although it runs in the folder of the scenario', async () => {
+it('resolves a relative history path for a load that runs in another folder', async () => {
   const cwd = join(folder, 'project/chaos/own');
   mkdirSync(cwd, { recursive: true });
-  const load = await startLoad(
-    'echo {} > "$CLUSTERCTL_HISTORY"; exec sleep 60',
-    relative('', join(folder, 'h')),
-    contextIn(cwd),
-  );
-  await expect.poll(() => existsSync(join(folder, 'h'))).toBe(true);
-  await load.finish();
+  const load = await startLoad('process.exit(0)', relative('', join(folder, 'h')), cwd);
+  await expect(load.finish()).resolves.toBeUndefined();
 });
