@@ -138,7 +138,7 @@ describe.concurrent('a workload', { timeout: 60_000 }, () => {
   });
 
   it.for([
-    ['queue', 'dequeue', null, 'new values read back'],
+    ['queue', 'dequeue', null, 'reported an empty queue'],
     ['queue', 'enqueue', null, 'new values read back'],
     ['register', 'write', null, 'new values read back'],
     ['register', 'cas', false, 'no cas succeeded'],
@@ -158,6 +158,31 @@ describe.concurrent('a workload', { timeout: 60_000 }, () => {
       expect(JSON.stringify(await finish())).toContain(objection);
     },
   );
+
+  it.for(['start', 'heal'])('does not pass a queue node that says "empty" from the %s on', async (since, test) => {
+    let isBroken = since === 'start';
+    const { run, inject } = await start(test, { workload: 'queue', settleWithin: '300ms' }, (request, node, serve) =>
+      isBroken && node === 'n2' && request.type === 'dequeue' ? { type: 'ok', value: null } : serve(request),
+    );
+    await inject();
+    isBroken = true;
+    run.faultHealed('f1');
+    expect(await run.finish()).toMatchObject({
+      text: expect.stringContaining('n2 reported an empty queue'),
+      doubt: since === 'heal' ? null : expect.stringContaining('standby'),
+    });
+  });
+
+  it('waits for a queue node that delivers late after the heal', async (test) => {
+    let emptyUntilMs = 0;
+    const { finish } = await start(test, { workload: 'queue' }, (request, node, serve) =>
+      node === 'n2' && request.type === 'dequeue' && performance.now() < emptyUntilMs
+        ? { type: 'ok', value: null }
+        : serve(request),
+    );
+    emptyUntilMs = performance.now() + 1_000;
+    expect(await finish()).toEqual([]);
+  });
 
   it('asks for a held lock in the first pass', async (test) => {
     const { run, recorded } = await start(test, { workload: 'lock', clients: 1 }, () => ({ type: 'ok', value: true }));

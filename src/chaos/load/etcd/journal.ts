@@ -19,6 +19,8 @@ interface Answered {
 export class Journal {
   /** When the last successful operation of each type was called. */
   readonly succeededMs = new Map<string, number>();
+  /** The types of operations that have succeeded for each client. */
+  readonly succeededTypes = new Map<string | number, Set<string>>();
   readonly #file: HistoryFile;
   readonly #tally: Tally;
   /** What to add to `performance.now()` for the clock of the history. */
@@ -73,6 +75,7 @@ export class Journal {
     }
     const { revision = 0, raftTerm = 0 } = answer.value.header ?? {};
     this.#revision = Math.max(this.#revision, revision);
+    this.succeededTypes.set(client, (this.succeededTypes.get(client) ?? new Set<string>()).add(request.type));
     this.#noteTerm(raftTerm, times.return);
     this.note({ ...request, ...times, outcome: 'ok', ...describe(answer.value), revision });
     return answer.value;

@@ -60,6 +60,8 @@ export class LoadRun {
   readonly #choice: Choice;
   readonly #clients: readonly EtcdClient[];
   readonly #keyClients: readonly KeyClient[];
+  /** The clients that use a single member, by its endpoint. */
+  readonly #memberClients = new Map<string, KeyClient>();
   readonly #values: Values;
   readonly #keys: LoadKeys;
   readonly #pause = new Pause();
@@ -112,15 +114,43 @@ export class LoadRun {
     await this.#untilSucceeded(this.#kinds, sinceMs, waitMaxMs);
   }
 
-  /** Resolves to null when every kind of operation that has ever succeeded has succeeded again, or else to what fails. */
-  async untilRecovered(): Promise<string | null> {
+  /**
+   * Resolves to null when every kind of operation that has ever succeeded has succeeded again, those on keys at every
+   * member. Otherwise it resolves to what fails.
+   */
+  async untilRecovered(timeoutMs = recoveryMs): Promise<string | null> {
     this.#isRecovering = true;
     const kinds = this.#kinds.filter((kind) => this.#journal.succeededMs.has(lineTypes[kind]));
-    const [failing] = await this.#untilSucceeded(kinds, this.#journal.now(), recoveryMs);
-    if (failing === undefined) return null;
+    const [failing] = await this.#untilSucceeded(kinds, this.#journal.now(), timeoutMs);
+    if (failing !== undefined) return this.#regression(`no ${failing} succeeded`, timeoutMs);
+    // A slow member must not fail because of the load's own rate.
+    this.#next?.cancel();
+    const keyKinds = kinds.filter((kind) => kind !== 'lease' && kind !== 'lock');
+    const regressions = await Promise.all(
+      this.#options.target.endpoints.map((endpoint) => this.#untilMemberServes(endpoint, keyKinds, timeoutMs)),
+    );
+    return regressions.find((regression) => regression !== null) ?? null;
+  }
+
+  /** The other clients use all endpoints, so they succeed as long as any member works. */
+  async #untilMemberServes(endpoint: string, kinds: readonly CheckedKind[], timeoutMs: number): Promise<string | null> {
+    const client = this.#memberClient(endpoint);
+    const polling = { timeoutMs, signal: this.#pause.signal, pause: () => this.#pause.take(retryMs) };
+    for (const kind of kinds) {
+      const succeeds = async () => {
+        await this.#carryOut(this.#choice.next(kind), client);
+        return this.#journal.succeededTypes.get(endpoint)?.has(lineTypes[kind]) === true;
+      };
+      if (!(await pollUntil(succeeds, polling)))
+        return this.#regression(`no ${kind} succeeded on ${endpoint}`, timeoutMs);
+    }
+    return null;
+  }
+
+  #regression(what: string, timeoutMs: number): string {
     const { lastFailure } = this.#journal;
     const reason = lastFailure === null ? '' : `; the last error was: ${errorText(lastFailure)}`;
-    return `in the end, no ${failing} succeeded within ${recoveryMs / 1000} s${reason}`;
+    return `in the end, ${what} within ${timeoutMs / 1000} s${reason}`;
   }
 
   get #kinds(): readonly CheckedKind[] {
@@ -184,14 +214,11 @@ export class LoadRun {
     await this.#finishWatches();
     const [client] = this.#keyClients;
     const { target } = this.#options;
-    const members = new Map(
-      target.endpoints.map((endpoint) => [endpoint, this.#client(connect(target, [endpoint]), endpoint)]),
-    );
+    const members = new Map(target.endpoints.map((endpoint) => [endpoint, this.#memberClient(endpoint)]));
     try {
       if (client !== undefined) await readKeys(client, this.#keys);
       await readHashes(members, this.#keys, this.#journal);
     } finally {
-      for (const { etcd } of members.values()) etcd.close();
       await this.close();
     }
   }
@@ -200,12 +227,20 @@ export class LoadRun {
     this.#stop();
     this.#watchPause.end();
     for (const client of this.#clients) client.close();
+    for (const { etcd } of this.#memberClients.values()) etcd.close();
     await Promise.all([this.#settled(), ...this.#watches]);
   }
 
   /** `name` is that of the client in the history. */
   #client(etcd: EtcdClient, name: string | number): KeyClient {
     return new KeyClient(etcd, name, this.#journal, this.#values, this.#options.plan.timeoutMs);
+  }
+
+  #memberClient(endpoint: string): KeyClient {
+    const client =
+      this.#memberClients.get(endpoint) ?? this.#client(connect(this.#options.target, [endpoint]), endpoint);
+    this.#memberClients.set(endpoint, client);
+    return client;
   }
 
   #keepPace(pace: Pace<OperationKind>, startMs: number): void {

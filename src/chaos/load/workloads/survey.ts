@@ -2,6 +2,7 @@
 
 import { invariant } from '../../../base/assert.ts';
 import { pause } from '../../../base/pause.ts';
+import { pollUntil } from '../../../base/poll-until.ts';
 import { type OperationType, operationsOf, type Phase } from '../../check/workloads/history.ts';
 import { attemptText, type Client, type ClientContext } from './client.ts';
 import type { Attempt } from './plan.ts';
@@ -30,6 +31,8 @@ export class Survey {
   #universal: readonly Ability[] = [];
   /** Whether a cas right after its write is refused even without faults. A refusal then counts as a success. */
   #doesCasLag = false;
+  /** Whether every node of a queue returned a value before the first fault. */
+  #didAllDeliver = false;
 
   /** `clients` has one client for each node. */
   constructor(clients: readonly Client[], traffic: Traffic, context: ClientContext) {
@@ -41,6 +44,7 @@ export class Survey {
   async takeBaseline(): Promise<void> {
     await this.#tryAll(this.#clients, 'first');
     this.#doesCasLag = this.clientsWith('cas').length === 0;
+    this.#didAllDeliver = this.#clients.every((client) => this.#hasDelivered(client));
     this.#universal = this.#abilities.filter((ability) => this.clientsWith(ability).length === this.#clients.length);
   }
 
@@ -53,7 +57,7 @@ export class Survey {
       const isLast = runningMs() >= endMs;
       await this.#tryAll(pending, 'recovery');
       const missing = this.#abilities.filter((ability) => this.#lacking(ability).length > 0);
-      if (missing[0] === undefined) return null;
+      if (missing[0] === undefined) return this.#untilAllDeliver(timeoutMs);
       if (isLast) return this.#regressionOf(missing[0]);
       pending = [...new Set(missing.flatMap((ability) => this.#lacking(ability)))];
       // The store is not to blame for a client program that never reconnects.
@@ -65,6 +69,38 @@ export class Survey {
   clientsWith(ability: Ability): readonly Client[] {
     return this.#clients.filter(({ node }) =>
       this.#attempts.some((attempt) => attempt.node === node.name && this.#shows(attempt, ability)),
+    );
+  }
+
+  /** A dequeue that finds nothing also succeeds, so each node that serves both operations has to return a value. */
+  async #untilAllDeliver(timeoutMs: number): Promise<Regression | null> {
+    const { signal, runningMs } = this.#context;
+    const consumers = this.clientsWith('dequeue');
+    for (const client of this.clientsWith('enqueue')) {
+      if (!consumers.includes(client) || this.#hasDelivered(client)) continue;
+      // A queue may reserve its values for another consumer that is connected.
+      await Promise.all(this.#clients.filter((other) => other !== client).map((other) => other.close()));
+      const isDone = async () => {
+        const attempts = await this.#traffic.tryAll(client, 'recovery');
+        this.#attempts.push(...attempts);
+        // A node that refuses has become a follower meanwhile.
+        return this.#hasDelivered(client) || attempts.some(({ reply }) => reply === 'refused');
+      };
+      if (await pollUntil(isDone, { timeoutMs, nowMs: runningMs, pause: () => pause(retryMs, signal) })) continue;
+      return {
+        text: `in the end, ${client.node.name} reported an empty queue after accepting an enqueue, and returned no value within ${timeoutMs / 1_000} s (load.settleWithin)`,
+        isTimeout: false,
+        doubt: this.#didAllDeliver
+          ? null
+          : 'not all nodes delivered before the faults either: if it is a standby, report its dequeues as failed',
+      };
+    }
+    return null;
+  }
+
+  #hasDelivered(client: Client): boolean {
+    return this.#attempts.some(
+      ({ type, node, answer }) => type === 'dequeue' && node === client.node.name && answer !== null,
     );
   }
 

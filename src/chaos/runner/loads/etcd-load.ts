@@ -15,6 +15,7 @@ import type { Load, LoadOptions } from './load.ts';
 export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions): Load {
   const { run } = context;
   let thread: LoadThread | undefined;
+  let memberCount = 0;
   const reports: CheckReport[] = [];
   const unsubscribe = run.observer.follow(({ type }) => {
     if (type === 'member-started') thread?.updateEndpoints();
@@ -24,6 +25,7 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
       const prefix = run.remote?.prefix;
       invariant(prefix !== null, 'a load on a remote cluster has a prefix');
       const target = { ...(await firstCluster(run)), ...(prefix !== undefined && { prefix }) };
+      memberCount = target.endpoints.length;
       thread = await LoadThread.start(
         { program: join(programsFolder, 'load.js'), target, plan, seed, history },
         {
@@ -36,18 +38,22 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
     async finish() {
       invariant(thread !== undefined, 'a load is started before it is finished');
       const fromMs = clockMs();
-      const detail = await thread.finish();
-      if (detail !== null)
-        reports.push(
-          context.stalls.excuse<CheckReport>({
-            kind: 'load',
-            subject: 'recovery',
-            outcome: 'failed',
-            code: 'not-recovered',
-            detail,
-            when: { fromMs, toMs: clockMs() },
-          }),
-        );
+      const regression = await thread.finish();
+      const check = { kind: 'load', subject: 'recovery', when: { fromMs, toMs: clockMs() } } as const;
+      // `finish` rejects unless every member has responded.
+      const coverage = [
+        { what: 'responding members', phase: 'after', required: 1, seen: memberCount, advice: '' },
+      ] as const;
+      reports.push(
+        regression === null
+          ? { ...check, outcome: 'passed', detail: 'every member serves requests in the end', coverage }
+          : context.stalls.excuse<CheckReport>({
+              ...check,
+              outcome: 'failed',
+              code: 'not-recovered',
+              detail: regression,
+            }),
+      );
       const { missed } = thread.tally;
       if (missed > 0)
         reports.push(
