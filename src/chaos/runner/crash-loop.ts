@@ -4,7 +4,7 @@ import type { Span } from '../evidence/result.ts';
 /** A process may crash for this long after the last heal, as while it waits for a lock to expire. */
 export const crashGraceMs = 30_000;
 const loopCrashesMin = 3;
-const uptimeMinMs = 5_000;
+export const uptimeMinMs = 5_000;
 
 /**
  * Returns how long a process must stay up after the last heal: twice as long as it has lately taken to crash without a

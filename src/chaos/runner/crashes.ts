@@ -87,21 +87,21 @@ export class Crashes {
     const stepsEndMs = this.#stepsEndMs;
     const healMs = lastHealMs(faults, this.#startMs);
     const byName = groupBy(await this.#unexplained(), ({ name }) => name);
-    return this.#run.supervisor.processes.flatMap(({ spec: { name }, over, state, startedAt }) => {
+    return this.#run.supervisor.processes.flatMap((process) => {
+      const { name } = process.spec;
       const all = byName.get(name) ?? [];
       // A job that exits with 0 without any fault is restarted by design.
       const isPeriodic = all.some(
         ({ exit, atMs }) => exit.code === 0 && faults.every(({ fromMs }) => fromUnixMs(atMs) < fromMs),
       );
       const crashes = all.filter(({ exit }) => !isPeriodic || exit.code !== 0);
-      if (over || crashes.length === 0) return [];
+      if (process.over || crashes.length === 0) return [];
       const lives = crashes.map(({ startedMs, atMs }) => ({ fromMs: fromUnixMs(startedMs), toMs: fromUnixMs(atMs) }));
-      const startedMs = state.type === 'running' && startedAt !== null ? fromUnixMs(startedAt.getTime()) : clockMs();
       // Such a job has recovered when it has succeeded again.
       if (isPeriodic && all.at(-1)?.exit.code === 0) return [];
       return {
         name,
-        uptimeMs: clockMs() - Math.max(healMs, startedMs),
+        uptimeMs: clockMs() - Math.max(healMs, upSinceMs(process)),
         requiredMs: requiredUptimeMs(lives, faults),
         isLooping: isCrashLoop(lives, healMs, stepsEndMs),
       };
@@ -137,6 +137,12 @@ export class Crashes {
       this.#fatal.abort();
     return crash;
   }
+}
+
+/** Returns when the running instance started, or the current time if there is none. */
+export function upSinceMs({ state, settled, startedAt }: SupervisedProcess): number {
+  // The state is `running` before the spawn, while `startedAt` is still that of the previous instance.
+  return state.type === 'running' && settled && startedAt !== null ? fromUnixMs(startedAt.getTime()) : clockMs();
 }
 
 /** Whether a fault explains the crash. */

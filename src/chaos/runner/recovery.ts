@@ -2,17 +2,18 @@
 
 import { readinessNow } from '../../run/ready.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
-import { isMember, type Observation } from '../../supervisor/observe/model.ts';
+import type { Observation } from '../../supervisor/observe/model.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { CheckReport } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import { settledAtMs } from '../scenario/ending.ts';
-import type { Crashes, Stability } from './crashes.ts';
+import { lastHealMs, uptimeMinMs } from './crash-loop.ts';
+import { type Crashes, type Stability, upSinceMs } from './crashes.ts';
 import { inconclusive } from './judge.ts';
 import type { Probes } from './probes.ts';
 import type { ScenarioRequest } from './request.ts';
 import type { StepContext } from './step-context.ts';
-import { checkOf, type StepRunner } from './steps.ts';
+import { checkOf, hasCluster, type StepRunner } from './steps.ts';
 
 const recoveryTimeoutMs = 30_000;
 /** Enough for three crashes, each after the longest uptime that is required. */
@@ -31,10 +32,22 @@ export async function checkRecovery(
   context: StepContext,
   watchers: Watchers,
 ): Promise<CheckReport> {
+  const report = await watchRecovery(request, context, watchers);
+  // The crash fails a check of its own. Only a cluster can have recovered regardless.
+  return report.outcome === 'passed' &&
+    watchers.crashes.fatal.aborted &&
+    !hasCluster(context.run.observer.observation())
+    ? inconclusive('recovery', 'not checked, because a process has crashed')
+    : report;
+}
+
+async function watchRecovery(request: ScenarioRequest, context: StepContext, watchers: Watchers): Promise<CheckReport> {
   const { crashes, probes, steps } = watchers;
+  // The time that processes take to become ready is not part of `settle`.
+  const settleLeftMs = settledAtMs(context.faults.periods, request.scenario.settleMs) - clockMs();
   const report = await untilRecovered(request, context, crashes);
   if (report.outcome !== 'passed' || steps.hasStopped) return report;
-  const leftMs = settledAtMs(context.faults.periods, request.scenario.settleMs) - clockMs();
+  const leftMs = request.scenario.settleMs === 0 ? 0 : Math.max(settleLeftMs, missingUptimeMs(context));
   const isSettling = leftMs > 0 && applicationProcesses(context).length > 0;
   if (isSettling) {
     request.progress.begin(`watch the application for another ${durationText(leftMs)}`, 0);
@@ -46,6 +59,19 @@ export async function checkRecovery(
   if (looping !== undefined) return inconclusive('recovery', `${looping.name} does not stay up`);
   const hasWaited = isSettling || restarted.length > 0;
   return hasWaited && !context.interrupted.aborted ? untilRecovered(request, context, crashes) : report;
+}
+
+/**
+ * Returns how much longer to watch the processes that have a restart policy and have started since the first fault.
+ * Such an instance may be the first of a crash loop, so it needs the same minimum uptime as one that follows a crash.
+ */
+function missingUptimeMs(context: StepContext): number {
+  const firstFaultMs = context.faults.periods[0]?.fromMs ?? Infinity;
+  const startsMs = applicationProcesses(context)
+    .filter(({ spec }) => spec.restart.when !== 'no')
+    .map(upSinceMs)
+    .filter((startMs) => startMs >= firstFaultMs);
+  return Math.max(0, ...startsMs.map((startMs) => startMs + uptimeMinMs - clockMs()));
 }
 
 /** Waits until each restarted process has stayed up, or one is in a crash loop. Empty if the run has ended early. */
@@ -72,12 +98,11 @@ async function untilRecovered(
   crashes: Crashes,
 ): Promise<CheckReport> {
   const { observer } = context.run;
-  const hasCluster = observer.observation().processes.some(isMember);
-  const goal = hasCluster ? 'all members have caught up' : 'all processes are ready';
+  const goal = hasCluster(observer.observation()) ? 'all members have caught up' : 'all processes are ready';
   const clusterProblem = checkOf('caught-up');
   const problemOf = (now: Observation) => {
     const readiness = readinessNow(applicationProcesses(context));
-    return (hasCluster ? clusterProblem(now) : null) ?? (readiness.type === 'ready' ? null : readiness.reason);
+    return (hasCluster(now) ? clusterProblem(now) : null) ?? (readiness.type === 'ready' ? null : readiness.reason);
   };
   progress.begin(`wait until ${goal}`, 0);
   const fromMs = clockMs();
@@ -96,12 +121,21 @@ async function untilRecovered(
   const seen = observer.observation().processes.filter(({ ready }) => ready).length;
   // A crash has a check of its own.
   const required = crashes.fatal.aborted || context.faults.periods.length === 0 ? 0 : 1;
+  const watchedMs = clockMs() - lastHealMs(context.faults.periods, 0);
+  const watched = {
+    what: 'seconds watched',
+    phase: 'after',
+    required: 0,
+    seen: Math.floor(watchedMs / 1_000),
+    advice: '',
+  } as const;
   return {
     kind: 'recovery',
     outcome: 'passed',
-    detail: hasCluster || !crashes.fatal.aborted ? goal : 'the processes that still run are ready',
+    detail: goal,
     coverage: [
       { what: 'ready processes', phase: 'after', required, seen, advice: 'start what the steps have stopped' },
+      ...(required > 0 && applicationProcesses(context).length > 0 ? [watched] : []),
     ],
   };
 }

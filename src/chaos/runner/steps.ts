@@ -374,7 +374,7 @@ export function checkOf(until: Exclude<Milestone, 'recovered'>): (now: Observati
   return (now) => absentProblem(now) ?? (hasCluster(now) ? problemOf(now) : null);
 }
 
-function hasCluster({ processes }: Observation): boolean {
+export function hasCluster({ processes }: Observation): boolean {
   return processes.some(isMember);
 }
 

@@ -10,6 +10,7 @@ import { type CallSequence, sequenceOf } from '../../evidence/call-diagram.ts';
 import type { CheckReport, StepResult } from '../../evidence/result.ts';
 import { clockMs } from '../../recording/recorder.ts';
 import { actionVariables, type Scenario } from '../../scenario/scenario.ts';
+import { lastHealMs } from '../crash-loop.ts';
 import { judge } from '../judge.ts';
 import type { StepContext } from '../step-context.ts';
 import { outcomeText, ScenarioAction } from './action.ts';
@@ -81,7 +82,7 @@ export class Actions {
 
   /** Call this after the final `expect`, which is about the last step. Each action that has run must work again. */
   async checkRecovery(): Promise<readonly CheckReport[]> {
-    const healMs = this.#context.faults.periods.reduce((ms, { toMs }) => Math.max(ms, toMs), 0);
+    const healMs = lastHealMs(this.#context.faults.periods, 0);
     const reports: CheckReport[] = [];
     for (const action of this.#actions.values()) {
       if (action.successes + action.failures === 0 || healMs === 0) continue;
