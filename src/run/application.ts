@@ -1,11 +1,12 @@
 /** The application that a program adds to a run: a process that is neither in the Procfile nor in `clusterctl.yaml`. */
+
+import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { ok, type Result } from '../base/result.ts';
 import { portIn } from '../supervisor/config/ports.ts';
 import type { Spec } from '../supervisor/plan.ts';
 import { defaultRestart } from '../supervisor/process/restart-policy.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
-import type { ReadyCheck } from '../supervisor/ready/check.ts';
-import { resolveReady } from '../supervisor/ready/setting.ts';
+import { type ReadySetting, resolveReady } from '../supervisor/ready/setting.ts';
 import type { Application } from './options.ts';
 import { type Addressed, besideRunEnv, portVariables, withVariables } from './variables.ts';
 
@@ -59,9 +60,8 @@ export function applicationProcess(
   });
   const variables = variablesFor(others.own);
   const own = Object.entries(application.env).map(([key, value]) => [key, withVariables(value, variables)]);
-  const ready = checkOf(
-    application.ready === null ? null : withVariables(application.ready, variablesFor(others.direct)),
-  );
+  const readyEnv = variablesFor(others.direct);
+  const ready = resolveReady(expandReady(application.ready ?? { type: 'started' }, readyEnv), port);
   if (!ready.ok) return ready;
   return ok({
     name,
@@ -71,6 +71,7 @@ export function applicationProcess(
     cwd: application.cwd,
     env: { ...process.env, ...variables, ...Object.fromEntries(own) },
     ready: ready.value,
+    readyEnv,
     graceMs,
     greeting: [`Starting ${name}`],
     endpoint: null,
@@ -83,7 +84,7 @@ export function applicationProcess(
   });
 }
 
-function checkOf(url: string | null): Result<ReadyCheck, string> {
-  if (url === null) return ok({ type: 'started' });
-  return resolveReady({ type: 'http', url, status: 200, timeoutMs: answerMs }, null);
+function expandReady(ready: ReadySetting, variables: EnvironmentVariables): ReadySetting {
+  if (ready.type === 'port') return { ...ready, port: withVariables(ready.port, variables) };
+  return ready.type === 'http' ? { timeoutMs: answerMs, ...ready, url: withVariables(ready.url, variables) } : ready;
 }

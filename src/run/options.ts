@@ -14,6 +14,7 @@ import type { EnvRules } from '../supervisor/env-file/parse.ts';
 import type { Formation } from '../supervisor/formation.ts';
 import { defaultHistoryLimits, type HistoryLimits } from '../supervisor/history/files.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
+import type { ReadySetting } from '../supervisor/ready/setting.ts';
 
 export interface RunOptions {
   /** The entries or instances to run. Empty means all. */
@@ -131,8 +132,8 @@ export interface Application {
   readonly env: Readonly<Record<string, string>>;
   /** Whether it gets a free PORT, if `env` has none. */
   readonly hasPort: boolean;
-  /** It is ready when this address answers with 200. Null means as soon as it runs. */
-  readonly ready: string | null;
+  /** With null, it is ready as soon as it runs. */
+  readonly ready: ReadySetting | null;
 }
 
 /** How other programs reach the run. */

@@ -1,17 +1,15 @@
-/** Finds out whether the cluster and the application answer as expected, by asking them. */
+/** Checks the `expect` of a step or a scenario against the cluster and the application. */
 
+import { setMaxListeners } from 'node:events';
 import { invariant } from '../../base/assert.ts';
 import { pause } from '../../base/pause.ts';
-import { environmentUser } from '../../etcd/client/environment-user.ts';
-import { EtcdClient } from '../../etcd/client/etcd-client.ts';
-import { targetOf as socketTargetOf } from '../../etcd/client/member-socket.ts';
-import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { type AttemptFailure, type AttemptResult, type Check, targetOf } from '../../supervisor/ready/check.ts';
 import type { CheckReport } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
-import type { StepExpectations, WriteAnswer } from '../scenario/scenario.ts';
+import type { ExpectedCheck, StepExpectations, WriteAnswer } from '../scenario/scenario.ts';
 import { sidesOf } from '../scenario/sides.ts';
 import { inconclusive } from './judge.ts';
+import { faultTooShort, MemberWrites } from './member-writes.ts';
 import type { Stalls } from './stalls.ts';
 import type { StepContext } from './step-context.ts';
 import { timedAttempt } from './timed-attempt.ts';
@@ -20,22 +18,21 @@ import { timedAttempt } from './timed-attempt.ts';
 export const expectWithinMs = 10_000;
 /** The key that writes go to. The load has other keys. */
 const probeKey = 'clusterctl/chaos/probe';
-/** How long one write may take before it counts as refused, and the least time that says anything. */
-const writeMs = 1_500;
-const writeMsMin = 300;
 /** A write that is to be refused ends this long before the fault does, or it could be accepted after the heal. */
 const marginMs = 100;
 const requestTimeoutMs = 2_000;
-const againMs = 50;
+const retryMs = 50;
 /** An answer this close to the end may only say that its try was cut short. Timers can be a few milliseconds early. */
 const cutShortMs = 20;
 /** Commands are repeated less often, because each one is a new process. */
-const commandAgainMs = 500;
+const commandRetryMs = 500;
 /** Stalls of the machine explain wrong answers only if they last this long, and for most of the wait. */
 const harmfulStallMs = 1_000;
-const tooSoon = 'the fault ended before this could be checked: increase its `for`';
 
-type Asked = Pick<StepContext, 'interrupted' | 'members' | 'prefix' | 'expand' | 'poll' | 'start' | 'end' | 'stalls'>;
+type ExpectContext = Pick<
+  StepContext,
+  'interrupted' | 'members' | 'prefix' | 'expand' | 'poll' | 'start' | 'end' | 'stalls'
+>;
 
 /**
  * Resolves to the result of each expectation. All must be met by `endMs`, when a fault may be over. A command that began before may take
@@ -43,7 +40,7 @@ type Asked = Pick<StepContext, 'interrupted' | 'members' | 'prefix' | 'expand' |
  */
 export async function checkAnswers(
   { majority, minority, checks }: StepExpectations,
-  context: Asked,
+  context: ExpectContext,
   endMs: number,
   commandEndMs = endMs,
 ): Promise<readonly CheckReport[]> {
@@ -64,7 +61,7 @@ async function checkSide(
   side: 'majority' | 'minority',
   expected: WriteAnswer,
   names: readonly string[],
-  context: Asked,
+  context: ExpectContext,
   endMs: number,
   enough = names.length,
 ): Promise<CheckReport> {
@@ -73,6 +70,7 @@ async function checkSide(
   const { members, prefix, interrupted } = context;
   invariant(prefix !== null, 'writes to a cluster that runs elsewhere have a prefix');
   const done = new AbortController();
+  setMaxListeners(0, done.signal);
   const stop = () => done.abort();
   interrupted.addEventListener('abort', stop);
   if (interrupted.aborted) stop();
@@ -81,18 +79,23 @@ async function checkSide(
   const problems = await Promise.all(
     names.map(async (name) => {
       const endpoint = members.get(name);
-      const ask = expected === 'accepts' ? untilAccepted : untilRefused;
+      const ask = expected === 'accepts' ? untilAccepted : checkRefusal;
       const problem =
         endpoint === undefined
           ? null
-          : await ask({ name, endpoint, key: prefix + probeKey }, { endMs, signal: done.signal, failures });
+          : await ask(name, new MemberWrites(endpoint, prefix + probeKey, done.signal), {
+              endMs,
+              signal: done.signal,
+              failures,
+            });
       if (problem === null) agreeing.add(name);
       if (agreeing.size >= enough) stop();
       return problem;
     }),
   );
+  stop();
   interrupted.removeEventListener('abort', stop);
-  const problem = problems.find((found) => found !== null);
+  const problem = problems.find((found) => found?.outcome === 'failed') ?? problems.find((found) => found !== null);
   if (problem != null && agreeing.size < enough) {
     const result = failures.resultOf(title, problem, '');
     // No stall excuses a write that was acknowledged.
@@ -162,20 +165,12 @@ class Failures {
   }
 }
 
-/** A member, and the key that is written there. */
-interface Written {
-  readonly name: string;
-  readonly endpoint: MemberEndpoint;
-  readonly key: string;
-}
-
-async function untilAccepted(member: Written, attempts: Attempts): Promise<Problem> {
-  const { signal } = attempts;
-  const ask = (leftMs: number) => write(member, Math.min(writeMs, leftMs), signal);
-  const problem = await untilMet(ask, attempts);
-  return problem?.outcome === 'failed'
-    ? { ...problem, text: `${member.name} accepts no writes: ${problem.text}` }
-    : problem;
+async function untilAccepted(name: string, writes: MemberWrites, attempts: Attempts): Promise<Problem> {
+  const problem = await untilMet(async (leftMs) => {
+    const written = await writes.attempt(leftMs);
+    return written.ok ? null : { outcome: 'failed', text: written.error };
+  }, attempts);
+  return problem?.outcome === 'failed' ? { ...problem, text: `${name} accepts no writes: ${problem.text}` } : problem;
 }
 
 interface Attempts {
@@ -183,7 +178,7 @@ interface Attempts {
   readonly endMs: number;
   /** What comes later does not count. This is `endMs` unless it is given. */
   readonly lastMs?: number;
-  /** The time from an answer to the next try. This is `againMs` unless it is given. */
+  /** The time from an answer to the next try. This is `retryMs` unless it is given. */
   readonly pauseMs?: number;
   readonly signal: AbortSignal;
   readonly failures: Failures;
@@ -196,9 +191,9 @@ interface Attempts {
  */
 async function untilMet(
   ask: (leftMs: number) => Promise<Problem>,
-  { endMs, lastMs = endMs, pauseMs = againMs, signal, failures }: Attempts,
+  { endMs, lastMs = endMs, pauseMs = retryMs, signal, failures }: Attempts,
 ): Promise<Problem> {
-  let problem: Problem = { outcome: 'inconclusive', text: tooSoon };
+  let problem: Problem = { outcome: 'inconclusive', text: faultTooShort };
   for (;;) {
     if (clockMs() >= endMs || signal.aborted) return problem;
     const answer = await ask(lastMs - clockMs());
@@ -207,48 +202,36 @@ async function untilMet(
     if (problem.outcome === 'failed' && isCutShort) return problem;
     problem = answer ?? { outcome: 'failed', text: 'succeeded only after the deadline' };
     if (!isCutShort) failures.add(problem.text);
+    if (clockMs() + pauseMs >= endMs) return problem;
     await pause(pauseMs, signal);
   }
 }
 
-async function untilRefused(member: Written, { endMs, signal }: Attempts): Promise<Problem> {
-  const leftMs = endMs - clockMs() - marginMs;
-  if (leftMs < writeMsMin) return { outcome: 'inconclusive', text: tooSoon };
-  const refusal = await write(member, Math.min(writeMs, leftMs), signal);
-  return refusal === null ? { outcome: 'failed', text: `${member.name} has acknowledged a write` } : null;
-}
-
-/** Resolves to null if the member acknowledges a write. */
-async function write({ endpoint, key }: Written, timeoutMs: number, signal: AbortSignal): Promise<Problem> {
-  const client = new EtcdClient({
-    endpoints: [endpoint.url],
-    tls: socketTargetOf(endpoint).tls,
-    user: environmentUser(),
-  });
-  const request = { key: Buffer.from(key), value: Buffer.from(String(clockMs())) };
-  const answer = await client.call('/etcdserverpb.KV/Put', request, { timeoutMs, signal });
-  client.close();
-  return answer.ok ? null : { outcome: 'failed', text: answer.error.message };
+async function checkRefusal(name: string, writes: MemberWrites, { endMs }: Attempts): Promise<Problem> {
+  const refuses = await writes.refuses(endMs - marginMs);
+  if (!refuses.ok) return { outcome: 'inconclusive', text: refuses.error };
+  return refuses.value ? null : { outcome: 'failed', text: `${name} has acknowledged a write` };
 }
 
 async function untilPassed(
-  check: Check<string>,
-  context: Asked,
+  check: ExpectedCheck,
+  context: ExpectContext,
   endMs: number,
   commandEndMs: number,
 ): Promise<CheckReport> {
   const signal = context.interrupted;
   const start = (command: string) => context.start(command, 'commands');
+  const isCommand = check.type === 'exec';
   let text = '';
   const ask = async (leftMs: number): Promise<Problem> => {
-    const timeoutMs = check.type === 'exec' ? leftMs : Math.min(requestTimeoutMs, leftMs);
+    const timeoutMs = Math.min(leftMs, check.timeoutMs ?? (isCommand ? leftMs : requestTimeoutMs));
     const { result } = await timedAttempt(check, context, { timeoutMs, signal, start });
     text = resultText(check, result);
     return result.type === 'passed' ? null : { outcome: 'failed', text, failure: result };
   };
   const failures = new Failures();
-  const ofCommand = check.type === 'exec' && { lastMs: commandEndMs, pauseMs: commandAgainMs };
-  const problem = await untilMet(ask, { endMs, signal, failures, ...ofCommand });
+  const pauseMs = check.intervalMs ?? (isCommand ? commandRetryMs : retryMs);
+  const problem = await untilMet(ask, { endMs, lastMs: isCommand ? commandEndMs : endMs, pauseMs, signal, failures });
   const title = { kind: check.type === 'exec' ? 'command' : check.type, subject: targetOf(check) } as const;
   return failures.excuse(failures.resultOf(title, problem, text), context.stalls);
 }

@@ -10,7 +10,7 @@ import type { Scenario } from '../scenario/scenario.ts';
 /** Returns the processes whose ready check is by port, URL or command. `defaults.ready` does not apply to an etcd. */
 export function polledProcesses({ app }: Scenario, { planned, config, options }: RunPlan): readonly Spec[] {
   return planned.specs.filter((spec) => {
-    if (spec === planned.application) return app?.ready != null;
+    if (spec === planned.application) return app?.ready != null && !isEventCheck(app.ready);
     const { own, all } = processSettings(spec, config, options);
     const { ready } = isMember(spec.command) || all.etcd.endpoint !== null ? own : all;
     return ready !== null && !isEventCheck(ready);

@@ -117,10 +117,10 @@ export class Startup {
     const { scenario, progress } = this.#request;
     const { application } = this.#run;
     if (application === undefined || scenario.app === null) return null;
-    const { ready: url, readyWithinMs } = scenario.app;
-    progress.begin(url === null ? 'start the application' : `wait until ${url} answers`, 0);
+    const { ready: check, readyWithinMs } = scenario.app;
+    progress.begin(check === null ? 'start the application' : 'wait until the application is ready', 0);
     const started = await this.#run.supervisor.execute({ command: 'start', names: [application.spec.name] });
-    if (started.ok && url === null) return null;
+    if (started.ok && check === null) return null;
     const ready = await untilReady(this.#run, readyWithinMs, [application]);
     if (ready.ok) return null;
     const { type, reason } = ready.error;

@@ -1,13 +1,13 @@
 /** The schema of one entry of `actions`. */
 import * as z from 'zod';
+import { duration, durationMs } from '../../supervisor/config/value-schemas.ts';
 import { checkKeys, commandKeys, refineCheck, statusSchema } from '../../supervisor/ready/check-schema.ts';
 import { requestSchema } from './load-schema.ts';
-import { time, timeMs } from './value-schemas.ts';
 
 const httpError = 'expected a method and a URL, as in POST http://localhost:$CLUSTERCTL_PORT_WEB/order';
 const { contains, json } = checkKeys('PORT');
 const positiveTime = (description: string) =>
-  time(description).refine((text) => timeMs(text) >= 100, { error: 'expected a time of at least 100ms' });
+  duration(description).refine((text) => durationMs(text) >= 100, { error: 'expected a duration of at least 100ms' });
 
 export const actionSchema = z
   .strictObject(

@@ -2,8 +2,10 @@
 
 import * as z from 'zod';
 import { listed } from '../../base/english.ts';
+import { duration } from '../../supervisor/config/value-schemas.ts';
+import { commandError } from '../../supervisor/ready/check-schema.ts';
 import { anomalies, consistencies, operationsOf, workloads } from '../check/workloads/history.ts';
-import { commandError, text, time, whole, words } from './value-schemas.ts';
+import { text, whole, words } from './value-schemas.ts';
 
 function oneOf<const Word extends string>(words: readonly Word[]) {
   return z.enum(words, { error: `expected ${listed(words, 'or')}` });
@@ -33,7 +35,7 @@ const etcdLoadSchema = z.strictObject({
   clients: whole(1, 1_000).optional().describe('Connections that share the operations (default 8)'),
   keys: whole(1, 100_000).optional().describe('The number of keys, whose names begin with load/ (default 20)'),
   valueBytes: whole(1, 1_000_000).optional().describe('The size of a value in bytes (default 16)'),
-  timeout: time('The timeout of one operation (default 2s)').optional(),
+  timeout: duration('The timeout of one operation (default 2s)').optional(),
 });
 
 const commandLoadSchema = z.strictObject({
@@ -102,10 +104,12 @@ const workloadSchema = z.strictObject({
     .describe('A fixed number of keys (default 1; a lock uses up to 2, and a register keeps moving to new keys)'),
   rate: rate('Operations of all clients together, if the store keeps up (default 100/s)'),
   timeout: etcdLoadSchema.shape.timeout,
-  hold: time(
+  hold: duration(
     'For a lock that expires: the longest time that a client holds it (default: across each fault)',
   ).optional(),
-  settleWithin: time('How long the first pass, the recovery and the final reads each wait (default 30s)').optional(),
+  settleWithin: duration(
+    'How long the first pass, the recovery and the final reads each wait (default 30s)',
+  ).optional(),
 });
 
 export type RawEtcdLoad = z.output<typeof etcdLoadSchema>;

@@ -1,9 +1,9 @@
 /** Turns a valid entry of `actions` into its plan. */
 import { invariant } from '../../base/assert.ts';
+import { durationMs } from '../../supervisor/config/value-schemas.ts';
 import type { RawAction } from './action-schema.ts';
 import { scenarioChecks } from './parse-probes.ts';
 import type { ActionPlan } from './scenario.ts';
-import { timeMs } from './value-schemas.ts';
 
 export function actionOf(name: string, raw: RawAction): ActionPlan {
   const { http, headers, body = '', status, timeout = http === undefined ? '1m' : '10s', settleWithin = '10s' } = raw;
@@ -18,7 +18,7 @@ export function actionOf(name: string, raw: RawAction): ActionPlan {
     name,
     check: check.type === 'http' ? { ...check, request } : check,
     hasStatus: status !== undefined,
-    timeoutMs: timeMs(timeout),
-    settleWithinMs: timeMs(settleWithin),
+    timeoutMs: durationMs(timeout),
+    settleWithinMs: durationMs(settleWithin),
   };
 }

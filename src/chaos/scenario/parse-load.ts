@@ -1,12 +1,12 @@
 /** Turns `load` into the plan of its kind, and finds the errors that its schema cannot. */
 import type { Complaint } from '../../base/files/checked-yaml.ts';
+import { durationMs } from '../../supervisor/config/value-schemas.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
 import { defaultLoad, loadPlan, operations } from '../load/etcd/plan.ts';
 import { guaranteeKeys, type RawEtcdLoad, rateOf } from './load-schema.ts';
 import { keyComplaint, workloadComplaints, workloadPlanOf } from './parse-workload.ts';
 import { type LoadChoice, promises } from './scenario.ts';
 import type { RawScenario } from './schema.ts';
-import { timeMs } from './value-schemas.ts';
 
 export function loadOf({ load, expect = {} }: RawScenario): LoadChoice {
   if (load === undefined) return { type: 'plan', plan: loadPlan(defaultLoad), isDefault: true };
@@ -18,7 +18,10 @@ export function loadOf({ load, expect = {} }: RawScenario): LoadChoice {
 
 function etcdPlanOf({ timeout, ...amounts }: RawEtcdLoad): LoadPlan {
   const numbers = Object.entries(amounts).map(([name, amount]) => [name, rateOf(amount)]);
-  return loadPlan({ ...Object.fromEntries(numbers), timeoutMs: timeout === undefined ? undefined : timeMs(timeout) });
+  return loadPlan({
+    ...Object.fromEntries(numbers),
+    timeoutMs: timeout === undefined ? undefined : durationMs(timeout),
+  });
 }
 
 export function* loadComplaints({ load, expect = {} }: RawScenario): Generator<Complaint> {

@@ -1,11 +1,12 @@
 /** Turns the probes of a scenario from what the schema accepts into what the runner needs, and finds what the schema cannot. */
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
+import { durationMs } from '../../supervisor/config/value-schemas.ts';
 import type { Check } from '../../supervisor/ready/check.ts';
 import { type RawCheck, toChecks, toTiming } from '../../supervisor/ready/check-schema.ts';
 import type { Probe, ProbeLimits } from './scenario.ts';
 import type { RawProbe } from './schema.ts';
-import { limitMs, timeMs } from './value-schemas.ts';
+import { limitMs, timingMinMs } from './value-schemas.ts';
 
 const kinds = ['http', 'tcp', 'command', 'ready', 'never', 'port', 'exec'] as const;
 const pollingKeys = ['every', 'interval', 'timeout', 'outage', 'good', 'latency', 'needs'] as const;
@@ -13,8 +14,6 @@ const pollingKeys = ['every', 'interval', 'timeout', 'outage', 'good', 'latency'
 const requestTiming = { everyMs: 100, timeoutMs: 2_000 };
 /** Commands are run less often and may take longer, because each one is a new process. */
 export const commandTiming = { everyMs: 500, timeoutMs: 10_000 };
-/** Shorter times would keep a core busy, or fail every attempt. */
-const timeMinMs = 10;
 
 /** Returns a complaint for each mistake in the probe of this name. */
 export function* probeComplaints(name: string, raw: RawProbe): Generator<Complaint> {
@@ -38,10 +37,10 @@ export function* probeComplaints(name: string, raw: RawProbe): Generator<Complai
   if (raw.invariant !== undefined && (raw.http ?? raw.command ?? raw.exec) === undefined)
     yield about('invariant', `invariant applies only to http and command, not to ${kind}`);
   for (const key of ['every', 'interval', 'timeout'] as const)
-    if (raw[key] !== undefined && timeMs(raw[key]) < timeMinMs)
-      yield about(key, `${key} must be at least ${timeMinMs}ms`);
+    if (raw[key] !== undefined && durationMs(raw[key]) < timingMinMs)
+      yield about(key, `${key} must be at least ${timingMinMs}ms`);
   const { latency } = limitsOf(raw);
-  if (latency !== null && raw.timeout !== undefined && timeMs(raw.timeout) <= latency.ms)
+  if (latency !== null && raw.timeout !== undefined && durationMs(raw.timeout) <= latency.ms)
     yield about('timeout', 'timeout must be longer than latency, or no answer could be too slow');
 }
 

@@ -6,6 +6,8 @@ import { shellWord, shellWords } from '../../base/shell-word.ts';
 import type { CallCommand } from '../../faults/calls/call-words.ts';
 import { parseFault } from '../../faults/parse.ts';
 import { verbOf } from '../../faults/table.ts';
+import { durationMs } from '../../supervisor/config/value-schemas.ts';
+import { toTiming } from '../../supervisor/ready/check-schema.ts';
 import { scenarioChecks } from './parse-probes.ts';
 import {
   type Action,
@@ -16,7 +18,6 @@ import {
   type TimeSpan,
 } from './scenario.ts';
 import { type RawStep, verbs } from './schema.ts';
-import { timeMs } from './value-schemas.ts';
 
 /** How long a step may take that waits for the cluster, or runs a command. */
 const milestoneWithinMs = 10_000;
@@ -97,20 +98,20 @@ class StepParser {
     return {
       line,
       path,
-      atMs: raw.at === undefined ? null : timeMs(raw.at),
+      atMs: raw.at === undefined ? null : durationMs(raw.at),
       action,
       expect: stepExpectationsOf(raw.expect ?? {}),
     };
   }
 
   #action(raw: RawStep, path: YamlPath): Action | null {
-    const withinMs = raw.within === undefined ? null : timeMs(raw.within);
+    const withinMs = raw.within === undefined ? null : durationMs(raw.within);
     if (raw.fault !== undefined) {
       const fault = this.#fault(raw.fault, raw.for, [...path, 'fault']);
       if (fault?.type !== 'fault' || raw.idle === undefined) return fault;
       if (fault.time === null && verbOf(fault.command).lasts)
-        return this.#complain([...path, 'idle'], 'idle requires a fault that ends', 'add a time, as in for: 1s');
-      return { ...fault, idleMs: timeMs(raw.idle) };
+        return this.#complain([...path, 'idle'], 'idle requires a fault that ends', 'add a duration, as in for: 1s');
+      return { ...fault, idleMs: durationMs(raw.idle) };
     }
     if (raw.action !== undefined) return this.#actionStep(raw.action, [raw.under ?? []].flat(), [...path, 'under']);
     if (raw.wait !== undefined) {
@@ -190,7 +191,7 @@ function waitFor(until: Milestone, withinMs: number | null): Action {
 
 function spanOf(text: string): TimeSpan {
   const [from = '', to = from] = text.split('..');
-  return { minMs: timeMs(from), maxMs: timeMs(to) };
+  return { minMs: durationMs(from), maxMs: durationMs(to) };
 }
 
 /** Converts what a step or the scenario expects of members and of the application. */
@@ -201,5 +202,6 @@ export function stepExpectationsOf(raw: NonNullable<RawStep['expect']>): StepExp
       ? [{ http, status, contains, json }]
       : Object.entries(http).map(([http, status]) => ({ http, status }));
   const commands = [raw.command ?? raw.exec ?? []].flat().map((command) => ({ command }));
-  return { majority, minority, checks: [...requests, { port }, ...commands].flatMap(scenarioChecks) };
+  const checks = [...requests, { port }, ...commands].flatMap(scenarioChecks);
+  return { majority, minority, checks: checks.map((check) => ({ ...check, ...toTiming(raw) })) };
 }

@@ -1,6 +1,7 @@
 /** Turns a `load` with a workload into its plan, and finds the mistakes in it that the schema cannot. */
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
+import { durationMs } from '../../supervisor/config/value-schemas.ts';
 import {
   type Guarantees,
   guaranteesProblem,
@@ -13,7 +14,6 @@ import type { HttpTemplate, WorkloadPlan } from '../load/workloads/plan.ts';
 import { type RawWorkload, rateOf } from './load-schema.ts';
 import { promises } from './scenario.ts';
 import type { RawScenario } from './schema.ts';
-import { timeMs } from './value-schemas.ts';
 import { variablesOf } from './workload-references.ts';
 
 type RawExpect = NonNullable<RawScenario['expect']>;
@@ -36,9 +36,9 @@ export function workloadPlanOf(load: RawWorkload, expect: RawExpect): WorkloadPl
     clients: load.clients ?? null,
     keys: load.keys ?? ((workload === 'register' || workload === 'lock') && hasKeys ? null : 1),
     perSecond: rateOf(load.rate) || perSecondDefault,
-    timeoutMs: timeMs(load.timeout ?? '2s'),
-    settleWithinMs: timeMs(load.settleWithin ?? '30s'),
-    holdMs: load.hold === undefined ? Infinity : timeMs(load.hold),
+    timeoutMs: durationMs(load.timeout ?? '2s'),
+    settleWithinMs: durationMs(load.settleWithin ?? '30s'),
+    holdMs: load.hold === undefined ? Infinity : durationMs(load.hold),
   };
 }
 

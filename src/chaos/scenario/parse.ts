@@ -9,6 +9,10 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { releaseNames } from '../../etcd/releases.ts';
 import { commandKeysAt } from '../../faults/remote/read-commands.ts';
+import { durationMs } from '../../supervisor/config/value-schemas.ts';
+import { isEventCheck } from '../../supervisor/ready/check.ts';
+import type { ReadySetting } from '../../supervisor/ready/setting.ts';
+import { toReady } from '../../supervisor/ready/setting-schema.ts';
 import { actionOf } from './parse-action.ts';
 import { loadComplaints, loadOf } from './parse-load.ts';
 import { probeComplaints, probeOf } from './parse-probes.ts';
@@ -16,7 +20,7 @@ import { parseSteps, stepExpectationsOf } from './parse-steps.ts';
 import { type AppPlan, type ClusterPlan, type Expectations, promises, type Scenario } from './scenario.ts';
 import { knownKeys, type RawScenario, scenarioSchema, stepsError } from './schema.ts';
 import { explainSlips } from './slips.ts';
-import { limitMs, timeMs } from './value-schemas.ts';
+import { limitMs } from './value-schemas.ts';
 
 const readyWithinDefault = '1m';
 /** The cluster exists only for one run, and listens only on this machine. */
@@ -54,7 +58,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     probes: probes.map(([name, probe]) => probeOf(name, probe)),
     actions: Object.entries(data.actions ?? {}).map(([name, action]) => actionOf(name, action)),
     steps,
-    settleMs: data.settle === undefined ? null : timeMs(data.settle),
+    settleMs: data.settle === undefined ? null : durationMs(data.settle),
     expect: expectationsOf(data.expect ?? {}),
     problemsOf: read.value.problemsOf,
   });
@@ -71,7 +75,7 @@ function nameOfFile(file: string): string {
 
 /** Reads variables, passwords and required texts as they are in the file: VERSION: 1.10 must not become 1.1. */
 const readScalar: ReadScalar = ({ value, source }, path) =>
-  /^(?:run\.env\.|cluster\.auth\.|actions\.[^.]+\.(?:headers\.|contains$)|probes\..*\.contains$)|\bexpect\.contains$/.test(
+  /^(?:run\.env\.|cluster\.auth\.|actions\.[^.]+\.(?:headers\.|contains$)|probes\..*\.contains$)|\b(?:expect|ready)\.contains$/.test(
     path.join('.'),
   ) &&
   (path[0] !== 'probes' || path.length === 3) &&
@@ -86,6 +90,7 @@ function keysAt(path: YamlPath): readonly string[] {
   if (path.length === 2 && path[0] === 'probes') return knownKeys.probe;
   if (path.length === 2 && path[0] === 'actions') return knownKeys.action;
   if (path.length === 3 && path[0] === 'load') return knownKeys.request;
+  if (path.join('.') === 'run.ready') return knownKeys.ready;
   if (path.join('.') === 'cluster.auth') return knownKeys.auth;
   if (path[0] === 'cluster' && path[1] === 'faults') return commandKeysAt(path.slice(2));
   if (typeof last === 'number') return knownKeys.step;
@@ -127,7 +132,7 @@ function exploreOf({
   notData = [],
   hold,
 }: NonNullable<RawScenario['explore']>): Scenario['explore'] {
-  return { only, except, notData, holdMs: hold === undefined ? null : timeMs(hold) };
+  return { only, except, notData, holdMs: hold === undefined ? null : durationMs(hold) };
 }
 
 function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {
@@ -145,21 +150,32 @@ function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {
     tls: tls ?? false,
     fsync: raw.fsync ?? true,
     auth: auth === true ? { password: passwordDefault } : auth || null,
-    readyWithinMs: timeMs(readyWithin),
+    readyWithinMs: durationMs(readyWithin),
   };
 }
 
 function appOf({ run, probes, steps, expect }: RawScenario): AppPlan | null {
   if (run === undefined) return null;
-  const { command, env = {}, ready, readyWithin } = typeof run === 'string' ? { command: run } : run;
+  const { command, env = {}, ready: rawReady, readyWithin } = typeof run === 'string' ? { command: run } : run;
+  const ready =
+    rawReady === undefined
+      ? null
+      : toReady(typeof rawReady === 'object' || rawReady === 'port' ? rawReady : { http: rawReady });
   const variables = Object.entries(env).map(([name, value]) => [name, String(value)]);
   return {
     command,
     env: Object.fromEntries(variables),
-    hasPort: !hasFixedPort(JSON.stringify([env, ready, probes, steps, expect])),
-    ready: ready ?? null,
-    readyWithinMs: timeMs(readyWithin ?? readyWithinDefault),
+    hasPort: !hasFixedPort(JSON.stringify([env, ready && readyAddress(ready), probes, steps, expect])),
+    ready,
+    readyWithinMs: durationMs(readyWithin ?? readyWithinDefault),
   };
+}
+
+/** Spells out the host and the port that a ready check implies. */
+function readyAddress(ready: ReadySetting): string {
+  if (isEventCheck(ready)) return '';
+  if (ready.type === 'port') return `localhost:${ready.port}`;
+  return ready.type === 'http' ? ready.url.replace(/^\//, 'localhost:$PORT/') : ready.command;
 }
 
 /**

@@ -47,7 +47,11 @@ export function referenceComplaints(scenario: Scenario, scope: Scope): readonly 
     actions.length === 0 ? scope : { ...scope, variables: [...scope.variables, ...Object.keys(actionVariables())] };
   return [
     ...Object.entries(app?.env ?? {}).flatMap(([name, value]) => unknownVariables(value, ['run', 'env', name], scope)),
-    ...unknownVariables(app?.ready ?? '', ['run', 'ready'], scope),
+    ...unknownVariables(
+      app?.ready?.type === 'http' || app?.ready?.type === 'port' ? targetOf(app.ready) : '',
+      ['run', 'ready'],
+      scope,
+    ),
     ...scenario.probes.flatMap((probe) => probeReferences(probe, scope)),
     ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, run)]),
     ...faultComplaints(splitAtInventoryChange(scenario)[0], run),

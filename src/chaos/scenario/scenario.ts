@@ -8,6 +8,7 @@ import type { CallCommand } from '../../faults/calls/call-words.ts';
 import type { WrittenCommands } from '../../faults/remote/read-commands.ts';
 import type { FaultCommand } from '../../faults/table.ts';
 import type { Check, Timing } from '../../supervisor/ready/check.ts';
+import type { ReadySetting } from '../../supervisor/ready/setting.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
 import type { WorkloadPlan } from '../load/workloads/plan.ts';
 
@@ -87,8 +88,8 @@ export interface AppPlan {
   readonly env: Readonly<Record<string, string>>;
   /** Whether it gets a free PORT, if `env` has none. */
   readonly hasPort: boolean;
-  /** The steps begin when this address answers with 200. Null if they do not wait. */
-  readonly ready: string | null;
+  /** The steps begin when this check passes. Null if they do not wait. */
+  readonly ready: ReadySetting | null;
   readonly readyWithinMs: number;
 }
 
@@ -230,8 +231,10 @@ export interface StepExpectations {
   readonly majority: WriteAnswer | null;
   /** The running members that are cut off from a majority. */
   readonly minority: WriteAnswer | null;
-  readonly checks: readonly Check<string>[];
+  readonly checks: readonly ExpectedCheck[];
 }
+
+export type ExpectedCheck = Check<string> & Partial<Timing>;
 
 export const nothingExpected: StepExpectations = { majority: null, minority: null, checks: [] };
 

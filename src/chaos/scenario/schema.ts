@@ -4,29 +4,32 @@ import * as z from 'zod';
 import { releaseNames } from '../../etcd/releases.ts';
 import { commandsSchema } from '../../faults/remote/read-commands.ts';
 import { isPattern } from '../../supervisor/config/clusters.ts';
+import { duration, durationMaxMs, durationMs } from '../../supervisor/config/value-schemas.ts';
 import { membersMax } from '../../supervisor/formation.ts';
 import {
   checkKeys,
+  commandError,
   commandSchema,
   refineCheck,
   statusSchema,
   timingKeys,
   urlSchema,
 } from '../../supervisor/ready/check-schema.ts';
+import { readyCheckSchema } from '../../supervisor/ready/setting-schema.ts';
 import { actionSchema } from './action-schema.ts';
 import { guaranteeKeys, loadSchema, requestSchema } from './load-schema.ts';
 import { addressees, milestones } from './scenario.ts';
-import { commandError, text, time, timeMaxMs, timeMs, timePattern, whole, words } from './value-schemas.ts';
+import { durationPattern, text, timingMinMs, whole, words } from './value-schemas.ts';
 
 const repeatMax = 10_000;
 
-const spanError = 'expected a time such as 3s, or a range such as 1s..5s';
+const spanError = 'expected a duration such as 3s, or a range such as 1s..5s';
 /** Matches a time, or two with dots between them. */
-const spanPattern = new RegExp(`^${timePattern}(?:\\.\\.${timePattern})?$`);
+const spanPattern = new RegExp(`^${durationPattern}(?:\\.\\.${durationPattern})?$`);
 
 function isSpan(text: string): boolean {
   const [from = '', to = from] = text.split('..');
-  return timeMs(from) <= timeMs(to) && timeMs(to) <= timeMaxMs;
+  return durationMs(from) <= durationMs(to) && durationMs(to) <= durationMaxMs;
 }
 
 function span(description: string) {
@@ -41,7 +44,7 @@ function limit(description: string) {
   const error = 'expected a limit such as < 3s';
   return z
     .string({ error })
-    .regex(new RegExp(`^(?:<=?\\s*)?${timePattern}$`), { error })
+    .regex(new RegExp(`^(?:<=?\\s*)?${durationPattern}$`), { error })
     .describe(description);
 }
 
@@ -51,7 +54,8 @@ const answerError = 'expected accepts or refuses';
 const answer = z.enum(['accepts', 'refuses'], { error: answerError });
 const httpError = 'expected a URL, or URLs with their statuses, as in { http://localhost:3000/health: 200 }';
 
-const check = checkKeys(String.raw`PORT|CLUSTERCTL_PORT_\w+`);
+const portVariables = String.raw`PORT|CLUSTERCTL_PORT_\w+`;
+const check = checkKeys(portVariables);
 const commands = z.union([commandSchema, z.array(commandSchema)], { error: commandError }).optional();
 
 const stepExpectations = {
@@ -66,7 +70,17 @@ const stepExpectations = {
     .describe('A URL that must respond, or URLs with their statuses. $PORT and $CLUSTERCTL_… are replaced'),
   exec: commands.describe('Commands that must exit with 0'),
   command: commands.describe('The same as exec'),
+  ...timingKeys('50ms, or 500ms for a command', '2s, or the remaining time for a command'),
 };
+
+function refineExpect(raw: Parameters<typeof refineCheck>[0], context: z.RefinementCtx): void {
+  refineCheck(raw, context);
+  const hasCheck = (raw.http ?? raw.port ?? raw.tcp ?? raw.exec ?? raw.command) !== undefined;
+  const message = hasCheck ? `expected at least ${timingMinMs}ms` : 'this requires http, port or exec';
+  for (const key of ['interval', 'every', 'timeout'] as const)
+    if (typeof raw[key] === 'string' && (!hasCheck || durationMs(raw[key]) < timingMinMs))
+      context.addIssue({ code: 'custom', path: [key], message });
+}
 
 const promise = (description: string) => z.boolean({ error: flagError }).optional().describe(description);
 const lostWritesError = 'expected 0, or false to skip this check';
@@ -106,11 +120,11 @@ const stepKeys = {
     'expected a fault, as in kill leader',
   ).optional(),
   for: span('With fault: its duration, or a range such as 1s..5s. The next steps run meanwhile').optional(),
-  idle: time('With fault: probes pause until this long after it, and their next attempt is not excused').optional(),
+  idle: duration('With fault: probes pause until this long after it, and their next attempt is not excused').optional(),
   wait: z
-    .string({ error: `expected ${milestones.join(', ')}, or a time such as 2s` })
+    .string({ error: `expected ${milestones.join(', ')}, or a duration such as 2s` })
     .refine((text) => milestones.some((milestone) => milestone === text) || (spanPattern.test(text) && isSpan(text)), {
-      error: `expected ${milestones.join(', ')}, or a time such as 2s`,
+      error: `expected ${milestones.join(', ')}, or a duration such as 2s`,
     })
     .optional()
     .describe(`Waits for a duration, a range such as 1s..5s, or a state: ${milestones.join(', ')}`),
@@ -124,18 +138,18 @@ const stepKeys = {
     .union([text(underError), z.array(text(underError)).min(1, { error: underError })], { error: underError })
     .optional()
     .describe('With action: faults at its calls. Afterwards expect must hold, and the action must work again'),
-  within: time(
+  within: duration(
     'The timeout of a wait (default 10s, or 1m for recovered), or of run or etcdctl (default 1m)',
   ).optional(),
   on: z
     .enum(addressees, { error: 'expected majority, minority or leader' })
     .optional()
     .describe('With run or etcdctl: the members whose endpoints it gets (default: all)'),
-  at: time('When the step begins, counted from the beginning of its list').optional(),
+  at: duration('When the step begins, counted from the beginning of its list').optional(),
   repeat: whole(1, repeatMax).optional().describe('With do: the number of repetitions (default 1)'),
   expect: z
     .strictObject(stepExpectations, { error: expectError })
-    .superRefine(refineCheck)
+    .superRefine(refineExpect)
     .optional()
     .describe('What must hold while the fault lasts, or after any other step'),
 };
@@ -250,10 +264,13 @@ const clusterSchema = z.strictObject(
       .describe(
         'With endpoints: the commands that carry out faults, or kubectl, compose, or a file with such commands',
       ),
-    readyWithin: time('How long members and processes may take to be ready (default 1m)').optional(),
+    readyWithin: duration('How long members and processes may take to be ready (default 1m)').optional(),
   },
   { error: 'expected a cluster, as in { members: 3 }' },
 );
+
+const readyError = 'expected a URL such as http://localhost:$PORT/health, port, or a check such as { log: listening }';
+const appReadySchema = readyCheckSchema(portVariables);
 
 const appSchema = z.union(
   [
@@ -265,11 +282,12 @@ const appSchema = z.union(
         .optional()
         .describe('Variables for the application. $PORT and $CLUSTERCTL_… are replaced'),
       ready: z
-        .string()
-        .regex(/^https?:\/\/[^/\s]+\S*$/, { error: 'expected an address such as http://localhost:3000/health' })
+        .union([z.string().regex(/^(?:port|(?:https?:\/\/[^/\s]|\/)\S*)$/, { error: readyError }), appReadySchema], {
+          error: readyError,
+        })
         .optional()
-        .describe('The steps begin when this address answers with 200. $PORT and $CLUSTERCTL_… are replaced'),
-      readyWithin: time('The timeout for ready, after which the run is inconclusive (default 1m)').optional(),
+        .describe('The steps begin when this URL responds with 200, or this check passes; port alone means its PORT'),
+      readyWithin: duration('The timeout for ready, after which the run is inconclusive (default 1m)').optional(),
     }),
   ],
   { error: 'expected a command, or { command: …, ready: http://localhost:3000/health }' },
@@ -305,7 +323,7 @@ const probeSchema = z
         .describe('The minimum percentage of time with good responses, as in 99%'),
       latency: z
         .string({ error: latencyError })
-        .regex(new RegExp(`^(?:p[1-9]\\d(?:\\.\\d+)?\\s+)?(?:<=?\\s*)?${timePattern}$`), { error: latencyError })
+        .regex(new RegExp(`^(?:p[1-9]\\d(?:\\.\\d+)?\\s+)?(?:<=?\\s*)?${durationPattern}$`), { error: latencyError })
         .describe('How long a good answer, or an error under a cut, may take, as in < 200ms or p99 < 200ms'),
     },
     { error: 'expected a probe, as in { http: http://localhost:$PORT/health, outage: < 3s }' },
@@ -329,9 +347,9 @@ const exploreSchema = z
       notData: z
         .array(text(notDataError), { error: notDataError })
         .describe('Paths, services and addresses that trials may use at the same time'),
-      hold: time('How long each fault lasts (default: longer than all limits, and at least 6s)').refine(
-        (value) => timeMs(value) >= 100 && timeMs(value) <= 3_600_000,
-        { error: 'expected a time from 100ms to 1h' },
+      hold: duration('How long each fault lasts (default: longer than all limits, and at least 6s)').refine(
+        (value) => durationMs(value) >= 100 && durationMs(value) <= 3_600_000,
+        { error: 'expected a duration from 100ms to 1h' },
       ),
     },
     { error: 'expected search options, as in { except: [restore] }' },
@@ -347,6 +365,10 @@ export const scenarioSchema = z
       ).optional(),
       seed: whole(0, Number.MAX_SAFE_INTEGER).optional().describe('The seed for all random choices; --seed wins'),
       cwd: words('The folder of commands and paths (default: that of this file)', 'expected a folder').optional(),
+      passwordsFrom: words(
+        'The scenario that has the values which are masked with *** here, relative to this file',
+        'expected the path of a scenario',
+      ).optional(),
       fair: z
         .boolean({ error: flagError })
         .optional()
@@ -379,12 +401,12 @@ export const scenarioSchema = z
         .min(1, { error: stepsError })
         .optional()
         .describe('The steps, in order. Without steps, the file is for chaos explore'),
-      settle: time(
+      settle: duration(
         'How long the application is watched after the last fault is over (default 5s, more after a long partition)',
       ).optional(),
       expect: z
         .strictObject(finalExpectations, { error: expectError })
-        .superRefine(refineCheck)
+        .superRefine(refineExpect)
         .optional()
         .describe('What must hold in the end. All promises of etcd are checked anyway'),
     },
@@ -404,6 +426,7 @@ export const knownKeys = {
   auth: ['password'],
   request: Object.keys(requestSchema.shape),
   run: ['command', 'env', 'ready', 'readyWithin'],
+  ready: Object.keys(appReadySchema.shape),
   action: Object.keys(actionSchema.shape),
   probe: Object.keys(probeSchema.shape),
   step: Object.keys(stepSchema.shape),

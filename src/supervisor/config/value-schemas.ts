@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { parseDuration } from '../../base/duration.ts';
 
-const durationMaxMs = 24 * 60 * 60 * 1000;
+export const durationMaxMs = 24 * 60 * 60 * 1000;
 
 export function duration(description: string) {
   const error = 'expected a duration such as 150ms, 2s or 1m, at most 24h';

@@ -14,7 +14,7 @@ export const urlError = 'expected an address such as http://127.0.0.1:$PORT/heal
 const statusError = 'expected an HTTP status such as 200';
 const containsError = 'expected a string that the body must contain';
 const jsonError = 'expected paths with plain values, as in { status: ok, db.connected: true }';
-const commandError = 'expected a command, as for the shell';
+export const commandError = 'expected a shell command';
 
 export const urlSchema = z
   .string({ error: urlError })
@@ -90,7 +90,11 @@ export function toChecks(raw: RawCheck): readonly Check<string>[] {
   return checks;
 }
 
-export function toTiming({ every, interval = every, timeout }: RawCheck): Partial<Timing> {
+export function toTiming({
+  every,
+  interval = every,
+  timeout,
+}: Pick<RawCheck, 'every' | 'interval' | 'timeout'>): Partial<Timing> {
   return {
     ...(interval !== undefined && { intervalMs: durationMs(interval) }),
     ...(timeout !== undefined && { timeoutMs: durationMs(timeout) }),

@@ -46,6 +46,6 @@ export function resolveReady(
   return ok({ ...defaultTiming, ...setting, url: target, ...other });
 }
 
-export function isPortVariable(name: string): boolean {
+function isPortVariable(name: string): boolean {
   return name === 'PORT' || name.startsWith('PORT_');
 }

@@ -7,14 +7,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { pause } from '../../../src/base/pause.ts';
 import { clockMs } from '../../../src/chaos/recording/recorder.ts';
 import { checkAnswers } from '../../../src/chaos/runner/answers.ts';
 import { Program } from '../../../src/chaos/runner/program.ts';
 import { Stalls } from '../../../src/chaos/runner/stalls.ts';
 import type { StepExpectations } from '../../../src/chaos/scenario/scenario.ts';
-import { statusCode } from '../../../src/etcd/grpc/status.ts';
+import { rpcErrors, statusCode } from '../../../src/etcd/grpc/status.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import type { FaultFacts } from '../../../src/supervisor/observe/model.ts';
 import { cutLinks } from '../../support/fault-links.ts';
@@ -200,4 +200,37 @@ it('gives up an address that does not answer, even if garbage is collected meanw
     server.closeAllConnections();
     server.close();
   }
+});
+
+describe('a member that requires a login', () => {
+  async function check(majority: 'accepts' | 'refuses', login: 'slow' | 'hangs' | 'rejected', withinMs = 20_000) {
+    vi.stubEnv('ETCDCTL_USER', 'root:secret');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const { userEmpty, authFailed } = rpcErrors;
+    const server = await grpcServer(async (stream, path, { token }) => {
+      if (path === '/etcdserverpb.KV/Put')
+        return token === undefined ? fail(stream, userEmpty.code, userEmpty.message) : answerWith(stream, path, {});
+      if (login === 'rejected') return fail(stream, authFailed.code, authFailed.message);
+      await pause(1_600, never);
+      if (login === 'slow' && !stream.destroyed) answerWith(stream, '/etcdserverpb.Auth/Authenticate', { token: 't' });
+    });
+    onTestFinished(() => server.close());
+    const [report] = await checkAnswers({ ...nothing, majority }, stageWith(server.url), clockMs() + withinMs);
+    return report?.outcome;
+  }
+
+  it('accepts writes even if every login is slow', { timeout: 30_000 }, async () => {
+    expect(await Promise.all([check('accepts', 'slow'), check('refuses', 'slow')])).toEqual(['passed', 'failed']);
+  });
+
+  it.each(['hangs', 'rejected'] as const)('has not refused a write if the login fails: %s', async (login) => {
+    expect(await check('refuses', login, 1_600)).toBe('inconclusive');
+  });
+});
+
+it('repeats an expectation after its own timeout and interval', async () => {
+  const command = 'test -e tried || { touch tried; exec sleep 600; }';
+  const checks = [{ type: 'exec', command, timeoutMs: 300, intervalMs: 10 }] as const;
+  const [report] = await checkAnswers({ ...nothing, checks }, stageWith(''), clockMs() + 10_000);
+  expect(report).toMatchObject({ outcome: 'passed', detail: expect.stringContaining('not done within 300') });
 });

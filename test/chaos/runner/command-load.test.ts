@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { shellWord } from '../../../src/base/shell-word.ts';
-import { until } from '../../support/until.ts';
 import { commandLoad } from '../../../src/chaos/runner/loads/command-load.ts';
 import { Program } from '../../../src/chaos/runner/program.ts';
 import type { StepContext } from '../../../src/chaos/runner/step-context.ts';
+import { until } from '../../support/until.ts';
 
 let folder = '';
 beforeEach(() => {

@@ -131,7 +131,7 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
     ],
     [
       'steps: [{ wait: new-leadr }]',
-      /^a\.yaml:1:17: wait: expected leader, new-leader, caught-up, healed, recovered, or a time/,
+      /^a\.yaml:1:17: wait: expected leader, new-leader, caught-up, healed, recovered, or a duration/,
     ],
     ['steps: [{ wait: 5s..1s }]', /^a\.yaml:1:17: wait: expected leader/],
     ['steps: [{ fault: kill leader, fro: 3s }]', /^a\.yaml:1:31: unknown key fro \(known are fault, for, /],
@@ -197,4 +197,34 @@ describe('examples/chaos', () => {
 it('does not let wait: healed time out while a fault with for still lasts, unless within says so', () => {
   const scenario = parseScenario('a.yaml', 'steps: [{ wait: healed }, { wait: healed, within: 10s }]');
   expect(scenario.ok && scenario.value.steps.map(({ action }) => 'afterFaults' in action)).toEqual([true, false]);
+});
+
+describe('the keys of a check', () => {
+  it.each([
+    ['http://localhost:3000/', { type: 'http', status: 200 }, false],
+    ['/health', { type: 'http', url: '/health' }, true],
+    ['port', { type: 'port', port: '$PORT' }, true],
+    ['{ tcp: 3000, every: 1s }', { type: 'port', port: '3000', intervalMs: 1_000 }, false],
+    ['{ http: /, contains: 1.10 }', { contains: '1.10' }, true],
+    ['{ log: listening }', { type: 'log', pattern: 'listening' }, true],
+  ])('apply to run.ready: %s', (text, ready, hasPort) => {
+    expect(parsed(`run: { command: a, ready: ${text} }`).app).toMatchObject({ ready, hasPort });
+  });
+
+  it('apply to each check of expect', () => {
+    const timing = { intervalMs: 1_000, timeoutMs: 5_000 };
+    expect(parsed('run: a\nexpect: { http: /, exec: b, interval: 1s, timeout: 5s }').expect.checks).toMatchObject([
+      timing,
+      timing,
+    ]);
+  });
+
+  it.each([
+    ['run: a\nexpect: { majority: accepts, timeout: 1s }', 'expect.timeout: this requires http, port or exec'],
+    ['run: a\nexpect: { exec: b, interval: 0s }', 'expect.interval: expected at least 10ms'],
+    ['run: { command: a, ready: { port: 1, intervall: 1s } }', 'unknown key intervall'],
+    ['run: { command: a, ready: finished }', 'run.ready: expected a URL'],
+  ])('are validated in %s', (text, message) => {
+    expect(problems(text).join()).toContain(message);
+  });
 });

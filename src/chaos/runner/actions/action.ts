@@ -11,7 +11,7 @@ import { type AttemptResult, type Check, defaultTiming } from '../../../supervis
 import { betweenGroups, type Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../evidence/result.ts';
 import { clockMs } from '../../recording/recorder.ts';
-import { type ActionPlan, actionVariables, nothingExpected } from '../../scenario/scenario.ts';
+import { type ActionPlan, actionVariables, type ExpectedCheck, nothingExpected } from '../../scenario/scenario.ts';
 import { checkAnswers } from '../answers.ts';
 import type { StepContext } from '../step-context.ts';
 import { timedAttempt } from '../timed-attempt.ts';
@@ -35,11 +35,11 @@ export class ScenarioAction {
   succeededMs = Number.NEGATIVE_INFINITY;
   /** The outcomes of the runs that a fault has overlapped, by id. */
   readonly #faulted = new Map<number, 'succeeded' | 'failed'>();
-  readonly #expect: readonly Check<string>[];
+  readonly #expect: readonly ExpectedCheck[];
   /** Ids have nine digits: they fit an INTEGER column, and do not change the size of a request. */
   #lastId = randomInt(100_000_000, 900_000_000);
 
-  constructor(plan: ActionPlan, expect: readonly Check<string>[], context: StepContext) {
+  constructor(plan: ActionPlan, expect: readonly ExpectedCheck[], context: StepContext) {
     this.plan = plan;
     this.#expect = expect;
     this.context = context;
