@@ -21,7 +21,9 @@ export function contradictionIn(
 
 /** Returns what had begun at a time. Whatever had not returned by then may not have happened. */
 function begunBefore(operations: readonly OperationOnKey[], at: number): readonly OperationOnKey[] {
-  return operations.filter(({ callAt }) => callAt < at).flatMap((one) => (one.returnAt <= at ? [one] : relaxed(one)));
+  return operations
+    .filter(({ callAt }) => callAt < at)
+    .flatMap((operation) => (operation.returnAt <= at ? [operation] : relaxed(operation)));
 }
 
 /** Returns a write as one that may not have happened, and nothing for a read. This never rules out an order that was possible. */
@@ -38,7 +40,9 @@ function explain(all: readonly OperationOnKey[], start: number): readonly number
   let stepsLeft = minimizingStepsMax;
   const withOnly = (kept: readonly OperationOnKey[]) => {
     const certain = new Set(kept);
-    return operations.flatMap((one) => (certain.has(one) || one.returnAt === never ? [one] : relaxed(one)));
+    return operations.flatMap((operation) =>
+      certain.has(operation) || operation.returnAt === never ? [operation] : relaxed(operation),
+    );
   };
   const isImpossible = (kept: readonly OperationOnKey[]) => {
     const result = searchOrder(withOnly(kept), start, new HashedSituations(), stepsLeft);

@@ -92,7 +92,7 @@ export class Fields {
   /** One of these words. If there is something else, the first one is returned. */
   word<const Word extends string>(name: string, words: readonly [Word, ...Word[]]): Word {
     const value = this.raw(name);
-    const word = words.find((one) => one === value);
+    const word = words.find((candidate) => candidate === value);
     if (word !== undefined) return word;
     this.#expected(name, listed(words, 'or'), value);
     return words[0];
@@ -115,7 +115,7 @@ export class Fields {
   /** A list of texts. Empty if the field is missing. */
   texts(name: string): readonly string[] {
     const value = this.raw(name) ?? [];
-    if (Array.isArray(value) && value.every((one) => typeof one === 'string')) return value;
+    if (Array.isArray(value) && value.every((item) => typeof item === 'string')) return value;
     this.#expected(name, 'a list of strings', value);
     return [];
   }
@@ -135,7 +135,7 @@ export class Fields {
   close(): void {
     for (const name in this.#object) {
       if (this.#known.includes(name)) continue;
-      const others = [...new Set(this.#known)].filter((one) => this.#object[one] === undefined);
+      const others = [...new Set(this.#known)].filter((field) => this.#object[field] === undefined);
       this.wrong(name, `unknown field${others.length === 0 ? '' : ` (other valid fields: ${others.join(', ')})`}`);
     }
   }

@@ -35,8 +35,8 @@ type ExpectContext = Pick<
 >;
 
 /**
- * Resolves to the result of each expectation. All must be met by `endMs`, when a fault may be over. A command that began before may take
- * until `commandEndMs`.
+ * Resolves to the result of each expectation. All must be met by `endMs`, when a fault may be over. A command that
+ * began before may take until `commandEndMs`.
  */
 export async function checkAnswers(
   { majority, minority, checks }: StepExpectations,
@@ -66,7 +66,14 @@ async function checkSide(
   enough = names.length,
 ): Promise<CheckReport> {
   const title = { kind: side, subject: expected };
-  if (names.length === 0) return { ...inconclusive(side, `no running member is in the ${side}`), ...title };
+  if (names.length === 0)
+    return {
+      ...inconclusive(
+        side,
+        `no running member is in the ${side}: ${side === 'minority' ? 'inject a partition' : 'restart a member'} first`,
+      ),
+      ...title,
+    };
   const { members, prefix, interrupted } = context;
   invariant(prefix !== null, 'writes to a cluster that runs elsewhere have a prefix');
   const done = new AbortController();
@@ -124,7 +131,9 @@ class Failures {
     this.#lastMs = clockMs();
   }
 
-  /** Returns the result of the attempts. Without a problem, it has the detail `met`, and the time of the good attempt. */
+  /**
+   * Returns the result of the attempts. Without a problem, it has the detail `met`, and the time of the good attempt.
+   */
   resultOf(
     title: Pick<CheckReport, 'kind' | 'subject'>,
     problem: Problem,
@@ -185,9 +194,9 @@ interface Attempts {
 }
 
 /**
- * Asks until the expectation is met. Resolves to null, or to the last failure when the time is up.
- * An answer after `lastMs` does not count, because the end of a fault lets through what the fault has held up. A last try that was cut short
- * says less than the answer before it, which then stays.
+ * Asks until the expectation is met. Resolves to null, or to the last failure when the time is up. An answer after
+ * `lastMs` does not count, because the end of a fault lets through what the fault has held up. A last try that was cut
+ * short says less than the answer before it, which then stays.
  */
 async function untilMet(
   ask: (leftMs: number) => Promise<Problem>,
@@ -210,7 +219,9 @@ async function untilMet(
 async function checkRefusal(name: string, writes: MemberWrites, { endMs }: Attempts): Promise<Problem> {
   const refuses = await writes.refuses(endMs - marginMs);
   if (!refuses.ok) return { outcome: 'inconclusive', text: refuses.error };
-  return refuses.value ? null : { outcome: 'failed', text: `${name} has acknowledged a write` };
+  return refuses.value
+    ? null
+    : { outcome: 'failed', text: `${name} has acknowledged a write that it should have refused` };
 }
 
 async function untilPassed(

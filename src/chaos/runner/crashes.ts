@@ -70,7 +70,10 @@ export class Crashes {
     return this.#fatal.signal;
   }
 
-  /** Called before the first step. Until then, a process without a ready check may turn out to be a task by exiting with 0. */
+  /**
+   * Called before the first step. Until then, a process without a ready check may turn out to be a task by exiting with
+   * 0.
+   */
   start(): void {
     this.#services = this.#run.supervisor.processes.filter(({ over, spec }) => !over && spec.ready.type !== 'finished');
   }
@@ -101,7 +104,7 @@ export class Crashes {
       if (isPeriodic && all.at(-1)?.exit.code === 0) return [];
       return {
         name,
-        uptimeMs: clockMs() - Math.max(healMs, upSinceMs(process)),
+        uptimeMs: Math.max(0, clockMs() - Math.max(healMs, upSinceMs(process))),
         requiredMs: requiredUptimeMs(lives, faults),
         isLooping: isCrashLoop(lives, healMs, stepsEndMs),
       };

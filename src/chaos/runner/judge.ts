@@ -16,7 +16,7 @@ export function judge(report: CheckReport): CheckResult {
   const coverage = totalCounts(report.coverage);
   const [unmet, ...others] = report.coverage.filter(({ seen, required }) => seen < required);
   if (unmet === undefined) return { ...result, code: null, coverage };
-  const more = others.length === 0 ? '' : ` (the first of ${others.length + 1} gaps)`;
+  const more = others.length === 0 ? '' : ` (the first of ${others.length + 1} unmet requirements)`;
   const detail = `too little evidence: ${shortfallText(unmet)}${more}: ${unmet.advice}`;
   return { ...result, outcome: 'inconclusive', code: 'too-little-evidence', detail, coverage };
 }

@@ -67,11 +67,18 @@ export class LeaderChecks {
   #leaderless({ cluster, limitMs }: LeaderlessLimit, stalls: Stalls): CheckReport {
     const ids = this.#members(cluster).flatMap(({ member }) => member.clusterId ?? []);
     const hasLed = (id: string) => this.#timeline.periods.some((period) => period.cluster === id);
-    if (ids.length === 0 || !ids.every(hasLed)) return inconclusive('leaderless', 'no leader was ever seen');
+    if (ids.length === 0 || !ids.every(hasLed))
+      return inconclusive(
+        'leaderless',
+        'no leader was ever seen: check that the members report their roles in `clusterctl status`',
+      );
     // A restore gives a cluster another id if one of its members has a new address.
     const isOurs = (leader: string) => this.#members(cluster).some(({ name }) => name === leader);
     if (this.#timeline.periods.some((period) => isOurs(period.leader) && !ids.includes(period.cluster)))
-      return inconclusive('leaderless', 'the cluster ID changed, so the time without a leader cannot be measured');
+      return inconclusive(
+        'leaderless',
+        'the cluster ID changed, so the time without a leader cannot be measured: remove expect.leaderless from scenarios with a restore',
+      );
     const longestMs = this.#timeline.longestLeaderlessMs(Date.now(), ids);
     const detail = `at most ${Math.round(longestMs)} ms without a leader`;
     if (longestMs <= limitMs) {

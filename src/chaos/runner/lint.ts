@@ -1,4 +1,7 @@
-/** Finds the mistakes in a scenario that show only beside the run that it would start: files, names, variables and flags. Starts nothing. */
+/**
+ * Finds the mistakes in a scenario that show only beside the run that it would start: files, names, variables and
+ * flags. Starts nothing.
+ */
 
 import { existsSync } from 'node:fs';
 import type { Complaint } from '../../base/files/checked-yaml.ts';
@@ -59,7 +62,7 @@ export async function errorsAndWarnings(
   if (misplaced.length > 0) return scenario.problemsOf(misplaced);
   const folder = folderOf(scenario, file);
   if (scenario.cwd !== '.' && !existsSync(`${folder}/`))
-    return scenario.problemsOf([about(['cwd'], `there is no folder ${folder}`)]);
+    return scenario.problemsOf([about(['cwd'], `folder ${folder} does not exist`)]);
   if (scenario.isFair && options.remote !== null)
     return scenario.problemsOf([
       about(['fair'], 'not supported with endpoints, because calls to a remote cluster cannot be observed: remove it'),
@@ -67,7 +70,7 @@ export async function errorsAndWarnings(
   if (options.procfile === null && options.formation !== null)
     return [ofFlag('-m needs a Procfile: name one with -f or cluster.procfile, or use --members')];
   if (options.procfile !== null && !existsSync(options.procfile))
-    return ofKey('procfile', `there is no ${options.procfile}`);
+    return ofKey('procfile', `file ${options.procfile} does not exist`);
   const output: string[] = [];
   // The state folder of the run will be a new one, so that of the project does not have to be trusted.
   const plan = await planRun(
@@ -127,7 +130,7 @@ function openEtcds(plan: RunPlan): Result<Etcds, string> {
   const { options, environment, planned } = plan;
   const isNeeded = planned.specs.some(({ cluster }) => cluster !== null);
   if (options.etcd === 'system' && isNeeded && findOnPath('etcd', environment['PATH'] ?? '') === null)
-    return err('there is no etcd on the PATH');
+    return err('there is no etcd on the PATH: install it, or use bundled');
   const etcds = Etcds.open(plan, options.etcd !== null);
   return etcds.ok ? etcds : err(etcds.error.replace(/^--etcd: /, ''));
 }

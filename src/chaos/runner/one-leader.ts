@@ -86,7 +86,7 @@ export class OneLeaderTally {
   #doubt(rule: OneLeader, awake: readonly string[]): string | null {
     const unheard = awake.find((name) => !this.#heardMs.has(name) || !this.#heard.has(name));
     if (unheard !== undefined) return `${unheard} has not reported its role, so a second leader cannot be ruled out`;
-    if (!this.#hasLed) return 'no member ever claimed to lead';
+    if (!this.#hasLed) return 'no member ever claimed to lead: check the role query of the cluster in clusterctl.yaml';
     if (rule === 'per-term' && this.#termless !== null)
       return `${this.#termless} claimed to lead without a term: configure term, or use oneLeader: always`;
     return this.#silence;

@@ -41,9 +41,12 @@ import { unbuffering } from './unbuffered.ts';
 
 /** How long the application may take until it answers as expected in the end. */
 const answerMs = 10_000;
-/** How long a command that checks the end may take. It may compare much data, but one that hangs must not hold up a CI system. */
+/**
+ * How long a command that checks the end may take. It may compare much data, but one that hangs must not hold up a CI
+ * system.
+ */
 const commandMs = 10 * 60_000;
-/** A result has so many of the last lines of so many processes. The logs have the rest. */
+/** How many lines of how many processes a result quotes. The logs have the rest. */
 const outputLines = 30;
 const outputsMax = 3;
 
@@ -153,7 +156,9 @@ class ScenarioRun {
     if (!interrupted.aborted) await this.#judgeOutput();
   }
 
-  /** Judges what the processes have written. It stops them first, because they may hold something back until they end. */
+  /**
+   * Judges what the processes have written. It stops them first, because they may hold something back until they end.
+   */
   async #judgeOutput(): Promise<void> {
     const { assertions } = this.#context;
     const stopMs = clockMs();
@@ -183,7 +188,7 @@ class ScenarioRun {
     const { scenario, progress, interrupted } = this.#request;
     await this.#actions.prepare();
     if (!(await this.#start())) return;
-    if (scenario.probes.length > 0) progress.begin('ask the probes for the first time', 0);
+    if (scenario.probes.length > 0) progress.begin('run the probes for the first time', 0);
     await this.#probes.start(this.#request.lingerMs);
     this.#leaders.start();
     this.#crashes.start();
@@ -265,7 +270,10 @@ class ScenarioRun {
     };
   }
 
-  /** Returns the last lines of the processes that a check blames, of the application, and then of others that are no etcds. */
+  /**
+   * Returns the last lines of the processes that a check blames, of the application, and then of others that are not
+   * etcd members.
+   */
   #output(): readonly ProcessOutput[] {
     const { supervisor, application } = this.#run;
     const specs = supervisor.processes.map(({ spec }) => spec);
@@ -319,7 +327,7 @@ class ScenarioRun {
         for (const check of await this.#actions.checkRecovery()) this.#check(check);
     }
     // Probes end before the history is checked, because that keeps this thread busy and would look like an outage.
-    if (scenario.probes.length > 0) progress.begin('ask the probes once more', 0);
+    if (scenario.probes.length > 0) progress.begin('run the probes once more', 0);
     for (const check of await this.#probes.judgeAnswers()) this.#check(check);
     for (const check of this.#leaders.judge(this.#context.stalls)) this.#check(check);
     for (const check of await this.#load.check()) this.#check(check);

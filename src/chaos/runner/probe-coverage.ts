@@ -67,7 +67,7 @@ export class ProbeCoverage {
       fault,
       required: isVisible && !isSampled ? 1 : 0,
       seen: periods.reduce((sum, period) => sum + this.#attemptsIn(period), 0),
-      advice: `shorten \`every\`${check.type === 'exec' ? ' or the command' : ''}, or let the fault last longer`,
+      advice: `shorten \`interval\`${check.type === 'exec' ? ' or the command' : ''}, or let the fault last longer`,
     };
   }
 

@@ -10,8 +10,8 @@ const quietMs = 1_500;
 type ProblemOf = (now: Observation) => string | null;
 
 /**
- * Returns a function that says what has not recovered, or null. Use each for one wait. `goodMs` tells by the name of each probe when it
- * last asked, if that answer was good.
+ * Returns a function that says what has not recovered, or null. Use each for one wait. `goodMs` tells by the name of
+ * each probe when it last asked, if that answer was good.
  */
 export function recoveredCheck(run: Run, caughtUp: ProblemOf, goodMs: ReadonlyMap<string, number | null>): ProblemOf {
   let wholeMs: number | null = null;
@@ -24,7 +24,7 @@ export function recoveredCheck(run: Run, caughtUp: ProblemOf, goodMs: ReadonlyMa
     const dueMs = wholeMs + quietMs;
     const [name] = [...goodMs].find(([, atMs]) => atMs === null || atMs < dueMs) ?? [];
     if (name !== undefined) return `the probe ${name} has no good answer yet`;
-    return clockMs() < dueMs ? 'the processes have only just come back' : null;
+    return clockMs() < dueMs ? 'the processes became ready too recently: raise within' : null;
   };
 }
 

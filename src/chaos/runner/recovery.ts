@@ -56,7 +56,8 @@ async function watchRecovery(request: ScenarioRequest, context: StepContext, wat
   const restarted = await untilStable(request, context, watchers);
   const looping = restarted.find(({ isLooping }) => isLooping);
   // The check of that process says whether this is a failure.
-  if (looping !== undefined) return inconclusive('recovery', `${looping.name} does not stay up`);
+  if (looping !== undefined)
+    return inconclusive('recovery', `${looping.name} keeps exiting after its restarts: see its log`);
   const hasWaited = isSettling || restarted.length > 0;
   return hasWaited && !context.interrupted.aborted ? untilRecovered(request, context, crashes) : report;
 }
@@ -134,7 +135,13 @@ async function untilRecovered(
     outcome: 'passed',
     detail: goal,
     coverage: [
-      { what: 'ready processes', phase: 'after', required, seen, advice: 'start what the steps have stopped' },
+      {
+        what: 'ready processes',
+        phase: 'after',
+        required,
+        seen,
+        advice: 'restart the stopped processes in the last step',
+      },
       ...(required > 0 && applicationProcesses(context).length > 0 ? [watched] : []),
     ],
   };

@@ -58,8 +58,14 @@ function remoteOf(plan: RemotePlan, cwd: string, flags: RemoteOptions | undefine
   const fileOf = (name: 'cacert' | 'cert' | 'key') =>
     flags?.[name] ?? (plan[name] === undefined ? null : resolve(cwd, plan[name]));
   return {
-    ...{ isVerified: true, user: null, password: null, ...flags, endpoints },
-    ...{ cacert: fileOf('cacert'), cert: fileOf('cert'), key: fileOf('key') },
+    isVerified: true,
+    user: null,
+    password: null,
+    ...flags,
+    endpoints,
+    cacert: fileOf('cacert'),
+    cert: fileOf('cert'),
+    key: fileOf('key'),
     writePrefix: flags?.writePrefix ?? plan.writePrefix ?? null,
     ...(flags?.faults == null ? { faults: plan.faults ?? null, cwd } : { faults: flags.faults, cwd: flags.cwd }),
   };

@@ -52,7 +52,10 @@ export class Startup {
     }
   }
 
-  /** Starts all processes but the application. Only the etcds and what they wait for start before authentication and the setup. */
+  /**
+   * Starts all processes but the application. Only the etcds and what they wait for start before authentication and the
+   * setup.
+   */
   async #startCluster(): Promise<Result<void, string>> {
     const { scenario, progress } = this.#request;
     const { supervisor, application } = this.#run;
@@ -88,7 +91,10 @@ export class Startup {
     return err(`${reason}${this.#folderHint()}${words === '' ? '' : `: ${words}`}`);
   }
 
-  /** A process that does not find its files may expect to run in the folder of its Procfile, as commands run in that of the scenario. */
+  /**
+   * A process that does not find its files may expect to run in the folder of its Procfile, as commands run in that of
+   * the scenario.
+   */
   #folderHint(): string {
     const { scenario, file, flags } = this.#request;
     const { procfile } = runOptionsOf(scenario, file, flags);
@@ -99,7 +105,10 @@ export class Startup {
       : ` (it runs in ${spec.cwd}, not beside the Procfile; clusterctl.yaml can set its cwd)`;
   }
 
-  /** Waits until the declared clusters have a leader, and one that runs elsewhere is whole. An etcd here has a leader when it is ready. */
+  /**
+   * Waits until the declared clusters have a leader, and one that runs elsewhere is whole. An etcd here has a leader
+   * when it is ready.
+   */
   async #untilLed(): Promise<Result<void, string>> {
     const { observer, remote } = this.#run;
     if (observer.observation().clusters === undefined && remote === null) return ok(undefined);

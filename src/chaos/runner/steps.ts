@@ -68,7 +68,10 @@ export class StepRunner {
   readonly #results: StepResult[] = [];
   /** Resolve when the faults that last longer than their step are healed. */
   readonly #lasting = new Set<Promise<void>>();
-  /** The members that `random` stands for in faults that have not taken effect yet. Parallel faults choose others if they can. */
+  /**
+   * The members that `random` stands for in faults that have not taken effect yet. Parallel faults choose others if
+   * they can.
+   */
   readonly #chosen = new Set<string>();
   #hasStopped = false;
 
@@ -87,7 +90,9 @@ export class StepRunner {
     this.#rechecks = new Rechecks(context);
   }
 
-  /** The results of the steps, in the order in which they began. Faults that are not healed yet have no final result. */
+  /**
+   * The results of the steps, in the order in which they began. Faults that are not healed yet have no final result.
+   */
   get results(): readonly StepResult[] {
     return this.#results;
   }
@@ -118,8 +123,8 @@ export class StepRunner {
   }
 
   /**
-   * Lets the faults last for the time that they were given, and heals all that are left then. Returns early if `stopped` aborts, because
-   * the run heals everything as it closes.
+   * Lets the faults last for the time that they were given, and heals all that are left then. Returns early if
+   * `stopped` aborts, because the run heals everything as it closes.
    */
   async heal(stopped: AbortSignal): Promise<Result<void, string>> {
     const { run, interrupted } = this.#context;
@@ -249,7 +254,8 @@ export class StepRunner {
       const problemOf = (now: Observation) =>
         leaderProblem(withClusters(now, cluster === null ? undefined : [cluster]));
       const led = await this.#context.until(leaderWithinMs, problemOf);
-      if (!led.ok) return { outcome: 'inconclusive', detail: `nobody leads: ${led.error}` };
+      if (!led.ok)
+        return { outcome: 'inconclusive', detail: `this fault requires a leader, but none was elected: ${led.error}` };
     }
     const { run } = this.#context;
     const running = run.everybody
@@ -281,7 +287,10 @@ export class StepRunner {
     return { outcome: 'passed', detail, faults: faults.map(({ id }) => id), ...healsMs };
   }
 
-  /** Resolves to the milliseconds that a fault took to show its effect, or to null if it shows none. Some show only with the next write. */
+  /**
+   * Resolves to the milliseconds that a fault took to show its effect, or to null if it shows none. Some show only with
+   * the next write.
+   */
   async #effectOf({ id, injectedMs, effectiveMs }: FaultFacts): Promise<number | null> {
     if (effectiveMs !== null) return effectiveMs - injectedMs;
     const late = pause(effectWithinMs, this.#context.interrupted).then(() => null);
@@ -349,7 +358,7 @@ export class StepRunner {
     const program = this.#context.start(command, 'commands', env);
     const exit = await program.endedWithin(withinMs, this.#context.interrupted);
     await this.#context.end(program);
-    if (exit === null) return this.#late(startMs, `not done within ${withinMs} ms`);
+    if (exit === null) return this.#late(startMs, `not done within ${withinMs} ms (within sets the timeout)`);
     const output = lastWords(program);
     return { outcome: exit.code === 0 ? 'passed' : 'failed', detail: output === '' ? describeExit(exit) : output };
   }
@@ -365,7 +374,10 @@ function withAnswers(done: Verdict, reports: readonly CheckReport[]): Verdict {
   return { outcome, detail: [done.detail, ...output].filter((text) => text !== '').join('; '), when };
 }
 
-/** Returns a function that says why the cluster has not reached this state, or null once it has. Use each function for one wait. */
+/**
+ * Returns a function that says why the cluster has not reached this state, or null once it has. Use each function for
+ * one wait.
+ */
 export function checkOf(until: Exclude<Milestone, 'recovered'>): (now: Observation) => string | null {
   if (until === 'healed')
     return ({ faults: [fault] }) => (fault === undefined ? null : `a fault is still active: ${fault.text}`);
@@ -379,8 +391,8 @@ export function hasCluster({ processes }: Observation): boolean {
 }
 
 /**
- * Returns which member is not back yet, or null. Without a cluster, all processes count that have not finished. Those that a fault keeps down
- * for good are not waited for.
+ * Returns which member is not running and ready yet, or null. Without a cluster, all processes count that have not
+ * finished. Those that a fault keeps down for good are not waited for.
  */
 function absentProblem(now: Observation): string | null {
   const { processes, faults } = now;
@@ -393,7 +405,7 @@ function absentProblem(now: Observation): string | null {
     ({ name, state, ready }) =>
       !(state === 'running' && ready) && !faults.some(({ targets }) => targets.includes(name)),
   );
-  return away === undefined ? null : `${away.name} is not back yet`;
+  return away === undefined ? null : `${away.name} is not running and ready yet`;
 }
 
 function reached(until: Milestone, now: Observation): string {

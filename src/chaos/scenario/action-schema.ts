@@ -6,7 +6,7 @@ import { requestSchema } from './load-schema.ts';
 
 const httpError = 'expected a method and a URL, as in POST http://localhost:$CLUSTERCTL_PORT_WEB/order';
 const { contains, json } = checkKeys('PORT');
-const positiveTime = (description: string) =>
+const positiveDuration = (description: string) =>
   duration(description).refine((text) => durationMs(text) >= 100, { error: 'expected a duration of at least 100ms' });
 
 export const actionSchema = z
@@ -22,10 +22,12 @@ export const actionSchema = z
       contains,
       json,
       ...commandKeys('A command, such as a test. It reports success by exiting with 0'),
-      timeout: positiveTime('An action that takes longer hangs (default 10s, or 1m for a command)'),
-      settleWithin: positiveTime('How soon after a fault expect must hold, and the action work again (default 10s)'),
+      timeout: positiveDuration('An action that takes longer hangs (default 10s, or 1m for a command)'),
+      settleWithin: positiveDuration(
+        'How soon after a fault expect must hold, and the action work again (default 10s)',
+      ),
     },
-    { error: 'expected an action, as in { http: POST http://localhost:$PORT/order } or { command: ./order.sh }' },
+    { error: 'expected an action, as in { http: POST http://localhost:$PORT/order } or { exec: ./order.sh }' },
   )
   .partial()
   .superRefine((raw, context) => {

@@ -11,11 +11,16 @@ import { sidesOf } from './sides.ts';
  */
 export function addresseesOf(on: Addressee, now: Observation): Result<readonly string[], string> {
   const { majority, minority } = sidesOf(now);
-  if (on === 'minority') return minority.length > 0 ? ok(minority) : err('no running member is in the minority');
+  if (on === 'minority')
+    return minority.length > 0
+      ? ok(minority)
+      : err('no running member is in the minority: inject a partition first, or remove on');
   const led = followedLeaders(now).find(({ name }) => majority.includes(name));
   const leader = now.processes.find(({ name }) => name === led?.name);
   if (leader === undefined)
-    return err(`the largest group of members (${majority.join(', ') || 'none runs'}) has no quorum with a leader`);
+    return err(
+      `the largest group of members (${majority.join(', ') || 'none runs'}) has no quorum with a leader: heal a fault first, or remove on`,
+    );
   if (on === 'leader') return ok([leader.name]);
   const following = now.processes
     .filter(({ member }) => member?.leader === leader.member?.memberId)

@@ -27,7 +27,7 @@ export function* probeComplaints(name: string, raw: RawProbe): Generator<Complai
     yield {
       path: ['probes', name],
       target: 'key',
-      message: `probes.${name}: a probe needs one of http, tcp, command, ready, never`,
+      message: `probes.${name}: a probe needs one of http, port, exec, ready, never`,
     };
     return;
   }

@@ -40,7 +40,7 @@ export function parseSteps(key: 'setup' | 'steps', raw: readonly RawStep[], line
   const steps = new StepParser(lineOf, complaints).list(raw, path);
   if (complaints.length === 0 && countOf(steps) > stepsMax) {
     const message = `more than ${stepsMax} steps with all repetitions`;
-    complaints.push({ path, target: 'value', message, hint: 'repeat less' });
+    complaints.push({ path, target: 'value', message, hint: 'lower repeat' });
   }
   return { steps, complaints };
 }
@@ -86,7 +86,7 @@ class StepParser {
       return this.#complain(
         [...path, another],
         `${verb} and ${another} cannot be combined in one step`,
-        'begin the second one with a dash',
+        'split it into two list items',
       );
     for (const [key, owners] of Object.entries(companions)) {
       const isStray = raw[key as keyof typeof companions] !== undefined && !owners.some((owner) => owner === verb);
@@ -163,7 +163,7 @@ class StepParser {
     const parsed = parseFault(words);
     if (!parsed.ok) return this.#complain(path, parsed.error);
     const { type, forMs } = parsed.value;
-    if (type === 'list') return this.#complain(path, 'fault list cannot be a step');
+    if (type === 'list') return this.#complain(path, 'fault list cannot be a step', 'name a fault, as in kill leader');
     if (time !== undefined && !verbOf(parsed.value).lasts)
       return this.#complain(
         [...path.slice(0, -1), 'for'],

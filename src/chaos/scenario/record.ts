@@ -106,15 +106,15 @@ function stopsIn(events: readonly RunEvent[], members: readonly string[]): reado
     if (event.type !== 'member-exited' || !members.includes(event.name)) return [];
     const { name, atMs } = event;
     const isFault = events.some(
-      (one, place) =>
-        one.type === 'fault-injected' &&
-        causeExits.includes(one.fault.type) &&
-        one.fault.targets.includes(name) &&
-        one.fault.injectedMs <= atMs &&
-        (healedMs(one.fault, events.slice(place)) ?? Number.POSITIVE_INFINITY) >= atMs,
+      (other, place) =>
+        other.type === 'fault-injected' &&
+        causeExits.includes(other.fault.type) &&
+        other.fault.targets.includes(name) &&
+        other.fault.injectedMs <= atMs &&
+        (healedMs(other.fault, events.slice(place)) ?? Number.POSITIVE_INFINITY) >= atMs,
     );
     if (isFault) return [];
-    const back = events.slice(at).find((one) => one.type === 'member-started' && one.name === name);
+    const back = events.slice(at).find((other) => other.type === 'member-started' && other.name === name);
     const command = byRole({ type: 'stop', target: name }, leaderAt(events, atMs, members), members);
     return [{ startMs: atMs, endMs: back?.atMs ?? null, command }];
   });

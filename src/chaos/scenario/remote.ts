@@ -18,7 +18,7 @@ const allowWrites = 'allow that with cluster.writePrefix or --write-prefix';
 export function* remoteComplaints(scenario: Scenario, run: RemoteRun): Generator<Complaint> {
   const { load, setup, steps, expect } = scenario;
   if (load.type === 'plan' && !run.mayWrite) {
-    const message = `the ${load.isDefault ? 'default ' : ''}load would write to a cluster that runs elsewhere`;
+    const message = `the ${load.isDefault ? 'default ' : ''}load would write to a remote cluster`;
     yield {
       path: [load.isDefault ? 'steps' : 'load'],
       target: 'key',
@@ -50,7 +50,7 @@ export function targetsIn({ setup, steps }: Scenario): readonly string[] {
 
 function* writeComplaints(expect: StepExpectations, path: YamlPath, { mayWrite }: RemoteRun): Generator<Complaint> {
   for (const side of ['majority', 'minority'] as const) {
-    const message = `${side}: this would write to a cluster that runs elsewhere`;
+    const message = `${side}: this would write to a remote cluster`;
     if (expect[side] !== null && !mayWrite) yield { path: [...path, side], target: 'key', message, hint: allowWrites };
   }
 }

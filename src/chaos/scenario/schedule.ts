@@ -59,7 +59,11 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
   const { line, atMs, expect, action } = step;
   const planAll = (steps: readonly Step[]) => steps.map((child) => plan(child, random, members, isChoice));
   const planned = (text: string, task: Task, name = text): PlannedStep => ({
-    ...{ text, line, atMs, expect, task },
+    text,
+    line,
+    atMs,
+    expect,
+    task,
     name: isChoice ? 'random steps' : name,
   });
   switch (action.type) {

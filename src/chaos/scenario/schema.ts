@@ -388,12 +388,12 @@ export const scenarioSchema = z
         .describe('The clients that run during the steps, or false for none (default: reads and writes on etcd)'),
       actions: z
         .record(probeName, actionSchema, {
-          error: 'expected actions by name, as in { order: { command: ./order.sh } }',
+          error: 'expected actions by name, as in { order: { exec: ./order.sh } }',
         })
         .optional()
         .describe('Requests or commands that steps can run. chaos explore fails each of their calls in turn'),
       probes: z
-        .record(probeName, probeSchema, { error: 'expected probes by name, as in { audit: { command: ./audit.sh } }' })
+        .record(probeName, probeSchema, { error: 'expected probes by name, as in { audit: { exec: ./audit.sh } }' })
         .optional()
         .describe('Named checks that are repeated from when all processes are ready until the end'),
       steps: z

@@ -22,8 +22,8 @@ export function sidesOf({ processes, faults }: Pick<Observation, 'processes' | '
   for (const first of running) {
     if (!left.delete(first)) continue;
     const group = [first];
-    for (const one of group) {
-      for (const other of [...left].filter((name) => isWhole(one, name))) {
+    for (const member of group) {
+      for (const other of [...left].filter((name) => isWhole(member, name))) {
         left.delete(other);
         group.push(other);
       }
@@ -31,7 +31,7 @@ export function sidesOf({ processes, faults }: Pick<Observation, 'processes' | '
     groups.push(group);
   }
   const majority = groups.sort((a, b) => b.length - a.length)[0] ?? [];
-  const isMesh = majority.every((one) => majority.every((other) => isWhole(one, other)));
+  const isMesh = majority.every((member) => majority.every((other) => isWhole(member, other)));
   return {
     majority,
     minority: running.filter((name) => !majority.includes(name)),

@@ -21,9 +21,9 @@ export const steadyMs = 500;
 export function readinessOf(processes: readonly Candidate[]): RunReadiness {
   const all = processes.map(readinessOfOne);
   // A process that was never started has failed because of another one, which says more.
-  const failed = all.filter((one) => one.type === 'failed');
+  const failed = all.filter((readiness) => readiness.type === 'failed');
   const first = failed.find(({ name }) => processes.some(({ status }) => status.name === name && status.exit !== null));
-  return first ?? failed[0] ?? all.find((one) => one.type === 'coming') ?? { type: 'ready' };
+  return first ?? failed[0] ?? all.find((readiness) => readiness.type === 'coming') ?? { type: 'ready' };
 }
 
 function readinessOfOne({ status: { name, state, ready, exit, uptimeMs }, check }: Candidate): RunReadiness {

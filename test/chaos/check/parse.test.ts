@@ -20,7 +20,7 @@ describe('a history', () => {
     ['[]', 'h:2: expected a JSON object'],
     [
       '{"type":"putt"}',
-      'h:2: type: there is no "putt" (there are put, get, delete, txn, grant, keepAlive, revoke, lock, unlock, watch, events, progress, waited, canceled, compact, hash, leader, restore)',
+      'h:2: type: unknown type "putt" (expected one of put, get, delete, txn, grant, keepAlive, revoke, lock, unlock, watch, events, progress, waited, canceled, compact, hash, leader, restore)',
     ],
     [
       `{"type":"put",${done},"key":"x","value":"1","modrevision":3}`,
@@ -44,7 +44,10 @@ describe('a history', () => {
     ],
     [`{"type":"grant",${done},"lease":7587866666,"ttl":5}`, 'h:2: lease: expected text, not 7587866666'],
     ['{"type":"progress","watch":"w","at":1,"revision":2}', 'h:2: watch: no earlier line declares the watch "w"'],
-    ['{"version":1,"start":"unknown"}', 'h:2: version: this header differs from the first header of the history'],
+    [
+      '{"version":1,"start":"unknown"}',
+      'h:2: version: this header differs from the first header of the history: check each history separately',
+    ],
   ])('%s: %s', (line, problem) => expect(problemsOf([line])).toEqual([problem]));
 
   it.each([

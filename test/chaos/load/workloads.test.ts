@@ -83,8 +83,8 @@ describe.concurrent('a workload', { timeout: 60_000 }, () => {
       'include the key in the operation, or set keys: 1',
       (request, ...rest) => oneKey({ ...request, key: '' }, ...rest),
     ],
-    ['the key has another value', except(({ op }) => op === 'cas' && '{"value":true}\n')],
-    ['the key has that value', except(({ op }) => op === 'cas' && '{"value":false}\n')],
+    ['a wrong expected value must fail', except(({ op }) => op === 'cas' && '{"value":true}\n')],
+    ['the current value must succeed', except(({ op }) => op === 'cas' && '{"value":false}\n')],
     ['set operations: [read, write]', except(({ op }) => op === 'cas' && '{"error":""}\n')],
   ])('names the mistake of a client: %s', async ([text, program]) => {
     await expect(perform(program)).rejects.toThrow(text);

@@ -100,7 +100,9 @@ describe('what is expected during a fault', () => {
       { ...stageWith(''), poll },
       clockMs() + faultMs,
     );
-    expect(results).toMatchObject([{ outcome: 'inconclusive', detail: 'no running member is in the minority' }]);
+    expect(results).toMatchObject([
+      { outcome: 'inconclusive', detail: 'no running member is in the minority: inject a partition first' },
+    ]);
   });
 
   it('is not met by an answer of the application that comes after the heal', async () => {

@@ -28,7 +28,7 @@ async function lint(text: string, flags: Partial<ClusterFlags> = {}): Promise<re
 }
 
 it.each([
-  [`cluster: { procfile: Procfle }\n${wait}`, 'a.yaml:1:22: cluster.procfile: there is no Procfle'],
+  [`cluster: { procfile: Procfle }\n${wait}`, 'a.yaml:1:22: cluster.procfile: file Procfle does not exist'],
   [`cluster: { etcd: /no/etcd }\n${wait}`, 'a.yaml:1:18: cluster.etcd: there is no /no/etcd'],
   [`cluster: { flags: { snapshot-cuont: 1 } }\n${wait}`, 'a.yaml:1:21: cluster.flags: etcd has no flag snapshot-cuont'],
   [`cluster: { flags: { snapshot-count: many } }\n${wait}`, 'a.yaml:1:37: cluster.flags: invalid value "many"'],
@@ -76,7 +76,9 @@ it('judges by the flags of the command line', async () => {
   const steps = 'steps: [{ fault: kill etcd5 }, { fault: kill web.2 }]';
   expect(await lint(steps, { members: 5, procfile: join(folder, 'Procfile'), formation: twoOfEach })).toEqual([]);
   expect(await lint(wait, { formation: twoOfEach })).toEqual([expect.stringContaining('-m needs a Procfile')]);
-  expect(await lint(wait, { procfile: '/no/Procfile' })).toEqual(['a.yaml: --procfile: there is no /no/Procfile']);
+  expect(await lint(wait, { procfile: '/no/Procfile' })).toEqual([
+    'a.yaml: --procfile: file /no/Procfile does not exist',
+  ]);
 });
 
 it('leaves the flags of another etcd to that etcd', async () => {
@@ -87,7 +89,7 @@ const elsewhere = (settings: string) => `cluster: { endpoints: [http://127.0.0.1
 const watched = `${elsewhere(', faults: kubectl')}\nload: false`;
 
 it.each([
-  [`${elsewhere('')}\n${wait}`, '2:1: the default load would write to a cluster that runs elsewhere'],
+  [`${elsewhere('')}\n${wait}`, '2:1: the default load would write to a remote cluster'],
   [`${watched}\nsteps: [{ wait: 1s, expect: { majority: accepts } }]`, '3:31: majority: this would write'],
   [`${elsewhere(', writePrefix: a')}\nload: { puts: 1, compactions: 1 }\n${wait}`, '2:18: load.compactions'],
   [`${watched}\nsteps: [{ random: [{ fault: pause leader }] }]`, '3:29: there is no command for pause'],

@@ -26,7 +26,11 @@ it.each([
   ['per-term', 'A1 B2 A1 B2', 'passed'],
   ['per-term', 'A2 a2 b2 B2', 'failed: a and b both claimed to lead in term 2'],
   ['per-term', 'A b', 'inconclusive: a claimed to lead without a term: configure term, or use oneLeader: always'],
-  ['always', 'a b a b', 'inconclusive: no member ever claimed to lead'],
+  [
+    'always',
+    'a b a b',
+    'inconclusive: no member ever claimed to lead: check the role query of the cluster in clusterctl.yaml',
+  ],
   ['always', 'A A A', 'inconclusive: b has not reported its role'],
   ['always', 'A b -b A', 'inconclusive: b has not reported its role'],
   ['always', `A b ${silenceMaxMs - 200} A b`, 'passed'],

@@ -25,7 +25,9 @@ function aIsCutOff(...leaders: readonly (readonly [leader: string, term: number]
 
 it('waits while the majority still follows the leader that it has lost', () => {
   const now = aIsCutOff(['a', 2], ['a', 2], ['a', 2]);
-  const missing = err('the largest group of members (b, c) has no quorum with a leader');
+  const missing = err(
+    'the largest group of members (b, c) has no quorum with a leader: heal a fault first, or remove on',
+  );
   expect([addresseesOf('majority', now), addresseesOf('leader', now)]).toEqual([missing, missing]);
   expect(addresseesOf('minority', now)).toEqual(ok(['a']));
 });
@@ -37,5 +39,7 @@ it('takes the leader of the majority, although the old one still believes that i
 
 it('finds no minority without a cut', () => {
   const now = { ...aIsCutOff(['a', 2], ['a', 2], ['a', 2]), faults: [] };
-  expect(addresseesOf('minority', now)).toEqual(err('no running member is in the minority'));
+  expect(addresseesOf('minority', now)).toEqual(
+    err('no running member is in the minority: inject a partition first, or remove on'),
+  );
 });

@@ -37,7 +37,7 @@ describe('a probe', () => {
   });
 
   it.each([
-    ['outage: < 3s', '2:3: probes.a: a probe needs one of http, tcp, command, ready, never'],
+    ['outage: < 3s', '2:3: probes.a: a probe needs one of http, port, exec, ready, never'],
     ['tcp: localhost:1, command: b', '2:26: probes.a: tcp and command cannot be combined in one probe'],
     ['never: b, outage: 1s', '2:18: probes.a: outage does not apply to never'],
     ['never: "("', '2:15: probes.a.never: expected a regular expression'],
@@ -121,7 +121,7 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
     ['steps: [{ fault: explode leader }]', /^a\.yaml:1:18: fault: unknown command explode; expected one of kill, /],
     [
       'steps:\n  - fault: kill leader\n    wait: 3s',
-      'a.yaml:3:5: fault and wait cannot be combined in one step (begin the second one with a dash)',
+      'a.yaml:3:5: fault and wait cannot be combined in one step (split it into two list items)',
     ],
     ['steps: [{ for: 3s }]', /^a\.yaml:1:9: a step needs one of fault, wait, run, /],
     ['steps: [{ wait: 3s, for: 3s }]', 'a.yaml:1:21: for belongs to fault, not to wait'],

@@ -133,7 +133,7 @@ steps: [{ fault: pause db }, { fault: heal --all }, { wait: 1s }, { fault: pause
     // The parent of the step is the runner. The first second lets it set its timer.
     const steps = 'steps: [{ run: sleep 1; kill -STOP $PPID; sleep 4; kill -CONT $PPID; sleep 1000, within: 4s }]';
     expect(await scenarioFolder(test, { Procfile: db }, steps).run()).toMatch(
-      /Cause: .*not done within 4000 ms; but the machine stood still for .*\nexit 3$/,
+      /Cause: .*not done within 4000 ms .*; but the machine stood still for .*\nexit 3$/,
     );
   });
 

@@ -22,15 +22,15 @@ export function checkHashes({ hashes }: History): Verdict | null {
     }
   }
   if (groups.size < 2) return null;
-  const [one, another] = [...new Set(groups.values())].map(([member]) => member);
-  if (another === undefined) return { type: 'passed', text: `${counted(compared, 'pair')} of hashes` };
-  const text = `could not compare ${one} and ${another}: they have no hashes with the same revision and compact revision`;
+  const [left, right] = [...new Set(groups.values())].map(([member]) => member);
+  if (right === undefined) return { type: 'passed', text: `${counted(compared, 'pair')} of hashes` };
+  const text = `could not compare ${left} and ${right}: they have no hashes with the same revision and compact revision`;
   return { type: 'undecided', text, isIncomplete: true };
 }
 
 /** Merges the groups of two members, the smaller into the larger. */
-function join(groups: Map<string, Set<string>>, one: string, other: string): void {
-  const [smaller, larger] = [one, other].flatMap((member) => groups.get(member) ?? []).sort((a, b) => a.size - b.size);
+function join(groups: Map<string, Set<string>>, left: string, right: string): void {
+  const [smaller, larger] = [left, right].flatMap((member) => groups.get(member) ?? []).sort((a, b) => a.size - b.size);
   if (smaller === undefined || larger === undefined || smaller === larger) return;
   for (const member of smaller) groups.set(member, larger.add(member));
 }

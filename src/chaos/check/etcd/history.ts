@@ -73,7 +73,7 @@ export class History {
   /** How many operations of each outcome there were in all parts. */
   get allOutcomes(): History['outcomes'] {
     const count = (outcome: keyof History['outcomes']) =>
-      this.parts.reduce((sum, one) => sum + one.outcomes[outcome], 0);
+      this.parts.reduce((sum, part) => sum + part.outcomes[outcome], 0);
     return { ok: count('ok'), failed: count('failed'), unknown: count('unknown') };
   }
 

@@ -175,8 +175,12 @@ export class KeyOperations {
 
 /** What was there before the history began may have had a lease, whose end deletes the key. */
 const endOfUnknownLease: OperationOnKey = {
-  ...{ operation: noOperation, callAt: 0, returnAt: never },
-  ...{ expects: anything, isOther: false, writes: 0 },
+  operation: noOperation,
+  callAt: 0,
+  returnAt: never,
+  expects: anything,
+  isOther: false,
+  writes: 0,
 };
 
 type Part = { -readonly [Name in 'expects' | 'isOther' | 'writes']: OperationOnKey[Name] };

@@ -48,8 +48,8 @@ export function checkLocks(history: History): Verdict | null {
 
 /** `holders` are in the order of their create revisions, which is that of their places in the queue. */
 function checkHolders(history: History, lock: string, holders: readonly Holder[]): Failed | null {
-  const fail = (code: FailureCode, text: string, one: Holder, other: Holder): Failed => {
-    const witness = witnessOf(history, [one.operation, other.operation]);
+  const fail = (code: FailureCode, text: string, first: Holder, other: Holder): Failed => {
+    const witness = witnessOf(history, [first.operation, other.operation]);
     return { type: 'failed', code, text: `lock ${lock} ${text}`, witness };
   };
   let first: Holder | null = null;

@@ -152,7 +152,7 @@ function readDelete(history: History, fields: Fields, isAnswered: boolean): numb
   const deleted = isAnswered ? fields.whole('deleted') : 0;
   if (!isAnswered) fields.ignore('deleted');
   if (range.type === 'key') {
-    if (deleted > 1) fields.wrong('deleted', `${deleted} is too many for one key`);
+    if (deleted > 1) fields.wrong('deleted', `${deleted} is too many for one key (expected 0 or 1)`);
     steps.add(stepType.delete, keys.numberOf(range.key), 0, deleted);
   } else steps.add(stepType.deleteRange, history.numberOfRange(range), 0, deleted);
   return operationFlag.writeRequest | (deleted > 0 ? operationFlag.write : 0);

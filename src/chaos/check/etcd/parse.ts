@@ -93,7 +93,8 @@ export class HistoryParser {
     const type = fields.text('type');
     const read = Object.hasOwn(readers, type) ? readers[type] : undefined;
     if (read === undefined && type !== 'restore') {
-      if (type !== '') fields.wrong('type', `there is no ${JSON.stringify(type)} (there are ${types.join(', ')})`);
+      if (type !== '')
+        fields.wrong('type', `unknown type ${JSON.stringify(type)} (expected one of ${types.join(', ')})`);
       return;
     }
     fields.ignore('note');
@@ -117,7 +118,10 @@ export class HistoryParser {
   #readHeading(fields: Fields, text: string): void {
     if (text === this.#heading) return;
     if (this.#heading !== null) {
-      fields.wrong('version', 'this header differs from the first header of the history');
+      fields.wrong(
+        'version',
+        'this header differs from the first header of the history: check each history separately',
+      );
       return;
     }
     if (!fields.has('version')) {

@@ -70,7 +70,8 @@ export class UnknownWrites {
     if (first === undefined) return noOperation;
     const candidates = changes.map((change) => this.#candidatesFor(change));
     const firstOf = (operations: readonly number[] = []): number => {
-      const makesAll = (one: number) => changes.length === 1 || changes.every((change) => this.#makes(one, change));
+      const makesAll = (candidate: number) =>
+        changes.length === 1 || changes.every((change) => this.#makes(candidate, change));
       // It was requested before the others, so it fits the most revisions.
       const first = operations.find(makesAll);
       return first !== undefined && this.#canBeAt(first, revision) ? first : noOperation;
@@ -79,7 +80,8 @@ export class UnknownWrites {
     // An operation with several changes may have been taken for another one before. So it can be taken twice.
     if (writer === noOperation && candidates[0]?.areMixed) writer = firstOf(candidates[0].all);
     if (writer === noOperation) return this.#rangeDeleteOf(changes, revision);
-    for (const one of candidates) if (one?.left.includes(writer)) one.left.splice(one.left.indexOf(writer), 1);
+    for (const candidate of candidates)
+      if (candidate?.left.includes(writer)) candidate.left.splice(candidate.left.indexOf(writer), 1);
     return writer;
   }
 

@@ -30,7 +30,8 @@ export function checkWatches(history: History, order: RevisionOrder, ledger: Led
   }
   if (stalled !== null || messages.count === 0) return stalled;
   // Cancellations alone show nothing.
-  if (horizon.reached === 0) return { type: 'undecided', text: 'no watch got an event or a progress notification' };
+  if (horizon.reached === 0)
+    return { type: 'undecided', text: 'no watch got an event or a progress notification: write to a watched key' };
   return {
     type: 'passed',
     text: `${counted(events.count, 'event')} of ${counted(watches.length, 'watch', 'watches')}`,

@@ -95,7 +95,8 @@ export class JepsenParser {
     const atMs = this.#advance(Number(time ?? Number.NaN));
     const open = this.#open.get(who);
     if (type === 'invoke') {
-      if (open !== undefined) throw new Error(`process ${who} still waits for the operation of line ${open.line}`);
+      if (open !== undefined)
+        throw new Error(`process ${who} invokes an operation before the one in line ${open.line} has completed`);
       const pair = { line, invocation: event, callMs: atMs, completion: undefined, returnMs: atMs };
       if (this.#pairs.push(pair) > operationsMax)
         throw new Error(`the history has more than ${operationsMax} operations`);
@@ -103,7 +104,8 @@ export class JepsenParser {
       return;
     }
     if (type !== 'ok' && type !== 'fail' && type !== 'info') throw new Error('type: expected invoke, ok, fail or info');
-    if (open === undefined || open.invocation['f'] !== f) throw new Error(`process ${who} has not invoked this ${f}`);
+    if (open === undefined || open.invocation['f'] !== f)
+      throw new Error(`process ${who} has not invoked this ${f}: add its invoke entry before this line`);
     open.completion = event;
     open.returnMs = atMs;
     this.#open.delete(who);

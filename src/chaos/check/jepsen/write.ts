@@ -36,8 +36,8 @@ export function* jepsenLines({ workload, operations }: WorkloadHistory, style: J
       ...(node !== '' && { node }),
       ...(phase === 'final' && { 'final?': true }),
     };
-    const parts = Object.entries(fields).map(([name, one]) =>
-      syntax === 'edn' ? `:${name} ${textOf(one, syntax)}` : `"${name}":${textOf(one, syntax)}`,
+    const parts = Object.entries(fields).map(([name, value]) =>
+      syntax === 'edn' ? `:${name} ${textOf(value, syntax)}` : `"${name}":${textOf(value, syntax)}`,
     );
     yield `{${parts.join(', ')}}${syntax === 'json' && index < events.length - 1 ? ',' : ''}`;
   }
@@ -63,7 +63,9 @@ function eventsOf(operations: readonly Operation[]): readonly Event[] {
     lastOf.set(client, event);
     return event;
   });
-  const invocations = completions.map((one): Event => ({ ...one, type: 'invoke', atMs: one.operation.callMs }));
+  const invocations = completions.map(
+    (completion): Event => ({ ...completion, type: 'invoke', atMs: completion.operation.callMs }),
+  );
   return sortedBy([...invocations, ...completions], ({ atMs }) => atMs);
 }
 
@@ -99,7 +101,7 @@ function numeric(value: unknown): unknown {
 
 /** A symbol stands for a keyword. */
 function textOf(value: unknown, syntax: JepsenStyle['syntax']): string {
-  if (Array.isArray(value)) return `[${value.map((one) => textOf(one, syntax)).join(syntax === 'edn' ? ' ' : ',')}]`;
+  if (Array.isArray(value)) return `[${value.map((item) => textOf(item, syntax)).join(syntax === 'edn' ? ' ' : ',')}]`;
   if (typeof value === 'symbol') return syntax === 'edn' ? `:${value.description}` : `"${value.description}"`;
   return value === null && syntax === 'edn' ? 'nil' : JSON.stringify(value);
 }

@@ -50,9 +50,9 @@ function checkKeys(history: WorkloadHistory): Verdicts {
   // A queue is not drained through followers that reject every request. The recovery phase has tried those.
   if (history.workload === 'queue' && history.operations.some(({ phase }) => phase === 'recovery')) nodes.clear();
   const answers = history.operations.filter(({ outcome }) => outcome === 'ok').length;
-  const usual = passed(`nothing wrong in ${counted(answers, 'answer')} about ${counted(keys.size, 'key')}`);
+  const clean = passed(`nothing wrong in ${counted(answers, 'answer')} about ${counted(keys.size, 'key')}`);
   const rankOf = (verdict: Verdict) =>
-    verdict === usual ? -1 : ['passed', 'undecided', 'failed'].indexOf(verdict.type);
+    verdict === clean ? -1 : ['passed', 'undecided', 'failed'].indexOf(verdict.type);
   const worst: Record<string, Verdict> = {};
   for (const [key, operations] of keys) {
     const { finals, objections } = finalState(history, key, operations, nodes);
@@ -61,7 +61,7 @@ function checkKeys(history: WorkloadHistory): Verdicts {
       ...objections,
     };
     for (const [check, verdict] of Object.entries(found)) {
-      const before = worst[check] ?? usual;
+      const before = worst[check] ?? clean;
       worst[check] = verdict !== null && rankOf(verdict) > rankOf(before) ? verdict : before;
     }
   }
@@ -97,7 +97,11 @@ function writeGapOf({ operations, hasClock }: WorkloadHistory, maxMs: number | n
     ? operations.filter(({ phase, type, outcome }) => phase === 'steps' && (isWrite(type) || outcome !== 'ok'))
     : writes;
   if (!hasClock || (acknowledged.length === 0 && maxMs === null))
-    return maxMs === null ? null : undecided(hasClock ? 'no write was acknowledged' : 'the history has no timestamps');
+    return maxMs === null
+      ? null
+      : undecided(
+          hasClock ? 'no write was acknowledged' : 'the history has no timestamps: add :time to each operation',
+        );
   const [fromMs, toMs] = [tries[0]?.callMs ?? 0, tries.at(-1)?.callMs ?? 0];
   return checkWriteGap({ fromMs, toMs, acknowledged, witnessOf: (write) => [entryOf(write)] }, maxMs);
 }

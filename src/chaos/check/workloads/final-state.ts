@@ -23,7 +23,12 @@ export function finalState(
   if (!isNeeded) return { finals, objections: {} };
   const mustAgree = workload !== 'queue' && (marked.length > 0 || isEventual);
   const silent = marked.length === 0 ? null : silenceIn(key, lastOf, nodes);
-  const none = finals.length > 0 ? null : undecided(`no read of ${keyText(key)} has succeeded after its last write`);
+  const none =
+    finals.length > 0
+      ? null
+      : undecided(
+          `no read of ${keyText(key)} has succeeded after its last write: end the history with a read of each key`,
+        );
   return { finals, objections: { 'final reads': (mustAgree ? differenceIn(key, finals) : null) ?? silent ?? none } };
 }
 

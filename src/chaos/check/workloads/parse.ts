@@ -83,7 +83,7 @@ export class WorkloadParser {
 
   /** The first line may come again, so that files of several clients can be joined with `cat`. */
   #readHeading(fields: Fields): void {
-    if (fields.raw('version') !== 1) fields.wrong('version', 'this clusterctl reads version 1');
+    if (fields.raw('version') !== 1) fields.wrong('version', 'unsupported version: this clusterctl reads version 1');
     const workload = fields.word('workload', workloads);
     const consistency = fields.has('consistency') ? fields.word('consistency', consistencies) : 'linearizable';
     const words = fields.texts('allow');
@@ -94,7 +94,10 @@ export class WorkloadParser {
     if (problem !== null) fields.wrong(problem.key, problem.message);
     this.#heading ??= { workload, guarantees };
     if (JSON.stringify(this.#heading) !== JSON.stringify({ workload, guarantees }))
-      fields.wrong('version', 'this header differs from the first header of the history');
+      fields.wrong(
+        'version',
+        'this header differs from the first header of the history: check each history separately',
+      );
   }
 }
 

@@ -24,19 +24,19 @@ export function sequentialContradiction(
   initial: string | null,
 ): readonly (Operation | undefined)[] | null {
   // A write without an answer has happened if somebody has found its value. The loop also visits what it adds.
-  const happened = new Set(operations.filter((one) => hasChanged(one) || foundBy(one) !== undefined));
+  const happened = new Set(operations.filter((operation) => hasChanged(operation) || foundBy(operation) !== undefined));
   for (const operation of happened) {
     const source = writers.get(operation.expected ?? foundBy(operation));
     if (source !== undefined) happened.add(source);
     else if (operation.expected !== undefined && operation.expected !== initial)
-      return [operation, operations.find((one) => foundBy(one) === operation.value)];
+      return [operation, operations.find((reader) => foundBy(reader) === operation.value)];
   }
-  const all = operations.filter((one) => happened.has(one));
+  const all = operations.filter((operation) => happened.has(operation));
   if (hasOrder(all, initial)) return null;
   const inOrder = (part: readonly Operation[]) => part.toSorted((a, b) => a.callMs - b.callMs || a.line - b.line);
-  return minimalPart(all, (part) => !hasOrder(inOrder(part), initial)).flatMap((one) => [
-    one,
-    writers.get(foundBy(one)),
+  return minimalPart(all, (part) => !hasOrder(inOrder(part), initial)).flatMap((operation) => [
+    operation,
+    writers.get(foundBy(operation)),
   ]);
 }
 

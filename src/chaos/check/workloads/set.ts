@@ -132,8 +132,8 @@ function faultOf(
   return remove !== undefined && remove.callMs <= missed.returnMs ? null : 'stale-answer';
 }
 
-function firstToReturn(one: Operation | undefined, other: Operation): Operation {
-  return one !== undefined && one.returnMs <= other.returnMs ? one : other;
+function firstToReturn(earliest: Operation | undefined, other: Operation): Operation {
+  return earliest !== undefined && earliest.returnMs <= other.returnMs ? earliest : other;
 }
 
 function visit(read: Operation, elements: Elements, take: (element: Element) => void): void {

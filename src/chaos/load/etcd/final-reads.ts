@@ -23,8 +23,9 @@ export async function readKeys(client: KeyClient, keys: LoadKeys): Promise<void>
 }
 
 /**
- * Writes down the hash of each member, all of the same revision. `members` has a client for each. Hashes cannot be compared across a
- * compaction, which other clients may ask for at any time, so they are read again until none has come between them.
+ * Writes down the hash of each member, all of the same revision. `members` has a client for each. Hashes cannot be
+ * compared across a compaction, which other clients may ask for at any time, so they are read again until none has come
+ * between them.
  */
 export async function readHashes(
   members: ReadonlyMap<string, KeyClient>,
@@ -41,7 +42,9 @@ export async function readHashes(
     if (areAlike) return;
     if (performance.now() > deadlineMs) {
       if (told.length < members.size)
-        throw new Error('the cluster is compacted too often to compare the hashes of its members');
+        throw new Error(
+          'the cluster is compacted too often to compare the hashes of its members: compact less often during the run',
+        );
       return;
     }
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
@@ -49,8 +52,8 @@ export async function readHashes(
 }
 
 /**
- * Members that hold the same tell the same revision when they are asked for something that may not be old. If they do not, the last one that
- * all have still shows who is right.
+ * Members that hold the same tell the same revision when they are asked for something that may not be old. If they do
+ * not, the last one that all have still shows who is right.
  */
 async function commonRevision(members: ReadonlyMap<string, KeyClient>, keys: LoadKeys): Promise<number> {
   const revisions: number[] = [];
@@ -79,7 +82,9 @@ function failureOf({ journal }: KeyClient): Result<never, CallFailure> {
   return err(journal.lastFailure);
 }
 
-/** Repeats the work until it succeeds. Throws if it still fails after `timeoutMs`, or at once if the user is refused. */
+/**
+ * Repeats the work until it succeeds. Throws if it still fails after `timeoutMs`, or at once if the user is refused.
+ */
 async function retry<T>(complaint: string, work: () => Promise<Result<T, CallFailure>>): Promise<T> {
   const deadlineMs = performance.now() + timeoutMs;
   for (;;) {
@@ -91,7 +96,10 @@ async function retry<T>(complaint: string, work: () => Promise<Result<T, CallFai
   }
 }
 
-/** Returns the error for a request that the load cannot do without. If the cluster refuses its user, the error says how to give it one. */
+/**
+ * Returns the error for a request that the load cannot do without. If the cluster refuses its user, the error says how
+ * to give it one.
+ */
 export function unanswered(complaint: string, failure: CallFailure): Error {
   if (!isAboutRights(failure)) return new Error(`${complaint}: ${errorText(failure)}`);
   const advice = 'turn authentication on with cluster.auth of the scenario, or set ETCDCTL_USER=root:PASSWORD';

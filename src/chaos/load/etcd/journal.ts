@@ -55,8 +55,8 @@ export class Journal {
   }
 
   /**
-   * Resolves to the answer, or to null without one. `describe` returns what the history has of the answer; it may replace fields of the
-   * request. `judge` says what is known of a failed request.
+   * Resolves to the answer, or to null without one. `describe` returns what the history has of the answer; it may
+   * replace fields of the request. `judge` says what is known of a failed request.
    */
   async carryOut<Response extends Answered>(
     client: string | number,

@@ -1,4 +1,7 @@
-/** Runs the clients of a load: starts operations when they are due, and does the last reads. Each restore begins another such run. */
+/**
+ * Runs the clients of a load: starts operations when they are due, and does the last reads. Each restore begins another
+ * such run.
+ */
 
 import { invariant } from '../../../base/assert.ts';
 import { pollUntil } from '../../../base/poll-until.ts';
@@ -279,7 +282,7 @@ export class LoadRun {
   async #watch(firstRevision: number): Promise<void> {
     const { plan, seed, target } = this.#options;
     const members = target.endpoints.map((endpoint) => connect(target, [endpoint]));
-    const asksForProgress = await tellTrueProgress(members);
+    const asksForProgress = await allReportProgressInOrder(members);
     for (const member of members) member.close();
     for (let number = 1; number <= plan.watchers && !this.#pause.isOver; number++) {
       const etcd = this.#clients[number % this.#clients.length];
@@ -326,8 +329,11 @@ function connect({ tls }: LoadTarget, endpoints: readonly string[]): EtcdClient 
   return new EtcdClient({ endpoints, tls, user: environmentUser(), reconnectDelayMs: () => reconnectMs });
 }
 
-/** Resolves to false if one of the members is known to report the progress of a watch too early. `clients` has one for each. */
-async function tellTrueProgress(clients: readonly EtcdClient[]): Promise<boolean> {
+/**
+ * Resolves to false if one of the members is known to report the progress of a watch too early. `clients` has one for
+ * each.
+ */
+async function allReportProgressInOrder(clients: readonly EtcdClient[]): Promise<boolean> {
   const answers = await Promise.all(
     clients.map((client) => client.call('/etcdserverpb.Maintenance/Status', {}, { timeoutMs: waitMaxMs })),
   );
@@ -335,8 +341,8 @@ async function tellTrueProgress(clients: readonly EtcdClient[]): Promise<boolean
 }
 
 /**
- * Before 3.4.25 and 3.5.8, a member answers at once with its own revision, although events up to that may still be on their way
- * (https://github.com/etcd-io/etcd/issues/15220).
+ * Before 3.4.25 and 3.5.8, a member answers at once with its own revision, although events up to that may still be on
+ * their way (https://github.com/etcd-io/etcd/issues/15220).
  */
 export function tellsTrueProgress(version: string): boolean {
   const [major = 0, minor = 0, patch = 0] = version.split(/[.-]/).map(Number);

@@ -113,7 +113,7 @@ export class LoadThread {
         else if (news.type === 'failed') fail(news.reason);
       });
       this.#worker.once('error', (error) => fail(error.message));
-      this.#worker.once('exit', () => fail('its thread has ended'));
+      this.#worker.once('exit', () => fail('its worker thread exited unexpectedly'));
     });
   }
 }

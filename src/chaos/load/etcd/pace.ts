@@ -1,4 +1,7 @@
-/** Decides when operations are due. The cluster does not influence that: a load that waits for answers would hide how long they take. */
+/**
+ * Decides when operations are due. The cluster does not influence that: a load that waits for answers would hide how
+ * long they take.
+ */
 
 /** A kind of operation, with how many are started in a second. */
 export interface Rate<Kind> {
@@ -25,7 +28,7 @@ export class Pace<Kind> {
   take(nowMs: number): Kind | null {
     const { nextMs } = this;
     if (nextMs > nowMs) return null;
-    const at = this.#rates.findIndex((_, one) => this.#dueMs(one) === nextMs);
+    const at = this.#rates.findIndex((_, index) => this.#dueMs(index) === nextMs);
     const rate = this.#rates[at];
     if (rate === undefined) return null;
     this.#counts[at] = (this.#counts[at] ?? 0) + 1;

@@ -25,7 +25,7 @@ export class FirstPass {
   /** Whether any node has served a request. */
   #isServed = false;
   /** The values that may be in the store, because their writes got no answer. */
-  readonly #unsure: unknown[] = [];
+  readonly #uncertainValues: unknown[] = [];
 
   constructor(clients: readonly Client[], requests: Requests, context: ClientContext) {
     this.#clients = clients;
@@ -41,9 +41,9 @@ export class FirstPass {
     const type = workload === 'register' ? 'write' : workload === 'queue' ? 'enqueue' : 'add';
     const written = await this.#change(type);
     if (this.#context.plan.keys !== 1) {
-      const other = await this.#insist(() => this.#question(keyAt(1)));
+      const other = await this.#untilServed(() => this.#query(keyAt(1)));
       if (!this.#isEmpty(other.answer))
-        throw mistake(other, `only ${key} was written: include the key in the operation, or set keys: 1`);
+        throw firstPassError(other, `only ${key} was written: include the key in the operation, or set keys: 1`);
     }
     await this.#expectShown(written);
     if (this.#context.plan.operations.includes('cas')) await this.#swap(String(written.value));
@@ -54,17 +54,19 @@ export class FirstPass {
   async #greetAll(): Promise<void> {
     const greetings = await Promise.all(this.#clients.map((client) => this.#greet(client)));
     const silent = greetings.find((attempt) => attempt.outcome === 'unknown' && !this.#mayBeFollower(attempt));
-    if (silent !== undefined) throw mistake(silent, this.#hintOn(silent));
+    if (silent !== undefined) throw firstPassError(silent, this.#hintOn(silent));
   }
 
-  /** Queues and locks have only writes, which a follower may reject with an ordinary error while the leader serves them. */
+  /**
+   * Queues and locks have only writes, which a follower may reject with an ordinary error while the leader serves them.
+   */
   #mayBeFollower({ type, reply }: Attempt): boolean {
     return type !== 'read' && this.#isServed && (reply === 'error' || reply === 'exited');
   }
 
   async #greet(client: Client): Promise<Attempt> {
     const isLock = this.#context.plan.workload === 'lock';
-    const next = () => (isLock ? this.#requests.fresh('acquire', key) : this.#question(key));
+    const next = () => (isLock ? this.#requests.fresh('acquire', key) : this.#query(key));
     let errors = 0;
     const done = await this.#repeat(
       [client],
@@ -73,51 +75,61 @@ export class FirstPass {
     );
     this.#isServed ||= done.outcome === 'ok';
     if (!isLock && done.outcome === 'ok' && !this.#isEmpty(done.answer))
-      throw mistake(done, 'nothing was written yet: answer null or 404, and keep data in $CLUSTERCTL_STATE_DIR');
+      throw firstPassError(done, 'nothing was written yet: answer null or 404, and keep data in $CLUSTERCTL_STATE_DIR');
     return done;
   }
 
   async #expectShown(written: Attempt, before?: string): Promise<void> {
     const isNew = (answer: Answer) => !this.#isEmpty(answer) && answer !== before;
-    const read = await this.#insist(() => this.#question(key), isNew);
+    const read = await this.#untilServed(() => this.#query(key), isNew);
     const { answer } = read;
-    const possible = [written.value, ...this.#unsure];
+    const possible = [written.value, ...this.#uncertainValues];
     const fits =
       typeof answer === 'number'
         ? answer > 0 && answer <= possible.length
         : [answer].flat().every((value) => possible.includes(value));
-    if (!isNew(answer) || !fits) throw mistake(read, `expected the effect of ${requestText(written)}`);
+    if (!isNew(answer) || !fits) throw firstPassError(read, `expected the effect of ${requestText(written)}`);
   }
 
   async #swap(current: string): Promise<void> {
     const wrong = await this.#change('cas', { expected: '0' });
-    if (wrong.answer === true) throw mistake(wrong, 'the key has another value: answer false, 409 or 412');
+    if (wrong.answer === true)
+      throw firstPassError(wrong, 'a cas with a wrong expected value must fail: respond with false, 409 or 412');
     const right = await this.#change('cas', { expected: current });
     if (right.answer === true) await this.#expectShown(right, current);
-    else if (this.#unsure.length === 0) throw mistake(right, 'the key has that value: answer true or 200');
+    else if (this.#uncertainValues.length === 0)
+      throw firstPassError(right, 'a cas with the current value must succeed: respond with true or 200');
   }
 
   async #remove(): Promise<void> {
-    const removed = await this.#insist(async () => ({ type: 'remove', key, value: (await this.#change('add')).value }));
+    const removed = await this.#untilServed(async () => ({
+      type: 'remove',
+      key,
+      value: (await this.#change('add')).value,
+    }));
     const isGone = (answer: Answer) => ![answer].flat().includes(String(removed.value));
-    const read = await this.#insist(() => this.#question(key), isGone);
-    if (!isGone(read.answer)) throw mistake(read, `expected the effect of ${requestText(removed)}`);
+    const read = await this.#untilServed(() => this.#query(key), isGone);
+    if (!isGone(read.answer)) throw firstPassError(read, `expected the effect of ${requestText(removed)}`);
   }
 
   /** The greetings have taken and released the lock, so it has to be free. */
   async #lock(): Promise<void> {
-    const taken = await this.#insist(() => this.#requests.fresh('acquire', key), Boolean);
-    if (taken.answer === false) throw mistake(taken, 'every holder has released the lock');
+    const taken = await this.#untilServed(() => this.#requests.fresh('acquire', key), Boolean);
+    if (taken.answer === false)
+      throw firstPassError(
+        taken,
+        'every holder has released the lock, so it should be free: check the release operation',
+      );
   }
 
   #change(type: OperationType, fields: Partial<Request> = {}): Promise<Attempt> {
-    return this.#insist(() => ({ ...this.#requests.fresh(type, key), ...fields }));
+    return this.#untilServed(() => ({ ...this.#requests.fresh(type, key), ...fields }));
   }
 
   /** Resolves to the first answer that is wanted, or to the last one when the time is up. Rejects if there is none. */
-  async #insist(next: () => Request | Promise<Request>, isWanted = (_: Answer) => true, clients = this.#clients) {
+  async #untilServed(next: () => Request | Promise<Request>, isWanted = (_: Answer) => true, clients = this.#clients) {
     const done = await this.#repeat(clients, next, ({ outcome, answer }) => outcome === 'ok' && isWanted(answer));
-    if (done.outcome !== 'ok') throw mistake(done, this.#hintOn(done));
+    if (done.outcome !== 'ok') throw firstPassError(done, this.#hintOn(done));
     return done;
   }
 
@@ -132,19 +144,19 @@ export class FirstPass {
       const request = await next();
       const client = clients[this.#turn % clients.length] as Client; // there is at least one
       const done = await client.ask(request, 'first');
-      if (done.reply === 'malformed') throw mistake(done, '');
+      if (done.reply === 'malformed') throw firstPassError(done, '');
       if (plan.client.type === 'program' && !client.isConnected && ++exits === errorsMax + clients.length - 1)
         return done;
-      if (done.outcome === 'unknown' && done.value !== undefined) this.#unsure.push(done.value);
+      if (done.outcome === 'unknown' && done.value !== undefined) this.#uncertainValues.push(done.value);
       if (done.outcome !== 'ok') this.#turn++;
       const release = done.type === 'acquire' ? releaseAfter(done) : null;
-      if (release !== null && done.outcome === 'ok') await this.#insist(() => release, undefined, [client]);
+      if (release !== null && done.outcome === 'ok') await this.#untilServed(() => release, undefined, [client]);
       else if (release !== null) await client.ask(release, 'first');
       if (isEnough(done) || performance.now() >= endMs) return done;
     }
   }
 
-  #question(about: string): Request {
+  #query(about: string): Request {
     return { type: this.#context.plan.workload === 'queue' ? 'dequeue' : 'read', key: about };
   }
 
@@ -162,6 +174,6 @@ export class FirstPass {
   }
 }
 
-function mistake(done: Attempt, hint: string): Error {
+function firstPassError(done: Attempt, hint: string): Error {
   return new Error(`before any fault, ${attemptText(done)}${hint === '' ? '' : ` (${hint})`}`);
 }

@@ -46,7 +46,10 @@ export class HttpConnection implements Connection {
     for (let hops = 0; hops <= redirectsMax; hops++) {
       const { url } = request;
       if (url.hostname !== first.value.url.hostname && !loopback.test(url.hostname))
-        return { type: 'malformed', reason: `a redirect leads to another machine, ${url.host}` };
+        return {
+          type: 'malformed',
+          reason: `a redirect leads to another machine, ${url.host}: make the nodes advertise localhost`,
+        };
       const port = route(Number(url.port || (url.protocol === 'https:' ? 443 : 80)));
       if (!port.ok) return { type: 'malformed', reason: port.error };
       try {

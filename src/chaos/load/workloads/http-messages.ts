@@ -20,7 +20,9 @@ export interface HttpResponse {
   readonly body: string;
 }
 
-/** The statuses that answer an operation with no: there is no value, it is another one, or the lock is somebody else's. */
+/**
+ * The statuses that answer an operation with no: there is no value, it is another one, or the lock is somebody else's.
+ */
 const denials: Readonly<Partial<Record<OperationType, readonly number[]>>> = {
   read: [204, 404],
   dequeue: [204, 404],
@@ -38,7 +40,10 @@ const reasonLengthMax = 200;
 const errorPaths = ['error', 'errors', 'err', 'errmsg', 'Error', 'results.0.error', '0.error'];
 const notFound = /^"(?:(?:key.)?not.?found|no such key|empty)"$/i;
 
-/** Returns the request for an operation. Values are escaped for their place, and are not searched for variables themselves. */
+/**
+ * Returns the request for an operation. Values are escaped for their place, and are not searched for variables
+ * themselves.
+ */
 export function filled(
   requests: HttpPlan['requests'],
   { type, key, value, expected, token }: Request,
@@ -57,7 +62,8 @@ export function filled(
   const url = fill(template.url, encodeURIComponent);
   const body = fill(template.body, quotingOf(template));
   const headers = Object.entries(template.headers).map(([name, text]) => [name, fill(text, String)]);
-  if (missing.length > 0) return err(`$${missing[0]} has no value at this node`);
+  if (missing.length > 0)
+    return err(`$${missing[0]} has no value at this node: define it for every node, or remove it from the request`);
   if (!URL.canParse(url)) return err(`${shownUrl(url)} is not a valid URL`);
   return ok({ ...template, url: new URL(url), body, headers: Object.fromEntries(headers) });
 }
@@ -139,7 +145,9 @@ export function redirected(request: HttpRequest, { status, location }: HttpRespo
   return { ...request, url, headers, ...(becomesGet && { method: 'GET', body: '', failed: [] }) };
 }
 
-/** Whether a 301 or 302 may come from a follower that points to its leader. A GET there would not acknowledge a POST. */
+/**
+ * Whether a 301 or 302 may come from a follower that points to its leader. A GET there would not acknowledge a POST.
+ */
 export function isAmbiguousRedirect(request: HttpRequest, { status }: HttpResponse, next: HttpRequest): boolean {
   return (
     status !== seeOther &&

@@ -1,4 +1,7 @@
-/** Finds out what each node can do before the first fault, and waits until the store can do the same after the last heal. */
+/**
+ * Finds out what each node can do before the first fault, and waits until the store can do the same after the last
+ * heal.
+ */
 
 import { invariant } from '../../../base/assert.ts';
 import { pause } from '../../../base/pause.ts';

@@ -73,7 +73,9 @@ export class ScenarioAction {
     };
   }
 
-  /** Like `run`, but the first request of a run waits for its port: a process without a ready check may not listen yet. */
+  /**
+   * Like `run`, but the first request of a run waits for its port: a process without a ready check may not listen yet.
+   */
   async runWhenListening(): Promise<ActionResult> {
     const { context, plan } = this;
     const isFirst = this.successes + this.failures === 0 && context.faults.periods.length === 0;
@@ -85,7 +87,10 @@ export class ScenarioAction {
     return this.run();
   }
 
-  /** Repeats the action until it succeeds, because a pool may hold broken connections. Resolves to the failed check, or null. */
+  /**
+   * Repeats the action until it succeeds, because a pool may hold broken connections. Resolves to the failed check, or
+   * null.
+   */
   async runUntilSuccess(): Promise<CheckReport | null> {
     const fromMs = clockMs();
     const signal = this.context.interrupted;

@@ -30,7 +30,9 @@ export function commandLoad(command: string, { context, history }: LoadOptions, 
       await context.end(program);
       // The reads that would show a lost write come last.
       if (wasRunning && !isInTime)
-        throw new Error(`${command} was killed ${graceMs / 1_000} s after SIGTERM, so its history may be cut short`);
+        throw new Error(
+          `${command} was killed ${graceMs / 1_000} s after SIGTERM, so its history may be cut short: make it exit on SIGTERM`,
+        );
       const isTerminated = wasRunning && (exit.signal === 'SIGTERM' || exit.code === terminatedCode);
       if (exit.code !== 0 && !isTerminated) throw new Error(`${command} ${describeExit(exit)}: ${lastWords(program)}`);
       if (!existsSync(history)) throw new Error(`${command} did not write a history to the path in ${historyVariable}`);

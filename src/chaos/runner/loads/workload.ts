@@ -1,4 +1,7 @@
-/** Joins a workload to a run: finds its nodes, and gives clients their way to each, from outside or inside its partition. */
+/**
+ * Joins a workload to a run: finds its nodes, and gives clients their way to each, from outside or inside its
+ * partition.
+ */
 
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { join } from 'node:path';
@@ -79,7 +82,8 @@ function recoveryReport(regression: Regression | null, workload: WorkloadRun): C
 function storeNodes(plan: WorkloadPlan, context: StepContext): Promise<readonly StoreNode[]> {
   const { run } = context;
   const chosen = run.supervisor.processes.map(({ spec }) => spec).filter((spec) => isNode(spec, plan));
-  if (chosen.length === 0) throw new Error('load.nodes matches no local process');
+  if (chosen.length === 0)
+    throw new Error('load.nodes matches no local process: name a cluster or processes of the Procfile');
   if (plan.from !== 'outside' && chosen.some(({ endpoint }) => endpoint !== null))
     throw new Error('load.from is not supported for etcd members: remove it');
   return Promise.all(chosen.map((node) => storeNode(node, plan, context)));

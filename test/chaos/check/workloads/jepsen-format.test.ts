@@ -82,8 +82,14 @@ it('writes a cas as a transaction for Elle', () => {
 
 it.for([
   ['[{:process 0 :type :invoke :f :read}', 'h:1: unterminated collection'],
-  ['\n{:process 0 :type :ok :f :read}', 'h:2: process 0 has not invoked this read'],
-  ['0 :invoke :read nil\n0 :invoke :read nil', 'h:2: process 0 still waits for the operation of line 1'],
+  [
+    '\n{:process 0 :type :ok :f :read}',
+    'h:2: process 0 has not invoked this read: add its invoke entry before this line',
+  ],
+  [
+    '0 :invoke :read nil\n0 :invoke :read nil',
+    'h:2: process 0 invokes an operation before the one in line 1 has completed',
+  ],
   ['{"process":0,"type":"invoke","f":"txn"}', 'h:1: clusterctl does not check transactions: use Elle'],
   ['0 :invoke :transfer 1', 'h:1: f: expected one of read'],
   ['0 :invoke :drain nil', 'h:1: this drain has no answer'],
