@@ -62,7 +62,7 @@ describe.concurrent('a process', () => {
       Procfile: 'worker: if test -e started; then sleep 1.5; exit 7; fi; touch started; exec sleep 1000',
       'clusterctl.yaml': 'defaults: { restart: { when: always, maxRestarts: 1 } }',
     };
-    const steps = `settle: 100ms\nsteps: [{ run: ${untilThere('started')} }, { fault: kill worker, for: 100ms }]`;
+    const steps = `settle: 100ms\nsteps: [{ run: ${untilThere('started')} }, { fault: kill worker }]`;
     const output = await scenarioFolder(test, files, steps).run();
     expect(output).toMatch(/Cause: process worker: .*code 7.*exit 1$/s);
     expect(output).not.toMatch(/passed +recovery/);
