@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { pollUntil } from '../base/poll-until.ts';
 import { err } from '../base/result.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
-import { isMember } from '../supervisor/etcd/endpoint.ts';
+import { runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { hasDaemon } from '../supervisor/process/spec.ts';
@@ -84,7 +84,7 @@ export class StandIns {
   }
 
   #suspects() {
-    return this.#supervisor.processes.filter(({ spec }) => spec.endpoint !== null && !isMember(spec.command));
+    return this.#supervisor.processes.filter(({ spec }) => spec.endpoint !== null && !runsEtcdMember(spec.command));
   }
 }
 

@@ -16,7 +16,7 @@ import type { Run } from '../run/run.ts';
 import { notRestorable, restoreMembers } from '../run/snapshot.ts';
 import { besideRunEnv } from '../run/variables.ts';
 import { controlFolder, socketPath } from '../supervisor/control/path.ts';
-import { isMember } from '../supervisor/etcd/endpoint.ts';
+import { runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import type { ClusterErrorCode, Member } from './api.ts';
 import type { ClusterRequest, HostReady, HostReply, HostRequest } from './host-protocol.ts';
@@ -140,7 +140,7 @@ async function serve(run: Run, ready: HostReady): Promise<HostEnd> {
 
 /** Whether the process is a member that is not bundled. A script that runs one does not count, because it may have something to clean up. */
 function isRealEtcd({ command, adminSocket }: ProcessSpec): boolean {
-  return isMember(command) && adminSocket === null;
+  return runsEtcdMember(command) && adminSocket === null;
 }
 
 /** Starts the run, and resolves when everything is ready. */
@@ -190,7 +190,7 @@ async function membersOf(specs: readonly ProcessSpec[]): Promise<readonly Member
 
 /** Resolves to null if it is not known, as for an etcd that a script starts. */
 async function dataDirOf(spec: ProcessSpec): Promise<string | null> {
-  if (!isMember(spec.command)) return null;
+  if (!runsEtcdMember(spec.command)) return null;
   const given = (await etcdOptionOf(spec))('data-dir');
   // The shell may work out the path, as in $(pwd)/data.
   return given === null || /[$`]/.test(given) ? null : resolve(spec.cwd, given);

@@ -4,7 +4,7 @@ import { pollUntil } from '../base/poll-until.ts';
 import { err, ok } from '../base/result.ts';
 import { targetOf } from '../etcd/client/member-socket.ts';
 import type { TlsSettings } from '../etcd/client/socket.ts';
-import { isMember } from '../supervisor/etcd/endpoint.ts';
+import { runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
 import { clustersOf } from '../supervisor/observe/cluster-progress.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { etcdOptionOf } from './process-endpoint.ts';
@@ -50,7 +50,7 @@ export async function firstCluster(
 /** Resolves to null if it is not known, as for an etcd that a script starts. */
 async function electionTimeoutOf(spec: ProcessSpec): Promise<number | null> {
   const given = (await etcdOptionOf(spec))('election-timeout');
-  if (given === null) return isMember(spec.command) ? defaultElectionTimeoutMs : null;
+  if (given === null) return runsEtcdMember(spec.command) ? defaultElectionTimeoutMs : null;
   // The shell may work out the value, as in $(cat file).
   return Number(given) > 0 ? Number(given) : null;
 }

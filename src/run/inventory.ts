@@ -4,7 +4,7 @@ import { locateDataFolder } from '../faults/disk/folder.ts';
 import { clustersWith, etcdCluster } from '../supervisor/config/clusters.ts';
 import { dependenciesOf } from '../supervisor/config/settings.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
-import { commandOption, isMember } from '../supervisor/etcd/endpoint.ts';
+import { commandOption, runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
 import { peerScheme } from '../supervisor/etcd/members.ts';
 import { type DataFolder, type Participant, remoteParticipant } from '../supervisor/participant.ts';
 import { programWord, type Spec } from '../supervisor/plan.ts';
@@ -34,7 +34,7 @@ export function plannedParticipant(spec: Spec, plan: RunPlan, findsBundledEtcd: 
     ? []
     : dependenciesOf(config, spec, [...planned.specs, ...plan.services.map(serviceParticipant)]);
   // A program with a path may be any etcd.
-  const isBundled = findsBundledEtcd && programWord(command) === 'etcd' && isMember(command);
+  const isBundled = findsBundledEtcd && programWord(command) === 'etcd' && runsEtcdMember(command);
   const data = isApplication ? null : dataFolderOf(spec, plan, isBundled);
   const participant: Participant = {
     name,
@@ -44,7 +44,7 @@ export function plannedParticipant(spec: Spec, plan: RunPlan, findsBundledEtcd: 
   };
   if (isApplication) return participant;
   const settings = processSettings(spec, config, options).all;
-  if (!isMember(command) && settings.etcd.endpoint === null) {
+  if (!runsEtcdMember(command) && settings.etcd.endpoint === null) {
     const [declared] = clustersWith(config.clusters, spec);
     return { ...participant, ...(declared && { cluster: declared.name }) };
   }

@@ -11,7 +11,7 @@ import { system } from '../base/system/system.ts';
 import { declaredPorts, portsOf } from '../supervisor/config/ports.ts';
 import { type Config, emptyConfig } from '../supervisor/config/settings.ts';
 import { controlFolder } from '../supervisor/control/path.ts';
-import { commandOption, isMember } from '../supervisor/etcd/endpoint.ts';
+import { commandOption, runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
 import { portOffsetMax } from '../supervisor/etcd/members.ts';
 import { historyFolder } from '../supervisor/history/files.ts';
 import type { Spec } from '../supervisor/plan.ts';
@@ -77,7 +77,7 @@ export function isolatedData(
   dataDir: string,
   meant: EnvironmentVariables,
 ): EnvironmentVariables {
-  if (!isMember(command) || commandOption(command, env)('data-dir') !== null) return {};
+  if (!runsEtcdMember(command) || commandOption(command, env)('data-dir') !== null) return {};
   return { ETCD_DATA_DIR: dataDir, ETCD_WAL_DIR: meant['ETCD_WAL_DIR'] };
 }
 

@@ -5,7 +5,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import { portProblems, portsOf } from '../supervisor/config/ports.ts';
 import { type Config, withoutGroups } from '../supervisor/config/settings.ts';
 import { effective, type Variable } from '../supervisor/env-file/merge.ts';
-import { isMember } from '../supervisor/etcd/endpoint.ts';
+import { runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
 import type { Scaled, Spec } from '../supervisor/plan.ts';
 import { withServerPort } from '../supervisor/ports/server-port.ts';
 import type { Service } from '../supervisor/services/service.ts';
@@ -116,7 +116,7 @@ async function withRemote(plan: RunPlan): Promise<Result<RunPlan, string>> {
   const { options, planned, config } = plan;
   if (options.remote === null) return ok(plan);
   const etcd = planned.specs.find(
-    (spec) => isMember(spec.command) || processSettings(spec, config, options).all.etcd.endpoint !== null,
+    (spec) => runsEtcdMember(spec.command) || processSettings(spec, config, options).all.etcd.endpoint !== null,
   );
   if (etcd !== undefined)
     return err(`${etcd.name} is an etcd, but the cluster runs elsewhere: leave it out with -m all=1,${etcd.entry}=0`);

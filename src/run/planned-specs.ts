@@ -6,7 +6,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import { type Config, dependenciesOf, emptyConfig } from '../supervisor/config/settings.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
 import { loadOrCreateCluster, type PortOptions, renewCluster } from '../supervisor/etcd/cluster-state.ts';
-import { commandOption, isMember } from '../supervisor/etcd/endpoint.ts';
+import { commandOption, runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
 import { knownClustersFolder } from '../supervisor/etcd/known-clusters.ts';
 import { type GeneratedCluster, type PeerLinks, peerScheme } from '../supervisor/etcd/members.ts';
 import { countOf, type Formation } from '../supervisor/formation.ts';
@@ -160,7 +160,7 @@ function planFile(
 
 /** Returns the name that a command gives its etcd, or null. */
 function etcdNameOf(command: string): string | null {
-  return isMember(command) ? commandOption(command, {})('name') : null;
+  return runsEtcdMember(command) ? commandOption(command, {})('name') : null;
 }
 
 /** Returns the entry whose etcd has this name, such as `etcd1` for `infra1`. Any other name stays as it is. */

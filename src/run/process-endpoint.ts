@@ -7,7 +7,13 @@ import { ok, type Result } from '../base/result.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import type { EtcdSettings } from '../supervisor/config/setting-schemas.ts';
 import { resolveEndpoint } from '../supervisor/config/settings.ts';
-import { commandOption, type EtcdOption, etcdEndpoint, fileOption, isMember } from '../supervisor/etcd/endpoint.ts';
+import {
+  commandOption,
+  type EtcdOption,
+  etcdEndpoint,
+  fileOption,
+  runsEtcdMember,
+} from '../supervisor/etcd/endpoint.ts';
 import type { RunOptions } from './options.ts';
 import { configFile } from './read-config.ts';
 
@@ -27,7 +33,7 @@ export async function endpointOf(
 ): Promise<Result<MemberEndpoint | null, string>> {
   const named = resolveEndpoint(settings, port);
   if (!named.ok) return named;
-  if (!isMember(command) && named.value === null) return ok(null);
+  if (!runsEtcdMember(command) && named.value === null) return ok(null);
   const option = await etcdOptionOf({ command, env, cwd });
   const folders = { cwd, userFolder: process.cwd(), settingsFolder: resolve(dirname(configFile(options))) };
   return ok(etcdEndpoint({ option, env, settings: { ...settings, endpoint: named.value }, ...folders }));

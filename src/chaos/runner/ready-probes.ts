@@ -2,7 +2,7 @@
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { RunPlan } from '../../run/plan.ts';
 import { processSettings } from '../../run/process-settings.ts';
-import { isMember } from '../../supervisor/etcd/endpoint.ts';
+import { runsEtcdMember } from '../../supervisor/etcd/endpoint.ts';
 import type { Spec } from '../../supervisor/plan.ts';
 import { isEventCheck } from '../../supervisor/ready/check.ts';
 import type { Scenario } from '../scenario/scenario.ts';
@@ -12,7 +12,7 @@ export function polledProcesses({ app }: Scenario, { planned, config, options }:
   return planned.specs.filter((spec) => {
     if (spec === planned.application) return app?.ready != null && !isEventCheck(app.ready);
     const { own, all } = processSettings(spec, config, options);
-    const { ready } = isMember(spec.command) || all.etcd.endpoint !== null ? own : all;
+    const { ready } = runsEtcdMember(spec.command) || all.etcd.endpoint !== null ? own : all;
     return ready !== null && !isEventCheck(ready);
   });
 }

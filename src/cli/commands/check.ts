@@ -15,7 +15,7 @@ import { unsetVariables } from '../../run/unset-variables.ts';
 import { portVariables } from '../../run/variables.ts';
 import { membershipOf } from '../../supervisor/config/clusters.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
-import { endpointsVariable, isMember } from '../../supervisor/etcd/endpoint.ts';
+import { endpointsVariable, runsEtcdMember } from '../../supervisor/etcd/endpoint.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
 import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
@@ -78,7 +78,7 @@ async function check(run: RunOptions, flags: OutputValues): Promise<number> {
 /** Returns a sentence for each of our variables that an entry mentions, and that a run would not give it. */
 function unsetIn({ planned, config, options, environment }: Omit<RunPlan, 'services'>): ReadonlySet<string> {
   const specs = planned.specs.map((spec) => ({ ...spec, ...processSettings(spec, config, options) }));
-  const hasEtcd = specs.some(({ command, all }) => isMember(command) || all.etcd.endpoint !== null);
+  const hasEtcd = specs.some(({ command, all }) => runsEtcdMember(command) || all.etcd.endpoint !== null);
   const ofRun = {
     ...portVariables(specs),
     ...(hasEtcd && { [endpointsVariable]: '' }),

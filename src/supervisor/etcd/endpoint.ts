@@ -98,7 +98,7 @@ function firstUrl(list: string | null): string | null {
 /**
  * Whether the command runs a member. The program can also be a proxy, which answers for the members behind it and would be taken for one.
  */
-export function isMember(command: string): boolean {
+export function runsEtcdMember(command: string): boolean {
   const words = command.split(/\s+/);
   const program = words.findIndex((word) => word === 'etcd' || word.endsWith('/etcd'));
   return programOf(command) === 'etcd' && !/^(?:gateway|grpc-proxy)\b/.test(words[program + 1] ?? '');
@@ -106,7 +106,7 @@ export function isMember(command: string): boolean {
 
 /** Returns the listen address if the command runs an etcd proxy. Proxies read no flags from the environment. */
 export function proxyAddress(command: string, env: EnvironmentVariables): string | null {
-  if (programOf(command) !== 'etcd' || isMember(command)) return null;
+  if (programOf(command) !== 'etcd' || runsEtcdMember(command)) return null;
   return commandOption(command, { ...env, ETCD_LISTEN_ADDR: '' })('listen-addr') ?? '127.0.0.1:23790';
 }
 

@@ -1,7 +1,7 @@
 /** Converts the instances of an application to container workloads: clusters of real etcd, and services. Pure. */
 import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord, shellWords } from '../../base/shell-word.ts';
-import { commandOption, isMember } from '../etcd/endpoint.ts';
+import { commandOption, runsEtcdMember } from '../etcd/endpoint.ts';
 import { programWord } from '../plan.ts';
 import { firstCommand } from '../procfile/first-command.ts';
 import type { ReadyCheck } from '../ready/check.ts';
@@ -67,7 +67,7 @@ export function containersOf(units: readonly Unit[], root: string): Result<Conta
     const [unit] = group;
     if (unit === undefined) continue;
     const workload = workloadOf(unit, group, names);
-    const made = isMember(unit.command) ? clusterOf(workload) : serviceOf(workload, root);
+    const made = runsEtcdMember(unit.command) ? clusterOf(workload) : serviceOf(workload, root);
     if (!made.ok) {
       errors.push(`${unit.entry}: ${made.error}`);
       continue;
@@ -81,7 +81,7 @@ export function containersOf(units: readonly Unit[], root: string): Result<Conta
 
 /** Members whose command lines name the same peers are one cluster, although each has an entry of its own. */
 function groupOf({ entry, command, env }: Unit): string {
-  const peers = isMember(command) ? commandOption(command, env)('initial-cluster') : null;
+  const peers = runsEtcdMember(command) ? commandOption(command, env)('initial-cluster') : null;
   return peers === null ? `entry ${entry}` : `peers ${peers.split(',').sort()}`;
 }
 
@@ -223,7 +223,7 @@ function differences(workload: Cluster | Service, group: readonly Unit[]): strin
 function shapeOf(unit: Unit): string {
   const { command, cwd, graceMs, stopSignal, restart, tty, ready } = unit;
   const env = Object.fromEntries(Object.entries(unit.env).filter(([key]) => !/^(?:PS$|PORT$|PORT_)/.test(key)));
-  if (!isMember(command)) return JSON.stringify([env, cwd, graceMs, stopSignal, restart, tty, ready]);
+  if (!runsEtcdMember(command)) return JSON.stringify([env, cwd, graceMs, stopSignal, restart, tty, ready]);
   const made = clusterOf({ name: '', unit, replicas: 1, env, secrets: {}, dependsOn: [] });
   return JSON.stringify(made.ok ? [made.value.flags, made.value.env] : made.error);
 }

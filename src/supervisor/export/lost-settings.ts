@@ -3,7 +3,7 @@
 import type { RawConfig } from '../config/schema.ts';
 import type { RawSettings, Settings } from '../config/setting-table.ts';
 import type { Config } from '../config/settings.ts';
-import { isMember } from '../etcd/endpoint.ts';
+import { runsEtcdMember } from '../etcd/endpoint.ts';
 import { restartsWhen, type Unit } from './application.ts';
 import { type Engine, type ExportFormat, isEngine } from './generate.ts';
 
@@ -79,7 +79,9 @@ export function lostSettings(
     names.length === 0 ? [] : [`the exported files ${text} ${[...new Set(names)].join(', ')}`];
   const ofProcesses = Object.entries(isLost).flatMap(([key, applies]) => {
     const entries = instances.flatMap(({ unit, settings }) =>
-      applies(settings, { format, unit, inEtcdImage: isEngine(format) && isMember(unit.command) }) ? unit.entry : [],
+      applies(settings, { format, unit, inEtcdImage: isEngine(format) && runsEtcdMember(unit.command) })
+        ? unit.entry
+        : [],
     );
     return warning(`leave out the setting ${key} of`, entries);
   });

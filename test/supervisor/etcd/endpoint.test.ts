@@ -5,8 +5,8 @@ import {
   type EtcdOption,
   etcdEndpoint,
   fileOption,
-  isMember,
   neighbourEnv,
+  runsEtcdMember,
 } from '../../../src/supervisor/etcd/endpoint.ts';
 
 const unsaid: EtcdSettings = { endpoint: null, cacert: null, cert: null, key: null };
@@ -72,7 +72,7 @@ describe('a member', () => {
     ['etcd grpc-proxy start --endpoints=127.0.0.1:2379', false],
     ['exec ./bin/etcd gateway start', false],
     ['redis-server', false],
-  ])('%j: %s', (command, is) => expect(isMember(command)).toBe(is));
+  ])('%j: %s', (command, is) => expect(runsEtcdMember(command)).toBe(is));
 });
 
 describe('the client certificate for an etcd', () => {
@@ -115,7 +115,7 @@ describe('the client certificate for an etcd', () => {
 
 it('reads a command of 200,000 characters at once', () => {
   const started = performance.now();
-  expect(isMember(`etcd ${'tcd\0'.repeat(50_000)}\t/etcd`)).toBe(true);
+  expect(runsEtcdMember(`etcd ${'tcd\0'.repeat(50_000)}\t/etcd`)).toBe(true);
   expect(performance.now() - started).toBeLessThan(1_000);
 });
 
