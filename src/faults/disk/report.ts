@@ -26,7 +26,10 @@ export function describeLoss({ lost, kept }: TracerResponse): { summary: string;
   const lostFiles = lost
     .toSorted((a, b) => b.bytes - a.bytes)
     .map(({ file, bytes }) => `${fileName(file)} (${counted(bytes, 'byte')})`);
-  const keptFiles = kept.map(({ file, reason }) => `${fileName(file) || 'further files'} (${keptBecause[reason]})`);
+  const mapped = kept.flatMap(({ file, reason }) => (reason === 'mapped' ? file : []));
+  const keptFiles = kept
+    .filter(({ file, reason }) => reason === 'mapped' || !mapped.includes(file))
+    .map(({ file, reason }) => `${fileName(file) || 'further files'} (${keptBecause[reason]})`);
   const where = lost.length === 0 ? '' : ` in ${counted(lost.length, 'file')}: ${firstOf(lostFiles)}`;
   return {
     summary: `took back ${counted(total, 'byte')}${where}${kept.length === 0 ? '' : `; kept ${firstOf(keptFiles)}`}`,
