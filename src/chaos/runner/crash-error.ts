@@ -18,6 +18,13 @@ export function crashErrorOf(lines: readonly string[]): string | undefined {
   return frame < 0 ? undefined : withLastLine(lines.slice(0, frame).findLast(isUnindented), lines);
 }
 
+/** Returns the file watcher that reports in this output that its program has crashed, or null. */
+export function watcherReportingCrash(output: string): string | null {
+  const text = output.replace(/\p{Cc}\[[\d;]*m/gu, '');
+  if (/^Failed running '.+'(?:\. Waiting for file changes.*)?$/m.test(text)) return 'node --watch';
+  return /^\[nodemon\] app crashed - waiting/m.test(text) ? 'nodemon' : null;
+}
+
 /** Node prints the source line with a caret below it, and then the thrown value with all its fields. */
 function nodeErrorOf(lines: readonly string[]): string | undefined {
   const caret = lines.findLastIndex((line) => /^\s*\^+\s*$/.test(line));

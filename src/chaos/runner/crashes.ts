@@ -1,5 +1,7 @@
 /** Notices the processes that end although no step or fault has asked for it, and judges them. */
 
+import { setMaxListeners } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
 import { groupBy } from '../../base/group-by.ts';
 import { injectionOf } from '../../faults/check-command.ts';
 import { kindOf } from '../../faults/table.ts';
@@ -11,6 +13,7 @@ import { isDone } from '../../supervisor/process/process-status.ts';
 import { fromUnixMs } from '../clock.ts';
 import { type CheckReport, moment, type Span } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
+import { watcherReportingCrash } from './crash-error.ts';
 import { crashGraceMs, isCrashLoop, lastHealMs, requiredUptimeMs } from './crash-loop.ts';
 import type { LogFiles } from './log-files.ts';
 
@@ -21,6 +24,8 @@ export interface Crash {
   /** The command, if the process is the application of `run:`. */
   readonly application?: string;
   readonly exit: Exit;
+  /** The file watcher that has outlived the crashed program. The exit status is then unknown. */
+  readonly watcher?: string;
   /** When the instance started and exited, as Unix time in milliseconds. */
   readonly startedMs: number;
   readonly atMs: number;
@@ -47,7 +52,7 @@ export class Crashes {
   readonly #fatal = new AbortController();
   /** The processes that were running when the steps began, and are not declared as tasks. */
   #services: readonly SupervisedProcess[] = [];
-  #isJudged = false;
+  readonly #judged = new AbortController();
   readonly #startMs = clockMs();
   /** When `stability` was first called. */
   #stepsEndMs: number | undefined;
@@ -60,7 +65,7 @@ export class Crashes {
       // A member exits with 0 when a step removes it from the cluster. The application is never a task.
       const isService = process === run.application || this.#services.includes(process);
       const isOrderly = isMember ? exit.code === 0 : !isService && isDone(process.spec, exit);
-      if (process.state.type === 'running' && !isOrderly && !this.#isJudged)
+      if (process.state.type === 'running' && !isOrderly && !this.#judged.signal.aborted)
         this.#crashes.push(this.#crashOf(process, exit));
     });
   }
@@ -76,11 +81,33 @@ export class Crashes {
    */
   start(): void {
     this.#services = this.#run.supervisor.processes.filter(({ over, spec }) => !over && spec.ready.type !== 'finished');
+    setMaxListeners(0, this.#judged.signal);
+    this.#run.listen((name, block) => this.#onOutput(name, block), this.#judged.signal);
+  }
+
+  /** A file watcher keeps running after its program has crashed, so only its output shows the crash. */
+  #onOutput(name: string, block: Buffer): void {
+    const process = this.#services.find(({ spec }) => spec.name === name && spec.endpoint === null);
+    const watcher =
+      process?.state.type === 'running' && process.settled ? watcherReportingCrash(block.toString()) : null;
+    if (watcher === null) return;
+    const atMs = Date.now();
+    const crash = {
+      name,
+      isMember: false,
+      exit: { code: null, signal: null },
+      watcher,
+      startedMs: atMs,
+      atMs,
+      restarts: false,
+    };
+    // The log file may receive this block after this listener.
+    this.#crashes.push(setImmediate().then(() => this.#abortIfFatal({ ...crash, words: this.#logs.lastWords(name) })));
   }
 
   /** Resolves to a check for each process that has crashed so far. Later exits belong to the end of the run. */
   async checks(stability: readonly Stability[] = []): Promise<readonly CheckReport[]> {
-    this.#isJudged = true;
+    this.#judged.abort();
     return crashChecks(await this.#unexplained(), stability);
   }
 
@@ -136,7 +163,11 @@ export class Crashes {
       words: this.#logs.lastWords(name),
       ...(process === this.#run.application && { application: spec.command }),
     };
-    if (!restarts && !crash.isMember && !isCausedByFault(crash, this.#run.observer.observation().events))
+    return this.#abortIfFatal(crash);
+  }
+
+  #abortIfFatal(crash: Crash): Crash {
+    if (!crash.restarts && !crash.isMember && !isCausedByFault(crash, this.#run.observer.observation().events))
       this.#fatal.abort();
     return crash;
   }
@@ -171,13 +202,14 @@ export function crashChecks(crashes: readonly Crash[], stability: readonly Stabi
     const fatal = own.find(({ restarts }) => !restarts);
     const count = own.filter(({ restarts }) => restarts).length;
     const restarted = `was restarted ${count === 1 ? 'once' : `${count} times`}`;
-    const { application, exit, words, isMember, atMs } = fatal ?? last;
+    const { application, exit, watcher, words, isMember, atMs } = fatal ?? last;
     const mayBeTask = exit.code === 0 && application === undefined && !isMember;
     const hint = mayBeTask ? ' (a task needs ready: finished in clusterctl.yaml)' : '';
+    const ending = watcher === undefined ? describeExit(exit) : `crashed under ${watcher}`;
     const what =
       fatal === undefined
-        ? `${restarted}, last after it ${describeExit(exit)}`
-        : `${count === 0 ? '' : `${restarted}, and then `}${describeExit(exit)} before the end${hint}`;
+        ? `${restarted}, last after it ${ending}`
+        : `${count === 0 ? '' : `${restarted}, and then `}${ending} before the end${hint}`;
     const detail = `${application ?? name} ${what}${words === '' ? '' : `: ${words}`}`;
     const kind = application === undefined ? 'process' : 'application';
     const report = { kind, subject: name, detail, when: moment(fromUnixMs(atMs)) } as const;

@@ -68,6 +68,16 @@ describe.concurrent('a process', () => {
     expect(output).not.toMatch(/passed +recovery/);
   });
 
+  it('has crashed even if its file watcher keeps running', async (test) => {
+    const files = {
+      Procfile: 'worker: exec node --watch worker.cjs',
+      'worker.cjs': `setInterval(() => { if (require('fs').existsSync('crash')) throw new Error('lost db'); }, 50);`,
+    };
+    expect(await scenarioFolder(test, files, 'steps: [{ run: touch crash }, { wait: 30s }]').run()).toMatch(
+      /Cause: process worker: worker crashed under node --watch .*lost db.*exit 1$/s,
+    );
+  });
+
   it('shares its variables with steps, probes and checks', async (test) => {
     const files = {
       Procfile: 'web: sh show.sh > new; mv new seen; exec sleep 1000',
