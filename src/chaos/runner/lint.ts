@@ -32,6 +32,7 @@ import type { Scenario } from '../scenario/scenario.ts';
 import { awaitCallsComplaints } from './await-calls.ts';
 import { readyProbeComplaints } from './ready-probes.ts';
 import { flagWords } from './request.ts';
+import { requestVariableProblems } from './request-variables.ts';
 import { type ClusterFlags, folderOf, runOptionsOf } from './run-options.ts';
 
 const noFlags = { etcd: null, members: null, procfile: null, formation: null };
@@ -88,6 +89,7 @@ export async function errorsAndWarnings(
   const ofProbes = [...readyProbeComplaints(scenario, plan.value), ...awaitCallsComplaints(scenario, plan.value)];
   const withReferences = (complaints: readonly Complaint[], scope: Scope): readonly Problem[] => [
     ...scenario.problemsOf([...ofProbes, ...complaints, ...referenceComplaints(scenario, scope)]),
+    ...requestVariableProblems(scenario, plan.value),
     ...scenario
       .problemsOf(referenceWarnings(scenario, scope))
       .map((problem): Problem => ({ ...problem, severity: 'warning' })),

@@ -109,7 +109,7 @@ export class ProbeTally {
     if (result.type === 'passed' || isUnderCut) this.#checkLatency(attempt);
     if (result.type !== 'passed') {
       this.#failures++;
-      this.#failedAtOnce ||= this.#attempts === 1;
+      this.#failedAtOnce ||= this.#attempts + this.#excused === 1;
       this.#extend({ ...span, failure: result, isOverdue });
       return;
     }

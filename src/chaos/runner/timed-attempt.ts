@@ -1,5 +1,6 @@
 /** Makes one attempt at a check within a scenario: responses are read to their end, and commands have a log file. */
 import { invariant } from '../../base/assert.ts';
+import { expand } from '../../base/expand.ts';
 import { type AttemptContext, attempt, defaultBodyBytesMax } from '../../supervisor/ready/attempt.ts';
 import type { AttemptResult, Check } from '../../supervisor/ready/check.ts';
 import type { CommandRunner } from '../../supervisor/ready/command.ts';
@@ -45,5 +46,19 @@ export async function timedAttempt(
 
 function expandCheck(check: Check<string | number>, context: Pick<StepContext, 'expand'>): Check {
   if (check.type === 'port') return { ...check, port: Number(context.expand(String(check.port))) };
-  return check.type === 'http' ? { ...check, url: context.expand(check.url) } : check;
+  if (check.type !== 'http') return check;
+  // Any other variable may be text that the response really contains.
+  const fill = (text: string) =>
+    expand(text, (name) => (name.startsWith('CLUSTERCTL_ACTION') ? context.expand(`$${name}`) : undefined));
+  const { url, contains, json } = check;
+  const values = Object.entries(json ?? {}).map(([path, value]) => [
+    path,
+    typeof value === 'string' ? fill(value) : value,
+  ]);
+  return {
+    ...check,
+    url: context.expand(url),
+    ...(contains && { contains: fill(contains) }),
+    ...(json && { json: Object.fromEntries(values) }),
+  };
 }

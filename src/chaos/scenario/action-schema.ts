@@ -17,7 +17,9 @@ export const actionSchema = z
         .regex(/^(?:(?!HEAD)[A-Z]+ +)?(?:https?:\/\/[^/\s]|\/)\S*$/, { error: httpError })
         .describe('The method (default GET) and the URL'),
       headers: requestSchema.shape.headers,
-      body: requestSchema.shape.body,
+      body: requestSchema.shape.body.refine((body) => !hasUnsafeInteger(body), {
+        error: 'an integer of 2^53 or more would lose digits: quote it, or write the whole body as a string',
+      }),
       status: statusSchema.describe('With http: the status that means success (default: any below 400)'),
       contains,
       json,
@@ -40,3 +42,8 @@ export const actionSchema = z
   });
 
 export type RawAction = z.output<typeof actionSchema>;
+
+function hasUnsafeInteger(value: unknown): boolean {
+  if (typeof value === 'object' && value !== null) return Object.values(value).some(hasUnsafeInteger);
+  return Number.isInteger(value) && !Number.isSafeInteger(value);
+}

@@ -236,3 +236,16 @@ it('repeats an expectation after its own timeout and interval', async () => {
   const [report] = await checkAnswers({ ...nothing, checks }, stageWith(''), clockMs() + 10_000);
   expect(report).toMatchObject({ outcome: 'passed', detail: expect.stringContaining('not done within 300') });
 });
+
+it('looks for the id of the last action in a response', async () => {
+  const server = createServer((_, response) => response.end('{"id":"42"}'));
+  onTestFinished(() => void server.close());
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const id = '$CLUSTERCTL_ACTION_ID';
+  const checks = [{ type: 'http', url, status: 200, contains: id, json: { id } }] as const;
+  const context = { ...stageWith(''), expand: (text: string) => text.replace(id, '42') };
+  expect(await checkAnswers({ ...nothing, checks }, context, clockMs() + 10_000)).toMatchObject([
+    { outcome: 'passed' },
+  ]);
+});

@@ -160,3 +160,11 @@ it.each(['follower', 'follower:etcd', 'leader', 'random', 'all'])(
     );
   },
 );
+
+it('reports a request that would not be sent as intended', async () => {
+  const action = (keys: string) => lint(`run: a\nactions: { a: { http: POST /, ${keys} } }\n${wait}`);
+  expect(await action('headers: { A: $PATH, B: $CLUSTERCTL_ACTION_ID }, body: $id')).toEqual([]);
+  expect(await action('headers: { A: $UNSET_TOKEN }')).toEqual([expect.stringContaining('$UNSET_TOKEN is not set')]);
+  expect(await action('body: $PATH')).toEqual([expect.stringContaining('warning: $PATH is sent literally')]);
+  await expect(action('body: { ids: [12345678901234567890] }')).rejects.toThrow('would lose digits');
+});
