@@ -18,8 +18,7 @@ it.for(applications)('finds the bug of $name', { timeout: 900_000 }, async ({ na
   const search = chaos('buggy', 'explore', join(scenarioOf(name), '../explore.yaml'), '--seed', '1', '--for', '5m');
   let file = '';
   for await (const line of search) {
-    // Silent connections show a further bug in some examples, which the twin may share.
-    if (file !== '' || !line.startsWith('✗') || line.includes('go silent')) continue;
+    if (file !== '' || !line.startsWith('✗')) continue;
     file = line.slice(line.lastIndexOf(' ') + 1);
     search.kill();
   }

@@ -9,9 +9,17 @@ export async function read(key) {
 
 /** Yields each value that a key gets after a revision, with its own revision. Throws `compacted` if etcd no longer has them all. */
 export async function* watch(key, revision) {
-  const answer = await post('watch', { createRequest: { key: btoa(key), startRevision: revision + 1 } });
+  // A dead connection looks like a quiet key, so the watch ends after 3 s without data. A gRPC client would ping instead.
+  const silence = new AbortController();
+  const timer = setTimeout(() => silence.abort(new Error('no data for 3 s')), 3000);
+  const answer = await post(
+    'watch',
+    { createRequest: { key: btoa(key), startRevision: revision + 1 } },
+    silence.signal,
+  );
   let rest = '';
   for await (const text of answer.body.pipeThrough(new TextDecoderStream())) {
+    timer.refresh();
     const lines = (rest + text).split('\n');
     rest = lines.pop();
     for (const { result, error } of lines.map((line) => JSON.parse(line))) {
