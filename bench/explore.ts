@@ -2,7 +2,9 @@
  * Measures `chaos explore`: the time until it writes its first finding for each example, and its trials a minute on a
  * sound application of three processes. `--against` adds another built checkout, such as that of 06372a28.
  *
- *   npm run bench -- explore [--against CHECKOUT] [--only findings|rate|sweep] [--for 2m] [FILE…]
+ *   npm run bench -- explore [--against CHECKOUT] [--only findings|rate|sweep] [--seconds 120] [EXAMPLE|FILE…]
+ *
+ * `--seconds` limits each search. With `--against`, three examples take about ten minutes, and all six about twenty.
  */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
@@ -15,14 +17,19 @@ import { printSweepRows } from './support/sweep-rows.ts';
 
 const { values, positionals } = parseArgs({
   args: process.argv.slice(2),
-  options: { against: { type: 'string' }, only: { type: 'string' }, for: { type: 'string', default: '2m' } },
+  options: { against: { type: 'string' }, only: { type: 'string' }, seconds: { type: 'string', default: '120' } },
   allowPositionals: true,
 });
+const limitSeconds = Number(values.seconds);
+if (!(limitSeconds > 0)) throw new Error(`invalid --seconds ${values.seconds}: expected a positive number`);
+const parts = ['findings', 'rate', 'sweep'].filter((part) => part === (values.only ?? part));
+if (parts.length === 0) throw new Error(`invalid --only ${values.only}: expected findings, rate or sweep`);
+const fileOf = (name: string) => (/\.ya?ml$/.test(name) ? name : join('examples/chaos', name, 'explore.yaml'));
 const checkouts = values.against === undefined ? ['.'] : ['.', values.against];
 const examples = readdirSync('examples/chaos')
   // It has rows of its own, because older builds have no actions.
   .filter((name) => name !== 'double-charge')
-  .map((name) => join('examples/chaos', name, 'explore.yaml'))
+  .map(fileOf)
   .filter(existsSync);
 
 /** `web` calls `api`, which calls `store`. */
@@ -48,10 +55,9 @@ try {
     '',
     checkouts.map((checkout) => (checkout === '.' ? 'this' : basename(checkout))),
   );
-  if (values.only === undefined || values.only === 'findings')
-    await printFindings(positionals.length > 0 ? positionals : examples);
-  if (values.only === undefined || values.only === 'rate') await printRate();
-  if (values.only === undefined || values.only === 'sweep') await printSweepRows();
+  if (parts.includes('findings')) await printFindings(positionals.length > 0 ? positionals.map(fileOf) : examples);
+  if (parts.includes('rate')) await printRate();
+  if (parts.includes('sweep')) await printSweepRows();
   console.log(`load average: ${loadavg()[1]?.toFixed(1)}`);
 } finally {
   rmSync(folder, { recursive: true });
@@ -59,9 +65,9 @@ try {
 
 async function printFindings(files: readonly string[]): Promise<void> {
   const times = checkouts.map((): number[] => []);
-  const text = (seconds = 0) => (Number.isFinite(seconds) ? `${seconds.toFixed(0)} s` : 'not found');
+  const text = (seconds = 0) => (Number.isFinite(seconds) ? `${seconds.toFixed(0)} s` : `> ${limitSeconds} s`);
   for (const file of files) {
-    for (const [at, checkout] of checkouts.entries()) times[at]?.push((await search(checkout, file)).findingSeconds);
+    for (const [at, checkout] of checkouts.entries()) times[at]?.push(await findingSeconds(checkout, file));
     printRow(
       basename(dirname(resolve(file))),
       times.map((column) => text(column.at(-1))),
@@ -77,7 +83,7 @@ async function printRate(): Promise<void> {
   const project = mkdtempSync(join(folder, 'project-'));
   for (const [name, text] of Object.entries(soundApplication)) writeFileSync(join(project, name), text);
   const searches = [];
-  for (const checkout of checkouts) searches.push(await search(checkout, join(project, 'explore.yaml')));
+  for (const checkout of checkouts) searches.push(await fullSearch(checkout, join(project, 'explore.yaml')));
   const tried = (trials: Exploration['trials']) => trials.filter(({ outcome }) => outcome !== 'not-tried').length;
   const singles = searches.map(({ result }) => result.trials.filter(({ phase }) => phase === 'single'));
   printRow(
@@ -89,7 +95,7 @@ async function printRate(): Promise<void> {
     singles.map((trials) => `${tried(trials)} of ${trials.length}`),
   );
   printRow(
-    `duration of --for ${values.for}`,
+    `duration of --for ${limitSeconds}s`,
     searches.map(({ seconds }) => `${seconds.toFixed(0)} s`),
   );
   printRow(
@@ -98,27 +104,40 @@ async function printRate(): Promise<void> {
   );
 }
 
-/** Ends the search at its first finding. */
-async function search(checkout: string, file: string) {
-  const report = mkdtempSync(join(folder, 'report-'));
-  const flags = ['--seed=1', `--for=${values.for}`, `--report=${report}`, `--out=${join(report, 'found')}`];
-  const startMs = performance.now();
-  const elapsed = () => (performance.now() - startMs) / 1_000;
-  const child = execa(resolve(checkout, 'bin/clusterctl'), ['chaos', 'explore', resolve(file), ...flags], {
-    cwd: dirname(file),
-    reject: false,
-    forceKillAfterDelay: false,
-  });
-  let findingSeconds = Number.POSITIVE_INFINITY;
+/** Resolves to Infinity at the limit. That is not passed as `--for`, which would change the order of the trials. */
+async function findingSeconds(checkout: string, file: string): Promise<number> {
+  const { child, elapsed } = startSearch(checkout, file, [], 1_000 * limitSeconds);
+  let seconds = Number.POSITIVE_INFINITY;
   for await (const line of child) {
-    if (!line.startsWith('✗') || Number.isFinite(findingSeconds)) continue;
-    findingSeconds = elapsed();
+    // An interrupted search also prints the failures that it has not confirmed.
+    if (!line.startsWith('✗') || Number.isFinite(seconds) || elapsed() >= limitSeconds) continue;
+    seconds = elapsed();
     child.kill();
   }
+  const { timedOut, stdout, stderr } = await child;
+  if (!timedOut && !Number.isFinite(seconds)) console.error(`${checkout}: the search ended early:\n${stdout}${stderr}`);
+  return seconds;
+}
+
+async function fullSearch(checkout: string, file: string) {
+  const { child, elapsed, report } = startSearch(checkout, file, [`--for=${limitSeconds}s`]);
   const { message } = await child;
   if (!existsSync(join(report, 'result.json'))) throw new Error(`the search has no result: ${message}`);
   const result: Exploration = JSON.parse(readFileSync(join(report, 'result.json'), 'utf8'));
-  return { result, findingSeconds, seconds: elapsed() };
+  return { result, seconds: elapsed() };
+}
+
+function startSearch(checkout: string, file: string, flags: readonly string[], timeoutMs = 0) {
+  const report = mkdtempSync(join(folder, 'report-'));
+  const args = [resolve(file), '--seed=1', `--report=${report}`, `--out=${join(report, 'found')}`, ...flags];
+  const startMs = performance.now();
+  const child = execa(resolve(checkout, 'bin/clusterctl'), ['chaos', 'explore', ...args], {
+    cwd: dirname(file),
+    reject: false,
+    timeout: timeoutMs,
+    forceKillAfterDelay: false,
+  });
+  return { child, report, elapsed: () => (performance.now() - startMs) / 1_000 };
 }
 
 function printRow(label: string, cells: readonly string[]): void {

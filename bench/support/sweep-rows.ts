@@ -1,5 +1,5 @@
-/** Measures the sweep of calls on the example double-charge. The times come from the faults and checks of its first stack. */
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+/** Measures the sweep of calls on the example double-charge, with the default `settleWithin`. */
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
@@ -17,22 +17,32 @@ const requests = {
 
 export async function printSweepRows(): Promise<void> {
   const cwd = mkdtempSync(join(tmpdir(), 'clusterctl-bench-'));
-  async function firstStack(app: string): Promise<ScenarioResult> {
-    const words = ['chaos', 'explore', resolve('examples/chaos/double-charge/explore.yaml'), '--report', app];
-    await execa(resolve('bin/clusterctl'), words, { cwd, env: { APP: app }, reject: false });
-    return JSON.parse(readFileSync(join(cwd, app, 'sweep-1/result.json'), 'utf8'));
+  const file = join(cwd, 'shop/explore.yaml');
+  /** Resolves to the faults of the first stack, and the seconds from its start to the first line with each mark. */
+  async function sweep(app: string) {
+    const printedMs = new Map<string, number>();
+    const options = { cwd, env: { APP: app }, reject: false };
+    for await (const line of execa(resolve('bin/clusterctl'), ['chaos', 'explore', file, '--report', app], options))
+      if (!printedMs.has(line.charAt(0))) printedMs.set(line.charAt(0), Date.now());
+    const { faults = [], startedAt }: ScenarioResult = JSON.parse(
+      readFileSync(join(cwd, app, 'sweep-1/result.json'), 'utf8'),
+    );
+    const secondsTo = (mark: string) =>
+      (((printedMs.get(mark) ?? Number.NaN) - Date.parse(startedAt)) / 1_000).toFixed(1);
+    return { faults, secondsTo };
   }
   try {
-    const { faults = [] } = await firstStack('fixed');
+    cpSync('examples/chaos/double-charge', join(cwd, 'shop'), { recursive: true });
+    writeFileSync(file, readFileSync(file, 'utf8').replace(/^ *settleWithin:.*\n/m, ''));
+    const { faults } = await sweep('fixed');
     // Each trial before the first kill has one fault.
     const trials = faults.findIndex(({ command }) => command.includes('--kill-caller'));
     const trialsMs = (faults[trials]?.fromMs ?? Number.NaN) - (faults[0]?.fromMs ?? 0);
-    const { durationMs, startedAt } = await firstStack('buggy');
-    const writtenMs = statSync(join(cwd, 'found/order-1.yaml')).mtimeMs - Date.parse(startedAt);
+    const { secondsTo } = await sweep('buggy');
     console.log('| sweep of calls | measured | goal |\n|---|---|---|');
     console.log(`| trials a second, without restarts | ${((1_000 * trials) / trialsMs).toFixed(1)} | 10 |`);
-    console.log(`| from the stack's start to the first sight | ${(durationMs / 1_000).toFixed(1)} s | |`);
-    console.log(`| to the finding, after two repetitions | ${(writtenMs / 1_000).toFixed(1)} s | 15 s |`);
+    console.log(`| from the stack's start to a written finding | ${secondsTo('!')} s | 15 s |`);
+    console.log(`| to the end of its two repetitions | ${secondsTo('✗')} s | |`);
     for (const [protocol, [first, request]] of Object.entries(requests))
       console.log(
         `| a request of ${protocol} on a link that is not counted | ${uncountedNs(first, request).toFixed(0)} ns | 0 |`,
