@@ -9,6 +9,8 @@ const value = String.raw`('[^'\n]*'|"[^"\n]*"|(?:[^\s"'&;,]|[',](?=\w))+)`;
 /** Each pattern has two groups: what precedes a password, and the password. */
 const passwordPatterns = [
   /(:\/\/[^\s:/?#"]*:)([^\s/?#"]+)(?=@)/g,
+  /(\bAuthorization: *(?:Bearer|Basic) +)([\w.~+/=-]+)/gi,
+  /("password": *")((?:[^"\\\n]|\\.)+)/gi,
   new RegExp(`((?:password|passwd)=|--(?:new-user-)?password +)${value}`, 'gi'),
   new RegExp(
     String.raw`((?:--user[ =]|\s-u |\buser add |ETCDCTL_USER(?:=|: ))["']?[\w.@-]+:|(?<![\w/.-])root:)(?!//)${value}`,
@@ -16,7 +18,7 @@ const passwordPatterns = [
   ),
 ];
 
-/** Masks the passwords in URLs, in `password=…`, and in the login flags of commands. A variable in their place stays. */
+/** Masks the passwords in URLs, `password=…`, JSON, Authorization headers and login flags. Variables are kept. */
 export function maskPasswords(text: string): string {
   const mask = (match: string, prefix: string, password: string) =>
     /^"?\$\{?\w+\}?"?$/.test(password) ? match : `${prefix}***`;

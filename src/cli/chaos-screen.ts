@@ -68,7 +68,7 @@ export class ChaosScreen implements ProgressListener {
   close(result: ScenarioResult, folder: string | null): void {
     const { outcome, seed, output = [] } = result;
     this.#status = '';
-    for (const one of output) this.#print(plainText([`${outputTitle(one)}:`, ...one.lines].join('\n    ')));
+    for (const log of output) this.#print(plainText([`${outputTitle(log)}:`, ...log.lines].join('\n    ')));
     for (const line of wrongAnswerLines(result.probes)) this.#print(plainText(line));
     const again = outcome === 'passed' ? '' : `; --seed ${seed} repeats the run`;
     this.#print(

@@ -1,11 +1,10 @@
-/** Shows a search on the terminal: a line for each finding, and below them how far it has got. */
+/** Shows a search on the terminal: a line for each finding, and below them the progress. */
 import { isatty } from 'node:tty';
 import { warning } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import type { Outcome } from '../chaos/evidence/result.ts';
-import type { ExploreListener } from '../chaos/explore/explore.ts';
-import { causeLines, findingLine } from '../chaos/explore/report.ts';
-import type { Finding } from '../chaos/explore/result.ts';
+import { detailLines, findingLine } from '../chaos/explore/report.ts';
+import type { ExploreListener, Finding } from '../chaos/explore/result.ts';
 import { formatMs } from '../faults/words.ts';
 import { complain } from './complain.ts';
 import { wantsColour } from './output.ts';
@@ -23,7 +22,7 @@ export class ExploreScreen implements ExploreListener {
   readonly #startMs = performance.now();
   #timer: NodeJS.Timeout | undefined;
 
-  /** A quiet one shows nothing but warnings, because standard output is for programs. */
+  /** A quiet screen shows only warnings, because standard output is for programs. */
   constructor(colour: ColourChoice, isQuiet: boolean) {
     this.#isQuiet = isQuiet;
     this.#isLive = !isQuiet && isatty(1) && process.env['TERM'] !== 'dumb';
@@ -49,7 +48,7 @@ export class ExploreScreen implements ExploreListener {
 
   found(finding: Finding): void {
     this.note(findingLine(finding), finding.outcome);
-    for (const line of [finding.detail, ...causeLines(finding)]) this.note(`  ${line}`);
+    for (const line of detailLines(finding)) this.note(line);
   }
 
   warn(text: string): void {

@@ -15,8 +15,8 @@ import { inconclusive, judge } from '../chaos/runner/judge.ts';
 import { flagWords, programOf } from '../chaos/runner/request.ts';
 import type { ClusterFlags } from '../chaos/runner/run-options.ts';
 import { runScenario } from '../chaos/runner/run-scenario.ts';
+import type { ScenarioFile } from '../chaos/scenario-file.ts';
 import type { ChaosScreen } from './chaos-screen.ts';
-import type { ScenarioFile } from './commands/chaos-lint.ts';
 import { complain } from './complain.ts';
 
 const program = `clusterctl ${process.env['CLUSTERCTL_VERSION'] ?? 'unbundled'}`;
@@ -27,7 +27,7 @@ export interface PlayOptions {
   readonly failsFast: boolean;
   readonly lingerMs: number;
   readonly discardsData: boolean;
-  /** The folder that gets the evidence. Without it, only scenarios that do not pass leave some, in a temporary folder. */
+  /** The evidence folder. If null, a temporary one is used, and kept only if the scenario does not pass. */
   readonly keptIn: string | null;
   readonly screen: ChaosScreen;
   readonly interrupted: AbortSignal;
@@ -35,7 +35,7 @@ export interface PlayOptions {
 
 export interface Played {
   readonly result: ScenarioResult;
-  /** `begun`: the scenario has run to its end. The user has been told why it could not begin; after `usage`, that is their mistake. */
+  /** `begun`: the scenario ran to its end. Otherwise the reason has been printed; `usage` means invalid input. */
   readonly type: 'begun' | 'usage' | 'failed' | 'interrupted';
 }
 
@@ -83,7 +83,7 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
     screen.close(result, isKept ? folder : null);
     return { type: 'begun', result };
   } catch (error) {
-    if (!isOfSystem(error)) throw error;
+    if (!isSystemError(error)) throw error;
     report(`${file.file} cannot run: ${messageOf(error)}`);
     return { type: 'failed', result: withoutVerdict(file, options, startMs, reasons) };
   } finally {
@@ -92,13 +92,13 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
 }
 
 /** Whether the system has refused something, such as to write on a full disk. Anything else is a bug. */
-function isOfSystem(error: unknown): boolean {
+function isSystemError(error: unknown): boolean {
   return /^E[A-Z0-9]+$/.test(errnoCode(error) ?? '');
 }
 
 /** The verdict is worth more than its evidence, so it is only a warning if that cannot be written. */
 function evidenceIsMissing(error: unknown): void {
-  complain(warning(`the evidence is not complete: ${messageOf(error)}`));
+  complain(warning(`cannot write all of the evidence: ${messageOf(error)}`));
 }
 
 /** Returns the result of a scenario that could not run, or not to its end, for these reasons. */
@@ -109,8 +109,16 @@ function withoutVerdict(
   reasons: readonly string[],
 ): ScenarioResult {
   return {
-    ...{ version: 1, name: scenario.name, file, seed, outcome: 'inconclusive', members: [], steps: [] },
-    ...{ startedAt: new Date(startMs).toISOString(), startMs, durationMs: clockMs() - startMs },
+    version: 1,
+    name: scenario.name,
+    file,
+    seed,
+    outcome: 'inconclusive',
+    members: [],
+    steps: [],
+    startedAt: new Date(startMs).toISOString(),
+    startMs,
+    durationMs: clockMs() - startMs,
     etcd: { program: programOf({ scenario, flags }), version: 'unknown' },
     checks: [judge(inconclusive('run', reasons.join('; ')))],
     flags: flagWords(flags),

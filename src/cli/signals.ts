@@ -38,6 +38,21 @@ export function listenForSignals(
   return onSignal;
 }
 
+/** The first signal aborts `controller`, and the second one exits. Returns a getter for the signal's exit code. */
+export function abortOnSignal(controller: AbortController): () => number {
+  let code = signalCode('SIGINT');
+  const abort = (signal: Signal) => {
+    code = signalCode(signal);
+    controller.abort();
+  };
+  listenForSignals(
+    abort,
+    () => process.exit(code),
+    () => {},
+  );
+  return () => code;
+}
+
 /** Passes signals on to a command in the foreground, which may be a shell with the program behind it. */
 export function passSignalsOn(pid: number): void {
   const pass = (signal: Signal, receivers: () => Iterable<number>) =>

@@ -20,8 +20,8 @@ const processKinds: readonly CheckKind[] = ['application', 'process', 'assertion
 const faultsMax = 5;
 
 /**
- * Returns the steps and checks that have not passed, with the likeliest cause first. Failures come before what is undecided. A crash comes
- * before the steps, and those before the other checks, because each tends to make the later ones fail.
+ * Returns the steps and checks that have not passed, with the likeliest cause first. Failures precede inconclusive
+ * results. Crashes precede steps, and steps the other checks, because each tends to make the later ones fail.
  */
 export function causesOf({ steps, checks }: Pick<ScenarioResult, 'steps' | 'checks'>): readonly Cause[] {
   const all = [

@@ -47,6 +47,14 @@ export function takeFolder(folder: string): readonly string[] {
   return [];
 }
 
+/** Creates a folder if necessary, and takes it. Throws if other files are in the way. */
+export function createEvidenceFolder(folder: string): void {
+  mkdirSync(folder, { recursive: true });
+  const others = takeFolder(folder).join(', ');
+  if (others !== '')
+    throw new Error(`${folder} has files that are not from an earlier run: ${others}: choose another --report`);
+}
+
 /** Deletes the evidence of earlier runs, of one scenario or of several. Files of somebody else stay, with their folders. */
 export function clearFolder(folder: string): void {
   deleteEvidence(folder);

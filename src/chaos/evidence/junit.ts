@@ -32,7 +32,7 @@ export function junitXml(results: readonly ScenarioResult[]): string {
   return ['<?xml version="1.0" encoding="UTF-8"?>', '<testsuites>', ...suites, '</testsuites>', ''].join('\n');
 }
 
-/** Returns a name that no earlier suite has, because GitLab keeps only one of the cases with the same names. It does not depend on the seed. */
+/** Returns a unique name that does not depend on the seed. GitLab drops test cases with duplicate names. */
 function suiteName({ name, file }: ScenarioResult, earlier: readonly ScenarioResult[]): string {
   const namesakes = earlier.filter((result) => result.name === name);
   const round = namesakes.filter((result) => result.file === file).length + 1;

@@ -1,24 +1,91 @@
-/** The copy of a scenario in its evidence, which CI systems upload. Pure. */
-import { isPair, isScalar, parseDocument, visit } from 'yaml';
+/** Masks the passwords in the copies of a scenario that are shared, and restores them from the original. Pure. */
+import { isPair, isSeq, parseDocument, type Scalar, visit } from 'yaml';
+import { err, ok, type Result } from '../../base/result.ts';
 import { maskPasswords } from '../../base/shown-url.ts';
 
-const secretPath =
-  /^cluster\.auth\.password$|\.(?:headers|body)\..*(?:authorization|cookie|passw|secret|token|api.?key)/i;
-const variable = /^(?:\w+ )?\$\{?[A-Z_]\w*\}?$/;
+const mask = '***';
+const secretPath = /\.(?:headers|body|env)\..*(?:authorization|cookie|passw|secret|token|api.?key|etcdctl_user)/i;
+const variable = /^(?:\w+[ :])?\$\{?[A-Z_]\w*\}?$/;
 
-/** Masks `cluster.auth.password`, credentials in headers and bodies, and the passwords in URLs and commands. */
+/** A scalar value of a scenario, with its offsets in the text. */
+interface Field {
+  /** Such as `setup.0.run`. */
+  readonly path: string;
+  readonly value: string;
+  readonly isString: boolean;
+  readonly start: number;
+  readonly end: number;
+}
+
+/** Masks `cluster.auth.password`, credentials in headers, bodies and `env`, and the passwords in URLs and commands. */
 export function withoutPasswords(scenario: string): string {
-  let [masked, position] = ['', 0];
+  const replacementOf = (field: Field) => (masked(field) === field.value ? undefined : JSON.stringify(masked(field)));
+  return replaceFields(scenario, replacementOf, maskPasswords);
+}
+
+export function hasPasswords(scenario: string): boolean {
+  return fieldsOf(scenario).some((field) => masked(field) !== field.value);
+}
+
+/** Returns the value of `passwordsFrom`, a path relative to the scenario. */
+export function passwordsSourceOf(scenario: string): string | undefined {
+  if (!scenario.includes('passwordsFrom')) return undefined;
+  return fieldsOf(scenario).find(({ path }) => path === 'passwordsFrom')?.value;
+}
+
+/** Reverses `withoutPasswords`. The error has the paths of the masked values that do not match the original. */
+export function withPasswords(scenario: string, original: string): Result<string, readonly string[]> {
+  const sources = new Map(fieldsOf(original).map((field) => [field.path, field]));
+  const missing: string[] = [];
+  const restored = replaceFields(scenario, (field) => {
+    if (!isMasked(field)) return undefined;
+    const source = sources.get(field.path);
+    if (source === undefined || masked(source) !== field.value) return void missing.push(field.path);
+    return source.isString ? JSON.stringify(source.value) : source.value;
+  });
+  return missing.length === 0 ? ok(restored) : err(missing);
+}
+
+function masked({ path, value }: Field): string {
+  const isSecret = path === 'cluster.auth.password' || (secretPath.test(path) && !variable.test(value));
+  return isSecret ? mask : maskPasswords(value);
+}
+
+/** Asterisks count only in the place of a password, and not in `echo '***'`. */
+function isMasked(field: Field): boolean {
+  return field.value.includes(mask) && masked({ ...field, value: field.value.replaceAll(mask, 'x') }).includes(mask);
+}
+
+function fieldsOf(scenario: string): readonly Field[] {
+  const fields: Field[] = [];
   visit(parseDocument(scenario), {
-    Pair(_index, pair, ancestors) {
-      const { value } = pair;
-      const path = [...ancestors, pair].flatMap((node) => (isPair(node) ? String(node.key) : []));
-      if (!isScalar(value) || value.range == null || !secretPath.test(path.join('.'))) return;
-      if (path[0] !== 'cluster' && variable.test(String(value.value))) return;
-      const [start, end] = value.range;
-      masked += `${scenario.slice(position, start)}"***"${scenario.slice(start, end).replace(/[^\n]/g, '')}`;
-      position = end;
+    Scalar(role, scalar: Scalar, ancestors) {
+      const { value, source = '', range } = scalar;
+      if (role === 'key' || value === null || range == null) return;
+      const keys = ancestors.flatMap((node, at) => {
+        if (isSeq(node)) return String(node.items.indexOf(ancestors[at + 1] ?? scalar));
+        return isPair(node) ? String(node.key) : [];
+      });
+      const [start, end] = range;
+      fields.push({ path: keys.join('.'), value: source, isString: typeof value === 'string', start, end });
     },
   });
-  return maskPasswords(masked + scenario.slice(position));
+  return fields;
+}
+
+/** Keeps the line numbers, to which results refer. `mapRest` gets the text between the values, such as comments. */
+function replaceFields(
+  scenario: string,
+  replacementOf: (field: Field) => string | undefined,
+  mapRest = (text: string) => text,
+): string {
+  let [result, position] = ['', 0];
+  for (const field of fieldsOf(scenario)) {
+    const written = scenario.slice(field.start, field.end);
+    const replacement = replacementOf(field);
+    result += mapRest(scenario.slice(position, field.start));
+    result += replacement === undefined ? written : replacement + (written.match(/\n */g) ?? []).join('');
+    position = field.end;
+  }
+  return result + mapRest(scenario.slice(position));
 }

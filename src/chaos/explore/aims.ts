@@ -41,8 +41,8 @@ export function processAims(topology: Topology): readonly ProcessAim[] {
     const named = hasRoles ? [...used, ...rolesOf(group, topology)] : peers.map(byName);
     const called = peers.flatMap(({ name }) => calledBy(topology, name));
     const neighbours = groupsOf([...called, ...(hasRoles ? peers : [])]);
-    const distinct = new Map(named.map((one) => [one.target, one]));
-    return [...distinct.values()].map((one, at) => ({ ...one, group, isMember, neighbours, isMain: at === 0 }));
+    const distinct = new Map(named.map((aim) => [aim.target, aim]));
+    return [...distinct.values()].map((aim, at) => ({ ...aim, group, isMember, neighbours, isMain: at === 0 }));
   });
 }
 
@@ -61,7 +61,7 @@ export function linkAims(topology: Topology): readonly LinkAim[] {
       if (group === groupOf(peer) && isInCluster(peer)) return [linkOf(leader, [follower.target], follower.says, true)];
       const callers =
         isInCluster(peer) && peersIn(topology, groupOf(peer)).length > 1 ? [leader, follower] : [byName(peer)];
-      const servers = peersIn(topology, group).filter((one) => one !== peer);
+      const servers = peersIn(topology, group).filter((server) => server !== peer);
       const isNameable = group !== groupOf(peer) && servers.every((server) => isEtcd(server) || !isInCluster(server));
       const all = isNameable ? [group] : servers.map(({ name }) => name);
       const single = servers.length < 2 ? [] : serversOf(peer, group, topology);
@@ -77,7 +77,8 @@ export function linkAims(topology: Topology): readonly LinkAim[] {
 /** Returns the single servers of a group whose link to the caller is worth a fault. */
 function serversOf(caller: Participant, group: string, topology: Topology): readonly Named[] {
   const used = usedBy(caller, group, topology);
-  if (used.length > 0) return used.map((one) => (one.target === one.says ? one : { ...one, says: 'its etcd' }));
+  if (used.length > 0)
+    return used.map((member) => (member.target === member.says ? member : { ...member, says: 'its etcd' }));
   const called = calledBy(topology, caller.name).filter((other) => groupOf(other) === group);
   return called.some(isInCluster) ? rolesOf(group, topology) : called.map(byName);
 }
@@ -85,8 +86,10 @@ function serversOf(caller: Participant, group: string, topology: Topology): read
 /** Returns the members of a group that the caller prefers to the others. */
 function usedBy({ name }: Participant, group: string, topology: Topology): readonly Named[] {
   const called = calledBy(topology, name).filter((other) => groupOf(other) === group);
-  const open = called.filter((one) =>
-    topology.calls.some(({ caller, server, connections }) => caller === name && server === one.name && connections > 0),
+  const open = called.filter((member) =>
+    topology.calls.some(
+      ({ caller, server, connections }) => caller === name && server === member.name && connections > 0,
+    ),
   );
   if (open.length === 1 && open.every(isEtcd)) return [{ target: `used-by:${name}`, says: `${name}'s etcd` }];
   return called.length < peersIn(topology, group).length ? called.map(byName) : [];

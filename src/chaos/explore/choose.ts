@@ -26,7 +26,7 @@ export async function exclusionsOf(
   return new Map([...reasons, ...(await refusalsOf(subject, allowed))]);
 }
 
-/** Finds the patterns of `only` and `except` that mean nothing. A verb may be left out although it does not fit the run anyway. */
+/** Finds the patterns of `only` and `except` that match no fault. `except` may name a verb that the run lacks. */
 export function* patternComplaints(
   explore: ExplorePlan,
   candidates: readonly Candidate[],
@@ -42,7 +42,7 @@ export function* patternComplaints(
       )
         continue;
       const message = `explore.${key}: no fault of this run matches ${pattern}`;
-      yield { path: ['explore', key, at], target: 'value', message, hint: `there are ${[...known].join(', ')}` };
+      yield { path: ['explore', key, at], target: 'value', message, hint: `use words from: ${[...known].join(', ')}` };
     }
   if (
     explore.except.length > 0 &&
@@ -52,12 +52,12 @@ export function* patternComplaints(
     yield {
       path: ['explore', 'except'],
       target: 'key',
-      message: 'explore.except: no fault is left',
-      hint: 'leave out less',
+      message: 'explore.except: this excludes every fault',
+      hint: 'remove a pattern',
     };
 }
 
-/** Resolves to why `chaos lint` refuses each fault that the subject cannot take, such as new certificates without TLS. */
+/** Resolves to the lint error of each fault that cannot work here, such as new certificates without TLS. */
 async function refusalsOf(subject: Subject, candidates: readonly Candidate[]): Promise<ReadonlyMap<Candidate, string>> {
   const { file, flags, scenario } = subject;
   const steps = stepsOf(candidates.map((candidate) => ({ candidate, ms: holdOf(scenario), isBehind: false })));

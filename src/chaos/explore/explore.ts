@@ -21,7 +21,15 @@ import type { Shard } from './plan.ts';
 import { Planner } from './planner.ts';
 import type { Entry } from './queue.ts';
 import { gapsOf, missedServers, sharedServers, uncalledServices, withLaterRun } from './reach.ts';
-import { type Exploration, type Finding, learnedText, outcomeOf, progressText, summaryText } from './result.ts';
+import {
+  type Exploration,
+  type ExploreListener,
+  type Finding,
+  learnedText,
+  outcomeOf,
+  progressText,
+  summaryText,
+} from './result.ts';
 import { notReached, Search } from './search.ts';
 import { projectOf } from './subject.ts';
 import { sightingText } from './symptom.ts';
@@ -36,20 +44,13 @@ export interface ExploreRequest extends LabOptions {
   readonly listener: ExploreListener;
 }
 
-export interface ExploreListener {
-  /** From now on, `status` tells what is happening. */
-  watch(status: () => string): void;
-  note(text: string): void;
-  found(finding: Finding): void;
-}
-
 export interface Explored {
   readonly result: Exploration;
   /** Empty unless the run without faults has passed. */
   readonly entries: readonly Entry[];
 }
 
-/** With `forMs: 0`, it only plans. The error has the mistakes in the key `explore`, which show only once the faults are known. */
+/** With `forMs: 0`, it only plans. The error has the mistakes in the key `explore`, which only a first run reveals. */
 export async function explore(request: ExploreRequest): Promise<Result<Explored, readonly Complaint[]>> {
   const { subject, listener } = request;
   const note = (text: string) => listener.note(text);

@@ -1,18 +1,19 @@
 /**
- * Runs trials, each as `clusterctl chaos run` in a process of its own. A scenario that is found therefore runs later just as it did here,
- * and the checkers of one trial cannot delay the probes of another.
+ * Runs trials, each as `clusterctl chaos run` in a child process. A found scenario therefore runs later exactly as it
+ * did here, and the checkers of one trial cannot delay the probes of another.
  */
 
 import { spawn } from 'node:child_process';
 import { once, setMaxListeners } from 'node:events';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text as readAll } from 'node:stream/consumers';
 import { parseObject } from '../../base/json-check.ts';
 import { argumentsOfSelf } from '../../base/own-files.ts';
 import { tryOr } from '../../base/try-or.ts';
-import { takeFolder } from '../evidence/folder.ts';
+import { createEvidenceFolder } from '../evidence/folder.ts';
 import type { ProcessOutput, ScenarioResult } from '../evidence/result.ts';
+import { withoutPasswords } from '../evidence/scenario-copy.ts';
 import { gistSourceLines, lastLinesOf } from '../runner/log-tail.ts';
 import { lingerMinMs } from '../runner/probe-tally.ts';
 import { flagWords } from '../runner/request.ts';
@@ -88,11 +89,10 @@ export class ProcessLab implements Lab {
     if (interrupted.aborted) return null;
     const folder = join(this.#options.folder, `run-${++this.#runs}`);
     const file = join(folder, 'scenario.yaml');
-    mkdirSync(folder, { recursive: true });
-    if (takeFolder(folder).length > 0)
-      throw new Error(`${folder} has files that are not from an earlier run: choose another --report`);
+    createEvidenceFolder(folder);
     const cwd = folderOf(subject.scenario, subject.file);
-    writeFileSync(file, scenarioText(subject, { steps, seed, cwd, settleMs: settleMsOf(subject.scenario, purpose) }));
+    const text = scenarioText(subject, { steps, seed, cwd, settleMs: settleMsOf(subject.scenario, purpose) });
+    writeFileSync(file, text);
     const linger = purpose === 'repetition' && this.leftMs() > lingerMinMs ? [`--linger=${lingerMinMs}ms`] : [];
     const flags = [
       '--fail-fast',
@@ -102,7 +102,9 @@ export class ProcessLab implements Lab {
       `--report=${folder}`,
       ...unwrittenFlags(subject),
     ];
-    const result = await this.#play([...flags, '--', file], interrupted);
+    // The run masks the passwords in its scenario, unless it is stopped before it has read the file.
+    const maskFile = () => writeFileSync(file, withoutPasswords(text));
+    const result = await this.#play([...flags, '--', file], interrupted).finally(maskFile);
     if (result === null || (interrupted.aborted && result.outcome === 'inconclusive')) return null;
     this.totals = addRun(this.totals, result);
     this.#startupMs = (result.steps[0]?.startMs ?? result.startMs) - result.startMs;
@@ -133,7 +135,7 @@ export class ProcessLab implements Lab {
     }
     if (result !== undefined || interrupted.aborted) return result ?? null;
     throw new Error(
-      `a trial has ended with ${child.signalCode ?? `code ${child.exitCode}`} and no result: ${errors.trim()}`,
+      `the process of a trial exited with ${child.signalCode ?? `code ${child.exitCode}`} and no result: ${errors.trim() || 'if memory ran out, lower --jobs'}`,
     );
   }
 }

@@ -105,7 +105,7 @@ function sharedFiles(
 
 /** Runs two copies at once, which shows a fixed port or a lock. If they disturb each other, the lab gets one job. */
 export async function checkSideBySide(lab: ProcessLab, note: Note): Promise<void> {
-  if (lab.slots.jobs === 1) return;
+  if (lab.slots.jobs === 1 || lab.leftMs() === 0) return;
   const both = await Promise.all([1, 2].map(() => lab.run([recovered], 'baseline')));
   if (both.includes(null)) return;
   const ports = both.flatMap((ran) => [...new Set(ran?.result.topology?.processes.flatMap(({ port }) => port ?? []))]);
@@ -119,6 +119,6 @@ export async function checkSideBySide(lab: ProcessLab, note: Note): Promise<void
   lab.slots.jobs = 1;
   const evidence = disturbed?.evidence ? ` (${disturbed.evidence})` : '';
   note(
-    `one trial runs at a time: two copies of the application did not work side by side, as with a fixed port${evidence}`,
+    `one trial runs at a time: two copies of the application did not work side by side${evidence}; to run several, replace fixed ports with $PORT`,
   );
 }

@@ -95,7 +95,7 @@ export function judgesInTheEnd({ probes, load, expect }: Scenario): boolean {
   return hasShare || hasOwnLoad || checks.length + leaderless.length > 0 || (oneLeader ?? writeGapMs) !== null;
 }
 
-/** Whether a fault changes something that the victim of `outer` cannot see. Behind a cut, `used-by` may stand for nobody. */
+/** Whether the target of `outer` would miss this fault's change. During a cut, `used-by` may match no member. */
 function fitsBehind({ timing, goesBackTo, words, harm, aim }: Candidate, outer: Candidate): boolean {
   if (timing !== 'instant' || goesBackTo !== null || words.includes('used-by:')) return false;
   // A member that is away would come back with a restart, or hold up a rolling one.

@@ -115,7 +115,7 @@ export class TrialQueue {
     return batch;
   }
 
-  /** The likeliest faults get a fresh cluster: an earlier trial may have moved a lock or a connection out of their way. */
+  /** The likeliest faults get a fresh cluster: an earlier trial may have moved a lock or a connection. */
   #runsAlone(entry: Entry): boolean {
     const { phase, trial } = entry;
     if (!this.#plan.sharesClusters || this.#retried.has(entry) || phase === 'sequence') return true;

@@ -7,7 +7,7 @@ import { undeclaredLines } from '../../supervisor/services/undeclared.ts';
 import type { ExplorePlan } from '../scenario/scenario.ts';
 import type { ReportedTopology } from '../topology.ts';
 
-/** Adds the calls between groups, and the addresses, that only a later run has shown. Returns `known` if there are none. */
+/** Adds the calls and addresses that only a later run has shown. Returns `known` if there are none. */
 export function withLaterRun(known: ReportedTopology, later: ReportedTopology): ReportedTopology {
   const groups = new Map(known.participants.map((participant) => [participant.name, groupOf(participant)]));
   const linkOf = ({ caller, server }: { caller: string; server: string }) =>
@@ -76,7 +76,7 @@ export function gapsOf(topology: ReportedTopology, explore: ExplorePlan): readon
     );
   for (const name of uncalledServices(topology, explore))
     gaps.push(
-      `${name} gets no faults: no connection to it has passed the relay, which misses unix sockets, and without the tap all addresses but those in its variables`,
+      `${name} gets no faults: no connection to it was seen. Add a probe or an action that uses it, and connect over TCP with the address in its variables`,
     );
   const lines = [...undeclaredLines(undeclaredOf(topology, explore))];
   const missed = [...missedServers(topology, explore), ...uncalledServices(topology, explore)];

@@ -92,7 +92,7 @@ ${alike.length === 0 ? null : html`<p class="note">Also seen with: ${alike.join(
 }
 
 /** Returns the response, the new log lines and the hint of a finding. */
-export function causeLines({ response, log = [], hint }: Finding): readonly string[] {
+function causeLines({ response, log = [], hint }: Finding): readonly string[] {
   const width = Math.max(0, ...log.map(({ name }) => name.length));
   return [
     ...(response === undefined ? [] : [`response: ${response}`]),
@@ -120,10 +120,7 @@ export function explorationMarkdown({
   checks,
   probes,
 }: Exploration): string {
-  const found = findings.flatMap((finding) => [
-    findingLine(finding),
-    ...[finding.detail, ...causeLines(finding)].map((line) => `  ${line}`),
-  ]);
+  const found = findings.flatMap((finding) => [findingLine(finding), ...detailLines(finding)]);
   const text = plainText(
     [`${project}: ${learned}`, ...found, ...gaps, ...totalsLines({ checks, probes }), summary].join('\n'),
   );
@@ -132,4 +129,9 @@ export function explorationMarkdown({
 
 export function findingLine(finding: Finding): string {
   return `${marks[finding.outcome]} ${finding.title}  ${rateText(finding)}  ${finding.file}`;
+}
+
+/** Returns the indented lines below the title of a finding. */
+export function detailLines(finding: Finding): readonly string[] {
+  return [finding.detail, ...causeLines(finding)].map((line) => `  ${line}`);
 }

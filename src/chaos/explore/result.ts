@@ -55,11 +55,18 @@ export interface TrialResult extends Pick<Entry, 'outcome' | 'evidence' | 'check
   readonly finding: string | null;
 }
 
+export interface ExploreListener {
+  /** From now on, `status` returns the progress. */
+  watch(status: () => string): void;
+  note(text: string): void;
+  found(finding: Finding): void;
+}
+
 export function findingOf({ trial, symptom, ran, runs, failures, isRepeated }: Failure, file: string): Finding {
   const { check, detail, type } = symptom;
   return {
     title: titleOf(symptom, trial),
-    // A busy machine can make an application miss a time limit once. It is no excuse for a crash or a broken promise.
+    // A busy machine can make an application miss a time limit once. It does not explain a crash or wrong data.
     outcome: isRepeated || type === 'crash' || type === 'promise' ? 'failed' : 'inconclusive',
     check,
     detail,
@@ -77,7 +84,7 @@ export function rateText({ failures, runs, repeated }: Finding): string {
   return `${failures} of ${runs}${repeated ? '' : runs > 1 ? ', did not repeat' : ', not confirmed'}`;
 }
 
-/** A search in which nothing was survived has shown nothing, so it does not pass. `withSweep` checks that after a sweep. */
+/** A search without a passed trial is inconclusive. After a sweep, `withSweep` checks that instead. */
 export function outcomeOf(findings: readonly Finding[], entries: readonly Entry[], isAfterSweep = false): Outcome {
   const has = (outcome: Outcome) => entries.some((entry) => entry.outcome === outcome);
   const isOpen = has('inconclusive') || has('failed') || !(has('passed') || isAfterSweep);

@@ -15,14 +15,12 @@ import { type ClusterFlags, folderOf, runOptionsOf } from '../runner/run-options
 import { parseScenario } from '../scenario/parse.ts';
 import { recoveredWithinMs } from '../scenario/parse-steps.ts';
 import type { Scenario } from '../scenario/scenario.ts';
+import type { ScenarioFile } from '../scenario-file.ts';
 import { holdOf } from './plan.ts';
 import { longFactor } from './singles.ts';
 import { recovered, type WrittenStep } from './trial.ts';
 
-export interface Subject {
-  readonly file: string;
-  readonly text: string;
-  readonly scenario: Scenario;
+export interface Subject extends ScenarioFile {
   readonly flags: ClusterFlags;
   /** Used unless the file has this key. */
   readonly awaitCalls?: Scenario['awaitCalls'];
@@ -43,7 +41,7 @@ export interface Additions {
 const readyOutage = '< 10s';
 const layout = { lineWidth: 0 } as const;
 
-/** Writes the flags into the file, and gives a file without probes those of the ready checks. The error has a line for each problem. */
+/** Adds the flags to the scenario and, if it has no probes, one for each ready check. The error lists the problems. */
 export async function completed(given: Subject): Promise<Result<Subject, readonly string[]>> {
   const { file, scenario, flags } = given;
   const document = documentOf(given.text);
@@ -98,7 +96,7 @@ export function scenarioText(
   if (settleMs !== undefined && !document.has('settle')) document.set('settle', `${settleMs}ms`);
   if ((awaitCalls === true || awaitCalls.length > 0) && !document.has('awaitCalls'))
     document.set('awaitCalls', document.createNode(awaitCalls === true ? 'true' : awaitCalls, { flow: true }));
-  for (const key of ['name', 'explore', 'steps']) document.delete(key);
+  for (const key of ['name', 'explore', 'steps', 'passwordsFrom']) document.delete(key);
   const added = { cwd, seed: String(seed), fair: 'true', steps: nodes };
   for (const [key, value] of Object.entries(added)) document.set(key, document.createNode(value));
   const heading = comment.flatMap((line) => plainText(line).split('\n')).map((line) => `# ${line}\n`);
@@ -113,7 +111,7 @@ export function projectOf({ text, scenario, file, flags }: Subject): string {
   return basename(procfile == null ? folderOf(scenario, file) : dirname(procfile)) || scenario.name;
 }
 
-/** All values stay the text that they are in the file: VERSION: 1.10 must not become 1.1. */
+/** Reads all values as strings: VERSION: 1.10 must not become 1.1. */
 function documentOf(text: string): Document {
   return parseDocument(text, { schema: 'failsafe' });
 }

@@ -17,7 +17,7 @@ export interface Symptom extends Pick<CheckResult, 'code' | 'failure'> {
   readonly says: string;
   /** Equal for two runs that fail in the same way. */
   readonly key: string;
-  /** Tells bugs with the same key apart: the beginning of a forbidden line, or whether a probe had to wait or got an error. */
+  /** Tells bugs with the same key apart: the start of a forbidden line, or whether a probe timed out. */
   readonly manner: string;
   readonly detail: string;
   /** The process that has crashed, if any. */
@@ -76,8 +76,8 @@ function symptomOf(result: Omit<CheckResult, 'coverage' | 'witness'>, processes:
 }
 
 /**
- * Returns a text that is equal for failures that probably have one cause. A broken promise names its cause well enough. An outage or a
- * crash looks the same for many bugs, so there it also matters whose service was disturbed, and whether one fault was enough.
+ * Returns a key that is equal for failures that probably have one cause. An outage or a crash looks the same for many
+ * bugs, so its key includes the targets of the faults, and whether one fault was enough.
  */
 export function causeOf(
   { key, type, manner, isLate }: Symptom,

@@ -1,10 +1,11 @@
-/** Writes the scenarios that a search has found, and its report. The functions throw the errors of the system. */
+/** Writes the scenarios that a search has found, and its report. The functions throw file system errors. */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { shellWord } from '../../base/shell-word.ts';
 import { folderName } from '../evidence/folder.ts';
 import { junitXml } from '../evidence/junit.ts';
 import { folderOf } from '../runner/run-options.ts';
+import { writeDerivedScenario } from '../scenario-file.ts';
 import type { Explanation } from './cause.ts';
 import type { Failure } from './confirm.ts';
 import { unwrittenFlags } from './lab.ts';
@@ -17,7 +18,7 @@ import { stepsOf } from './trial.ts';
 export function writeFinding(failure: Failure, explanation: Explanation, subject: Subject, out: string): Finding {
   const additions = { steps: stepsOf(failure.trial), seed: failure.ran.result.seed };
   const finding = { ...findingOf(failure, freeScenarioPath(out, failure.symptom.subject)), ...explanation };
-  writeFileSync(finding.file, scenarioText(subject, { ...additions, ...headingOf(finding, subject) }), { flag: 'wx' });
+  writeDerivedScenario(finding.file, scenarioText(subject, { ...additions, ...headingOf(finding, subject) }), subject);
   return finding;
 }
 

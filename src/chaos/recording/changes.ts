@@ -12,11 +12,11 @@ const rssStep = 1024 * 1024;
 export function changesBetween(before: Observation | null, now: Observation, at: number): RecordingRecord[] {
   const changes: RecordingRecord[] = [];
   for (const { name } of before?.processes ?? [])
-    if (!now.processes.some((one) => one.name === name)) changes.push({ type: 'removed', at, name });
+    if (!now.processes.some((process) => process.name === name)) changes.push({ type: 'removed', at, name });
   for (const { name } of before?.services ?? [])
     if (!now.services?.some((service) => service.name === name)) changes.push({ type: 'removed', at, name });
   for (const process of now.processes) {
-    const known = before?.processes.find((one) => one.name === process.name);
+    const known = before?.processes.find((earlier) => earlier.name === process.name);
     if (known === process) continue;
     const { name } = process;
     const facts = difference(known === undefined ? {} : processFields(known), processFields(process));
@@ -26,7 +26,7 @@ export function changesBetween(before: Observation | null, now: Observation, at:
     if (member !== null) changes.push({ type: 'member', at, name, ...member });
   }
   for (const { from, to, up, rttMs } of now.links) {
-    const known = before?.links.find((one) => one.from === from && one.to === to);
+    const known = before?.links.find((earlier) => earlier.from === from && earlier.to === to);
     const rounded = rounded1(rttMs);
     if (known === undefined || known.up !== up || rounded1(known.rttMs) !== rounded)
       changes.push({ type: 'link', at, from, to, up, rttMs: rounded });
@@ -77,7 +77,13 @@ export function messageRecord(message: AdminMessage, nameOf: (id: string) => str
   const { at, type, seen, fate, from, to, term, silentMs, ...rest } = message;
   const present = Object.entries(rest).filter(([, value]) => value !== 0 && value !== false);
   return {
-    ...{ type: 'message', at: roundedMs(at), seen, message: type, from: nameOf(from), to: nameOf(to), term },
+    type: 'message',
+    at: roundedMs(at),
+    seen,
+    message: type,
+    from: nameOf(from),
+    to: nameOf(to),
+    term,
     ...Object.fromEntries(present),
     ...(fate !== null && { fate }),
     ...(silentMs !== null && { silentMs: roundedMs(silentMs) }),

@@ -19,13 +19,13 @@ const recordsMax = 2_000_000;
 
 export interface RecordedRun {
   readonly heading: RecordingHeading;
-  /** In the order of the file. Events may be older than what stands before them, by the time that their news took. */
+  /** In the order of the file. Events may be older than the records before them, because reports are delayed. */
   readonly records: readonly RecordingRecord[];
   /** Why the recording ends early, as a sentence for people. Null if it is whole. */
   readonly cut: string | null;
 }
 
-/** Returns what the file has. The error says why it is no recording. */
+/** Reads as many records as are intact. The error says why the file is not a recording. */
 export function readRecording(file: string): Result<RecordedRun, string> {
   const reader = new RecordingReader();
   try {

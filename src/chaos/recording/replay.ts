@@ -54,7 +54,11 @@ const noProcess: Omit<ProcessFacts, 'name'> = {
     port: null,
     startedMs: null,
   },
-  ...{ restarts: 0, cpu: null, rssBytes: null, member: null, tty: false },
+  restarts: 0,
+  cpu: null,
+  rssBytes: null,
+  member: null,
+  tty: false,
 };
 
 type RecordOf<Type> = Extract<RecordingRecord, { readonly type: Type }>;

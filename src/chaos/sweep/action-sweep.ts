@@ -1,4 +1,5 @@
 /** Fails each call of one action in turn. A stack serves trial after trial, and is replaced only after a violation. */
+import { rmSync } from 'node:fs';
 import { basename } from 'node:path';
 import { crc32 } from '../../base/crc32.ts';
 import { counted } from '../../base/english.ts';
@@ -7,13 +8,14 @@ import { type CallSequence, sequenceOf } from '../evidence/call-diagram.ts';
 import { causesOf } from '../evidence/causes.ts';
 import type { ScenarioResult } from '../evidence/result.ts';
 import type { Shard } from '../explore/plan.ts';
-import type { Finding, TrialResult } from '../explore/result.ts';
+import { detailLines } from '../explore/report.ts';
+import type { ExploreListener, Finding, TrialResult } from '../explore/result.ts';
 import { notReached } from '../explore/search.ts';
 import type { Actions } from '../runner/actions/actions.ts';
 import { cleanRuns } from '../runner/actions/learn.ts';
 import { actionText } from '../scenario/schedule.ts';
 import { type CallFailure, confirmCall, failedCheck, symptomKey } from './confirm.ts';
-import { type FindingOptions, failureTitle, writeCallFinding } from './finding.ts';
+import { type FindingOptions, writeCallFinding } from './finding.ts';
 import { type CallTrial, profileText, SweepPlan, trialFaults } from './plan.ts';
 import type { StackOptions, StackResult, Stacks } from './stacks.ts';
 
@@ -23,14 +25,19 @@ export interface SweepRequest extends StackOptions, FindingOptions {
   readonly shard?: Shard | undefined;
   /** Returns the time in which trials may still begin. */
   leftMs(): number;
-  readonly listener: {
-    watch(status: () => string): void;
-    note(text: string): void;
-    found(finding: Finding): void;
-  };
+  readonly listener: ExploreListener;
 }
 
 type TrialState = Pick<TrialResult, 'outcome' | 'detail'> & Partial<TrialResult>;
+
+export interface TrialCounts {
+  /** The number that was announced. */
+  readonly planned: number;
+  /** Trials that were skipped because their call already has a finding. */
+  readonly redundant: number;
+  /** Trials whose fault hit no call. */
+  readonly missed: number;
+}
 
 export class ActionSweep {
   /** By symptom and server: failures that agree in both probably have one cause. */
@@ -47,6 +54,8 @@ export class ActionSweep {
   readonly #stacks: Pick<Stacks, 'run'>;
   readonly #states = new Map<CallTrial, TrialState>();
   readonly #retried = new Set<CallTrial>();
+  readonly #missed = new Set<CallTrial>();
+  #redundant = 0;
   #plan: SweepPlan | null = null;
 
   constructor(action: string, request: SweepRequest, stacks: Pick<Stacks, 'run'>) {
@@ -66,6 +75,11 @@ export class ActionSweep {
     }));
   }
 
+  get counts(): TrialCounts {
+    const missed = [...this.#missed].filter((trial) => this.#states.get(trial)?.outcome === 'not-tried').length;
+    return { planned: this.#plan?.planned ?? 0, redundant: this.#redundant, missed };
+  }
+
   get #pending(): CallTrial[] {
     return this.#plan?.pending ?? [];
   }
@@ -82,7 +96,7 @@ export class ActionSweep {
       if (ran === null || !this.#hasStarted(ran)) return;
       const check = failedCheck(ran.result);
       if (check !== undefined) await this.#report({ ...ran, check, trials: history, runs: 1, failures: 1 });
-      else if (ran.result.outcome !== 'passed') this.#undecided(history.at(-1), ran);
+      else if (ran.result.outcome !== 'passed') this.#retryInconclusive(history.at(-1), ran);
     } while (this.problem === null && this.#pending.length > 0 && this.#request.leftMs() > 0);
   }
 
@@ -108,6 +122,7 @@ export class ActionSweep {
           : { outcome: 'not-tried', detail: miss },
       );
       if (miss === null) this.#plan.followUp(trial, sites);
+      else this.#missed.add(trial);
     }
   }
 
@@ -123,10 +138,10 @@ export class ActionSweep {
       (key) => crc32(key) % shard.count === shard.index - 1,
     );
     if (sites.length === 0)
-      this.problem = `${this.#action} makes no call that the relay sees: a process of the run must call another one, or a declared service, over TCP`;
+      this.problem = `${this.#action} makes no call that can be failed: choose an action that makes a process of the run call another process or a declared service over TCP (the connections of a command itself do not count)`;
     else {
       this.sequence = sequenceOf(this.#action, sites, 'succeeded');
-      listener.note(`${profileText(this.#action, sites)}.  ${counted(plan.pending.length, 'trial')} planned`);
+      listener.note(`${profileText(this.#action, sites)}.  ${counted(plan.planned, 'trial')} planned`);
     }
     if (plan.skipped > 0) listener.note(`  left out: ${counted(plan.skipped, 'call')} in the middle of loops`);
     if (idle.length > 0) listener.note(`  left out as heartbeats or polling: ${callNames(idle)}`);
@@ -164,13 +179,12 @@ export class ActionSweep {
       evidence,
       finding: finding.file,
     });
-    // Each further violation at this call would cost a stack, and show the same gap.
+    // Each further violation at this call would cost a stack, and show the same bug.
     const [fault, second] = trials.flat();
-    if (check.code === 'expectation-unmet' && fault !== undefined && second === undefined)
-      this.#mark(this.#plan?.dropCall(fault.site) ?? [], {
-        outcome: 'not-tried',
-        detail: `${finding.file} is about the same call`,
-      });
+    if (check.code !== 'expectation-unmet' || fault === undefined || second !== undefined) return;
+    const dropped = this.#plan?.dropCall(fault.site) ?? [];
+    this.#redundant += dropped.length;
+    this.#mark(dropped, { outcome: 'not-tried', detail: `skipped: ${finding.file} is a finding at the same call` });
   }
 
   /** An action that stops working only after many trials may have run into a rate limit. That ends the sweep. */
@@ -183,23 +197,30 @@ export class ActionSweep {
     );
     const failed = control?.result.steps.find(({ outcome }) => outcome === 'failed');
     if (failed === undefined) return false;
-    this.problem = `${this.#action} cannot be repeated ${runs} times: it ${failed.detail}: lift rate limits and quotas for the search`;
+    this.problem = `${this.#action} cannot be repeated ${runs} times: it ${failed.detail}: the failure is not a finding; lift rate limits and quotas for the search`;
     return true;
   }
 
-  #confirm(seen: CallFailure): Promise<CallFailure> {
+  /**
+   * Each repetition waits for all of `settleWithin`, because a shorter wait would blame an eventually consistent
+   * application. So the user gets the cause and a draft of the scenario first. The caller writes the final one.
+   */
+  async #confirm(seen: CallFailure): Promise<CallFailure> {
     const { listener } = this.#request;
-    listener.note(`! seen once, repeating: ${failureTitle(this.#action, seen.check, seen.trials.slice(-1))}`);
+    const draft = writeCallFinding(this.#action, { ...seen, trials: seen.trials.slice(-1) }, this.#request);
+    listener.note([`! seen once, repeating: ${draft.title}  ${draft.file}`, ...detailLines(draft)].join('\n'));
     listener.watch(() => `${this.#action}: repeating a failure on a fresh stack`);
-    return confirmCall(seen, async (trials) => {
+    const failure = await confirmCall(seen, async (trials) => {
       const ran =
         this.problem === null && this.#request.leftMs() > 0 ? await this.#stacks.run(this.#action, trials) : null;
       return ran !== null && this.#hasStarted(ran) ? ran : null;
     });
+    rmSync(draft.file, { force: true });
+    return failure;
   }
 
   /** An inconclusive trial gets one more try, because a stall of the machine may have hidden a violation. */
-  #undecided(trial: CallTrial | undefined, ran: StackResult): void {
+  #retryInconclusive(trial: CallTrial | undefined, ran: StackResult): void {
     if (trial === undefined) return;
     const isRetried = !this.#retried.has(trial) && this.#states.get(trial)?.outcome !== 'passed';
     this.#states.set(trial, { outcome: 'inconclusive', detail: causeText(ran), evidence: ran.evidence });

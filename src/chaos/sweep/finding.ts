@@ -1,5 +1,4 @@
 /** Describes a failure of the sweep, and writes its scenario. */
-import { writeFileSync } from 'node:fs';
 import { abridged } from '../../base/shortened.ts';
 import type { CheckResult } from '../evidence/result.ts';
 import { explain } from '../explore/cause.ts';
@@ -10,6 +9,7 @@ import type { Subject } from '../explore/subject.ts';
 import { symptomsOf } from '../explore/symptom.ts';
 import { freeScenarioPath, headingOf } from '../explore/write.ts';
 import { actionText } from '../scenario/schedule.ts';
+import { writeDerivedScenario } from '../scenario-file.ts';
 import { type CallFailure, isCrash } from './confirm.ts';
 import { type CallTrial, trialClause, trialFaults } from './plan.ts';
 import { sweepScenario } from './stacks.ts';
@@ -23,7 +23,7 @@ export interface FindingOptions {
   readonly baseline: Ran;
 }
 
-/** `baseline` is the run without faults. Throws the errors of the system. */
+/** `baseline` is the run without faults. Throws file system errors. */
 export function writeCallFinding(
   action: string,
   failure: CallFailure,
@@ -55,11 +55,11 @@ export function writeCallFinding(
     ...(result.calls && { calls: result.calls }),
   };
   const text = sweepScenario(subject, action, trials, { seed: result.seed, ...headingOf(finding, subject) });
-  writeFileSync(finding.file, text, { flag: 'wx' });
+  writeDerivedScenario(finding.file, text, subject);
   return finding;
 }
 
-export function failureTitle(action: string, check: CheckResult, trials: readonly CallTrial[]): string {
+function failureTitle(action: string, check: CheckResult, trials: readonly CallTrial[]): string {
   const [trial, another] = trials;
   const cause =
     trial === undefined || another !== undefined

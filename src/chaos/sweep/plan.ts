@@ -38,6 +38,8 @@ const order: readonly CallEffect['type'][] = [
 export class SweepPlan {
   /** The trials that have not begun, in their order. */
   pending: CallTrial[];
+  /** The number of trials before any follow-up. */
+  readonly planned: number;
   /** How many calls of loops are left out. */
   readonly skipped: number;
   readonly #participants: readonly Participant[];
@@ -62,6 +64,7 @@ export class SweepPlan {
       .filter(({ site, command }) => isInShard(`${callName(site.call)} ${command.nth} ${command.effect.type}`))
       .map((fault) => [fault])
       .sort((a, b) => rankOf(a) - rankOf(b));
+    this.planned = this.pending.length;
   }
 
   /** Adds trials for the calls that a survived single fault has brought about: retries and clean-ups. */

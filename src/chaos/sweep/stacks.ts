@@ -1,10 +1,10 @@
 /** Starts the stacks of a sweep, one at a time and in this process, and writes their scenarios. */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDocument } from 'yaml';
 import { invariant } from '../../base/assert.ts';
 import { noticeText } from '../../base/notice.ts';
-import { takeFolder } from '../evidence/folder.ts';
+import { createEvidenceFolder } from '../evidence/folder.ts';
 import type { ScenarioResult } from '../evidence/result.ts';
 import { withoutPasswords } from '../evidence/scenario-copy.ts';
 import { writeEvidence } from '../evidence/write.ts';
@@ -51,9 +51,7 @@ export class Stacks {
     if (interrupted.aborted) return null;
     const folder = join(this.#options.folder, `sweep-${++this.#count}`);
     const file = join(folder, 'scenario.yaml');
-    mkdirSync(folder, { recursive: true });
-    if (takeFolder(folder).length > 0)
-      throw new Error(`${folder} has files that are not from an earlier run: choose another --report`);
+    createEvidenceFolder(folder);
     const text = () => sweepScenario(subject, action, trials, { seed, cwd: folderOf(subject.scenario, subject.file) });
     const parsed = parseScenario(file, text());
     invariant(parsed.ok, 'the sweep writes valid scenarios');
@@ -73,7 +71,7 @@ export class Stacks {
       // The first run of the search has shown the warnings.
       report: (notice) => void notices.push(noticeText(notice)),
     });
-    if (!ran.ok && ran.error !== 'interrupted') throw new Error(`a stack has not started: ${notices.join('; ')}`);
+    if (!ran.ok && ran.error !== 'interrupted') throw new Error(`cannot start the application: ${notices.join('; ')}`);
     const isKept = ran.ok && (keepsAll || ran.value.outcome !== 'passed');
     rmSync(isKept ? join(folder, 'data') : folder, { recursive: true, force: true });
     if (isKept) {
@@ -84,7 +82,7 @@ export class Stacks {
   }
 }
 
-/** Returns a scenario with a step for each trial. It has no load or outage probes, whose calls would hide the action's. */
+/** Returns a scenario with a step for each trial. It omits the load and outage probes, which make calls too. */
 export function sweepScenario(
   subject: Subject,
   action: string,

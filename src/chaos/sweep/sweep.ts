@@ -4,12 +4,12 @@ import { messageOf } from '../../base/thrown.ts';
 import { type Outcome, severest } from '../evidence/result.ts';
 import type { Exploration } from '../explore/result.ts';
 import type { Scenario } from '../scenario/scenario.ts';
-import { ActionSweep, type SweepRequest } from './action-sweep.ts';
+import { ActionSweep, type SweepRequest, type TrialCounts } from './action-sweep.ts';
 import { Stacks } from './stacks.ts';
 
 export interface Swept
   extends Required<Pick<Exploration, 'outcome' | 'summary' | 'findings' | 'trials' | 'scenarios' | 'actions'>> {
-  /** No other faults are wanted, or broken data has outlived its stack. */
+  /** No other faults are wanted, the user has interrupted, or broken data has outlived its stack. */
   readonly endsSearch: boolean;
 }
 
@@ -21,7 +21,7 @@ export async function sweep(request: SweepRequest): Promise<Swept | null> {
     scenario.expect.checks.length === 0 &&
     !scenario.probes.some((probe) => probe.type === 'polled' && probe.isInvariant)
   )
-    request.listener.note('without expect, wrong data after a failed call goes unnoticed: add expect: { command: … }');
+    request.listener.note('without expect, wrong data after a failed call goes unnoticed: add expect: { exec: … }');
   const stacks = new Stacks(request);
   const sweeps = scenario.actions.map(({ name }) => new ActionSweep(name, request, stacks));
   for (const action of sweeps) {
@@ -30,19 +30,36 @@ export async function sweep(request: SweepRequest): Promise<Swept | null> {
     if (action.isStackBroken) break;
   }
   const trials = sweeps.flatMap((action) => action.trials);
-  const tried = trials.filter(({ outcome }) => outcome !== 'not-tried').length;
   const { only } = scenario.explore;
-  const isAllWanted = only.length > 0 && only.every((pattern) => isCallPattern(pattern, scenario));
+  const wantsOnlyCalls = only.length > 0 && only.every((pattern) => isCallPattern(pattern, scenario));
   const problems = sweeps.flatMap(({ problem }) => problem ?? []);
+  const { aborted } = request.interrupted;
+  if (aborted) problems.push('interrupted');
   return {
-    outcome: severest(sweeps.map(outcomeOf)),
-    summary: [`${tried} of ${counted(trials.length, 'fault')} at calls tried`, ...problems].join('; '),
+    outcome: severest([...sweeps.map(outcomeOf), aborted ? 'inconclusive' : 'passed']),
+    summary: [sweepSummary(sweeps), ...problems].join('; '),
     findings: sweeps.flatMap(({ findings }) => [...findings.values()]),
     trials,
     scenarios: sweeps.flatMap(({ scenarios }) => scenarios),
     actions: sweeps.flatMap(({ sequence }) => sequence ?? []),
-    endsSearch: isAllWanted || sweeps.some(({ isStackBroken }) => isStackBroken),
+    endsSearch: aborted || wantsOnlyCalls || sweeps.some(({ isStackBroken }) => isStackBroken),
   };
+}
+
+/** Accounts for every trial, so that the numbers add up to those that were announced. */
+function sweepSummary(sweeps: readonly ActionSweep[]): string {
+  const trials = sweeps.flatMap((action) => action.trials);
+  const total = (key: keyof TrialCounts) => sweeps.reduce((sum, { counts }) => sum + counts[key], 0);
+  const unlessZero = (count: number, text: string) => (count === 0 ? '' : `, ${count} ${text}`);
+  const untried = trials.filter(({ outcome }) => outcome === 'not-tried').length;
+  return [
+    `${counted(total('planned'), 'trial')} planned at calls`,
+    unlessZero(trials.length - total('planned'), 'added for retries and clean-ups'),
+    `: ${trials.length - untried} tried`,
+    unlessZero(total('redundant'), 'skipped after a finding at the same call'),
+    unlessZero(total('missed'), 'not tried because the call did not come'),
+    unlessZero(untried - total('redundant') - total('missed'), 'not tried because the search ended'),
+  ].join('');
 }
 
 /** Whether a pattern of `only` or `except` is about the sweep, whose trials are not known in advance. */

@@ -1,4 +1,4 @@
-/** `clusterctl chaos check` reads what clients of a cluster did and saw, and says whether the cluster kept its promises. */
+/** `clusterctl chaos check` checks recorded histories of client operations for consistency violations. */
 import { plainText } from '../../base/plain-text.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { type AnyHistory, checkAnyHistory, outcomesOf } from '../../chaos/check/any-history.ts';
@@ -61,7 +61,7 @@ export const command = defineCommand({
   operands: [{ type: 'files' }],
   flags: { ...checkFlags, ...outputFlags },
   run({ words: files, flags }) {
-    if (files.length === 0) return misused('expected chaos check FILE…, where - is standard input');
+    if (files.length === 0) return misused('missing history file: pass a path, or - for standard input');
     if (flags.to !== null) {
       const [file = '-', ...others] = files;
       const isAlone =
@@ -88,7 +88,7 @@ export const command = defineCommand({
 function parseAnomalies(text: string): Result<readonly Anomaly[], string> {
   const words = new Set(text === '' ? [] : text.split(','));
   const known = anomalies.filter((anomaly) => words.has(anomaly));
-  return known.length === words.size ? ok(known) : err(`expected some of ${anomalies.join(',')}`);
+  return known.length === words.size ? ok(known) : err(`expected a comma-separated list of ${anomalies.join(', ')}`);
 }
 
 function read(name: string, workload: Workload | null) {
@@ -101,7 +101,7 @@ function read(name: string, workload: Workload | null) {
     history:
       actual === workload
         ? history
-        : err([`${file}: --workload is ${workload}, but the file is of the kind ${actual}`]),
+        : err([`${file}: --workload is ${workload}, but the history's workload is ${actual}: remove --workload`]),
   };
 }
 
@@ -115,7 +115,10 @@ async function convert(
     reportAll(history.error, complain);
     return exitCode.usage;
   }
-  if (history.value instanceof History) return misused(`${file}: --to is for the history of a workload`);
+  if (history.value instanceof History)
+    return misused(
+      `${file}: cannot convert a history of the etcd load: --to supports only the workloads ${workloads.join(', ')}`,
+    );
   const model = format.startsWith('elle') ? 'transactions' : 'operations';
   if (model === 'transactions' && history.value.workload !== 'register')
     return misused(`${file}: only a register can be written as transactions: use --to edn or --to json`);
@@ -140,14 +143,15 @@ function reportOn(name: string, flags: CheckFlags): Report {
 function withInitial(history: AnyHistory, initial: string | null): Result<AnyHistory, string> {
   if (initial === null) return ok(history);
   if (history instanceof History || history.workload !== 'register')
-    return err('--initial is for the history of a register');
+    return err('--initial applies only to the history of a register workload: remove the flag');
   return ok({ ...history, initial: initial === 'nil' ? null : initial });
 }
 
 /** The flags win over what the first line of the history says. */
 function withGuarantees(history: AnyHistory, { consistency, allow }: CheckFlags): Result<AnyHistory, string> {
   if (consistency === null && allow === null) return ok(history);
-  if (history instanceof History) return err('--consistency and --allow are for the history of a workload');
+  if (history instanceof History)
+    return err('--consistency and --allow do not apply to a history of the etcd load: remove them');
   const guarantees = { consistency: consistency ?? history.guarantees.consistency, allow: allow ?? [] };
   const problem = guaranteesProblem(history.workload, guarantees);
   return problem === null ? ok({ ...history, guarantees }) : err(`--${problem.key}: ${problem.message}`);

@@ -10,7 +10,7 @@ import { formatProblem } from '../../base/files/problem.ts';
 import { warning } from '../../base/notice.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { takeFolder } from '../../chaos/evidence/folder.ts';
+import { createEvidenceFolder } from '../../chaos/evidence/folder.ts';
 import { type Explored, explore } from '../../chaos/explore/explore.ts';
 import type { Shard } from '../../chaos/explore/plan.ts';
 import { suitesOf } from '../../chaos/explore/result.ts';
@@ -23,16 +23,15 @@ import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import { defaultProcfile } from '../../run/options.ts';
 import { reportAll } from '../../run/report.ts';
-import type { Signal } from '../../supervisor/process/machine.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
-import { exitCode, signalCode } from '../exit-codes.ts';
+import { exitCode } from '../exit-codes.ts';
 import { ExploreScreen } from '../explore-screen.ts';
 import { durationFlag, numberFlag, switchFlag, textFlag, unlisted, type Values, valueFlag } from '../flags.ts';
 import { printResult, wantsJson } from '../output.ts';
 import { remoteFlags } from '../remote-flags.ts';
 import { outputFlags, scenarioFlags } from '../shared-flags.ts';
-import { listenForSignals } from '../signals.ts';
+import { abortOnSignal } from '../signals.ts';
 import { tableLines } from '../table.ts';
 import { clusterFlags, readScenarios } from './chaos-lint.ts';
 import { exitCodes, ownFlags as runFlags, seedMax, writeJunit } from './chaos-run.ts';
@@ -41,8 +40,8 @@ const forDefaultMs = 10 * 60_000;
 const outDefault = 'found';
 /** So many of the trials that failed alike are printed. The report has all. */
 const alikeMax = 4;
-const onlyHere =
-  'chaos explore never runs on a cluster elsewhere, because it kills members and takes back data: leave out';
+const remoteRefusal =
+  'chaos explore does not run on a remote cluster, because it kills members and rolls back data: remove';
 
 const ownFlags = {
   for: durationFlag('End the search after this time (default 10m)'),
@@ -68,10 +67,11 @@ export const command = defineCommand({
   operands: [{ type: 'files' }],
   flags: ownFlags,
   async run({ words: [file, another], flags }) {
-    if (another !== undefined) return misused('chaos explore takes one file');
-    if (flags.for === 0) return misused('--for: expected a time such as 10m; --plan only prints the trials');
+    if (another !== undefined) return misused(`unexpected argument ${another}: chaos explore takes one scenario file`);
+    if (flags.for === 0)
+      return misused('invalid --for 0: expected a duration such as 10m; to only print the trials, use --plan');
     if (flags.plan && (flags.report ?? flags.junit) !== null)
-      return misused('--plan has no results for --report or --junit');
+      return misused('--plan runs no trials, so it cannot write a report: remove --report and --junit');
     const procfile = flags.procfile ?? (file === undefined ? flags.fileDefaults.procfile : null) ?? null;
     const given = await readSubject(file, clusterFlags({ ...flags, procfile }));
     if (!given.ok) return refuse(given.error);
@@ -89,23 +89,14 @@ async function search(subject: Subject, folder: string, flags: OwnValues): Promi
   const { scenario, file } = subject;
   const interrupted = new AbortController();
   setMaxListeners(0, interrupted.signal);
-  let signal: Signal = 'SIGINT';
-  const stop = (received: Signal) => {
-    signal = received;
-    interrupted.abort();
-  };
-  listenForSignals(
-    stop,
-    () => process.exit(signalCode(signal)),
-    () => {},
-  );
+  const interruptedCode = abortOnSignal(interrupted);
   // The trials must also end if nobody reads the output any more.
   process.once('exit', () => interrupted.abort());
   const seed = flags.seed ?? scenario.seed ?? randomInt(seedMax);
   const screen = new ExploreScreen(flags.color, wantsJson(flags));
   const probes = scenario.probes.map(({ name }) => name).join(', ');
   screen.note(
-    `${file} with seed ${seed}; ${probes === '' ? 'no probes, so an outage goes unnoticed' : `probes: ${probes}`}`,
+    `${file} with seed ${seed}; ${probes === '' ? 'no probes, so an outage goes unnoticed (add probes or ready checks)' : `probes: ${probes}`}`,
   );
   const explored = await explore({
     subject,
@@ -122,7 +113,7 @@ async function search(subject: Subject, folder: string, flags: OwnValues): Promi
   }).finally(() => screen.close());
   if (explored.ok && !(flags.plan && explored.value.result.scenarios[0]?.outcome === 'passed')) {
     conclude(explored.value, folder, screen, flags);
-    return interrupted.signal.aborted ? signalCode(signal) : exitCodes[explored.value.result.outcome];
+    return interrupted.signal.aborted ? interruptedCode() : exitCodes[explored.value.result.outcome];
   }
   if (flags.report === null) rmSync(folder, { recursive: true });
   if (!explored.ok) return refuse(scenario.problemsOf(explored.error).map(formatProblem));
@@ -142,7 +133,7 @@ function conclude({ result, entries }: Explored, folder: string, screen: Explore
     if (isKept) writeReport(result, entries, folder);
     else rmSync(folder, { recursive: true });
   } catch (error) {
-    complain(warning(`the evidence is not complete: ${messageOf(error)}`));
+    complain(warning(`cannot write the report to ${folder}: ${messageOf(error)}`));
   }
   if (flags.junit !== null) writeJunit(flags.junit, suitesOf(result));
   for (const { file } of findings) {
@@ -160,22 +151,25 @@ function conclude({ result, entries }: Explored, folder: string, screen: Explore
 
 /** The error has the problems that the user has not been told yet. */
 async function readSubject(file: string | undefined, flags: ClusterFlags): Promise<Result<Subject, readonly string[]>> {
-  if (flags.remote?.endpoints.length) return err([`${onlyHere} --endpoints`]);
+  if (flags.remote?.endpoints.length) return err([`${remoteRefusal} --endpoints`]);
   if (file === undefined) return procfileSubject({ ...flags, procfile: flags.procfile ?? defaultProcfile });
   const read = await readScenarios([file], flags);
-  const [one] = read.ok ? read.value : [];
-  if (one === undefined) return err([]);
-  if (one.scenario.cluster.remote.endpoints !== undefined) return err([`${file}: ${onlyHere} cluster.endpoints`]);
-  if (one.scenario.steps.length > 0)
-    complain(warning(`the steps of ${file} are left out: chaos explore chooses its own`));
-  return ok({ ...one, flags });
+  const [given] = read.ok ? read.value : [];
+  if (given === undefined) return err([]);
+  if (given.scenario.cluster.remote.endpoints !== undefined)
+    return err([`${file}: ${remoteRefusal} cluster.endpoints`]);
+  if (given.scenario.steps.length > 0)
+    complain(
+      warning(`the steps of ${file} are ignored, because chaos explore chooses its own: use chaos run to run them`),
+    );
+  return ok({ ...given, flags });
 }
 
 async function procfileSubject(
   flags: ClusterFlags & { readonly procfile: string },
 ): Promise<Result<Subject, readonly string[]>> {
   const { procfile: file } = flags;
-  if (!existsSync(file)) return err([`there is no ${file}: name a scenario without steps, or a Procfile with -f`]);
+  if (!existsSync(file)) return err([`${file} not found: pass a scenario file, or a Procfile with -f`]);
   const text = 'cluster: {}\n';
   const parsed = parseScenario(file, text);
   invariant(parsed.ok, 'a cluster alone can be explored');
@@ -186,7 +180,7 @@ async function procfileSubject(
   return ok({ file, text, scenario: parsed.value, flags });
 }
 
-/** Returns the folder for the evidence. A search takes long, so it must not find out only in the end that it cannot write. */
+/** Returns the folder for the evidence. Checks all output paths up front, because a search takes long. */
 function prepareFolders({ report, junit, out }: OwnValues): Result<string, string> {
   try {
     let existing = out ?? outDefault;
@@ -194,13 +188,10 @@ function prepareFolders({ report, junit, out }: OwnValues): Result<string, strin
     accessSync(`${existing}/`, constants.W_OK);
     if (junit !== null) mkdirSync(dirname(junit), { recursive: true });
     const folder = report ?? mkdtempSync(join(tmpdir(), 'clusterctl-chaos-'));
-    mkdirSync(folder, { recursive: true });
-    const others = takeFolder(folder).join(', ');
-    return others === ''
-      ? ok(folder)
-      : err(`${folder} has files that are not from an earlier run: ${others}: choose another --report`);
+    createEvidenceFolder(folder);
+    return ok(folder);
   } catch (error) {
-    return err(`cannot prepare the folders for the results: ${messageOf(error)}`);
+    return err(`cannot prepare the folders of --out, --report and --junit: ${messageOf(error)}`);
   }
 }
 

@@ -1,4 +1,4 @@
-/** `clusterctl chaos init` writes a scenario to begin with, alone or in a folder with its application, and the schema for editors. */
+/** `clusterctl chaos init` copies an example scenario, with its application if any, and writes the JSON Schema. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { invariant } from '../../base/assert.ts';
@@ -34,7 +34,7 @@ export const command = defineCommand({
     if (others.length > 0) return misused('chaos init writes one file: pass at most one file name');
     if (!isApplication && !scenarios.includes(name))
       return misused(
-        `there is no example ${name}; there are ${scenarios.join(', ')}, and with an application ${applications.join(', ')}`,
+        `unknown example ${name}: choose one of ${scenarios.join(', ')}, or with an application: ${applications.join(', ')}`,
       );
     try {
       const file = isApplication ? copyApplication(name, path) : copyScenario(name, path);
@@ -44,7 +44,11 @@ export const command = defineCommand({
         `${path} is written; clusterctl chaos run ${shellWord(file)} runs it`,
       ]);
     } catch (error) {
-      return failed(errnoCode(error) === 'EEXIST' ? `${path} exists already` : `${path}: ${errnoText(error)}`);
+      return failed(
+        errnoCode(error) === 'EEXIST'
+          ? `${path} already exists: pass another name, or remove it`
+          : `cannot write ${path}: ${errnoText(error)}`,
+      );
     }
   },
 });

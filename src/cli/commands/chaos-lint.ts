@@ -3,7 +3,6 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatProblem, noticeOf } from '../../base/files/problem.ts';
-import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
 import { errnoText } from '../../base/go/errno.ts';
 import { type Warning, warning } from '../../base/notice.ts';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -11,8 +10,8 @@ import { tryOr } from '../../base/try-or.ts';
 import { errorsAndWarnings } from '../../chaos/runner/lint.ts';
 import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
 import { openFaults } from '../../chaos/scenario/ending.ts';
-import { parseScenario } from '../../chaos/scenario/parse.ts';
-import type { Scenario, Step } from '../../chaos/scenario/scenario.ts';
+import type { Step } from '../../chaos/scenario/scenario.ts';
+import { readScenarioFile, type ScenarioFile } from '../../chaos/scenario-file.ts';
 import { bareShareWarning } from '../../faults/bare-share.ts';
 import { reportAll } from '../../run/report.ts';
 import { defineCommand } from '../command.ts';
@@ -21,12 +20,6 @@ import { exitCode } from '../exit-codes.ts';
 import { printResult } from '../output.ts';
 import { type RemoteValues, remoteOptions } from '../remote-flags.ts';
 import { outputFlags, scenarioFlags } from '../shared-flags.ts';
-
-export interface ScenarioFile {
-  readonly file: string;
-  readonly text: string;
-  readonly scenario: Scenario;
-}
 
 export const command = defineCommand({
   summary: 'Print the mistakes in scenarios, and run nothing',
@@ -63,9 +56,9 @@ export async function readScenarios(
 ): Promise<Result<readonly ScenarioFile[], readonly (readonly string[])[]>> {
   if (files.length === 0) complain('missing scenario file: pass one, or create one with clusterctl chaos init');
   const read = await Promise.all(files.map((file) => checkScenario(file, flags)));
-  const problems = read.map((one) => (one.ok ? [] : one.error));
+  const problems = read.map((result) => (result.ok ? [] : result.error));
   for (const ofFile of problems) reportAll(ofFile, complain);
-  const good = read.flatMap((one) => (one.ok ? [one.value] : []));
+  const good = read.flatMap((result) => (result.ok ? [result.value] : []));
   return good.length < Math.max(1, files.length) ? err(problems) : ok(good);
 }
 
@@ -94,9 +87,7 @@ function shareWarnings(file: string, steps: readonly Step[]): Warning[] {
 
 function readScenario(file: string): Result<ScenarioFile, readonly string[]> {
   try {
-    const { text } = readTextFile(file, yamlBytesMax);
-    const scenario = parseScenario(file, text);
-    return scenario.ok ? ok({ file, text, scenario: scenario.value }) : err(scenario.error.map(formatProblem));
+    return readScenarioFile(file);
   } catch (error) {
     const isEmptyFolder = tryOr(() => statSync(file).isDirectory(), false) && scenarioFilesAt(file).includes(file);
     return err([`${file}: ${errnoText(error)}${isEmptyFolder ? ', and has no scenarios (*.yaml)' : ''}`]);

@@ -25,7 +25,7 @@ export const command = defineCommand({
 
 /** Records until Ctrl-C, or until the run ends. Without a file, prints the scenario. */
 async function record({ words: [file, ...others], flags, from }: Invocation<typeof ownFlags>): Promise<number> {
-  if (others.length > 0) return misused('chaos record writes one file');
+  if (others.length > 0) return misused(`unexpected argument ${others[0]}: chaos record takes one output file`);
   const target = await findSupervisor(flags);
   if (!target.ok) return failed(target.error);
   const { address, status } = target.value;
@@ -43,14 +43,17 @@ async function record({ words: [file, ...others], flags, from }: Invocation<type
   const followed = await Promise.race([ended, interrupted]);
   if (followed?.ok === false) return failed(followed.error);
   for (const fault of leftOut(events, members))
-    complain(`left out, because a recorded scenario runs only etcds: ${fault}`);
+    complain(`not recorded, because it targets a process that is not an etcd member: ${fault}; add that step by hand`);
   const scenario = recordedScenario(events, members);
-  if (scenario === null) return failed('no fault was injected, so no scenario was written');
+  if (scenario === null)
+    return failed(
+      'no fault was injected, so no scenario was written: run clusterctl fault in another terminal while recording',
+    );
   if (file === undefined) return printResult(flags, { version: 1, file: null, scenario }, [scenario.trimEnd()]);
   try {
     writeFileSync(resolve(from, file), scenario);
   } catch (error) {
-    return failed(`${file}: ${errnoText(error)}`);
+    return failed(`cannot write ${file}: ${errnoText(error)}`);
   }
   complain(`${file} is written`);
   return printResult(flags, { version: 1, file, scenario }, []);

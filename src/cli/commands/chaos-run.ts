@@ -9,16 +9,15 @@ import { messageOf } from '../../base/thrown.ts';
 import { clearFolder, folderName } from '../../chaos/evidence/folder.ts';
 import { junitXml } from '../../chaos/evidence/junit.ts';
 import { type Outcome, type ScenarioResult, severest } from '../../chaos/evidence/result.ts';
-import type { Signal } from '../../supervisor/process/machine.ts';
 import { ChaosScreen } from '../chaos-screen.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
-import { exitCode, signalCode } from '../exit-codes.ts';
+import { exitCode } from '../exit-codes.ts';
 import { durationFlag, numberFlag, switchFlag, textFlag, type Values } from '../flags.ts';
 import { printResult, wantsJson } from '../output.ts';
 import { type Played, play } from '../scenario-play.ts';
 import { outputFlags, scenarioFlags, styleFlags } from '../shared-flags.ts';
-import { listenForSignals } from '../signals.ts';
+import { abortOnSignal } from '../signals.ts';
 import { clusterFlags, readScenarios, scenarioFilesAt } from './chaos-lint.ts';
 
 export const exitCodes: Readonly<Record<Outcome, number>> = {
@@ -72,15 +71,7 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
   const isSingle = read.value.length === 1 && rounds === 1;
   if (!makeFolders(junit, report, isSingle)) return exitCode.usage;
   const interrupted = new AbortController();
-  let signal: Signal = 'SIGINT';
-  listenForSignals(
-    (received) => {
-      signal = received;
-      interrupted.abort();
-    },
-    () => process.exit(signalCode(signal)),
-    () => {},
-  );
+  const interruptedCode = abortOnSignal(interrupted);
   const screen = new ChaosScreen(flags.color, wantsJson(flags));
   const plays = new Set(
     read.value.map((file) => ({ file, misses: 0, firstSeed: flags.seed ?? file.scenario.seed ?? randomInt(seedMax) })),
@@ -88,8 +79,8 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
   const folders = new Set<string>();
   const played: Played[] = [];
   for (let round = 0; round < rounds && plays.size > 0 && !interrupted.signal.aborted; round++) {
-    for (const one of plays) {
-      const { file, firstSeed } = one;
+    for (const entry of plays) {
+      const { file, firstSeed } = entry;
       const seed = firstSeed + round;
       const keptIn =
         report === null || isSingle ? report : newFolder(join(report, folderName(file.scenario.name, seed)), folders);
@@ -105,32 +96,32 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
       });
       played.push(last);
       if (interrupted.signal.aborted) break;
-      if (last.type !== 'begun') plays.delete(one); // it could not begin the next time either
-      one.misses = last.result.outcome === 'inconclusive' ? one.misses + 1 : 0;
-      if (flags.repeat === null && one.misses === missesMax) {
+      if (last.type !== 'begun') plays.delete(entry); // it could not begin the next time either
+      entry.misses = last.result.outcome === 'inconclusive' ? entry.misses + 1 : 0;
+      if (flags.repeat === null && entry.misses === missesMax) {
         complain(
           `${file.file}: giving up after ${missesMax} inconclusive rounds in a row; --repeat sets another limit`,
         );
-        plays.delete(one);
+        plays.delete(entry);
       }
     }
     if (flags['until-fail'] && played.some(({ result }) => result.outcome === 'failed')) break;
   }
   const results = played.map(({ result }) => result);
   if (junit !== null) writeJunit(junit, results);
-  const outcome = severest(results.map((one) => one.outcome));
+  const outcome = severest(results.map((result) => result.outcome));
   printResult(flags, { version: 1, outcome, scenarios: results }, []);
   if (interrupted.signal.aborted) {
     complain(played.at(-1)?.type === 'failed' ? 'interrupted' : 'interrupted; everything is healed and stopped');
-    return signalCode(signal);
+    return interruptedCode();
   }
-  const worst = results.findLast((one) => one.outcome === outcome);
+  const worst = results.findLast((result) => result.outcome === outcome);
   if (worst !== undefined && worst !== results.at(-1)) screen.recall(worst);
   const isMistaken = outcome !== 'failed' && played.some(({ type }) => type === 'usage');
   return isMistaken ? exitCode.usage : exitCodes[outcome];
 }
 
-/** Prepares the places for the results before the first scenario, which may take long. Returns false if that fails, after saying why. */
+/** Creates the output folders up front, since scenarios may take long. Prints the error and returns false on failure. */
 function makeFolders(junit: string | null, report: string | null, isSingle: boolean): boolean {
   try {
     if (junit !== null) mkdirSync(dirname(junit), { recursive: true });
@@ -139,7 +130,9 @@ function makeFolders(junit: string | null, report: string | null, isSingle: bool
     if (report !== null && !isSingle) clearFolder(report);
     return true;
   } catch (error) {
-    complain(`cannot prepare the folders for the results: ${messageOf(error)}`);
+    complain(
+      `cannot prepare the folders for the results: ${messageOf(error)}: choose writable paths for --report and --junit`,
+    );
     return false;
   }
 }
@@ -149,7 +142,7 @@ export function writeJunit(file: string, results: readonly ScenarioResult[]): vo
   try {
     writeFileSync(file, junitXml(results));
   } catch (error) {
-    complain(warning(`${file} is not written: ${errnoText(error)}`));
+    complain(warning(`cannot write the JUnit report ${file}: ${errnoText(error)}`));
   }
 }
 

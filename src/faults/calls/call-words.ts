@@ -77,7 +77,8 @@ export function parseCall(words: Words): Result<CallCommand, string> {
     );
   for (const [name, values] of flags) {
     if (name !== 'link' && values.length > 1) return err(`--${name} is given twice`);
-    if (['label', 'match', 'follows'].includes(name) && values[0] === '') return err(`--${name} needs a value`);
+    if (['label', 'match', 'follows'].includes(name) && values[0] === '')
+      return err(`--${name} is empty: expected a call's label, such as commit`);
   }
   const links = parseLinks(flags.get('link') ?? []);
   if (!links.ok) return links;

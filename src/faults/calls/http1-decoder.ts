@@ -3,7 +3,10 @@ import type { CallHead } from './call.ts';
 import type { CallDecoder, Mark } from './decoder.ts';
 import { httpLabel } from './labels.ts';
 
-/** The parser behind node:http, which has no public API that reads a connection without owning it. */
+/**
+ * The parser behind node:http. The public way to it, a server and a client on stand-in sockets, does not fit: the
+ * relay needs the offset of each message synchronously, before it passes the chunk on.
+ */
 interface ParserModule {
   readonly methods: readonly string[];
   readonly HTTPParser?: (new () => Parser) &

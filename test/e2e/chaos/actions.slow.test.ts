@@ -1,6 +1,6 @@
 /** Actions and the sweep, on an application with a switch for each defect that a verdict must catch. */
 
-import { writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, type TestContext } from 'vitest';
 import { chaosProject } from './project.ts';
@@ -99,14 +99,32 @@ describe('a fault in a step of its own', () => {
 describe('the sweep', { timeout: 120_000 }, () => {
   const only = 'explore: { only: [call --lose-response] }';
 
-  it('resets the data with setup, and writes a scenario that fails', async (context) => {
-    const { chaos, read } = project(context, 'retries', `setup: [{ run: rm -f rows }]\n${only}`);
-    expect(await chaos('explore shop.yaml --report report', 1)).toMatch(
-      /response to call 1 of save: store "POST \/rows" +3 of 3/,
+  it('sweeps a command, shows the cause at first sight, and keeps its password out of the finding', async (context) => {
+    const { chaos, read, folder } = project(context, 'retries', '');
+    writeFileSync(
+      join(folder, 'save.mjs'),
+      `const { CLUSTERCTL_PORT_WEB: port, CLUSTERCTL_ACTION_ID: id } = process.env;
+const request = { method: 'POST', headers: { 'X-User': 'bob' }, body: JSON.stringify({ id }) };
+process.exit(process.argv[3] === 's3cret' && (await fetch('http://localhost:' + port, request)).ok ? 0 : 1);`,
     );
+    writeFileSync(
+      join(folder, 'shop.yaml'),
+      `cluster: { procfile: Procfile }
+setup: [{ run: rm -f rows }]
+actions: { save: { command: node save.mjs --password s3cret, settleWithin: 1s } }
+expect: { command: sh audit.sh }
+settle: 100ms
+explore: { only: [call] }`,
+    );
+    const output = await chaos('explore shop.yaml --report report', 1);
+    expect(output).toMatch(/seen once.* found\/save-1.yaml\n.*stored twice/);
+    expect(output).toMatch(/response to call 1 of save: store "POST \/rows" +3 of 3/);
+    expect(output).toContain('5 trials planned at calls: 1 tried, 4 skipped after a finding at the same call;');
     expect(read('report/report.html')).toContain('class="hit">1. POST /rows (response lost)');
-    expect(read('found/save-1.yaml')).not.toContain('stored twice');
-    expect(await chaos('run found/save-1.yaml', 1)).toContain('stored twice');
+    expect(readdirSync(join(folder, 'found'))).toEqual(['save-1.yaml']);
+    expect(read('found/save-1.yaml')).not.toMatch(/s3cret|stored twice/);
+    expect(output + read('report/result.json')).not.toContain('s3cret');
+    expect(await chaos('run found', 1)).toContain('stored twice');
   });
 
   it('kills no caller while the action writes a file of the project', async (context) => {

@@ -49,7 +49,7 @@ describe('clusterctl chaos check', () => {
     });
     expect(await check('adds.txt', '--workload', 'set', '--initial', '0')).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining('--initial is for'),
+      stderr: expect.stringContaining('--initial applies only'),
     });
   });
 

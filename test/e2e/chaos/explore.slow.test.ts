@@ -126,7 +126,7 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
       'shop.yaml:5:19: explore.only: no fault of this run matches kill stor',
     ],
     ['explore shop.yaml', shop.replace('< 3s', '< 3s, needs: [db]'), 'there is no process or cluster db'],
-    ['explore shop.yaml --endpoints http://127.0.0.1:0', shop, 'never runs on a cluster elsewhere'],
+    ['explore shop.yaml --endpoints http://127.0.0.1:0', shop, 'does not run on a remote cluster'],
     ['explore shop.yaml --out Procfile/found', shop, 'cannot prepare the folders'],
     ['explore shop.yaml --shard 6/5', shop, 'expected a shard from 1/N to N/N'],
     ['run shop.yaml', `${shop}steps: [{ fault: kill store, idle: 1s }]`, 'idle requires a fault that ends'],

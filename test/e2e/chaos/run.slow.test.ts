@@ -311,7 +311,7 @@ steps: [{ run: until test -e loading; do sleep 0.1; done }]`,
     const file = write('quick.yaml', 'cluster: { members: 1 }\nload: false\nsteps: [{ run: "true" }]');
     const run = chaos('run', file, '--junit', 'taken.xml');
     expect((await run.ended).code).toBe(0);
-    expect(run.stderr).toBe('clusterctl: warning: taken.xml is not written: is a directory\n');
+    expect(run.stderr).toBe('clusterctl: warning: cannot write the JUnit report taken.xml: is a directory\n');
   });
 
   it('has the results of the scenarios that were done when it is interrupted', async () => {
@@ -411,7 +411,10 @@ describe('clusterctl chaos init and lint', () => {
     expect([lint.stdout.toString(), lint.stderr]).toEqual(['mine.yaml: ok\n', '']);
     expect(JSON.parse(readFileSync(join(folder, 'chaos.schema.json'), 'utf8'))).toHaveProperty('properties.steps');
     const again = chaos('init', 'mine.yaml');
-    expect([(await again.ended).code, again.stderr]).toEqual([1, 'clusterctl: mine.yaml exists already\n']);
+    expect([(await again.ended).code, again.stderr]).toEqual([
+      1,
+      'clusterctl: mine.yaml already exists: pass another name, or remove it\n',
+    ]);
   });
 
   it('begin with an application and its scenario, in a new folder', async () => {
@@ -425,7 +428,10 @@ describe('clusterctl chaos init and lint', () => {
     const lint = chaos('lint', 'my locks/two-holders.yaml');
     expect([(await lint.ended).code, lint.stderr]).toEqual([0, '']);
     const again = chaos('init', 'my locks', '--from', 'black-hole');
-    expect([(await again.ended).code, again.stderr]).toEqual([1, 'clusterctl: my locks exists already\n']);
+    expect([(await again.ended).code, again.stderr]).toEqual([
+      1,
+      'clusterctl: my locks already exists: pass another name, or remove it\n',
+    ]);
   });
 
   it('say where the mistake is', async () => {
