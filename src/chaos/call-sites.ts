@@ -99,7 +99,12 @@ function positionsIn(calls: Trace, filter: CallFilter): ReadonlyMap<TracedCall, 
 export function regularSites(runs: readonly (readonly CallSite[])[]): Pick<Profile, 'sites' | 'irregular'> {
   const longestFirst = runs.toSorted((a, b) => b.length - a.length).flat();
   const groups = [...groupBy(longestFirst, ({ id }) => id).values()];
-  const regular = groups.flatMap((group) => (group.length > 1 ? group.slice(0, 1) : []));
+  // A timer's call can take the id of the action's call in one run, so each call gets its median position.
+  const byNumber = (a: CallSite, b: CallSite) => a.number - b.number;
+  const regular = groups
+    .filter((group) => group.length > 1)
+    .flatMap((group) => group.toSorted(byNumber)[Math.floor(group.length / 2)] ?? [])
+    .sort(byNumber);
   return {
     sites: regular.map((site, at) => ({ ...site, number: at + 1 })),
     irregular: groups.filter((group) => group.length === 1).flat(),

@@ -8,6 +8,7 @@ import {
   type ProcessOutput,
   remoteProgram,
   type ScenarioResult,
+  type StepResult,
   spanOf,
 } from './result.ts';
 
@@ -24,18 +25,26 @@ const faultsMax = 5;
  * results. Crashes precede steps, and steps the other checks, because each tends to make the later ones fail.
  */
 export function causesOf({ steps, checks }: Pick<ScenarioResult, 'steps' | 'checks'>): readonly Cause[] {
+  // A failed probe is the reason why the wait for a recovery has timed out.
+  const hasFailedProbe = checks.some(({ kind, outcome }) => kind === 'probe' && outcome === 'failed');
+  const isEffect = ({ until }: StepResult) => hasFailedProbe && until === 'recovered';
   const all = [
     ...checks.filter(({ kind }) => processKinds.includes(kind)),
-    ...steps.map(({ text, line, outcome, detail, when, startMs, endMs }) => ({
-      name: `${text} (line ${line})`,
-      outcome,
-      detail,
-      witness: [],
-      when: when ?? { fromMs: startMs, toMs: endMs },
-    })),
+    ...steps.filter((step) => !isEffect(step)).map(stepCause),
     ...checks.filter(({ kind }) => !processKinds.includes(kind)),
+    ...steps.filter(isEffect).map(stepCause),
   ];
   return (['failed', 'inconclusive'] as const).flatMap((outcome) => all.filter((cause) => cause.outcome === outcome));
+}
+
+function stepCause({ text, line, outcome, detail, when, startMs, endMs }: StepResult): Cause {
+  return {
+    name: `${text} (line ${line})`,
+    outcome,
+    detail,
+    witness: [],
+    when: when ?? { fromMs: startMs, toMs: endMs },
+  };
 }
 
 /** Returns a sentence for each fault that was active when a check failed, or else for the last one before. */
@@ -51,7 +60,9 @@ export function faultsAround(cause: Cause, { faults = [] }: Pick<ScenarioResult,
     return latest(active.map(({ command, fromMs }) => `during fault ${command}, which began ${relative(fromMs)}`));
   const [last] = begun.sort((a, b) => b.toMs - a.toMs);
   if (last === undefined) return ['before the first fault'];
-  return [`after fault ${last.command}, which began ${relative(last.fromMs)} and ended ${relative(last.toMs)}`];
+  // Silenced connections never work again.
+  const end = last.type === 'silence' ? '' : ` and ended ${relative(last.toMs)}`;
+  return [`after fault ${last.command}, which began ${relative(last.fromMs)}${end}`];
 }
 
 function latest(sentences: readonly string[]): readonly string[] {

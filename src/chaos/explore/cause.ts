@@ -7,6 +7,7 @@ import { crashErrorOf } from '../runner/crash-error.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { calledBy, groupsOf, peersIn } from '../topology.ts';
 import type { Ran, Sighting } from './confirm.ts';
+import { isPermanent } from './trial.ts';
 
 export interface Explanation {
   /** The status and the start of the body, or a command's output, of the attempt that failed. */
@@ -33,7 +34,7 @@ export function explain(failed: Failed, baseline: Ran, scenario: Scenario): Expl
   return {
     response: response === '' ? undefined : shown(response),
     log: newLines(baseline.logs, logsByRelevance(failed), failed.symptom.process),
-    hint: needsHint(failed, scenario),
+    hint: silenceHint(failed) ?? needsHint(failed, scenario),
   };
 }
 
@@ -81,6 +82,12 @@ function shapeOf(line: string): string {
 
 function shown(text: string): string {
   return abridged(maskPasswords(text.trim()), lineLengthMax);
+}
+
+/** A silent connection causes no error that a finding could quote. */
+function silenceHint({ trial, symptom }: Failed): string | undefined {
+  if (symptom.type !== 'outage' || !trial.some(isPermanent)) return undefined;
+  return 'the old connections stay silent, and only new ones work: give the client a timeout or a heartbeat that makes it reconnect';
 }
 
 /** A probe may depend on a process that its own process never calls, such as the only worker behind a queue. */

@@ -92,10 +92,10 @@ ${alike.length === 0 ? null : html`<p class="note">Also seen with: ${alike.join(
 }
 
 /** Returns the response, the new log lines and the hint of a finding. */
-function causeLines({ response, log = [], hint }: Finding): readonly string[] {
+function causeLines({ detail, response, log = [], hint }: Finding): readonly string[] {
   const width = Math.max(0, ...log.map(({ name }) => name.length));
   return [
-    ...(response === undefined ? [] : [`response: ${response}`]),
+    ...(response === undefined || detail.endsWith(`: ${response}`) ? [] : [`response: ${response}`]),
     ...log.flatMap(({ name, lines }) => lines.map((line) => `${name.padEnd(width)} | ${line}`)),
     ...(hint === undefined ? [] : [`hint: ${hint}`]),
   ];

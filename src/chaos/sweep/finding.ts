@@ -1,6 +1,5 @@
 /** Describes a failure of the sweep, and writes its scenario. */
 import { abridged } from '../../base/shortened.ts';
-import type { CheckResult } from '../evidence/result.ts';
 import { explain } from '../explore/cause.ts';
 import type { Ran } from '../explore/confirm.ts';
 import { logsIn } from '../explore/lab.ts';
@@ -11,7 +10,7 @@ import { freeScenarioPath, headingOf } from '../explore/write.ts';
 import { actionText } from '../scenario/schedule.ts';
 import { writeDerivedScenario } from '../scenario-file.ts';
 import { type CallFailure, isCrash } from './confirm.ts';
-import { type CallTrial, trialClause, trialFaults } from './plan.ts';
+import { trialClause, trialFaults } from './plan.ts';
 import { sweepScenario } from './stacks.ts';
 
 const subjectCharsMax = 60;
@@ -40,7 +39,7 @@ export function writeCallFinding(
   // A busy machine can make an action miss a time limit once. It does not explain a crash or wrong data.
   const mayBeSlowness = check.kind === 'action' || check.failure?.code === 'timeout';
   const finding: Finding = {
-    title: failureTitle(action, check, trials),
+    title: failureTitle(action, failure),
     outcome: failures > 1 || !mayBeSlowness ? 'failed' : 'inconclusive',
     check: check.name,
     detail: check.detail,
@@ -59,12 +58,13 @@ export function writeCallFinding(
   return finding;
 }
 
-function failureTitle(action: string, check: CheckResult, trials: readonly CallTrial[]): string {
+function failureTitle(action: string, { check, trials, result }: CallFailure): string {
+  const hitNumbers = result.calls?.calls.flatMap(({ fault, number }) => (fault ? number : []));
   const [trial, another] = trials;
   const cause =
     trial === undefined || another !== undefined
       ? `after ${trials.length} runs of ${action} with a failed call`
-      : `when ${trialClause(action, trial)}`;
+      : `when ${trialClause(action, trial, hitNumbers)}`;
   const subject = abridged(
     (check.subject ?? check.name).replace(/^\.\/|^https?:\/\/[^/]+(\/[^?$]+).*/, '$1').replace(/\s+/g, ' '),
     subjectCharsMax,

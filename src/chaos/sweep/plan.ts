@@ -168,11 +168,14 @@ export function trialFaults(trial: CallTrial): readonly string[] {
   return trial.map(({ command }) => formatFault(command));
 }
 
-/** Returns a clause such as `web loses the response to call 6 of order: db "commit"`. */
-export function trialClause(action: string, trial: CallTrial): string {
+/**
+ * Returns a clause such as `web loses the response to call 6 of order: db "commit"`. `hitNumbers` are the positions of
+ * the calls in the failed run, which its diagram shows.
+ */
+export function trialClause(action: string, trial: CallTrial, hitNumbers: readonly number[] = []): string {
   const clauses = trial.map(
-    ({ site: { call, number }, command }) =>
-      `${effectClause(command.effect, call.caller)} call ${number} of ${action}: ${call.server} "${call.label}"`,
+    ({ site: { call, number }, command }, at) =>
+      `${effectClause(command.effect, call.caller)} call ${hitNumbers[at] ?? number} of ${action}: ${call.server} "${call.label}"`,
   );
   return clauses.join(', and then ');
 }

@@ -43,6 +43,7 @@ export class RequestLabeller {
     if (text === 'X\0\0\0\x04') return quit;
     const executed: string[] = [];
     let parsed: string | null = null;
+    let awaitsResponse = false;
     for (let at = 0; at + 5 <= bytes.length && bytes[at + 1] === 0; at += 1 + bytes.readUInt32BE(at + 1)) {
       const [first = '', second = ''] = text.slice(at + 5).split('\0', 2);
       if (text[at] === 'Q') executed.push(sqlLabel(first));
@@ -51,9 +52,11 @@ export class RequestLabeller {
         parsed = sqlLabel(second);
         if (this.#prepared.size >= preparedMax) this.#prepared.clear();
         this.#prepared.set(first, parsed);
-      } else if (!'CDEHS'.includes(text.charAt(at))) break;
+      } else if ('HS'.includes(text.charAt(at))) awaitsResponse = true;
+      else if (!'CDE'.includes(text.charAt(at))) break;
     }
-    return pipelineLabel(executed) ?? (parsed && `prepare ${parsed}`);
+    // Without a Flush or a Sync, the request continues in the next chunk: node-postgres writes each message separately.
+    return pipelineLabel(executed) ?? (parsed !== null && awaitsResponse ? `prepare ${parsed}` : parsed);
   }
 }
 

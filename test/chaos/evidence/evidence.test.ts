@@ -249,3 +249,9 @@ it('makes a report that asks nobody for anything and runs no other script', () =
   const [, script = ''] = /<script>([\s\S]*?)<\/script>/.exec(html) ?? [];
   expect(createHash('sha256').update(script).digest('base64')).toBe(hash);
 });
+
+it('names a failed probe before the wait for its recovery', () => {
+  const steps = [{ ...step('wait recovered', 3, 'failed'), until: 'recovered' }] as const;
+  const causes = causesOf({ steps, checks: [{ ...lost, kind: 'probe', name: 'probe page' }] });
+  expect(causes.map(({ name }) => name)).toEqual(['probe page', 'wait recovered (line 3)']);
+});

@@ -53,6 +53,12 @@ describe('the calls of an action', () => {
     expect(aimsOf(planOf(trace, [call('BRPOP')]))).toEqual(['LPUSH', 'BRPOP --except-size 10:5']);
   });
 
+  it("keep their order when a timer's call with the same label precedes one run", () => {
+    const action = [call('GET'), call('EVAL')];
+    const { sites } = regularSites([action, [call('EVAL'), ...action], action].map((trace) => sitesOf(trace, [])));
+    expect(sites.map((site) => site.call.label)).toEqual(['GET', 'EVAL']);
+  });
+
   it('do not include a call that only one run has made', () => {
     const runs = [[call('SET')], [call('PING'), call('SET')], [call('SET')]].map((trace) => sitesOf(trace, []));
     expect(regularSites(runs)).toMatchObject({

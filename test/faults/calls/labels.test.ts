@@ -50,8 +50,21 @@ it.each([
 
 it('remembers the label of a prepared statement', () => {
   const labeller = new RequestLabeller();
-  expect(labeller.labelOf(bytes(postgres('P', 's1\0update stock set n = $1\0')))).toBe('prepare update stock');
+  expect(labeller.labelOf(bytes(postgres('P', 's1\0update stock set n = $1\0') + postgres('S', '')))).toBe(
+    'prepare update stock',
+  );
   expect(labeller.labelOf(bytes(postgres('B', '\0s1\0secret')))).toBe('update stock');
+});
+
+it('gives a query one label, however many of its messages are in the first chunk', () => {
+  const messages = [
+    postgres('P', '\0select 1 from links\0'),
+    postgres('B', '\0\0'),
+    postgres('E', '\0'),
+    postgres('S', ''),
+  ];
+  for (let count = 1; count <= messages.length; count++)
+    expect(new RequestLabeller().labelOf(bytes(messages.slice(0, count).join('')))).toBe('select from links');
 });
 
 it('finds the same HTTP/1.1 requests wherever the bytes are split', () => {
