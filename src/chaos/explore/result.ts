@@ -114,12 +114,12 @@ export function summaryText(entries: readonly Entry[], leftOut: readonly Entry[]
   const untried = [...verbsOf([...entries, ...leftOut])].filter((verb) => !tried.has(verb)).sort();
   const undecided = entries.filter(({ outcome }) => outcome === 'inconclusive').length;
   const missed = (phase: Entry['phase']) =>
-    [...entries, ...leftOut].filter((entry) => entry.phase === phase && entry.outcome === 'not-tried').length;
-  const singles = `${counted(missed('single'), 'single fault')}${leftOut.length === 0 ? '' : ` (${leftOut.length} left out)`}`;
+    entries.filter((entry) => entry.phase === phase && entry.outcome === 'not-tried').length;
   return [
     progressText(entries),
     ...(undecided === 0 ? [] : [`${undecided} inconclusive`]),
-    `not tried: ${singles} and ${counted(missed('pair'), 'pair')}`,
+    `not tried: ${counted(missed('single'), 'single fault')} and ${counted(missed('pair'), 'pair')}`,
+    ...(leftOut.length === 0 ? [] : [`${counted(leftOut.length, 'more single fault')} left out of the plan`]),
     ...(untried.length === 0 ? [] : [`never injected: ${untried.join(', ')}`]),
   ].join('; ');
 }

@@ -6,7 +6,9 @@ import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { ShellPlace } from '../../base/shell.ts';
+import { maskPasswords } from '../../base/shown-url.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
+import { credentialsIn } from '../../faults/calls/labels.ts';
 import type { Run } from '../../run/run.ts';
 import { besideRunEnv, withVariables } from '../../run/variables.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
@@ -60,6 +62,7 @@ export class StepContext {
   readonly #programs = new Set<Program>();
   /** How many programs of each name there have been. */
   readonly #started = new Map<string, number>();
+  #credentials: readonly string[] | undefined;
 
   constructor(options: StepContextOptions) {
     this.run = options.run;
@@ -92,6 +95,12 @@ export class StepContext {
   /** Replaces `$CLUSTERCTL_…` in an address, and `$PORT` with that of the application. */
   expand(url: string): string {
     return withVariables(url, this.#variables());
+  }
+
+  /** Masks passwords, and the values of the processes' variables that are named like credentials. */
+  mask(text: string): string {
+    this.#credentials ??= [...new Set(this.run.supervisor.processes.flatMap(({ spec }) => credentialsIn(spec.env)))];
+    return this.#credentials.reduce((masked, value) => masked.replaceAll(value, '***'), maskPasswords(text));
   }
 
   #variables(): Readonly<Record<string, string>> {

@@ -25,7 +25,7 @@ interface AttemptOptions extends Pick<AttemptContext, 'acceptsStatus'> {
 /** Resolves when nothing of a command is alive any more. That cleanup is not part of the measured time. */
 export async function timedAttempt(
   written: Check<string | number>,
-  context: Pick<StepContext, 'expand' | 'end'>,
+  context: Pick<StepContext, 'expand' | 'end' | 'mask'>,
   { timeoutMs, signal, start, ...options }: AttemptOptions,
 ): Promise<TimedAttempt> {
   const check = expandCheck(written, context);
@@ -41,7 +41,16 @@ export async function timedAttempt(
     return { exit, output: lastWords(program) };
   };
   const result = await attempt(check, { ...options, timeoutMs, signal, run, bodyBytesMax: defaultBodyBytesMax });
-  return { askedMs, answeredMs: exitedMs ?? clockMs(), result };
+  return { askedMs, answeredMs: exitedMs ?? clockMs(), result: masked(result, context) };
+}
+
+/** Reports quote the result, and a debug page may show the application's environment. */
+function masked(result: AttemptResult, context: Pick<StepContext, 'mask'>): AttemptResult {
+  return {
+    ...result,
+    ...(result.body && { body: context.mask(result.body) }),
+    ...(result.type !== 'passed' && { message: context.mask(result.message) }),
+  };
 }
 
 function expandCheck(check: Check<string | number>, context: Pick<StepContext, 'expand'>): Check {

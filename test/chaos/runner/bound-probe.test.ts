@@ -15,7 +15,12 @@ async function verdictOn(answer: (response: ServerResponse) => void, keys = '', 
   onTestFinished(() => server.close().closeAllConnections());
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
-  const context: ProbeContext = { expand: () => url, startAppending: () => expect.unreachable(), end: async () => {} };
+  const context: ProbeContext = {
+    mask: String,
+    expand: () => url,
+    startAppending: () => expect.unreachable(),
+    end: async () => {},
+  };
   const { result } = await bindProbe({ ...probe, timeoutMs }, context).attempt(new AbortController().signal);
   return result.type === 'passed' ? 'good' : result.message;
 }

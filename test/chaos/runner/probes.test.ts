@@ -117,6 +117,7 @@ describe('a probe that runs a command', () => {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   afterAll(() => rmSync(folder, { recursive: true }));
   const context: ProbeContext = {
+    mask: String,
     expand: (address) => address,
     startAppending: (command, name) =>
       new Program({ command, cwd: folder, env: process.env, log: join(folder, name), tag: `probes-${process.pid}` }),

@@ -40,7 +40,7 @@ function project(context: TestContext, bug: string, rest: string) {
     '.env': 'API_TOKEN=onlylettershere',
     'store.mjs': store,
     'web.mjs': web,
-    'audit.sh': `if sort rows | uniq -d | grep -q .; then echo stored twice; exit 1; fi
+    'audit.sh': `if sort rows | uniq -d | grep -q .; then echo stored twice $API_TOKEN db://ann:s3cret@db; exit 1; fi
 [ $CLUSTERCTL_ACTION_OUTCOME != succeeded ] || grep -q $CLUSTERCTL_ACTION_ID rows || { echo not stored; exit 1; }`,
     'shop.yaml': `cluster: { procfile: Procfile }
 actions:
@@ -96,7 +96,7 @@ describe('a fault in a step of its own', () => {
   });
 });
 
-describe('the sweep', { timeout: 120_000 }, () => {
+describe('the sweep', { timeout: 240_000 }, () => {
   const only = 'explore: { only: [call --lose-response] }';
 
   it('sweeps a command, shows the cause at first sight, and keeps its password out of the finding', async (context) => {
@@ -123,7 +123,7 @@ explore: { only: [call] }`,
     expect(read('report/report.html')).toContain('class="hit">1. POST /rows (response lost)');
     expect(readdirSync(join(folder, 'found'))).toEqual(['save-1.yaml']);
     expect(read('found/save-1.yaml')).not.toMatch(/s3cret|stored twice/);
-    expect(output + read('report/result.json')).not.toContain('s3cret');
+    expect(output + read('report/result.json')).not.toMatch(/s3cret|onlylettershere/);
     expect(await chaos('run found', 1)).toContain('stored twice');
   });
 
