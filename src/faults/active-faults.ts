@@ -26,6 +26,11 @@ export interface ActiveFault extends Injected {
   readonly timer: HealTimer | null;
   /** Null if the fault stays for as long as it is active. */
   readonly flapping: Flapping | null;
+  /**
+   * Set if the fault terminates a process. A timed heal waits for it, as the restart would anyway: otherwise a process
+   * that takes longer to exit than `--for` would count as unaffected.
+   */
+  exitObserved?: Promise<Outcome>;
 }
 
 export interface ActiveFaultsOptions {

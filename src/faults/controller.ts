@@ -283,7 +283,9 @@ export class FaultController {
     const polled = new AbortController();
     const observed = this.#observe(active, () => this.#poll(active, isEffective).finally(() => polled.abort()));
     const late = pause(kind.effectTimeoutMs ?? effectTimeoutMs, polled.signal);
-    return ok({ ...report, active, gaps, done: late.then(() => (polled.signal.aborted ? observed : success)) });
+    const done = late.then(() => (polled.signal.aborted ? observed : success));
+    if (kind.onProcess === 'silences' && kind.keepsDown?.(plan.command)) active.exitObserved = done;
+    return ok({ ...report, active, gaps, done });
   }
 
   /** Marks a fault as effective when `poll` resolves, or heals it if it has hit only a stand-in. */
@@ -422,6 +424,7 @@ export class FaultController {
   /** Heals a fault whose time is over. */
   async #healInTime(id: string): Promise<Outcome> {
     await this.#turns.done; // it may still be about to begin, and fail
+    await this.#active.get(id)?.exitObserved;
     const healed = this.#active.get(id) === null ? success : await this.#heal([id]);
     return healed.ok ? success : healed;
   }

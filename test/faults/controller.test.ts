@@ -263,6 +263,14 @@ describe('a fault', () => {
     ]);
   });
 
+  it('reports the effect of a kill whose process takes longer to exit than --for', async () => {
+    const { faults, told, processes } = setUp();
+    processes.kill = async (name) => void setTimeout(() => processes.end(name, false), 50);
+    expect(await text(faults, 'kill a --for 1ms')).toMatch(/\(after \d+ ms\)$/);
+    await until(() => processes.calls.includes('release'));
+    expect(told()).toEqual(['fault-injected f1', 'fault-effective f1', 'fault-healed f1']);
+  });
+
   it('on all hits each member that runs, and keeps the run alive until the last one is healed', async () => {
     const { faults, processes } = setUp();
     await text(faults, 'kill b');
