@@ -18,6 +18,9 @@ import { type CallTrial, trialFaults } from './plan.ts';
 
 const program = `clusterctl ${process.env['CLUSTERCTL_VERSION'] ?? 'unbundled'}`;
 
+/** A background retry may come as late as `settleWithin`, so the default `settle` of a sweep is this much longer. */
+const settleMarginMs = 5_000;
+
 export interface StackOptions {
   readonly subject: Subject;
   readonly seed: number;
@@ -87,10 +90,11 @@ export function sweepScenario(
   subject: Subject,
   action: string,
   trials: readonly CallTrial[],
-  additions: Omit<Additions, 'steps'>,
+  additions: Omit<Additions, 'steps' | 'settleMs'>,
 ): string {
-  const document = parseDocument(scenarioText(subject, { ...additions, steps: [] }), { schema: 'failsafe' });
-  const { probes, expect } = subject.scenario;
+  const { probes, expect, actions } = subject.scenario;
+  const settleMs = (actions.find(({ name }) => name === action)?.settleWithinMs ?? 0) + settleMarginMs;
+  const document = parseDocument(scenarioText(subject, { ...additions, settleMs, steps: [] }), { schema: 'failsafe' });
   const dropped = probes.filter((probe) => probe.type === 'polled' && !probe.isInvariant);
   for (const { name } of dropped) document.deleteIn(['probes', name]);
   if (dropped.length === probes.length) document.delete('probes');
