@@ -1,6 +1,6 @@
 /**
- * Checks the rules of this repository that no tool enforces: which folders may import which (ARCHITECTURE.md, "Folders"), the purity of the
- * cores, and words that do not belong in a finished file.
+ * Checks the repository rules that no tool enforces: which folders may import which (ARCHITECTURE.md, "Folders"), the
+ * purity of the cores, and words that do not belong in a finished file.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, posix, relative, sep } from 'node:path';
@@ -25,7 +25,7 @@ const sharedByMember = ['api', 'member-metrics', 'paths', 'peers', 'ports'].map(
   (file) => `src/server/member/${file}.ts`,
 );
 
-/** The folders of `src`. Each imports only those after it, and the member and the supervisor do not import each other. */
+/** The folders of `src`. Each imports only later ones. The member and the supervisor do not import each other. */
 const folders = ['cli', 'library', 'ui', 'chaos', 'run', 'faults', 'supervisor', 'server', 'etcd', 'base'];
 
 /** The files of `src/etcd` that say what a member is, for those who only watch it. */
@@ -35,8 +35,8 @@ const aboutMembers = ['admin-protocol', 'member-endpoint', 'member-status'].map(
 const releases = 'src/etcd/releases.ts';
 
 /**
- * The longest matching prefix decides a file's layer. A layer may import itself and the layers listed for it. The layers within `src/base`
- * must be listed by themselves.
+ * The longest matching prefix decides a file's layer. A layer may import itself and the layers listed for it. The
+ * layers within `src/base` must be listed individually.
  */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/base': [],
@@ -86,7 +86,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/etcd/proto',
     'src/base',
   ],
-  // Consensus knows neither the state that the log leads to nor the upkeep. The state knows consensus, and upkeep knows both.
+  // Dependencies point from upkeep to the state to consensus, never the other way.
   'src/server/member/consensus': [
     ...sharedByMember,
     'src/server/cluster',
@@ -145,7 +145,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/etcd/proto',
     'src/base',
   ],
-  // Implements what a member asks the others over the network (member/peers.ts).
+  // Implements a member's requests to its peers (member/peers.ts).
   'src/server/peer': [
     ...aboutMembers,
     'src/server/member',
@@ -259,7 +259,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   // Takes only types and pure models from the supervisor and the faults.
   'src/ui': [...aboutMembers, 'src/supervisor', 'src/chaos', 'src/faults', 'src/base'],
-  // Whoever runs something calls this: the command line, and the host of the library.
+  // Used by the command line and by the library's host.
   'src/run': [
     ...aboutMembers,
     'src/base/launch',
@@ -333,7 +333,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-/** These import no package at all. Any other file whose first comment says "Pure." may import those that only compute. */
+/** These import no packages. Other files whose first comment says "Pure." may import packages that only compute. */
 const pureFolders = [
   releases,
   'src/base',
@@ -545,7 +545,7 @@ describe('the source tree', () => {
     expect(violations).toEqual([]);
   });
 
-  it('has no files that import each other in a circle', () => {
+  it('has no import cycles', () => {
     expect(cyclesAmong(allFiles, neededBy)).toEqual([]);
   });
 
@@ -590,7 +590,7 @@ describe('the source tree', () => {
     expect(violations).toEqual([]);
   });
 
-  it('has every file that the pages for its developers name', () => {
+  it('has every file that the developer docs mention', () => {
     const files = ['src', 'test', 'scripts', 'bench'].flatMap((folder) =>
       readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) => `/${folder}/${file}`),
     );
@@ -640,7 +640,7 @@ describe('the source tree', () => {
     expect(unused).toEqual([]);
   });
 
-  it('every package is bundled, so that users install nothing, and none is declared in vain', () => {
+  it('every package is bundled, so that users install nothing, and none is unused', () => {
     const manifest: {
       readonly dependencies?: unknown;
       readonly devDependencies: Readonly<Record<string, string>>;

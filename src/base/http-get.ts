@@ -32,7 +32,7 @@ export interface HttpAnswer {
 /** As in browsers. */
 export const redirectsMax = 20;
 const redirectStatuses = [301, 302, 303, 307, 308];
-/** The room for the headers and the sizes of chunks, and for what is read after the answer. */
+/** The allowance for headers, chunk sizes, and bytes read after the response. */
 const extraBytesMax = 256 * 1024;
 const drainMs = 1_000;
 /** To avoid quadratic time, a long response is parsed only when it has doubled, or has paused for this long. */
@@ -101,7 +101,7 @@ function getOnce(url: URL, options: GetOptions, isEnough: (answer: PartialAnswer
     });
     socket.on('end', () => read(true));
     socket.on('error', reject);
-    // Node's own client gives this code to a connection that ends without an answer.
+    // Node's own client uses this code for a connection that closes without a response.
     socket.on('close', () =>
       reject(Object.assign(new Error(`no HTTP response from ${url.host}`), text === '' && { code: 'ECONNRESET' })),
     );

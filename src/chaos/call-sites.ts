@@ -1,4 +1,4 @@
-/** Tells the calls of an action from heartbeats and polling, and names each so that a later run finds it again. Pure. */
+/** Separates an action's calls from heartbeats and polling, and gives each a name that is stable across runs. Pure. */
 import { groupBy } from '../base/group-by.ts';
 import { type CallFilter, type CallPhase, matchesCall, sizesOf, type TracedCall } from '../faults/calls/call.ts';
 import { groupOf, type Participant } from '../supervisor/participant.ts';
@@ -12,7 +12,7 @@ export interface CallSite {
   readonly number: number;
   readonly call: TracedCall;
   readonly filter: CallFilter;
-  /** The position among the requests and the responses that match the filter. Null if no fault can aim at that phase. */
+  /** The position among the requests and responses that match the filter. Null if no fault can target that phase. */
   readonly nth: Readonly<Record<CallPhase, number | null>>;
 }
 

@@ -152,7 +152,7 @@ export async function findRunHere(flags: RunName): Promise<ControlTarget | null>
     if (target !== null) return target;
   }
   const [only, ...others] = await livingOrigins(flags);
-  // A suspended run does not answer, but is still the one that is meant.
+  // A suspended run does not respond, but is still the target.
   if (only === undefined || others.length > 0 || (await anyListens(sourcesHere(flags)))) return null;
   const target = await findRunOf(only.source);
   return target?.status.pid === only.pid ? target : null;
@@ -196,7 +196,7 @@ function socketsOf(source: Source): string[] {
   return searchedFolders().map((folder) => socketPath(folder, source));
 }
 
-/** Returns the supervisor of exactly this source, or null if none answers. */
+/** Returns the supervisor of exactly this source, or null if none responds. */
 export async function findRunOf(source: Source): Promise<ControlTarget | null> {
   for (const socket of socketsOf(source)) {
     const target = await targetAt(socket);

@@ -1,4 +1,4 @@
-/** Does what the dashboard asks for as the command line would: `run stop web`, `fault kill leader`. */
+/** Executes dashboard actions as the command line would: `run stop web`, `fault kill leader`. */
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/controller.ts';
 import type { Run } from '../run/run.ts';

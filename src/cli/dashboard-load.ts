@@ -72,7 +72,7 @@ export class RunLoad implements DashboardLoad {
   /** Returns how to reach the members of the first cluster. */
   #members() {
     const [cluster = []] = clustersOf(this.#run.observation().processes);
-    // At the address of a member that runs elsewhere and does not answer, there may be another etcd.
+    // Another etcd may have taken the address of an unresponsive remote member.
     const names = cluster
       .filter(({ remote, state }) => remote === undefined || state === 'running')
       .map(({ name }) => name);

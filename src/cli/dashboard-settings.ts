@@ -15,7 +15,7 @@ import type { ColourChoice } from './shared-flags.ts';
 export interface DashboardSettings {
   readonly keymap: Keymap;
   readonly theme: ThemeName;
-  /** True if nobody has chosen the theme. */
+  /** True if no theme is configured. */
   readonly isThemeGuessed: boolean;
 }
 

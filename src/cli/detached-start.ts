@@ -111,7 +111,7 @@ function choiceOf({ basedir, procfile, 'state-dir': stateDir, members, 'rpc-port
     .join('');
 }
 
-/** Resolves when the other process is ready, or to its exit code if it has ended instead. */
+/** Resolves when the other process is ready, or to its exit code if it exits first. */
 function outcomeOf(child: ChildProcess, onProgress: (progress: Progress) => void): Promise<Ready | number> {
   return new Promise((resolve) => {
     let interrupted: NodeJS.Signals | null = null;

@@ -1,4 +1,4 @@
-/** Asks a running supervisor what it knows about its run, for the commands that print it. */
+/** Fetches the observation of a run from its supervisor, for the commands that print it. */
 
 import { type Warning, warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';

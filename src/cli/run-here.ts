@@ -40,10 +40,7 @@ export interface RunHere {
 
 /** Timeout of the final flush to a terminal, or to any reader if the user has stopped the run. */
 const flushTimeoutMs = 1_000;
-/**
- * How long another reader may take nothing if the run has ended by itself. Some programs wait for our exit before they
- * read, and must get it.
- */
+/** How long another reader may stall after the run ends by itself. Some programs read only after this process exits. */
 const readerTimeoutMs = 30_000;
 
 /** Resolves to the exit code when nothing of the run is alive any more. */
@@ -112,14 +109,14 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
     const taskCode = (await done) ?? null;
     const reading = result.wasOrdered ? null : screen.lent();
     if (reading !== null) {
-      // Others see that the run is over, while somebody still reads its log in a pager.
+      // Other commands see the run as ended, even while its log is still open in a pager.
       await run.close();
       await Promise.race([reading.catch(() => {}), stoppedReading]);
     }
     screen.close();
     await run.close();
     isOver = true;
-    // A program that reads slowly gets everything, such as a pager in which somebody has not come to the end yet.
+    // A slow reader, such as a pager, gets all output.
     const isLimited = isInterrupted || result.wasOrdered || isatty(1);
     const flushed = isLimited ? output.flush(flushTimeoutMs) : flushToReader(output, process.stdout, readerTimeoutMs);
     await Promise.race([flushed, givenUp]);
@@ -133,7 +130,7 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
   }
 }
 
-/** Whether the disk is full. Unlike a reader that has gone, that is no reason to end the processes. */
+/** Whether the disk is full. Unlike a closed pipe, that is not a reason to stop the processes. */
 function isFull(error: Error): boolean {
   return ['ENOSPC', 'EDQUOT', 'EFBIG'].includes(errnoCode(error) ?? '');
 }

@@ -31,7 +31,7 @@ export interface RunScreen {
   readonly output: Output;
   /** Shows the run. Resolves when it is visible, or cannot be. `onQuit` is called at each request to quit. */
   open(run: Run, onQuit: () => void): Promise<void>;
-  /** Settles when the pager that has the terminal at the moment has ended. Null if there is none. */
+  /** Settles when the pager that owns the terminal exits. Null if there is none. */
   lent(): Promise<void> | null;
   /** Gives the terminal back. From now on, lines go to standard output. */
   close(): void;

@@ -7,13 +7,13 @@ import type { Signal } from '../supervisor/process/machine.ts';
 import { signalCode } from './exit-codes.ts';
 import { hasTerminal } from './terminal-use.ts';
 
-/** npm passes on a Ctrl-C that the terminal has sent us already. A second signal this soon after the first is the same one. */
+/** A second signal within this time is a duplicate: npm forwards the Ctrl-C that the terminal has already sent. */
 const sameSignalMs = 150;
 const endingSignals = ['SIGINT', 'SIGTERM', 'SIGQUIT'] as const;
 
 /**
- * The first signal stops the run and the second one kills it. SIGHUP reloads, unless it says that the terminal is gone. That stops the run,
- * except under `nohup`. Keys that mean a signal call the returned function.
+ * The first signal stops the run and the second one kills it. SIGHUP reloads, unless the terminal has hung up, which
+ * stops the run, except under `nohup`. Keys such as Ctrl-C call the returned function.
  */
 export function listenForSignals(
   stop: (signal: Signal) => void,
@@ -67,7 +67,7 @@ export function passSignalsOn(pid: number): void {
     pass(signal, () => new Set([pid, ...programsBehind(pid, signal)]));
 }
 
-/** Removes the folders of a run if a signal comes before the run has begun. Call the returned function once it handles signals itself. */
+/** Removes a run's folders on a signal during setup. Call the returned function once the run handles signals. */
 export function removeOnSignal(run: Pick<IsolatedRun, 'removeFolders'>): () => void {
   const leave = (signal: Signal) => {
     run.removeFolders();

@@ -20,9 +20,9 @@ export interface ActiveFault extends Injected {
   readonly kind: FaultKind<Injection>;
   /** How often its process had been started before the fault. */
   readonly starts: number;
-  /** Aborted when nobody needs to watch the fault any more, because it is over or being healed. */
+  /** Aborted when the fault has ended or is being healed. */
   readonly over: AbortController;
-  /** Null if somebody has to heal the fault. */
+  /** Null if the fault needs an explicit heal. */
   readonly timer: HealTimer | null;
   /** Null if the fault stays for as long as it is active. */
   readonly flapping: Flapping | null;
@@ -111,7 +111,7 @@ export class ActiveFaults {
     const over = new AbortController();
     const active = { facts, request, plan, kind, starts: process?.starts ?? 0, wasRunning, over, timer, flapping };
     if (targetsOf(request).includes(allTarget)) {
-      // Nothing may be left running, but somebody is going to heal that.
+      // All processes may be down, but a heal is expected.
       const release = this.#options.processes.hold();
       over.signal.addEventListener('abort', () => void this.#options.turns.done.then(release));
     }

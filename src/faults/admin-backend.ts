@@ -21,7 +21,7 @@ import { isAwake } from './live-state.ts';
 import type { FaultProcesses, ProcessHandle } from './processes.ts';
 import { type DiskRule, firstFailure, type MemberBackend, type Outcome, success } from './tools.ts';
 
-/** How long a member may take to answer. A living one takes a few milliseconds, or a few hundred on a busy machine. */
+/** The request timeout. A live member takes a few milliseconds, or a few hundred on a busy machine. */
 const answerTimeoutMs = 2_000;
 /** A transfer takes at most an election timeout. etcd's default for that is one second, and its maximum is 50. */
 const transferTimeoutMs = 60_000;
@@ -116,7 +116,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     return status === null ? null : this.#rising(`syncs ${name}`, status.syncsHit);
   }
 
-  /** Returns what a member reports about itself, or null if it cannot be asked now. */
+  /** Returns what a member reports about itself, or null if it is unreachable. */
   async status(name: string): Promise<AdminStatus | null> {
     const process = this.#process(name);
     if (process === undefined || process.adminSocket === null || !isAwake(process)) return null;

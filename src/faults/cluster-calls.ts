@@ -62,7 +62,7 @@ function endpointsOf(members: readonly ProcessHandle[]): readonly MemberEndpoint
  */
 export async function requireRoot(name: string, tools: FaultTools): Promise<void> {
   const client = await clientWithout(name, tools);
-  // Only root may ask for this. If there is no answer, the change itself waits for a leader.
+  // Only root may make this request. Without a response, the change itself waits for a leader.
   const users = await client.call('/etcdserverpb.Auth/UserList', {}, callOptions);
   client.close();
   if (users.ok || !isAboutRights(users.error)) return;

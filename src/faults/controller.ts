@@ -52,20 +52,20 @@ export interface FaultOptions extends FaultTools {
 
 /** Faults that are being healed. */
 interface Lifted {
-  /** The ids that were asked for, also of faults that were healed before. */
+  /** The requested ids, including those of faults that were already healed. */
   readonly known: readonly string[];
   readonly chosen: readonly ActiveFault[];
   readonly outcome: Outcome;
 }
 
-/** A fault that has begun. `done` resolves when its command can be answered. */
+/** A fault that has begun. `done` resolves when its command can return. */
 interface Begun extends FaultReport {
   readonly active: ActiveFault;
   readonly done: Promise<Outcome>;
   readonly gaps: readonly string[];
 }
 
-/** If a fault shows no effect within this time, its command is answered anyway, and the supervisor keeps watching. */
+/** If a fault shows no effect within this time, its command returns anyway, and the supervisor keeps watching. */
 const effectTimeoutMs = 3_000;
 /** Poll intervals for an effect. They start short, because most faults show within milliseconds. */
 const firstPollMs = 2;
@@ -100,7 +100,7 @@ export class FaultController {
     return found.ok ? ok(found.value.name) : found;
   }
 
-  /** Returns the faults that nobody has healed, oldest first. */
+  /** Returns the active faults, oldest first. */
   faults(): readonly FaultFacts[] {
     return this.#active.all.map(({ facts }) => facts);
   }
@@ -131,7 +131,7 @@ export class FaultController {
     }
   }
 
-  /** Call this when the state of a process may have changed. It ends faults that somebody else has undone. */
+  /** Call this when the state of a process may have changed. It ends faults that were undone externally. */
   reconcile(): void {
     for (const active of this.#active.all) {
       const { kind, plan, starts } = active;
@@ -369,7 +369,7 @@ export class FaultController {
     const lifted = await this.#turns.take(() => this.#liftChosen(ids));
     if (!lifted.ok) return lifted;
     const { known, chosen } = lifted.value;
-    // The cluster may have no quorum until another fault is healed, so nobody else waits for it.
+    // The cluster may have no quorum until another fault is healed, so this must not block other requests.
     const undone = await this.#undo(chosen.filter(({ kind }) => kind.needsQuorum));
     if (chosen.some(({ kind }) => kind.bringsNewMember)) await this.#turns.take(() => this.#setLinks());
     const outcome = firstFailure([lifted.value.outcome, undone]);
@@ -442,7 +442,7 @@ export class FaultController {
       .all()
       .find((process) => process.name === target && process.isPartlySuspended());
     if (stopped !== undefined) {
-      // Somebody has sent SIGSTOP without us.
+      // The process got SIGSTOP from outside the run.
       stopped.pids();
       stopped.signal('SIGCONT');
       return ok({ text: `${target} goes on`, faults: [] });

@@ -9,7 +9,7 @@ export interface ProcessHandle {
   /** Whether its ready check has succeeded since the last start. For an etcd that means that it knows a leader. */
   readonly ready: boolean;
   readonly paused: boolean;
-  /** Whether it would run if nothing had ended it: nobody has told it to end, and it is not a task that is done. */
+  /** Whether the process should be running: it was not stopped, and is not a finished task. */
   readonly isWanted: boolean;
   /** Whether a fault has killed or stopped it since its last start. */
   readonly wasEndedByFault: boolean;
@@ -30,7 +30,7 @@ export interface ProcessHandle {
   readonly starts: number;
   /** How clients reach it, if it is an etcd. */
   readonly endpoint: MemberEndpoint | null;
-  /** Returns what it is told about its cluster, if it is an etcd. */
+  /** Returns its cluster configuration, if it is an etcd. */
   cluster(): ClusterHint;
   /** The path of the admin socket, if it is a bundled member. */
   readonly adminSocket: string | null;

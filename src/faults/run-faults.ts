@@ -32,11 +32,11 @@ import { StandIns } from './stand-ins.ts';
 import { type FaultTools, firstFailure, type Outcome, success } from './tools.ts';
 
 /**
- * How long to wait for members to say who leads. The supervisor mostly knows that already, and a paused or cut-off
- * member does not answer, however long we wait.
+ * The timeout for polling roles. The supervisor usually knows the leader already, and a paused or partitioned member
+ * never responds.
  */
 const viewTimeoutMs = 300;
-/** A transfer takes at most an election timeout. etcd answers within this time, whatever the outcome. */
+/** A transfer takes at most an election timeout. etcd responds within this time, whatever the outcome. */
 const moveTimeoutMs = 10_000;
 /** How long the end of a run waits for a cluster that has no quorum. */
 const endTimeoutMs = 3_000;
@@ -228,7 +228,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
     return isDoubtful ? this.#restartSuspect(name) : this.#execute(command, name);
   }
 
-  /** Looks between the end and the start whether the etcd has ended too. */
+  /** Checks between the stop and the start that the etcd has exited too. */
   async #restartSuspect(name: string): Promise<Outcome> {
     const release = this.hold();
     await this.#execute('stop', name);
@@ -282,8 +282,8 @@ class SupervisedFaultProcesses implements FaultProcesses {
 }
 
 /**
- * Call this before a process is ended: some children are known only by their parent. Members have none, and `kill all`
- * must be swift.
+ * Call this before stopping a process: some children are known only by their parent. Members have none, and `kill all`
+ * must be fast.
  */
 function noteParts(process: SupervisedProcess | undefined): void {
   if (process?.state.type === 'running' && process.spec.endpoint === null) process.group?.findParts();

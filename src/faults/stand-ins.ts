@@ -36,8 +36,8 @@ export class StandIns {
   }
 
   /**
-   * Call this before any process starts. An etcd that answers then belongs to none, unless a stop command or a pid file
-   * leads to it.
+   * Call this before any process starts. An etcd that already responds belongs to no process, unless a stop command or
+   * a pid file leads to it.
    */
   async survey(): Promise<void> {
     const look = async (spec: ProcessSpec) => {
@@ -58,7 +58,7 @@ export class StandIns {
     return spec !== undefined && this.#known.has(spec) ? refusal(spec) : success;
   }
 
-  /** Call this when the process has ended or is suspended. Fails if its etcd lives on. */
+  /** Call this when the process has exited or is suspexited. Fails if its etcd is still running. */
   async confirm(name: string | undefined, over = new AbortController().signal): Promise<Outcome> {
     const process = this.#find(name);
     if (process?.spec.endpoint == null) return success;

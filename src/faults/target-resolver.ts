@@ -95,7 +95,7 @@ export class TargetResolver {
     return !found.ok || found.value.state === 'running' ? found : err(`${found.value.name} is not running`);
   }
 
-  /** Returns the name of the etcd that is meant, if it can answer. */
+  /** Returns the name of the target etcd, if it can respond. */
   awakeMember(target: Target): Result<string, string> {
     const found = this.member(target);
     if (!found.ok) return found;

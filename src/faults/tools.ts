@@ -67,7 +67,7 @@ export interface FaultTools extends ProcessTools, LinkTools {
   readonly remote?: {
     steps(plan: { readonly command: { readonly type: string }; readonly targets: readonly string[] }): Steps;
   };
-  /** Returns the page of a member's metrics, which is empty if it does not answer. */
+  /** Returns a member's metrics page. Empty if the member does not respond. */
   metricsOf(endpoint: MemberEndpoint): Promise<string>;
   /** Writes a snapshot of the member that this client talks to into a file. Rejects if the file cannot be written. */
   saveSnapshot(
@@ -133,7 +133,7 @@ export interface Disk {
 
 /** Faults that a bundled member carries out within itself. */
 export interface MemberBackend {
-  /** Returns what a bundled member reports about itself. Null if it is another one, or does not answer. */
+  /** Returns what a bundled member reports about itself. Null if it is not bundled, or does not respond. */
   status(name: string): Promise<AdminStatus | null>;
   /** Sets what is wrong with a member's disk. Null means that the disk is healthy. */
   setDisk(name: string, rule: DiskRule | null): Promise<Outcome>;
@@ -180,7 +180,7 @@ export function processCalled(name: string, tools: ProcessTools): ProcessHandle 
   return found;
 }
 
-/** Returns a function that tells whether the process has ended since this call. */
+/** Returns a function that tells whether the process has exited since this call. */
 export function watchEnd(name: string, tools: ProcessTools): () => boolean {
   const starts = findProcess(name, tools)?.starts ?? 0;
   return () => {

@@ -118,7 +118,7 @@ export function formatShare(share: number): string {
   return `${Number((share * 100).toFixed(4))}%`;
 }
 
-/** Formats a time as somebody would type it: `50ms`, `1.5s`. */
+/** Formats a duration as a user would type it: `50ms`, `1.5s`. */
 export function formatMs(ms: number): string {
   return formatDuration(BigInt(Math.round(ms * 1_000)) * 1_000n);
 }

@@ -219,7 +219,7 @@ export interface LoadOptions {
   readonly puts?: number;
   readonly gets?: number;
   readonly deletes?: number;
-  /** Writes on condition that nobody else has written meanwhile. */
+  /** Writes only if no other client has written meanwhile. */
   readonly swaps?: number;
   /** Transactions on several keys. */
   readonly txns?: number;
@@ -233,7 +233,7 @@ export interface LoadOptions {
   readonly clients?: number;
   /** How many keys they share. The default is 20. */
   readonly keys?: number;
-  /** When a client gives up on an answer. The default is two seconds. */
+  /** The request timeout. The default is two seconds. */
   readonly timeout?: Time;
   /** Decides keys, values and the order of operations. */
   readonly seed?: number;
@@ -245,7 +245,7 @@ export interface LoadOptions {
 
 /** Clients that read and write until `cluster.check()`. */
 export interface Load {
-  /** How many operations succeeded so far, failed, or had no answer. */
+  /** How many operations succeeded so far, failed, or had no response. */
   readonly tally: { readonly ok: number; readonly failed: number; readonly unknown: number };
 }
 
@@ -318,7 +318,7 @@ export interface Cluster extends AsyncDisposable {
   pause(target: Target, options?: FaultOptions): Promise<Fault>;
   /**
    * Stops the process, and resolves when it has been started again. With another etcd, it resolves when the member is
-   * ready, or after 10 s if it still runs, because its cluster may have no quorum. It rejects if the member has ended.
+   * ready, or after 10 s if it still runs, because its cluster may have no quorum. It rejects if the member has exited.
    */
   restart(target: Target, options?: RestartOptions): Promise<void>;
   /** Hands leadership over to this member, unless it leads already, or to any other if none is given. */
@@ -400,7 +400,7 @@ export type ClusterErrorCode =
   | 'inconclusive'
   /** The cluster has lost a write, or broken another promise. */
   | 'broken-promise'
-  /** The cluster is closed, or its supervisor has ended. */
+  /** The cluster is closed, or its supervisor has exited. */
   | 'closed';
 
 /** Its message says what is wrong and, if known, what to do about it. */

@@ -256,7 +256,7 @@ export class RunningCluster implements Cluster {
   async load(options: LoadOptions = {}): Promise<Load> {
     if (this.#isChecking) throw stillChecking();
     if (this.#load !== null) throw new ClusterError('refused', 'a load is already running: call check() first');
-    // A cluster that is closed or has ended says so. Its load would only say that nobody answers.
+    // Report a closed or exited cluster directly. The load would only report missing responses.
     const running = this.#execute({ type: 'list' });
     const { load, stateDir } = this.#supervisor.ready;
     const target = { ...load, endpoints: this.#endpointsOfLoad() };
@@ -301,7 +301,7 @@ export class RunningCluster implements Cluster {
     if (this.members.length === 0) throw noEtcd();
     await this.#resets.take(async () => {
       const startMs = monotonicMs();
-      // A test that has timed out goes on, and may ask for more faults during the reset.
+      // A test that has timed out keeps running, and may inject more faults during the reset.
       for (let isDone = false; !isDone; ) {
         const { changed, isIdle } = this.#changes;
         if (this.#isChecking) throw stillChecking();
@@ -389,7 +389,7 @@ export class RunningCluster implements Cluster {
     const { faults } = await this.#execute({ type: 'list' });
     const active = faults.find((fault) => fault.id === id);
     if (active !== undefined) return active.effectiveMs !== null;
-    // An observation waits for members that cannot answer, so an active fault would last longer.
+    // An observation waits for unresponsive members, so an active fault would last longer.
     const { observation } = await this.#supervisor.ask({ command: 'observation' });
     return hadEffectIn(observation?.events ?? [], id);
   }

@@ -12,10 +12,10 @@ import { type Addressed, besideRunEnv, portVariables, withVariables } from './va
 
 /** How long the application may take to end before it is killed. */
 const graceMs = 5_000;
-/** How long it may take to answer one request of its ready check. */
+/** The timeout for one request of its ready check. */
 const answerMs = 2_000;
 
-/** Returns the spec of an application that follows the processes in `others`. `freePort` is its PORT, unless it has one of its own. */
+/** Returns the spec of an application that follows the processes in `others`. Its PORT defaults to `freePort`. */
 export function planApplication(
   { command, env, hasPort }: Application,
   others: readonly Spec[],
@@ -44,7 +44,7 @@ interface Others {
   readonly own: readonly Addressed[];
 }
 
-/** Returns what is needed to start the application beside the `others`. The error says what is wrong with its ready check. */
+/** Prepares the application to start alongside `others`. Fails if its ready check is invalid. */
 export function applicationProcess(
   application: Application,
   spec: Spec,

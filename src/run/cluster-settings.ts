@@ -62,8 +62,8 @@ function sameUrls(a: readonly string[], b: readonly string[]): boolean {
 }
 
 /**
- * Cancels a downgrade, if there is one. Resolves to whether the cluster has the version of its oldest member. The leader raises the version
- * some seconds after a downgrade was cancelled.
+ * Cancels any downgrade. Resolves to whether the cluster has the version of its oldest member. The leader raises the
+ * version a few seconds after the cancellation.
  */
 export async function cancelDowngrade(cluster: readonly IdentifiedMember[]): Promise<boolean> {
   const minor = Math.min(...cluster.map((member) => member.minor));

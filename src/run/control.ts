@@ -1,4 +1,4 @@
-/** Opens the remote control of a run on a private socket, and on a loopback port if that is asked for. */
+/** Opens the remote control of a run on a private socket, and on a loopback port if requested. */
 
 import { resolve } from 'node:path';
 import type { Activity } from '../base/activity.ts';
@@ -67,7 +67,7 @@ export interface ControlledRun extends WatchedRun {
 export interface RunControl {
   /** True if others can reach the run through it. */
   readonly isOpen: boolean;
-  /** Call this now and then. It opens the socket again if that is gone, or if the run that had it has ended. */
+  /** Call this periodically. It reopens the socket if it is missing, or if the run that owned it has ended. */
   reconcile(): void;
   close(): Promise<void>;
 }
@@ -124,7 +124,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     return done.ok ? { ok: true, status: status(), fault: done.value } : { ok: false, error: done.error };
   };
   const called = (name: string) => supervisor.processes.filter(({ spec }) => spec.name === name || spec.entry === name);
-  /** Fails with the reason if nobody can type into this process. */
+  /** Fails with the reason if the process cannot receive input. */
   const checkTerminal = (name: string): ControlReply => {
     const [process, ...others] = called(name);
     if (process === undefined) return unknownProcess(name);
@@ -268,8 +268,8 @@ async function onPort(
 }
 
 /**
- * A request may name processes by their group, by their role, such as `leader`, or by their name in an etcd cluster, such as `infra1`.
- * Resolves to the names of the processes that the request means now. Names of entries stay as they are, and so do unknown ones.
+ * Resolves groups, roles such as `leader`, and etcd member names such as `infra1` to current process names. Entry names
+ * and unknown names are unchanged.
  */
 async function ownNames(
   { command, names }: Pick<ControlRequest, 'command' | 'names'>,

@@ -94,8 +94,9 @@ export class SourceFiles implements RunFiles {
   }
 
   /**
-   * Resolves to what is to run if these entries have these counts. Of the `running` processes, those that stay learn the new addresses for
-   * their next start, unless their command or variables have changed in the files: that waits for a reload.
+   * Resolves to the processes to run with these instance counts. The remaining `running` processes get the new
+   * addresses at their next start, unless their command or variables have changed in the files, which requires a
+   * reload.
    */
   async scaled(counts: Scaled, running: readonly ProcessSpec[]): Promise<Result<readonly ProcessSpec[], string>> {
     const { names } = this.#options;

@@ -1,7 +1,4 @@
-/**
- * What a run is asked to do. Null means that nobody has asked, so files may decide, or the default applies. Paths are relative to the
- * working folder of this process.
- */
+/** The options of a run. Null means unset: files or defaults apply. Paths are relative to the working directory. */
 
 import { dirname, resolve } from 'node:path';
 import type { StartInProcess } from '../base/in-process.ts';
@@ -80,7 +77,7 @@ export interface RunOptions {
   readonly number: number | null;
   /** How long a process may take to end before it is killed. */
   readonly graceMs: number | null;
-  /** The signal that asks processes to end. `same`: the one that the supervisor got. */
+  /** The stop signal. `same`: the signal that the supervisor received. */
   readonly stopSignal: Signal | 'same' | null;
   /** The first process that fails ends all others, and the run fails. */
   readonly exitOnError: boolean;
@@ -92,8 +89,7 @@ export interface RunOptions {
   readonly history: HistoryLimits | null;
   readonly control: ControlOptions;
   /**
-   * True if others may run the same Procfile or cluster at the same time. The run then uses no default ports, and is named by its state
-   * folder.
+   * Allows concurrent runs of one Procfile or cluster: the run avoids default ports and is named by its state folder.
    */
   readonly isIsolated: boolean;
 }

@@ -29,8 +29,8 @@ export function seenBy(caller: string, specs: readonly ProcessSpec[], ports: Rel
 }
 
 /**
- * Returns the process with its own addresses for the others, unless the user has set those variables. Its ready check gets the real
- * addresses.
+ * Gives the process its own addresses for the other processes, except in variables that the user has set. Its ready
+ * check gets the real addresses.
  */
 export async function withOwnAddresses(
   spec: ProcessSpec,

@@ -236,8 +236,9 @@ function firstPortOf(options: RunOptions, added: Readonly<Record<string, string>
 }
 
 /**
- * Returns the base port by foreman's and overmind's rules: PORT in an env file, or else PORT in our own environment. Null if neither is set, if the
- * options name a port, or by goreman's rules, under which only the flag counts.
+ * Returns the base port by foreman's and overmind's rules: PORT in an env file, or else PORT in the inherited
+ * environment. Null if neither is set, if the options specify a port, or by goreman's rules, under which only the flag
+ * counts.
  */
 export function basePortIn(
   options: Pick<RunOptions, 'envRules' | 'basePort'>,
@@ -255,8 +256,8 @@ export function portOptions({ clientPort }: Pick<RunOptions, 'clientPort'>): Por
 }
 
 /**
- * Returns the generated clusters of these specs, keyed by name. They are those of the last start, or new ones with these links. The ports
- * of the specs that are `starting` are free.
+ * Loads the generated clusters of these specs, or creates them with these links. Returns them by name. The ports of the
+ * `starting` specs are free.
  */
 export async function clustersOf(
   specs: readonly Spec[],

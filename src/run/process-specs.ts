@@ -75,9 +75,7 @@ export interface RunResources {
   readonly ports: Set<number>;
 }
 
-/**
- * Returns all processes of the plan. `before` has those that run already, which keep their ports. The error says why they cannot all run.
- */
+/** Returns all processes of the plan, or why they cannot run. The running processes in `before` keep their ports. */
 export async function prepare(
   plan: RunPlan,
   before: readonly Spec[],
@@ -239,7 +237,7 @@ async function processSpec(
     ...own,
     ...(options.isIsolated && isolatedData(spec.command, { ...environment, ...own }, dataDir, meant)),
     ...told,
-    // With a config file, etcd would ignore what it is told here, and perhaps open the data of another one.
+    // With a config file, etcd would ignore these settings, and might open another member's data.
     ...(member !== undefined && { ETCD_CONFIG_FILE: undefined }),
     ...(hasToJoin(dataDir) && joiningEnv),
     ...fabric.envOf(spec.name),

@@ -1,6 +1,6 @@
 /**
- * A run: processes under a supervisor, with their log, their remote control and their faults. Whoever opens a run also starts and closes
- * it. It knows no terminal, and of the signals only those that it passes on to its processes.
+ * A run: supervised processes with their log, remote control and faults. The caller that opens a run also starts and
+ * closes it. A run does not use the terminal, and only forwards signals to its processes.
  */
 
 import { setMaxListeners } from 'node:events';
@@ -57,7 +57,7 @@ import { type OpenResources, openResources } from './resources.ts';
 
 /** How often a run checks whether others can still reach it. */
 const pollMs = 1_000;
-/** How often services are contacted while somebody observes the run. */
+/** The interval at which services are polled while the run is observed. */
 const serviceRefreshMs = 5_000;
 /** These go on to the processes, as with foreman. */
 const forwardedSignals = ['SIGUSR1', 'SIGUSR2'] as const;
@@ -288,7 +288,7 @@ export class Run {
     return this.#history.folder;
   }
 
-  /** Aborted when all processes are being ended, for whatever reason. */
+  /** Aborted when the run begins to shut down, for any reason. */
   get ending(): AbortSignal {
     return this.#ending.signal;
   }
@@ -315,10 +315,7 @@ export class Run {
     launch().warmedUp();
   }
 
-  /**
-   * Asks all processes to end. `signal` is the one that this process has received, if any. The processes get the same one, unless the
-   * options name another.
-   */
+  /** Stops all processes. Forwards `signal`, which this process received, unless the options specify a stop signal. */
   stop(signal: Signal = 'SIGTERM'): void {
     this.supervisor.stopAll(this.#signalFor(signal));
   }
@@ -371,7 +368,7 @@ export class Run {
     const process = this.supervisor.processes.find(({ spec }) => spec.name === name);
     if (process === undefined) return err(`there is no process ${name}`);
     if (process.spec.inProcess !== undefined && etcd !== 'bundled') return err(needsProcess('another etcd'));
-    // Somebody with the token for the port must not be able to start any program.
+    // The TCP token must not allow a client to start arbitrary programs.
     if (this.#plan.options.control.tcp !== null) return err('cannot change the etcd binary while --control-tcp is on');
     if (programWord(process.spec.command) !== 'etcd')
       return err(`the command of ${name} names etcd by a path: replace the path with etcd`);
@@ -429,7 +426,7 @@ export class Run {
     return { ...base, ...filledIn(settings, base), ...variables };
   }
 
-  /** Calls `listener` whenever a process exits. Its state is then still `running`, unless it had been told to end. */
+  /** Calls `listener` whenever a process exits. Its state is then still `running`, unless it was being stopped. */
   onExit(listener: (process: SupervisedProcess, exit: Exit) => void): void {
     this.#exitListeners.push(listener);
   }

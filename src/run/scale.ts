@@ -14,7 +14,7 @@ import { GeneratedMembers } from './scale-members.ts';
 export interface ScaledRun {
   readonly supervisor: Supervisor;
   readonly faults: Pick<FaultController, 'faults'>;
-  /** Aborted when all processes are being ended. */
+  /** Aborted when the run begins to shut down. */
   readonly ending: AbortSignal;
   readonly files: SourceFiles;
   readonly options: RunOptions;

@@ -1,4 +1,4 @@
-/** Carries out what people ask of a run: to start, stop or restart processes, and to read its files again. */
+/** Executes the commands of a run: start, stop, restart and reload. */
 import { unreachable } from '../base/assert.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { Turns } from '../base/turns.ts';
@@ -32,7 +32,7 @@ export interface RunFiles {
 export interface RunToChange {
   readonly processes: ProcessSet;
   readonly files: RunFiles;
-  /** True once everything is being ended. */
+  /** True once the run is shutting down. */
   isStopping(): boolean;
   /** Keeps the run from ending while nothing runs. The returned function lifts this. */
   hold(): () => void;
@@ -48,8 +48,8 @@ export type Change = (
 ) => Promise<Result<null, string>>;
 
 /**
- * Who asks. For a user, processes start with what the files say now. The run itself, as in a fault, wants the same processes back, and
- * restarts them whatever has become of their dependencies.
+ * The origin of a request. For a user, processes start from the current files. The run itself, as in a fault, restarts
+ * them unchanged, regardless of the state of their dependencies.
  */
 export type Asker = 'user' | 'run';
 
@@ -143,7 +143,7 @@ export class Commands {
     return ok(null);
   }
 
-  /** Adds processes to the run that it had left out, because the user asks for them now. */
+  /** Adds requested processes that the run had left out. */
   async #takeIn(names: readonly string[]): Promise<Result<null, string>> {
     if (names.length === 0 || this.#run.isStopping()) return ok(null);
     return this.#turns.take(async () => {
@@ -221,8 +221,8 @@ export class Commands {
   }
 
   /**
-   * Restarts processes whose files have changed. Instances of one entry, and etcds, restart one at a time, unless they are down anyway. That
-   * ends early if `superseded` aborts.
+   * Restarts processes whose files have changed. Instances of one entry, and etcds, restart one at a time, unless they
+   * are already down. Stops early if `superseded` aborts.
    */
   async renew(processes: readonly SupervisedProcess[], superseded: AbortSignal): Promise<Result<null, string>> {
     if (this.#run.isStopping()) return ok(null);
@@ -246,7 +246,7 @@ export class Commands {
         rollingTimeoutMs,
         superseded,
       );
-    // Nobody should have to wait for code that never becomes ready, unless a quorum is at stake.
+    // Do not block on code that never becomes ready, unless a quorum is at stake.
     return rolling.some(({ spec }) => spec.endpoint !== null || spec.membership !== undefined)
       ? this.rollings.take(roll)
       : roll();

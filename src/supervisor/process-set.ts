@@ -20,14 +20,14 @@ export class ProcessSet {
   /** The services that processes have to wait for. */
   downServices: readonly ServiceFacts[] = [];
   #all: readonly SupervisedProcess[];
-  /** Processes that are no longer in the files. They stay among the others until they have ended. */
+  /** Processes that were removed from the files. They stay in the set until they exit. */
   readonly #leaving = new Set<SupervisedProcess>();
   /** True while wishes are being changed or carried out. What processes report meanwhile is looked at afterwards. */
   #isBusy = false;
   readonly #create: (spec: ProcessSpec) => SupervisedProcess;
   readonly #stopSignal: Signal;
 
-  /** `stopSignal` asks a process to end. */
+  /** `stopSignal` requests a graceful exit. */
   constructor(specs: readonly ProcessSpec[], create: (spec: ProcessSpec) => SupervisedProcess, stopSignal: Signal) {
     this.#create = create;
     this.#stopSignal = stopSignal;
@@ -75,8 +75,8 @@ export class ProcessSet {
   }
 
   /**
-   * Restarts processes, and starts `others` as `start` does. A restarted process waits for dependencies that are on their way, but not for
-   * those that are down or ailing, since it has run without them.
+   * Restarts processes, and starts `others` as `start` does. A restarted process waits for dependencies that are
+   * starting, but not for those that are down or unhealthy, since it was already running without them.
    */
   restart(
     processes: readonly SupervisedProcess[],
@@ -109,7 +109,7 @@ export class ProcessSet {
     });
   }
 
-  /** Asks processes to end, each after those that depend on it, and leaves them down until somebody starts them. */
+  /** Stops processes, dependents first. They stay down until they are started explicitly. */
   stop(processes: readonly SupervisedProcess[], signal = this.#stopSignal): void {
     this.#change(() => {
       for (const process of processes) process.wish = { type: 'stop', signal };
@@ -169,8 +169,8 @@ export class ProcessSet {
   }
 
   /**
-   * Wishes for a new instance. It also waits for what the finished tasks among its dependencies depend on, unless that is `missing`. Such a
-   * task may have left its work there, as a migration does in a database.
+   * Requests a new instance. It also waits for the dependencies of finished tasks that it depends on, unless they are
+   * `missing`. A task may have stored its results in them, as a migration does in a database.
    */
   #want(process: SupervisedProcess, missing: ReadonlySet<string>, without: readonly string[]): void {
     if (!this.keeps(process)) return;
@@ -197,7 +197,7 @@ export class ProcessSet {
         if (actions.size === 0) break;
         for (const [process, decidedFor] of wishes) {
           const action = actions.get(process.spec.name);
-          // Whoever hears of one action may change what is wanted of the next process.
+          // A listener of one action may change the desired state of the next process.
           if (action !== undefined && process.wish === decidedFor) this.#carryOut(action, process);
         }
       }
@@ -243,7 +243,7 @@ export class ProcessSet {
     }
   }
 
-  /** Resolves when the present instances of these processes have ended. */
+  /** Resolves when the current instances of these processes have exited. */
   #ended(names: readonly string[]): Promise<unknown> {
     const ends = this.#all
       .filter(({ spec }) => names.includes(spec.name))
@@ -254,7 +254,7 @@ export class ProcessSet {
     return Promise.all(ends);
   }
 
-  /** Call this after changes. Removes the processes that were leaving and have ended. */
+  /** Call this after changes. Removes the processes that were leaving and have exited. */
   removeLeft(): void {
     const left = [...this.#leaving].filter((process) => process.over);
     for (const process of left) this.#leaving.delete(process);

@@ -1,6 +1,5 @@
 /**
- * Decides what to start and stop. Commands, reloads and watched files only change what is wanted of a process, and the actions follow here.
- * Pure.
+ * Derives starts and stops from the desired state, which is all that commands, reloads and file watches change. Pure.
  */
 import { type DependencyState, decideStart, withDependencies } from './dependency-order.ts';
 import type { Signal, State } from './process/machine.ts';
@@ -21,7 +20,7 @@ export interface Facts {
 
 export type Action =
   | { readonly type: 'start' }
-  /** The signal is sent when the processes in `after` have ended. After `restart`, the wish to run remains. */
+  /** The signal is sent when the processes in `after` have exited. After `restart`, the wish to run remains. */
   | { readonly type: 'stop' | 'restart'; readonly signal: Signal; readonly after: readonly string[] }
   | { readonly type: 'hold'; readonly for: readonly string[] }
   /** The process stays down, but its wish remains: it is held again when those in `because` come back. */
@@ -42,7 +41,7 @@ export function reconcile(
     if (wish.type === 'stop') return { type: 'stop', signal: wish.signal, after: endsAfter(name) };
     if (state.type === 'running') return { type: 'restart', signal: wish.signal, after: endsAfter(name) };
     const needed = [...dependsOn, ...wish.also].filter((other) => !wish.without.includes(other));
-    // Nobody waits for a process that the run does not have.
+    // A dependency outside the run blocks nothing.
     const decision = decideStart(needed, (other) => states.get(other) ?? 'ready');
     if (decision.type === 'never' && !isAlive(state))
       return wish.isGivenUp ? null : { type: 'give-up', because: decision.because };
@@ -81,7 +80,7 @@ export function isAlive({ type }: State): boolean {
   return type !== 'idle' && type !== 'waiting';
 }
 
-/** Whether the process waits for its dependencies, or will once it has ended. */
+/** Whether the process waits for its dependencies, or will once it has exited. */
 function isHeld(state: State): boolean {
   return state.type === 'waiting' ? state.for === 'dependencies' : 'next' in state && state.next === 'wait';
 }

@@ -43,9 +43,9 @@ export function isSameProgram(before: ProcessSpec, after: ProcessSpec): boolean 
 }
 
 /**
- * Returns equal texts for equal programs. The variables with the addresses of the others are left out: a process is not restarted because
- * another came or went beside it. It gets the new addresses at its next start. Whether a generated member founds its cluster or joins it, and
- * with whom, matters only until it has data.
+ * Returns a comparison key for a program. It omits the address variables, so that adding or removing a process restarts
+ * no other: they get the new addresses at their next start. A generated member's bootstrap settings matter only until
+ * it has data.
  */
 function programText(spec: ProcessSpec): string {
   const { command, cwd, env, tty, wrapper, generated } = spec;
@@ -76,8 +76,8 @@ function treatmentText(spec: ProcessSpec): string {
 }
 
 /**
- * Returns the specs of `after` with the ports that they have in `before`, so that an entry that only moved in the file is not restarted.
- * New specs avoid those ports, and also the ports of processes that are about to stop.
+ * Returns the specs of `after` with their ports from `before`, so that an entry that only moved in the file is not
+ * restarted. New specs avoid those ports and the ports of processes that are about to stop.
  */
 export function keepPorts(before: readonly Spec[], after: readonly Spec[]): Spec[] {
   // `web` becomes `web.1` when it gets replicas.

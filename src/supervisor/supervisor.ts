@@ -26,7 +26,7 @@ export interface ExitPolicy {
   readonly exitOnAny: boolean;
   /** The run ends when no process is left. */
   readonly exitOnStop: boolean;
-  /** The signal that asks a process to end. */
+  /** The signal that requests a graceful exit. */
   readonly stopSignal: Signal;
 }
 
@@ -36,14 +36,14 @@ export interface RunResult {
   readonly failure: { readonly name: string; readonly exit: Exit } | null;
   /** The most recent exit of each process, oldest first. */
   readonly ends: readonly ProcessEnd[];
-  /** Somebody has ended it over the remote control. */
+  /** The run was stopped by a control request. */
   readonly wasOrdered: boolean;
 }
 
 export interface ProcessEnd {
   readonly name: string;
   readonly exit: Exit;
-  /** True if the process, or everything, was being ended. */
+  /** True if the process or the whole run was being stopped. */
   readonly stopping: boolean;
   /** The process was ready at some time, or exited with 0. False if the shell did not find its program. */
   readonly wasUp: boolean;
@@ -283,7 +283,7 @@ export class Supervisor {
     for (const process of this.processes) process.killNow();
   }
 
-  /** Logs in a few words why an etcd that ended could not listen on its ports. Its own output about this is long. */
+  /** Logs a summary of why an exited etcd could not listen on its ports. Its own output is verbose. */
   async #explain(process: SupervisedProcess): Promise<void> {
     const { refused } = await portConflicts([process.spec]);
     const reasons = refused.get(process.spec.name) ?? [];

@@ -18,7 +18,7 @@ import { Texts } from './tour/texts.ts';
 import { firstPage } from './tour/tour-state.ts';
 import { freeze, initialState } from './view-model/ui-state.ts';
 
-/** How often the screen is updated by itself. Keys are answered at once. */
+/** The screen's refresh interval. A key press redraws immediately. */
 const tickMs = 250;
 /** When to prepare the first dialog: after everything has started, and before most people want something. */
 const warmUpMs = 2_000;
@@ -30,7 +30,7 @@ export interface DashboardOptions {
   readonly source: DashboardSource;
   readonly keymap: Keymap;
   readonly theme: ThemeName;
-  /** True if nobody has chosen the theme, so that it may follow the background of the terminal. */
+  /** True if no theme is configured, so that it may follow the background of the terminal. */
   readonly isThemeGuessed: boolean;
   readonly input: ReadStream;
   readonly output: WriteStream & { readonly fd: number };
@@ -106,7 +106,7 @@ export class Dashboard {
     this.#router = new EventRouter({ ...parts, guide: this.#guide, effects: this.#effects });
   }
 
-  /** Settles when the program that has the terminal at the moment has ended. Null if the dashboard has it. */
+  /** Settles when the program that owns the terminal exits. Null if the dashboard owns it. */
   get lent(): Promise<void> | null {
     return this.#lent;
   }

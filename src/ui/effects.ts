@@ -1,4 +1,4 @@
-/** Carries out what keys and the tour ask for, and says what has come of it. */
+/** Executes the effects of keys and the tour, and reports their results. */
 
 import { spawn } from 'node:child_process';
 import { unreachable } from '../base/assert.ts';

@@ -139,7 +139,7 @@ export class Frame {
     return { rows: size.width < layout.width ? rows.map((row) => sliceRow(row, 0, size.width)) : rows, around };
   }
 
-  /** Draws help that nobody sees, so that the first dialog need not wait until its code is compiled. */
+  /** Renders help off screen, so that the first dialog need not wait until its code is compiled. */
   warmUp(input: FrameInput): void {
     this.draw({ ...input, state: { ...input.state, dialog: { type: 'help', scroll: 0 } } });
   }
@@ -292,7 +292,7 @@ interface Place {
   readonly theme: Theme;
 }
 
-/** Whoever types into a process sees what they type in the logs. */
+/** Input to a process is echoed in the logs. */
 function hasFocus(name: SectionName, { focus, typing }: UiState): boolean {
   return name === (typing === null ? focus : 'logs');
 }

@@ -1,4 +1,4 @@
-/** What the dashboard needs of a run, whoever runs it: facts to draw, and a way to act. It knows nothing else. */
+/** The dashboard's only interface to a run, wherever it is supervised: data to draw, and actions. */
 import type { Result } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
 import type { WriteFacts } from '../chaos/load/write-facts.ts';
@@ -21,10 +21,7 @@ export interface DashboardAction {
 export interface LogHistory {
   /** The folder that HistoryReader reads, with a file for each process. */
   readonly folder: string;
-  /**
-   * Returns what processes have printed without a line end, such as a question, in UTF-8. It is in the files only once
-   * its line has ended.
-   */
+  /** Returns unterminated output, such as a prompt, in UTF-8. The log files have only complete lines. */
   unfinished(): readonly { readonly name: string; readonly bytes: Buffer }[];
 }
 

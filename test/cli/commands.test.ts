@@ -19,7 +19,7 @@ const reach = 'endpoints cacert cert key insecure-skip-tls-verify login user pas
 const remote = `${reach} write-prefix faults`;
 const lines = `${target} ${json} lines since grep timestamps prefix color`;
 
-/** The flags that have an effect on each form of a command. The flag to try stands in place of `%`, or else at the end. */
+/** The flags that affect each form of a command. The flag under test replaces `%`, or else is appended. */
 const effective: Readonly<Record<string, string>> = {
   init: `${json} basedir`,
   start: `${run} ${remote} ${json} rpc-port exit-on-stop exit-code tui color timestamps prefix detach with-deps`,
@@ -108,7 +108,7 @@ describe('help', () => {
     for (const [name] of listed) expect(text).toMatch(new RegExp(`(^ *|Also |, )${name}\\b`, 'm'));
   });
 
-  it.each(all)('on %s fits 80 columns, and offers only flags and values that it takes', async (name, command) => {
+  it.each(all)('on %s fits 80 columns, and lists only accepted flags and values', async (name, command) => {
     const text = commandHelp(name, command);
     expect(text).toMatch(new RegExp(`^Usage: clusterctl ${name}`));
     expectToFit(text);

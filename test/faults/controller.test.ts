@@ -218,7 +218,7 @@ async function text(faults: FaultController, line: string): Promise<string> {
 }
 
 describe('a fault', () => {
-  it('is told of when it is injected, when it takes effect, and when it is healed', async () => {
+  it('emits events when it is injected, takes effect, and is healed', async () => {
     const { faults, links, told, processes } = setUp();
     expect(await text(faults, 'partition --isolate leader')).toMatch(/^f1: a is cut off from b, c \(after \d+ ms\)$/);
     expect(links.rules.map(({ from, to, cut }) => `${from}>${to} ${cut}`)).toEqual([
@@ -236,7 +236,7 @@ describe('a fault', () => {
     expect(processes.calls).toEqual(['note a: fault f1: a is cut off from b, c', 'note a: fault f1: healed']);
   });
 
-  it('that somebody else heals meanwhile is said to be gone', async () => {
+  it('is reported as gone if another request heals it meanwhile', async () => {
     const { faults, links, told } = setUp();
     links.hits = false;
     const output = text(faults, 'partition --link a>b');
@@ -245,7 +245,7 @@ describe('a fault', () => {
     expect(await output).toBe('f1: cut: a to b (healed before an effect was observed)');
   });
 
-  it('heals by itself when its time is over, and the run waits for what it has ended', async () => {
+  it('heals when it expires, and the run waits for the process that it stopped', async () => {
     const { faults, told, events, processes } = setUp();
     expect(await text(faults, 'kill a --for 60ms')).toMatch(
       /^f1: a is killed \(SIGKILL\) and stays down for 60ms \(after/,
@@ -285,7 +285,7 @@ describe('a fault', () => {
     expect(await text(faults, 'remove all')).toBe('refused: remove does not accept the target all: name one member');
   });
 
-  it('that is healed before its time stays healed', async () => {
+  it('that is healed early stays healed', async () => {
     const { faults, told, processes } = setUp();
     vi.useFakeTimers();
     await text(faults, 'pause a --for 30ms');
@@ -297,7 +297,7 @@ describe('a fault', () => {
     expect(processes.of('a').paused).toBe(true);
   });
 
-  it('in a member or on its links is tied to the kind of etcd that the member is', async () => {
+  it("on a member or its links depends on the member's kind of etcd", async () => {
     const { faults } = setUp();
     const tied = () => ['a', 'b', 'c'].map((name) => faults.faultTiedTo(name)?.id ?? null);
     await text(faults, 'kill c');
@@ -318,14 +318,14 @@ describe('a fault', () => {
     expect(processes.of('a').paused).toBe(false);
   });
 
-  it('is not needed to resume a process that somebody else has suspended', async () => {
+  it('is not needed to resume an externally suspended process', async () => {
     const { faults, processes } = setUp();
     processes.of('b').paused = true;
     expect(await text(faults, 'resume b')).toBe('b goes on');
     expect(processes.calls).toEqual(['SIGCONT b']);
   });
 
-  it('that nothing meets is said not to be seen yet, and told of when it takes effect', async () => {
+  it('that hits nothing is reported as not seen yet, and emits an event when it takes effect', async () => {
     const { faults, links, told } = setUp();
     links.hits = false;
     const output = text(faults, 'partition --link a>b');
@@ -337,14 +337,14 @@ describe('a fault', () => {
     await faults.close();
   });
 
-  it('that cannot be carried out leaves nothing behind', async () => {
+  it('that cannot be injected leaves nothing behind', async () => {
     const { faults, links, told } = setUp();
     links.failure = 'b did not confirm within 1 s';
     expect(await text(faults, 'partition --isolate a')).toBe('refused: b did not confirm within 1 s');
     expect([faults.faults(), links.rules, told()]).toEqual([[], [], []]);
   });
 
-  it('on data that are not ours is refused, and does not keep the member down later', async () => {
+  it('on data that the run does not own is refused, and does not keep the member down later', async () => {
     const { faults, processes, told } = setUp();
     processes.areGenerated = false;
     const refusal = /^refused: \w+ works only on the data of generated clusters, and c is not a member of one/;
@@ -352,7 +352,7 @@ describe('a fault', () => {
     expect([faults.faults(), told(), processes.calls]).toEqual([[], [], []]);
   });
 
-  it('that comes and goes stops doing so if it cannot be carried out', async () => {
+  it('stops flapping if it cannot be injected', async () => {
     const { faults, links } = setUp();
     links.failure = 'no cut that drops here';
     vi.useFakeTimers();
@@ -362,7 +362,7 @@ describe('a fault', () => {
     expect([output, timers]).toEqual(['refused: no cut that drops here', 0]);
   });
 
-  it('on links that nobody can put one on is refused with what to do', async () => {
+  it('on unsupported links is refused with a hint', async () => {
     const { faults, links } = setUp();
     links.unsupportedNames.add('b').add('c');
     expect(await text(faults, 'partition --link b=c')).toBe('refused: b cannot be faulted: do this');
@@ -373,7 +373,7 @@ describe('a fault', () => {
     await faults.close();
   });
 
-  it('of a process is undone by a start, and ends when somebody else undoes it', async () => {
+  it('on a process is undone by a start, and ends when it is undone externally', async () => {
     const { faults, processes, told } = setUp();
     await text(faults, 'kill a');
     await text(faults, 'stop b');
@@ -392,7 +392,7 @@ describe('a fault', () => {
     ]);
   });
 
-  it('that is healed while its process still ends starts it again', async () => {
+  it('that is healed while its process is still stopping restarts the process', async () => {
     const { faults, processes } = setUp();
     await text(faults, 'stop a');
     processes.of('a').state = 'changing';
@@ -400,7 +400,7 @@ describe('a fault', () => {
     expect(processes.of('a').state).toBe('running');
   });
 
-  it('that limits a member starts it again if it has ended of that, also if the fault is refused for it', async () => {
+  it('that limits a member restarts it if the limit made it exit, even if the fault is then refused', async () => {
     const { faults, processes, begin } = setUp();
     await text(faults, 'limit a --files');
     processes.end('a');
@@ -414,7 +414,7 @@ describe('a fault', () => {
     expect(processes.of('a').state).toBe('running');
   });
 
-  it('that limits a process leaves it down if it has done its task or was told to end', async () => {
+  it('that limits a process leaves it down if it has finished its task or was stopped', async () => {
     const { faults, processes } = setUp();
     for (const name of ['a', 'b']) await text(faults, `limit ${name} --files`);
     processes.end('a', false);
@@ -424,7 +424,7 @@ describe('a fault', () => {
     expect(['a', 'b'].map((name) => processes.of(name).state)).toEqual(['stopped', 'stopped']);
   });
 
-  it('that is over as soon as it is done needs no healing', async () => {
+  it('that is instantaneous needs no healing', async () => {
     const { faults, told, refuse } = setUp();
     expect(await text(faults, 'move-leader')).toMatch(/^f1: a hands leadership to b \(after \d+ ms\)$/);
     expect(await text(faults, 'restart c')).toMatch(/^f2: c is restarted/);
@@ -445,7 +445,7 @@ describe('a fault', () => {
 });
 
 describe('several faults', () => {
-  it('hold together; healing one, in any order and more than once, leaves the others', async () => {
+  it('coexist, and can be healed independently, repeatedly and in any order', async () => {
     const { faults, links, disks } = setUp();
     await text(faults, 'delay 50ms --link a>b');
     await text(faults, 'delay 20ms --link a=b');
@@ -469,7 +469,7 @@ describe('several faults', () => {
     expect([links.rules, disks.size, await text(faults, 'heal --all')]).toEqual([[], 0, 'no fault is active']);
   });
 
-  it('fail and fill only the disks that they are about', async () => {
+  it('fail and fill only their target disks', async () => {
     const { faults, disks } = setUp();
     for (const line of ['a --fail EIO', 'a --fail EROFS', 'a --full', 'b --slow 1s'])
       await text(faults, `disk ${line}`);
@@ -502,7 +502,7 @@ describe('several faults', () => {
     expect(processes.of('b').state).toBe('stopped');
   });
 
-  it('leave what a healed process needs as they have made it', async () => {
+  it('stay in effect on the dependencies of a healed process', async () => {
     const { faults, processes } = setUp();
     processes.needed.set('b', ['a']);
     await text(faults, 'kill a');
@@ -537,7 +537,7 @@ describe('several faults', () => {
     expect(told().filter((one) => one === 'fault-healed f1')).toHaveLength(1);
   });
 
-  it('that keep a member from opening connections are lifted before it is told of others', async () => {
+  it('that keep a member from opening connections are lifted first', async () => {
     const order: string[] = [];
     const { faults, links } = setUp(async ({ command: { type } }) => {
       order.push(`${type} with ${links.rules.length} rules`);
@@ -570,7 +570,7 @@ describe('several faults', () => {
     expect([faults.faults(), told().at(-1)]).toEqual([[], 'fault-healed f1']);
   });
 
-  it('that cannot be undone when their time is over are healed as soon as they can', async () => {
+  it('that cannot be undone when they expire are healed as soon as possible', async () => {
     const answers = [err('no leader'), err('no leader'), success];
     const { faults, processes } = setUp(async () => answers.shift() ?? success);
     vi.useFakeTimers();
@@ -589,7 +589,7 @@ describe('several faults', () => {
     ]);
   });
 
-  it('keep a member down whose data cannot be put back, until that succeeds', async () => {
+  it('keep a member down until its data is restored', async () => {
     const answers = [err('EIO: i/o error'), success];
     const { faults, processes } = setUp(async () => answers.shift() ?? success);
     await text(faults, 'damage b --wal');
@@ -601,7 +601,7 @@ describe('several faults', () => {
     expect(processes.of('b').state).toBe('running');
   });
 
-  it('on the data of one member are refused, because they could not be put back one by one', async () => {
+  it('on the data of one member are refused, because they could not be undone separately', async () => {
     const { faults } = setUp();
     await text(faults, 'damage b --wal');
     expect(await text(faults, 'damage b --wipe')).toBe(
@@ -623,7 +623,7 @@ describe('several faults', () => {
     expect(faults.faults().map(({ command }) => command)).toEqual(['throttle a 50%']);
   });
 
-  it('are all healed at the end, but what is down stays down; then nothing more is done', async () => {
+  it('are all healed at shutdown without restarting processes, and nothing runs afterwards', async () => {
     const { faults, links, processes } = setUp();
     await text(faults, 'partition --isolate a');
     await text(faults, 'pause b');

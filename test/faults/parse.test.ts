@@ -16,7 +16,7 @@ const refused = (line: string) => {
 const kill = { type: 'kill', losesUnsynced: false, tearsWal: false };
 const partition = { type: 'partition', mode: null, messages: null };
 
-describe('the words of a fault', () => {
+describe('the arguments of a fault', () => {
   it.each([
     ['kill leader', { ...kill, target: 'leader' }],
     ['kill leader --for 5s', { ...kill, target: 'leader', forMs: 5_000 }],
@@ -170,9 +170,9 @@ describe('the words of a fault', () => {
     ['heal', /^fault heal: missing fault id: use heal f1, or heal --all$/],
     ['heal --all f1', /^fault heal: --all cannot be used with fault ids/],
     ['list all', /^fault list: expected no arguments$/],
-  ])('%s is refused in words', (line, error) => expect(refused(line)).toMatch(error));
+  ])('%s is refused with a message', (line, error) => expect(refused(line)).toMatch(error));
 
-  it('writes times as they are typed', () => {
+  it('formats durations in input syntax', () => {
     expect([50, 1_500, 60_000, 0.5].map(formatMs)).toEqual(['50ms', '1.5s', '1m0s', '500µs']);
   });
 });
@@ -184,7 +184,7 @@ const values = [
 ];
 
 it.each(verbs.map((verb) => [verb.type, verb] as const))(
-  'every %s is the same after it was written as words or JSON',
+  'every %s survives a round trip through arguments and JSON',
   (type, verb) => {
     const flags = Object.entries(flagsOf(verb)).map(([name, { takes, values: known }]) => {
       const texts = takes === undefined ? [] : [...values, ...(Array.isArray(known) ? known : [])];

@@ -29,7 +29,7 @@ function cuts(line: string, processes: readonly LiveParticipant[] = three): read
   return planned.links?.map(({ from, to }) => `${from}>${to}`).sort() ?? 'no links';
 }
 
-describe('who is meant', () => {
+describe('the target', () => {
   it.each([
     ['kill leader', 'kill etcd2'],
     ['kill follower', 'kill etcd1'],
@@ -63,7 +63,7 @@ describe('who is meant', () => {
     ],
   ])('%s is refused', (line, error) => expect(plan(line)).toBe(error));
 
-  it('depends on who runs', () => {
+  it('depends on which members are running', () => {
     const noLeader = three.map((one) => (one.name === 'etcd2' ? member('etcd2', { paused: true }) : one));
     expect(plan('kill leader', noLeader)).toBe('the cluster has no leader: wait for an election, or name a member');
     expect(plan('pause etcd2', noLeader)).toBe('etcd2 is already paused: resume it first');
@@ -85,7 +85,7 @@ describe('who is meant', () => {
     expect(plan('partition --isolate etcd1', [member('etcd1')])).toContain('a cluster of one member has no links');
   });
 
-  it('has to be said where there are two clusters', () => {
+  it('must be explicit if there are two clusters', () => {
     const two = [
       ...three,
       member('other1', { clusterId: 'c2', role: 'leader' }),
@@ -111,7 +111,7 @@ describe('who is meant', () => {
     expect(plan('damage etcd3 --wal', cut)).toMatchObject({ targets: ['etcd3'] });
   });
 
-  it('counts a member that was never seen to the only cluster', () => {
+  it('assigns a member that was never observed to the only cluster', () => {
     const young = [member('etcd1', { role: 'leader' }), member('etcd2', { clusterId: undefined, state: 'stopped' })];
     expect(cuts('partition --isolate leader', young)).toEqual(['etcd1>etcd2', 'etcd2>etcd1']);
   });
@@ -141,7 +141,7 @@ describe('what a partition cuts', () => {
     });
   });
 
-  it('is said in words, and in those that inject the same', () => {
+  it('has a description, and arguments that reproduce it', () => {
     expect(plan('partition --isolate leader --mode reset')).toMatchObject({
       command: 'partition --isolate etcd2 --mode reset',
       text: 'etcd2 is cut off from etcd1, etcd3',
@@ -167,7 +167,7 @@ describe('what a partition cuts', () => {
     });
   });
 
-  it('is the same when the words of the plan are used again, whoever leads then', () => {
+  it("is the same when the plan's arguments are reused after a leader change", () => {
     const shapes = [
       '--isolate leader',
       '--isolate follower',
@@ -192,7 +192,7 @@ describe('what a partition cuts', () => {
   });
 });
 
-describe('what a plan says', () => {
+describe('a plan', () => {
   it.each([
     ['kill leader --tear-wal', 'kill etcd2 --tear-wal', /^etcd2 is killed .*, leaves an unfinished record in its log$/],
     ['disk --full leader', 'disk --full etcd2', /^the disk of etcd2 is full$/],
@@ -243,7 +243,7 @@ describe('beside a declared cluster', () => {
     ['move-leader', 'move-leader etcd1'],
   ])('%s means %s', (line, command) => expect(plan(line, both)).toMatchObject({ command }));
 
-  it('says which clusters there are', () => {
+  it('lists the available clusters', () => {
     expect(plan('kill leader:x', both)).toBe('there is no cluster x (clusters: db, etcd)');
     expect(plan('defrag leader', both)).toBe(
       'pg2 is not an etcd member (members: etcd1, etcd2, etcd3, or leader:etcd)',
@@ -251,7 +251,7 @@ describe('beside a declared cluster', () => {
     expect(plan('kill leader', [...both, declared('n1', 'leader', 'nats')])).toContain('as in leader:db');
   });
 
-  it('cuts its leader off from the etcds as well, and shapes go through its members', () => {
+  it('cuts its leader off from the etcds too, and applies partition shapes to its members', () => {
     expect(cuts('partition --isolate leader', both)).toContain('pg2>etcd1');
     expect(cuts('partition --halves', both)).toEqual(['pg1>pg3', 'pg2>pg3', 'pg3>pg1', 'pg3>pg2']);
     const outbound = [

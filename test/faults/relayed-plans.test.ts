@@ -72,7 +72,7 @@ it.each([
   });
 });
 
-it('says so if used-by: has to choose among several members', () => {
+it('reports when used-by: has to choose among several members', () => {
   const doubt = expect.stringContaining('web.1 uses several members (etcd2, etcd1)');
   expect(planOf('pause used-by:web.1')).toMatchObject({ value: { text: doubt, doubt } });
   const loyal = view('app', [], { relay: { servers: members, used: ['db', 'etcd1'] } });
@@ -99,6 +99,6 @@ it.each([
   ['partition --halves web,etcd1', [...bundledMembers, tapped('web')], 'etcd1>etcd2 etcd2>etcd1 web~etcd2 etcd2~web'],
   ['delay 1s', [tapped('web'), tapped('db')], 'web~db db~web'],
   ['delay 1s', [view('web', []), view('db', [])], expect.stringContaining('no link through the relay')],
-])('gives %s to the relay where nobody else can carry it out (%#)', (words, among, expected) => {
+])('assigns %s to the relay if no other backend supports it (%#)', (words, among, expected) => {
   expect(routes(words, among)).toEqual(expected);
 });

@@ -19,8 +19,8 @@ beforeAll(async () => {
 });
 
 /**
- * Records each start. It exits once `expected` starts are recorded, because some tools stop everything at the first exit.
- * `flaky` fails once, after the second within which mprocs does not restart.
+ * Records each start. It exits once `expected` starts are recorded, because some tools stop everything at the first
+ * exit. `flaky` fails once, after more than a second, because mprocs does not restart on an earlier exit.
  */
 const stub = (expected: number) => `const fs = require('fs');
 const [file, args] = [__dirname + '/starts', process.argv.slice(2)];
@@ -41,7 +41,7 @@ interface Start {
 const toolVariable = /^(?:_|SHLVL|(?:OLD)?PWD|PATH|PS|CLUSTERCTL_.*|FORCE_COLOR|TERM)$/;
 const npmVariable = /^(?:npm_.*|INIT_CWD|NODE|COLOR|EDITOR)$/;
 
-/** Checks that both tools start the same programs in the same folders, and that the notes name each variable that differs. */
+/** Checks that both tools start the same programs in the same folders, and that each differing variable is noted. */
 async function compare(files: Readonly<Record<string, string>>, original: string, starts: number): Promise<SetUp> {
   const cwd = mkdtempSync(join(tmpdir(), 'clusterctl-init-'));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));

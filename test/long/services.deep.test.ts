@@ -81,7 +81,7 @@ processes: { web: { dependsOn: [db] }, worker: { dependsOn: [cache] } }`,
     ['off', false],
     ['off', true],
   ])(
-    'take every link fault with the tap %s and TLS %s',
+    'support every link fault with the tap %s and TLS %s',
     async (tap, hasTls) => {
       const sslmode = hasTls ? `verify-full&sslrootcert=${root}/tls.crt` : 'disable';
       const variables = {
@@ -112,7 +112,7 @@ processes: { web: { dependsOn: [db] }, worker: { dependsOn: [cache] } }`,
   );
 
   it.each(['on', 'off'])(
-    'name a unix socket as missed with the tap %s',
+    'report a unix socket as missed with the tap %s',
     async (tap) => {
       const variables = {
         DATABASE_URL: `postgres://app@/postgres?host=${root}&port=${ports.postgres}`,

@@ -16,7 +16,7 @@ setInterval(() => {
   socket.write(process.argv[2] + ' ' + Date.now() + '\\n');
 }, 20);`;
 
-/** Starts a server that ends with the test. While `accepts` is false, it closes each connection, as Docker's forwarder does. */
+/** Starts a server for one test. While `accepts` is false, it closes each connection, as Docker's forwarder does. */
 export async function echoService() {
   const sockets = new Set<Socket>();
   let received = '';

@@ -20,8 +20,8 @@ const depthMax = 100;
 
 export interface YamlRules {
   /**
-   * Follows Go's parser: only the first document is read, the last of several equal keys counts, and a comment may follow a value without a
-   * blank. Otherwise each of these is a problem.
+   * Follows Go's parser: only the first document is read, the last duplicate key wins, and a comment may follow a value
+   * without a space. Otherwise each of these is an error.
    */
   readonly lenient: boolean;
 }
@@ -52,7 +52,8 @@ export class YamlText {
   }
 
   /**
-   * Returns lists, maps as objects, and for all else what `readScalar` returns. An empty file gives null. The error is the first problem.
+   * Converts the document to arrays, objects and the results of `readScalar`. An empty file gives null. Fails with the
+   * first problem.
    */
   read(readScalar: ReadScalar = ({ value }) => value): Result<unknown, YamlProblem> {
     const [problem] = this.problems;

@@ -1,10 +1,10 @@
 /** The operating system services that differ between Linux and macOS. `system.ts` selects the implementation. */
 
 export interface System {
-  /** Features that only one kernel has, such as the tap, ask for the name. */
+  /** For features that only one kernel has, such as the tap. */
   readonly name: 'Linux' | 'macOS';
 
-  /** Returns null if the process has ended, is a zombie, or cannot be seen. On macOS this blocks while `ps` runs. */
+  /** Returns null if the process has exited, is a zombie, or cannot be seen. On macOS this blocks while `ps` runs. */
   status(pid: number): ProcessStatus | null;
   /** Whether a process has exited and will not be reaped soon. Cheap enough for polling. */
   isZombie(pid: number): boolean;
@@ -23,14 +23,14 @@ export interface System {
   /** Kills a process and its descendants, including those in other sessions. Never rejects. */
   killTree(pid: number): Promise<void>;
   /**
-   * Shell commands that print the ids of the processes whose `variable` contains `$1`, one on each line. They also print those whose
-   * `descriptors` refer to a line of `$outputs`, if the system tells that.
+   * Shell commands that print the pids of the processes whose `variable` contains `$1`, one per line. They also print
+   * those whose `descriptors` refer to a line of `$outputs`, if the system exposes descriptors.
    */
   searchScript(variable: string, descriptors: readonly number[]): string;
 
   /**
-   * Locks a file or a directory as flock(2) does, without waiting. The lock ends with the process, even after kill -9. Resolves to null if
-   * another lock is in the way, and rejects if the path cannot be opened or locked.
+   * Locks a file or a directory as flock(2) does, without waiting. The lock is released when the process exits, even
+   * after kill -9. Resolves to null if another lock conflicts, and rejects if the path cannot be opened or locked.
    */
   lock(path: string, mode: LockMode): Promise<Release | null>;
 
@@ -38,7 +38,7 @@ export interface System {
   claimPort(port: number): Promise<Release | null>;
   /** Resolves to the error code of an exclusive bind, such as `EADDRINUSE`, or to null if the address is free. */
   listenError(host: string, port: number): Promise<string | null>;
-  /** Resolves to those of the ports on which somebody listens. */
+  /** Resolves to the ports that have a listener. */
   listening(ports: readonly number[]): Promise<readonly number[]>;
   /**
    * Resolves to the listening TCP sockets, or to null if the system does not tell. On macOS these are only the sockets
@@ -71,7 +71,7 @@ export interface ProcessStatus {
 }
 
 export interface RunningProgram {
-  /** Its words, with blanks between them. Empty if the process has ended. */
+  /** The arguments, joined by spaces. Empty if the process has exited. */
   readonly command: string;
   /** Whether it has a handler for the signal with this number. Null if the system does not tell. */
   catches(signal: number): boolean | null;
@@ -87,7 +87,7 @@ export interface ProcessTable {
 }
 
 export interface EnvironmentTable extends Pick<ProcessTable, 'ids' | 'status'> {
-  /** Returns the variables as `NAME=VALUE`, separated by NUL. Null if the process has ended, or if we may not look. */
+  /** Returns the variables as `NAME=VALUE`, separated by NUL. Null if the process has exited, or access is denied. */
   environment(pid: number): string | null;
 }
 

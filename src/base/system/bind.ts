@@ -24,7 +24,7 @@ export function answers(host: string, port: number): Promise<boolean> {
       resolve(isThere);
     };
     socket.on('connect', () => end(true)).on('error', () => end(false));
-    // After a stall of this process, the timer comes before the answer that has long been there.
+    // After an event loop stall, the timer fires before a result that is already pending.
     socket.on('timeout', () => setImmediate(end, true));
   });
 }

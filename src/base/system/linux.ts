@@ -76,7 +76,7 @@ async function killTree(root: number): Promise<void> {
     try {
       process.kill(pid, 'SIGKILL');
     } catch {
-      // It has ended in the meantime.
+      // It has exited in the meantime.
     }
   }
 }

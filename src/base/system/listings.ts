@@ -3,7 +3,7 @@ import type { Connection, Listener, ListenerTable, ProcessStatus } from './api.t
 
 export interface ListedProcess extends ProcessStatus {
   readonly residentBytes: number;
-  /** Empty unless it was asked for, as the last column. */
+  /** The last column. Empty unless requested. */
   readonly command: string;
 }
 

@@ -86,7 +86,7 @@ function environmentsIn(output: string): EnvironmentTable {
 }
 
 async function killTree(pid: number): Promise<void> {
-  // tree-kill runs pgrep. If that cannot be started, it throws where nobody can catch it, so this tries first.
+  // tree-kill throws an uncatchable error if it cannot spawn pgrep, so try pgrep first.
   if (spawnSync('pgrep', ['-P', String(pid)], { stdio: 'ignore' }).error !== undefined) return;
   const { default: treeKill } = await import('tree-kill');
   await new Promise<void>((resolve) => treeKill(pid, 'SIGKILL', () => resolve()));
@@ -114,8 +114,8 @@ async function lock(path: string, mode: LockMode): Promise<Release | null> {
 }
 
 /**
- * A claim is a UDP socket: only one process of the machine can have its port, and it leaves no file behind. Applications may want the UDP
- * port with the number of their PORT, so the low numbers are moved to just below those that the kernel hands out, which begin at 49152.
+ * A claim is a UDP socket, which is exclusive across the machine and leaves no file behind. Applications may use their
+ * PORT for UDP too, so low ports are mapped to just below the ephemeral range, which begins at 49152.
  */
 async function claimPort(port: number): Promise<Release | null> {
   const socket = process.getBuiltinModule('node:dgram').createSocket('udp4').unref();
@@ -131,7 +131,7 @@ async function claimPort(port: number): Promise<Release | null> {
   }
 }
 
-/** Binding all addresses would tell the same, but the firewall would ask the user about it. */
+/** Binding all addresses would also work, but would trigger a firewall prompt. */
 async function listening(ports: readonly number[]): Promise<readonly number[]> {
   const isTaken = async (port: number) => (await answers('127.0.0.1', port)) || answers('::1', port);
   const taken = await Promise.all(ports.map(isTaken));

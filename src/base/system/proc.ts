@@ -73,7 +73,7 @@ export function isHidden(pid: number): boolean {
   }
 }
 
-/** Returns null for a process that has ended. */
+/** Returns null for a process that has exited. */
 export function readStatus(pid: number): ProcessStatus | null {
   const stat = readProc(`${pid}/stat`) ?? '';
   const status = parseStat(stat);

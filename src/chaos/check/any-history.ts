@@ -1,4 +1,4 @@
-/** Parses and checks a history in any format: that for etcd, that of a workload, or Jepsen's. Its first line tells which it is. */
+/** Parses and checks an etcd, workload or Jepsen history. The first line determines the format. */
 import type { Problem } from '../../base/files/problem.ts';
 import { parseObject } from '../../base/json-check.ts';
 import type { Result } from '../../base/result.ts';
@@ -25,7 +25,7 @@ export class AnyHistoryParser {
     this.#file = file;
   }
 
-  /** Parses the next line, without its end. Returns false if there is no point in reading on. */
+  /** Parses the next line, without its newline. Returns false if parsing should stop. */
   push(line: string): boolean {
     if (this.#parser !== null) return this.#parser.push(line);
     const text = line.trim(); // also of a byte order mark

@@ -8,7 +8,7 @@ const defaultStepsMax = 20_000_000;
 /** How many steps may be spent on making a witness smaller. */
 const minimizingStepsMax = 20_000_000;
 
-/** Returns the places in the history of the few operations on a key that no order explains. See `searchOrder` for the arguments. */
+/** Returns the history indices of a few operations on a key that have no valid order. Arguments: see `searchOrder`. */
 export function contradictionIn(
   operations: readonly OperationOnKey[],
   start: number,
@@ -26,7 +26,7 @@ function begunBefore(operations: readonly OperationOnKey[], at: number): readonl
     .flatMap((operation) => (operation.returnAt <= at ? [operation] : relaxed(operation)));
 }
 
-/** Returns a write as one that may not have happened, and nothing for a read. This never rules out an order that was possible. */
+/** Makes a write indeterminate, and drops a read. This never rules out a valid order. */
 function relaxed(operation: OperationOnKey): readonly OperationOnKey[] {
   return operation.writes === anything ? [] : [{ ...operation, returnAt: never }];
 }
@@ -34,7 +34,7 @@ function relaxed(operation: OperationOnKey): readonly OperationOnKey[] {
 /** How many of the latest operations are tried first as the cause of a failure. */
 const latestMin = 16;
 
-/** Finds the few operations that contradict each other. Returns null if an exact search finds an order for them after all. */
+/** Finds a small set of contradictory operations. Returns null if an exact search finds a valid order after all. */
 function explain(all: readonly OperationOnKey[], start: number): readonly number[] | null {
   let operations = all;
   let stepsLeft = minimizingStepsMax;

@@ -1,6 +1,6 @@
 /**
- * Reads the fields of a JSON object. A mistake is reported with the name of its field. The reader then continues with a harmless value, so
- * that one run finds every mistake in a file.
+ * Reads the fields of a JSON object. After reporting an error with its field name, the reader continues with a
+ * placeholder value, so that one pass finds every error in a file.
  */
 
 import { listed } from '../../base/english.ts';
@@ -8,7 +8,7 @@ import type { JsonObject } from '../../base/json-check.ts';
 import { isObject } from '../../base/json-check.ts';
 import { abridged } from '../../base/shortened.ts';
 
-/** Is told what is wrong with a field, such as `kvs[2].value`, and how to correct it. */
+/** Receives the error in a field, such as `kvs[2].value`, and how to correct it. */
 export type Report = (field: string, message: string) => void;
 
 export class Fields {

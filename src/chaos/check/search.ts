@@ -1,11 +1,11 @@
 /**
- * Searches for an order of the operations on one key that explains all answers and agrees with the times: Wing and Gong 1993, with Lowe's memory
- * of where the search has been. Hot path: see etcd/tables.ts.
+ * Searches for a linearization of the operations on one key: Wing and Gong 1993, with Lowe's cache of visited states.
+ * Hot path: see etcd/tables.ts.
  *
- * Two rules keep the search small. They leave out no history that has an order, because every such order can be brought into this form:
- * - A read comes as soon as the key is what it found.
- * - A write that may not have happened comes right before an operation that needs it, or not at all. Of several equal ones, the one that was
- *   asked for first is taken.
+ * Two rules prune the search. They reject no valid history, because every linearization can be put in this form:
+ * - A read comes as soon as the key has the value that it returned.
+ * - An indeterminate write comes right before an operation that needs it, or not at all. Among equal writes, the
+ *   earliest invocation is chosen.
  */
 import type { Visited } from './visited.ts';
 
@@ -13,7 +13,7 @@ import type { Visited } from './visited.ts';
 export interface OperationOnKey {
   /** Its place in the history. */
   readonly operation: number;
-  /** When it began and ended, as places among all calls and returns of the history. It ended `never` if it may not have happened. */
+  /** Positions among all calls and returns of the history. An indeterminate operation returns at `never`. */
   readonly callAt: number;
   readonly returnAt: number;
   /** The value that it found (0: none), or `anything`. */
@@ -38,7 +38,7 @@ export type SearchResult =
 export const anyState = -1;
 const nothingOwed = -2;
 
-/** `start` is the value of the key in the beginning (0: none), or `anyState`. The operations must be in the order of their calls. */
+/** `start` is the key's initial value (0: none), or `anyState`. The operations must be sorted by call time. */
 export function searchOrder(
   operations: readonly OperationOnKey[],
   start: number,
@@ -48,7 +48,7 @@ export function searchOrder(
   return new Search(usefulOf(operations), start, visited).run(stepsMax);
 }
 
-/** Leaves out writes that may not have happened and whose value nobody found. They do not change whether there is an order. */
+/** Drops indeterminate writes whose value was never observed. They do not affect whether an order exists. */
 export function usefulOf(operations: readonly OperationOnKey[]): readonly OperationOnKey[] {
   const optional = new Map<number, OperationOnKey[]>();
   const needed = new Set<OperationOnKey>();
@@ -88,14 +88,14 @@ class Search {
   readonly #operations: readonly OperationOnKey[];
   readonly #visited: Visited;
   /**
-   * The calls and returns of operations that are not done yet, as a linked list in the order of time. Entry 0 is its head. A call leads to the
-   * entry of its return, which is 0 if the operation may not have happened.
+   * The calls and returns of pending operations, as a linked list in time order. Entry 0 is the head. A call links to
+   * the entry of its return, which is 0 for an indeterminate operation.
    */
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
   readonly #operationAt: Int32Array;
   readonly #returnOf: Int32Array;
-  /** For an operation that may not have happened: an equal one that was asked for before it, or -1. */
+  /** For an indeterminate operation: an equal one that was invoked earlier, or -1. */
   readonly #equalBefore: Int32Array;
   readonly #done: Uint8Array;
   /** How many operations that have happened are not done yet. */

@@ -26,21 +26,21 @@ export interface Failed {
 }
 
 export type FailureCode =
-  /** An answer came from an older state than somebody had already seen. */
+  /** A response came from an older state than a client had already seen. */
   | 'stale-answer'
-  /** An answer does not fit the state at its revision. */
+  /** A response does not match the state at its revision. */
   | 'wrong-answer'
   /** A client read a value that nobody wrote. */
   | 'unwritten-value'
   /** Two writes got the same revision. */
   | 'revision-reused'
-  /** No order of the operations on a key explains all answers. */
+  /** No order of the operations on a key explains all responses. */
   | 'not-linearizable'
   /** An acknowledged write was gone in the end. */
   | 'write-lost'
-  /** No order of the operations on a key keeps that of each client, and explains all answers. */
+  /** No order of the operations on a key keeps each client's order, and explains all responses. */
   | 'not-sequential'
-  /** Nodes gave different answers in the end. */
+  /** The final reads of the nodes differ. */
   | 'nodes-differ'
   /** An element of a set was gone, and came back. */
   | 'element-returned'
@@ -66,14 +66,14 @@ export type FailureCode =
   | 'hash-differs'
   | 'write-gap';
 
-/** An operation, or something that a client was told. */
+/** An operation, or a message that a client received. */
 export interface WitnessEntry {
   /** Its line in the history. */
   readonly line: number;
   /** Who it concerns: a client, or a member. */
   readonly who: string;
   readonly callMs: number;
-  /** Null if there was no answer. Equal to `callMs` for the message of a watch. */
+  /** Null if there was no response. Equal to `callMs` for the message of a watch. */
   readonly returnMs: number | null;
   readonly request: string;
   readonly answer: string;

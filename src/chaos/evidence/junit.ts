@@ -88,7 +88,7 @@ function caseOfCheck(check: CheckResult, result: ScenarioResult): TestCase {
   };
 }
 
-/** A step that was repeated is one case. So are all steps that were chosen at random, because the next seed has others. */
+/** A repeated step is one test case. Randomly chosen steps share a case, because they vary with the seed. */
 function casesOfSteps(steps: readonly StepResult[]): TestCase[] {
   return [...new Set(steps.map(({ name }) => name))].map((name) => {
     const group = steps.filter((step) => step.name === name);

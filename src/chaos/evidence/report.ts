@@ -200,7 +200,7 @@ ${items}</dl>
 ${more > 0 ? html`<p class="note">${more} more are in the recording.</p>` : null}`;
 }
 
-/** Draws the operations that contradict each other as bars, by their calls. `startMs` is the start of the run, on the same clock. */
+/** Draws the contradictory operations as bars, by call time. `startMs` is the start of the run, on the same clock. */
 function failureFigure(witness: readonly WitnessEntry[], startMs: number): Markup {
   const percentOf = placesOf(witness);
   const rows = witness.map((entry) => {
@@ -217,8 +217,8 @@ function failureFigure(witness: readonly WitnessEntry[], startMs: number): Marku
 }
 
 /**
- * Returns where each moment is, in percent. Operations take a millisecond, and may be minutes apart. So the axis keeps the order of calls and
- * returns and what overlaps, but long waits are drawn short.
+ * Returns the axis position of each timestamp, in percent. Operations take a millisecond but may be minutes apart, so
+ * the axis preserves order and overlap, and compresses long gaps.
  */
 function placesOf(witness: readonly WitnessEntry[]): (ms: number) => number {
   const all = witness.flatMap(({ callMs, returnMs }) => [callMs, returnMs ?? callMs]);
@@ -227,7 +227,7 @@ function placesOf(witness: readonly WitnessEntry[]): (ms: number) => number {
   const shortest = Math.min(...gaps);
   const places = [0];
   for (const gap of gaps) places.push((places.at(-1) ?? 0) + Math.min(stretchMax, Math.log2(1 + gap / shortest)));
-  // Operations without an answer go on after the last moment.
+  // Operations without a response extend past the last timestamp.
   const end = (places.at(-1) ?? 0) + (witness.some(({ returnMs }) => returnMs === null) ? 2 : 0);
   return (ms) => Math.round((1_000 * (places[moments.indexOf(ms)] ?? 0)) / Math.max(end, 1)) / 10;
 }

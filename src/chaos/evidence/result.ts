@@ -79,7 +79,7 @@ export interface ProbeResult extends Span {
   readonly name: string;
   /** The processes whose ports or ready check it uses. Absent for a probe of output. */
   readonly processes?: readonly string[];
-  /** Its outages, slow answers or forbidden lines. If there are very many, those that are close together are joined. */
+  /** Its outages, slow responses or forbidden lines. If there are very many, adjacent ones are merged. */
   readonly bad: readonly Span[];
   /** Absent if there were none, or if the probe sets `invariant`. */
   readonly excused?: WrongAnswers | undefined;

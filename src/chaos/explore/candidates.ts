@@ -21,7 +21,7 @@ export interface Candidate {
   readonly says: string;
   readonly rank: number;
   readonly harm: Harm;
-  /** `held` lasts for a time, `brief` is healed as soon as it has hit something, and `instant` leaves nothing to heal. */
+  /** `held` has a duration, `brief` is healed after its first hit, and `instant` needs no healing. */
   readonly timing: 'held' | 'brief' | 'instant';
   readonly goesBackTo: string | null;
   /** The `sample` of a fault during which this one is also tried, with the same aim. */

@@ -38,7 +38,7 @@ export function explain(failed: Failed, baseline: Ran, scenario: Scenario): Expl
   };
 }
 
-/** The process that failed comes first, then the callers, and the servers last. An etcd is quoted only if it crashed. */
+/** Order: the failed process, then callers, then servers. An etcd is quoted only if it crashed. */
 function logsByRelevance({ symptom, ran: { result, logs } }: Failed): readonly ProcessOutput[] {
   const { participants = [], calls = [] } = result.topology ?? {};
   const others = participants.filter((participant) => !isEtcd(participant)).map(({ name }) => name);

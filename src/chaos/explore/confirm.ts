@@ -1,4 +1,4 @@
-/** Repeats a failure on fresh clusters, shrinks it, and measures how often it fails. Pure: the `Lab` runs the trials. */
+/** Repeats a failure on fresh clusters, shrinks it, and measures its failure rate. Pure: the `Lab` runs the trials. */
 import type { ProcessOutput, ScenarioResult } from '../evidence/result.ts';
 import { withFewerFaults, withShorterTimes } from './shrink.ts';
 import type { Symptom } from './symptom.ts';

@@ -8,7 +8,7 @@ type Fields = Readonly<Record<string, unknown>>;
 /** Memory is recorded in steps of this size, because it changes a little all the time. */
 const rssStep = 1024 * 1024;
 
-/** Returns records for everything that differs, at the moment `at`. Events are not included. Null stands for nothing at all. */
+/** Returns a record with the timestamp `at` for each difference, except events. Null is an empty observation. */
 export function changesBetween(before: Observation | null, now: Observation, at: number): RecordingRecord[] {
   const changes: RecordingRecord[] = [];
   for (const { name } of before?.processes ?? [])

@@ -1,9 +1,9 @@
 /**
- * The format of recordings: what a supervisor saw of a run, one JSON object a line. docs/reference/recording.md describes it for programs.
+ * The format of recordings: a supervisor's observations of a run, as NDJSON. docs/reference/recording.md describes it.
  *
- * `at` is in milliseconds on the clock of the history (`performance.timeOrigin + performance.now()`), which never goes back. Fields called
- * `…Ms` that name a moment have the wall clock, as everywhere in `supervisor/observe/model.ts`. A reader skips types and fields that it does
- * not know, so both can be added. Pure.
+ * `at` is in milliseconds on the clock of the history (`performance.timeOrigin + performance.now()`), which is
+ * monotonic. Timestamps named `…Ms` use the wall clock, as in `supervisor/observe/model.ts`. A reader skips unknown
+ * types and fields, so both can be added. Pure.
  */
 import * as z from 'zod';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
@@ -170,7 +170,7 @@ const happened = z.object({ type: z.literal('event'), at: number, event });
 const message = z.object({
   type: z.literal('message'),
   at: number,
-  /** `received`: Raft has received it. A message that is only `sent` was lost, or its receiver does not report messages. */
+  /** `received`: delivered to Raft. Only `sent`: lost, or the receiver does not report messages. */
   seen: z.enum(['sent', 'received']),
   /** What a fault did to a message that was sent. */
   fate: z.enum(['lost', 'held', 'delayed']).optional(),

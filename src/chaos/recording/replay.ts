@@ -87,8 +87,8 @@ export class Replay {
   }
 
   /**
-   * Returns the observation at a moment on the clock of the recording. Its own times are those of the wall clock. It has as many events and
-   * messages as one of a live run, unless `isWhole` asks for all.
+   * Returns the observation at a time on the recording's clock. Its own timestamps use the wall clock. Events and
+   * messages are capped as in a live run, unless `isWhole` is set.
    */
   observationAt(atMs: number, isWhole = false): Observation {
     const { processes, links, calls, clusters, services } = this.#frameAt(until(this.#records, atMs).length);

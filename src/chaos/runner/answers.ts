@@ -22,7 +22,7 @@ const probeKey = 'clusterctl/chaos/probe';
 const marginMs = 100;
 const requestTimeoutMs = 2_000;
 const retryMs = 50;
-/** An answer this close to the end may only say that its try was cut short. Timers can be a few milliseconds early. */
+/** A failure this close to the deadline may only be an aborted attempt. Timers can fire a few milliseconds early. */
 const cutShortMs = 20;
 /** Commands are repeated less often, because each one is a new process. */
 const commandRetryMs = 500;
@@ -56,7 +56,7 @@ export async function checkAnswers(
   return Promise.all(results);
 }
 
-/** Asks all members of a side until `enough` of them answer as expected. */
+/** Polls all members of a side until `enough` of them respond as expected. */
 async function checkSide(
   side: 'majority' | 'minority',
   expected: WriteAnswer,
@@ -187,16 +187,16 @@ interface Attempts {
   readonly endMs: number;
   /** What comes later does not count. This is `endMs` unless it is given. */
   readonly lastMs?: number;
-  /** The time from an answer to the next try. This is `retryMs` unless it is given. */
+  /** The delay between a response and the next attempt. Default: `retryMs`. */
   readonly pauseMs?: number;
   readonly signal: AbortSignal;
   readonly failures: Failures;
 }
 
 /**
- * Asks until the expectation is met. Resolves to null, or to the last failure when the time is up. An answer after
- * `lastMs` does not count, because the end of a fault lets through what the fault has held up. A last try that was cut
- * short says less than the answer before it, which then stays.
+ * Polls until the expectation is met. Resolves to null, or to the last failure on timeout. A response after `lastMs`
+ * does not count, because a heal releases blocked requests. If the last attempt was aborted, the previous failure is
+ * reported, since it is more informative.
  */
 async function untilMet(
   ask: (leftMs: number) => Promise<Problem>,

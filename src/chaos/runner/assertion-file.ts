@@ -1,7 +1,7 @@
 /**
  * Follows the file to which a program writes its assertions. The workers of a program share it, and some SDKs do not
  * append, so that workers overwrite each other's lines. The file is therefore read after every write, and read again
- * from the start when earlier bytes have changed. A FIFO cannot be used, because it cannot be truncated, as SDKs may do.
+ * from the start when earlier bytes have changed. A FIFO would not work, because SDKs may truncate the file.
  */
 import { closeSync, type FSWatcher, openSync, readSync, statSync, watch } from 'node:fs';
 import { parseObject } from '../../base/json-check.ts';

@@ -22,7 +22,7 @@ export class AssertionFiles {
     this.#folder = folder;
   }
 
-  /** Returns the variable for a program that starts now. Its last start under the same `key` is over. Only an SDK creates the file. */
+  /** Returns the variable for a starting program, and retires the previous start of `key`. The SDK creates the file. */
   open(program: string, key = program): EnvironmentVariables {
     this.finish(key);
     const start = (this.#starts.get(program) ?? 0) + 1;
@@ -44,7 +44,7 @@ export class AssertionFiles {
     for (const file of this.#files.values()) file.read();
   }
 
-  /** Reads the file of a program that has ended for the last time. */
+  /** Does the final read of an exited program's file. */
   finish(key: string): void {
     this.#files.get(key)?.close();
     this.#files.delete(key);

@@ -1,4 +1,4 @@
-/** Binds a probe to a run: resolves `ready: NAME`, and finds the ports that the probe asks. */
+/** Binds a probe to a run: resolves `ready: NAME`, and finds the ports that the probe checks. */
 import { invariant } from '../../base/assert.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 import { type Check, isEventCheck, targetOf } from '../../supervisor/ready/check.ts';

@@ -1,4 +1,4 @@
-/** Notices the processes that end although no step or fault has asked for it, and judges them. */
+/** Detects and judges process exits that no step or fault requested. */
 
 import { setMaxListeners } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
@@ -17,7 +17,7 @@ import { watcherReportingCrash } from './crash-error.ts';
 import { crashGraceMs, isCrashLoop, lastHealMs, requiredUptimeMs } from './crash-loop.ts';
 import type { LogFiles } from './log-files.ts';
 
-/** An exit of a process that the supervisor had not told to end. */
+/** An exit that the supervisor did not request. */
 export interface Crash {
   readonly name: string;
   readonly isMember: boolean;

@@ -11,7 +11,7 @@ import { calledBy, groupsOf, peersIn, type Topology } from '../topology.ts';
 import type { BoundProbe } from './bound-probe.ts';
 import { type Attempt, comebackMs, lateAnswer } from './probe-tally.ts';
 
-/** A good answer sooner than this after a heal does not end the comeback, because other connections may still be broken. */
+/** A success this soon after a heal does not complete the recovery: other connections may still be broken. */
 export const steadyMs = 1_000;
 
 /** The longest retransmission timeout of Linux. */
@@ -37,7 +37,7 @@ export function isExcused(
   const allowed = topology.participants.filter(
     (peer) => needs?.some((need) => selectorsOf(peer).includes(need)) ?? true,
   );
-  // Nobody sees whom a command calls.
+  // The connections of a command are not observed.
   const isOpaque = check.type === 'exec' || asked.length === 0;
   const groups = needs !== undefined || isOpaque ? groupsOf(allowed) : [];
   const dependencies = new Map(topology.participants.map((peer) => [peer, dependenciesOf(peer, topology, allowed)]));
@@ -56,7 +56,7 @@ export function isExcused(
   const hindering = [
     // A limit on latency is a promise about slow dependencies, except for those that the probe says it needs.
     ...(limits.latency === null || needs !== undefined ? having('slows') : []),
-    // A command checks results, and one lost answer is no reason for a wrong one.
+    // A command checks results, and a lost response does not excuse a wrong result.
     ...having('resets').filter(({ healsMs }) => check.type !== 'exec' || healsMs !== null),
   ];
   const used = new Set([...asked, ...groups.flatMap((group) => peersIn(topology, group))]);
@@ -132,7 +132,9 @@ export function withHarm<Facts extends Pick<FaultFacts, 'injection'>>(fault: Fac
   return { ...fault, harm: injection === null ? 'none' : (kindOf(injection).harm?.(injection) ?? 'stops') };
 }
 
-/** TCP doubles its retransmission timeout, so a connection can stay silent for as long again as packets were dropped. */
+/**
+ * TCP doubles its retransmission timeout, so a connection can stay silent after a cut for as long as the cut lasted.
+ */
 export function backOffMs(fault: Pick<FaultFacts, 'injection'>, lastedMs: number): number {
   const injection = injectionOf(fault);
   const dropsPackets = injection?.type === 'partition' && (injection.mode ?? 'drop') === 'drop';
@@ -147,7 +149,7 @@ export class Excuse {
   #settledMs = Number.NEGATIVE_INFINITY;
   #backOffEndMs = Number.NEGATIVE_INFINITY;
 
-  /** `excusedUntilMs` returns the last moment at which faults have excused the probe: minus infinity before the first. */
+  /** `excusedUntilMs` returns when a fault last excused the probe, or -Infinity if none has. */
   constructor(limits: ProbeLimits, excusedUntilMs: () => number) {
     this.#limits = limits;
     this.#excusedUntilMs = excusedUntilMs;

@@ -49,7 +49,7 @@ export class LogWatch {
     addSpan(this.#bad, moment(atMs));
   }
 
-  /** `started` are the processes that have run. `stopMs` is when they were told to end. */
+  /** `started` are the processes that have run. `stopMs` is when their shutdown began. */
   report(started: readonly string[], endMs: number, stopMs = endMs): ProbeReport {
     const { name, pattern } = this.#probe;
     const result = { name, fromMs: this.#startMs, toMs: endMs, bad: this.#bad };

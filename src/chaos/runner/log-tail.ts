@@ -9,7 +9,7 @@ import { crashErrorOf } from './crash-error.ts';
 const tailBytesMax = 256 * 1024;
 /** Longer lines are cut. */
 const lineLengthMax = 1_000;
-/** How many of the last lines `gistOf` needs to find the beginning of a stack trace, and how many it quotes otherwise. */
+/** How many trailing lines `gistOf` scans for the start of a stack trace, and how many it quotes otherwise. */
 export const gistSourceLines = 5_000;
 const gistLines = 3;
 

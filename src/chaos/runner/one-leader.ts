@@ -52,7 +52,7 @@ export class OneLeaderTally {
     }
   }
 
-  /** Notes that a member has ended or is suspended. It owes no answer until it has given the next one. */
+  /** Records that a member has exited or is suspended. Its silence is excused until it responds again. */
   asleep(process: string, atMs: number): void {
     this.#noteSilence(process, atMs);
     this.#heardMs.delete(process);

@@ -39,7 +39,7 @@ import { StepContext } from './step-context.ts';
 import { StepRunner } from './steps.ts';
 import { unbuffering } from './unbuffered.ts';
 
-/** How long the application may take until it answers as expected in the end. */
+/** The timeout for the application to respond as expected at the end of the run. */
 const answerMs = 10_000;
 /**
  * How long a command that checks the end may take. It may compare much data, but one that hangs must not hold up a CI

@@ -1,4 +1,4 @@
-/** Asks one probe again and again while a scenario runs. */
+/** Polls one probe while a scenario runs. */
 
 import { pause } from '../../base/pause.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -15,7 +15,7 @@ import { blameMachine, type Stalls } from './stalls.ts';
 
 /** How long an outage may last beyond the end of the run if `good` is the only limit on it. */
 const lastOutageMs = 10_000;
-/** The verdict waits for such an outage, so a rare probe is then asked at least this often. */
+/** The verdict waits for such an outage, so an infrequent probe is then polled at least this often. */
 const lastEveryMaxMs = 1_000;
 /** A fault that cannot be healed would excuse a probe for ever. */
 const excusedMaxMs = 60_000;
@@ -25,7 +25,7 @@ export interface PollOptions {
   readonly startMs: number;
   /** Aborted when the run is over, or `interrupted` aborts. */
   readonly ending: AbortSignal;
-  /** Aborted when there is no point in asking any more. */
+  /** Aborted when polling should stop. */
   readonly interrupted: AbortSignal;
   readonly isSettling?: () => boolean;
   readonly idleGate?: IdleGate;
@@ -36,7 +36,7 @@ export interface PollOptions {
   /** Whether `latency` applies to a failed attempt that began at this time. */
   readonly isUnderCut?: (askedMs: number) => boolean;
   readonly faults?: () => readonly FaultPeriod[];
-  /** Called after each attempt, with the time of its question if the answer was good. */
+  /** Called after each attempt, with its start time if it succeeded. */
   readonly onAttempt?: (goodMs: number | null, isViolated: boolean) => void;
 }
 
@@ -45,10 +45,7 @@ export interface ProbeReport {
   readonly result: ProbeResult;
 }
 
-/**
- * Asks until the run is over, and then once more. If that leaves an outage open, it asks until the outage ends or is too long.
- * Never rejects.
- */
+/** Polls until the run ends, then once more, then until an open outage ends or exceeds its limit. Never rejects. */
 export async function pollProbe(
   probe: BoundProbe,
   stalls: Stalls,
@@ -122,7 +119,7 @@ export async function pollProbe(
   };
 }
 
-/** An audit without `outage` or `good` promises nothing about availability, except that it can look again in the end. */
+/** An audit without `outage` or `good` only has to be available again at the end of the run. */
 function couldNotLook({ isInvariant = false, limits }: BoundProbe, { result, isOverdue }: Attempt): boolean {
   const isAudit = isInvariant && limits.outageMs === null && limits.goodPercent === null;
   return isAudit && !isOverdue && result.type === 'unavailable' && result.exitCode === unavailableExitCode;
@@ -138,7 +135,7 @@ function withoutStalls(attempt: Attempt, stalls: Stalls): Attempt {
   return { ...attempt, askedMs: stalls.runningMs(attempt.askedMs), answeredMs: stalls.runningMs(attempt.answeredMs) };
 }
 
-/** Whether a probe has been asked for long enough after the run has ended at `endMs`. */
+/** Whether a probe has been polled for long enough after the run has ended at `endMs`. */
 function isDecided(
   { outageMs, goodPercent }: PolledProbe['limits'],
   downSinceMs: number | null,

@@ -1,4 +1,4 @@
-/** Adds up the attempts of a probe, and judges them by its limits. Its memory does not grow with the length of a run. Pure. */
+/** Aggregates the attempts of a probe in bounded memory, and checks them against its limits. Pure. */
 
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { AttemptFailure } from '../../supervisor/ready/check.ts';
@@ -22,13 +22,13 @@ export interface Attempt extends TimedAttempt {
   readonly isOverdue?: boolean;
   /** A dependency was cut off, so `latency` applies even if the attempt has failed or is excused. */
   readonly isUnderCut?: boolean;
-  /** The run only waits for late harm. A good answer then must not improve the shares of the time under faults. */
+  /** The run is only waiting for delayed failures. Successes must not improve the percentages measured under faults. */
   readonly isSettling?: boolean;
 }
 
-/** Lasts from the first question that gets a bad answer until a good answer arrives. */
+/** Lasts from the start of the first failed attempt until a successful response arrives. */
 interface Outage extends Span {
-  /** The first bad answer. */
+  /** The first failure. */
   readonly failure: AttemptFailure;
   readonly isOverdue: boolean;
 }
@@ -42,9 +42,9 @@ export class ProbeTally {
   #excused = 0;
   #failedAtOnce = false;
   #slowest: Span = { fromMs: 0, toMs: 0 };
-  /** Shares are weighted by time. Otherwise a hang of seconds would count as little as one quick answer. */
+  /** Shares are weighted by time. Otherwise a hang of seconds would count as little as one fast response. */
   readonly #weights = { all: 0, good: 0, timed: 0, slow: 0 };
-  /** Present if the slowest answer was an error. */
+  /** Present if the slowest response was an error. */
   #slowestFailure: AttemptFailure | undefined;
   /** Wrong answers: all of them, those that faults excuse, and the first one to an invariant. */
   #wrong: WrongAnswers | undefined;
@@ -60,17 +60,17 @@ export class ProbeTally {
     this.#startMs = startMs;
   }
 
-  /** The outages, and the answers that were too slow. */
+  /** The outages, and the responses that were too slow. */
   get bad(): readonly Span[] {
     return this.#bad;
   }
 
-  /** When the outage began that has not ended yet, or null. */
+  /** The start of the current outage, or null. */
   get downSinceMs(): number | null {
     return this.#open?.fromMs ?? null;
   }
 
-  /** Whether a limit is broken, whatever the next answers will be. */
+  /** Whether a limit is exceeded, regardless of later attempts. */
   get isViolated(): boolean {
     const { outageMs, goodPercent, latency } = this.#probe.limits;
     if (this.#violation !== null) return true;
@@ -85,7 +85,7 @@ export class ProbeTally {
     return (this.#outageProblem() ?? this.#shareProblem()) === null ? this.#wrong : this.#excusedWrong;
   }
 
-  /** Notes an attempt that is not an outage, and ends an earlier one. It can still be wrong, or too slow under a cut. */
+  /** Records an attempt that is not an outage, and ends any open one. It can still be wrong, or slow under a cut. */
   excuse(attempt: Attempt): void {
     const { askedMs, answeredMs, result, isUnderCut } = attempt;
     this.#excused++;
@@ -113,7 +113,7 @@ export class ProbeTally {
       this.#extend({ ...span, failure: result, isOverdue });
       return;
     }
-    // An answer that takes longer than an outage may last is an outage, even if it comes before the timeout.
+    // A response slower than the outage limit is an outage, even if it arrives before the timeout.
     if (this.#open !== null || tookMs > (limits.outageMs ?? Number.POSITIVE_INFINITY))
       this.#extend({ ...span, failure: lateAnswer(tookMs), isOverdue });
     this.#open = null;
@@ -257,7 +257,7 @@ export class ProbeTally {
   }
 }
 
-/** Returns the failure that a good answer counts as if it comes too late. */
+/** Returns the failure for a correct response that arrives too late. */
 export function lateAnswer(tookMs: number): AttemptFailure {
   return { type: 'unavailable', code: 'timeout', message: `answered only after ${durationText(tookMs)}` };
 }

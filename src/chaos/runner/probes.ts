@@ -18,7 +18,7 @@ export class Probes {
   readonly #watches: readonly LogWatch[];
   readonly #ending = new AbortController();
   readonly #interrupted = new AbortController();
-  /** Output is still read after a crash has ended the asking. */
+  /** Output is still read after a crash has stopped the polling. */
   readonly #listening = new AbortController();
   readonly #results: ProbeResult[] = [];
   readonly #polls: Promise<ProbeReport>[] = [];
@@ -69,7 +69,7 @@ export class Probes {
     return this.#watches.some((watch) => watch.reads(process));
   }
 
-  /** Begins to ask. Resolves when each probe has made one attempt, so that the first one shows how things are without any fault. */
+  /** Starts polling. Resolves after each probe's first attempt, which is the baseline without faults. */
   async start(lingerMs = 0): Promise<void> {
     const { interrupted } = this.#context;
     this.#hasStarted = true;
@@ -100,14 +100,14 @@ export class Probes {
     await Promise.all(this.#polled.map(askOnce));
   }
 
-  /** Goes on asking for this long, while good answers do not count for shares. */
+  /** Keeps polling for this long, without counting successes toward percentages. */
   async settle(ms: number): Promise<void> {
     this.#isSettling = true;
     await pause(ms, this.#context.interrupted);
     this.#isSettling = false;
   }
 
-  /** Asks for the last time. Resolves to a check for each probe that asks. */
+  /** Makes the final attempts. Resolves to a check for each polled probe. */
   async judgeAnswers(): Promise<readonly CheckReport[]> {
     this.#ending.abort();
     const reports = await Promise.all(this.#polls);
@@ -115,7 +115,7 @@ export class Probes {
     return this.#checksOf(reports);
   }
 
-  /** Returns a check for each probe that reads output, whose processes were told to end at `stopMs`. Silence proves nothing in a run that has ended early. */
+  /** Returns a check for each log probe. Shutdown began at `stopMs`. Silence proves nothing if the run ended early. */
   judgeOutput(stopMs: number): readonly CheckReport[] {
     for (const { name, bytes } of this.#context.run.allUnfinished()) this.#onOutput(name, bytes);
     const started = this.#context.run.supervisor.processes.flatMap(({ spec, starts }) => (starts > 0 ? spec.name : []));

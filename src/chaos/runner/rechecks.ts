@@ -1,4 +1,4 @@
-/** Asks the expectations of a fault again before it is healed. The first good answer may come before the application has noticed anything. */
+/** Rechecks a fault's expectations before the heal: they may have passed before the application noticed the fault. */
 
 import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
@@ -11,12 +11,14 @@ import { checkAnswers, expectWithinMs } from './answers.ts';
 import { blameMachine } from './stalls.ts';
 import type { StepContext } from './step-context.ts';
 
-/** The question comes a fifth of the fault's time before the heal, within these bounds, and earlier if the first answer was slow. */
+/**
+ * A recheck precedes the heal by a fifth of the fault's duration, within these bounds, or more if the check was slow.
+ */
 const leadMinMs = 750;
 const leadMaxMs = 2_000;
 /** It is given up this long before the heal, while the fault is certain to be active. */
 const marginMs = 100;
-/** A new fault is not held up to replace an answer that is younger than this. */
+/** A new fault is not delayed to refresh a result that is newer than this. */
 const freshMs = 1_000;
 
 /** A fault step whose expectations have been met once. */
@@ -28,7 +30,7 @@ export interface MetStep {
   readonly faults: readonly string[];
   /** When these heal by themselves. Infinite if they do not. */
   readonly healsMs: number;
-  /** Called with an answer that has not passed. */
+  /** Called with a result that has not passed. */
   onBroken(answer: CheckReport): void;
 }
 
@@ -41,10 +43,10 @@ interface SingleExpectation {
 
 interface Pending extends SingleExpectation {
   readonly step: MetStep;
-  /** The ids of all faults that were active at the first answer. */
+  /** The ids of all faults that were active at the first result. */
   readonly under: readonly string[];
   answeredMs: number;
-  /** The question that is on its way, if any. */
+  /** The recheck in flight, if any. */
   asking: Promise<void> | null;
 }
 
@@ -86,7 +88,7 @@ export class Rechecks {
     await Promise.all([...this.#pending].map((pending) => this.#ask(pending)));
   }
 
-  /** This may be the last chance, because nothing is asked while a later fault is active. A refusal takes too long to wait for. */
+  /** May be the last chance, since rechecks pause during a later fault. Expected refusals are too slow to wait for. */
   async beforeFault(): Promise<void> {
     const due = [...this.#pending].filter(
       (pending) => pending.wanted !== 'refuses' && clockMs() - pending.answeredMs > freshMs,
@@ -94,7 +96,7 @@ export class Rechecks {
     await Promise.all(due.map((pending) => this.#ask(pending)));
   }
 
-  /** Resolves when no question is on its way any more. */
+  /** Resolves when no recheck is in flight. */
   async close(): Promise<void> {
     this.#pending.clear();
     this.#closing.abort();
@@ -118,13 +120,13 @@ export class Rechecks {
     if (!this.#applies(pending)) return;
     const { expect, step } = pending;
     const endMs = Math.min(step.healsMs - marginMs, clockMs() + expectWithinMs);
-    // Only a stall delays the question until no time is left for it.
+    // Only a stall delays the recheck until no time is left for it.
     const missedMs =
       clockMs() < endMs ? 0 : this.#context.stalls.within({ fromMs: pending.answeredMs, toMs: clockMs() });
     const [answer] = await checkAnswers(expect, this.#context, endMs);
     pending.answeredMs = clockMs();
     if (answer === undefined || answer.outcome === 'passed' || this.#context.interrupted.aborted) return;
-    // Other steps may have changed the faults meanwhile. A heal that was due is no such change.
+    // Other steps may have changed the faults meanwhile. A heal that was due does not count as a change.
     if (!this.#applies(pending) && clockMs() < step.healsMs) return;
     if (this.#pending.delete(pending)) step.onBroken(missedMs > 0 ? blameMachine(answer, missedMs) : answer);
   }
@@ -141,7 +143,7 @@ export class Rechecks {
   }
 }
 
-/** Splits expectations, in the order of their answers. */
+/** Splits expectations, in the order of their results. */
 function questionsOf({ majority, minority, checks }: StepExpectations): readonly SingleExpectation[] {
   const question = (subject: string, wanted: string | number, part: Partial<StepExpectations>) => ({
     subject,

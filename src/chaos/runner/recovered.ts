@@ -10,8 +10,8 @@ const quietMs = 1_500;
 type ProblemOf = (now: Observation) => string | null;
 
 /**
- * Returns a function that says what has not recovered, or null. Use each for one wait. `goodMs` tells by the name of
- * each probe when it last asked, if that answer was good.
+ * Returns a function that says what has not recovered, or null. Use each for one wait. `goodMs` gives the start of each
+ * probe's last attempt by name, if that attempt succeeded.
  */
 export function recoveredCheck(run: Run, caughtUp: ProblemOf, goodMs: ReadonlyMap<string, number | null>): ProblemOf {
   let wholeMs: number | null = null;

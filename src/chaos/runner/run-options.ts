@@ -1,4 +1,4 @@
-/** Works out what a scenario asks its run to do. */
+/** Derives the run options from a scenario. */
 
 import { dirname, resolve } from 'node:path';
 import type { ReleaseName } from '../../etcd/releases.ts';

@@ -19,7 +19,7 @@ import { IdleGate } from './idle-gate.ts';
 import { Program } from './program.ts';
 import { Stalls } from './stalls.ts';
 
-/** How long to wait for members to say how they are. One that is paused or cut off does not answer. */
+/** The timeout for member status requests. A paused or partitioned member does not respond. */
 const pollTimeoutMs = 300;
 const healthTimeoutMs = 2_000;
 /** The longest time between two polls of the cluster. */
@@ -36,7 +36,7 @@ export interface StepContextOptions {
   readonly cwd: string;
   /** The folder for their output. */
   readonly logs: string;
-  /** Aborted when there is no point in going on. */
+  /** Aborted when the steps should stop. */
   readonly interrupted: AbortSignal;
   readonly isFair?: boolean;
   /** Whether the first violation aborts `interrupted`. */
@@ -51,11 +51,11 @@ export class StepContext {
   readonly assertions: AssertionFiles;
   readonly interrupted: AbortSignal;
   readonly isFair: boolean;
-  /** When each polled probe last asked, by its name. Null unless that answer was good. */
+  /** The start of each polled probe's last attempt, by name. Null unless that attempt succeeded. */
   readonly goodMs = new Map<string, number | null>();
-  /** The probes that have had no good answer yet, and have not failed. */
+  /** The probes that have had no successful attempt yet, and have not failed. */
   readonly unprovenProbes = new Set<string>();
-  /** What commands and URLs are told about the last action. */
+  /** The variables that describe the last action to commands and URLs. */
   actionVariables: Readonly<Record<string, string>> = {};
   readonly #violated = new AbortController();
   readonly #options: StepContextOptions;
@@ -127,7 +127,7 @@ export class StepContext {
     return this.run.observer.poll(pollTimeoutMs);
   }
 
-  /** Gives the probes time for their first good answers. Only the first fault waits for that. */
+  /** Gives the probes time for their first successful attempts. Only the first fault waits for that. */
   async untilBaseline(): Promise<void> {
     const problemOf = () => (this.unprovenProbes.size === 0 ? null : 'a probe has no good answer yet');
     if (problemOf() !== null) await this.until(baselineTimeoutMs, problemOf);
@@ -162,7 +162,7 @@ export class StepContext {
     }
   }
 
-  /** Resolves to what a member that runs, but is not ready, says is wrong, in brackets. Empty if there is nothing to add. */
+  /** Resolves to the problem that a running but unready member reports, in brackets. Empty if there is none. */
   async memberTrouble(): Promise<string> {
     const unready = this.run.supervisor.processes.find(
       ({ spec, state, ready, paused }) => spec.endpoint !== null && state.type === 'running' && !ready && !paused,

@@ -146,7 +146,7 @@ export class StepRunner {
     return ok(undefined);
   }
 
-  /** Resolves when no expectation is being asked any more. */
+  /** Resolves when no expectation is being checked. */
   close(): Promise<void> {
     return this.#rechecks.close();
   }

@@ -11,7 +11,7 @@ import type { StepContext } from './step-context.ts';
 /** Times are on the clock of the history. */
 export interface TimedAttempt {
   readonly askedMs: number;
-  /** When the answer arrived, or the attempt timed out. */
+  /** When the response arrived, or the attempt timed out. */
   readonly answeredMs: number;
   readonly result: AttemptResult;
 }

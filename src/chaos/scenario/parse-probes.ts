@@ -1,4 +1,4 @@
-/** Turns the probes of a scenario from what the schema accepts into what the runner needs, and finds what the schema cannot. */
+/** Converts a scenario's probes to the runner's types, and validates what the schema cannot. */
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import { durationMs } from '../../supervisor/config/value-schemas.ts';

@@ -1,4 +1,4 @@
-/** Turns the steps of a scenario from what the schema accepts into what the schedule needs, and finds what the schema cannot. */
+/** Converts a scenario's steps to the schedule's types, and validates what the schema cannot. */
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';

@@ -179,8 +179,8 @@ function readyAddress(ready: ReadySetting): string {
 }
 
 /**
- * Whether a scenario asks a fixed port of this machine, and never the PORT of its application. That port is then likely to be the default of
- * the application, which a PORT would override.
+ * Whether a scenario checks a fixed local port, and never its application's PORT. That port is then probably the
+ * application's default, which a PORT would override.
  */
 function hasFixedPort(text: string): boolean {
   const isFixed = /(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\]):\d/.test(text);

@@ -1,4 +1,4 @@
-/** Finds where a scenario refers to something that its run will not have: a process, a variable, an etcd, or a kind of load. Pure. */
+/** Finds a scenario's references to a process, variable, etcd or load type that its run will not have. Pure. */
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';

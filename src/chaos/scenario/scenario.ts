@@ -1,4 +1,4 @@
-/** A chaos scenario: what to start, how to break it, and what must hold. Read from YAML by parse.ts, put in order by schedule.ts. */
+/** A chaos scenario: what to start, how to break it, and what must hold. See parse.ts and schedule.ts. */
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { Problem } from '../../base/files/problem.ts';
@@ -68,7 +68,7 @@ export interface ClusterPlan {
   readonly readyWithinMs: number;
 }
 
-/** What the scenario says about a cluster that runs elsewhere. Flags may add to it. Paths are relative to the scenario. */
+/** The settings of a remote cluster. Flags may add to them. Paths are relative to the scenario. */
 export interface RemotePlan {
   readonly endpoints?: readonly string[] | undefined;
   readonly cacert?: string | undefined;
@@ -112,7 +112,7 @@ export interface ActionPlan {
   readonly settleWithinMs: number;
 }
 
-/** Returns the variables that tell checks about the last run of an action. The default is for the time before the first. */
+/** Returns the variables that describe an action's last run to checks. The default applies before the first run. */
 export function actionVariables(
   last = { name: '', id: 0, outcome: 'none', successes: 0, failures: 0 },
 ): Readonly<Record<string, string>> {
@@ -138,7 +138,7 @@ export interface PolledProbe {
   readonly limits: ProbeLimits;
   /** Whether a wrong answer always fails the probe. If absent, it does not, but the result quotes it. */
   readonly isInvariant?: boolean | undefined;
-  /** The processes and clusters whose loss excuses the probe in a fair scenario. If absent: all that its process depends on. */
+  /** Processes and clusters whose loss excuses the probe in a fair scenario. Default: its process's dependencies. */
   readonly needs?: readonly string[];
 }
 
@@ -150,11 +150,11 @@ export interface ReadyReference {
   readonly timing: Partial<Timing>;
 }
 
-/** If `outageMs` and `goodPercent` are both null, every answer must be good. */
+/** If `outageMs` and `goodPercent` are both null, every attempt must succeed. */
 export interface ProbeLimits {
   readonly outageMs: number | null;
   readonly goodPercent: number | null;
-  /** Good answers must come within `ms` for `percentile` percent of the time. */
+  /** Successful responses must arrive within `ms` for `percentile` percent of the time. */
   readonly latency: { readonly ms: number; readonly percentile: number } | null;
 }
 
@@ -238,7 +238,7 @@ export type ExpectedCheck = Check<string> & Partial<Timing>;
 
 export const nothingExpected: StepExpectations = { majority: null, minority: null, checks: [] };
 
-/** What can be asked of the history. All of it must hold unless the scenario says otherwise. */
+/** The checkable properties of a history. All must hold unless the scenario says otherwise. */
 export const promises = ['lostWrites', 'linearizable', 'watches', 'leases', 'locks', 'hashes'] as const;
 export type PromiseName = (typeof promises)[number];
 
@@ -249,12 +249,12 @@ export interface LeaderlessLimit {
   readonly limitMs: number;
 }
 
-/** `always`: no two members claim to lead at the same time. `per-term`: no two claim the same term, which is all that Raft promises. */
+/** `always`: at most one leader at a time. `per-term`: at most one per term, which is all that Raft guarantees. */
 export type OneLeader = 'always' | 'per-term';
 
 /** What must hold in the end. */
 export interface Expectations extends StepExpectations {
-  /** True: the promise must have been checked. False: it is not checked. If absent, it is checked if the load can test it. */
+  /** True: the promise must be checked. False: it is skipped. Absent: it is checked if the load can test it. */
   readonly promises: ReadonlyMap<PromiseName, boolean>;
   readonly leaderless: readonly LeaderlessLimit[];
   /** Null if several members may claim to lead. */

@@ -1,5 +1,5 @@
 /**
- * Decides everything that a scenario leaves to chance: which steps run, how long they take, and which members they hit. The same seed and
+ * Makes a scenario's random choices: which steps run, how long they take, and which members they hit. The same seed and
  * the same members always give the same schedule. Pure.
  */
 import { unreachable } from '../../base/assert.ts';
@@ -22,7 +22,7 @@ import {
 export interface PlannedStep {
   /** The step as a person would type it: `fault kill leader --for 3s`. */
   readonly text: string;
-  /** The same for every seed: a time from a range is the range, and steps of which only one is carried out share their name. */
+  /** Independent of the seed: a random duration appears as its range, and alternative steps share a name. */
   readonly name: string;
   readonly line: number;
   /** When to begin, counted from the beginning of the list that the step is in. Null: when the step before is done. */
@@ -35,7 +35,7 @@ export type Task =
   | {
       readonly type: 'fault';
       readonly command: FaultCommand;
-      /** All members in the order in which `random` takes them. Those that do not run are passed over. Empty if nothing is random. */
+      /** All members, in the order in which `random` picks the running ones. Empty if no target is random. */
       readonly order: readonly string[];
       readonly idleMs?: number | undefined;
     }

@@ -1,4 +1,4 @@
-/** `clusterctl chaos explore` searches for faults that an application does not survive, and writes a scenario for each. */
+/** `clusterctl chaos explore` searches for faults that break an application, and writes a scenario for each. */
 
 import { randomInt } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
@@ -149,7 +149,7 @@ function conclude({ result, entries }: Explored, folder: string, screen: Explore
   printResult(flags, result, []);
 }
 
-/** The error has the problems that the user has not been told yet. */
+/** The error lists the problems that have not been reported yet. */
 async function readSubject(file: string | undefined, flags: ClusterFlags): Promise<Result<Subject, readonly string[]>> {
   if (flags.remote?.endpoints.length) return err([`${remoteRefusal} --endpoints`]);
   if (file === undefined) return procfileSubject({ ...flags, procfile: flags.procfile ?? defaultProcfile });

@@ -42,7 +42,7 @@ export function clusterFlags(flags: ClusterFlags & RemoteValues): ClusterFlags {
   return { ...flags, remote: remoteOptions(flags, process.cwd()) };
 }
 
-/** Returns the YAML files in a folder, sorted by name. Any other path, and a folder without them, is returned as it is. */
+/** Returns the YAML files in a folder, sorted by name, or the path itself if it is not a folder with YAML files. */
 export function scenarioFilesAt(path: string): readonly string[] {
   const names = tryOr(() => readdirSync(path), []).filter((name) => /^(?!\.|clusterctl\.).*\.ya?ml$/.test(name));
   names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));

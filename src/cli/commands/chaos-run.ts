@@ -121,12 +121,12 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
   return isMistaken ? exitCode.usage : exitCodes[outcome];
 }
 
-/** Creates the output folders up front, since scenarios may take long. Prints the error and returns false on failure. */
+/** Creates the output folders up front, since scenarios are slow. On failure, prints the error and returns false. */
 function makeFolders(junit: string | null, report: string | null, isSingle: boolean): boolean {
   try {
     if (junit !== null) mkdirSync(dirname(junit), { recursive: true });
     if (report !== null) mkdirSync(report, { recursive: true });
-    // A single scenario takes the folder for itself, unless somebody else's files are in its place.
+    // A single scenario uses the folder directly, unless unrelated files are in the way.
     if (report !== null && !isSingle) clearFolder(report);
     return true;
   } catch (error) {

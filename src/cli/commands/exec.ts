@@ -54,8 +54,8 @@ export const command = defineCommand({
 });
 
 /**
- * Resolves to the exit code of the command, or to 128 plus the number of the signal that ended it. `others` are the
- * words that the caller takes in place of a command.
+ * Resolves to the exit code of the command, or to 128 plus the number of the signal that killed it. `others` are the
+ * arguments that the caller accepts in place of a command.
  */
 export async function exec(
   words: readonly string[],

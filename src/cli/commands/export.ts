@@ -158,7 +158,7 @@ async function forInitSystem(
 ): Promise<Result<Generated, string[]>> {
   const units = await localUnits(exported);
   if (!units.ok) return err([units.error]);
-  // An agent of launchd runs as whoever has logged in, who cannot write to /var/log.
+  // A launchd agent runs as the logged-in user, who cannot write to /var/log.
   const isAgent = format === 'launchd' && folder.endsWith('/Library/LaunchAgents');
   const user = flags.user === '' ? null : (flags.user ?? (isAgent ? null : name));
   const usualLog = isAgent ? resolve(folder, '../Logs', name) : null;

@@ -67,7 +67,7 @@ export const command = defineCommand({
     }
     const options = { ...runOptions(flags, words), withDependencies: flags['with-deps'] };
     const isSameRun = flags.endpoints === null && (words.length > 0 || !choosesEntries);
-    // A user who prefers lines to the dashboard is asked too.
+    // The prompt also appears if the user prefers line output to the dashboard.
     if (task === null && isSameRun && wantsDashboard({ ...flags, tui: flags.tui || null, prefix: true })) {
       const code = await offerToJoin(sourceOf(options), words, (target) => join(target, flags));
       if (code !== null) return code;

@@ -27,7 +27,7 @@ import { reachFlags, remoteFlagProblem } from '../remote-flags.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
 
-/** Rates and lag need two answers of each member, this far apart. */
+/** Rates and lag need two samples from each member, this far apart. */
 const watchedMs = 600;
 const portsShownMax = 4;
 
@@ -197,7 +197,7 @@ function memberRow(
   ];
 }
 
-/** Explains why columns are empty if a member does not answer. */
+/** Explains why columns are empty if a member does not respond. */
 function silenceOf({ name, state, member, remote }: Member): string[] {
   if (member.clientError === null || (state !== 'running' && remote === undefined)) return [];
   const { source, clientUrl, clientError, raftIndex } = member;

@@ -1,5 +1,5 @@
 /**
- * `clusterctl wait` returns when the processes of a run are ready or have ended, or when its clusters have a leader or
+ * `clusterctl wait` returns when the processes of a run are ready or have exited, or when its clusters have a leader or
  * have caught up. It is meant for scripts.
  */
 
@@ -78,7 +78,7 @@ async function wait(names: readonly string[], flags: OwnValues): Promise<number>
   let lastReason = '';
   const poll = async () => {
     const missing = await notYet(names, flags, goal);
-    // A process that is being restarted has ended for a moment, so the reason must show up twice.
+    // A restarting process is briefly down, so the reason must be seen twice.
     if (missing === null || (missing.type === 'never' && missing.reason === lastReason)) return ok(missing);
     lastReason = missing.reason;
     return err(missing.reason);

@@ -167,7 +167,7 @@ function readinessOf(process: Process, file: File) {
   if (http_get) {
     const { scheme = 'http', host = '127.0.0.1', port = '', path = '', status_code: status } = http_get;
     const http = `${scheme.toLowerCase()}://${host}${port && `:${port}`}/${path.replace(/^\//, '')}`;
-    // A server that reads PORT has to stay where its probe asks.
+    // A server that reads PORT must keep the port that its probe checks.
     const isOwn = /^\d+$/.test(port) && ['127.0.0.1', 'localhost', '0.0.0.0'].includes(host);
     return { ready: { http, status, timeout }, port: isOwn ? Number(port) : undefined };
   }

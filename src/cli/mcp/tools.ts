@@ -1,7 +1,7 @@
 /**
- * The tools of `clusterctl mcp`. Each is a command of clusterctl, so that agents and people get the same answers and
- * errors. What an agent sends becomes the value of a flag or stands after `--`, where it can never choose another run
- * or another command. Pure.
+ * The tools of `clusterctl mcp`. Each is a command of clusterctl, so that agents and people get the same output and
+ * errors. An agent's input becomes the value of a flag or follows `--`, where it can never select another run or
+ * another command. Pure.
  */
 
 import { z } from 'zod';
@@ -17,7 +17,7 @@ export interface Tool<Input extends z.ZodObject = z.ZodObject> {
   words(input: z.output<Input>): readonly string[];
 }
 
-/** Keeps answers small enough for a model's context. */
+/** Keeps responses small enough for a model's context. */
 const logLinesMax = 1_000;
 const waitSecondsMax = 600;
 

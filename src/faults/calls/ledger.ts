@@ -35,7 +35,7 @@ export class CallLedger {
     this.#counters.delete(id);
   }
 
-  /** Whether the calls on this link have to be decoded. Hot path: asked for every chunk. */
+  /** Whether the calls on this link have to be decoded. Hot path: called for every chunk. */
   isCounted(caller: string, server: string): boolean {
     if (this.#trace !== null) return true;
     return this.#counters.size > 0 && [...this.#counters.values()].some(({ rule }) => isOnLink(rule, caller, server));

@@ -103,7 +103,7 @@ export const disk = defineProcessFault<DiskCommand>({
   },
   keepsDown: isFatal,
   explainsExit: ({ isHealed }, command) => !isHealed && isFatal(command),
-  // A process that somebody has stopped stays down.
+  // A process that was stopped on purpose stays down.
   bringsBack: (command, { isWanted, wasEndedByFault }) => isFatal(command) && (isWanted || wasEndedByFault),
   isTiedToEtcd: true,
   // The effect needs a write, which may never come.

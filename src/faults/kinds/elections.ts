@@ -39,7 +39,7 @@ export const elections = defineEtcdFault<{ readonly type: 'elections'; readonly 
 });
 
 function storming(names: readonly string[], everyMs: number, tools: FaultTools): Steps {
-  /** The members that could not take over when they were last asked to. */
+  /** The members whose last leadership transfer failed. */
   const failed = new Set<string>();
   /** Hands over to the next member in the order that runs and can take over. Resolves to whether one has. */
   const move = async (signal: AbortSignal) => {

@@ -98,7 +98,7 @@ export const limit = defineProcessFault<LimitCommand>({
   // Few programs can survive without memory, and etcd ends on purpose if it cannot open its log. Others have to cope
   // with EMFILE.
   explainsExit: ({ isMember, isHealed }, { limit }) => !isHealed && (isMember || limit.resource === 'memory'),
-  // A process that somebody has stopped stays down.
+  // A process that was stopped on purpose stays down.
   bringsBack: (_, { isWanted }) => isWanted,
   isUndone: (hasStarted) => hasStarted,
   // A member that can open nothing accepts no connection.
@@ -217,7 +217,7 @@ export function descriptorLimit(open: readonly number[], more: number): number {
   return limit;
 }
 
-/** Returns the limit as the kernel reports it. A process that has ended has none. */
+/** Returns the limit as the kernel reports it. A process that has exited has none. */
 function softLimit(pid: number, { resource }: ResourceLimit): string {
   const file = `/proc/${pid}/limits`;
   const limits = existsSync(file) ? readFileSync(file, 'latin1') : '';
@@ -225,7 +225,7 @@ function softLimit(pid: number, { resource }: ResourceLimit): string {
   return soft;
 }
 
-/** Sets the soft limit only, because nobody but root could raise the other one again. */
+/** Sets only the soft limit, because only root could raise the hard limit again. */
 export function setLimit(pid: number, { resource }: ResourceLimit, soft: string): Promise<Outcome> {
   return new Promise((resolve) => {
     execFile('prlimit', ['--pid', String(pid), `${flags[resource]}=${soft}:`], (error) => {

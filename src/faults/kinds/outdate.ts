@@ -85,7 +85,7 @@ async function propose(client: EtcdClient): Promise<number> {
   const proposeRounds = async () => {
     for (let round = 0; round < roundsAtOnce; round++) {
       const answer = await proposeOne(client);
-      // The log has it only if the answer is that there is no such lease.
+      // Only a "lease not found" response shows that the request is in the log.
       if (answer.ok || answer.error.message.includes('lease not found')) entries++;
       else await new Promise((done) => setTimeout(done, 10));
     }
@@ -100,7 +100,7 @@ async function propose(client: EtcdClient): Promise<number> {
  * that is a real one.
  */
 function watchLog({ name, endpoint }: ProcessHandle, last: number | null, tools: FaultTools) {
-  /** The number of snapshots of a real member when last asked. */
+  /** The number of snapshots of a real member at the last poll. */
   let known: number | null = null;
   let hasMoved = false;
   return async (entries: number): Promise<boolean> => {

@@ -161,7 +161,7 @@ function checkRestorable({ name, dataDir }: Member): Outcome {
     : err(`${name} has no log in ${dataDir}: start it once, without --wal-dir`);
 }
 
-/** Whether all members are known to have this revision. One that does not answer may have a later one. */
+/** Whether all members are known to have this revision. One that does not respond may have a later one. */
 async function isStillAt(revision: number, names: readonly string[], tools: FaultTools): Promise<boolean> {
   const answers = names.map(async (name) => {
     const process = processCalled(name, tools);

@@ -60,9 +60,8 @@ export const throttle = defineProcessFault<ThrottleCommand>({
 
 function throttling({ target, share }: ThrottleCommand, tools: ProcessTools): Steps {
   /**
-   * Sends a signal to the process as it is now, since a restart gives it another group. One that somebody has paused
-   * stays paused. One that has been told to end is not suspended again, and is resumed so that it can handle the
-   * signal.
+   * Signals the current process group, which changes on restart. A paused process stays paused. A stopping process is
+   * resumed and not suspended again, so that it can handle the stop signal.
    */
   const send = (signal: 'SIGSTOP' | 'SIGCONT') => {
     const process = findProcess(target, tools);

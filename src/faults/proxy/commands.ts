@@ -1,4 +1,4 @@
-/** What the supervisor's thread and the proxy's thread can ask of each other. */
+/** The calls between the supervisor's thread and the proxy's thread. */
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import type { Address } from '../../supervisor/participant.ts';
 import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
@@ -26,7 +26,7 @@ export interface ProxyCommands {
   setRunning(name: string, isRunning: boolean): Promise<void>;
   setServices(services: LinkProxy['services']): Promise<void>;
   outsideCalls(): readonly OutsideCall[];
-  /** Resolves to the name of the socket at which launchers ask. */
+  /** Resolves to the name of the socket that launchers connect to. */
   openTap(): Promise<string>;
   launchers(): readonly LauncherFacts[];
   /** Lets the relay drop packets. `program` is the path of the compiled `tap-drop.c`. */

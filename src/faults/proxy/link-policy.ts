@@ -12,7 +12,7 @@ import type { LinkRule } from '../link-backend.ts';
 /** The host of the addresses that callers get in place of a server's. */
 export const relayHost = '127.0.0.1';
 
-/** What a connection is used for right now. `other` stands for probes and for questions about versions and members. */
+/** What a connection is used for right now. `other` stands for probes and for version and membership requests. */
 export type ConnectionKind = 'unknown' | 'stream' | 'post' | 'other' | 'opaque';
 
 /** `up` is from the caller to the server, `down` is back. */

@@ -31,7 +31,7 @@ export const socketOptions = { allowHalfOpen: true, noDelay: true } as const;
 /** The limit per caller and server. A further connection replaces the oldest abandoned one, or else is reset. */
 export const connectionsMax = 4_096;
 
-/** A cut waits this long at most for the answers to requests that have arrived while it was being prepared. */
+/** A cut waits this long at most for the responses to requests that have arrived while it was being prepared. */
 const lastAnswersMs = 200;
 
 interface Counter extends Link {
@@ -72,7 +72,7 @@ export class LinkProxy {
   /** The declared services, each with those of its addresses that are on this machine, as IP addresses. */
   services: readonly Pick<Participant, 'name' | 'addresses'>[] = [];
 
-  /** `onCall` is told of each new call through the relay, and whenever the number of its connections changes. */
+  /** `onCall` is invoked for each new call through the relay, and whenever the number of its connections changes. */
   constructor(random: Random, onCall: (call: CallFacts) => void, max = connectionsMax) {
     this.#random = random;
     this.#onCall = onCall;
@@ -81,8 +81,8 @@ export class LinkProxy {
 
   /**
    * Call this before `setRules`. While the firewall is being set, the kernel still acknowledges requests. Their callers
-   * would wait for an answer with nothing to send again, so TCP_USER_TIMEOUT would not fire, which is rare behind a
-   * real firewall. So callers are cut first, and those requests get their answers.
+   * would wait for a response with nothing to retransmit, so TCP_USER_TIMEOUT would not fire, which is rare behind a
+   * real firewall. So callers are cut first, and those requests get their responses.
    */
   async prepareCuts(rules: readonly LinkRule[]): Promise<void> {
     const cut = rules.filter(drops).flatMap(({ from, to }) => this.#routes.get(keyOf(from, to)) ?? []);

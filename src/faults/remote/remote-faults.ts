@@ -91,7 +91,7 @@ class RemoteFault {
   readonly #name: string;
   /** `tried`: the command has failed, perhaps halfway. `undone`: the heal has run, but the member is not back yet. */
   #stage: 'harmless' | 'tried' | 'done' | 'undone' = 'harmless';
-  /** Since when the member has not answered, and has known no leader, on the monotonic clock. */
+  /** Since when the member has not responded, and has known no leader, on the monotonic clock. */
   #silentMs: number | null = null;
   #leaderlessMs: number | null = null;
 
@@ -193,7 +193,7 @@ class RemoteFault {
     return follower === null ? success : err(`${follower} still follows ${this.#name}`);
   }
 
-  /** Succeeds if the member answers, and knows a leader if the others do. */
+  /** Succeeds if the member responds, and knows a leader if the others do. */
   async #isBack(): Promise<Outcome> {
     const answer = await this.#task.member.ask(askMs);
     if (!answer.ok) return err(answer.error.text);

@@ -1,7 +1,7 @@
 /**
- * The way into the proxy that leaves addresses as they are. Processes run under the launcher in `tap.c`, which asks
- * here before each connection to this machine. If the server belongs to the run or is a declared service, the answer is
- * a port of the relay that only this caller is told.
+ * Routes connections through the proxy without changing addresses. Processes run under the launcher in `tap.c`, which
+ * sends a request here before each local connection. If the server belongs to the run or is a declared service, the
+ * response is a relay port reserved for this caller.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -40,7 +40,7 @@ interface Listener {
   readonly sourcePorts: number[];
 }
 
-/** The answers other than a port. */
+/** The responses other than a port. */
 const direct = 0;
 const refuse = -1;
 /** The name fills `sun_path`, because some versions of Node pad a shorter one with zeros, and others do not. */
@@ -78,7 +78,7 @@ export class Tap {
     return [...this.#outsideCalls.values()];
   }
 
-  /** Resolves to the name of the socket at which launchers ask. Rejects if it cannot listen. */
+  /** Resolves to the name of the socket that launchers connect to. Rejects if it cannot listen. */
   async open(): Promise<string> {
     await once(this.#server.listen(`\0${this.#socketName}`), 'listening');
     this.#server.on('error', (error) => this.#onFailed(`the tap cannot accept a process: ${messageOf(error)}`));
@@ -90,7 +90,7 @@ export class Tap {
     const listening = new Set(
       this.#listeners.size === 0 ? [] : tcpSockets('listening').map(({ localPort }) => localPort),
     );
-    // An attempt that a cut has kept waiting does not ask again, so only a closed port can refuse it.
+    // A connection attempt blocked by a cut does not query the tap again, so only a closed port can refuse it.
     for (const [key, { call, address, server }] of this.#listeners) {
       if (!server.listening || !isRefused(this.#proxy.rulesOf(call), listening.has(address.port))) continue;
       this.#listeners.delete(key);

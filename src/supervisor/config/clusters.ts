@@ -10,7 +10,7 @@ import type { Check, Timing } from '../ready/check.ts';
 export interface RolePatterns {
   readonly leader: string;
   readonly candidate: string | null;
-  /** Null if every other answer means a follower. */
+  /** Null if every other response means a follower. */
   readonly follower: string | null;
 }
 
@@ -18,9 +18,9 @@ export interface RolePatterns {
 export type RoleQuery = Exclude<Check, { type: 'port' }> & Timing & RolePaths;
 
 interface RolePaths {
-  /** Where the role is in a JSON answer, as keys with dots between them. Null if the answer is plain text. */
+  /** The dotted path of the role in a JSON response. Null if the response is plain text. */
   readonly path: string | null;
-  /** Where the term is in a JSON answer, or null. */
+  /** The path of the term in a JSON response, or null. */
   readonly termPath: string | null;
 }
 
@@ -38,7 +38,7 @@ export interface Membership extends Pick<DeclaredCluster, 'question' | 'patterns
   readonly cluster: string;
 }
 
-/** Holds the name of the process that is asked. */
+/** Holds the name of the queried process. */
 export const processVariable = 'CLUSTERCTL_PROCESS';
 
 /** The name by which targets and scenarios mean the etcds. No declared cluster can have it. */

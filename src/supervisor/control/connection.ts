@@ -1,4 +1,4 @@
-/** One connection to the remote control of a supervisor. Its requests are answered one after the other. */
+/** One control connection of a supervisor. Its requests are handled sequentially. */
 import type { Socket } from 'node:net';
 import type { Result } from '../../base/result.ts';
 import type { RunEvent } from '../observe/model.ts';
@@ -23,17 +23,17 @@ import {
 } from './protocol.ts';
 import { isToken } from './token.ts';
 
-/** How long the client may take to read the last answer. */
+/** How long the client may take to read the last response. */
 export const closeGraceMs = 500;
 /**
- * A client has this much time from its first byte to the end of its first valid request. Before that it may stay silent, because some
- * programs connect early and ask late.
+ * The timeout from a client's first byte to the end of its first valid request. It does not start at connect, because
+ * some programs connect long before they send a request.
  */
 const firstRequestMs = 10_000;
 /** A follower that leaves more new output than this unread is cut off. */
 const unreadBytesMax = 1024 * 1024;
 
-/** The terminal of a process, as somebody uses it from elsewhere. */
+/** The terminal of a process, as a remote client uses it. */
 export interface RemoteTerminal {
   take(input: TerminalInput): void;
   close(): void;
@@ -41,9 +41,9 @@ export interface RemoteTerminal {
 
 export interface Handler {
   answer(request: AnyRequest): Promise<ControlReply>;
-  /** Calls `onMessage` for each event until the returned function is called. If `sinceMs` is not null, the events since then come first. */
+  /** Streams events until the returned function is called. First replays those since `sinceMs`, unless it is null. */
   follow(sinceMs: number | null, onMessage: (event: RunEvent) => void): () => void;
-  /** Calls `onMessage` with what these processes print, in whole lines of JSON, until the returned function is called. */
+  /** Streams the output of these processes as complete JSON lines, until the returned function is called. */
   lines(names: readonly string[], onMessage: (records: Buffer) => void): () => void;
   /** Connects `viewer` to the terminal of a process. Returns null if it has none any more. */
   terminal(name: string, viewer: TerminalViewer): RemoteTerminal | null;
@@ -56,7 +56,7 @@ export class ControlConnection {
   /** The token that clients over TCP must know. Null on the private socket. */
   readonly #token: string | null;
   readonly #handler: Handler;
-  /** Returns whether one more client can be served. Called once, before the first answer. */
+  /** Returns whether one more client can be served. Called once, before the first response. */
   readonly #admit: () => boolean;
   #admitted = false;
   #firstRequestTimer: NodeJS.Timeout | null = null;
@@ -89,12 +89,12 @@ export class ControlConnection {
     socket.once('close', () => clearTimeout(this.#firstRequestTimer ?? undefined));
   }
 
-  /** Whether the client has closed its end. It may still be waiting for answers, as `nc -N` does. */
+  /** Whether the client has closed its end. It may still be waiting for responses, as `nc -N` does. */
   get hasLeft(): boolean {
     return this.#hasLeft;
   }
 
-  /** Resolves when the request under way is answered. No more are taken. */
+  /** Stops accepting requests. Resolves when the request in flight has its response. */
   async finish(): Promise<void> {
     this.#over = true;
     await this.#answering;
@@ -125,7 +125,7 @@ export class ControlConnection {
     });
   }
 
-  /** Answers all requests that have arrived completely. */
+  /** Handles all complete requests in the buffer. */
   async #answerAll(): Promise<void> {
     for (let end = this.#pending.indexOf('\n'); end >= 0 && !this.#over; end = this.#pending.indexOf('\n')) {
       const line = this.#pending.slice(0, end);
@@ -210,7 +210,7 @@ export class ControlConnection {
     if (command !== 'events' && command !== 'lines') return;
     this.#ignoreRest();
     const socket = this.#socket;
-    // Past events are sent all at once, and nobody could read them that fast.
+    // Past events are sent in one burst, faster than any client can read.
     let unreadMax = Number.POSITIVE_INFINITY;
     const bounded = () => {
       if (socket.writableLength > unreadMax) socket.destroy();

@@ -1,10 +1,10 @@
 /**
- * The messages between a supervisor and its remote control. Each is a JSON object on a line of its own, and requests are answered in order.
- * Pure.
+ * The control protocol of a supervisor: one JSON object per line, with replies in request order. Pure.
  *
- *   {"command":"stop","names":["web"]}   →   {"ok":true,"status":{…}}   or   {"ok":false,"error":"unknown proc: nosuch"}
+ *   {"command":"stop","names":["web"]}
+ *   → {"ok":true,"status":{…}}   or   {"ok":false,"error":"unknown proc: nosuch"}
  *
- * A reply comes when the request has been carried out: after `stop`, nothing of the process is alive.
+ * A reply is sent when the request has completed: after `stop`, the process and its descendants have exited.
  */
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
@@ -50,7 +50,7 @@ export interface StartingRequest {
 
 export interface ControlRequest extends StartingRequest {
   readonly command: ControlCommand;
-  /** The names of entries or instances, for start, stop, restart and rolling-restart. A rolling-restart without names restarts all. */
+  /** Entries or instances, for start, stop, restart and rolling-restart. For rolling-restart, empty means all. */
   readonly names: readonly string[];
   /** How long each step of a rolling-restart may take, in milliseconds. The default is a minute. */
   readonly timeoutMs?: number;
@@ -84,10 +84,7 @@ export interface RunEnvironment {
 
 /** Injects, heals or lists faults. */
 export type FaultRequest =
-  /**
-   * `fault` is a `FaultCommand`, which is checked where it is carried out. `words` say the same to supervisors that do not know `fault`.
-   * Others ignore them.
-   */
+  /** `fault` is a `FaultCommand`, validated by its handler. `words` is the fallback for supervisors without `fault`. */
   | { readonly command: 'fault'; readonly fault: object; readonly words?: readonly string[] }
   /** What the command line has after `clusterctl fault`. */
   | { readonly command: 'fault'; readonly fault?: never; readonly words: readonly string[] };
@@ -108,7 +105,7 @@ export interface FaultReply {
   readonly faults: readonly FaultFacts[];
 }
 
-/** Asks about the run without changing anything. */
+/** A read-only request. */
 export type ObserveRequest =
   | { readonly command: 'observation' }
   /** Asks for a status with `listening`, which is too expensive for every status. */
@@ -116,17 +113,17 @@ export type ObserveRequest =
   /** Refused over TCP, because the reply may contain secrets. */
   | { readonly command: 'environment' }
   /**
-   * The reply is followed by an `EventLine` for each event, until either side closes the connection. If `sinceMs` (Unix time) is not null,
-   * the events since then come first. The connection takes no more requests.
+   * The reply is followed by an `EventLine` for each event, until either side closes the connection. If `sinceMs` (Unix
+   * time) is not null, the events since then are replayed first. The connection accepts no further requests.
    */
   | { readonly command: 'events'; readonly sinceMs: number | null }
-  /** The same for what these entries or instances print from now on, in the records of `start --output ndjson`. No names means all. */
+  /** Streams new output of these entries or instances (default: all), in the format of `start --output ndjson`. */
   | { readonly command: 'lines'; readonly names: readonly string[] };
 
 /**
- * Connects the client to the terminal of a process, which gets the size of the client's. After the reply, the supervisor sends a
- * `TerminalOutput` for each piece of output, beginning with the end of what the terminal has shown before. The client sends `TerminalInput`.
- * That ends with the process, or when either side closes the connection.
+ * Attaches the client to a process's terminal, which is resized to match. After the reply, the supervisor sends recent
+ * and then new output as `TerminalOutput`, and the client sends `TerminalInput`, until the process exits or either side
+ * closes the connection.
  */
 export interface TerminalRequest extends TerminalSize {
   readonly command: 'terminal';
@@ -139,7 +136,7 @@ export interface TerminalOutput {
   readonly output: string;
 }
 
-/** What somebody types, in which a return is the Enter key, or the size that their terminal has now. */
+/** Keyboard input, in which a carriage return is the Enter key, or the new size of the client's terminal. */
 export type TerminalInput = { readonly text: string } | TerminalSize;
 
 /** After the reply, the supervisor sends `DashboardUpdate` and the client `DashboardInput`, until either closes. */
@@ -211,7 +208,7 @@ export interface EventLine {
 }
 
 export type ControlReply =
-  /** `observation`, `fault`, `dashboard`, `endpoints` and `environment` are set if they were asked for. */
+  /** `observation`, `fault`, `dashboard`, `endpoints` and `environment` are set if requested. */
   | {
       readonly ok: true;
       readonly status: RunStatus;
@@ -234,7 +231,7 @@ export interface ControlFailure {
   readonly code?: 'unknown-command' | 'unknown-process';
 }
 
-/** The status of a run, which `status --json` prints too. Fields are only ever added. If a meaning changes, `version` is raised. */
+/** The status of a run, as in `status --json`. Fields are only ever added. A changed meaning raises `version`. */
 export interface RunStatus {
   readonly version: 1;
   readonly pid: number;
@@ -262,7 +259,7 @@ export interface ProcessStatus {
   readonly entry: string;
   /** `waiting`: for others to be ready, or for the delay before a restart. */
   readonly state: 'waiting' | 'running' | 'stopping' | 'stopped';
-  /** True if the process runs and its ready check, if any, has succeeded since the start. If it is meant to finish, true once it has. */
+  /** True if the process is running and has passed its ready check, if any. For a task, true once it has finished. */
   readonly ready: boolean;
   /** True if a fault has suspended the process (SIGSTOP). */
   readonly paused: boolean;
@@ -285,9 +282,9 @@ export interface ProcessStatus {
   readonly uptimeMs: number | null;
   /** How often the process has been started again. */
   readonly restarts: number;
-  /** How the process last ended, if it ever did. */
+  /** How the process last exited, if it ever did. */
   readonly exit: Exit | null;
-  /** What it means that the process has ended by itself. Null if it is alive, was told to end, or starts again. */
+  /** The meaning of an unrequested exit. Null if the process is alive, was stopped, or will restart. */
   readonly outcome: Outcome | null;
   /** Set if the process has `autostart: false`, and nobody has started it yet. */
   readonly dormant?: true;
@@ -414,12 +411,12 @@ export function inputChunks(text: string): readonly string[] {
 /** The error for a client over TCP that does not know the token. */
 export const wrongToken = 'the token is wrong or missing';
 
-/** Whether a line over TCP is `{"command":"hello","nonce":"…"}`. Its sender is going to prove that it knows the token (proof.ts). */
+/** Whether a TCP line is `{"command":"hello","nonce":"…"}`, which starts the token handshake (proof.ts). */
 export function isHello(line: string): boolean {
   return parseObject(line)?.['command'] === 'hello';
 }
 
-/** Returns the token that a request over TCP contains, as in `{"command":"status","token":"…"}`. Empty if there is none. */
+/** Returns the token of a TCP request, as in `{"command":"status","token":"…"}`. Empty if there is none. */
 export function tokenOf(line: string): string {
   const token = parseObject(line)?.['token'];
   return typeof token === 'string' ? token : '';

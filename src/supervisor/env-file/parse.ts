@@ -1,6 +1,6 @@
 /**
- * Parses `.env` files by the rules of goreman, foreman or overmind, and collects every problem. Those silently drop what they do
- * not understand, and goreman then drops the whole file. Here each such line is a problem with its place. Pure.
+ * Parses `.env` files by the rules of goreman, foreman or overmind. Those tools silently drop invalid lines (goreman
+ * drops the whole file). This parser reports each with its position. Pure.
  */
 import { unreachable } from '../../base/assert.ts';
 import { findUndecoded } from '../../base/decode-text.ts';
@@ -56,8 +56,8 @@ export function parseEnvFile(
 }
 
 /**
- * Parses `KEY=value` and `KEY: value`, with an optional `export` before it and blanks around everything. Quoted values may span several
- * lines, and $KEY stands for the value of an earlier key.
+ * Parses `KEY=value` and `KEY: value`, with an optional `export` prefix and optional whitespace. Quoted values may span
+ * several lines, and $KEY expands to the value of an earlier key.
  */
 class GoremanParser {
   readonly #file: string;
@@ -170,8 +170,8 @@ class GoremanParser {
   }
 
   /**
-   * Replaces `$KEY` and `${KEY}`. As in goreman, names consist of capitals, digits and _. The result may be cut if it is longer than all
-   * values may be.
+   * Replaces `$KEY` and `${KEY}`. As in goreman, names consist of capitals, digits and _. The result may be truncated
+   * if it exceeds the total size limit of values.
    */
   #expand(key: string, value: string): string {
     let length = this.#length;
@@ -250,7 +250,8 @@ function unescapeGoreman(text: string): string {
 }
 
 /**
- * Parses `KEY=value` without blanks before it or around the `=`, and drops other lines with a warning. Only a whole value can be quoted.
+ * Parses `KEY=value` without whitespace before the key or around the `=`, and drops other lines with a warning. Only a
+ * whole value can be quoted.
  */
 function parseForeman(file: string, text: string, isDeferred: IsDeferred): EnvFile {
   const assignments: Assignment[] = [];

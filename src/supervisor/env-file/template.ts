@@ -1,6 +1,6 @@
 /**
- * Templates: values of `env` and of env files that still mention variables which only a run knows, such as `$PORT`. In a template, `\$` is a
- * dollar sign that is never filled in. Pure.
+ * Templates: values in `env` and env files that refer to run-time variables, such as `$PORT`. In a template, `\$` is a
+ * literal dollar sign. Pure.
  */
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';

@@ -10,7 +10,7 @@ import { type GeneratedCluster, type MemberAddress, portCandidates } from './mem
 /** The distance between the client ports of members whose ports were chosen by the user. */
 const chosenStep = 10;
 
-/** Returns the first client port of a cluster whose folder begins at `start`: the ports of the folder's other clusters are taken. */
+/** Returns a cluster's first client port in the folder's range at `start`, avoiding the folder's other clusters. */
 export function firstPort(start: number, taken: ReadonlySet<number>): number {
   return taken.has(start) ? firstPort(start + chosenStep, taken) : start;
 }

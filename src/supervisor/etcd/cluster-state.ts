@@ -1,6 +1,6 @@
 /**
- * Keeps generated clusters from one start to the next: the ports and names of their members in one small file, their data beside it.
- * Members remember each other's ports, so a restart must give them the same ones.
+ * Persists generated clusters: member names and ports in one small file, and member data beside it. Members store each
+ * other's ports, so the ports must survive a restart.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -32,8 +32,8 @@ export function memberDataDir(stateDir: string, memberName: string): string {
 }
 
 /**
- * Returns the cluster called `cluster` with members of these names. It is the one of the last start, or a new one with free ports and these
- * links. The ports of the members that are `starting` are free. The error says why there can be no such cluster, and what to do.
+ * Loads `cluster` with these members, or creates it with free ports and these links. The ports of the `starting`
+ * members are free. An error includes the remedy.
  */
 export async function loadOrCreateCluster(
   stateDir: string,
@@ -78,8 +78,9 @@ export async function loadOrCreateCluster(
 }
 
 /**
- * Deletes the data of a generated cluster's members, after telling `report` what will be deleted. The next start creates a new cluster with
- * these links at the same ports, unless the user asks for others (`first`). The error says why nothing is deleted.
+ * Deletes the data of a generated cluster's members, after telling `report` what will be deleted. The next start
+ * creates a new cluster with these links at the same ports, unless `first` overrides them. On error, nothing is
+ * deleted.
  */
 export async function renewCluster(
   stateDir: string,
@@ -208,9 +209,7 @@ function portsOf(clusters: Clusters): ReadonlySet<number> {
   return new Set(members.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort]));
 }
 
-/**
- * Returns the folders that a member writes: its data, and certificates that it made itself. Anything else beside them is somebody else's.
- */
+/** Returns the folders that a member owns: its data and its self-signed certificates. It owns no sibling of these. */
 function recordsOf(stateDir: string, memberName: string): string[] {
   return ['member', 'fixtures'].map((folder) => join(memberDataDir(stateDir, memberName), folder));
 }

@@ -101,8 +101,8 @@ function memberServices(deployment: Deployment, cluster: Cluster): (readonly [st
 }
 
 /**
- * Returns a command of etcdctl that needs a quorum, but no user once authentication is on. `endpoint health` needs one, the image has
- * nothing that could ask /readyz, and releases differ in what they tell a stranger.
+ * Returns an etcdctl command that needs a quorum, but no login when authentication is on. `endpoint health` needs a
+ * login, the image has no HTTP client for /readyz, and releases differ in what they allow anonymous clients.
  */
 function healthQuestion(image: string): string[] {
   return minorVersionOf(image) >= 7 ? ['auth', 'status'] : ['member', 'list'];

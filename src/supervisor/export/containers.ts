@@ -32,7 +32,7 @@ export interface Service extends Workload {
   /** For `/bin/sh -c`, in the working folder of the image. */
   readonly script: string;
   readonly ready: ReadyCheck;
-  /** The port that its ready check asks, or else its PORT. */
+  /** The port of its ready check, or else its PORT. */
   readonly port: number | null;
 }
 
@@ -171,8 +171,8 @@ export function localPort(url: string): number | null {
 }
 
 /**
- * Returns the line with `exec` before its last program, or null if that cannot be done. Engines send the stop signal to one process, and a
- * shell does not pass it on.
+ * Returns the line with `exec` before its last program, or null if that is impossible. Container engines send the stop
+ * signal to one process, and a shell does not forward it.
  */
 function withExec(line: string): string | null {
   let start = 0;

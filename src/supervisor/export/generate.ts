@@ -56,8 +56,8 @@ export function generate(format: ExportFormat, app: Application): Result<readonl
       if (impossible.test(value)) errors.add(`${key}: ${format} cannot represent ${found(impossible, value)}`);
     }
   }
-  // In upstart, the entry web-1 would have the name of the first instance of web. In every format, names may differ only in characters that
-  // are not safe.
+  // File names can collide: in upstart, the entry web-1 with the first instance of web; in every format, names that
+  // differ only in unsafe characters.
   const generated = files(app);
   const ids = app.units.map((unit) => `${fileSafe(unit.entry)}.${unit.instance}`);
   for (const name of repeated([...generated.map((file) => file.name), ...ids])) {

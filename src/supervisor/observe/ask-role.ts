@@ -5,10 +5,10 @@ import type { RoleQuery } from '../config/clusters.ts';
 import { attempt } from '../ready/attempt.ts';
 import { shellRunner } from '../ready/command.ts';
 
-/** A longer answer counts as none. */
+/** A longer response counts as a failure. */
 export const answerBytesMax = 1024 * 1024;
 
-/** Resolves to the answer, or to the reason why there is none. Never rejects. Ends at once when `signal` aborts. */
+/** Resolves to the response or an error. Never rejects. Returns immediately when `signal` aborts. */
 export async function askRole(
   query: RoleQuery,
   place: ShellPlace,

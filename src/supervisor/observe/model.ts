@@ -1,8 +1,8 @@
 /**
- * What is known about a run at one moment: its processes, the members of clusters among them, who led them over time, their links, and the faults
- * on them. The dashboard draws this; `status --cluster --json` and NDJSON events report it. These are plain values without behaviour.
+ * A snapshot of a run: processes, cluster members, leader history, links and faults. The dashboard draws this;
+ * `status --cluster --json` and NDJSON events report it. These are plain values without behaviour.
  *
- * Moments in fields called `…Ms` are Unix time in milliseconds, unless the name says monotonic. Ids are unpadded hex.
+ * Timestamps named `…Ms` are Unix time in milliseconds, unless the name says monotonic. Ids are unpadded hex.
  */
 
 import type { AdminMessage } from '../../etcd/admin-protocol.ts';
@@ -11,7 +11,7 @@ import type { Exit } from '../process/machine.ts';
 
 export type Role = 'leader' | 'follower' | 'candidate' | 'pre-candidate' | 'learner';
 
-/** The `clientError` of a member that answers, but not reads, because its cluster has no leader. */
+/** The `clientError` of a member that responds but cannot serve reads, because its cluster has no leader. */
 export const leaderless = 'it does not know a leader';
 
 /** What a member reports about itself. A field is null until it is known, or if the member does not report it. */
@@ -42,8 +42,9 @@ export interface MemberFacts {
   /** The latency of the last health check. Null if it failed or none was made. */
   readonly healthMs: number | null;
   /**
-   * Why the last request to the client address was not answered. Null if it was, or none was made. An etcd that does not answer is known by
-   * its log, or a bundled member by its admin socket, and has no health. In a declared cluster, this is why the role or the term is not known.
+   * Why the last request to the client address failed. Null if it succeeded, or none was made. An unresponsive etcd is
+   * observed through its log (a bundled member through its admin socket), and has no health. In a declared cluster,
+   * this is why the role or term is unknown.
    */
   readonly clientError: string | null;
   /** Bundled members push over their admin socket, and other etcds are polled. The rest serve declared clusters. */
@@ -78,7 +79,7 @@ export interface ProcessFacts {
   readonly name: string;
   readonly colourIndex: number;
   readonly state: 'waiting' | 'running' | 'stopping' | 'stopped' | 'paused';
-  /** How the process last ended. Null while it runs or before it ran. */
+  /** How the process last exited. Null while it runs or before it ran. */
   readonly exit: Exit | null;
   /** The same for people: "exited with code 1". */
   readonly ended: string | null;
@@ -189,20 +190,21 @@ export interface FaultFacts {
   readonly effectiveMs: number | null;
   /** The same moment under its name in 0.1.0. It is only written, for other programs. */
   readonly bitMs?: number | null;
-  /** When the supervisor heals the fault. Null if somebody has to. */
+  /** When the supervisor heals the fault. Null if it needs an explicit heal. */
   readonly healsMs: number | null;
 }
 
 /**
- * Something that happened. The dashboard's timeline and the NDJSON events consist of these, in order.
+ * An event in the dashboard's timeline and in the NDJSON stream.
  *
- * `cluster` is the id of a cluster. `from`, `to` and `member` are names of processes, or the id of a member that does not belong to this
- * run. A declared cluster has its name for an id, and its `term` is null if its members name none.
+ * `cluster` is the id of a cluster. `from`, `to` and `member` are names of processes, or the id of a member that does
+ * not belong to this run. A declared cluster uses its name as its id, and its `term` is null if its members report
+ * none.
  */
 export type RunEvent =
   /**
-   * `to` leads in `term`. This is reported once for each term in which a leader was seen. If the same leader is reported for the same term
-   * again, it had been taken for lost but still leads.
+   * `to` leads in `term`. Reported once for each term with an observed leader, and again if a leader that was presumed
+   * lost still leads.
    */
   | {
       readonly type: 'leader-changed';
@@ -211,13 +213,10 @@ export type RunEvent =
       readonly from: string | null;
       readonly to: string;
       readonly term: number | null;
-      /**
-       * The time from the end of the old leadership (its observed loss, or the fault) to the new one. Null for the first leader, 0 if no
-       * gap was seen.
-       */
+      /** Time since the old leader's observed loss, or the fault. Null for the first leader, 0 if no gap was seen. */
       readonly downtimeMs: number | null;
     }
-  /** Nobody leads any more. `from` has ended or stepped down, or a majority has turned away from it. */
+  /** The cluster has lost its leader: `from` has exited, stepped down, or lost its majority. */
   | {
       readonly type: 'leader-lost';
       readonly atMs: number;

@@ -1,7 +1,7 @@
 /**
- * Watches a run: what its processes do and use, and who leads its clusters. Starts and ends of processes, log lines, reports of bundled
- * members and the roles in declared clusters are always watched, so that the timeline is complete. The rest is measured only while somebody
- * wants to see it.
+ * Observes a run: process states, resource usage and cluster leaders. Starts, exits, log lines, reports of bundled
+ * members and roles in declared clusters are always tracked, so that the timeline is complete. The rest is measured
+ * only on demand.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -31,14 +31,14 @@ export interface ObserverOptions {
   services?(): Observation['services'];
   /** Returns the colour of a process by its name. */
   colourIndexOf(name: string): number;
-  /** Called when an etcd must be asked for the first time. */
+  /** Called when an etcd must be polled for the first time. */
   openProbe(): Promise<Probe>;
 }
 
 /** Receives the roles that the members of all clusters report. */
 export interface RoleListener {
   onSample(sample: RoleSample): void;
-  /** The process has ended, is suspended, or has left its cluster. It says nothing until it is awake again. */
+  /** The process has exited, is suspexited, or has left its cluster. It reports nothing until it is awake again. */
   onAsleep(process: string): void;
 }
 
@@ -48,7 +48,7 @@ const tickMs = 500;
 const usageEvery = 2;
 const healthEvery = 4;
 const metricsEvery = 10;
-/** How often bundled members push besides after changes: while somebody looks, and otherwise. */
+/** The interval of bundled members' periodic reports, with and without a viewer. They also report every change. */
 const watchedPushMs = 500;
 const idlePushMs = 10_000;
 /** A little longer than one poll can take. */
@@ -94,7 +94,7 @@ export class Observer {
     this.changed();
   }
 
-  /** Watches these members, which run elsewhere, from now on. Call `changed` when one falls silent or answers again. */
+  /** Starts observing these remote members. Call `changed` when one stops or resumes responding. */
   watchRemote(members: readonly RemoteMember[]): void {
     this.#remote = members;
     for (const { spec } of members) this.#expectEtcd(spec).started(spec);
@@ -133,9 +133,7 @@ export class Observer {
     };
   }
 
-  /**
-   * Calls `follower` for each event from now on, until the returned function is called. Etcds that report nothing by themselves are asked.
-   */
+  /** Streams new events until the returned function is called. Polls the etcds that do not push reports. */
   follow(follower: (event: RunEvent) => void): () => void {
     const leave = this.#events.follow(follower);
     this.#pace();
@@ -146,8 +144,8 @@ export class Observer {
   }
 
   /**
-   * Passes on the Raft messages that bundled members report, until the returned function is called. Both ends of a link report them, and those
-   * of different members arrive in any order.
+   * Streams the Raft messages that bundled members report, until the returned function is called. Both ends of a link
+   * report them, and reports from different members arrive in any order.
    */
   followMessages(listener: (messages: readonly AdminMessage[]) => void): () => void {
     this.#messageListeners.add(listener);
@@ -168,7 +166,7 @@ export class Observer {
     };
   }
 
-  /** Polls all etcds now. Resolves when all have answered or failed to, or after `timeoutMs`. */
+  /** Polls all etcds now. Resolves when all have responded or failed, or after `timeoutMs`. */
   async poll(timeoutMs = pollTimeoutMs): Promise<Observation> {
     clearTimeout(this.#lease ?? undefined);
     this.#lease = setTimeout(() => {
@@ -193,7 +191,7 @@ export class Observer {
     return this.observation();
   }
 
-  /** Resolves to an observation with current roles. Cheaper than `poll` for bundled etcds; `timeoutMs` limits others. */
+  /** Resolves to an observation with current roles. Cheaper than `poll` for bundled etcds; others get `timeoutMs`. */
   async pollRoles(timeoutMs: number): Promise<Observation> {
     const running = this.#runningEtcds();
     const awake = running.filter(({ name }) => !this.#paused.has(name));
@@ -224,7 +222,7 @@ export class Observer {
     this.changed();
   }
 
-  /** Called when the process itself has ended. What it left behind may still be alive. */
+  /** Called when the main process has exited. Its descendants may still be alive. */
   exited({ name }: ProcessSpec, exit: Exit): void {
     const member = this.#members.get(name);
     if (member !== undefined) {

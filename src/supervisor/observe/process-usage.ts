@@ -90,9 +90,7 @@ export class UsageMeter {
 /** The most processes that are counted for one that the supervisor started. */
 const descendantsMax = 64;
 
-/**
- * Returns the use of a process and everything that it has started and not orphaned. Null if it does not exist, or if we may not read it.
- */
+/** Returns the resource usage of a process tree, without orphans. Null if the process is missing or unreadable. */
 function usageOf(table: ProcessTable, pid: number): Usage | null {
   let [cpuSeconds, rssBytes] = [0, 0];
   let stopped: number | null = null;

@@ -1,4 +1,4 @@
-/** A member that runs elsewhere. It has no process here, so it is known only by its answers. */
+/** A remote member. It has no local process, so it is observed only through its responses. */
 import { err, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { MemberFailure, MemberStatus } from '../../etcd/member-status.ts';
@@ -12,7 +12,7 @@ export interface RemoteIdentity {
   readonly name: string;
   /** In hex. */
   readonly id: string;
-  /** Its name in its cluster, unless that is no plain word, or not its alone. */
+  /** Its member name, unless that is not a plain word or not unique. */
   readonly etcdName: string | null;
   readonly endpoint: MemberEndpoint;
 }
@@ -22,14 +22,14 @@ export class RemoteMember {
   readonly spec: Pick<ProcessSpec, 'name' | 'entry' | 'etcdName'> & { readonly endpoint: MemberEndpoint };
   readonly id: string;
   readonly facts: RemoteFacts;
-  /** Called when it has fallen silent, with the reason, and with null when it answers again. */
+  /** Called with the reason when it stops responding, and with null when it responds again. */
   onChanged: (silence: string | null) => void = () => {};
   readonly #probe: Pick<Probe, 'status'>;
   #last: MemberStatus | null;
-  /** When a request failed for the first time since the last answer, on the monotonic clock. */
+  /** When a request failed for the first time since the last response, on the monotonic clock. */
   #failedMs: number | null = null;
 
-  /** `last` is its status, or null if it does not answer. */
+  /** `last` is its status, or null if it does not respond. */
   constructor(
     { name, id, etcdName, endpoint }: RemoteIdentity,
     facts: RemoteFacts,
@@ -43,7 +43,7 @@ export class RemoteMember {
     this.spec = { name, entry: name, endpoint, ...(etcdName !== null && { etcdName }) };
   }
 
-  /** Its last answer, or null while it is silent: two requests have failed, one after the other. */
+  /** Its last response, or null after two consecutive failed requests. */
   get last(): MemberStatus | null {
     return this.#last;
   }
@@ -52,7 +52,7 @@ export class RemoteMember {
     return this.#last === null;
   }
 
-  /** Returns its entry in the status of the run, which lists it among the processes. It counts as stopped while it is silent. */
+  /** Returns its entry among the processes in the run's status. An unresponsive member counts as stopped. */
   status(): ProcessStatus {
     const { name, entry, endpoint, etcdName } = this.spec;
     return {
@@ -75,7 +75,7 @@ export class RemoteMember {
     };
   }
 
-  /** Requests its status. If another member answers at its address, that counts as a failure. */
+  /** Requests its status. If another member responds at its address, that counts as a failure. */
   async ask(timeoutMs: number): Promise<Result<MemberStatus, MemberFailure>> {
     const askedMs = performance.now();
     const given = await this.#probe.status(this.spec.endpoint, timeoutMs);

@@ -1,4 +1,4 @@
-/** Reads the role of a member of a declared cluster from what it has answered or logged. */
+/** Reads the role of a member of a declared cluster from its response or log. */
 
 import { parseJson, valueAt } from '../../base/json-value.ts';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -9,10 +9,10 @@ import { withTimeLimit } from '../output/time-limit.ts';
 import type { Role } from './model.ts';
 
 export interface ReportedRole {
-  /** Null if the answer names none. Such a member does not lead. */
+  /** Null if the response names none. Such a member does not lead. */
   readonly role: Role | null;
   readonly term: number | null;
-  /** What is missing in the answer, or null. */
+  /** What is missing from the response, or null. */
   readonly problem: string | null;
 }
 
@@ -30,8 +30,8 @@ export function lineReader(patterns: RolePatterns): (lines: readonly string[]) =
 }
 
 /**
- * Returns a function that reads an answer. A pattern has to match a whole line of it, so that `leader` does not match "no leader". The error
- * says why the answer tells nothing at all.
+ * Returns a response parser, which fails if a response is unusable. A pattern must match a whole line, so that `leader`
+ * does not match "no leader".
  */
 export function answerReader(
   { path, termPath }: Pick<RoleQuery, 'path' | 'termPath'>,

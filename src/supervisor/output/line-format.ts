@@ -1,6 +1,6 @@
 /**
- * Puts a prefix before every line of a block. Text is `latin1` here, which maps bytes to characters one to one, so that invalid UTF-8 passes
- * unchanged. Pure but for Buffer.
+ * Prefixes every line of a block. Text is `latin1` here, which maps bytes to characters one to one, so that invalid
+ * UTF-8 passes unchanged. Pure except for Buffer.
  */
 import { displayWidth } from '../../base/display-width.ts';
 
@@ -89,9 +89,9 @@ const styling = /^[\d;:]*m$/;
 const toFirstColumn = /\x1b\[2K\x1b\[[01]?G|\x1b\[[01]?G(?=\x1b\[[02]?[JK]|(?:\x1b\[[\d;]*m){0,8}[^\0-\x1f])/g;
 
 /**
- * Returns a line without its end as text for a screen that places it itself. Of the escape sequences only those of style remain. Tabs stay,
- * other controls are shown as ^X. If there are bare returns, only what follows the last one is shown. A backspace takes back the character
- * before it, as when somebody corrects what they type.
+ * Sanitizes a line, without its newline, for a screen that positions text itself. Keeps style sequences and tabs, drops
+ * other escape sequences, and shows other control characters as ^X. Only the text after the last carriage return
+ * remains. A backspace erases the preceding character.
  */
 export function containedText(line: string): string {
   if (line.search(inText.control) < 0) return line;
@@ -118,8 +118,8 @@ function withoutErased(line: string): string {
 }
 
 /**
- * Keeps colours, drops sequences that move or clear, and shows other controls as ^X. A bare return begins the line again. Each character is
- * read only once, whatever a process prints.
+ * Keeps colours, drops sequences that move the cursor or erase, and shows other control characters as ^X. A bare
+ * carriage return restarts the line. Runs in linear time on any input.
  */
 function contained(line: string, prefix: string, { control, terminator }: Notation): string {
   const whole = withoutReturns(line);

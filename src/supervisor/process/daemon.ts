@@ -1,6 +1,7 @@
 /**
- * Follows an instance that has a pid file or a stop command. Its command may be only a launcher, which exits with 0 and leaves a daemon. The
- * instance then lasts until the process in the pid file has ended, or without such a file until the stop command has.
+ * Tracks an instance that has a pid file or a stop command. Its command may be only a launcher, which exits with 0 and
+ * leaves a daemon. The instance then lasts until the process in the pid file exits or, without a pid file, until the
+ * stop command exits.
  */
 
 import { statSync } from 'node:fs';
@@ -32,7 +33,7 @@ export interface DaemonInstance {
 
 export interface DaemonEvents {
   onDaemon(pid: number): void;
-  /** This id of a group or a daemon is no longer one of the instance. */
+  /** This group or daemon id no longer belongs to the instance. */
   onGone(id: number): void;
   onChanged(): void;
   /** The instance has ended. `close` must follow. */
@@ -44,7 +45,7 @@ export class Daemon {
   readonly #events: DaemonEvents;
   /** Runs the stop command if the supervisor is killed. It has no tag, or the guard would kill it too. */
   readonly #standby: Shell | null;
-  /** How the launcher has ended, and when, on the clock of `performance.now`. */
+  /** How the launcher exited, and when, on the clock of `performance.now`. */
   #launcher: { readonly exit: Exit; readonly atMs: number } | null = null;
   #pid: number | null = null;
   /** The last signal that the instance was to get. */

@@ -1,6 +1,6 @@
 /**
- * A launcher is a program between the supervisor and a command. It starts the command as the leader of a session, puts the command's pid
- * into its own name, as in `tap:123`, and ends in the same way as the command. Only Linux has one.
+ * A launcher is a program between the supervisor and a command. It starts the command as a session leader, puts the
+ * command's pid into its own name, as in `tap:123`, and exits with the command's status. Linux only.
  */
 import { readProc } from '../../base/system/proc.ts';
 import { trySignal } from './alive.ts';
@@ -25,8 +25,8 @@ function withPrefix(prefix: readonly string[], command: DirectCommand): DirectCo
 }
 
 /**
- * Returns the pid of a launcher's command, or the launcher's own if it has ended without naming one. Like `spawn`, this blocks until the
- * process is there, so that no signal can come too early. Throws if the launcher hangs.
+ * Returns the pid of a launcher's command, or the launcher's own if it exited without reporting one. Like `spawn`, this
+ * blocks until the process exists, so that no signal can arrive too early. Throws if the launcher hangs.
  */
 export function commandOf(launcherPid: number): number {
   const sleeper = new Int32Array(new SharedArrayBuffer(4));

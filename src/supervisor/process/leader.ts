@@ -6,11 +6,11 @@ export interface TerminalSize {
   readonly rows: number;
 }
 
-/** Somebody who looks at the terminal of a process. */
+/** A viewer of a process's terminal. */
 export interface TerminalViewer {
   /** Called with the end of what the terminal has shown before, and then with each piece of output. */
   onOutput(bytes: Buffer): void;
-  /** Called when the process has ended. */
+  /** Called when the process has exited. */
   ended(): void;
 }
 
@@ -35,6 +35,6 @@ export type ScreenListener = (snapshot: ScreenSnapshot) => void;
 export interface GroupLeader {
   readonly stdout: Readable | null;
   readonly stderr: Readable | null;
-  /** Calls `listener` when the process has ended, with its exit code or the signal that killed it. */
+  /** Calls `listener` when the process has exited, with its exit code or the signal that killed it. */
   once(event: 'exit', listener: (code: number | null, signal: NodeJS.Signals | null) => void): unknown;
 }

@@ -1,14 +1,14 @@
 /**
- * The life of one supervised process as a pure state machine: inputs in, effects out. The shell (process.ts) carries out the effects in
- * order and feeds back what happened.
+ * The lifecycle of one supervised process as a pure state machine: inputs in, effects out. The shell (process.ts)
+ * executes the effects in order and feeds back the results.
  *
- * Invariant: while any part of the process is alive, the machine waits for an input that is sure to come: the exit of the leader, the end
- * of a period, or the answer to a survey. So every living process has an owner. While the machine waits to start, nothing is alive. The
- * exception is what survives SIGKILL because it belongs to another user, is traced, or sleeps in the kernel. That is reported and given up,
- * because a supervisor that waited for it would never end.
+ * Invariant: while any part of the process is alive, the machine waits for an input that is sure to come: the exit of
+ * the leader, a timeout, or a survey result. So every living process has an owner. While the machine waits to start,
+ * nothing is alive. The exception is a process that survives SIGKILL because it belongs to another user, is traced, or
+ * sleeps in the kernel. It is reported and abandoned, because a supervisor that waited for it would never exit.
  *
- * The leader is the shell that the supervisor spawned. Leftovers are the processes of the instance that still run once the leader is gone:
- * the rest of its process group, and strays that left the group but carry the instance's tag.
+ * The leader is the shell that the supervisor spawned. Leftovers are the processes of the instance that still run once
+ * the leader is gone: the rest of its process group, and strays that left the group but carry the instance's tag.
  */
 import { unreachable } from '../../base/assert.ts';
 
@@ -42,12 +42,12 @@ export type State =
   | { readonly type: 'running' }
   /** The leader is alive and being stopped. `isQueued`: the signal waits for a `turn`, after its dependents exit. */
   | { readonly type: 'stopping'; readonly sent: Signal; readonly next: Next; readonly isQueued?: true }
-  /** The leader is gone. Its leftovers are being found and ended. */
+  /** The leader has exited. Its leftovers are being found and terminated. */
   | {
       readonly type: 'sweeping';
       readonly exit: Exit;
       readonly next: Next;
-      /** The process has been told to end. */
+      /** A stop has been requested. */
       readonly told: boolean;
       /** The last signal that the group and the strays got, or null if none. */
       readonly group: Signal | null;
@@ -89,7 +89,7 @@ export type Effect =
   | { readonly type: 'disarmDelay' }
   /** Answered by exactly one `surveyed`: at once, or after a short delay. */
   | { readonly type: 'survey'; readonly delayed: boolean }
-  /** The instance is over: the leader has ended and nothing is left. */
+  /** The leader and all leftovers have exited. */
   | { readonly type: 'ended'; readonly exit: Exit }
   /** The leader has survived SIGKILL for a whole period. It may never report an exit. */
   | { readonly type: 'disown' }
@@ -320,9 +320,9 @@ function surveyed(state: StateOf<'sweeping'>, found: Extract<Input, { type: 'sur
 
   const effects: Effect[] = [];
   const signal = killing ? 'SIGKILL' : 'SIGTERM';
-  // A group that was told to end keeps its grace period, because a second signal could cut an orderly end short. A group that got a signal
-  // other than SIGTERM is told again: it may have ignored that one, as background jobs of a shell ignore SIGINT. SIGKILL is repeated,
-  // because it misses what was forked in the meantime.
+  // A group that was already signalled keeps its grace period, because a second signal could interrupt a clean
+  // shutdown. If that signal was not SIGTERM, the group is signalled again: a shell's background jobs ignore SIGINT,
+  // for example. SIGKILL is repeated, because it misses processes forked in the meantime.
   const tellGroup = found.group && (killing || state.group !== 'SIGTERM');
   const tellStrays = found.strays && (killing || state.strays !== 'SIGTERM');
   if (tellGroup) effects.push({ type: 'signal', target: 'group', signal });

@@ -1,6 +1,6 @@
 /**
- * Runs a command on a pseudo-terminal of its own, for programs that use colours, buffers or questions differently without one. Its output
- * is read like that of a pipe, and what somebody types goes to its standard input.
+ * Runs a command on its own pseudo-terminal, for programs whose colours, buffering or prompts depend on one. Its output
+ * is read as from a pipe, and user input goes to its standard input.
  */
 import { accessSync, closeSync, constants as files, openSync } from 'node:fs';
 import { constants } from 'node:os';
@@ -17,15 +17,15 @@ import { LineEnds } from './line-ends.ts';
 import type { ProcessSpec } from './spec.ts';
 import type { TerminalScreen } from './terminal-screen.ts';
 
-/** The size that terminals have while nobody looks at them. */
+/** The size of a terminal without a viewer. */
 export const usualSize: TerminalSize = { columns: 80, rows: 24 };
-/** How much of its output a terminal shows to whoever comes later. */
+/** How much recent output is replayed to a new viewer. */
 const shownBytesMax = 8 * 1024;
 /** How much output waits for a slow reader before the process has to wait as well. */
 const outputBytesMax = 256 * 1024;
 /**
- * The library throws a terminal away 200 ms after its process has ended, read or not. So while the output waits for a slow reader, we look more
- * often whether the process is alive. Only a stall of the whole supervisor for that long can cut the end of the output.
+ * The library destroys a terminal 200 ms after its process exits, even with unread output. So under backpressure, the
+ * process is polled at a shorter interval. Only a 200 ms stall of the supervisor can truncate the output.
  */
 const pollMs = 50;
 /** Queries for the cursor position, device attributes and modes. A replay would make a viewer respond again. */
@@ -112,7 +112,7 @@ export class TerminalLeader implements GroupLeader {
     if (!this.#hasEnded) this.#pty.write(Buffer.from(text));
   }
 
-  /** Shows the terminal to somebody, until its process ends or the returned function is called. */
+  /** Attaches a viewer until the process exits or the returned function is called. */
   watch(viewer: TerminalViewer): () => void {
     this.#viewers.add(viewer);
     if (this.#shown !== '') viewer.onOutput(Buffer.from(this.#shown.replace(queries, ''), 'latin1'));
@@ -180,8 +180,8 @@ export class TerminalLeader implements GroupLeader {
 }
 
 /**
- * Opens the other side of the terminal as well. Node takes the terminal for ended as soon as nobody has that side open, even if there is more
- * to read. So the process counts as ended only 200 ms after its end, when the library gives up.
+ * Holds the terminal's slave side open. Otherwise Node reports EOF as soon as that side closes, even with unread
+ * output. As a result, an exit is reported 200 ms late, when the library times out.
  */
 function keptOpen(pty: IPty): number | null {
   // The declarations leave it out.

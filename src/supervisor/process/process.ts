@@ -27,22 +27,22 @@ export interface ProcessEvents {
   onStarting(): EnvironmentVariables;
   /** The process has started as the leader of this group. `outputs` are as `outputsOf` returns them. */
   onStarted(groupId: number, outputs: readonly string[]): void;
-  /** The process itself has ended. Other processes of its group may still be alive. */
+  /** The main process has exited. Other processes of its group may still be alive. */
   onExited(exit: Exit): void;
   /** The process has left a daemon with this id behind. */
   onDaemon(pid: number): void;
   /** No process of the group, or no daemon with this id, is alive any more. */
   onGone(groupId: number): void;
   /**
-   * Nothing of the instance is alive any more, and all of its output has been read. `wanted`: it was told to end. `again`: it will start
-   * again by itself.
+   * All processes of the instance have exited, and their output has been read. `wanted`: the stop was requested.
+   * `again`: it will restart automatically.
    */
   onEnded(exit: Exit, wanted: boolean, again: boolean): void;
   /** Its state, or whether it is ready, may have changed. */
   onChanged(): void;
 }
 
-/** The delay between two polls of leftovers that have been told to end. */
+/** The interval for polling leftovers after they were signalled. */
 const surveyIntervalMs = 20;
 /** How long a leader may survive SIGKILL before it is given up. */
 const lastMs = 1_000;
@@ -70,7 +70,7 @@ export class SupervisedProcess {
   readonly #inputs: Input[] = [];
   #stepping = false;
   #draining = 0;
-  /** This instance has been told to end. */
+  /** A stop of this instance has been requested. */
   #told = false;
   /** Some of its processes have survived SIGKILL. */
   #leftBehind = false;
@@ -124,8 +124,8 @@ export class SupervisedProcess {
   }
 
   /**
-   * True if the process runs and its check has succeeded since the start and does not fail now. If the check asks for the process to
-   * finish, true once it has finished with code 0, or the launcher of its daemon has.
+   * True if the process is running, has passed its check since it started, and is not failing it now. If the check
+   * waits for the process to finish, true once it, or its daemon's launcher, has exited with code 0.
    */
   get ready(): boolean {
     const { type } = this.#spec.ready;
@@ -150,7 +150,7 @@ export class SupervisedProcess {
     return this.#lastReady > 0 || this.ready;
   }
 
-  /** True if it starts only when somebody asks for it, and nobody has yet. */
+  /** True if the process starts only on request, and has not been started yet. */
   get dormant(): boolean {
     return this.#spec.isManual === true && this.#starts === 0 && this.over;
   }
@@ -179,7 +179,7 @@ export class SupervisedProcess {
     return this.#group?.paused ?? false;
   }
 
-  /** Suspends the whole process group until it is resumed or told to end. Does nothing unless the process runs. */
+  /** Suspends the whole process group until it is resumed or stopped. Does nothing unless the process runs. */
   pause(): void {
     if (this.#state.type !== 'running' || this.#group === null || this.#group.paused) return;
     this.#group.pause();
@@ -222,7 +222,7 @@ export class SupervisedProcess {
     this.#feed({ type: 'stop', signal: this.wish.signal });
   }
 
-  /** Asks the whole group to end, once `turn` has resolved. What has not ended after the grace period is killed. */
+  /** Sends the stop signal to the group once `turn` has resolved. Kills the survivors after the grace period. */
   stop(signal: Signal, turn?: Promise<unknown>): void {
     this.wish = null;
     this.#end('stop', signal, turn);
@@ -268,7 +268,7 @@ export class SupervisedProcess {
     return this.#startedAt;
   }
 
-  /** How it last ended. Null if it never has. */
+  /** How it last exited. Null if it never has. */
   get exit(): Exit | null {
     return this.#exit;
   }

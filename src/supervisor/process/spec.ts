@@ -56,11 +56,11 @@ export interface ProcessSpec extends CopiedSettings {
   readonly restart: RestartPolicy;
   /** Whether it runs on a pseudo-terminal of its own. */
   readonly tty: boolean;
-  /** The signal that asks this process to end. Null means the same one as for all others. */
+  /** The stop signal. Null means the run's default. */
   readonly stopSignal: Signal | null;
   /** The files whose changes restart it, if any. */
   readonly watch?: WatchSettings;
-  /** It starts only when somebody asks for it, or for a process that depends on it. */
+  /** The process starts only on request, or as a dependency of a requested process. */
   readonly isManual?: boolean;
 }
 

@@ -204,8 +204,8 @@ function isNoProgram(word: string): boolean {
 }
 
 /**
- * Yields the places where foreman's search for `$KEY` finds something that a shell would not, or would read differently. The search ignores
- * quotes, and stops at a key that is only the beginning of a longer name.
+ * Yields the positions where foreman substitutes `$KEY` differently from a shell. Foreman ignores quotes, and matches a
+ * key that is only a prefix of a longer name.
  */
 function* pasted(
   command: Piece,
@@ -226,9 +226,7 @@ function* pasted(
   }
 }
 
-/**
- * Returns a function that tells whether an offset is inside single quotes or after a backslash. Offsets must never decrease between calls.
- */
+/** Returns a predicate for whether an offset is in single quotes or after a backslash. Offsets must not decrease. */
 function quotes(text: string): (offset: number) => boolean {
   let at = 0;
   let quote = '';

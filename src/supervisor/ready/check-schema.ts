@@ -25,7 +25,7 @@ export const statusSchema = z
   .max(599, { error: statusError });
 export const commandSchema = z.string({ error: commandError }).trim().min(1, { error: commandError });
 
-/** Returns the keys that say what to check. `portVariables` is a pattern for the variables that can stand for a port. */
+/** Returns the schema keys of a check. `portVariables` is a pattern for the variables allowed as a port. */
 export function checkKeys(portVariables: string) {
   const error = `expected a port from 1 to ${portMax}, or $PORT`;
   const portText = z

@@ -55,13 +55,13 @@ export function isEventCheck(check: { readonly type: ReadyCheck['type'] }): chec
 export type AttemptResult = { readonly type: 'passed'; readonly body: string } | AttemptFailure;
 
 export interface AttemptFailure {
-  /** `unavailable`: there was no answer, or one that says to try later. `wrong`: the answer contradicts the check. */
+  /** `unavailable`: no response, or one that says to retry later. `wrong`: the response contradicts the check. */
   readonly type: 'unavailable' | 'wrong';
   readonly code: 'timeout' | 'no-response' | 'status' | 'content' | 'exit';
   /** For people. Programs read the other fields. */
   readonly message: string;
   readonly status?: number;
-  /** Null if a signal has ended the command. */
+  /** Null if a signal killed the command. */
   readonly exitCode?: number | null;
   /** The start of the response body, or of a command's last lines, if they were read. */
   readonly body?: string;
@@ -83,7 +83,7 @@ export interface Timing {
   readonly timeoutMs: number;
 }
 
-/** The interval is short enough that nobody waits for the supervisor, and long enough to cost nothing. */
+/** The interval is short enough to add no noticeable delay, and long enough to be cheap. */
 export const defaultTiming: Timing = { intervalMs: 100, timeoutMs: 1_000 };
 
 /** Commands are run less often, because each one is a new process. */

@@ -1,4 +1,4 @@
-/** Knows whether a process is ready. It watches each instance by the check of the process, and logs when the answer changes. */
+/** Tracks the readiness of a process. Runs its ready check on each instance, and logs changes. */
 
 import type { ShellPlace } from '../../base/shell.ts';
 import type { LogChannel } from '../output/log-mux.ts';

@@ -119,7 +119,7 @@ export class ReadyWatch {
     for (;;) {
       await pause(failures > 0 ? check.intervalMs : Math.max(check.intervalMs, livenessIntervalMs));
       if (signal.aborted) return;
-      // After a failure, only the right answer shows that the process is back.
+      // After a failure, only a correct response shows that the process is back.
       if (failures === 0 && check.type === 'http' && check.isQuiet && (await stillListens(check, signal))) continue;
       const result = await attempt(check, { timeoutMs: check.timeoutMs, signal, run: shellRunner(environment) });
       if (signal.aborted) return;

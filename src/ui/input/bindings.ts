@@ -89,7 +89,7 @@ export const logBindings = {
   'log-back': { keys: ['escape'], label: 'back', help: 'End a selection, the search, the filter' },
 } as const satisfies Table;
 
-/** Bindings for menus, questions, help and the palette. In the palette, a key that types something does just that. */
+/** Bindings for menus, confirmations, help and the palette. In the palette, printable keys always insert text. */
 export const dialogBindings = {
   'dialog-accept': { keys: ['enter'], label: 'do it', help: 'Do what is chosen' },
   'dialog-close': { keys: ['escape', 'q'], label: 'close', help: 'Close it' },
@@ -103,7 +103,7 @@ export const dialogBindings = {
   'dialog-last': { keys: ['end'], label: 'last', help: 'The last' },
 } as const satisfies Table;
 
-/** Bindings while a text is typed: a search, a filter or a time. Those that erase or cancel also work in the palette. */
+/** Bindings for text input: a search, a filter or a time. Those that erase or cancel also work in the palette. */
 export const textBindings = {
   'text-enter': { keys: ['enter'], label: 'enter', help: 'Submit' },
   'text-cancel': { keys: ['escape', 'ctrl-c'], label: 'cancel', help: 'Cancel' },
@@ -130,7 +130,7 @@ export const switchBindings = {
   'switch-done': { keys: ['enter', 'escape', 'b', 'ctrl-c'], label: 'done', help: 'Done' },
 } as const satisfies Table;
 
-/** Bindings while somebody types into a process. All other keys go to the process. */
+/** Bindings while the user types into a process. All other keys go to the process. */
 export const typingBindings = {
   'type-end': { keys: ['ctrl-]'], label: 'back to the dashboard', help: 'Back to the dashboard' },
 } as const satisfies Table;
@@ -176,7 +176,7 @@ export const everywhere: readonly Binding[] = [
   'type',
 ];
 
-/** The bindings that nobody could do without, and what to call their purpose. */
+/** The required bindings, each with a description of its purpose. */
 export const needed = [
   ['quit', 'quit'],
   ['dialog-close', 'close a dialog'],
@@ -202,7 +202,7 @@ export const allBindings: Readonly<Record<AnyBinding, Bindable>> = {
   ...tourBindings,
 };
 
-/** The places where keys are told apart. Two bindings of the same place cannot have the same key. */
+/** The scopes of keys. Two bindings in one scope cannot share a key. */
 export const places: readonly (readonly AnyBinding[])[] = [
   namesOf(screenBindings),
   [...namesOf(logBindings), ...everywhere],

@@ -109,8 +109,8 @@ function cell(link: LinkFacts, faults: readonly FaultFacts[], isWide: boolean): 
 }
 
 /**
- * Returns how much later faults make the answer to a message, on its way there and back. The members measure round
- * trips with requests of their own, which no fault delays.
+ * Returns the round-trip delay that faults add to a message. Members measure round trips with separate requests, which
+ * no fault delays.
  */
 function delayOf({ from, to }: LinkFacts, { links, faults }: Observation): number {
   const both = links.filter((link) => (link.from === from && link.to === to) || (link.from === to && link.to === from));

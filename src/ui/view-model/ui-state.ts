@@ -62,7 +62,7 @@ export type UiEffect =
   | { readonly type: 'type'; readonly into: string; readonly text: string }
   /** Show the log lines of this process, or of all. The pane's own filter may have changed since the last request. */
   | { readonly type: 'show-logs'; readonly of: string | null }
-  /** Show what this process asks, and what is typed into it. */
+  /** Show this process's prompts and input. */
   | { readonly type: 'show-answered'; readonly name: string }
   /** Show the address in a browser. */
   | { readonly type: 'open'; readonly url: string }

@@ -30,7 +30,7 @@ async function listener(host: string) {
 }
 
 describe('a process', () => {
-  it('has a parent, a group, children and memory, can be suspended, and has no status after its end', async () => {
+  it('has a parent, a group, children and memory, can be suspended, and has no status after it exits', async () => {
     const { pid, said: child } = await started('sleep 60 & echo $!; wait');
     const status = system.status(pid);
     expect(status).toMatchObject({ parentId: process.pid, groupId: pid, isSuspended: false });
@@ -71,7 +71,7 @@ ctypes.CDLL(None).pthread_exit(None)'`);
 });
 
 describe('a port', () => {
-  it('is claimed by one at a time, which keeps no server from it', async () => {
+  it('has one claim at a time, which does not block a server', async () => {
     const { port, server } = await listener('127.0.0.1');
     const release = await system.claimPort(port);
     expect(release).not.toBe(null);
@@ -143,7 +143,7 @@ describe('a lock', () => {
     expect(await pairsAllowed(system.lock, system.lock)).toEqual(['shared shared']);
   });
 
-  it('keeps a tool from the files of a member on Linux without flock(1)', async ({ skip }) => {
+  it("excludes a tool from a member's files on Linux without flock(1)", async ({ skip }) => {
     skip(!isLinux, 'needs Linux');
     expect(await pairsAllowed(withoutFlock, withoutFlock)).toEqual(['shared shared']);
   });

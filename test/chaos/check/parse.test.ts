@@ -58,7 +58,7 @@ describe('a history', () => {
     expect(problemsOf([`{"type":"put",${done},"key":"x","value":"1"}`], first)).toEqual([problem]);
   });
 
-  it('may be joined from several files, with null for what is missing, and with notes', () => {
+  it('may be concatenated from several files, with null for missing fields, and with notes', () => {
     const put =
       '{"type":"put","client":1,"call":1,"return":null,"outcome":"unknown","key":"x","value":"1","revision":0,"note":["?"]}';
     expect(problemsOf([put, '', '{"version":1}', put])).toEqual([]);
@@ -96,13 +96,13 @@ describe('ranges of keys', () => {
   const keysIn = ({ first, end }: { first: number; end: number }) =>
     Array.from({ length: end - first }, (_, at) => texts.textOf(order.keyAt(first + at)));
 
-  it('are in the order of the bytes', () => {
+  it('use byte order', () => {
     const byBytes = keys.toSorted((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
     expect(keys.toSorted(compareKeys)).toEqual(byBytes);
     expect(keysIn({ first: 0, end: keys.length })).toEqual(byBytes);
   });
 
-  it('have the keys that etcd would find', () => {
+  it('contain the same keys as in etcd', () => {
     expect(keysIn(order.spanOf({ type: 'key', key: 'a' }))).toEqual(['a']);
     expect(keysIn(order.spanOf({ type: 'key', key: 'aa' }))).toEqual([]);
     expect(keysIn(order.spanOf({ type: 'prefix', prefix: 'a/' }))).toEqual(['a/1', 'a/2']);

@@ -87,7 +87,7 @@ it('needs neither a recording nor a history', async () => {
 it.each([
   ['Unix time', 0],
   ['CLOCK_MONOTONIC, as Python writes it', hrtimeOriginMs()],
-])('shows requests when they took place if their history has %s', async (_, originMs) => {
+])('shows requests at the right time if their history has %s', async (_, originMs) => {
   const own = mkdtempSync(join(folder, 'clock-'));
   const nowMs = performance.timeOrigin + performance.now();
   const middleMs = nowMs + result.durationMs / 2 - originMs;
@@ -157,7 +157,7 @@ it('leads with a failed step, although all checks passed, and then with the last
   expect(junitXml([failed])).toContain('Error: THE CAUSE</system-out>');
 });
 
-it('blames a crash before the step that it has made fail', () => {
+it('blames a crash before the step that failed because of it', () => {
   const crashed = {
     steps: [step('run curl', 4, 'failed')],
     checks: [lost, { ...lost, name: 'process web', kind: 'process' as const }],
@@ -165,7 +165,7 @@ it('blames a crash before the step that it has made fail', () => {
   expect(causesOf(crashed).map(({ name }) => name)).toEqual(['process web', 'run curl (line 4)', 'lost writes']);
 });
 
-it('gives each round a name of its own for CI systems, and each failure the command that repeats it', () => {
+it('gives each round a unique name for CI, and each failure a command to reproduce it', () => {
   const flags = flagWords({
     etcd: null,
     members: 5,
@@ -188,7 +188,7 @@ function stepsIn(steps: readonly PlannedStep[]): readonly PlannedStep[] {
   return steps.flatMap((step) => ('steps' in step.task ? stepsIn(step.task.steps) : [step]));
 }
 
-it('names the same test cases in every run, whatever chance decides, and however often steps are repeated', () => {
+it('keeps test case names stable across seeds and repeat counts', () => {
   const namesOf = (steps: readonly StepResult[]) =>
     parseXml(junitXml([{ ...result, steps }])).children[0]?.children.flatMap(({ name, attributes, children }) =>
       name === 'testcase' ? [`${attributes['name']}: ${children[0]?.name ?? 'passed'}`] : [],
@@ -206,7 +206,7 @@ it('names the same test cases in every run, whatever chance decides, and however
     expect(namesOf(steps)).toEqual([...same, 'fault kill leader --for 1s..3s: passed', 'random steps: passed']);
 });
 
-it('leaves the text of users as text, whatever they write', () => {
+it('escapes user text', () => {
   const tricky = fc.oneof(
     fc.string({ unit: 'binary' }),
     fc.constantFrom(
@@ -242,7 +242,7 @@ it('leaves the text of users as text, whatever they write', () => {
   );
 });
 
-it('makes a report that asks nobody for anything and runs no other script', () => {
+it('writes a report without external requests or foreign scripts', () => {
   const html = readFileSync(join(folder, 'report.html'), 'utf8');
   expect(html).not.toMatch(/https?:|url\(|@import|<link|\ssrc=/);
   const [, hash] = /script-src 'sha256-([^']+)'/.exec(html) ?? [];

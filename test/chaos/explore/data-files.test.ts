@@ -17,7 +17,7 @@ for (const name of [...data, ...others]) {
 }
 const scan = { roots: [root], excluded: [join(root, 'thumbnails')], sinceMs: 0, openFiles: [] };
 
-it('tells data from caches and logs', () => {
+it('distinguishes data from caches and logs', () => {
   expect(dataNames(dataFilesOf(scan), root).toSorted()).toEqual([
     'dist/app.sqlite',
     'level/000003.log',

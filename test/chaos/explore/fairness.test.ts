@@ -82,7 +82,7 @@ describe('a probe in a fair scenario', () => {
     });
   });
 
-  it("adds TCP's back-off to one comeback only", () => {
+  it("adds TCP's back-off to one recovery only", () => {
     let healMs = 20_000;
     const excuse = new Excuse({ outageMs: 5_000, goodPercent: null, latency: null }, () => healMs);
     excuse.allowBackOff(40_000);
@@ -110,7 +110,7 @@ describe('a probe in a fair scenario', () => {
     [{ ...bad(5_400), result: good }, 'back after 5.4 s, limit 5 s', 5_400],
     [bad(5_400), 'not back after 5.4 s, limit 5 s', undefined],
     [bad(11_000), 'never came back in 11 s, limit 5 s', undefined],
-  ])('tells a late comeback from none (%#)', (last, text, backAfterMs) => {
+  ])('distinguishes a late recovery from no recovery (%#)', (last, text, backAfterMs) => {
     const tally = new ProbeTally({ everyMs: 100, limits: { outageMs: 5_000, goodPercent: null, latency: null } }, 0);
     tally.add({ ...bad(5_100), askedMs: 0, isOverdue: true });
     tally.add(last);
@@ -118,7 +118,7 @@ describe('a probe in a fair scenario', () => {
     expect([verdict.detail.slice(0, text.length), verdict.backAfterMs]).toEqual([text, backAfterMs]);
   });
 
-  it('has no excuse before the first fault, or once it has come back', () => {
+  it('is not excused before the first fault, or after it has recovered', () => {
     expect(healedAt(Number.NEGATIVE_INFINITY).weigh(bad(0))).toEqual(bad(0));
     const excuse = healedAt(0);
     excuse.weigh({ ...bad(1_000), result: good });

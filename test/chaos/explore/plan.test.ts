@@ -12,8 +12,8 @@ const candidates = candidatesOf(shop);
 const words = candidates.map((one) => one.words);
 const plan = (seed: number, text = 'load: false') => planOf(scenarioOf(text), candidates, roles, seededRandom(seed));
 
-describe('the faults that are tried', () => {
-  it('are of every kind in the table, with each of its samples', () => {
+describe('candidate faults', () => {
+  it('cover every kind in the table, with each of its samples', () => {
     const five = candidatesOf({
       ...shop,
       participants: [...shop.participants, liveMember('etcd4'), liveMember('etcd5')],
@@ -25,7 +25,7 @@ describe('the faults that are tried', () => {
       for (const [, sample] of samples) expect(five.map((one) => one.sample)).toContain(`${type} ${sample}`.trim());
   });
 
-  it('aim at the links and members that are in use, and never at a task', () => {
+  it('target the links and members in use, and never a task', () => {
     const cuts = words.flatMap((one) => /^partition --link (\S+=\S+)$/.exec(one)?.[1] ?? []);
     expect(cuts).toEqual(['proxy=web', 'web=used-by:web', 'web=etcd', 'web=redis']);
     expect(words).toContain('partition --isolate used-by:web');
@@ -55,7 +55,7 @@ describe('the faults that are tried', () => {
 });
 
 describe('a plan', () => {
-  it('has an order that the seed decides', () => {
+  it('is ordered by the seed', () => {
     expect(plan(1)).toEqual(plan(1));
     expect(plan(1).singles).not.toEqual(plan(2).singles);
   });
@@ -113,7 +113,7 @@ describe('a plan', () => {
     expect(holdOf(scenarioOf(text))).toBe(ms);
   });
 
-  it('shares no cluster if something is judged only in the end', () => {
+  it('shares no cluster if a check runs only at the end', () => {
     expect(plan(1).sharesClusters).toBe(true);
     expect(plan(1, 'load: { command: ./load }').sharesClusters).toBe(false);
     expect(plan(1, 'load: false\nexpect: { command: ./audit }').sharesClusters).toBe(false);

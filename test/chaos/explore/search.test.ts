@@ -95,7 +95,7 @@ async function searched(application: Application, runsMax = 300, isInterrupted =
 }
 
 describe('a search', () => {
-  it('goes on to sequences if all is survived, on fewer clusters than trials', async () => {
+  it('continues with sequences if all faults pass, on fewer clusters than trials', async () => {
     const { entries, outcome } = await searched(() => false);
     expect(outcome).toBe('passed');
     expect(entries.filter((one) => one.outcome !== 'passed')).toEqual([]);
@@ -103,7 +103,7 @@ describe('a search', () => {
     expect(entries.at(-1)?.phase).toBe('sequence');
   });
 
-  it('reports each cause once, and goes on', async () => {
+  it('reports each cause once, and continues', async () => {
     const { findings, entries } = await searched(
       (steps) => (/(kill|stop|restart) redis/.test(steps) && down) || (/compact/.test(steps) && crash),
     );
@@ -123,7 +123,7 @@ describe('a search', () => {
     );
   });
 
-  it('shrinks the times of a pair to twice the shortest that has failed', async () => {
+  it('shrinks the durations of a pair to twice the shortest failing duration', async () => {
     const { lines } = await searched(
       (steps) => /web=etcd for (1\.5|3|6)s; wait \d\S+; fault compact/.test(steps) && down,
     );
@@ -135,7 +135,7 @@ describe('a search', () => {
     expect(lines).toEqual(["cut-after 0 --link 'redis>web', 12 times: 3 of 3"]);
   });
 
-  it('does not take a probe that stays down for one that is known to be late', async () => {
+  it('distinguishes a probe that stays down from a known late recovery', async () => {
     const gone = { ...down, code: 'not-recovered' } as const;
     let restarts = 0;
     const { findings } = await searched((steps) => {
@@ -186,7 +186,7 @@ describe('a search', () => {
     expect((await searched(() => crash, 1, true)).lines).toEqual([expect.stringMatching(/1 of 1, not confirmed$/)]);
   });
 
-  it('says when a fault takes back data on purpose', async () => {
+  it('notes when a fault discards data on purpose', async () => {
     const { findings } = await searched((steps) => /restore/.test(steps) && down);
     expect(findings).toMatchObject([{ takesBackData: true, title: expect.stringContaining('on purpose') }]);
   });
@@ -199,7 +199,7 @@ describe('a search', () => {
     );
   });
 
-  it('has a report in which what a program has printed stays text', async () => {
+  it('escapes program output in its report', async () => {
     const { entries, findings, outcome } = await searched((steps) => /kill redis/.test(steps) && down, 60);
     const page = explorationHtml(
       {

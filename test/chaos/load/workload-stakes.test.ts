@@ -117,7 +117,7 @@ describe.concurrent('a workload', { timeout: 60_000 }, () => {
     expect(await finish()).toContainEqual(expect.stringContaining('failed returning elements'));
   });
 
-  it('does not take a response without its field for an empty key', async (test) => {
+  it('does not treat a missing response field as an empty key', async (test) => {
     let errors = 0;
     const { finish } = await start(test, { workload: 'register', keys: 1 }, (request, _, serve) => {
       if (request.type !== 'read') return serve(request);
@@ -184,7 +184,7 @@ describe.concurrent('a workload', { timeout: 60_000 }, () => {
     expect(await finish()).toEqual([]);
   });
 
-  it('asks for a held lock in the first pass', async (test) => {
+  it('tries to acquire a held lock in the first pass', async (test) => {
     const { run, recorded } = await start(test, { workload: 'lock', clients: 1 }, () => ({ type: 'ok', value: true }));
     await run.close();
     expect(objectionsTo(recorded())).toContain('failed one holder: k1 had two holders');

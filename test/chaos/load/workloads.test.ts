@@ -86,7 +86,7 @@ describe.concurrent('a workload', { timeout: 60_000 }, () => {
     ['a wrong expected value must fail', except(({ op }) => op === 'cas' && '{"value":true}\n')],
     ['the current value must succeed', except(({ op }) => op === 'cas' && '{"value":false}\n')],
     ['set operations: [read, write]', except(({ op }) => op === 'cas' && '{"error":""}\n')],
-  ])('names the mistake of a client: %s', async ([text, program]) => {
+  ])('reports a client error: %s', async ([text, program]) => {
     await expect(perform(program)).rejects.toThrow(text);
   });
 
@@ -116,12 +116,12 @@ describe.concurrent('a workload', { timeout: 60_000 }, () => {
     expect(await perform(losing, 30_000)).toEqual([]);
   });
 
-  it('fails a node that never does', async () => {
+  it('fails a node that never catches up', async () => {
     expect(await perform(lagging(Infinity))).toContainEqual(expect.stringContaining('failed final reads'));
   });
 });
 
-it('keeps values text in addresses and bodies', () => {
+it('escapes values in URLs and bodies', () => {
   const template = {
     method: 'PUT',
     url: 'http://localhost:$NODE_PORT/$KEY',
@@ -162,7 +162,7 @@ it.for([
   ['cas', 200, '{"error":"down"}', 'ok', { type: 'error' }],
   ['cas', 412, '', null, { value: false }],
   ['cas', 200, 'false', null, { value: false }],
-] as const)('reads the answer to a %s with status %i and %j', ([type, status, body, path, reply]) => {
+] as const)('parses the response to a %s with status %i and %j', ([type, status, body, path, reply]) => {
   expect(replyOf('register', type, { path, failed: [421] }, { status, body })).toMatchObject(reply);
 });
 

@@ -60,8 +60,8 @@ function stageWith(url: string, interrupted = never): Parameters<typeof checkAns
   };
 }
 
-describe('what is expected during a fault', () => {
-  it('is not met by a write that only the heal lets through', async () => {
+describe('an expectation during a fault', () => {
+  it('is not met by a write that completes only after the heal', async () => {
     const endMs = clockMs() + faultMs;
     const server = await grpcServer(async (stream) => {
       await pause(endMs - clockMs() + 1, never);
@@ -92,7 +92,7 @@ describe('what is expected during a fault', () => {
     expect(clockMs()).toBeLessThan(endMs);
   });
 
-  it('is undecided for a minority if a fault loses only some types of messages, and so cuts nobody off', async () => {
+  it('is undecided for a minority if a fault drops only some message types, and so isolates no member', async () => {
     const lost = { cut: false, loss: 1, messages: ['MsgReadIndex'] };
     const links = cutLinks('etcd1>etcd2', 'etcd1>etcd3', 'etcd2>etcd3').map((link) => ({ ...link, ...lost }));
     const poll = async () => ({ ...calm, faults: [{ ...bridge, type: 'loss', links }] });
@@ -106,7 +106,7 @@ describe('what is expected during a fault', () => {
     ]);
   });
 
-  it('is not met by an answer of the application that comes after the heal', async () => {
+  it('is not met by an application response that arrives after the heal', async () => {
     const endMs = clockMs() + faultMs;
     const server = createServer(async (_, response) => {
       await pause(endMs - clockMs() + 1, never);
@@ -124,7 +124,7 @@ describe('what is expected during a fault', () => {
     expect(result).toMatchObject({ outcome: 'failed' });
   });
 
-  it('is not met for the reason of the last complete answer, even if the end cuts a later try short', async () => {
+  it('fails with the last complete response, even if the deadline aborts a later attempt', async () => {
     let isFirst = true;
     const server = createServer((_, response) => {
       if (isFirst) response.writeHead(503).end();
@@ -140,7 +140,7 @@ describe('what is expected during a fault', () => {
     expect(result).toMatchObject({ outcome: 'failed', detail: 'answers with 503, expected 200' });
   });
 
-  it('is a redirect itself, or the status of the page to which it leads', async () => {
+  it('matches the status of a redirect or of its target', async () => {
     const server = createServer(({ url }, response) => {
       if (url === '/login') response.end();
       else response.writeHead(302, { location: '/login' }).end();
@@ -162,7 +162,7 @@ describe('what is expected during a fault', () => {
     expect(found).toMatchObject({ outcome: 'passed' });
   });
 
-  it('is tried again with a command that has failed, and says how often it failed', async () => {
+  it('retries a failed command, and reports the number of failures', async () => {
     const command = 'test -e second || { touch second; echo two leaders; exit 1; }';
     const results = await checkAnswers(
       { ...nothing, checks: [{ type: 'exec', command }] },
@@ -173,7 +173,7 @@ describe('what is expected during a fault', () => {
     expect(results).toMatchObject([{ outcome: 'passed', detail }]);
   });
 
-  it('is not met by a command that hangs, which ends with the fault or the run', async () => {
+  it('is not met by a hanging command, which is killed when the fault or the run ends', async () => {
     const checks = [{ type: 'exec', command: 'exec sleep 60' }] as const;
     const inTime = await checkAnswers({ ...nothing, checks }, stageWith(''), clockMs() + faultMs);
     expect(inTime).toMatchObject([{ outcome: 'failed', failure: { code: 'timeout' } }]);
@@ -184,7 +184,7 @@ describe('what is expected during a fault', () => {
   });
 });
 
-it('gives up an address that does not answer, even if garbage is collected meanwhile', async () => {
+it('times out on an unresponsive address, even across a garbage collection', async () => {
   setFlagsFromString('--expose-gc');
   const collecting = setInterval(runInNewContext('gc'), 20);
   const server = createServer(() => {});

@@ -14,7 +14,7 @@ it.each([
   expect(gistOf((before + error + after).split('\n'))).toBe(error);
 });
 
-it('does not take a handled error for the whole reason', () => {
+it('does not treat a handled error as the only cause', () => {
   expect(gistOf(['Error: busy', '    at f (a.js:1)', 'giving up'])).toBe('Error: busy / giving up');
   expect(gistOf(['Error: busy', '    at f (a.js:1)', ...'abcdefghijkl'])).toBe('j / k / l');
 });

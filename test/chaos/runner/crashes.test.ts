@@ -33,7 +33,7 @@ function fault(words: string, target: string, injectedMs: number, healedMs: numb
   ];
 }
 
-describe('a process that ends by itself', () => {
+describe('a process that exits unexpectedly', () => {
   it.each([
     [[crash], 'failed', 'worker exited with code 1 before the end: no space'],
     [[restarted, restarted], 'passed', 'worker was restarted 2 times, last after it exited with code 1: no space'],
@@ -43,7 +43,7 @@ describe('a process that ends by itself', () => {
     expect(crashChecks(crashes)).toMatchObject([{ kind: 'process', subject: 'worker', outcome, detail }]);
   });
 
-  it('is excused only by a fault that can end it, while that lasts', () => {
+  it('is excused only by an active fault that can make it exit', () => {
     expect(isCausedByFault(crash, fault('limit --memory=1M', 'worker', 10, 90))).toBe(true);
     expect(isCausedByFault(crash, fault('limit --memory=1M', 'worker', 10, 20))).toBe(false);
     expect(isCausedByFault(crash, fault('limit --memory=1M', 'worker', 60, 90))).toBe(false);

@@ -24,7 +24,7 @@ function outcomesOf(lines: readonly Line[], { promises = {}, writeGapMs }: Expec
   return results.map(({ name, outcome }) => [name, outcome]);
 }
 
-it('a limit for the time without writes is inconclusive if nobody writes', () => {
+it('a write gap limit is inconclusive without writers', () => {
   const get = { type: 'get', key: 'x', value: null, revision: 1 };
   expect(outcomesOf([{ version: 1 }, ...inTurn([get])], { writeGapMs: 3000 })).toEqual([
     ['serializability', 'passed'],
@@ -33,7 +33,7 @@ it('a limit for the time without writes is inconclusive if nobody writes', () =>
   expect(outcomesOf([{ version: 1 }, ...inTurn([get])])).toEqual([['serializability', 'passed']]);
 });
 
-it('a history without grants of the leases of its locks is inconclusive unless the scenario leaves locks out', () => {
+it('a history that lacks the lease grants of its locks is inconclusive, unless the scenario excludes locks', () => {
   const lock = { type: 'lock', name: 'm', client: 'A', lease: 'a', createRevision: 2 };
   const lines = [{ version: 1 }, ...inTurn([lock, { ...lock, client: 'B', lease: 'b', createRevision: 3 }])];
   expect(outcomesOf(lines)).toEqual([['locks', 'inconclusive']]);

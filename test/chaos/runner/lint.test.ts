@@ -62,7 +62,7 @@ it.each([
   [`${plain}\nsteps: [{ wait: leader }]`, 'a.yaml:2:11: wait: this run has no etcd cluster'],
   [`${plain}\nload: { puts: 1 }\n${wait}`, 'a.yaml:2:1: load: this run has no etcd cluster'],
   [`${plain}\n${wait}\nexpect: { lostWrites: 0 }`, 'a.yaml:3:11: lostWrites: this run has no etcd cluster'],
-])('finds the mistake in %j', async (text, beginning) => {
+])('reports the error in %j', async (text, beginning) => {
   expect((await lint(text)).map((line) => line.slice(0, beginning.length))).toEqual([beginning]);
 });
 
@@ -72,7 +72,7 @@ it('knows the application, the processes of the Procfile, and their ports', asyn
   expect(await lint(`${plain}\nrun: a\n${steps}\nexpect: { http: ${http} }`)).toEqual([]);
 });
 
-it('judges by the flags of the command line', async () => {
+it('respects command-line flags', async () => {
   const steps = 'steps: [{ fault: kill etcd5 }, { fault: kill web.2 }]';
   expect(await lint(steps, { members: 5, procfile: join(folder, 'Procfile'), formation: twoOfEach })).toEqual([]);
   expect(await lint(wait, { formation: twoOfEach })).toEqual([expect.stringContaining('-m needs a Procfile')]);
@@ -81,7 +81,7 @@ it('judges by the flags of the command line', async () => {
   ]);
 });
 
-it('leaves the flags of another etcd to that etcd', async () => {
+it('does not validate the flags of another etcd binary', async () => {
   expect(await lint(`cluster: { flags: { of-the-future: 1 } }\n${wait}`, { etcd: process.execPath })).toEqual([]);
 });
 
@@ -100,11 +100,11 @@ it.each([
   [`${elsewhere(', faults: swarm')}\n${wait}`, 'expected compose, kubectl or a file with commands: swarm'],
   [`${elsewhere(', cacert: none.crt')}\n${wait}`, 'none.crt: no such file'],
   [`cluster: { faults: kubectl }\n${wait}`, 'cluster.faults: applies only to a remote cluster'],
-])('a cluster that runs elsewhere is refused this before it is reached: %s', async (text, problem) => {
+])('refuses this for a remote cluster before connecting: %s', async (text, problem) => {
   expect(await lint(text)).toEqual([expect.stringContaining(problem)]);
 });
 
-it('a process beside a cluster that runs elsewhere takes faults without commands', async () => {
+it('a local process beside a remote cluster accepts faults without commands', async () => {
   const steps = 'steps: [{ fault: throttle web 5% }, { fault: kill any-member }]';
   expect(await lint(`${elsewhere(', procfile: Procfile, faults: compose')}\nload: false\n${steps}`)).toEqual([]);
 });
@@ -153,7 +153,7 @@ it.each([
 });
 
 it.each(['follower', 'follower:etcd', 'leader', 'random', 'all'])(
-  'accepts kill %s on a cluster that runs elsewhere',
+  'accepts kill %s on a remote cluster',
   async (target) => {
     expect(await lint(`${elsewhere(', faults: compose')}\nload: false\nsteps: [{ fault: kill ${target} }]`)).toEqual(
       [],

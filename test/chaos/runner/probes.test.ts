@@ -1,4 +1,4 @@
-/** Probes: how their answers are judged, when they end, and what they leave behind. */
+/** Probes: how their responses are judged, when they end, and what they leave behind. */
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -57,7 +57,7 @@ describe('the verdict on a probe', () => {
     expect(`${outcome}: ${detail}`.slice(0, expected.length)).toBe(expected);
   });
 
-  it('is not improved by the good answers while the application settles', () => {
+  it('is not improved by successful attempts while the application settles', () => {
     const tally = tallyOf('.x', { goodPercent: 60 });
     tally.add({ askedMs: 200, answeredMs: 210, result: good, isSettling: true });
     expect(tally.verdict(coverage).detail).toMatch(/^good 50% of the time/);
@@ -124,7 +124,7 @@ describe('a probe that runs a command', () => {
     end: async (program) => void (await program.end(1_000)),
   };
 
-  /** Asks in a run that is over already. */
+  /** Polls in a run that has already ended. */
   async function verdictOf(
     command: string,
     limits = none,
@@ -138,12 +138,12 @@ describe('a probe that runs a command', () => {
     ).verdict;
   }
 
-  it('is asked beyond the end until its last outage is over', async () => {
+  it('is polled after the run until its last outage ends', async () => {
     const verdict = await verdictOf('test -e up || { touch up; exit 1; }', { ...none, outageMs: 20_000 });
     expect(verdict).toMatchObject({ outcome: 'passed', detail: expect.stringContaining('1 of 2 answers') });
   });
 
-  it('fails if that outage does not end, with the output of the attempt alone', async () => {
+  it("fails if the last outage does not end, and quotes only the attempt's output", async () => {
     await verdictOf('echo earlier');
     const { detail } = await verdictOf('echo two leaders; exit 1', { ...none, outageMs: 30 });
     expect(detail).toMatch(/^still down in the end.*exited with code 1: two leaders;/);
@@ -180,7 +180,7 @@ it('finds a forbidden line in the instances of an entry, whatever its colour', (
   });
 });
 
-it('does not pass a line that the pattern takes too long for', () => {
+it('does not pass a line on which the pattern times out', () => {
   const watch = new LogWatch({ type: 'log', name: 'a', pattern: /^(a+)+$/u, process: null }, 0);
   watch.onOutput('web', `${'a'.repeat(60)}!\n`, 500);
   expect(watch.report(['web.1'], 1_000).verdict).toMatchObject({

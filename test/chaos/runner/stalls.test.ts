@@ -44,7 +44,7 @@ it('excuses a wait only by long stalls within it', () => {
   expect([waited(0, 12_000).outcome, waited(4_000, 5_000).outcome]).toEqual(['failed', 'failed']);
 });
 
-it('excuses a gap between writes only if the rest of it keeps the limit', () => {
+it('excuses a write gap only if the remainder is within the limit', () => {
   pass(1_000, 2_000);
   const witness = [0, 3_000].map((ms) => ({ who: '', request: '', answer: '', line: 1, callMs: ms, returnMs: ms }));
   const outcomeOf = (code: 'write-gap' | 'write-lost', limitMs: number) =>

@@ -37,7 +37,7 @@ const fault: FaultFacts = {
   healsMs: 1,
 };
 
-/** Carries out the alarm, in a cluster that lacks a quorum to disarm it until everything is healed. `healAll` does that. */
+/** Injects the alarm into a cluster that lacks the quorum to disarm it until `healAll` is called. */
 async function afterAlarm(healAll: () => Promise<Result<FaultReply, string>>): Promise<StepRunner> {
   const active = new Set<FaultFacts>();
   let healed = () => {};
@@ -75,8 +75,8 @@ async function afterAlarm(healAll: () => Promise<Result<FaultReply, string>>): P
   return steps;
 }
 
-describe('a fault that cannot be undone when its time is over', () => {
-  it('is healed together with those that keep the others down', async () => {
+describe('a fault that cannot be undone when it expires', () => {
+  it('is healed together with the faults that keep other members down', async () => {
     const steps = await afterAlarm(async () => ok({ text: '', faults: [fault] }));
     expect(await steps.heal(never)).toEqual(ok(undefined));
   });
@@ -86,7 +86,7 @@ describe('a fault that cannot be undone when its time is over', () => {
     expect(await steps.heal(never)).toEqual(err('no leader'));
   });
 
-  it('holds up nobody who interrupts the run', async () => {
+  it('does not delay an interruption of the run', async () => {
     const stopped = new AbortController();
     const steps = await afterAlarm(() => {
       stopped.abort();
@@ -96,7 +96,7 @@ describe('a fault that cannot be undone when its time is over', () => {
   });
 });
 
-describe('a fault whose target is open', () => {
+describe('a fault whose target is chosen at run time', () => {
   const task = (words: readonly string[], order: readonly string[] = []) =>
     ({ ...alarm, task: { type: 'fault', command: faultOf(words.join(' ')), order } }) as const;
 
@@ -125,7 +125,7 @@ describe('a fault whose target is open', () => {
     return done;
   }
 
-  it('hits another member than a fault at the same time, unless there is no other', async () => {
+  it('avoids the target of a concurrent fault, unless there is no other member', async () => {
     const both = [task(['kill', 'random'], ['a', 'b']), task(['pause', 'random'], ['a', 'b'])];
     const parallel = (steps: readonly PlannedStep[]) => ({ ...alarm, task: { type: 'parallel', steps } }) as const;
     expect(await carriedOut(parallel(both))).toEqual(['kill a', 'pause b']);
@@ -133,7 +133,7 @@ describe('a fault whose target is open', () => {
     expect(await carriedOut(...both)).toEqual(['kill a', 'pause a']);
   });
 
-  it('gets members in the place of `random` only where that names one, and as long as there are any', async () => {
+  it('replaces `random` only where it is a target, and only while members remain', async () => {
     const steps = ['delay 5ms --link c>random,random>d,b=random', 'kill random-app'].map((line) =>
       task([line], ['b', 'a']),
     );
@@ -147,7 +147,7 @@ describe('a fault whose target is open', () => {
     },
   );
 
-  it('waits for no leader if that is who was paused: nobody may lead before', async () => {
+  it('does not wait for a leader to resume the paused leader', async () => {
     expect(await carriedOut(task(['resume', 'leader']))).toEqual(['resume leader']);
   });
 });
@@ -173,7 +173,7 @@ describe('an etcdctl step', () => {
     return started[0]?.['ETCDCTL_ENDPOINTS'];
   }
 
-  it('can name one member, as a snapshot must, because etcdctl takes no flag beside the variable', async () => {
+  it('can target one member, as a snapshot must, although etcdctl rejects a flag that duplicates a variable', async () => {
     expect(await endpointsOf('get --prefix ""')).toBe('http://a:1,http://b:2');
     expect(await endpointsOf('snapshot save a.db --endpoints http://b:2')).toBeUndefined();
     expect(await endpointsOf("'--endpoints=http://a:1' get x")).toBeUndefined();

@@ -52,7 +52,7 @@ describe('a probe', () => {
 });
 
 describe('a scenario', () => {
-  it('says everything that the issue shows', () => {
+  it('parses a complete example', () => {
     const scenario = parsed(`
 cluster: { members: 3 }
 run: npm run app                     # the application under test; gets CLUSTERCTL_ENDPOINTS
@@ -106,7 +106,7 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
     expect(parsed(`run: a\nsteps: [{ wait: 1s }]\nexpect: ${expected}`).app?.hasPort).toBe(hasPort);
   });
 
-  it('takes faults as they were typed in a terminal', () => {
+  it('accepts faults in command-line syntax', () => {
     const [step] = parsed(`steps: [{ fault: "partition --link 'leader>follower' --for 2s --mode drop" }]`).steps;
     expect(step?.action).toEqual({
       type: 'fault',
@@ -176,7 +176,7 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
       'a.yaml:1:18: —isolate begins with a typographic dash (type --isolate)',
     ],
     ['steps: [{ repeat: 9999, do: [{ repeat: 9999, do: [{ wait: 1s }] }] }]', /more than 10000 steps/],
-  ])('points at the mistake in %j', (text, expected) => {
+  ])('locates the error in %j', (text, expected) => {
     expect(problems(text)).toEqual([typeof expected === 'string' ? expected : expect.stringMatching(expected)]);
   });
 });

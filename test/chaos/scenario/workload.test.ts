@@ -40,6 +40,6 @@ it.for<[string, string, string?]>([
   ['the request does not send $KEY', http('PUT http://localhost/$VALUE')],
   ['$PORT has no value in add', http('PUT http://localhost:$PORT/$KEY/$VALUE')],
   ['unknown key bdy (known are request, body', http('{ request: PUT http://localhost/, bdy: x }')],
-])('says %s', ([message, load, expected]) => {
+])('reports %s', ([message, load, expected]) => {
   expect(mistakesIn(load, expected)).toEqual([expect.stringContaining(message)]);
 });

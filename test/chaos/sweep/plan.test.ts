@@ -33,7 +33,7 @@ function aimsOf({ pending }: SweepPlan): readonly string[] {
 }
 
 describe('the calls of an action', () => {
-  it('are told from heartbeats under TLS by their size', () => {
+  it('are distinguished from heartbeats under TLS by their size', () => {
     const trace = [call('TLS'), call('TLS', { requestBytes: 80 }), call('TLS'), call('TLS', { requestBytes: 90 })];
     expect(aimsOf(planOf(trace, [call('TLS')]))).toEqual(['TLS --except-size 10', 'TLS --except-size 10 --nth 2']);
   });

@@ -1,9 +1,9 @@
 /**
- * One node of a replicated store over HTTP: `store.js NAME [DEFECT]`. n1 orders all commands in a log on disk. Every node
- * applies that log to its own replica, and responds from there. Without a defect, the store is linearizable.
+ * One node of a replicated store over HTTP: `store.js NAME [DEFECT]`. n1 orders all commands in a log on disk. Every
+ * node applies that log to its own replica, and responds from it. Without a defect, the store is linearizable.
  *
- * A defect begins when the file `armed` exists. The node appends `acted` to the file `effects` when it misbehaves, and
- * `harmed` when that has destroyed data or service, or has reached a client.
+ * A defect is active once the file `armed` exists. The node appends `acted` to the file `effects` when it misbehaves,
+ * and `harmed` when that has destroyed data or service, or has reached a client.
  */
 
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
@@ -37,7 +37,7 @@ function append(command: Command): void {
   learn(command);
 }
 
-/** Brings the replica up to date. Resolves to the index of the last entry, which is the command unless that is a read. */
+/** Updates the replica. Resolves to the index of the last entry, which is the command unless that is a read. */
 async function replicate(command: Command): Promise<number> {
   if (name === 'n1') {
     append(command);

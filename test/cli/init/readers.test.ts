@@ -67,7 +67,7 @@ processes:
     });
   });
 
-  it('keeps long pauses and bash, and names what now waits longer or wins', () => {
+  it('keeps long delays and bash, and notes changes in waiting and precedence', () => {
     const stack = converted(
       fromProcessCompose,
       `environment: ["DB=$OTHER"]
@@ -85,7 +85,7 @@ processes:
     ]);
   });
 
-  it('names everything that is lost, with its line', () => {
+  it('lists every dropped setting with its line', () => {
     const { notCarriedOver } = converted(
       fromProcessCompose,
       `processes:

@@ -86,7 +86,7 @@ it('reads the Procfile that bin/dev names', () => {
   expect(stack).toMatchObject({ project: { procfile: 'Procfile.local' }, processes: [{ name: 'local' }] });
 });
 
-it('does not take a formation in bin/dev for a variable', () => {
+it('does not treat a formation in bin/dev as a variable', () => {
   const { notCarriedOver } = stackOf({ 'bin/dev': 'exec foreman start -m all=1,worker=0' });
   expect(notCarriedOver).toEqual([expect.stringContaining('-m is not applied')]);
 });

@@ -7,7 +7,7 @@ import { FaultRun } from '../../support/fault-run.ts';
 import { scenarioFolder } from '../../support/scenario-folder.ts';
 import { until } from '../../support/until.ts';
 
-it('dependsOn waits for a service and says why, a restart does not, and status shows its state', async () => {
+it("dependsOn waits for a service and logs why, a restart does not wait, and status shows the service's state", async () => {
   const db = await echoService();
   db.accepts = false;
   const address = `127.0.0.1:${db.port}`;

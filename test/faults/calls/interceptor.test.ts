@@ -145,7 +145,7 @@ it('keeps the order of pipelined responses', async () => {
   expect((await text(socket)).match(/(?<=HTTP\/1.1 )\d+|done/g)).toEqual(['200', '200', 'done', '503']);
 });
 
-it('does not take 100 Continue for the response', async () => {
+it('does not treat 100 Continue as the final response', async () => {
   const { url, arm, received } = await httpRelay();
   arm('--lose-response');
   const request = http.request(url, { method: 'POST', headers: { Expect: '100-continue' } });

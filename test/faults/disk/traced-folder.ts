@@ -42,7 +42,7 @@ export async function buildTracer(): Promise<readonly [string, () => void]> {
 
 export interface Program {
   readonly pid: number;
-  /** Resolves to the signal that has ended it, or to its exit code. */
+  /** Resolves to the signal that killed it, or to its exit code. */
   readonly ended: Promise<string | number | undefined>;
   /** Resolves to undefined at the end of the output. */
   nextLine(): Promise<string | undefined>;

@@ -59,7 +59,7 @@ threading.Thread(target=os.execv, args=['echo', ['echo', 'executed']]).start(); 
       await until(() => !filesOf(folder.tracer.pid ?? 0).some((file) => file.startsWith(folder.root)));
     });
 
-    it('shows a pause as a suspension, and a held sync as none', async () => {
+    it('reports a pause as a suspension, but not a held sync', async () => {
       await folder.tracer.setRule({ ...healthy, slowMs: 600_000 });
       const running = await folder.start(`synced('f', b'x'); print('synced'); time.sleep(600)`);
       await until(async () => (await responseOf(folder.tracer.status())).delayedSyncs > 0);
@@ -76,7 +76,7 @@ threading.Thread(target=os.execv, args=['echo', ['echo', 'executed']]).start(); 
       expect(await running.ended).toBe('SIGTERM');
     });
 
-    it('takes its programs with it when it crashes, and is replaced with the same rule', async () => {
+    it('kills its tracees when it crashes, and is replaced with the same rule', async () => {
       await folder.tracer.setRule({ ...healthy, error: 'EIO' });
       const running = await folder.start(`print('started'); time.sleep(600)`);
       await running.nextLine();
@@ -119,7 +119,7 @@ for slot in range(3):
       }
     });
 
-    it('takes back a write whose sync is held', async () => {
+    it('rolls back a write whose sync is held', async () => {
       await folder.tracer.holdSyncs();
       const running = await folder.start(`synced('f', b'x'); print('acknowledged')`);
       await until(async () => (await responseOf(folder.tracer.status())).delayedSyncs === 1);
@@ -143,7 +143,7 @@ for slot in range(3):
       ['utimensat', `os.utime('f', (5, 5))`, 'f'],
       ['futimens', 'os.utime(fd, (5, 5))', 'f'],
       ['a refused RENAME_NOREPLACE', `opened('g'); libc.renameat2(-100, b'f', -100, b'g', 1)`, 'f'],
-    ])('takes back a write that is followed by %s', async (_, code, file) => {
+    ])('rolls back a write that is followed by %s', async (_, code, file) => {
       await folder.run(`fd = synced('f', b'old'); os.pwrite(fd, b'newer', 0); ${code}`);
       expect(await folder.cutPower()).toMatchObject({ lost: [{ file, bytes: 5 }], kept: [] });
       expect(folder.read(file)).toBe('old');
@@ -211,14 +211,14 @@ mmap.mmap(-1, 1); mmap.mmap(synced('../outside', b'old'), 0)`);
       expect(await folder.cutPower()).toMatchObject({ writes: 1, kept: [] });
     });
 
-    it('takes nothing back from a hidden process', async () => {
+    it('rolls back nothing of a hidden process', async () => {
       await folder.run(`fd = opened('f'); os.write(fd, b'new'); libc.prctl(4, 0, 0, 0, 0); os.fsync(fd)`);
       expect(await folder.cutPower()).toMatchObject({ blindness: 'hidden', lost: [] });
       await folder.run(`os.write(opened('g'), b'new')`);
       expect(await folder.cutPower()).toMatchObject({ blindness: null, lost: [{ file: 'g' }] });
     });
 
-    it('takes nothing back after a call of a 32-bit ABI', async () => {
+    it('rolls back nothing after a 32-bit system call', async () => {
       await folder.run(`libc.syscall(0x40000027); os.write(opened('f'), b'new')`);
       expect(await folder.cutPower()).toMatchObject({ blindness: '32-bit', lost: [] });
     });

@@ -26,7 +26,7 @@ function problems(text: string): string[] {
 const hint = '(there are web, api, etcd, etcd1, etcd2)';
 
 describe('clusterctl.yaml', () => {
-  it('says how processes run', () => {
+  it('parses process settings', () => {
     const { config, problems } = parseConfig(
       'clusterctl.yaml',
       `
@@ -83,7 +83,7 @@ processes:
     ['{ initial: 1s }', 'restart: no', { when: 'no' }],
     ['no', 'restart: { initial: 1s }', { when: 'on-failure', initialMs: 1_000 }],
     ['no', 'restart: {}', { when: 'on-failure' }],
-  ])('a process restarts as its settings and the defaults say together: %s, %s', (defaults, own, expected) => {
+  ])('merges the restart settings of a process with the defaults: %s, %s', (defaults, own, expected) => {
     const text = `defaults: { restart: ${defaults} }\nprocesses: { web: { ${own} } }\n`;
     const { config, problems } = parseConfig('clusterctl.yaml', text, known);
     expect(problems).toEqual([]);
@@ -91,7 +91,7 @@ processes:
     expect(restartPolicy(all)).toMatchObject(expected);
   });
 
-  it('gives variables as they are written, wherever they come from', () => {
+  it('keeps variables verbatim, from any source', () => {
     const text = `
 defaults: { env: &all { VERSION: 1.10, MODE: 0755, ID: 12345678901234567890, ON: TRUE } }
 processes: { web: { env: { <<: *all, EXPONENT: 1e3, QUOTED: "1.0" } } }
@@ -103,7 +103,7 @@ processes: { web: { env: { <<: *all, EXPONENT: 1e3, QUOTED: "1.0" } } }
     expect(config.processes.get('web')?.env).toEqual({ ...all, EXPONENT: '1e3', QUOTED: '1.0' });
   });
 
-  it('says how etcds are asked, of one over what is said of all', () => {
+  it('lets the client settings of one etcd override the shared settings', () => {
     const text = `
 defaults: { etcd: { cacert: ca.crt, cert: a.crt, key: a.key } }
 processes:
@@ -119,7 +119,7 @@ processes:
     expect(resolveEndpoint(web, null)).toMatchObject({ ok: false });
   });
 
-  it('may be about instances that only another formation has', () => {
+  it('may configure instances that only another formation has', () => {
     expect(problems('processes:\n  web.2: { dependsOn: [api.3] }\n')).toEqual([]);
     expect(problems('processes:\n  web.x: {}\n  wbe.2: {}\n')).toHaveLength(2);
   });
@@ -185,18 +185,18 @@ processes:
       'processes:\n  é: {}\n  ünï: &é {grace: 1}',
       '3:19: ünï.grace: expected a duration such as 150ms, 2s or 1m, at most 24h',
     ],
-  ])('says what is wrong with %j, and where', (text, problem) => {
+  ])('reports the error in %j with its position', (text, problem) => {
     expect(problems(text)).toContain(`clusterctl.yaml:${problem}`);
   });
 
-  it('tells all problems at once', () => {
+  it('reports all problems at once', () => {
     expect(problems('processes:\n  web: {grace: 1}\n  api:\n    cwd: 7\n').map((line) => line.split(' ')[0])).toEqual([
       'clusterctl.yaml:2:16:',
       'clusterctl.yaml:4:10:',
     ]);
   });
 
-  it('has no processes that wait for each other', () => {
+  it('rejects dependency cycles', () => {
     const text = 'processes:\n  web: {dependsOn: [api]}\n  api:\n    dependsOn: [etcd2]\n  etcd: {dependsOn: [web]}\n';
     expect(problems(text)).toEqual([
       'clusterctl.yaml:2:20: web.dependsOn: dependency cycle: web waits for api waits for etcd2 waits for web (remove one of these dependencies)',
@@ -307,7 +307,7 @@ describe('a ready check', () => {
     expect(resolveReady({ type: 'port', port: '80' }, null)).toMatchObject({ ok: true, value: { port: 80 } });
   });
 
-  it('is refused if nothing can be asked there', () => {
+  it('is refused if its address is unusable', () => {
     const tooHigh = { ok: false, error: 'ready: the PORT is 70000, expected 1 to 65535' };
     expect(resolveReady({ type: 'port', port: '$PORT' }, 70_000)).toEqual(tooHigh);
     const noAddress = { ok: false, error: 'ready: http://127.0.0.1:70000/h is not a valid URL' };
@@ -320,7 +320,7 @@ describe('a ready check', () => {
 });
 
 describe('keys of the dashboard', () => {
-  it('are judged by who knows them, and what is wrong has its place', () => {
+  it('are validated by the caller, and errors have positions', () => {
     const text = 'theme: dark\nkeys:\n  kil: x\n  pause: [p, y]\n  stop: z\n';
     const { config, problems } = parseConfig('clusterctl.yaml', text, known, (keys) => {
       expect(keys).toEqual({ kil: 'x', pause: ['p', 'y'], stop: 'z' });

@@ -12,7 +12,7 @@ function read(answer: string, changes: Partial<RolePatterns & RoleQuery> = {}) {
   return output.ok ? [output.value.role, output.value.term, output.value.problem] : output.error;
 }
 
-describe('an answer', () => {
+describe('a role response', () => {
   it.each([
     ['x\r\nleader 7\r\n', {}, ['leader', 7, null]],
     ['no leader', {}, ['follower', null, null]],
@@ -28,7 +28,7 @@ describe('an answer', () => {
     ['<html>', { path: 'a' }, 'the response is not JSON: "<html>"'],
   ])('%j with %j', (answer, changes, expected) => expect(read(answer, changes)).toEqual(expected));
 
-  it('tells nothing if a pattern takes too long', () => {
+  it('is unusable if a pattern times out', () => {
     expect(read(`${'a'.repeat(50)}b`, { leader: '(a+)+' })).toMatch('takes too long');
   });
 });
@@ -38,7 +38,7 @@ it('finds the roles in a log, in order', () => {
   expect(found).toMatchObject([{ value: { role: 'leader', term: 2 } }, { value: { role: 'follower' } }]);
 });
 
-describe('a question', () => {
+describe('a role request', () => {
   async function ask(
     type: RoleQuery['type'],
     text: string,
@@ -71,7 +71,7 @@ describe('a question', () => {
     expect(await ask('http', `${url}/other`)).toBe(`failed: ${url}/other answers 307`);
   });
 
-  it('over HTTP takes a 503 for an answer only if that is JSON with a path', async () => {
+  it('over HTTP accepts a 503 only if it is JSON and a path is configured', async () => {
     const server = createServer(({ url = '' }, response) => response.writeHead(Number(url.slice(1))).end('{}'));
     await once(server.listen(0, '127.0.0.1'), 'listening');
     onTestFinished(() => void server.close());

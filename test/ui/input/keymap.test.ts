@@ -14,7 +14,7 @@ describe('the keymap', () => {
     expect(keysOf('quit')).toEqual(['q', 'ctrl-c']);
   });
 
-  it('by default has no key that means two things in one place, and none for nothing', () => {
+  it('has no conflicting or missing default keys', () => {
     for (const place of places) {
       const keys = place.flatMap((name) => allBindings[name].keys);
       expect([...keys].sort()).toEqual([...new Set(keys)].sort());
@@ -22,7 +22,7 @@ describe('the keymap', () => {
     for (const name of namesOf(allBindings)) expect(allBindings[name].keys.length).toBeGreaterThan(0);
   });
 
-  it('by default has no key that the user could not give', () => {
+  it('has only default keys that a user could configure', () => {
     const same = Object.fromEntries(namesOf(allBindings).map((name) => [name, allBindings[name].keys]));
     const { keysOf } = keymapWith(same);
     for (const name of namesOf(allBindings)) expect(keysOf(name)).toEqual(allBindings[name].keys);
@@ -35,7 +35,7 @@ describe('the keymap', () => {
     expect(keysOf('partition')).toEqual(['ctrl-x']);
   });
 
-  it('tells places apart: the log pane and the rest of the screen may have the same key', () => {
+  it('allows the same key in the log pane and in the rest of the screen', () => {
     const { bindingOf, logBindingOf } = keymapWith({ 'log-next': 'k', 'log-mark': 'x' });
     expect([logBindingOf('k'), bindingOf('k')]).toEqual(['log-next', 'kill']);
     expect([logBindingOf('n'), logBindingOf('x'), bindingOf('x')]).toEqual([null, 'log-mark', 'partition']);
@@ -48,13 +48,13 @@ describe('the keymap', () => {
     expect([given.logBindingOf('w'), given.bindingOf('w')]).toEqual([null, 'help']);
   });
 
-  it('takes keys of later files from earlier ones', () => {
+  it('lets later files override the keys of earlier files', () => {
     const { bindingOf, keysOf } = keymapWith({ kill: 'x', pause: 'f2' }, { stop: 'x' });
     expect([bindingOf('x'), bindingOf('f2')]).toEqual(['stop', 'pause']);
     expect(keysOf('kill')).toEqual([]);
   });
 
-  it('gives other keys to dialogs, texts and switches', () => {
+  it('rebinds the keys of dialogs, text input and switches', () => {
     const keymap = keymapWith({ 'dialog-down': ['j', 'down'], 'text-erase': 'ctrl-g', 'switch-toggle': 'x' });
     expect(['j', 'down', 'tab'].map(keymap.dialogBindingOf)).toEqual(['dialog-down', 'dialog-down', null]);
     expect(['ctrl-g', 'backspace'].map(keymap.textBindingOf)).toEqual(['text-erase', null]);

@@ -55,7 +55,7 @@ function commands(observation: Observation, ...keys: readonly string[]): string[
   );
 }
 
-describe('keys that do something to the run', () => {
+describe('action keys', () => {
   it('k asks before it kills a process that is not a member', () => {
     const toWeb = ['down', 'down', 'down'];
     expect(commands(calm, ...toWeb, 'k', 'k', 'k')).toEqual([]);
@@ -81,13 +81,13 @@ describe('keys that do something to the run', () => {
     expect(commands(calm, ...keys)).toEqual([command]);
   });
 
-  it('start what is down, and resume what is paused', () => {
+  it('start a stopped process, and resume a paused one', () => {
     expect(commands(leaderKilled, 's')).toEqual(['clusterctl run start etcd1']);
     const paused = { ...calm, processes: [facts(0, { state: 'paused' })] };
     expect(commands(paused, 'p')).toEqual(['clusterctl fault resume etcd1']);
   });
 
-  it('heal the only fault at once, and ask which of several', () => {
+  it('heal a single fault immediately, and offer a choice among several', () => {
     expect(commands(leaderCutOff, 'h')).toEqual(['clusterctl fault heal f2']);
     expect(commands(leaderCutOff, 'u')).toEqual(['clusterctl fault heal f2']);
     const [fault] = leaderCutOff.faults;
@@ -97,7 +97,7 @@ describe('keys that do something to the run', () => {
     expect(commands(two, 'u')).toEqual(['clusterctl fault heal f3']);
   });
 
-  it('say why where there is nothing to do', () => {
+  it('explain why an action does not apply', () => {
     expect(press(calm, 'h').state.notice?.text).toBe('No fault is active.');
     expect(press(leaderKilled, 'k').state.notice?.text).toBe('etcd1 is not running.');
     expect(press(calm, 'end', 'down', 'down', 'down', 'd').state.notice?.text).toBe(
@@ -106,7 +106,7 @@ describe('keys that do something to the run', () => {
     expect(press(nothingRuns, 'k').state.notice?.text).toBe('There is no process.');
   });
 
-  it('quote a link for a shell, whose direction sign means something to it', () => {
+  it('shell-quote a link, whose direction sign is a metacharacter', () => {
     const menu = press(calm, 'x').state.dialog;
     const cut = menu?.type === 'menu' ? menu.choices.find((one) => one.label === 'Cut etcd1 → etcd2') : undefined;
     expect(cut === undefined ? '' : commandText(cut.action)).toBe("clusterctl fault partition --link 'etcd1>etcd2'");
@@ -129,7 +129,7 @@ describe('the key bar', () => {
       .join('');
   };
 
-  it('offers what fits the selected process', () => {
+  it('offers the actions for the selected process', () => {
     expect(bar('members', 0, calm)).toMatch(/^ k kill {2}p pause {2}x partition/);
     expect(bar('members', 3, calm)).toMatch(/^ r restart {2}s stop\/start {2}o open {2}k kill {2}p pause/);
     expect(bar('members', 0, leaderKilled)).toMatch(/^ s stop\/start/);
@@ -139,7 +139,7 @@ describe('the key bar', () => {
     expect(bar('members', 0, leaderCutOff, keymap, true)).toMatch(/^ ← earlier {2}→ later {2}\+ closer {2}- wider {2}/);
   });
 
-  it('offers first to heal while there is a fault, whatever has the focus', () => {
+  it('lists heal first while a fault is active, regardless of focus', () => {
     for (const focus of ['members', 'timeline', 'links', 'logs'] as const) {
       expect(bar(focus, 0, leaderCutOff)).toMatch(/^ h heal /);
       expect(bar(focus, 0, calm)).not.toContain('heal');
@@ -158,7 +158,7 @@ describe('opening an address', () => {
     expect(press(calm, 'o').effects).toEqual([{ type: 'open', url: 'http://127.0.0.1:12379/health' }]);
   });
 
-  it('says why there is none', () => {
+  it('explains why there is no address', () => {
     const notice = (changes: Partial<typeof web>) =>
       press({ ...calm, processes: [{ ...web, ...changes }] }, 'o').state.notice?.text;
     expect(notice({ port: null })).toBe('web has no PORT, so its address is not known.');
@@ -170,7 +170,7 @@ describe('typing into a process', () => {
   const web = facts(3, { tty: true });
   const observation = { ...calm, processes: [web] };
 
-  it('sends it every key but the one that ends it', () => {
+  it('forwards every key except the one that leaves input mode', () => {
     const { state, effects } = press(observation, 'a', 'y', 'enter', 'q', 'ctrl-c', 'ctrl-]', 'down');
     const typed = ['y', '\r', 'q', '\x03'].map((text) => ({ type: 'type', into: 'web', text }));
     const show = { type: 'show-logs', of: 'web' };
@@ -178,14 +178,14 @@ describe('typing into a process', () => {
     expect(state).toMatchObject({ typing: null, logsOf: 'web' });
   });
 
-  it('offers a terminal to a process that has none, and needs one that runs', () => {
+  it('offers a terminal to a process without one, and requires a running process', () => {
     const without = { ...calm, processes: [{ ...web, tty: false }] };
     expect(press(without, 'a').state.dialog?.type).toBe('confirm');
     expect(commands(without, 'a', 'y')).toEqual(['clusterctl run restart --tty web']);
     expect(press({ ...calm, processes: [{ ...web, pid: null }] }, 'a').state.notice?.text).toBe('web is not running.');
   });
 
-  it('goes on after a click on its output, and ends with one elsewhere, which the status line says', () => {
+  it('continues after a click on its output, and ends with a notice after a click elsewhere', () => {
     const { state } = press(observation, 'a');
     const around = aroundOf(state, observation);
     const click = (row: number) => update(state, { ...leftClick, row, column: 10 }, around).state;
@@ -229,19 +229,19 @@ describe('the frozen view', () => {
 describe('the palette', () => {
   const find = (query: string) => [':', ...[...query].map((one) => (one === ' ' ? 'space' : one)), 'enter'];
 
-  it('finds an action by some letters of it', () => {
+  it('finds an action by fuzzy match', () => {
     expect(commands(calm, ...find('isol lead'))).toEqual(['clusterctl fault partition --isolate leader']);
     expect(commands(calm, ...find('fault pause etcd3'))).toEqual(['clusterctl fault pause etcd3']);
   });
 
-  it('does exactly what is typed in full', () => {
+  it('runs a fully typed command exactly', () => {
     expect(commands(calm, ...find('delay 300ms'))).toEqual(['clusterctl fault delay 300ms']);
     expect(commands(calm, ...find('fault loss 7% --member etcd2'))).toEqual([
       'clusterctl fault loss 7% --member etcd2',
     ]);
   });
 
-  it('asks before it does something to all processes', () => {
+  it('asks for confirmation of an action on all processes', () => {
     const asked = press(calm, ...find('run restart-all'));
     expect(asked.effects).toEqual([]);
     expect(asked.state.dialog?.type).toBe('confirm');
@@ -258,21 +258,21 @@ describe('the palette', () => {
     expect(press(calm, ...find('zzzz')).effects).toEqual([]);
   });
 
-  it('takes paste and edits', () => {
+  it('supports pasting and editing', () => {
     const { state } = press(calm, ':', 'a', 'b', 'backspace');
     expect(state.dialog).toMatchObject({ type: 'palette', query: 'a', index: 0 });
     const pasted = update(state, { type: 'paste', text: 'bc\nq' }, aroundOf(state, calm)).state;
     expect(pasted.dialog).toMatchObject({ type: 'palette', query: 'abc', index: 0 });
   });
 
-  it('does what is marked, even if the run has changed since it was opened', () => {
+  it('runs the selected action, even if the run has changed since the palette opened', () => {
     const { state } = press(leaderCutOff, ':', ...'heal');
     const enter = { type: 'key', key: 'enter', text: '' } as const;
     const [healed] = update(state, enter, aroundOf(state, { ...leaderCutOff, faults: [] })).effects;
     expect(healed).toEqual({ type: 'act', action: faultAction(faultOf('heal --all')) });
   });
 
-  it('is about the present while the screen stands still', () => {
+  it('uses the live state while the view is frozen', () => {
     let state = press(leaderCutOff, 'space').state;
     const around = { ...aroundOf(state, leaderCutOff), observation: calm };
     const keys = [':', ...'heal', 'enter'];
@@ -286,14 +286,14 @@ describe('the palette', () => {
 });
 
 describe('the screen', () => {
-  it('goes round the parts that are shown', () => {
+  it('cycles the focus through the visible panes', () => {
     expect(press(calm, 'tab').state.focus).toBe('timeline');
     expect(press(calm, 'tab', 'tab').state.focus).toBe('logs');
     expect(press(calm, 'tab', 'tab', 'tab').state.focus).toBe('members');
     expect(press(calm, 'shift-tab').state.focus).toBe('logs');
   });
 
-  it('zooms the part that has the focus, and back', () => {
+  it('toggles the zoom of the focused pane', () => {
     expect(press(calm, 'tab', 'enter').state).toMatchObject({ zoomed: true, focus: 'timeline' });
     expect(press(calm, 'enter', 'escape').state.zoomed).toBe(false);
   });
@@ -321,7 +321,7 @@ describe('the screen', () => {
     expect(settle(state, fewer, aroundOf(state, fewer).layout).selected).toBe('etcd1');
   });
 
-  it('asks once before q ends what runs', () => {
+  it('asks once before q stops running processes', () => {
     expect(press(calm, 'q').effects).toEqual([]);
     for (const yes of ['q', 'y', 'enter']) expect(press(calm, 'q', yes).effects).toEqual([{ type: 'quit' }]);
     for (const no of ['n', 'escape', 'k'])
@@ -335,7 +335,7 @@ describe('the screen', () => {
     expect(update(state, { type: 'key', key: 'q', text: 'q' }, around).effects).toEqual([{ type: 'quit' }]);
   });
 
-  it('quits on Ctrl-C at once, from inside of a dialog too, unless a text is typed there', () => {
+  it('quits immediately on Ctrl-C, even in a dialog, except during text input', () => {
     expect(press(calm, 'ctrl-c').effects).toEqual([{ type: 'quit' }]);
     expect(press(calm, '?', 'ctrl-c').effects).toEqual([{ type: 'quit' }]);
     expect(press(calm, ':', 'ctrl-c')).toMatchObject({ state: { dialog: null }, effects: [] });
@@ -343,7 +343,7 @@ describe('the screen', () => {
   });
 });
 
-describe('keys in dialogs, as the user gave them', () => {
+describe('custom keys in dialogs', () => {
   const keys = keymapWith({
     'dialog-down': 'j',
     'dialog-accept': ['space', 'f2'],
@@ -387,7 +387,7 @@ describe('keys in dialogs, as the user gave them', () => {
     expect(outcome('?').dialog).toBeNull();
   });
 
-  it('are those that help and hints name', () => {
+  it('appear in help and hints', () => {
     const lines = helpLines(keys, true, calm).map((line) => line.map((one) => one.text).join(''));
     expect(lines).toContain('j           Down');
     expect(lines).toContain('Space F2    Do what is chosen');
@@ -412,7 +412,7 @@ describe('the mouse', () => {
     expect(update(start, click(2, 10), aroundOf(start, calm)).state.selected).toBe('etcd1');
   });
 
-  it('focuses a part', () => {
+  it('focuses a pane', () => {
     expect(update(start, click(26, 10), aroundOf(start, calm)).state.focus).toBe('logs');
   });
 
@@ -449,7 +449,7 @@ describe('a run without a cluster', () => {
   const plain = { ...calm, processes, links: [], events: [] };
   const header = (observation: Observation) => headerLine('', observation, 'overview', 120);
 
-  it('counts only what ought to run', () => {
+  it('counts only the processes that should be running', () => {
     expect(header(plain)).toContainEqual({ text: '1/1 up, 1 done', style: 'good' });
     const crashed = facts(3, { ...stopped, exit: { code: 1, signal: null } });
     expect(header({ ...plain, processes: [...processes, crashed] })).toContainEqual({

@@ -1,4 +1,4 @@
-/** Checks histories without revisions: is there an order of the operations on each key that explains all their answers? */
+/** Checks histories without revisions: each key needs an order of operations that explains all responses. */
 
 import { counted } from '../../../base/english.ts';
 import { contradictionIn } from '../contradiction.ts';
@@ -9,7 +9,7 @@ import type { History } from './history.ts';
 import { KeyOperations, pairsMax } from './key-operations.ts';
 import { operationFlag, stepType } from './tables.ts';
 
-/** Searches one key after the other. Keys that take more than `stepsMax` steps are left undecided, unless another one fails. */
+/** Searches key by key. A key that takes more than `stepsMax` steps is left undecided, unless another key fails. */
 export function checkLinearizability(history: History, stepsMax?: number): Verdict {
   const unwritten = findUnwritten(history);
   if (unwritten !== null) return unwritten;
@@ -32,7 +32,7 @@ export function checkLinearizability(history: History, stepsMax?: number): Verdi
   return undecided(`too many possible orders for ${keyText(history, first)}${others}: add revisions to the history`);
 }
 
-/** Finds a serializable read of a value that nobody had asked to write yet. The search leaves such reads out, because they may be old. */
+/** Finds a serializable read of a value whose write had not begun. The search skips such reads: they may be stale. */
 function findUnwritten(history: History): Failed | null {
   const { operations, steps, values, setting } = history;
   if (setting.start === 'unknown') return null;

@@ -1,6 +1,6 @@
 /**
- * Reads a sequence of maps in EDN or JSON, with or without a list around them. It takes one line at a time and passes on each map at once,
- * so a long history is never in memory as a whole. Keywords and symbols become text, sets and lists become arrays, and tags are dropped.
+ * Parses a sequence of EDN or JSON maps, with or without an enclosing list. It streams line by line, so a long history
+ * is never fully in memory. Keywords and symbols become strings, sets and lists become arrays, and tags are dropped.
  */
 import { shown } from '../fields.ts';
 

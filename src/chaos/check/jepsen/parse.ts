@@ -1,4 +1,4 @@
-/** Reads a history of Jepsen or Maelstrom, in which each operation is two events: its invocation, and its completion by the same process. */
+/** Parses a Jepsen or Maelstrom history, where an operation is an invocation and a completion by the same process. */
 import type { Problem } from '../../../base/files/problem.ts';
 import { ok, type Result } from '../../../base/result.ts';
 import { messageOf } from '../../../base/thrown.ts';
@@ -20,7 +20,7 @@ interface Pair {
 const logLine =
   /^(?:\w.{0,200}?jepsen\.util:?(?: -)?\s+)?(\d+|:nemesis)\s+(:(?:invoke|ok|fail|info))\s+(:\S+)\s+([^\t]+)/;
 const functions: readonly unknown[] = [...new Set(Object.values(operationsOf).flat()), 'drain'];
-/** The order of events is that of the file. So each is at least this much later than the one before, whatever its time says. */
+/** The minimum gap between two events. File order takes precedence over timestamps. */
 const tickMs = 1e-6;
 
 /** Whether a file with this first line is in one of Jepsen's formats. */
@@ -47,7 +47,7 @@ export class JepsenParser {
     this.#target = new WorkloadParser(file);
   }
 
-  /** Parses the next line, without its end. Returns false if there is no point in reading on. */
+  /** Parses the next line, without its newline. Returns false if parsing should stop. */
   push(text: string): boolean {
     const [, who, type, f, value] = (this.#reader.unterminated === null && logLine.exec(text)) || [];
     this.#line++;

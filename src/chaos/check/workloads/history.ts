@@ -1,4 +1,4 @@
-/** The history of a workload: what clients asked of any store, and what it answered. docs/reference/chaos-history.md has the format. */
+/** The history of a workload: requests to any store, and its responses. Format: docs/reference/chaos-history.md. */
 import type { Verdict } from '../verdict.ts';
 
 export const workloads = ['register', 'set', 'counter', 'queue', 'lock'] as const;
@@ -33,7 +33,7 @@ export type Phase = (typeof phases)[number];
 
 export interface Operation extends Request {
   readonly line: number;
-  /** A client asks for one operation at a time. */
+  /** A client runs one operation at a time. */
   readonly client: string;
   /** The node that the client uses. Empty if the history does not say. */
   readonly node: string;
@@ -69,7 +69,7 @@ export interface WorkloadHistory {
   readonly hasClock: boolean;
   /** The value of a register before its first write. Undefined if the history does not say; it then counts as null. */
   readonly initial?: string | null | undefined;
-  /** Answers that could not be understood. With any of these, the history cannot pass. */
+  /** Unparsable responses. With any of these, the history cannot pass. */
   readonly mistakes: readonly string[];
 }
 
@@ -78,7 +78,7 @@ export interface KeyHistory extends Guarantees, Pick<WorkloadHistory, 'initial'>
   readonly key: string;
   /** In the order of their calls. */
   readonly operations: readonly Operation[];
-  /** The answers that show what the key was in the end, one for each node. */
+  /** The final reads of the key, one per node. */
   readonly finals: readonly Operation[];
 }
 

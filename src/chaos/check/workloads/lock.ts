@@ -6,7 +6,7 @@ import { failed, keyText, undecided } from './describe.ts';
 import { hasChanged, type KeyHistory, type Objections, type Operation } from './history.ts';
 import { Sweep, sortedBy } from './sweep.ts';
 
-/** A client holds a lock from the answer to its acquire until it first tries to release it. */
+/** A client holds a lock from the response to its acquire until it first tries to release it. */
 interface Holding {
   readonly acquire: Operation;
   readonly release: Operation | undefined;

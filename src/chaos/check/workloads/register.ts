@@ -76,7 +76,7 @@ function lostWrite({ key, operations, finals }: KeyHistory, writers: Writers): V
 function checkSequential(history: KeyHistory): Verdict | null {
   const { key, operations, initial = null } = history;
   const writers = byUniqueValue(operations.filter(mayHaveChanged));
-  // With repeated values the question is NP-complete. But what is linearizable is sequential too.
+  // With repeated values the problem is NP-complete. But linearizability implies sequential consistency.
   if (writers === null || writers.has(initial))
     return checkLinearizable(history) && undecided(`give each write to ${keyText(key)} a unique value`);
   const witness = sequentialContradiction(operations, writers, initial);
@@ -88,7 +88,7 @@ function checkSequential(history: KeyHistory): Verdict | null {
 
 function checkLinearizable({ key, operations, initial = null }: KeyHistory): Verdict | null {
   const all = forSearch(operations, initial);
-  // Any write without an answer could explain a refused cas, which makes the search much larger. Mostly none is needed.
+  // Any indeterminate write could explain a refused cas, which makes the search much larger. Usually none is needed.
   const likely = new Set(usefulOf(all.filter(({ isOther }) => !isOther)));
   const fewer = all.filter((operation) => operation.isOther || likely.has(operation));
   if (fewer.length < all.length && contradictionIn(fewer, 0) === 'none') return null;
@@ -115,7 +115,7 @@ function forSearch(operations: readonly Operation[], initial: string | null): re
   const expectations = operations.map(({ type, answer, expected }) =>
     type === 'write' ? anything : numberOf(type === 'read' ? answer : expected),
   );
-  // The values that nobody looks for are all alike, so the search tries only one of them.
+  // Unobserved values are interchangeable, so the search tries only one of them.
   const unseen = values.last + 1;
   const writtenNumber = (value: unknown) => (value === initial ? 0 : values.find(JSON.stringify(value)) || unseen);
   return operations.flatMap((operation, place) => {

@@ -1,7 +1,8 @@
 /**
- * Checks that one order of a register's values fits the order of each client's operations, whatever the clock says. Each value is written
- * once, so this needs no search. A cas puts its value right behind the one that it replaces, which joins values into chains. Each client
- * orders the chains that it meets, and these orders must not form a circle. A cas that was refused says nothing here.
+ * Checks that one order of a register's values fits the order of each client's operations, ignoring real time. Each
+ * value is written once, so this needs no search. A cas puts its value right after the one that it replaces, which
+ * joins values into chains. Each client orders the chains that it observes, and these orders must not form a cycle. A
+ * refused cas adds no constraint.
  */
 import { minimalPart } from '../minimal.ts';
 import { hasChanged, type Operation } from './history.ts';
@@ -17,13 +18,13 @@ interface Place {
   readonly at: number;
 }
 
-/** Returns the few operations that no order fits, or null. `writers` has the write of each value that may have happened. */
+/** Returns a few operations that no order fits, or null. `writers` maps each possibly written value to its write. */
 export function sequentialContradiction(
   operations: readonly Operation[],
   writers: ReadonlyMap<unknown, Operation>,
   initial: string | null,
 ): readonly (Operation | undefined)[] | null {
-  // A write without an answer has happened if somebody has found its value. The loop also visits what it adds.
+  // An indeterminate write took effect if its value was observed. The loop also visits the entries that it adds.
   const happened = new Set(operations.filter((operation) => hasChanged(operation) || foundBy(operation) !== undefined));
   for (const operation of happened) {
     const source = writers.get(operation.expected ?? foundBy(operation));
@@ -58,7 +59,7 @@ function hasOrder(operations: readonly Operation[], initial: string | null): boo
       from.chain.later.push(to.chain);
       to.chain.earlier++;
     } else if (operation.type === 'read' ? to.at < from.at : to.at <= from.at) return false;
-    // A write without an answer may take effect after the client's next operations.
+    // An indeterminate write may take effect after the client's next operations.
     if (operation.outcome === 'ok') reached.set(operation.client, to);
   }
   const chains = new Set([...places.values()].map(({ chain }) => chain));

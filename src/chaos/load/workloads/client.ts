@@ -26,7 +26,7 @@ export class Client {
   readonly #context: ClientContext;
   /** Each connection has a name of its own, because a store owes it nothing of what the one before has seen. */
   #session: { readonly name: string; readonly connection: Connection } | null = null;
-  /** How long the first answer took, which includes the start of a program. */
+  /** The latency of the first response, including program startup. */
   #startMs: number | null = null;
   /** How many keys of `path` the first read has lacked, which finds the store empty. */
   #keysMissingWhenEmpty: number | null = null;
@@ -56,7 +56,7 @@ export class Client {
       request,
       replied.ok ? replied.value : { type: 'timeout', reason: replied.error },
     );
-    // A node may refuse to serve, as a follower does. But it has to be reachable for the first pass and the final reads.
+    // A node may refuse requests, as a follower does, but must be reachable for the first pass and the final reads.
     const isFailed = reply === 'refused' || (reply === 'unsent' && phase !== 'first' && phase !== 'final');
     const outcome = reply === 'ok' ? reply : isFailed ? 'failed' : 'unknown';
     const attempt: Attempt = {

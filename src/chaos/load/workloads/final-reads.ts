@@ -5,7 +5,7 @@ import type { Client, ClientContext } from './client.ts';
 import type { Ledger } from './ledger.ts';
 import type { Attempt } from './plan.ts';
 
-/** Answers count once they are the same after this time. Nodes may agree by chance while they still catch up or roll back. */
+/** How long responses must stay the same. Nodes may agree by chance while they catch up or roll back. */
 const stableMs = 1_000;
 
 /** Reads until the nodes agree and show all acknowledged writes, or until the time is up. One client for each node. */
@@ -38,7 +38,7 @@ function agreedIn(reads: readonly Attempt[]): string | null {
   return new Set(answers).size === 1 ? (answers[0] ?? null) : null;
 }
 
-/** Empties the queues. It waits for values that are still missing, because a queue may deliver them again after a while. */
+/** Drains the queues. Waits for missing values, because a queue may redeliver them later. */
 export async function drain(
   clients: readonly Client[],
   ledger: Ledger,
@@ -46,7 +46,7 @@ export async function drain(
 ): Promise<void> {
   const { usedKeys, queued, dequeued } = ledger;
   let endMs = runningMs() + plan.settleWithinMs;
-  /** Resolves to whether the node has nothing more to give. The time limit counts from the last value that was missing. */
+  /** Resolves to whether the node is drained. The timeout restarts whenever a missing value arrives. */
   const empty = async (client: Client, key: string) => {
     for (;;) {
       const missing = queued.size;

@@ -24,7 +24,7 @@ export class FirstPass {
   #turn = 0;
   /** Whether any node has served a request. */
   #isServed = false;
-  /** The values that may be in the store, because their writes got no answer. */
+  /** The values that may be in the store, because their writes got no response. */
   readonly #uncertainValues: unknown[] = [];
 
   constructor(clients: readonly Client[], requests: Requests, context: ClientContext) {
@@ -126,7 +126,7 @@ export class FirstPass {
     return this.#untilServed(() => ({ ...this.#requests.fresh(type, key), ...fields }));
   }
 
-  /** Resolves to the first answer that is wanted, or to the last one when the time is up. Rejects if there is none. */
+  /** Resolves to the first wanted response, or to the last response on timeout. Rejects if there is none. */
   async #untilServed(next: () => Request | Promise<Request>, isWanted = (_: Answer) => true, clients = this.#clients) {
     const done = await this.#repeat(clients, next, ({ outcome, answer }) => outcome === 'ok' && isWanted(answer));
     if (done.outcome !== 'ok') throw firstPassError(done, this.#hintOn(done));

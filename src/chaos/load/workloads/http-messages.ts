@@ -20,9 +20,7 @@ export interface HttpResponse {
   readonly body: string;
 }
 
-/**
- * The statuses that answer an operation with no: there is no value, it is another one, or the lock is somebody else's.
- */
+/** The statuses of a negative result: the value is missing or different, or another client holds the lock. */
 const denials: Readonly<Partial<Record<OperationType, readonly number[]>>> = {
   read: [204, 404],
   dequeue: [204, 404],

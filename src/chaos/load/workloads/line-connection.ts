@@ -9,7 +9,7 @@ import { answerBytesMax, type Connection, type Reply } from './plan.ts';
 export interface ClientProgram {
   readonly input: Writable;
   readonly output: Readable;
-  /** Resolves to how it has ended, in words, after its last output. */
+  /** Resolves to a description of the exit, after the last output. */
   readonly ended: Promise<string>;
   kill(): Promise<void>;
 }
@@ -19,10 +19,10 @@ const sdkBanner = 'Assertion output will be sent to:';
 
 export class LineConnection implements Connection {
   readonly #program: ClientProgram;
-  /** The output that is no whole line yet. */
+  /** Buffered output of an incomplete line. */
   #text = '';
   #answer: ((reply: Reply) => void) | null = null;
-  /** The reply to everything, once the program has ended or is out of step. */
+  /** The reply to every request once the program has exited or is out of sync. */
   #broken: Reply | null = null;
 
   constructor(program: ClientProgram) {

@@ -1,4 +1,4 @@
-/** What a scenario asks of a workload, and what a workload needs of its clients. Pure. */
+/** The settings of a workload, and its requirements on clients. Pure. */
 import type { ExpandOptions } from '../../../base/expand.ts';
 import type { Guarantees, Operation, OperationType, Request, Workload } from '../../check/workloads/history.ts';
 
@@ -15,7 +15,7 @@ export interface WorkloadPlan {
   readonly clients: number | null;
   /** With null, a register keeps moving on to new keys, and a lock has two if the store tells them apart. */
   readonly keys: number | null;
-  /** For all clients together. A client that waits for an answer falls behind. */
+  /** For all clients together. A client that waits for a response falls behind. */
   readonly perSecond: number;
   readonly timeoutMs: number;
   /** How long the first pass, the recovery and the final reads each wait for the store. */
@@ -35,7 +35,7 @@ export interface HttpTemplate {
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
-  /** Where the result is in a JSON answer, as keys with dots between them. Null if it is the whole body. */
+  /** The dotted path of the result in a JSON response. Null for the whole body. */
   readonly path: string | null;
   /** The statuses with which the store says that it has certainly done nothing. */
   readonly failed: readonly number[];
@@ -85,5 +85,5 @@ export interface StoreNode {
   connect(side: 'outside' | 'inside'): Connection;
 }
 
-/** A longer answer is not read, so that an endless one does not take all memory. */
+/** The maximum response size, so that an endless response cannot exhaust memory. */
 export const answerBytesMax = 8 * 1024 * 1024;

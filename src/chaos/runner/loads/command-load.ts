@@ -11,7 +11,7 @@ import type { Load, LoadOptions } from './load.ts';
 const historyVariable = 'CLUSTERCTL_HISTORY';
 /** How long the program may take for its last reads, after SIGTERM. */
 const lastReadsMs = 30_000;
-/** A shell reports this for a command that SIGTERM has ended. */
+/** A shell's exit code for a command killed by SIGTERM. */
 const terminatedCode = 143;
 
 /** The program may exit when it has done enough. Otherwise `finish` sends it SIGTERM. */

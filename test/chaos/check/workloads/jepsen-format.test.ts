@@ -46,7 +46,7 @@ it.for(['one\n\n0 :invoke :read nil\n} two', '\u001b[31m\t\\n\\u00e9'])('reads t
   expect(history.operations).toMatchObject([{ outcome: 'ok', value: text.replace('\\n\\u00e9', '\né') }]);
 });
 
-it.for(['linearizable', 'sequential'] as const)('takes the initial value of a %s register', (consistency) => {
+it.for(['linearizable', 'sequential'] as const)('accepts the initial value of a %s register', (consistency) => {
   const check = (values: readonly string[], initial?: string) => {
     const reads = values.map((value) => `0 :invoke :read nil\n0 :ok :read ${value}`);
     const history = parsed(reads.join('\n0 :invoke :cas [0 3]\n0 :ok :cas [0 3]\n'));
@@ -58,7 +58,7 @@ it.for(['linearizable', 'sequential'] as const)('takes the initial value of a %s
   expect(check(['nil', '3'], '0')).toMatch(/^failed/);
 });
 
-it('takes a drain for the end of a queue', () => {
+it('treats a drain as the final read of a queue', () => {
   const log = [
     'invoke :enqueue 1',
     'ok :enqueue 1',

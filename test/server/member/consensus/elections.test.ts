@@ -82,7 +82,7 @@ describe('the lowest id of a cluster that is being founded', () => {
     expect(asked()).toBe(true);
   });
 
-  it('waits a moment for the last one, so that it can be asked for its version', () => {
+  it('waits briefly for the last peer, so that its version can be requested', () => {
     const { active, passMs, asked } = founding();
     active.add(3n);
     for (let ms = 0; ms < 150; ms += 5) passMs(5);
@@ -129,8 +129,8 @@ describe('when a peer is connected', () => {
   });
 });
 
-describe('when the process of a peer is gone', () => {
-  it('a follower of it campaigns at once', () => {
+describe("when a peer's process has exited", () => {
+  it('its follower campaigns immediately', () => {
     const { raft, elections, passMs, follow } = bench({ preVote: true });
     follow();
     elections.peerProcessGone(1n);
@@ -138,7 +138,7 @@ describe('when the process of a peer is gone', () => {
     expect(raft.sentOf(messageType.preVote).map((message) => message.to)).toEqual([1n, 3n]);
   });
 
-  it('a follower whose campaign nobody answers tries again, some times, then waits as ever', () => {
+  it('a follower retries a campaign without responses a few times, then waits for the election timeout', () => {
     const { raft, elections, passMs, follow } = bench({ preVote: true });
     follow();
     elections.peerProcessGone(1n);
@@ -152,7 +152,7 @@ describe('when the process of a peer is gone', () => {
     expect(raft.driver.raftTerm).toBe(2);
   });
 
-  it('a follower that heard of a new leader after its campaign leaves it at that', () => {
+  it('a follower stops retrying when it learns of a new leader', () => {
     const { raft, elections, passMs, follow } = bench({ preVote: true });
     follow();
     elections.peerProcessGone(1n);
@@ -166,7 +166,7 @@ describe('when the process of a peer is gone', () => {
     expect(raft.driver.leaderId).toBe(3n);
   });
 
-  it('a follower that has given another its vote lets it win, even if a peer connects', () => {
+  it('a follower that has voted for another candidate does not campaign, even if a peer connects', () => {
     const { raft, elections, passMs, follow, active } = bench({ preVote: true });
     follow();
     elections.leaderChanged(1n);
@@ -185,7 +185,7 @@ describe('when the process of a peer is gone', () => {
     expect(raft.sentOf(messageType.preVote)).toEqual([]);
   });
 
-  it('a follower whose own election is under way does not overthrow itself', () => {
+  it('a follower does not interrupt its own election', () => {
     const { raft, elections, passMs, follow } = bench({ preVote: true });
     follow();
     elections.peerProcessGone(1n);
@@ -200,7 +200,7 @@ describe('when the process of a peer is gone', () => {
     expect(raft.sentOf(messageType.preVote)).toHaveLength(2);
   });
 
-  it('nothing happens if it did not lead', () => {
+  it('nothing happens if the peer was not the leader', () => {
     const { raft, elections, passMs, follow } = bench({ preVote: true });
     follow();
     elections.peerProcessGone(3n);

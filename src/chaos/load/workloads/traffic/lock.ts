@@ -70,7 +70,10 @@ export class LockTraffic implements Traffic {
       : null;
   }
 
-  /** Asks for a held lock, and uses a second key if that is a separate lock. A client program may ignore the key. */
+  /**
+   * Tries to acquire a held lock, and uses a second key if that is a separate lock. A client program may ignore the
+   * key.
+   */
   async prepare([holder, contender]: readonly Client[]): Promise<void> {
     invariant(holder !== undefined && contender !== undefined, 'each node of a lock has two clients');
     await this.#isGrantedWhileHeld(firstKey, holder, contender);
@@ -136,7 +139,7 @@ export class LockTraffic implements Traffic {
     if (this.stake > 1) return false;
     if (isInjecting()) return true;
     if (plan.guarantees.allow.includes('expired')) return false;
-    // A single key has to change hands during a fault too, as soon as every node has shown that it still knows the holder.
+    // A single key must change holders during a fault too, once every node has confirmed the current holder.
     if (exposure.hasActiveFault && this.#keys > 1) return true;
     const delaysMs = nodes.map((node) => (this.#contendedMs.get(node) ?? 0) - exposure.changedMs);
     return Math.min(...delaysMs) < effectMs && (exposure.hasActiveFault || Math.max(...delaysMs) < anyNodeMs);
