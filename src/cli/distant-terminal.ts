@@ -14,7 +14,7 @@ const leaveKey = '\x1d';
 /** Resolves to the exit code when somebody has pressed Ctrl-], which does not end the process, or when it has ended. */
 export async function connectTerminal({ address }: ControlTarget, name: string): Promise<number> {
   const { stdin, stdout } = process;
-  complain(`you type into ${name}; Ctrl-] comes back`);
+  complain(`attached to ${name}; press Ctrl-] to detach`);
   const size = () => ({ columns: stdout.columns || 80, rows: stdout.rows || 24 });
   const modes = new PrivateModes();
   const terminal = openTerminal(address, { name, ...size() }, (bytes) => {

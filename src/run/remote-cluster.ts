@@ -128,7 +128,7 @@ async function deleteKeys(
   endpoints: readonly string[],
   tls: TlsSettings | null,
 ): Promise<Result<unknown, string>> {
-  if (endpoints.length === 0) return err('no member answers');
+  if (endpoints.length === 0) return err('no member responds: check --endpoints, and that the cluster is running');
   const client = new EtcdClient({ endpoints, tls, user: environmentUser() });
   const range = { key: Buffer.from(prefix), rangeEnd: prefixEnd(Buffer.from(prefix)) };
   const found = await client.call('/etcdserverpb.KV/Range', { ...range, countOnly: true }, { timeoutMs });

@@ -104,7 +104,7 @@ const commands: { readonly [C in keyof Commands]: Required<Fields<Commands[C]>> 
 /** Parses one line. A field that is null counts as missing, because many languages write unset fields so. */
 export function parseSessionRequest(line: string): Result<SessionRequest, string> {
   const value = parseObject(line);
-  if (value === null) return err('a request is a JSON object on one line, such as {"command":"start"}');
+  if (value === null) return err('a request must be a JSON object on one line, such as {"command":"start"}');
   const { command, ...given } = value;
   const [name, checks] = Object.entries(commands).find(([one]) => one === command) ?? [];
   if (name === undefined || checks === undefined)

@@ -51,7 +51,7 @@ describe('a history', () => {
   ])('%s: %s', (line, problem) => expect(problemsOf([line])).toEqual([problem]));
 
   it.each([
-    ['{"type":"put"}', 'h:1: a history begins with the line {"version":1}'],
+    ['{"type":"put"}', 'h:1: a history must begin with the line {"version":1}'],
     ['{"version":2}', 'h:1: version: 2 is not supported (this clusterctl reads version 1)'],
     ['{"version":1,"start":"full"}', 'h:1: start: expected empty or unknown, not "full"'],
   ])('must not begin with %s', (first, problem) => {

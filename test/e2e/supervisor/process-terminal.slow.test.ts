@@ -117,7 +117,7 @@ it('can be used from another terminal while the run is in the background', async
     const attached = { file: bin, args: ['attach', 'ask'], cwd, env, columns: 80, rows: 24 };
     const terminal = new DashboardTerminal(attached);
     // The question is older than the connection.
-    await terminal.wrote(/you type into ask; Ctrl-\] comes back[\s\S]*Name\? /);
+    await terminal.wrote(/attached to ask; press Ctrl-\] to detach[\s\S]*Name\? /);
     terminal.type('Zoë\r');
     await terminal.wrote(/Name\? Zoë\r\nhello Zoë\r\n24 80\r\n/);
     terminal.resize(100, 30);

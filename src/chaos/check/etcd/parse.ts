@@ -125,7 +125,7 @@ export class HistoryParser {
       return;
     }
     if (!fields.has('version')) {
-      this.#complain(`a history begins with the line {"version":${version}}`);
+      this.#complain(`a history must begin with the line {"version":${version}}`);
       return;
     }
     const mistakes = this.#problems.length;

@@ -59,7 +59,8 @@ export class EdnReader {
       }
       const closer = token.length > 2 ? undefined : closers.get(token);
       if (closer !== undefined) {
-        if (this.#outer.push(this.#open) > depthMax) throw new Error(`more than ${depthMax} brackets are open`);
+        if (this.#outer.push(this.#open) > depthMax)
+          throw new Error(`more than ${depthMax} brackets are open: look for a missing closing bracket`);
         this.#open = { closer, line, items: [], discards: 0 };
       } else if (token === '}' || token === ']' || token === ')') this.#close(token);
       else if (token === '#_') this.#open.discards++;
