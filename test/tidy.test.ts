@@ -502,26 +502,28 @@ function folderOf(file: string): string {
 }
 
 /** Returns the cycles that a depth-first search meets, each as the files on it. */
-function cyclesAmong(all: readonly string[], neededBy: (one: string) => readonly string[]): string[] {
+function cyclesAmong(all: readonly string[], neededBy: (node: string) => readonly string[]): string[] {
   const cycles: string[] = [];
   const done = new Set<string>();
   const path: string[] = [];
-  const visit = (one: string) => {
-    if (path.includes(one)) cycles.push([...path.slice(path.indexOf(one)), one].join(' → '));
-    if (done.has(one) || path.includes(one)) return;
-    path.push(one);
-    for (const needed of neededBy(one)) visit(needed);
+  const visit = (node: string) => {
+    if (path.includes(node)) cycles.push([...path.slice(path.indexOf(node)), node].join(' → '));
+    if (done.has(node) || path.includes(node)) return;
+    path.push(node);
+    for (const needed of neededBy(node)) visit(needed);
     path.pop();
-    done.add(one);
+    done.add(node);
   };
-  for (const one of all) visit(one);
+  for (const node of all) visit(node);
   return cycles;
 }
 
 /** Turns `a/{b,c}.ts` into `a/b.ts` and `a/c.ts`. */
 function expandBraces(path: string): string[] {
   const [braces, choices = ''] = /\{(.*?)\}/.exec(path) ?? [];
-  return braces === undefined ? [path] : choices.split(',').flatMap((one) => expandBraces(path.replace(braces, one)));
+  return braces === undefined
+    ? [path]
+    : choices.split(',').flatMap((choice) => expandBraces(path.replace(braces, choice)));
 }
 
 function within(target: string, allowed: string): boolean {
@@ -564,7 +566,7 @@ describe('the source tree', () => {
     const isCore = (file: string) =>
       pureFolders.some((folder) => within(file, folder)) && !impureParts.some((part) => within(file, part));
     const saysPure = (file: string) => /\bPure[.:]/.test(readFileSync(join(root, file), 'utf8').split('*/', 1).join());
-    for (const file of sources.filter((one) => isCore(one) || saysPure(one))) {
+    for (const file of sources.filter((source) => isCore(source) || saysPure(source))) {
       for (const specifier of importsOf(file)) {
         if (isCore(file) ? !specifier.startsWith('.') : impureModule.test(specifier))
           violations.push(`${file} imports ${specifier}`);

@@ -56,7 +56,7 @@ export async function restartProcesses(
   return changeRun({ command, names, ...watch, ...(tty && { tty }) }, flags, failures);
 }
 
-/** Scales by words such as `web=3`. */
+/** Scales by arguments such as `web=3`. */
 export async function scaleEntries(
   form: string,
   words: readonly string[],

@@ -1,4 +1,4 @@
-/** What a command of `clusterctl` consists of. Parsing, warnings, help and completion all follow from it. */
+/** The declaration of a `clusterctl` command. Parsing, warnings, help and completion are derived from it. */
 import type { Kind, Wanted } from './completion/wanted.ts';
 import type { Flags, Values } from './flags.ts';
 import type { ExplainedSetting } from './read-settings.ts';
@@ -6,7 +6,7 @@ import type { ExplainedSetting } from './read-settings.ts';
 export interface Command<F extends Flags = Flags> {
   /** At most 57 characters, so that it fits the overview. */
   readonly summary: string;
-  /** The words after the command, as the help shows them. */
+  /** The arguments, as the help shows them. */
   readonly usage?: string;
   /** A command line that works as it stands. */
   readonly example?: string;
@@ -18,7 +18,7 @@ export interface Command<F extends Flags = Flags> {
   helpFor?(word: string): string | null;
   /** The flags that the command reads. Those of other commands get a warning. */
   readonly flags: F;
-  /** What completes the words after the command, in order. The last kind applies to all further words. */
+  /** The completion for each positional argument. The last applies to all further arguments. */
   readonly operands?: readonly Kind[];
   /** True if it runs processes in this terminal. It then outlives a closed output, because it has to end them first. */
   readonly supervises?: boolean;
@@ -47,14 +47,14 @@ export interface Ignored<Name> {
 }
 
 export interface Invocation<F extends Flags> {
-  /** The words after the command that are not flags. */
+  /** The positional arguments. */
   readonly words: readonly string[];
   readonly flags: Values<F>;
   /** How each given flag was spelled, such as `-f`, keyed by its long name. */
   readonly typed: ReadonlyMap<string, string>;
   /** The folder in which the command was given. `--basedir` has changed the working folder since. */
   readonly from: string;
-  /** What `.goreman` and `.foreman` say. It is in `flags` already. */
+  /** The settings from `.goreman` and `.foreman`, already merged into `flags`. */
   readonly settings: readonly ExplainedSetting[];
   readonly commands: CommandTable;
 }

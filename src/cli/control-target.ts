@@ -41,8 +41,8 @@ export interface ControlTarget {
 
 /**
  * Returns the supervisor that flags name, or else the one of this folder's Procfile or generated cluster, or else the
- * only one that was started from this folder. It never returns another one: what a command changes must be what its
- * user means. The error lists what runs instead, with the words that choose it.
+ * only one that was started from this folder. It never returns another one: a command must not change an unintended
+ * run. The error lists the other runs, with the flags that select them.
  */
 export async function findSupervisor(flags: TargetValues): Promise<Result<ControlTarget, string>> {
   const found = await search(flags);
@@ -50,8 +50,8 @@ export async function findSupervisor(flags: TargetValues): Promise<Result<Contro
 }
 
 /**
- * Does the same for commands that change nothing. In a folder without a Procfile they may show the only supervisor that
- * runs, and say on standard error whose it is.
+ * The same for read-only commands. In a folder without a Procfile, they may use the only running supervisor, and
+ * identify it on standard error.
  */
 export async function findSupervisorToShow(flags: TargetValues): Promise<Result<ControlTarget, string>> {
   const found = await search(flags);
@@ -111,7 +111,7 @@ export async function severalRunsProblem(flags: RunName): Promise<string | null>
   return origins.length < 2 ? null : `several runs were started from this folder; to select one, add:${list.join('')}`;
 }
 
-/** Returns the words that choose a run on the command line. `source` is what its status reports. */
+/** Returns the flags that select a run on the command line. `source` is what its status reports. */
 function wordsFor(source: string): string {
   if (source.startsWith('-p ')) return source;
   return `${isFolder(source) ? '--state-dir' : '-f'} ${shellWord(source)}`;

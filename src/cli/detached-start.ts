@@ -1,7 +1,6 @@
 /**
- * `clusterctl start --detach` runs everything in another process of this program, which has a session of its own. This
- * process returns when the other one reports that all is ready. What the other one prints goes to a file beside its
- * control socket, and from there to our standard error.
+ * `clusterctl start --detach` spawns the supervisor in its own session, and returns when it reports that all processes
+ * are ready. The supervisor's output goes to a file beside its control socket, and is copied to standard error.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
@@ -39,7 +38,7 @@ interface Ready {
   readonly certificates: Readonly<Record<string, string>>;
 }
 
-/** The message of the other process while it waits: what each process that is not ready waits for. */
+/** The supervisor's progress message: what each unready process is waiting for. */
 interface Progress {
   readonly waits: readonly string[];
 }

@@ -21,7 +21,7 @@ export interface Flag<T> extends GoFlag<T> {
   /** At most 60 characters. */
   readonly summary: string;
   readonly value: Kind;
-  /** What the help calls the value, such as TIME. */
+  /** The value's placeholder in the help, such as TIME. */
   readonly valueName?: string;
   /** Its heading in the help. Common flags have none, and come first. */
   readonly group?: (typeof flagGroups)[number];
@@ -102,7 +102,7 @@ export function switchFlag(summary: string, initial = false): Flag<boolean> {
   return { summary, value: anything, default: initial, standsAlone: true, parse };
 }
 
-/** A flag that takes one of these words. The first is the default. */
+/** A flag that takes one of these values. The first is the default. */
 export function choiceFlag<const T extends readonly [string, ...string[]]>(
   summary: string,
   ...allowed: T

@@ -101,7 +101,7 @@ function rowLines(rows: HelpSection['rows']): readonly string[] {
   });
 }
 
-/** Breaks a text at spaces. */
+/** Wraps text at spaces. */
 function wrap(text: string, columns: number): readonly string[] {
   return text.match(new RegExp(`\\S.{0,${columns - 1}}(?= |$)|\\S+`, 'g')) ?? [];
 }

@@ -8,7 +8,7 @@ import { commands } from './command-table.ts';
 import { complain, detachedVariable, failed, misused } from './complain.ts';
 import { valuesOf } from './flags.ts';
 import { endWithOutput } from './output.ts';
-import { settle, withDeclaredProcfile, withOvermind, withSettingsFiles } from './read-settings.ts';
+import { resolveSettings, withDeclaredProcfile, withOvermind, withSettingsFiles } from './read-settings.ts';
 import { commonFlags, fileFlags } from './shared-flags.ts';
 
 async function main(argv: readonly string[]): Promise<number> {
@@ -49,7 +49,7 @@ async function execute(command: Command, line: CommandLine): Promise<number> {
   const hasProject = 'basedir' in command.flags;
   const read = hasProject ? await withSettingsFiles(line.given) : null;
   if (read?.ok === false) return read.error;
-  const ofFiles = read?.value ?? settle(line.given, []);
+  const ofFiles = read?.value ?? resolveSettings(line.given, []);
   const from = process.cwd();
   const { basedir, 'env-rules': rules } = valuesOf(fileFlags, ofFiles.given);
   if (hasProject && basedir !== null && basedir !== '') process.chdir(basedir);

@@ -51,7 +51,7 @@ export async function withSettingsFiles(given: Given): Promise<Result<Settled, n
     if (problems.some((problem) => problem.severity === 'error')) return err(exitCode.usage);
     found.push(...settings);
   }
-  return ok(settle(given, found));
+  return ok(resolveSettings(given, found));
 }
 
 /** Adds the OVERMIND_ variables, which override the settings files. Call this in `--basedir`. */
@@ -66,7 +66,7 @@ export async function withOvermind(typed: Given, settled: Settled): Promise<Resu
   // The parent of a detached run would say the same.
   if (process.env[detachedVariable] === undefined) reportProblems(problems, complain);
   if (problems.some((problem) => problem.severity === 'error')) return err(exitCode.usage);
-  return ok(settle(typed, [...settings, ...settled.settings]));
+  return ok(resolveSettings(typed, [...settings, ...settled.settings]));
 }
 
 /** Adds the Procfile of `clusterctl.yaml`, unless a flag or a settings file names one. Call this in `--basedir`. */
@@ -77,7 +77,7 @@ export async function withDeclaredProcfile({ given, fileDefaults }: Settled): Pr
 }
 
 /** Decides which settings are used. Pure. */
-export function settle(typed: Given, found: readonly FileSetting[]): Settled {
+export function resolveSettings(typed: Given, found: readonly FileSetting[]): Settled {
   const given = new Map(typed);
   const fileDefaults: FileDefaults = {};
   const settings = found.map((setting) => ({ ...setting, beatenBy: winner(setting, typed, found) }));

@@ -93,7 +93,7 @@ export const processFlags = {
   }),
 };
 
-/** What wins over the `cluster` of a chaos scenario. */
+/** The flags that override the `cluster` of a chaos scenario. */
 export const scenarioFlags = {
   etcd: processFlags.etcd,
   'etcd-version': processFlags['etcd-version'],

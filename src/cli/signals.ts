@@ -57,12 +57,12 @@ export function abortOnSignal(controller: AbortController): () => number {
 export function passSignalsOn(pid: number): void {
   const pass = (signal: Signal, receivers: () => Iterable<number>) =>
     process.on(signal, () => {
-      for (const one of receivers()) trySignal(one, signal);
+      for (const receiver of receivers()) trySignal(receiver, signal);
     });
-  // The terminal sends Ctrl-C to the command as well, and the command decides when to end.
+  // The terminal sends Ctrl-C to the command as well, and the command decides when to exit.
   process.on('SIGINT', () => {});
   for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) pass(signal, () => receiversOf(pid, signal));
-  // The shell has to end too, or it would go on with the rest of its line.
+  // The shell must exit too, or it would run the rest of its command line.
   for (const signal of ['SIGTERM', 'SIGHUP'] as const)
     pass(signal, () => new Set([pid, ...programsBehind(pid, signal)]));
 }

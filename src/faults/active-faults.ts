@@ -21,7 +21,7 @@ export interface ActiveFault extends Injected {
   /** How often its process had been started before the fault. */
   readonly starts: number;
   /** Aborted when the fault has ended or is being healed. */
-  readonly over: AbortController;
+  readonly lifetime: AbortController;
   /** Null if the fault needs an explicit heal. */
   readonly timer: HealTimer | null;
   /** Null if the fault stays for as long as it is active. */
@@ -41,8 +41,8 @@ export interface ActiveFaultsOptions {
   /** The changes of faults. */
   readonly turns: Turns;
   /** Aborted when the run is ending. */
-  readonly over: AbortSignal;
-  /** Heals a fault whose time is over. */
+  readonly signal: AbortSignal;
+  /** Heals an expired fault. */
   heal(id: string): Promise<Outcome>;
   /** Called whenever a fault comes or goes for a while. */
   flap(): Promise<void>;
@@ -64,8 +64,8 @@ export class ActiveFaults {
 
   /** What they are to do now, without those that are absent for a while or being healed. */
   get plans(): readonly FaultPlan[] {
-    return this.all.flatMap(({ plan, kind, flapping, over }) => {
-      const isLifted = over.signal.aborted && kind.lastsUntilUndone !== true;
+    return this.all.flatMap(({ plan, kind, flapping, lifetime }) => {
+      const isLifted = lifetime.signal.aborted && kind.lastsUntilUndone !== true;
       return isLifted || flapping?.isAbsent === true ? [] : [plan];
     });
   }
@@ -80,7 +80,7 @@ export class ActiveFaults {
     return number !== undefined && Number(number) >= 1 && Number(number) <= this.#lastId;
   }
 
-  /** Adds a fault that is about to be applied. One that is over as soon as it is done is not listed. */
+  /** Adds a fault that is about to be applied. An instantaneous fault is not listed. */
   add(plan: FaultPlan, request: Injection): ActiveFault {
     const { command, text, targets, links = [] } = plan;
     const { type, forMs, flapMs } = command;
@@ -108,28 +108,28 @@ export class ActiveFaults {
       (process.state === 'running' || isRestarting || this.all.some((fault) => bringsBack(fault, process)));
     const timer = forMs === undefined ? null : this.#timerOf(facts, forMs);
     const flapping = flapMs === undefined ? null : new Flapping(flapMs, () => this.#options.flap());
-    const over = new AbortController();
-    const active = { facts, request, plan, kind, starts: process?.starts ?? 0, wasRunning, over, timer, flapping };
+    const lifetime = new AbortController();
+    const active = { facts, request, plan, kind, starts: process?.starts ?? 0, wasRunning, lifetime, timer, flapping };
     if (targetsOf(request).includes(allTarget)) {
       // All processes may be down, but a heal is expected.
       const release = this.#options.processes.hold();
-      over.signal.addEventListener('abort', () => void this.#options.turns.done.then(release));
+      lifetime.signal.addEventListener('abort', () => void this.#options.turns.done.then(release));
     }
     if (kind.lasts) this.#byId.set(facts.id, active);
     return active;
   }
 
   #timerOf(facts: FaultFacts, forMs: number): HealTimer {
-    const { heal, over, processes } = this.#options;
+    const { heal, signal, processes } = this.#options;
     const onDelayed = (problem: string) => this.#note(facts, `healing is incomplete: ${problem}`);
-    return new HealTimer(forMs, { heal: () => heal(facts.id), onDelayed, over }, processes);
+    return new HealTimer(forMs, { heal: () => heal(facts.id), onDelayed, signal }, processes);
   }
 
   /** Removes a fault that could not be applied. It has not been announced yet. */
-  withdraw({ facts, over, timer, flapping }: ActiveFault): void {
+  withdraw({ facts, lifetime, timer, flapping }: ActiveFault): void {
     this.#byId.delete(facts.id);
     if (facts.id === `f${this.#lastId}`) this.#lastId--;
-    over.abort();
+    lifetime.abort();
     timer?.end(this.#options.turns.done);
     flapping?.end();
   }
@@ -157,8 +157,8 @@ export class ActiveFaults {
   }
 
   /** Reports that a fault is about to be undone, which may take a while. */
-  healing({ facts, over }: ActiveFault): void {
-    over.abort();
+  healing({ facts, lifetime }: ActiveFault): void {
+    lifetime.abort();
     this.#note(facts, 'is being healed');
   }
 
@@ -166,7 +166,7 @@ export class ActiveFaults {
   end(active: ActiveFault): void {
     const { id, command } = active.facts;
     if (!this.#byId.delete(id) && active.kind.lasts) return;
-    active.over.abort();
+    active.lifetime.abort();
     active.flapping?.end();
     // This turn may still start what the fault has ended.
     active.timer?.end(this.#options.turns.done);

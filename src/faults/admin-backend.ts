@@ -43,13 +43,13 @@ export class AdminBackend implements LinkBackend, MemberBackend {
    * another reload may bring it back, and then it reads the file beside its socket.
    */
   readonly #sockets = new Map<string, string>();
-  /** What each member is to do, keyed by process name. */
+  /** The desired faults of each member, by process name. */
   #links: ReadonlyMap<string, readonly AdminLinkRule[]> = new Map();
   readonly #disks = new Map<string, AdminDiskRule>();
   readonly #clocks = new Map<string, AdminClockRule>();
   /** The last command of each kind that each member was sent. The same command is not sent twice. */
   readonly #sent = new Map<string, string>();
-  /** Counters start again with each process, so what the earlier ones counted is added. */
+  /** Counters reset with each process, so the totals of earlier processes are added. */
   readonly #totals = new Map<string, { base: number; last: number }>();
 
   /**

@@ -57,7 +57,7 @@ function endpointsOf(members: readonly ProcessHandle[]): readonly MemberEndpoint
 }
 
 /**
- * Throws if the cluster has authentication, and the run no user who may change its members. Must be called before
+ * Throws if the cluster has authentication, and the run has no user who may change its members. Must be called before
  * anything is done to a member that only such a change can undo.
  */
 export async function requireRoot(name: string, tools: FaultTools): Promise<void> {
@@ -71,14 +71,14 @@ export async function requireRoot(name: string, tools: FaultTools): Promise<void
 
 const loginHint = 'start the run with ETCDCTL_USER=root:PASSWORD';
 
-/** Returns the message of an error. If the cluster has authentication, and the run no user, says how to give it one. */
+/** Returns the message of an error, with a hint if the cluster has authentication and the run has no user. */
 export function explained({ message }: { readonly message: string }): string {
   return message === rpcErrors.userEmpty.message ? `${message} (${loginHint})` : message;
 }
 
 /**
- * Tries until the step succeeds. Returns its value, or throws the last error when the time is up, the fault is over, or
- * this client lacks the rights.
+ * Retries the step until it succeeds, and returns its value. Throws the last error on timeout, when the fault ends, or
+ * if permission is denied.
  */
 export async function insist<T>(
   step: () => Promise<Result<T, { readonly message: string }>>,

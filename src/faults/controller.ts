@@ -1,9 +1,8 @@
 /**
- * Injects, watches and heals the faults of one run. The files in `kinds` know what each fault does, and how it is
- * carried out. This file keeps things in order: there is one change at a time, a fault is reported as active only after
- * its effect has been observed, and everything is healed at the end. There is one exception to the order. If a cluster
- * has to agree before a fault can be undone, other changes go on meanwhile, because one of them may bring back the
- * quorum.
+ * Injects, watches and heals the faults of one run. `kinds` implements each fault. This file orders them: one change
+ * runs at a time, a fault is reported as active only after its effect has been observed, and all faults are healed at
+ * the end. The exception is an undo that needs a quorum: other changes continue meanwhile, because one of them may
+ * restore the quorum.
  */
 
 import { pause } from '../base/pause.ts';
@@ -42,7 +41,7 @@ export interface FaultOptions extends FaultTools {
   /** Adapts a plan to the fault commands of a remote cluster. Absent if the run has none. */
   adopt?(plan: FaultPlan): Result<FaultPlan, string>;
   readonly standIns?: StandIns;
-  /** Returns who runs, and who leads which cluster, at this moment. */
+  /** Returns the running processes and the current leader of each cluster. */
   participants(): Promise<readonly LiveParticipant[]>;
   readonly random: Random;
   /** Returns the Unix time in milliseconds. */
@@ -79,7 +78,7 @@ export class FaultController {
   readonly #active: ActiveFaults;
   #closing: Promise<void> | null = null;
   /** Aborted when the run is ending. */
-  readonly #over = new AbortController();
+  readonly #lifetime = new AbortController();
 
   constructor(options: FaultOptions) {
     this.#options = options;
@@ -88,7 +87,7 @@ export class FaultController {
       now: () => options.now(),
       onEvent: options.onEvent,
       turns: this.#turns,
-      over: this.#over.signal,
+      signal: this.#lifetime.signal,
       heal: (id) => this.#healInTime(id),
       flap: () => this.#turns.take(() => this.#setLinks()),
     });
@@ -161,12 +160,12 @@ export class FaultController {
   async settle(): Promise<void> {
     const replace = (target: string) =>
       this.execute({ type: 'replace', target, isLearnerFirst: false, isForced: true });
-    await settleLeftovers(this.#options, replace, this.#over.signal);
+    await settleLeftovers(this.#options, replace, this.#lifetime.signal);
   }
 
   /** Heals everything except processes that are down, and accepts no more commands. */
   close(): Promise<void> {
-    this.#over.abort();
+    this.#lifetime.abort();
     this.#options.procedures.close();
     this.#closing ??= this.#turns.take(async () => {
       const all = this.#active.all;
@@ -250,7 +249,7 @@ export class FaultController {
     return { line: `${id}: ${text} (${shown})`, hint };
   }
 
-  /** Returns who runs, who leads, and who is cut off from whom. */
+  /** Returns the running processes, the leaders and the partitions. */
   async #participants(): Promise<readonly LiveParticipant[]> {
     const cuts = composeLinks(this.#active.plans).filter(isSevered);
     const cutFrom = (name: string) =>
@@ -291,16 +290,16 @@ export class FaultController {
   /** Marks a fault as effective when `poll` resolves, or heals it if it has hit only a stand-in. */
   async #observe(active: ActiveFault, poll: () => Promise<void>): Promise<Outcome> {
     const { standIns, processes } = this.#options;
-    const { kind, plan, over } = active;
+    const { kind, plan, lifetime } = active;
     const isDoubtful = kind.onProcess === 'silences' && standIns?.isSuspect(plan.process) === true;
     // The stand-in may be all that runs.
     const release = isDoubtful ? processes.hold() : null;
     await poll();
-    const confirmed = isDoubtful ? standIns.confirm(plan.process, over.signal) : success;
+    const confirmed = isDoubtful ? standIns.confirm(plan.process, lifetime.signal) : success;
     return this.#conclude(active, await confirmed).finally(() => release?.());
   }
 
-  /** Carries out a fault that is over as soon as its steps are done. */
+  /** Executes a fault that ends as soon as its steps are done. */
   async #finish(active: ActiveFault): Promise<Outcome> {
     const { procedures } = this.#options;
     const done = await procedures.begin(active.plan);
@@ -310,7 +309,7 @@ export class FaultController {
     return firstFailure([done, await procedures.end(active.plan)]);
   }
 
-  /** Carries out the steps of a fault that lasts. If they fail, what they have done is undone. */
+  /** Executes the steps of a lasting fault, and rolls them back on failure. */
   async #proceed(active: ActiveFault): Promise<Outcome> {
     const trigger = active.kind.isArmed && this.#triggerOf(active);
     const begun = await this.#options.procedures.begin(active.plan, trigger);
@@ -325,7 +324,7 @@ export class FaultController {
         if (nested.ok && nested.value !== null) {
           // A heal that is already queued must not leave a new fault behind.
           await this.#turns.done;
-          if (active.over.signal.aborted) return;
+          if (active.lifetime.signal.aborted) return;
           const injected = await this.#inject(nested.value);
           const reason = injected.ok ? (injected.value.doubt ?? injected.value.hint) : injected.error;
           if (reason !== undefined) return this.#active.misfired(active, `${nested.value.type} failed: ${reason}`);
@@ -339,7 +338,7 @@ export class FaultController {
   }
 
   async #conclude(active: ActiveFault, done: Outcome): Promise<Outcome> {
-    if (active.over.signal.aborted) return success;
+    if (active.lifetime.signal.aborted) return success;
     if (done.ok) {
       this.#active.markEffective(active);
       return done;
@@ -350,14 +349,14 @@ export class FaultController {
 
   /** Resolves when the effect of a fault has been observed, or the fault is over. */
   async #poll(active: ActiveFault, isEffective: () => boolean | Promise<boolean>): Promise<void> {
-    const over = active.over.signal;
+    const signal = active.lifetime.signal;
     const startMs = performance.now();
     for (
       let waitMs = firstPollMs;
-      !over.aborted && !(await isEffective());
+      !signal.aborted && !(await isEffective());
       waitMs = Math.min(2 * waitMs, earlyPollMs)
     ) {
-      await pause(performance.now() - startMs < earlyMs ? waitMs : pollMs, over);
+      await pause(performance.now() - startMs < earlyMs ? waitMs : pollMs, signal);
     }
   }
 
@@ -393,7 +392,7 @@ export class FaultController {
       return err(`there is no fault ${stranger} (${active})`);
     }
     const chosen = known.flatMap((id) => this.#active.get(id) ?? []);
-    for (const active of chosen) active.over.abort();
+    for (const active of chosen) active.lifetime.abort();
     // One that fails must not keep the others from being healed.
     const outcomes = [
       await this.#undoAlone(chosen.filter(({ kind }) => !kind.needsQuorum)),
@@ -421,7 +420,7 @@ export class FaultController {
     return firstFailure(await Promise.all(outcomes));
   }
 
-  /** Heals a fault whose time is over. */
+  /** Heals an expired fault. */
   async #healInTime(id: string): Promise<Outcome> {
     await this.#turns.done; // it may still be about to begin, and fail
     await this.#active.get(id)?.exitObserved;
@@ -454,9 +453,9 @@ export class FaultController {
   }
 }
 
-function unseen({ over, kind }: ActiveFault, hint: string | null): string {
+function unseen({ lifetime, kind }: ActiveFault, hint: string | null): string {
   if (hint !== null) return `no effect observed: ${hint}`;
-  if (over.signal.aborted) return 'healed before an effect was observed';
+  if (lifetime.signal.aborted) return 'healed before an effect was observed';
   if (kind.isArmed) return 'armed';
   return 'whyUnseen' in kind ? `no effect observed yet: ${kind.whyUnseen}` : 'no effect observed yet';
 }

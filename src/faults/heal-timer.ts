@@ -11,7 +11,7 @@ export interface Healing {
   /** Called with the reason if the first try fails. */
   onDelayed(problem: string): void;
   /** Aborted when the run is ending, which heals everything anyway. */
-  readonly over: AbortSignal;
+  readonly signal: AbortSignal;
 }
 
 export class HealTimer {
@@ -36,13 +36,13 @@ export class HealTimer {
   }
 
   async #heal(): Promise<void> {
-    const { heal, onDelayed, over } = this.#healing;
+    const { heal, onDelayed, signal } = this.#healing;
     for (let isFirst = true; ; isFirst = false) {
       const healed = await heal();
-      if (healed.ok || over.aborted) return;
+      if (healed.ok || signal.aborted) return;
       if (isFirst) onDelayed(healed.error);
       this.end(Promise.resolve()); // the run must not wait for it forever
-      await pause(againMs, over);
+      await pause(againMs, signal);
     }
   }
 }

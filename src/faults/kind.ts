@@ -26,13 +26,13 @@ export interface CommandOn<Type extends string> {
   readonly target: Target;
 }
 
-/** A word after `clusterctl fault`, and what follows it. */
+/** A subcommand of `clusterctl fault`, and its arguments. */
 export interface Verb<C extends Command> {
   readonly type: C['type'];
   /** The verb and its operands, as in `kill NAME`. */
   readonly usage: string;
   readonly summary: string;
-  /** Valid words for the help. By default, `usage` with a member's name. */
+  /** Example arguments for the help. By default, `usage` with a member's name. */
   readonly example?: string;
   /** What completion offers after the verb: targets, ids of active faults, or flags. */
   readonly operands?: 'targets' | 'faults' | 'flags';
@@ -49,7 +49,7 @@ export interface Verb<C extends Command> {
   readonly flaps?: true;
   /** The error is a sentence that says what is possible. */
   parse(words: Words): Result<C, string>;
-  /** Returns the words after the verb that `parse` reads as this command. */
+  /** Returns the arguments after the verb that `parse` reads as this command. */
   format(command: C): readonly string[];
   /** The checks of the command as JSON. docs/reference/control-protocol.md describes its fields. */
   readonly fields: Fields<Omit<C, keyof Command>>;
@@ -82,18 +82,18 @@ export function defineEtcdFault<C extends Command>(
   return { ...kind, family: 'etcd', requires: ['etcd', ...(kind.requires ?? [])] };
 }
 
-/** A fault that has been decided. Who `leader` is does not change any more. */
+/** A planned fault. Targets such as `leader` are resolved and no longer change. */
 export interface Plan<C extends Command = Command> {
   /** The command that injects the same fault, whoever leads by then. */
   readonly command: C;
-  /** What the fault does, for people. */
+  /** A human-readable description of the fault. */
   readonly text: string;
   /** Names of processes. */
   readonly targets: readonly string[];
   /** The process that the fault is about. Absent if it is about several. */
   readonly process?: string;
   readonly links?: readonly LinkRule[];
-  /** Why the fault may have hit another process than the user has meant. Its text says that too. */
+  /** Why the fault may have hit an unintended process. Its text includes this warning. */
   readonly doubt?: string;
   /** It hits a member that runs elsewhere, so the user's commands carry it out. */
   readonly isRemote?: true;
@@ -160,7 +160,7 @@ interface ProcessEffects<C extends Command> {
 }
 
 interface ClusterEffects {
-  /** The fault takes back, on purpose, what was written since the fault with this verb. */
+  /** The fault deliberately discards the writes since the fault with this verb. */
   readonly goesBackTo?: string;
   /** The fault changes the whole cluster, and is refused while another one with this trait is in progress. */
   readonly isExclusive?: true;

@@ -1,4 +1,4 @@
-/** How the faults on links say which links and messages they mean, in words and in JSON. Pure. */
+/** The selection of links and messages for link faults, as arguments and as JSON. Pure. */
 import { flag, listOf, object, orNull, text, variants, where } from '../base/json-check.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { FlagRequirement } from './requirements.ts';

@@ -146,7 +146,7 @@ function linkBetween(a: LiveParticipant, b: LiveParticipant, resolver: TargetRes
       );
 }
 
-/** All links of what a target means. */
+/** All links of a resolved target. */
 interface LinksAround {
   readonly links: readonly Link[];
   /** The name of the process, or that of the entry if it has several. */

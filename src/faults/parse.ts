@@ -1,4 +1,4 @@
-/** Reads and writes the words of a fault, such as `partition --isolate leader`. Pure. */
+/** Parses and formats the arguments of a fault, such as `partition --isolate leader`. Pure. */
 import { err, ok, type Result } from '../base/result.ts';
 import { shellWord, shellWords } from '../base/shell-word.ts';
 import type { Verb } from './kind.ts';
@@ -67,7 +67,7 @@ export function withNestedFaults(command: Injection): readonly Injection[] {
   return nested.ok && nested.value !== null ? [command, ...withNestedFaults(nested.value)] : [command];
 }
 
-/** Returns the words that `parseFault` reads as this command. */
+/** Returns the arguments that `parseFault` reads as this command. */
 export function faultWords(command: FaultCommand): readonly string[] {
   const timed = times.flatMap(({ flag, field }) => {
     const ms = command[field];

@@ -1,4 +1,4 @@
-/** Decides what a fault does and whom it hits, given who runs and who leads now. Pure. */
+/** Plans the effect and targets of a fault from the current processes and leaders. Pure. */
 
 import type { Random } from '../base/ports.ts';
 import { err, ok, type Result } from '../base/result.ts';

@@ -9,7 +9,7 @@ interface Running {
   readonly steps: Steps;
   readonly subject: string | undefined;
   readonly isShared: boolean;
-  readonly over: AbortController;
+  readonly cancel: AbortController;
   readonly done: Promise<Outcome>;
   /** Null unless it is being undone. */
   ending: Promise<Outcome> | null;
@@ -21,7 +21,7 @@ const closingMs = 3_000;
 export class Procedures {
   readonly #tools: FaultTools;
   readonly #running = new Map<FaultPlan, Running>();
-  readonly #closing = { begun: new AbortController(), over: new AbortController() };
+  readonly #closing = { begun: new AbortController(), deadline: new AbortController() };
 
   constructor(tools: FaultTools) {
     this.#tools = tools;
@@ -29,10 +29,10 @@ export class Procedures {
 
   /** Call this before the final heal of a run: it shortens the timeouts for undoing. Idempotent. */
   close(): void {
-    const { begun, over } = this.#closing;
+    const { begun, deadline } = this.#closing;
     if (begun.signal.aborted) return;
     begun.abort();
-    setTimeout(() => over.abort(), closingMs).unref();
+    setTimeout(() => deadline.abort(), closingMs).unref();
   }
 
   /** Succeeds when the effect has been observed. Never rejects. */
@@ -41,14 +41,14 @@ export class Procedures {
     if (!('steps' in kind)) return success;
     const rival = [...this.#running].find(([{ command }]) => kind.isExclusive && kindOf(command).isExclusive)?.[0];
     if (rival !== undefined) return err(`fault ${rival.command.type} is still in progress: wait until it is done`);
-    const over = new AbortController();
+    const cancel = new AbortController();
     const steps = kind.steps(plan, this.#tools);
     const subject = kind.subject?.(plan.command);
     // What is being undone would undo this one as well.
     const done = Promise.all(this.#about(subject).map(({ ending }) => ending))
-      .then(() => steps.begin(over.signal, trigger))
+      .then(() => steps.begin(cancel.signal, trigger))
       .catch(failure);
-    this.#running.set(plan, { steps, subject, isShared: kind.isShared === true, over, done, ending: null });
+    this.#running.set(plan, { steps, subject, isShared: kind.isShared === true, cancel, done, ending: null });
     return done;
   }
 
@@ -66,11 +66,11 @@ export class Procedures {
   }
 
   async #undo(plan: FaultPlan, running: Running): Promise<Outcome> {
-    running.over.abort();
+    running.cancel.abort();
     await running.done;
     const isNeeded = running.isShared && this.#about(running.subject).some(({ ending }) => ending === null);
-    const { begun, over } = this.#closing;
-    const closing = { begun: begun.signal, over: over.signal };
+    const { begun, deadline } = this.#closing;
+    const closing = { begun: begun.signal, deadline: deadline.signal };
     const undone = isNeeded ? success : ((await running.steps.end?.(closing).catch(failure)) ?? success);
     if (undone.ok) this.#running.delete(plan);
     else running.ending = null;

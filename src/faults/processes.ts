@@ -21,7 +21,7 @@ export interface ProcessHandle {
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void;
   /**
    * Returns the ids of all its processes, also of daemons and of children in other sessions. The results of one call of
-   * `all` share one look at the machine, which takes some milliseconds.
+   * `all` share one scan of the process table, which takes some milliseconds.
    */
   pids(): readonly number[];
   /** Returns the names of the processes that it waits for when it is started, directly or indirectly. */

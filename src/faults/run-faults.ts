@@ -194,7 +194,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
     const table = sharedTable();
     return processes.map((process) => ({
       name: process.spec.name,
-      state: process.over ? 'stopped' : process.settled && process.state.type === 'running' ? 'running' : 'changing',
+      state: process.isDown ? 'stopped' : process.settled && process.state.type === 'running' ? 'running' : 'changing',
       ready: process.ready,
       paused: process.paused,
       isWanted: isWanted(process),
@@ -202,7 +202,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
       isSuspended: () => (process.group === null ? false : process.group.isSuspended()),
       isPartlySuspended: () => isGroupPartlySuspended(process.pid),
       signal: (signal) => process.group?.signalParts(signal),
-      pids: () => (process.over ? [] : (process.group?.findParts(table) ?? [])),
+      pids: () => (process.isDown ? [] : (process.group?.findParts(table) ?? [])),
       needs: () => needs(process.spec.name),
       starts: process.starts,
       endpoint: process.spec.endpoint,
@@ -217,7 +217,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
     this.#noteEnd(process);
     noteParts(process);
     process?.kill();
-    await process?.until(() => process.over);
+    await process?.until(() => process.isDown);
   }
 
   async control(command: 'start' | 'stop' | 'restart', name: string): Promise<Outcome> {

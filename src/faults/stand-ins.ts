@@ -17,7 +17,7 @@ import { type Outcome, success } from './tools.ts';
 /** How long an etcd may take to fall silent after its process, and its peers to notice. */
 const timeoutMs = 5_000;
 const pollMs = 50;
-/** Members tell their links at once, even while they have no leader and leave a health check unanswered. */
+/** Members report their links immediately, even when they have no leader and health checks hang. */
 const askMs = 300;
 
 type Answers = (endpoint: MemberEndpoint) => Promise<boolean>;
@@ -59,7 +59,7 @@ export class StandIns {
   }
 
   /** Call this when the process has exited or is suspexited. Fails if its etcd is still running. */
-  async confirm(name: string | undefined, over = new AbortController().signal): Promise<Outcome> {
+  async confirm(name: string | undefined, signal = new AbortController().signal): Promise<Outcome> {
     const process = this.#find(name);
     if (process?.spec.endpoint == null) return success;
     const { spec } = process;
@@ -68,7 +68,7 @@ export class StandIns {
       const livesOn = (await this.#answers(endpoint)) || (!process.paused && (await this.#hasPeers(spec.name)));
       return livesOn ? refusal(spec) : success;
     };
-    return pollUntil(poll, { timeoutMs, pause: () => sleep(pollMs), signal: over });
+    return pollUntil(poll, { timeoutMs, pause: () => sleep(pollMs), signal });
   }
 
   /** Whether other members are still connected to it. They are if the process was only a tunnel. */

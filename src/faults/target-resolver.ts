@@ -1,4 +1,4 @@
-/** Finds out which processes the words of a fault mean at the moment when it is injected. Pure. */
+/** Resolves the targets of a fault to processes at injection time. Pure. */
 
 import type { Random } from '../base/ports.ts';
 import { quorumOf } from '../base/quorum.ts';
@@ -190,7 +190,9 @@ export class TargetResolver {
     );
   }
 
-  /** Says so if the target is `used-by:NAME`, and that process uses several members. Otherwise returns null. */
+  /**
+   * Returns a warning if the target is `used-by:NAME`, and that process uses several members. Otherwise returns null.
+   */
   doubtAbout(target: Target): string | null {
     const user = this.everybody.find(({ name }) => name === userIn(target));
     const names = user === undefined ? [] : this.#membersUsedBy(user).map(({ name }) => name);

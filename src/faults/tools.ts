@@ -135,11 +135,11 @@ export interface Disk {
 export interface MemberBackend {
   /** Returns what a bundled member reports about itself. Null if it is not bundled, or does not respond. */
   status(name: string): Promise<AdminStatus | null>;
-  /** Sets what is wrong with a member's disk. Null means that the disk is healthy. */
+  /** Sets a member's disk fault. Null clears it. */
   setDisk(name: string, rule: DiskRule | null): Promise<Outcome>;
-  /** Sets what is wrong with a member's clock. Null means that the clock is right. */
+  /** Sets a member's clock fault. Null clears it. */
   setClock(name: string, rule: AdminClockRule | null): Promise<Outcome>;
-  /** Writes again what members are to do from their next start on, after the files with it were lost. */
+  /** Rewrites the fault files that members read at startup, after they were lost. */
   rewriteOrders(): void;
   /** Makes a member lose what it has not synced. It has to be killed then. Resolves to the number of bytes. */
   losePower(name: string): Promise<Result<number, string>>;
@@ -163,7 +163,7 @@ export interface Closing {
   /** Aborted when it begins, which can happen at any time. */
   readonly begun: AbortSignal;
   /** Aborted some seconds later. What is not undone by then is left to the next run. */
-  readonly over: AbortSignal;
+  readonly deadline: AbortSignal;
 }
 
 /** Returns undefined if a reload has taken the process out of the run. */

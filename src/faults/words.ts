@@ -1,4 +1,4 @@
-/** The words of a fault: its operands and flags, and the values that occur in them. Pure. */
+/** The arguments of a fault: operands, flags and their values. Pure. */
 import { formatDuration, parseDuration } from '../base/duration.ts';
 import { numberFrom, text } from '../base/json-check.ts';
 import { err, ok, type Result } from '../base/result.ts';
@@ -89,7 +89,7 @@ export function oneFlagOf<Name extends string>(
     : err(`--${name} and --${another} are two faults: inject one after the other`);
 }
 
-/** Writes flags as words. Those that are false or null are left out. */
+/** Formats flags as arguments, omitting those that are false or null. */
 export function flagWords(flags: Readonly<Record<string, string | boolean | null>>): string[] {
   return Object.entries(flags).flatMap(([name, value]) =>
     typeof value === 'string' ? [`--${name}`, value] : value === true ? [`--${name}`] : [],
@@ -107,7 +107,7 @@ export function signedMilliseconds(text: string): number | null {
   return duration.ok ? Number(duration.value / 1_000n) / 1_000 : null;
 }
 
-/** Returns the share (0 to 1) that a text such as `5%` names. Null if it names none, or nothing. */
+/** Parses a percentage such as `5%` into a fraction (0 to 1). Null if it is invalid or zero. */
 export function shareOf(text: string): number | null {
   const [, digits] = /^(\d{1,3}(?:\.\d{1,4})?)%?$/.exec(text) ?? [];
   const share = Number(digits) / 100;
@@ -126,7 +126,7 @@ export function formatMs(ms: number): string {
 const units = { K: 1024, M: 1024 ** 2, G: 1024 ** 3 } as const;
 export const bytesMax = 999_999 * units.G;
 
-/** Returns the number of bytes that a text such as `100M` names. */
+/** Parses a size such as `100M` into bytes. */
 export function parseMemory(text: string): Result<number, string> {
   const [, digits, unit] = /^(\d+)([KMG])$/.exec(text) ?? [];
   const bytes = unit === 'K' || unit === 'M' || unit === 'G' ? Number(digits) * units[unit] : Number.NaN;
@@ -139,7 +139,7 @@ export function formatMemory(bytes: number): string {
   return `${Math.ceil(bytes / units[unit])}${unit}`;
 }
 
-/** Returns the number of bytes that a text such as `500` or `64K` names, or null. */
+/** Parses a size such as `500` or `64K` into bytes. Null if it is invalid. */
 export function bytesOf(text: string): number | null {
   if (/^\d+$/.test(text)) return Number(text) <= bytesMax ? Number(text) : null;
   const bytes = parseMemory(text);
@@ -154,5 +154,5 @@ export function formatBytes(bytes: number): string {
 export const forceDiskFlag = { summary: 'Allow a data folder outside the state folder' };
 
 export const targetField = text(/./, 'the name of a process, or leader, follower or random');
-/** The smallest share is the smallest that words can name: 0.0001 %. */
+/** The minimum is the smallest percentage that the syntax can express: 0.0001 %. */
 export const shareField = numberFrom(0.000001, 1);

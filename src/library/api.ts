@@ -1,6 +1,6 @@
 /** The public API. This file imports nothing, because it is also the package's type declarations. */
 
-/** Milliseconds, or a text such as `500ms`, `5s` or `1m30s`. */
+/** Milliseconds, or a string such as `500ms`, `5s` or `1m30s`. */
 export type Time = number | string;
 
 /**
@@ -87,7 +87,7 @@ export interface Fault extends AsyncDisposable {
   readonly id: string;
   /** The names of the affected processes, even if the target was given as `leader`. */
   readonly targets: readonly string[];
-  /** What a power failure (`loseUnsynced`) has taken back. Absent for other faults. */
+  /** What a power failure (`loseUnsynced`) has discarded. Absent for other faults. */
   readonly lostWrites?: readonly LostWrites[];
   /** Undoes the fault, and resolves when its end has been observed. Does nothing if the fault is already healed. */
   heal(): Promise<void>;
@@ -212,8 +212,8 @@ export interface WaitOptions {
 }
 
 /**
- * What clients do at the same time: how often each operation is started, in operations a second for all clients
- * together. Without any, they write, read and watch a little.
+ * The rate of each operation, per second across all clients. Without any rate, clients write, read and watch at a low
+ * rate.
  */
 export interface LoadOptions {
   readonly puts?: number;
@@ -223,7 +223,7 @@ export interface LoadOptions {
   readonly swaps?: number;
   /** Transactions on several keys. */
   readonly txns?: number;
-  /** Leases that are granted, renewed for a while, and revoked or left to end. */
+  /** Leases that are granted, renewed for a while, and revoked or left to expire. */
   readonly leases?: number;
   /** Locks that are taken, held and released. */
   readonly locks?: number;
@@ -350,8 +350,8 @@ export interface Cluster extends AsyncDisposable {
   /** Changes the cluster as operators do. After some changes, such as `compact`, there is nothing to heal. */
   change(change: ClusterChange, options?: FaultOptions): Promise<Fault>;
   /**
-   * Injects any fault in the words of `clusterctl fault`, such as `throttle web 20%`. Rejects with a TypeError if they
-   * are invalid. `heal` and `list` inject nothing, so their result has an empty id.
+   * Injects any fault in the syntax of `clusterctl fault`, such as `throttle web 20%`. Rejects with a TypeError if the
+   * line is invalid. `heal` and `list` inject nothing, so their result has an empty id.
    */
   fault(line: string): Promise<Fault>;
   /** Heals all faults. */
@@ -371,14 +371,14 @@ export interface Cluster extends AsyncDisposable {
   check(options?: CheckOptions): Promise<readonly PassedCheck[]>;
 
   /**
-   * Makes the cluster empty and whole for the next test. It ends the load without a check, heals all faults, including
-   * those that are still being injected, starts members that are down, turns authentication off, and removes all users,
-   * roles, alarms, leases, keys and their history. It takes back a downgrade, changed peer URLs and scaling. The
-   * revision does not go back, and clients stay connected: their watches see the keys being deleted.
+   * Makes the cluster empty and healthy for the next test. It stops the load without a check, heals all faults,
+   * including those that are still being injected, starts members that are down, turns authentication off, and removes
+   * all users, roles, alarms, leases, keys and their history. It reverts a downgrade, changed peer URLs and scaling.
+   * The revision does not go back, and clients stay connected: their watches see the keys being deleted.
    */
   reset(options?: ResetOptions): Promise<void>;
 
-  /** Ends all processes of the cluster, and resolves when none is left. */
+  /** Stops all processes of the cluster, and resolves when they have exited. */
   close(): Promise<void>;
 }
 
@@ -392,7 +392,7 @@ export type ClusterErrorCode =
   | 'not-ready'
   /** The file in `snapshot` cannot be restored. */
   | 'bad-snapshot'
-  /** What the program waited for did not happen in time. */
+  /** A wait timed out. */
   | 'timed-out'
   /** The fault cannot be injected as requested. */
   | 'refused'

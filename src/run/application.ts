@@ -10,7 +10,7 @@ import { type ReadySetting, resolveReady } from '../supervisor/ready/setting.ts'
 import type { Application } from './options.ts';
 import { type Addressed, besideRunEnv, portVariables, withVariables } from './variables.ts';
 
-/** How long the application may take to end before it is killed. */
+/** The grace period before the application is killed. */
 const graceMs = 5_000;
 /** The timeout for one request of its ready check. */
 const answerMs = 2_000;

@@ -17,7 +17,7 @@ import { type Report, reportAll } from './report.ts';
 
 export class SourceFiles implements RunFiles {
   #options: RunOptions;
-  /** The settings as they were last read without a mistake. */
+  /** The last valid settings. */
   #config: Config;
   readonly #initialBasePort: Config['basePort'];
   #specs: readonly Spec[];
@@ -35,7 +35,7 @@ export class SourceFiles implements RunFiles {
     this.#reader = reader;
   }
 
-  /** What runs, as the files said it when they were last read. */
+  /** The processes from the last read of the files. */
   get specs(): readonly Spec[] {
     return this.#specs;
   }

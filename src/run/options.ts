@@ -22,7 +22,7 @@ export interface RunOptions {
   readonly procfile: string | null;
   /** Runs a generated cluster with this many members instead of a Procfile. */
   readonly members: number | null;
-  /** More flags for the members of that cluster, as words for a shell. */
+  /** More flags for the members of that cluster, in shell syntax. */
   readonly etcdFlags: string;
   /** The generated cluster that runs with the Procfile. Null leaves its etcds as they are written. */
   readonly procfileCluster: ProcfileCluster | null;
@@ -75,13 +75,13 @@ export interface RunOptions {
   readonly fresh: boolean;
   /** A number that names the run, as goreman's `-p` does. */
   readonly number: number | null;
-  /** How long a process may take to end before it is killed. */
+  /** The grace period before a process is killed. */
   readonly graceMs: number | null;
   /** The stop signal. `same`: the signal that the supervisor received. */
   readonly stopSignal: Signal | 'same' | null;
-  /** The first process that fails ends all others, and the run fails. */
+  /** The first process that fails stops all others, and the run fails. */
   readonly exitOnError: boolean;
-  /** The first process that ends by itself ends all others. */
+  /** The first process that exits by itself stops all others. */
   readonly exitOnAny: boolean;
   /** The run ends when no process is left. */
   readonly exitOnStop: boolean;
@@ -116,7 +116,7 @@ export interface RemoteOptions {
 export interface ProcfileCluster {
   /** The size of the first etcd entry without addresses, which is added if there is no etcd. Null changes nothing. */
   readonly members: number | null;
-  /** More flags for the members, as words for a shell. */
+  /** More flags for the members, in shell syntax. */
   readonly flags: string;
 }
 
@@ -200,7 +200,7 @@ export function stateDirOf(options: Pick<RunOptions, 'stateDir' | 'members' | 'p
   return resolve(options.members !== null || procfile === '-' ? '.' : dirname(procfile), '.clusterctl');
 }
 
-/** Returns what names the run, so that others can find it. */
+/** Returns the identifier by which other commands find the run. */
 export function sourceOf(
   options: Pick<RunOptions, 'number' | 'stateDir' | 'members' | 'procfile' | 'isIsolated'> &
     Partial<Pick<RunOptions, 'remote'>>,

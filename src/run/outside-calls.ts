@@ -11,8 +11,8 @@ export async function openOutsideCalls(processes: readonly SupervisedProcess[]):
   if (listeners === null) return [];
   const table = sharedTable();
   const callers = new Map(
-    processes.flatMap(({ spec, group, over }) =>
-      over ? [] : (group?.findParts(table) ?? []).map((pid) => [pid, spec.name] as const),
+    processes.flatMap(({ spec, group, isDown }) =>
+      isDown ? [] : (group?.findParts(table) ?? []).map((pid) => [pid, spec.name] as const),
     ),
   );
   // The relay is a thread of this process.

@@ -82,7 +82,7 @@ export function lifecycleSettings(
       ([name, { isPath }]) => [name, isPath ? settingPath(String(all[name]), spec, port, options) : all[name]] as const,
     );
   const isNamed = options.names.includes(spec.name) || options.names.includes(spec.entry);
-  // What the run writes itself would restart the process for ever.
+  // The run's own writes would restart the process forever.
   const ofRun = escapeGlob(stateDirOf(options));
   return {
     ...Object.fromEntries(copied),

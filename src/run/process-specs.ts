@@ -128,7 +128,7 @@ export async function prepare(
       : withOwnAddresses(process, all, relay);
   const completed = async ({ spec, process }: Prepared): Promise<Prepared> => {
     const { env, ...rest } = await withAddressVariables(process);
-    // What the run has set in place of a variable of the settings stays.
+    // Variables that the run has overridden keep their values.
     const own = Object.entries(templatesOf(spec, plan, resources)).filter(
       ([name, template]) => env[name] === textOf(template),
     );

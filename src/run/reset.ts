@@ -71,7 +71,7 @@ export class Resets {
   /** The client of each etcd, and which of its instances it is for. */
   readonly #clients = new Map<SupervisedProcess, { readonly starts: number; readonly client: EtcdClient }>();
   /** Ends the newest reset. */
-  #over = new AbortController();
+  #cancel = new AbortController();
 
   /** `first` are the processes that the run had when it became ready. */
   constructor(run: ResetRun, first: readonly ProcessSpec[]) {
@@ -81,29 +81,29 @@ export class Resets {
 
   /** Nothing more is sent to a cluster once this has resolved. After a failure, the cluster may be partly emptied. */
   async reset({ rootPassword, withinMs, spentMs }: ResetRequest): Promise<Result<void, ResetProblem>> {
-    const over = new AbortController();
-    this.#over = over;
+    const cancel = new AbortController();
+    this.#cancel = cancel;
     const root = rootPassword === null ? environmentUser() : { name: 'root', password: rootPassword };
     const progress = { waitsFor: unhealed };
-    const late = pause(withinMs - spentMs, over.signal).then(() =>
+    const late = pause(withinMs - spentMs, cancel.signal).then(() =>
       err<ResetProblem>({ code: 'timed-out', message: `not reset after ${withinMs} ms: ${progress.waitsFor}` }),
     );
-    const done = this.#resetUndisturbed(root, progress, over.signal).then(ok, (error: unknown) =>
+    const done = this.#resetUndisturbed(root, progress, cancel.signal).then(ok, (error: unknown) =>
       err<ResetProblem>({ code: 'refused', message: `cannot reset the cluster: ${messageOf(error)}` }),
     );
-    return Promise.race([done, late]).finally(() => over.abort());
+    return Promise.race([done, late]).finally(() => cancel.abort());
   }
 
   close(): void {
-    this.#over.abort();
+    this.#cancel.abort();
     for (const { client } of this.#clients.values()) client.close();
     this.#clients.clear();
   }
 
   /** Makes attempts until no request for a fault or another change was under way during one of them. */
-  async #resetUndisturbed(root: User | null, progress: Attempt['progress'], over: AbortSignal): Promise<void> {
+  async #resetUndisturbed(root: User | null, progress: Attempt['progress'], signal: AbortSignal): Promise<void> {
     const { requests } = this.#run;
-    for (; !over.aborted; await pause(retryMs, over)) {
+    for (; !signal.aborted; await pause(retryMs, signal)) {
       const { changed, isIdle } = requests;
       if (!isIdle) {
         progress.waitsFor = 'a fault or another change is still under way';
@@ -112,11 +112,11 @@ export class Resets {
         continue;
       }
       try {
-        await this.#reset({ root, progress, over: AbortSignal.any([over, changed]), starts: new Map() });
+        await this.#reset({ root, progress, signal: AbortSignal.any([signal, changed]), starts: new Map() });
       } catch (error) {
         if (!changed.aborted) throw error;
       }
-      if (changed.aborted || over.aborted) continue;
+      if (changed.aborted || signal.aborted) continue;
       const sizes = clusterSizes(this.#run.supervisor.processes.map(({ spec }) => spec));
       const scaled = [...this.#sizes].filter(([entry, size]) => sizes.has(entry) && sizes.get(entry) !== size);
       if (scaled.length === 0) return;
@@ -174,16 +174,16 @@ export class Resets {
   #caller(process: SupervisedProcess, attempt: Attempt): CallMember {
     const { name, endpoint } = process.spec;
     return async (path, request, options = {}) => {
-      for (let isOpened = false; ; await pause(retryMs, attempt.over)) {
-        attempt.over.throwIfAborted();
-        if (process.over) await this.#startOnce(process, attempt);
-        if (process.over || endpoint === null) throw new Error(`${name} has exited: see its log for the reason`);
-        const limits = { timeoutMs: options.timeoutMs ?? callTimeoutMs, signal: attempt.over };
+      for (let isOpened = false; ; await pause(retryMs, attempt.signal)) {
+        attempt.signal.throwIfAborted();
+        if (process.isDown) await this.#startOnce(process, attempt);
+        if (process.isDown || endpoint === null) throw new Error(`${name} has exited: see its log for the reason`);
+        const limits = { timeoutMs: options.timeoutMs ?? callTimeoutMs, signal: attempt.signal };
         const answer = await this.#clientOf(process, endpoint).call(path, request, limits);
         if (answer.ok) return answer.value;
         if (options.unless?.some(({ message }) => message === answer.error.message))
           return messagesOf(path).response.create({});
-        attempt.over.throwIfAborted();
+        attempt.signal.throwIfAborted();
         attempt.progress.waitsFor =
           answer.error.origin === 'caller' ? `${name} does not answer` : `${name}: ${answer.error.message}`;
         if (isAboutRights(answer.error)) {
@@ -217,7 +217,7 @@ export class Resets {
 interface Attempt {
   readonly root: User | null;
   /** Aborted when the time is up, or when a request changes the run. */
-  readonly over: AbortSignal;
+  readonly signal: AbortSignal;
   /** The members that it has started. */
   readonly starts: Map<SupervisedProcess, Promise<Result<null, string>>>;
   /** What is missing at the moment, for the error when the time is up. */
@@ -229,10 +229,10 @@ function followLeader(members: readonly CallMember[]): Promise<unknown> {
   return Promise.all(members.map((call) => call('/etcdserverpb.Cluster/MemberList', { linearizable: true })));
 }
 
-async function restoreVersion(cluster: readonly IdentifiedMember[], { progress, over }: Attempt): Promise<void> {
+async function restoreVersion(cluster: readonly IdentifiedMember[], { progress, signal }: Attempt): Promise<void> {
   while (!(await cancelDowngrade(cluster))) {
     progress.waitsFor = "the cluster's version is still below that of its members";
-    await pause(versionPollMs, over);
+    await pause(versionPollMs, signal);
   }
 }
 
@@ -249,10 +249,10 @@ async function peerUrlsOf(spec: ProcessSpec): Promise<readonly string[] | null> 
 }
 
 /** Resolves to false if it is worth another try. Rejects if the cluster does not accept the user. */
-async function disableAuth(endpoint: MemberEndpoint, { root, over }: Attempt): Promise<boolean> {
+async function disableAuth(endpoint: MemberEndpoint, { root, signal }: Attempt): Promise<boolean> {
   if (root === null) throw new Error('authentication is on: give rootPassword (--root-password in a shell)');
   const client = connect(endpoint, root);
-  const done = await client.call('/etcdserverpb.Auth/AuthDisable', {}, { timeoutMs: callTimeoutMs, signal: over });
+  const done = await client.call('/etcdserverpb.Auth/AuthDisable', {}, { timeoutMs: callTimeoutMs, signal });
   client.close();
   if (!done.ok && isAboutRights(done.error))
     throw new Error(`${root.name} cannot turn authentication off (${done.error.message}): check rootPassword`);

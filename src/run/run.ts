@@ -59,10 +59,10 @@ import { type OpenResources, openResources } from './resources.ts';
 const pollMs = 1_000;
 /** The interval at which services are polled while the run is observed. */
 const serviceRefreshMs = 5_000;
-/** These go on to the processes, as with foreman. */
+/** These signals are forwarded to the processes, as foreman does. */
 const forwardedSignals = ['SIGUSR1', 'SIGUSR2'] as const;
 
-export interface RunSurroundings extends Reader {
+export interface RunHost extends Reader {
   /** Where the lines of the processes go. */
   readonly output: Output;
   /** How they are written: for people, or as records for programs. */
@@ -70,8 +70,8 @@ export interface RunSurroundings extends Reader {
 }
 
 /** Gets everything ready for the processes of the plan, and starts none. */
-export async function openRun(plan: RunPlan, surroundings: RunSurroundings): Promise<Result<Run, Refusal>> {
-  const { report } = surroundings;
+export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run, Refusal>> {
+  const { report } = host;
   const failed = (message: string): Result<never, Refusal> => {
     report(message);
     return err('failed');
@@ -94,7 +94,7 @@ export async function openRun(plan: RunPlan, surroundings: RunSurroundings): Pro
     const taken = plan.options.isIsolated ? await takenFixedPorts(plan.config, plan.planned.specs) : [];
     reportAll([...warningsOf(prepared.value), ...taken], report);
     if (taken.length > 0 || !(await portsAreFree(prepared.value, report))) return err('failed');
-    run = new Run(plan, prepared.value, resources.value, surroundings);
+    run = new Run(plan, prepared.value, resources.value, host);
     return ok(run);
   } finally {
     if (run === null) await resources.value.close();
@@ -114,14 +114,14 @@ async function portsAreFree(prepared: readonly Prepared[], report: Report): Prom
 }
 
 export class Run {
-  /** What names the run, so that others can find it. */
+  /** The identifier by which other commands find the run. */
   readonly source: Source;
   readonly supervisor: Supervisor;
   readonly observer: Observer;
   readonly faults: FaultController;
   /** Null unless the cluster runs elsewhere. */
   readonly remote: RemoteCluster | null;
-  /** The requests that change the run, while they are being carried out. */
+  /** The in-flight requests that change the run. */
   readonly requests = new Activity();
   readonly #plan: RunPlan;
   readonly #report: Report;
@@ -152,7 +152,7 @@ export class Run {
     plan: RunPlan,
     prepared: readonly Prepared[],
     resources: OpenResources,
-    { output, style, report, checkKeys }: RunSurroundings,
+    { output, style, report, checkKeys }: RunHost,
   ) {
     const { options } = plan;
     const specs = prepared.map(({ spec }) => spec);
@@ -320,7 +320,7 @@ export class Run {
     this.supervisor.stopAll(this.#signalFor(signal));
   }
 
-  /** Ends whatever still runs, and closes everything that belongs to the run. */
+  /** Stops the remaining processes, and closes all resources of the run. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
@@ -507,7 +507,7 @@ export class Run {
 
   #changed(): void {
     this.observer.changed();
-    // Processes that are to end should not wait for messages that a fault holds back forever.
+    // Stopping processes must not wait for messages that a fault holds forever.
     if (this.supervisor.stopping) {
       void this.faults.close();
       this.#ending.abort();

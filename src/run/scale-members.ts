@@ -69,10 +69,10 @@ export class GeneratedMembers {
 
   async #untilHealthy(members: readonly SupervisedProcess[]): Promise<void> {
     const now = () =>
-      members.flatMap(({ spec: { name, endpoint }, over, state }) =>
+      members.flatMap(({ spec: { name, endpoint }, isDown, state }) =>
         endpoint === null
           ? []
-          : ({ name, endpoint, state: over ? 'over' : state.type === 'running' ? 'running' : 'coming' } as const),
+          : ({ name, endpoint, state: isDown ? 'over' : state.type === 'running' ? 'running' : 'coming' } as const),
       );
     orThrow(await waitForHealth(now, healthMs));
   }
@@ -96,7 +96,7 @@ export class GeneratedMembers {
       if (learner?.dormant) orThrow(await this.#run.supervisor.execute({ command: 'start', names: [name] }));
       learner?.note('joining as a learner');
       await insist(async () => {
-        if (learner?.over !== false) throw new Error(`${name} has exited: see clusterctl logs ${name}`);
+        if (learner?.isDown !== false) throw new Error(`${name} has exited: see clusterctl logs ${name}`);
         const known = await memberAt(client, peerUrl);
         // The answer to an earlier try may have been lost.
         if (!known.ok || known.value?.isLearner === false) return known.ok ? ok(null) : known;
@@ -155,7 +155,7 @@ export class GeneratedMembers {
   async #forget(size: number): Promise<void> {
     const last = this.#members[size];
     last?.stop('SIGTERM');
-    await last?.until(() => last.over);
+    await last?.until(() => last.isDown);
     orThrow(await dropLastMember(this.#stateDir, this.#cluster));
     orThrow(await this.#run.runWith(size));
   }

@@ -41,7 +41,7 @@ export function scale(wanted: Readonly<Record<string, number>>, run: ScaledRun):
       if (!specs.ok) return specs;
       const applied = await apply(specs.value);
       const gone = before.filter(({ spec }) => !specs.value.some(({ name }) => name === spec.name));
-      await Promise.all(gone.map((process) => process.until(() => process.over)));
+      await Promise.all(gone.map((process) => process.until(() => process.isDown)));
       return applied;
     };
     const clusters = counts.filter(([entry]) => membersOf(entry, run).length > 0);

@@ -80,7 +80,9 @@ export function withVariables(text: string, variables: EnvironmentVariables): st
   return expand(text, (name) => (isRunVariable(name) ? variables[name] : undefined));
 }
 
-/** Changes the environment of this process. Undefined removes a variable. Returns what takes the changes back. */
+/**
+ * Changes the environment of this process. Undefined removes a variable. Returns a function that reverts the changes.
+ */
 export function setVariables(variables: EnvironmentVariables): () => void {
   const before = Object.fromEntries(Object.keys(variables).map((name) => [name, process.env[name]]));
   for (const [name, value] of Object.entries(variables)) {

@@ -49,7 +49,7 @@ export async function watchStarts(
       for (const process of pending) {
         const warning = exitWarning(process);
         if (warning !== null) warnings.push({ ...warning, output: outputs.get(process)?.text ?? '' });
-        if (warning !== null || process.over || isSteady(process)) pending.delete(process);
+        if (warning !== null || process.isDown || isSteady(process)) pending.delete(process);
       }
       return pending.size === 0 || supervisor.stopping;
     };

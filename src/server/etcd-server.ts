@@ -25,7 +25,7 @@ import { createMetrics } from './metrics/scrape.ts';
 import { networkPeers } from './peer/network-peers.ts';
 import { type ServedClients, serveClients, serveMetrics } from './serve-clients.ts';
 import { PeerTraffic } from './serve-peers.ts';
-import type { ServerContext, Surroundings } from './server-context.ts';
+import type { HostProcess, ServerContext } from './server-context.ts';
 import { needsTls, openTls } from './tls/on-demand.ts';
 import type { MemberTls } from './tls/open.ts';
 
@@ -62,7 +62,7 @@ class Opened {
   }
 }
 
-const ownProcess: Surroundings = {
+const ownProcess: HostProcess = {
   environment: process.env,
   printError: (text) => void process.stderr.write(text),
 };
@@ -74,11 +74,11 @@ const ownProcess: Surroundings = {
 export async function startEtcdServer(
   config: EtcdConfig,
   logger: Logger,
-  surroundings = ownProcess,
+  hostProcess = ownProcess,
 ): Promise<Result<EtcdServer, string>> {
   const opened = new Opened();
   try {
-    const server = await open(config, logger.at('etcd-server.ts'), surroundings, opened);
+    const server = await open(config, logger.at('etcd-server.ts'), hostProcess, opened);
     if (!server.ok) await opened.close();
     return server;
   } catch (error) {
@@ -90,7 +90,7 @@ export async function startEtcdServer(
 async function open(
   given: EtcdConfig,
   logger: Logger,
-  surroundings: Surroundings,
+  hostProcess: HostProcess,
   opened: Opened,
 ): Promise<Result<EtcdServer, string>> {
   const claimed = await claim(given, logger, opened);
@@ -102,10 +102,10 @@ async function open(
 
   const { release } = config;
   const metrics = createMetrics({ release, mode: config.metrics, features: gateStates(config.featureGates, release) });
-  const admin = await openAdmin(config, logger, surroundings);
+  const admin = await openAdmin(config, logger, hostProcess);
   if (admin !== null) opened.add(() => admin.close());
   const clock = admin?.clock ?? nodeClock;
-  const context: ServerContext = { surroundings, config, logger, metrics, clock, admin };
+  const context: ServerContext = { hostProcess, config, logger, metrics, clock, admin };
 
   let end: (reason: EndReason) => void = () => {};
   const ended = new Promise<EndReason>((done) => {
@@ -130,7 +130,7 @@ async function open(
       logger.warn('waiting for other founders of the cluster', { errors });
       monitor();
     },
-    aborted: surroundings.aborted,
+    aborted: hostProcess.aborted,
     connect: () => traffic.connect(context, member, toPeers, removed),
   });
   opened.add(async () => peers.close());
@@ -157,7 +157,7 @@ async function open(
       return checked;
     }
   }
-  surroundings.aborted?.throwIfAborted();
+  hostProcess.aborted?.throwIfAborted();
   await member.start();
   traffic.serve();
   logger.info('now serving peer/client/metrics', {
@@ -246,7 +246,7 @@ async function withDiscoveredPeers(config: EtcdConfig, logger: Logger): Promise<
 }
 
 /** Returns null unless the environment names an admin socket. Without one, the code for it is not even loaded. */
-async function openAdmin(config: EtcdConfig, logger: Logger, { environment }: Surroundings): Promise<Admin | null> {
+async function openAdmin(config: EtcdConfig, logger: Logger, { environment }: HostProcess): Promise<Admin | null> {
   const path = environment[adminSocketVariable] ?? '';
   if (path === '') return null;
   const { Admin } = await import('./admin/admin.ts');

@@ -53,7 +53,7 @@ export class MemberScope {
   }
 }
 
-/** Runs `work` in no member's scope. A member calls its surroundings through this. */
+/** Runs `work` in no member's scope. A member calls its host process through this. */
 export function outsideMembers<T>(work: () => T): T {
   return current.run(null, work);
 }

@@ -56,7 +56,7 @@ export function serveClients(
   const logger = context.logger.at('serve-clients.ts');
   const passwords = openPasswords(context.config, context.clock, context.logger.at('login/open.ts'));
   const { maxRequestBytes, maxConcurrentStreams } = context.config;
-  const { environment, printError } = context.surroundings;
+  const { environment, printError } = context.hostProcess;
   const grpc = new GrpcServer({
     maxRecvBytes: maxRequestBytes + grpcOverheadBytes,
     elementsMax: elementsMaxFor(member.maxTxnOps),

@@ -7,7 +7,7 @@ import type { Logger } from './log/logger.ts';
 import type { AllMetrics } from './metrics/scrape.ts';
 
 /** What differs between a member with a process of its own and one that shares a process. */
-export interface Surroundings {
+export interface HostProcess {
   readonly environment: EnvironmentVariables;
   /** Prints on the member's standard error. */
   printError(text: string): void;
@@ -16,7 +16,7 @@ export interface Surroundings {
 }
 
 export interface ServerContext {
-  readonly surroundings: Surroundings;
+  readonly hostProcess: HostProcess;
   readonly config: EtcdConfig;
   readonly logger: Logger;
   readonly metrics: AllMetrics;

@@ -18,7 +18,7 @@ import { rollingRestart } from './rolling-restart.ts';
 
 /** The files that say what runs. */
 export interface RunFiles {
-  /** Reads the files again. Resolves to what should run now, or to what is wrong with the files. */
+  /** Rereads the files. Resolves to the desired processes, or to the errors in the files. */
   read(): Promise<Result<readonly ProcessSpec[], string>>;
   /** Resolves to the specs of processes that the run has left out. Names that the files do not contain are skipped. */
   leftOut(names: readonly string[]): Promise<Result<readonly ProcessSpec[], string>>;
@@ -36,7 +36,7 @@ export interface RunToChange {
   isStopping(): boolean;
   /** Keeps the run from ending while nothing runs. The returned function lifts this. */
   hold(): () => void;
-  /** Ends everything. Resolves when nothing is alive any more. */
+  /** Stops all processes. Resolves when they have exited. */
   stopAll(): Promise<unknown>;
   /** Called after the processes have been replaced. */
   changed(): void;
@@ -51,7 +51,7 @@ export type Change = (
  * The origin of a request. For a user, processes start from the current files. The run itself, as in a fault, restarts
  * them unchanged, regardless of the state of their dependencies.
  */
-export type Asker = 'user' | 'run';
+export type Requester = 'user' | 'run';
 
 export type Warn = (warning: ControlWarning) => void;
 
@@ -80,8 +80,8 @@ export class Commands {
     return this.#keepingRun.get(process) === process.startRequests;
   }
 
-  /** Carries out a request of the remote control. Resolves when that is done. */
-  async execute(request: ControlRequest, asker: Asker, warn?: Warn): Promise<Result<null, string>> {
+  /** Executes a control request. Resolves on completion. */
+  async execute(request: ControlRequest, requester: Requester, warn?: Warn): Promise<Result<null, string>> {
     const { processes } = this.#run;
     if (request.command === 'start') {
       const taken = await this.#takeIn(request.names.filter((name) => processes.called(name).length === 0));
@@ -105,12 +105,12 @@ export class Commands {
         `${leaving.spec.name} is being removed from the run: add it to the Procfile and reload, or scale its entry up`,
       );
     const restart: Restart = (some) =>
-      asker === 'user' ? this.#restart(some, warn) : this.#untilRestarted(some, () => processes.restartAlone(some));
+      requester === 'user' ? this.#restart(some, warn) : this.#untilRestarted(some, () => processes.restartAlone(some));
     switch (request.command) {
       case 'status':
         break;
       case 'start':
-        if (asker === 'user')
+        if (requester === 'user')
           await this.#refresh(() => processes.withNeeded(named).filter((process) => !isRunning(process)), warn);
         return this.#start(named);
       case 'stop':
@@ -159,7 +159,7 @@ export class Commands {
   async #start(named: readonly SupervisedProcess[]): Promise<Result<null, string>> {
     const { processes } = this.#run;
     const wanted = processes.withNeeded(named);
-    const { refused } = await portConflicts(wanted.filter((process) => process.over).map(({ spec }) => spec));
+    const { refused } = await portConflicts(wanted.filter((process) => process.isDown).map(({ spec }) => spec));
     if (this.#run.isStopping()) return stopped;
     processes.start(wanted, refused);
     await Promise.all(named.map((process) => process.until(() => process.settled)));
@@ -170,7 +170,7 @@ export class Commands {
     const stopped = processes.map((process) => {
       const before = process.starts;
       // Another request may have started it again before we look.
-      return process.until(() => process.over || process.starts > before || process.state.type === 'waiting');
+      return process.until(() => process.isDown || process.starts > before || process.state.type === 'waiting');
     });
     this.#run.processes.stop(processes);
     await Promise.all(stopped);
@@ -179,7 +179,7 @@ export class Commands {
   /** Restarts processes with current settings. For one that is down, this is the same as a start. */
   async #restart(named: readonly SupervisedProcess[], warn?: Warn): Promise<Result<null, string>> {
     const { processes } = this.#run;
-    const starting = () => processes.withNeeded(named.filter((process) => process.over));
+    const starting = () => processes.withNeeded(named.filter((process) => process.isDown));
     await this.#refresh(() => [...named, ...starting()], warn);
     return this.#untilRestarted(named, () => processes.restart(named, starting()));
   }
@@ -190,7 +190,7 @@ export class Commands {
     const before = processes.map((process) => process.starts);
     wish();
     const restarted = processes.map((process, at) =>
-      process.until(() => process.starts > (before[at] ?? 0) || process.state.type === 'waiting' || process.over),
+      process.until(() => process.starts > (before[at] ?? 0) || process.state.type === 'waiting' || process.isDown),
     );
     await Promise.all(restarted);
     return ok(null);
@@ -271,7 +271,7 @@ export class Commands {
       health: process.spec.endpoint === null ? null : this.#healthAround(process, stepTimeoutMs),
       restart: async () => void (await restart([process])),
       ready: async () => {
-        const isOver = () => process.over || this.#run.isStopping();
+        const isOver = () => process.isDown || this.#run.isStopping();
         const inTime = await Promise.race([process.until(() => process.ready || isOver(), stepTimeoutMs), calledOff]);
         if (!inTime) return err(`timed out after ${stepTimeoutMs / 1000} s`);
         // Without a check, a crashing process looks ready until it exits, and again after each restart.
@@ -289,7 +289,7 @@ export class Commands {
   #healthAround(process: SupervisedProcess, stepTimeoutMs: number): () => Promise<Result<void, string>> {
     const { starts } = process;
     const members = () => {
-      const isDown = process.over && process.starts === starts;
+      const isDown = process.isDown && process.starts === starts;
       return this.#membersWith(process).filter(({ name }) => !isDown || name !== process.spec.name);
     };
     return () => waitForHealth(members, stepTimeoutMs);
@@ -301,7 +301,7 @@ export class Commands {
     return this.#run.processes.all.flatMap((process) => {
       const { name, endpoint, command, env } = process.spec;
       if (endpoint === null || !mayBeOneCluster(hint, clusterHintOf(command, env))) return [];
-      const isOver = process.over || this.#run.isStopping();
+      const isOver = process.isDown || this.#run.isStopping();
       return [{ name, endpoint, state: isOver ? 'over' : process.state.type === 'running' ? 'running' : 'coming' }];
     });
   }

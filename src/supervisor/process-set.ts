@@ -1,4 +1,4 @@
-/** Keeps the processes of a run and what is wanted of each, and carries out what `reconcile` decides. */
+/** Holds the processes of a run and their desired states, and executes the decisions of `reconcile`. */
 
 import { unreachable } from '../base/assert.ts';
 import { type DependencyState, withDependencies } from './dependency-order.ts';
@@ -22,7 +22,7 @@ export class ProcessSet {
   #all: readonly SupervisedProcess[];
   /** Processes that were removed from the files. They stay in the set until they exit. */
   readonly #leaving = new Set<SupervisedProcess>();
-  /** True while wishes are being changed or carried out. What processes report meanwhile is looked at afterwards. */
+  /** True while wishes are being changed or applied. Reports from processes are deferred meanwhile. */
   #isBusy = false;
   readonly #create: (spec: ProcessSpec) => SupervisedProcess;
   readonly #stopSignal: Signal;
@@ -59,7 +59,7 @@ export class ProcessSet {
       dependencies,
       processes.map(({ spec }) => spec.name),
     );
-    const isDown = (process: SupervisedProcess) => (process.over || isKeptDown(process)) && !process.ready;
+    const isDown = (process: SupervisedProcess) => (process.isDown || isKeptDown(process)) && !process.ready;
     return this.#all.filter(
       (process) => processes.includes(process) || (needed.has(process.spec.name) && isDown(process)),
     );
@@ -69,7 +69,7 @@ export class ProcessSet {
     this.#all = [...this.#all, ...specs.map((spec) => this.#create(spec))];
   }
 
-  /** Lets those of the processes start that do not run. The refused ones stay down, and so does what waits for them. */
+  /** Starts those processes that are not running. Refused processes and their dependents stay down. */
   start(processes: readonly SupervisedProcess[], refused: Refused = new Map()): void {
     this.restart([], processes, refused);
   }
@@ -137,7 +137,7 @@ export class ProcessSet {
       }
       const restarted = present.filter((process) => plan.restart.includes(process.spec.name) && !isKeptDown(process));
       // Even with `autostart: false`, a new instance starts if its entry is running.
-      const active = new Set(staying.filter((process) => !process.over).map(({ spec }) => spec.entry));
+      const active = new Set(staying.filter((process) => !process.isDown).map(({ spec }) => spec.entry));
       const started = unasked.filter(
         ({ dormant, spec }) => !dormant || (!known.has(spec.name) && active.has(spec.entry)),
       );
@@ -182,7 +182,7 @@ export class ProcessSet {
     process.wish = { type: 'run', signal: this.#stopSignal, also, without, isGivenUp: false };
   }
 
-  /** Lets `wish` change what is wanted of any number of processes, and acts only then. */
+  /** Lets `wish` change the desired state of several processes, then reconciles once. */
   #change(wish: () => void): void {
     const isOutermost = !this.#isBusy;
     this.#isBusy = true;
@@ -256,7 +256,7 @@ export class ProcessSet {
 
   /** Call this after changes. Removes the processes that were leaving and have exited. */
   removeLeft(): void {
-    const left = [...this.#leaving].filter((process) => process.over);
+    const left = [...this.#leaving].filter((process) => process.isDown);
     for (const process of left) this.#leaving.delete(process);
     if (left.length > 0) this.#all = this.#all.filter((process) => !left.includes(process));
   }
@@ -267,7 +267,7 @@ function asDependency(process: SupervisedProcess): DependencyState {
   const { wish } = process;
   if (wish?.type === 'run') return wish.isGivenUp ? 'over' : 'coming';
   if ((process.ready && wish === null) || outcomeOf(process) === 'done') return 'ready';
-  return process.over ? 'over' : 'coming';
+  return process.isDown ? 'over' : 'coming';
 }
 
 function namesOf(processes: readonly SupervisedProcess[]): ReadonlySet<string> {

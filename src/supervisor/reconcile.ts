@@ -11,7 +11,7 @@ export interface Facts {
   readonly dependsOn: readonly string[];
   readonly ports: readonly number[];
   readonly state: State;
-  /** What it is to those that wait for it. */
+  /** Its state as a dependency. */
   readonly asDependency: DependencyState;
   /** It is no longer in the files. */
   readonly isLeaving: boolean;

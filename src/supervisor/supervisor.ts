@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import type { Result } from '../base/result.ts';
-import { type Asker, type Change, Commands, type RunFiles, type Warn } from './commands.ts';
+import { type Change, Commands, type Requester, type RunFiles, type Warn } from './commands.ts';
 import type { ControlRequest } from './control/protocol.ts';
 import type { ServiceFacts } from './observe/model.ts';
 import type { LogChannel } from './output/log-mux.ts';
@@ -20,9 +20,9 @@ import type { ReloadPlan } from './reload-plan.ts';
 import { awaitsChange, Watches } from './watch/watches.ts';
 
 export interface ExitPolicy {
-  /** The first process that fails ends all others, and the run fails. */
+  /** The first process that fails stops all others, and the run fails. */
   readonly exitOnError: boolean;
-  /** The first process that ends by itself ends all others, whatever its exit code. */
+  /** The first process that exits by itself stops all others, whatever its exit code. */
   readonly exitOnAny: boolean;
   /** The run ends when no process is left. */
   readonly exitOnStop: boolean;
@@ -62,7 +62,9 @@ export interface RunWatcher {
   exited(spec: ProcessSpec, exit: Exit): void;
   /** The state of a process, or whether it is ready, may have changed. */
   changed(): void;
-  /** All processes are about to end. They get their signal when the promise resolves, or at once if it is null. */
+  /**
+   * All processes are about to be stopped. They get their signal when the promise resolves, or at once if it is null.
+   */
   ending(): Promise<void> | null;
 }
 
@@ -258,9 +260,9 @@ export class Supervisor {
     this.#finishIfOver();
   }
 
-  /** Carries out a request of the remote control. Resolves when that is done. */
-  execute(request: ControlRequest, asker: Asker = 'run', warn?: Warn): Promise<Result<null, string>> {
-    return this.#commands.execute(request, asker, warn);
+  /** Executes a control request. Resolves on completion. */
+  execute(request: ControlRequest, requester: Requester = 'run', warn?: Warn): Promise<Result<null, string>> {
+    return this.#commands.execute(request, requester, warn);
   }
 
   /** Rereads the files and applies them. An error changes nothing, unless it begins with "reloaded". */
@@ -312,7 +314,7 @@ export class Supervisor {
   }
 
   #finishIfOver(): void {
-    if (!this.processes.every((process) => process.over)) return;
+    if (!this.processes.every((process) => process.isDown)) return;
     if (!this.#stopping && (!this.#policy.exitOnStop || !this.#running || this.#holds > 0 || this.#awaitsUser()))
       return;
     this.#isOver = true;
@@ -335,7 +337,7 @@ export class Supervisor {
 async function nameIfSlow(process: SupervisedProcess, signal: Signal): Promise<void> {
   await process.until(() => !process.queued);
   const { graceMs, stop } = process.spec;
-  if (graceMs <= slowAfterMs || (await process.until(() => process.over, slowAfterMs))) return;
+  if (graceMs <= slowAfterMs || (await process.until(() => process.isDown, slowAfterMs))) return;
   const after = `${slowAfterMs / 1000} s after ${stop ? 'its stop command' : signal}`;
   process.note(`still running ${after}: killed in ${(graceMs - slowAfterMs) / 1000} s, or by Ctrl-C`);
 }

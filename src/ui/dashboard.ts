@@ -189,7 +189,7 @@ export class Dashboard {
     }
   }
 
-  /** Leaves the terminal to another program until that ends. */
+  /** Hands the terminal to another program until it exits. */
   async #handOver(run: () => Promise<void>): Promise<void> {
     this.#screen.isOurs = false;
     this.#terminal.leave();

@@ -45,7 +45,7 @@ export interface FrameSetting {
   readonly keymap: Keymap;
   /** Null if the run keeps no history that could be shown. */
   readonly pane: Pane | null;
-  /** The words that commands need to mean the run. */
+  /** The flags that select this run on the command line. */
   readonly named: readonly string[];
   /** Local time minus UTC, in minutes. */
   readonly offsetMinutes: number;
@@ -325,7 +325,7 @@ class Rows {
     }
   }
 
-  /** Puts rows over the middle of what is there. */
+  /** Overlays rows on the centre of the screen. */
   lay(rows: readonly string[], { width, height }: Size): void {
     const top = Math.max(0, Math.floor((this.#height - height) / 2));
     const column = Math.max(0, Math.floor((this.#width - width) / 2));

@@ -8,12 +8,12 @@ import type { Terminals } from '../supervisor/process/terminals.ts';
 import type { Past } from './past.ts';
 
 /**
- * Something to do to the run. It consists of the words that do the same on the command line after `clusterctl`, such as
- * `fault kill leader` or `run restart web`. So everything that the dashboard does can be shown, copied and repeated.
+ * An action on the run, expressed as arguments of `clusterctl`, such as `fault kill leader` or `run restart web`. Every
+ * dashboard action can therefore be shown, copied and repeated.
  */
 export interface DashboardAction {
   readonly words: readonly string[];
-  /** What the words mean, if they are those of a fault. */
+  /** The parsed command, if the action is a fault. */
   readonly fault?: FaultCommand;
 }
 
@@ -39,7 +39,7 @@ export interface DashboardLoad {
 export interface DashboardSource {
   /** The name of the run: its Procfile, or the folder of a generated cluster. */
   readonly title: string;
-  /** The words that commands need to mean this run, such as `-f Procfile.dev`. Missing if they mean it anyway. */
+  /** The flags that select this run, such as `-f Procfile.dev`. Absent if it is the default run. */
   readonly named?: readonly string[];
   /** True if another process supervises the run, so that quitting stops nothing. */
   readonly isJoined?: boolean;
@@ -57,7 +57,7 @@ export interface DashboardSource {
   readonly terminals?: Terminals;
   /** Resolves to the addresses at which a process listens now, the main one first. Missing in a recording. */
   scanPorts?(name: string): Promise<ProcessFacts['listening']>;
-  /** Resolves to what there is to say when the action is done. The error is a sentence for the user. */
+  /** Resolves to a message when the action is done. The error is a sentence for the user. */
   act(action: DashboardAction): Promise<Result<string, string>>;
 }
 

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { sourcesHere, wordsNaming } from '../../src/cli/control-target.ts';
 import { valuesOf } from '../../src/cli/flags.ts';
-import { settle } from '../../src/cli/read-settings.ts';
+import { resolveSettings } from '../../src/cli/read-settings.ts';
 import { parseSettings } from '../../src/cli/settings-file.ts';
 import { targetFlags } from '../../src/cli/shared-flags.ts';
 import { runVariable } from '../../src/run/variables.ts';
@@ -22,7 +22,7 @@ afterEach(() => {
 
 /** Returns the runs that a command line may mean beside this settings file. */
 async function meant(file: string, text: string, ...argv: string[]) {
-  const { given, fileDefaults } = settle((await parsed(...argv)).given, parseSettings(file, text).settings);
+  const { given, fileDefaults } = resolveSettings((await parsed(...argv)).given, parseSettings(file, text).settings);
   return sourcesHere(valuesOf(targetFlags, given, fileDefaults));
 }
 

@@ -275,7 +275,7 @@ describe('a fault', () => {
     const { faults, processes } = setUp();
     await text(faults, 'kill b');
     expect(await text(faults, 'kill all')).toMatch(/^f2: a is killed .*\nf3: c is killed .*$/);
-    const count = (call: string) => processes.calls.filter((one) => one === call).length;
+    const count = (call: string) => processes.calls.filter((candidate) => candidate === call).length;
     expect(count('hold') - count('release')).toBe(2);
     await text(faults, 'heal --all');
     await until(() => count('hold') === count('release'));
@@ -293,7 +293,7 @@ describe('a fault', () => {
     await text(faults, 'pause a');
     await vi.advanceTimersByTimeAsync(60);
     vi.useRealTimers();
-    expect(told().filter((one) => one.startsWith('fault-healed'))).toEqual(['fault-healed f1']);
+    expect(told().filter((event) => event.startsWith('fault-healed'))).toEqual(['fault-healed f1']);
     expect(processes.of('a').paused).toBe(true);
   });
 
@@ -451,7 +451,7 @@ describe('several faults', () => {
     await text(faults, 'delay 20ms --link a=b');
     await text(faults, 'disk a --slow 100ms');
     await text(faults, 'disk a --slow 1s --fail EIO');
-    const rule = (from: string) => links.rules.find((one) => one.from === from);
+    const rule = (from: string) => links.rules.find((candidate) => candidate.from === from);
     expect([rule('a')?.delayMs, rule('b')?.delayMs, disks.get('a')]).toEqual([
       70,
       20,
@@ -485,7 +485,7 @@ describe('several faults', () => {
     await text(faults, 'pause a');
     const healed = await faults.execute({ type: 'heal', ids: ['f1', 'f1'] });
     expect(healed).toMatchObject({ value: { text: 'f1 healed: `pause a` is undone' } });
-    expect(told().filter((one) => one.startsWith('fault-healed'))).toHaveLength(1);
+    expect(told().filter((event) => event.startsWith('fault-healed'))).toHaveLength(1);
   });
 
   it('that keep the same process down start it when the last one is healed', async () => {
@@ -534,7 +534,7 @@ describe('several faults', () => {
     await text(faults, 'delay 5ms --link a=c');
     expect(links.rules.filter(({ cut }) => cut)).toEqual([]);
     expect(await text(faults, 'heal --all')).toContain('f1 healed: `partition --link');
-    expect(told().filter((one) => one === 'fault-healed f1')).toHaveLength(1);
+    expect(told().filter((event) => event === 'fault-healed f1')).toHaveLength(1);
   });
 
   it('that keep a member from opening connections are lifted first', async () => {

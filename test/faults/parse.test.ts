@@ -190,7 +190,7 @@ it.each(verbs.map((verb) => [verb.type, verb] as const))(
       const texts = takes === undefined ? [] : [...values, ...(Array.isArray(known) ? known : [])];
       return [`--${name}`, ...texts.map((text) => `--${name}=${text}`)];
     });
-    // Most words are no command, so each one grows from a valid one: operands and one flag at first, then more flags.
+    // Most argument lists are invalid, so each grows from a valid one: operands and one flag at first, then more flags.
     const operands = [[], ...values.flatMap((value) => [[value], ['a', value]])];
     const required = type === 'call' ? [['--link=a>b'], ['--link=a=b', '--status=429']] : operands;
     const starts = required.flatMap((some) => [[type, ...some], ...flags.flat().map((flag) => [type, ...some, flag])]);

@@ -64,7 +64,9 @@ describe('the target', () => {
   ])('%s is refused', (line, error) => expect(plan(line)).toBe(error));
 
   it('depends on which members are running', () => {
-    const noLeader = three.map((one) => (one.name === 'etcd2' ? member('etcd2', { paused: true }) : one));
+    const noLeader = three.map((participant) =>
+      participant.name === 'etcd2' ? member('etcd2', { paused: true }) : participant,
+    );
     expect(plan('kill leader', noLeader)).toBe('the cluster has no leader: wait for an election, or name a member');
     expect(plan('pause etcd2', noLeader)).toBe('etcd2 is already paused: resume it first');
     const down = [member('etcd1', { state: 'stopped' }), member('etcd2', { role: 'leader' })];
@@ -77,8 +79,8 @@ describe('the target', () => {
       expect(plan(line, [{ ...web, state: 'stopped' }])).toContain('no process is running');
     }
     // A member that is paused or starting cannot say to which cluster it belongs.
-    const silent = three.map((one) =>
-      one.name === 'etcd3' ? member('etcd3', { paused: true, clusterId: undefined }) : one,
+    const silent = three.map((participant) =>
+      participant.name === 'etcd3' ? member('etcd3', { paused: true, clusterId: undefined }) : participant,
     );
     expect(cuts('partition --isolate etcd3', silent)).toHaveLength(4);
     expect(cuts('partition --isolate etcd1', silent)).toHaveLength(4);
@@ -218,7 +220,9 @@ describe('a plan', () => {
   });
 
   it('is a refusal if no quorum would be left, unless it is forced', () => {
-    const two = three.map((one) => (one.name === 'etcd3' ? { ...one, state: 'stopped' as const } : one));
+    const two = three.map((participant) =>
+      participant.name === 'etcd3' ? { ...participant, state: 'stopped' as const } : participant,
+    );
     for (const line of ['damage etcd1 --wal', 'replace etcd1', 'remove etcd1', 'outdate etcd1']) {
       expect(plan(line, two)).toBe('without etcd1, 1 of 3 members run, but a quorum is 2: start the others first');
       expect(typeof plan(line)).toBe('object');

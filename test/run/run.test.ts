@@ -221,7 +221,7 @@ describe('a run', () => {
     rmSync(go);
     await run.supervisor.execute({ command: 'start', names: ['web'] });
     const [web, prepare] = run.supervisor.processes;
-    expect(await prepare?.until(() => prepare.starts === 2 && prepare.over, timeoutMs)).toBe(true);
+    expect(await prepare?.until(() => prepare.starts === 2 && prepare.isDown, timeoutMs)).toBe(true);
     expect(web?.state.type).toBe('waiting');
     writeFileSync(go, '');
     expect(await web?.until(() => web.ready, timeoutMs)).toBe(true);
@@ -271,7 +271,7 @@ describe('a run', () => {
       expect(await web?.until(() => web.state.type === 'waiting', timeoutMs)).toBe(true);
       writeFileSync(go, '');
       expect(await web?.until(() => web.ready, timeoutMs)).toBe(true);
-      expect([database?.ready, migrate?.starts, cache?.over]).toEqual([true, 1, true]);
+      expect([database?.ready, migrate?.starts, cache?.isDown]).toEqual([true, 1, true]);
     },
   );
 
@@ -291,22 +291,22 @@ describe('a run', () => {
     };
     const wrong = 'web: exec sleep 61\ndb: exit 1\n';
     await change(wrong);
-    expect(await web?.until(() => web.over, timeoutMs)).toBe(true);
+    expect(await web?.until(() => web.isDown, timeoutMs)).toBe(true);
     await change(right);
     expect(await web?.until(() => web.ready, timeoutMs)).toBe(true);
 
     await change(wrong);
-    expect(await web?.until(() => web.over, timeoutMs)).toBe(true);
+    expect(await web?.until(() => web.isDown, timeoutMs)).toBe(true);
     // Only the process that it waits for changes.
     await change(wrong.replace('exit 1', 'echo up; exec sleep 60'));
     expect(await web?.until(() => web.ready, timeoutMs)).toBe(true);
 
     await change(wrong);
-    await web?.until(() => db?.over === true, timeoutMs);
+    await web?.until(() => db?.isDown === true, timeoutMs);
     await run.supervisor.execute({ command: 'stop', names: ['web'] });
     await change(right);
     expect(await db?.until(() => db.ready, timeoutMs)).toBe(true);
-    expect(web?.over).toBe(true);
+    expect(web?.isDown).toBe(true);
   });
 
   it('knows that a process was up that became ready when a reload removed its check', async () => {

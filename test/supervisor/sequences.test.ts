@@ -122,7 +122,7 @@ class Sequence {
         if (this.#unanswered.size > 0 || !names.every((name) => this.#runs(name)) || entry.dependsOn.length > 0) return;
         return this.#send(act, names);
       default: {
-        const down = names.filter((name) => act === 'start' || set.called(name).some(({ over }) => over));
+        const down = names.filter((name) => act === 'start' || set.called(name).some(({ isDown }) => isDown));
         for (const name of names)
           if (act === 'restart' || !this.#runs(name)) this.#dueVersions.set(name, entry.version);
         for (const name of [...names, ...this.#withNeeded(down).filter((one) => !this.#isReady(one))]) {

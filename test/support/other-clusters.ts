@@ -52,7 +52,7 @@ export async function endsAsDocumented({ name, needs, cause, mend, asLinearizabl
   const { stdout, stderr, exitCode } =
     await clusterctl`package/bin/clusterctl chaos run ${name}/${name}.yaml --json --report evidence`;
   const results: readonly ScenarioResult[] = stdout === '' ? [] : JSON.parse(stdout).scenarios;
-  const causes = results.flatMap(causesOf).map((one) => `${one.name}: ${one.detail}`);
+  const causes = results.flatMap(causesOf).map((cause) => `${cause.name}: ${cause.detail}`);
   expect({ exitCode, causes }, `${stderr}\nthe evidence is in ${cwd}`).toEqual(
     cause === undefined ? { exitCode: 0, causes: [] } : { exitCode: 1, causes: [expect.stringMatching(cause)] },
   );

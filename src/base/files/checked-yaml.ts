@@ -5,18 +5,18 @@ import type { Problem } from './problem.ts';
 import { type YamlPath, YamlText } from './yaml.ts';
 import type { ReadScalar, YamlProblem } from './yaml-values.ts';
 
-/** What a kind of file may contain, and how messages speak of it. */
+/** The schema of a kind of file, and its naming in messages. */
 export interface YamlFormat<T> {
   readonly schema: ZodType<T>;
   /** Returns the keys that are known at a path, for the hint on an unknown one. There is no hint if it returns none. */
   keysAt(path: YamlPath): readonly string[];
-  /** Returns what messages call the value at a path, such as `web.grace`. The root has an empty name. */
+  /** Returns the display name of the value at a path, such as `web.grace`. The root has an empty name. */
   nameOf(path: YamlPath): string;
   /** Reads values that are neither lists nor maps. By default, YAML decides what they are. */
   readonly readScalar?: ReadScalar;
 }
 
-/** What is wrong with a part of a file that its schema accepts. */
+/** A semantic error in a part of a file that the schema accepts. */
 export interface Complaint {
   readonly path: YamlPath;
   /** Whether the key or the value at `path` is wrong. */
@@ -85,7 +85,7 @@ function complaintsOf(issue: core.$ZodIssue, above: YamlPath, format: YamlFormat
     return [{ path, target: 'key', message: about(path.slice(0, -1), first?.message ?? issue.message) }];
   }
   if (issue.code === 'invalid_union') {
-    // The one alternative that expects this kind of value says best what is wrong with it.
+    // The only alternative that expects this type of value has the most useful error.
     const meant = issue.errors.find((issues) =>
       issues.every((nested) => nested.path.length > 0 || !isMismatch(nested)),
     );

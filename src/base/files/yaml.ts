@@ -117,7 +117,7 @@ function parseDocuments(
     }
     yield* parser.end();
   }
-  // To look for equal keys here would take time that grows with the square of their number.
+  // Checking for duplicate keys here would take quadratic time.
   const composer = new Composer({ schema: 'core', uniqueKeys: false });
   const documents = [...composer.compose(tokens(), true, text.length)];
   return { documents, tooDeep };

@@ -10,7 +10,7 @@ export interface System {
   isZombie(pid: number): boolean;
   /** Returns what a process runs. On macOS this blocks while `ps` runs. */
   program(pid: number): RunningProgram;
-  /** Returns a table for one look at the processes. On macOS its first use blocks while `ps` runs. */
+  /** Returns a snapshot of the process table. On macOS its first use blocks while `ps` runs. */
   processes(): ProcessTable;
   /** Like `processes`, but with their environments, and without waiting for a program in the event loop. */
   environments(): Promise<EnvironmentTable>;
@@ -65,7 +65,7 @@ export interface ProcessStatus {
   readonly foregroundGroupId: number;
   /** True if a signal has stopped it. */
   readonly isSuspended: boolean;
-  /** A text that tells the process from a later one with the same id. */
+  /** Distinguishes the process from a later one with the same pid. */
   readonly startedAt: string;
   readonly cpuSeconds: number;
 }
@@ -114,7 +114,7 @@ export interface ListenerTable {
 export interface PortHolder {
   /** Null if the process belongs to another user. */
   readonly pid: number | null;
-  /** Its words are separated by blanks or NUL, and may contain anything. */
+  /** Arguments are separated by spaces or NUL, and may contain any character. */
   readonly command: string;
 }
 

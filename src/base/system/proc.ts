@@ -63,7 +63,7 @@ export function liveTaskOf(pid: number): string {
   return thread === undefined ? String(pid) : `${pid}/task/${thread}`;
 }
 
-/** Whether a process is alive, but the kernel does not let this one look into it. */
+/** Whether a process is alive, but the kernel denies access to it. */
 export function isHidden(pid: number): boolean {
   try {
     readlinkSync(`/proc/${pid}/cwd`);

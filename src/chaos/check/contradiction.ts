@@ -19,7 +19,7 @@ export function contradictionIn(
   return explain(begunBefore(operations, result.blocked.returnAt), start) ?? 'undecided';
 }
 
-/** Returns what had begun at a time. Whatever had not returned by then may not have happened. */
+/** Returns the operations that had begun by a time. Those that had not returned are indeterminate. */
 function begunBefore(operations: readonly OperationOnKey[], at: number): readonly OperationOnKey[] {
   return operations
     .filter(({ callAt }) => callAt < at)

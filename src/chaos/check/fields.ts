@@ -89,7 +89,7 @@ export class Fields {
     return false;
   }
 
-  /** One of these words. If there is something else, the first one is returned. */
+  /** One of these values. For an invalid value, returns the first. */
   word<const Word extends string>(name: string, words: readonly [Word, ...Word[]]): Word {
     const value = this.raw(name);
     const word = words.find((candidate) => candidate === value);

@@ -9,7 +9,7 @@
  */
 import type { Visited } from './visited.ts';
 
-/** What one operation found out about a key, and what it did to it. */
+/** The observation and the effect of one operation on a key. */
 export interface OperationOnKey {
   /** Its place in the history. */
   readonly operation: number;

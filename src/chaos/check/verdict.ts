@@ -1,4 +1,4 @@
-/** What a checker finds out about a history. */
+/** The result of checking a history. */
 
 export type Verdict =
   | {
@@ -19,7 +19,7 @@ export interface Failed {
   readonly type: 'failed';
   /** The kind of failure, for programs. */
   readonly code: FailureCode;
-  /** What is wrong, as a sentence for people. */
+  /** A human-readable description of the violation. */
   readonly text: string;
   /** The few things that contradict each other. */
   readonly witness: readonly WitnessEntry[];

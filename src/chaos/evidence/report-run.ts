@@ -47,7 +47,7 @@ function row(label: string, content: Markup | readonly Markup[]): Markup {
 }
 
 function storyRows(story: Story, scale: TimeScale): Markup[] {
-  const { members, others, leaders, leaderless, rivalries, faults } = story;
+  const { members, others, leaders, leaderless, splitBrains, faults } = story;
   const names = [...new Set([...members.map(({ name }) => name), ...leaders.map(({ leader }) => leader)])];
   const lanes = names.map((name) => {
     const member = members.find((one) => one.name === name);
@@ -68,7 +68,7 @@ function storyRows(story: Story, scale: TimeScale): Markup[] {
     row(name, [...bands(scale, running, 'runs'), ...bands(scale, down, 'down'), ...bands(scale, paused, 'paused')]),
   );
   const leaderRows = hasCluster(story) ? [row('No leader', bands(scale, leaderless, 'nobody'))] : [];
-  const rivalRows = rivalries.length === 0 ? [] : [row('Two leaders', bands(scale, rivalries, 'found'))];
+  const rivalRows = splitBrains.length === 0 ? [] : [row('Two leaders', bands(scale, splitBrains, 'found'))];
   return [...lanes, ...leaderRows, ...rivalRows, ...faultRows, ...otherRows];
 }
 

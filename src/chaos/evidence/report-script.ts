@@ -30,10 +30,10 @@ export function momentData(
   fromMs: number,
   toMs: number,
 ): MomentData {
-  const { leaders = [], leaderless = [], rivalries = [], faults = [] } = story ?? {};
+  const { leaders = [], leaderless = [], splitBrains = [], faults = [] } = story ?? {};
   const told = [
     ...leaders.map((span) => ({ ...span, text: `${span.leader} leads${inTerm(span.term)}` })),
-    ...rivalries.map((span) => ({ ...span, text: rivalsText(span.members) })),
+    ...splitBrains.map((span) => ({ ...span, text: rivalsText(span.members) })),
     ...leaderless.map((span) => ({ ...span, text: 'nobody leads' })),
     ...faults.map((span) => ({ ...span, text: `${span.id}: ${span.text}` })),
     ...probes.flatMap(({ name, bad }) => bad.map((span) => ({ ...span, text: `probe ${name} does not hold` }))),

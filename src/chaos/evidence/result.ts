@@ -43,7 +43,7 @@ export interface ScenarioResult {
   readonly output?: readonly ProcessOutput[];
   /** After a failure: the size of each process's log at the verdict, in bytes. The rest is from the shutdown. */
   readonly logSizes?: Readonly<Record<string, number>>;
-  /** The words of the flags that choose the cluster, as far as they were given. */
+  /** The given command-line arguments that select the cluster. */
   readonly flags?: readonly string[];
   /** The calls of the last action that ran `under` faults. */
   readonly calls?: CallSequence;
@@ -68,7 +68,7 @@ export interface Span {
 export interface FaultPeriod extends Span {
   /** The verb of its command, such as `kill`. */
   readonly type: string;
-  /** The words that inject it, such as `kill etcd1`. */
+  /** The arguments that inject it, such as `kill etcd1`. */
   readonly command: string;
   /** What it did, for people. */
   readonly text: string;
@@ -85,11 +85,11 @@ export interface ProbeResult extends Span {
   readonly excused?: WrongAnswers | undefined;
 }
 
-/** A step as it was carried out. Repeated and random steps have a result each time. */
+/** An executed step. Repeated and random steps have one result per execution. */
 export interface StepResult {
   /** The step as a person would type it: `fault kill leader --for 3s`. */
   readonly text: string;
-  /** The step without what chance has decided, so that CI systems can follow it from run to run. */
+  /** The step without its random choices, so that CI systems can track it across runs. */
   readonly name: string;
   /** The line of the scenario that it comes from. */
   readonly line: number;

@@ -1,6 +1,6 @@
 /** Finds in a recording what reports show: who led when, when nobody did, what each process was doing, and the faults. Pure. */
 import { durationText } from '../../supervisor/observe/event-text.ts';
-import { rivalriesOf, timelineOf } from '../../supervisor/observe/leader-timeline.ts';
+import { splitBrainPeriods, timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
 import type { RecordingRecord } from '../recording/format.ts';
 import type { Span } from './result.ts';
@@ -10,7 +10,7 @@ export interface LeaderSpan extends Span {
   readonly term: number | null;
 }
 
-export interface RivalSpan extends Span {
+export interface SplitBrainSpan extends Span {
   readonly members: readonly string[];
 }
 
@@ -34,7 +34,7 @@ export interface Story {
   /** When nobody led, from the moment at which the last leader was lost or hit by a fault. The time before the first leader is left out. */
   readonly leaderless: readonly Span[];
   /** When several members claimed to lead. */
-  readonly rivalries: readonly RivalSpan[];
+  readonly splitBrains: readonly SplitBrainSpan[];
   readonly faults: readonly FaultBand[];
   readonly members: readonly ProcessLane[];
   /** The processes that are no members of a cluster. */
@@ -61,7 +61,7 @@ export function storyOf(records: readonly RecordingRecord[], endMs: number): Sto
   return {
     leaders,
     leaderless,
-    rivalries: rivalriesOf(own).map((rivalry) => ({ ...rivalry, toMs: rivalry.toMs ?? endMs })),
+    splitBrains: splitBrainPeriods(own).map((period) => ({ ...period, toMs: period.toMs ?? endMs })),
     faults: faultBands(own, endMs),
     members: lanesOf([...members], records, endMs),
     others: lanesOf(others, records, endMs),
@@ -104,18 +104,18 @@ export function hasCluster({ members, leaders }: Story): boolean {
 }
 
 /** Returns how long nobody led and how long several did, as sentences. */
-export function leadershipText({ leaders, leaderless, rivalries }: Story): string {
+export function leadershipText({ leaders, leaderless, splitBrains }: Story): string {
   if (leaders.length === 0) return 'Nobody ever led.';
-  const rivals = rivalries.map(
+  const rivals = splitBrains.map(
     ({ members, fromMs, toMs }) =>
       `${members.join(' and ')} claimed to lead together for ${durationText(toMs - fromMs)}.`,
   );
-  const more = rivals.length > rivalriesTold ? [`This happened ${rivals.length} times in all.`] : [];
-  return [leaderlessText(leaderless), ...rivals.slice(0, rivalriesTold), ...more].join(' ');
+  const more = rivals.length > splitBrainsShownMax ? [`This happened ${rivals.length} times in all.`] : [];
+  return [leaderlessText(leaderless), ...rivals.slice(0, splitBrainsShownMax), ...more].join(' ');
 }
 
 /** Further times with two leaders are only counted. */
-const rivalriesTold = 3;
+const splitBrainsShownMax = 3;
 
 /** Returns how long nobody led, as a sentence. */
 export function leaderlessText(leaderless: readonly Span[]): string {

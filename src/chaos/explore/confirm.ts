@@ -10,7 +10,7 @@ import { stepsOf, type Trial, type WrittenStep } from './trial.ts';
  */
 export type Purpose = 'baseline' | 'trial' | 'long-trial' | 'repetition';
 
-/** What a search needs of the world. */
+/** The I/O that a search depends on. */
 export interface Lab {
   /** Runs steps on a fresh cluster. Resolves to null if an interruption or the deadline ends the run. */
   run(steps: readonly WrittenStep[], purpose: Purpose): Promise<Ran | null>;

@@ -50,7 +50,7 @@ export interface Explored {
   readonly entries: readonly Entry[];
 }
 
-/** With `forMs: 0`, it only plans. The error has the mistakes in the key `explore`, which only a first run reveals. */
+/** With `forMs: 0`, it only plans. The error has the problems in the key `explore`, which only a first run reveals. */
 export async function explore(request: ExploreRequest): Promise<Result<Explored, readonly Complaint[]>> {
   const { subject, listener } = request;
   const note = (text: string) => listener.note(text);

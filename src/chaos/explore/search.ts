@@ -201,7 +201,7 @@ export class Search {
     return failure;
   }
 
-  /** What also fails while all data stays has nothing to do with the data that a trial takes back. */
+  /** A failure that also occurs without data loss is unrelated to the data that a trial discards. */
   #findingLike({ symptom, trial }: Sighting | Failure): Failure | undefined {
     const alike = [causeOf(symptom, trial, false), causeOf(symptom, trial)].map((cause) => this.#byCause.get(cause));
     return alike.find((failure) => failure?.isRepeated) ?? alike.at(-1);

@@ -1,4 +1,4 @@
-/** Limits how many runs go on at once: by a fixed number, or else by idle CPU time. */
+/** Limits concurrent runs to a fixed number, or else by idle CPU time. */
 import { readFileSync } from 'node:fs';
 import { availableParallelism, cpus, totalmem } from 'node:os';
 import { pause } from '../../base/pause.ts';
@@ -7,7 +7,7 @@ import { tryOr } from '../../base/try-or.ts';
 /** At most one run starts in this time, so that the next sample includes its start. */
 const sampleMs = 250;
 const idleShareMin = 0.3;
-/** So many runs go on even on a busy machine, and so many urgent ones beside them. */
+/** The minimum number of concurrent runs, even on a busy machine, and of additional urgent runs. */
 const jobsMin = 2;
 const jobsMax = 64;
 /** Runs that only wait use no CPU time, so without this they could exhaust the memory. */

@@ -4,7 +4,7 @@ import { isPermanent, isPlain, type Trial, takesBackData, trialSentence, trialWo
 
 /** In the order in which one tends to cause the next. */
 const types = ['crash', 'promise', 'outage', 'recovery'] as const;
-/** So many words of a forbidden line say what it is about. Later ones tend to be data. */
+/** How many leading words identify a forbidden line. Later words tend to be data. */
 const lineWords = 5;
 
 export interface Symptom extends Pick<CheckResult, 'code' | 'failure'> {

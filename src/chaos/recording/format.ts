@@ -28,7 +28,7 @@ const faultLink = z.object({
 const fault = z
   .object({
     id: text,
-    // Earlier recordings lack what is optional, here and in the links.
+    // Older recordings lack the optional fields, here and in the links.
     type: text.optional(),
     injection: z.custom<object>((value) => typeof value === 'object' && value !== null).optional(),
     delayMs: number.nullable().optional(),
@@ -77,7 +77,7 @@ const heading = z.object({
   at: number,
   /** The same moment on the wall clock. */
   wallMs: number,
-  /** What has written the recording, such as `clusterctl 1.2.0`. */
+  /** The program that wrote the recording, such as `clusterctl 1.2.0`. */
   program: text,
 });
 

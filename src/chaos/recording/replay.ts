@@ -1,4 +1,4 @@
-/** Brings back what a supervisor observed at any moment of a recorded run, forwards and backwards. Pure. */
+/** Reconstructs the observation at any moment of a recorded run, forwards and backwards. Pure. */
 import { lagSamplesMax, unknownMember } from '../../supervisor/observe/member-facts.ts';
 import {
   type CallFacts,

@@ -185,7 +185,7 @@ async function untilAccepted(name: string, writes: MemberWrites, attempts: Attem
 interface Attempts {
   /** No try begins later. */
   readonly endMs: number;
-  /** What comes later does not count. This is `endMs` unless it is given. */
+  /** The deadline for responses. Default: `endMs`. */
   readonly lastMs?: number;
   /** The delay between a response and the next attempt. Default: `retryMs`. */
   readonly pauseMs?: number;

@@ -16,17 +16,17 @@ export function callWaiter(names: Scenario['awaitCalls'], context: StepContext):
   const awaitedStarts = new Map<string, number>();
   return async () => {
     const starting = context.run.supervisor.processes.filter(
-      ({ spec, starts, over }) =>
+      ({ spec, starts, isDown }) =>
         (names === true || names.some((name) => isInstanceOf(spec.name, name))) &&
         spec.ready.type === 'started' &&
-        !over &&
+        !isDown &&
         awaitedStarts.get(spec.name) !== starts,
     );
     // An active fault may prevent the call, and the next one is meant to overlap with it.
     if (starting.length === 0 || context.run.faults.faults().length > 0) return;
     await context.until(startMaxMs, ({ calls = [] }: Observation) => {
-      const silent = starting.find(({ spec: { name }, starts, startedAt, over }) => {
-        if (over || Date.now() - (startedAt?.getTime() ?? 0) > startMaxMs) return false;
+      const silent = starting.find(({ spec: { name }, starts, startedAt, isDown }) => {
+        if (isDown || Date.now() - (startedAt?.getTime() ?? 0) > startMaxMs) return false;
         // After a restart, a closed connection may be one of the previous instance.
         const current = calls.filter(({ connections }) => starts === 1 || connections > 0);
         return !current.some(({ caller, server }) => caller === name || server === name);

@@ -43,7 +43,7 @@ function bindReadyProbe(
   const start = (command: string) => context.startAppending(command, `probe-${probe.name}`, {}, place);
   const attempt = async (signal: AbortSignal): Promise<TimedAttempt> => {
     const { result, ...times } = await timedAttempt(check, context, { timeoutMs, signal, start });
-    // However a ready check fails, it says that the process is not available.
+    // Any failure of a ready check means that the process is unavailable.
     return { ...times, result: result.type === 'wrong' ? { ...result, type: 'unavailable' } : result };
   };
   return { ...probe, check, process, ports: portsOf(check, context), everyMs, timeoutMs, attempt };

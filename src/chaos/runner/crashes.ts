@@ -80,7 +80,9 @@ export class Crashes {
    * 0.
    */
   start(): void {
-    this.#services = this.#run.supervisor.processes.filter(({ over, spec }) => !over && spec.ready.type !== 'finished');
+    this.#services = this.#run.supervisor.processes.filter(
+      ({ isDown, spec }) => !isDown && spec.ready.type !== 'finished',
+    );
     setMaxListeners(0, this.#judged.signal);
     this.#run.listen((name, block) => this.#onOutput(name, block), this.#judged.signal);
   }
@@ -125,7 +127,7 @@ export class Crashes {
         ({ exit, atMs }) => exit.code === 0 && faults.every(({ fromMs }) => fromUnixMs(atMs) < fromMs),
       );
       const crashes = all.filter(({ exit }) => !isPeriodic || exit.code !== 0);
-      if (process.over || crashes.length === 0) return [];
+      if (process.isDown || crashes.length === 0) return [];
       const lives = crashes.map(({ startedMs, atMs }) => ({ fromMs: fromUnixMs(startedMs), toMs: fromUnixMs(atMs) }));
       // Such a job has recovered when it has succeeded again.
       if (isPeriodic && all.at(-1)?.exit.code === 0) return [];
@@ -150,7 +152,7 @@ export class Crashes {
     let restarts = false;
     await process.until(() => {
       restarts = process.state.type === 'waiting' && process.state.for === 'delay';
-      return restarts || process.over || process.starts > starts;
+      return restarts || process.isDown || process.starts > starts;
     });
     const { name, endpoint } = spec;
     const crash = {

@@ -15,7 +15,7 @@ import { inconclusive } from './judge.ts';
 /** The longest line. A read of many keys is one line, and a whole history of Jepsen may be. */
 const lineBytesMax = 256 * 1024 * 1024;
 
-/** The checkers that look after each promise. */
+/** The checkers for each promise. */
 const checkersOf: Readonly<Record<PromiseName, readonly string[]>> = {
   lostWrites: ['lost writes'],
   linearizable: ['serializability', 'linearizability'],

@@ -1,7 +1,4 @@
-/**
- * Finds the mistakes in a scenario that show only beside the run that it would start: files, names, variables and
- * flags. Starts nothing.
- */
+/** Validates a scenario against its planned run: files, names, variables and flags. Starts nothing. */
 
 import { existsSync } from 'node:fs';
 import type { Complaint } from '../../base/files/checked-yaml.ts';
@@ -55,7 +52,7 @@ export async function errorsAndWarnings(
   members?: readonly string[],
 ): Promise<readonly Problem[]> {
   const options = headlessOptions(runOptionsOf(scenario, file, flags));
-  /** A mistake in a flag has no place in the file. */
+  /** An error in a flag has no position in the file. */
   const ofFlag = (message: string): Problem => ({ file, line: 0, column: 0, severity: 'error', code: 'flag', message });
   const ofKey = (key: 'procfile' | 'etcd', message: string) =>
     flags[key] === null ? scenario.problemsOf([about(['cluster', key], message)]) : [ofFlag(`--${key}: ${message}`)];

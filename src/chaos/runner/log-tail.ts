@@ -5,7 +5,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { abridged } from '../../base/shortened.ts';
 import { crashErrorOf } from './crash-error.ts';
 
-/** No more than this is read of the end of a log, however large it is. */
+/** The most that is read from the end of a log, regardless of its size. */
 const tailBytesMax = 256 * 1024;
 /** Longer lines are cut. */
 const lineLengthMax = 1_000;
@@ -33,7 +33,7 @@ export function gistOf(lines: readonly string[]): string {
   return crashErrorOf(lines) ?? lines.slice(-gistLines).join('\n').trim().replaceAll('\n', ' / ');
 }
 
-/** Splits output into lines, without their ends and colours. */
+/** Splits output into lines, without newlines and colours. */
 export function textLines(text: string): readonly string[] {
   const lines = stripVTControlCharacters(text).split(/\r?\n/);
   return lines.at(-1) === '' ? lines.slice(0, -1) : lines;

@@ -4,7 +4,7 @@ import { durationText, inTerm } from '../../supervisor/observe/event-text.ts';
 import { type Conclusion, moment } from '../evidence/result.ts';
 import type { OneLeader } from '../scenario/scenario.ts';
 
-/** A member that runs and says nothing for longer than this may have led unseen. */
+/** A running member that is silent for longer than this may have been an unobserved leader. */
 export const silenceMaxMs = 5_000;
 
 /** The tally of one cluster. All times are on the monotonic clock. */

@@ -10,8 +10,8 @@ import type { OpenFile } from '../topology.ts';
 export function openFilesOf({ supervisor }: Run, stateDir: string): readonly OpenFile[] {
   const table = sharedTable();
   const excluded = [tryOr(() => realpathSync(stateDir), stateDir), '/dev', '/proc', '/sys'];
-  return supervisor.processes.flatMap(({ spec: { name }, group, over }) => {
-    const pids = over ? [] : (group?.findParts(table) ?? []);
+  return supervisor.processes.flatMap(({ spec: { name }, group, isDown }) => {
+    const pids = isDown ? [] : (group?.findParts(table) ?? []);
     return [...new Set(system.writableFiles(pids))]
       .filter((path) => !excluded.some((folder) => isWithin(folder, path)))
       .filter((path) => tryOr(() => statSync(path).isFile(), false))

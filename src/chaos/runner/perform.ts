@@ -41,10 +41,7 @@ import { unbuffering } from './unbuffered.ts';
 
 /** The timeout for the application to respond as expected at the end of the run. */
 const answerMs = 10_000;
-/**
- * How long a command that checks the end may take. It may compare much data, but one that hangs must not hold up a CI
- * system.
- */
+/** The timeout for a final check command. It may compare a lot of data, but a hang must not block CI. */
 const commandMs = 10 * 60_000;
 /** How many lines of how many processes a result quotes. The logs have the rest. */
 const outputLines = 30;
@@ -156,9 +153,7 @@ class ScenarioRun {
     if (!interrupted.aborted) await this.#judgeOutput();
   }
 
-  /**
-   * Judges what the processes have written. It stops them first, because they may hold something back until they end.
-   */
+  /** Checks the output of the processes. Stops them first, because they may buffer output until they exit. */
   async #judgeOutput(): Promise<void> {
     const { assertions } = this.#context;
     const stopMs = clockMs();
@@ -176,7 +171,7 @@ class ScenarioRun {
   async #stop(isChosen: (process: SupervisedProcess) => boolean): Promise<void> {
     const { supervisor } = this.#run;
     const chosen = supervisor.processes.filter(
-      (process) => process.spec.endpoint === null && !process.over && isChosen(process),
+      (process) => process.spec.endpoint === null && !process.isDown && isChosen(process),
     );
     if (chosen.length === 0) return;
     const names = chosen.map(({ spec }) => spec.name);
@@ -293,7 +288,7 @@ class ScenarioRun {
       .slice(0, outputsMax);
   }
 
-  /** Stops the clients, the commands and the application, which may need the cluster to end in good order. */
+  /** Stops the clients, the commands and the application, which may need the cluster for a clean shutdown. */
   async close(): Promise<void> {
     this.#leaders.close();
     await this.#steps.close();

@@ -44,7 +44,7 @@ export class Probes {
       context.run.listen((name, block) => this.#onOutput(name, block), this.#listening.signal);
   }
 
-  /** What the probes that have been judged have seen. */
+  /** The observations of the probes that have been judged. */
   get results(): readonly ProbeResult[] {
     return this.#results.map((result) => {
       const probe = this.#polled.find(({ name }) => name === result.name);

@@ -138,7 +138,7 @@ export class Rechecks {
     if (!active.some(({ id }) => step.faults.includes(id))) this.#pending.delete(pending);
     if (!this.#pending.has(pending) || active.some(({ id }) => !under.includes(id))) return false;
     const expectsHarm = subject === 'minority' || wanted === 'refuses' || (typeof wanted === 'number' && wanted >= 400);
-    // What works under some faults works under fewer. Harm may need them all.
+    // Expected success also holds under fewer faults. An expected failure may need them all.
     return active.every(({ isFlapping }) => !isFlapping) && (!expectsHarm || active.length === under.length);
   }
 }

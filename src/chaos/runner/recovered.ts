@@ -30,6 +30,6 @@ export function recoveredCheck(run: Run, caughtUp: ProblemOf, goodMs: ReadonlyMa
 
 /** Returns why a running process other than an etcd is not ready, or null. */
 export function readinessProblem({ supervisor }: Run): string | null {
-  const readiness = readinessNow(supervisor.processes.filter(({ spec, over }) => spec.endpoint === null && !over));
+  const readiness = readinessNow(supervisor.processes.filter(({ spec, isDown }) => spec.endpoint === null && !isDown));
   return readiness.type === 'ready' ? null : readiness.reason;
 }

@@ -148,5 +148,5 @@ async function untilRecovered(
 }
 
 function applicationProcesses({ run }: StepContext): readonly SupervisedProcess[] {
-  return run.supervisor.processes.filter(({ spec, over }) => spec.endpoint === null && !over);
+  return run.supervisor.processes.filter(({ spec, isDown }) => spec.endpoint === null && !isDown);
 }

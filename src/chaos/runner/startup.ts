@@ -69,7 +69,7 @@ export class Startup {
     const etcds = all.filter(({ spec }) => spec.endpoint !== null);
     await this.#run.start(etcds);
     const ready = await this.#untilReady(
-      all.filter((candidate) => candidate.starts > 0 || !candidate.over || etcds.includes(candidate)),
+      all.filter((candidate) => candidate.starts > 0 || !candidate.isDown || etcds.includes(candidate)),
     );
     if (!ready.ok) return ready;
     const secured = auth === null ? ready : await enableAuth(await firstCluster(this.#run), auth);

@@ -25,7 +25,7 @@ const healthTimeoutMs = 2_000;
 /** The longest time between two polls of the cluster. */
 const pollMs = 250;
 const baselineTimeoutMs = 10_000;
-/** How long a program may take to end before it is killed. */
+/** The grace period before a program is killed. */
 const graceMs = 5_000;
 
 export interface StepContextOptions {
@@ -142,7 +142,7 @@ export class StepContext {
   ): Promise<Result<void, string>> {
     const { observer } = this.run;
     let wake = () => {};
-    // A poll costs every member some requests, so the next one comes early only if the news look good.
+    // A poll costs every member some requests, so the next one comes early only if the latest state looks promising.
     const leave = observer.subscribe(() => {
       if (problemOf(observer.observation()) === null) wake();
     });
@@ -197,14 +197,14 @@ export class StepContext {
     return program;
   }
 
-  /** Ends a program, and resolves when nothing of it is alive. */
+  /** Stops a program, and resolves when all its processes have exited. */
   async end(program: Program): Promise<void> {
     await program.end(graceMs);
     this.assertions.finish(program.tag);
     this.#programs.delete(program);
   }
 
-  /** Ends all programs. */
+  /** Stops all programs. */
   async close(): Promise<void> {
     this.faults.close();
     this.stalls.close();

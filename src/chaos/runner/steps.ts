@@ -1,4 +1,4 @@
-/** Carries out the steps of a scenario, and records the result of each. */
+/** Executes the steps of a scenario, and records the result of each. */
 
 import { join } from 'node:path';
 import { invariant, unreachable } from '../../base/assert.ts';
@@ -41,7 +41,7 @@ import type { StepContext } from './step-context.ts';
 
 const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
 const userFlag = /(?:^|[\s'"])--user(?:$|[\s=])/;
-/** How long a fault that depends on who leads waits until there is a leader. */
+/** How long a fault that depends on the leader waits for an election. */
 const leaderWithinMs = 10_000;
 /** How long it may take until the effect of a fault is seen. A fault without an observed effect proves nothing. */
 const effectWithinMs = 30_000;
@@ -50,7 +50,7 @@ type Verdict = Pick<StepResult, 'outcome' | 'detail' | 'when'>;
 
 /** The result of a step. */
 interface Done extends Verdict {
-  /** The ids of the faults that go on after the step, if any. */
+  /** The ids of the faults that stay active after the step, if any. */
   readonly faults?: readonly string[];
   /** When these heal by themselves, or a little earlier. */
   readonly healsMs?: number;
@@ -102,7 +102,7 @@ export class StepRunner {
     return this.#hasStopped || this.#actions?.violation != null;
   }
 
-  /** Carries out the steps one after the other. After one that fails, no other begins. */
+  /** Executes the steps in order, and stops at the first failure. */
   async carryOut(steps: readonly PlannedStep[]): Promise<void> {
     const { interrupted } = this.#context;
     const startMs = clockMs();
@@ -128,7 +128,7 @@ export class StepRunner {
    */
   async heal(stopped: AbortSignal): Promise<Result<void, string>> {
     const { run, interrupted } = this.#context;
-    // A fault whose time is over can still be active, because undoing it takes members that another fault keeps down.
+    // An expired fault can still be active if undoing it needs members that another fault keeps down.
     const isLasting = () => run.faults.faults().some(({ healsMs }) => healsMs !== null && healsMs > Date.now());
     while (!this.#hasStopped && isLasting() && !interrupted.aborted) {
       await Promise.race([run.changed(1_000), ...this.#lasting]);
@@ -141,7 +141,7 @@ export class StepRunner {
     const healed = await Promise.race([run.faults.execute({ type: 'heal', ids: 'all' }), calledOff]);
     stopped.removeEventListener('abort', stop);
     if (healed?.ok === false) return healed;
-    // What could not be healed would never be over.
+    // A fault that could not be healed would never end.
     if (healed !== undefined) await Promise.all(this.#lasting);
     return ok(undefined);
   }
@@ -200,16 +200,16 @@ export class StepRunner {
 
   /** Completes the result of a fault when it is over. */
   #follow(at: number, id: string, isArmed = false): void {
-    const over = this.#context.faults.healed(id).then(async () => {
+    const completed = this.#context.faults.healed(id).then(async () => {
       const hadEffect = !isArmed || (await this.#context.faults.effect(id)) !== null;
       const result = this.#results[at];
       if (result !== undefined) this.#results[at] = { ...result, endMs: clockMs() };
       // An armed fault passes its step before it has had an effect.
       if (!hadEffect && result?.outcome === 'passed' && !this.#context.interrupted.aborted)
         this.#note({ ...result, outcome: 'inconclusive', detail: `no call was hit: ${result.detail}` }, at);
-      this.#lasting.delete(over);
+      this.#lasting.delete(completed);
     });
-    this.#lasting.add(over);
+    this.#lasting.add(completed);
   }
 
   async #do(task: Single): Promise<Done> {

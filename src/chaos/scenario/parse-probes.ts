@@ -44,7 +44,7 @@ export function* probeComplaints(name: string, raw: RawProbe): Generator<Complai
     yield about('timeout', 'timeout must be longer than latency, or no answer could be too slow');
 }
 
-/** Converts a probe without mistakes. */
+/** Converts a valid probe. */
 export function probeOf(name: string, raw: RawProbe): Probe {
   if (raw.never !== undefined)
     return { type: 'log', name, pattern: new RegExp(raw.never, 'u'), process: raw.in ?? null };

@@ -1,4 +1,4 @@
-/** Turns a `load` with a workload into its plan, and finds the mistakes in it that the schema cannot. */
+/** Converts a `load` with a workload to its plan, and validates what the schema cannot. */
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { durationMs } from '../../supervisor/config/value-schemas.ts';

@@ -57,7 +57,7 @@ export interface ClusterPlan {
   /** `bundled`, `system` or a path, or null for whatever the command line says. */
   readonly etcd: string | null;
   readonly etcdVersion: ReleaseName | null;
-  /** Flags for all members, as words for a shell. */
+  /** Flags for all members, in shell syntax. */
   readonly flags: string;
   readonly tls: boolean;
   readonly fsync: boolean;
@@ -172,7 +172,7 @@ export function isInstanceOf(process: string, name: string): boolean {
   return process === name || process.replace(/\.\d+$/, '') === name;
 }
 
-/** A length of time. It is drawn from the seed unless both ends are equal. */
+/** A duration, drawn from the seed unless both bounds are equal. */
 export interface TimeSpan {
   readonly minMs: number;
   readonly maxMs: number;
@@ -204,7 +204,7 @@ export type Action =
   | { readonly type: 'wait'; readonly until: Milestone; readonly withinMs: number; readonly afterFaults?: true }
   /** Runs a line for the shell. It has to exit with 0. */
   | { readonly type: 'run'; readonly command: string; readonly withinMs: number; readonly on?: Addressee }
-  /** `line` has the words after `etcdctl`, as for the shell. */
+  /** `line` has the arguments of `etcdctl`, in shell syntax. */
   | { readonly type: 'etcdctl'; readonly line: string; readonly withinMs: number; readonly on?: Addressee }
   /** Runs an entry of `actions`. The faults last only for this step. */
   | { readonly type: 'action'; readonly name: string; readonly faults: readonly CallCommand[] }

@@ -1,7 +1,7 @@
 /** Names the cause of common slips in YAML, where the parser or the schema only reports their effect. Pure. */
 import type { Problem } from '../../base/files/problem.ts';
 
-/** Returns the problems of a text, with better words for those that such a slip explains. */
+/** Returns the problems in a file, with clearer messages for those that such a slip explains. */
 export function explainSlips(problems: readonly Problem[], text: string): readonly Problem[] {
   const lines = text.split(/\r\n?|\n/);
   const explained = problems.map((problem) => explain(problem, lines));

@@ -147,7 +147,7 @@ function withInitial(history: AnyHistory, initial: string | null): Result<AnyHis
   return ok({ ...history, initial: initial === 'nil' ? null : initial });
 }
 
-/** The flags win over what the first line of the history says. */
+/** The flags override the first line of the history. */
 function withGuarantees(history: AnyHistory, { consistency, allow }: CheckFlags): Result<AnyHistory, string> {
   if (consistency === null && allow === null) return ok(history);
   if (history instanceof History)

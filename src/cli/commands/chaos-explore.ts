@@ -79,7 +79,7 @@ export const command = defineCommand({
     if (!subject.ok) return refuse(subject.error);
     const folder = prepareFolders(flags);
     if (!folder.ok) return refuse([folder.error]);
-    // Mistakes are shown at their places in the user's own text.
+    // Errors are reported at their positions in the user's original file.
     const scenario = { ...subject.value.scenario, problemsOf: given.value.scenario.problemsOf };
     return search({ ...subject.value, scenario }, folder.value, flags);
   },

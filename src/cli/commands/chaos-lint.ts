@@ -1,4 +1,4 @@
-/** `clusterctl chaos lint` prints the mistakes in scenarios. */
+/** `clusterctl chaos lint` prints the errors in scenarios. */
 
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** `clusterctl check --portable` shows what other tools would make of the Procfile. */
+/** `clusterctl check --portable` shows how other tools would interpret the Procfile. */
 import { dirname, relative } from 'node:path';
 import { counted, listed } from '../../base/english.ts';
 import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
@@ -55,7 +55,7 @@ function describe({ tools: group, message, hint }: Difference): string {
   return `in ${listed(group, 'and')}, ${message} (${hint})`;
 }
 
-/** Returns the result for programs: what each tool takes every line for, and the differences. */
+/** Returns the machine-readable result: how each tool parses every line, and the differences. */
 function jsonOf(file: string, text: string, entries: readonly string[], { readings, differences }: Portability) {
   return {
     version: 1,

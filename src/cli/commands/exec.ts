@@ -96,8 +96,8 @@ export async function exec(
   const etcd = etcdFor(wanted, environment['PATH'] ?? '', false);
   if (!etcd.ok) return failed(etcd.error);
   const etcds = run?.status.processes.map(({ endpoint }) => ({ endpoint })) ?? [];
-  // What the user sets for this command wins, as in `DATABASE_URL=test clusterctl exec …`, unless the file extends it.
-  // Every shell has a PATH, so the one in the file would never count if the user's won.
+  // The caller's variables take precedence, as in `DATABASE_URL=test clusterctl exec …`, unless the file extends them.
+  // Otherwise a PATH in the file would never apply, since every shell sets one.
   const own = Object.entries(settingsEnv(settings, { ...environment, PATH: etcd.value.path })).filter(
     ([key]) =>
       process.env[key] === undefined ||

@@ -90,9 +90,9 @@ async function logs(given: readonly string[], flags: OwnValues): Promise<number>
 }
 
 /**
- * Returns a function that tells whether a history is meant by a name: that of a process, or of an entry with instances.
- * The supervisor knows its processes. Of others, `web.1` belongs to `web`, and `etcd1` to `etcd` unless there is a
- * process `etcd`. `known` are the histories that are there already, perhaps from an earlier run.
+ * Returns a predicate for whether a history matches the name of a process, or of an entry with instances. The
+ * supervisor knows its processes. For other names, `web.1` belongs to `web`, and `etcd1` to `etcd` unless there is a
+ * process `etcd`. `known` are the existing histories, perhaps from an earlier run.
  */
 function chooser(
   processes: readonly ProcessStatus[],

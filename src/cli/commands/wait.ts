@@ -40,7 +40,7 @@ const intervalMs = 50;
 /** The time limit of one health check. etcd itself searches longer for a leader. */
 const healthTimeoutMs = 1_000;
 
-/** What keeps the condition from holding, or null if it holds. `never` means that no waiting will help. */
+/** Why the condition does not hold, or null if it does. `never` means that waiting cannot help. */
 type Missing = { readonly type: 'later' | 'never'; readonly reason: string } | null;
 
 interface Goal {

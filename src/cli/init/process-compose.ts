@@ -57,7 +57,7 @@ type File = z.output<typeof fileSchema>;
 interface Project {
   readonly file: File;
   readonly entries: ReadonlyMap<string, string>;
-  /** The processes whose end another waits for. */
+  /** The processes whose exit another process waits for. */
   readonly tasks: ReadonlySet<string>;
 }
 

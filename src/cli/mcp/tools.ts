@@ -11,7 +11,7 @@ import { instancesMax } from '../../supervisor/formation.ts';
 export interface Tool<Input extends z.ZodObject = z.ZodObject> {
   readonly description: string;
   readonly input: Input;
-  /** What the tool changes. One that has a run of its own is not given the flags that name the user's. */
+  /** What the tool changes. A tool with its own run does not get the flags that select the user's run. */
   readonly changes: 'nothing' | 'the run' | 'a run of its own';
   /** Returns the command line, without the program's name. */
   words(input: z.output<Input>): readonly string[];
@@ -21,7 +21,7 @@ export interface Tool<Input extends z.ZodObject = z.ZodObject> {
 const logLinesMax = 1_000;
 const waitSecondsMax = 600;
 
-/** The operating system refuses NUL, and much longer words. */
+/** The operating system refuses NUL, and much longer arguments. */
 const word = z
   .string()
   .min(1)

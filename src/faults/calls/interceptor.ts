@@ -14,7 +14,7 @@ export interface Wire {
   block(direction: Direction): () => void;
   /** Resets both sides. */
   reset(direction: Direction): void;
-  /** Ends both directions in good order. */
+  /** Closes both directions gracefully. */
   end(): void;
 }
 

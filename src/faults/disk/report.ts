@@ -1,4 +1,4 @@
-/** Describes what a power failure has taken back, or why it is impossible. Pure. */
+/** Describes what a power failure has discarded, or why it is impossible. Pure. */
 import { counted } from '../../base/english.ts';
 import type { Blindness, KeptReason, TracerResponse } from './protocol.ts';
 

@@ -12,7 +12,7 @@ interface TracerProcess {
   readonly child: ChildProcess;
   /** One function for each request without a response, oldest first. */
   readonly pending: ((reply: Reply) => void)[];
-  /** Resolves to the reason for its end. */
+  /** Resolves to the reason for its exit. */
   readonly ended: Promise<string>;
 }
 

@@ -58,24 +58,24 @@ function raising({ target, alarm }: AlarmCommand, tools: FaultTools): Steps {
   /** Null until it is known who raises the alarm. */
   let raised: { readonly memberId: bigint; readonly process: ProcessHandle } | null = null;
   return {
-    async begin(over) {
+    async begin(signal) {
       const process = processCalled(target, tools);
       const { endpoint, generated } = process;
       if (endpoint === null)
         return err(`${target} has no client endpoint: set etcd.endpoint for it in clusterctl.yaml`);
       const client = await tools.connect([endpoint]);
       try {
-        const status = await insist(() => client.call('/etcdserverpb.Maintenance/Status', {}, callOptions), over);
+        const status = await insist(() => client.call('/etcdserverpb.Maintenance/Status', {}, callOptions), signal);
         const memberId = status.header?.memberId ?? 0n;
         raised = { memberId, process };
         if (generated !== null) writeAlarmNote(generated.dataDir, memberId);
-        await call(client, { action: actions.activate, memberId, alarm: alarms[alarm] }, over);
+        await call(client, { action: actions.activate, memberId, alarm: alarms[alarm] }, signal);
         return success;
       } finally {
         client.close();
       }
     },
-    async end({ over }) {
+    async end({ deadline }) {
       if (raised === null) return success;
       const { memberId, process } = raised;
       const members = clusterOf(process, tools);
@@ -84,8 +84,8 @@ function raising({ target, alarm }: AlarmCommand, tools: FaultTools): Steps {
       if (members.length === 0) return success;
       const client = await clientOf(members, tools);
       try {
-        await call(client, { action: actions.deactivate, memberId, alarm: alarms[alarm] }, over);
-        const left = await call(client, { action: actions.get }, over);
+        await call(client, { action: actions.deactivate, memberId, alarm: alarms[alarm] }, deadline);
+        const left = await call(client, { action: actions.get }, deadline);
         // The member may have raised the other alarm as well, by another fault.
         if (process.generated !== null && !left.alarms.some((active) => active.memberId === memberId)) {
           removeAlarmNote(process.generated.dataDir);
@@ -110,6 +110,6 @@ export async function disarmAll(name: string, memberId: bigint, tools: FaultTool
   }
 }
 
-function call(client: EtcdClient, request: { action: number; memberId?: bigint; alarm?: number }, over: AbortSignal) {
-  return insist(() => client.call('/etcdserverpb.Maintenance/Alarm', request, callOptions), over);
+function call(client: EtcdClient, request: { action: number; memberId?: bigint; alarm?: number }, signal: AbortSignal) {
+  return insist(() => client.call('/etcdserverpb.Maintenance/Alarm', request, callOptions), signal);
 }

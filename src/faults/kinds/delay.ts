@@ -27,7 +27,7 @@ export const delay = defineLinkFault<DelayCommand>({
   summary: 'Delay every message',
   example: 'delay 50ms±20ms --member leader',
   flags: scopeFlags,
-  // Words cannot name less than a microsecond.
+  // The duration syntax cannot express less than a microsecond.
   fields: { ...scopeFields, delayMs: numberFrom(0.001, delayMaxMs), jitterMs: numberFrom(0, delayMaxMs) },
   checkTogether: ({ delayMs, jitterMs }) =>
     jitterMs > delayMs ? err('fault.jitterMs: expected no more than delayMs') : success,

@@ -95,7 +95,7 @@ export const limit = defineProcessFault<LimitCommand>({
     return ok(planOn(name, command, `${name} ${text}`));
   },
   causesExits: true,
-  // Few programs can survive without memory, and etcd ends on purpose if it cannot open its log. Others have to cope
+  // Few programs can survive without memory, and etcd exits on purpose if it cannot open its log. Others have to cope
   // with EMFILE.
   explainsExit: ({ isMember, isHealed }, { limit }) => !isHealed && (isMember || limit.resource === 'memory'),
   // A process that was stopped on purpose stays down.

@@ -46,7 +46,7 @@ export const remove = defineEtcdFault<CommandOn<'remove'> & { readonly isForced:
   bringsNewMember: true,
   subject: membershipOf,
   steps: ({ command: { target } }, tools) => ({
-    begin: (over) => takeOut(target, tools, over),
+    begin: (signal) => takeOut(target, tools, signal),
     end: (closing) => putBack(target, tools, closing),
   }),
 });
@@ -62,27 +62,27 @@ export function admitUnlessRemoved(
     : success;
 }
 
-async function takeOut(name: string, tools: FaultTools, over: AbortSignal): Promise<Outcome> {
+async function takeOut(name: string, tools: FaultTools, signal: AbortSignal): Promise<Outcome> {
   const { dataDir, peerUrl } = ownMember(name, tools);
   await requireRoot(name, tools);
   const client = await clientWithout(name, tools);
   try {
     await tools.processes.kill(name);
     writeFaultNote(dataDir, { type: 'removed' });
-    await removeMember(client, peerUrl, over);
+    await removeMember(client, peerUrl, signal);
     return success;
   } finally {
     client.close();
   }
 }
 
-async function putBack(name: string, tools: FaultTools, { begun, over }: Closing): Promise<Outcome> {
+async function putBack(name: string, tools: FaultTools, { begun, deadline }: Closing): Promise<Outcome> {
   const { dataDir, peerUrl } = ownMember(name, tools);
   if (hasToBeReplaced(dataDir)) {
     const client = await clientWithout(name, tools);
     try {
-      await removeMember(client, peerUrl, over);
-      await addMember(client, peerUrl, false, over);
+      await removeMember(client, peerUrl, deadline);
+      await addMember(client, peerUrl, false, deadline);
     } catch (error) {
       return notReplaced(name, error);
     } finally {
@@ -93,5 +93,5 @@ async function putBack(name: string, tools: FaultTools, { begun, over }: Closing
   } else if (!hasToJoin(dataDir) || processCalled(name, tools).state === 'running') {
     return success; // another fault has put a new member in its place
   }
-  return begun.aborted ? success : startReplacement(name, tools, over);
+  return begun.aborted ? success : startReplacement(name, tools, deadline);
 }

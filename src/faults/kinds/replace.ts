@@ -1,6 +1,6 @@
 /**
- * Replaces a member as an operator does who has lost its machine: the others remove it, add a new one at the same
- * address or at another, and that starts with an empty folder. Observed when the new member runs, and votes.
+ * Replaces a member as an operator would after losing its machine: the others remove it, add a new one at the same
+ * address or at another, and it starts with an empty folder. Observed when the new member runs, and votes.
  */
 
 import { rm } from 'node:fs/promises';

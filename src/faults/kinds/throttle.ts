@@ -68,30 +68,30 @@ function throttling({ target, share }: ThrottleCommand, tools: ProcessTools): St
     if (process === undefined || process.paused || process.state === 'stopped') return;
     if (process.state === 'running' || signal === 'SIGCONT') process.signal(signal);
   };
-  const goOn = async (over: AbortSignal) => {
-    for (let period = 1; !over.aborted; period++) {
+  const runCycles = async (abortSignal: AbortSignal) => {
+    for (let period = 1; !abortSignal.aborted; period++) {
       if (period % searchPeriods === 0) findProcess(target, tools)?.pids();
       send('SIGSTOP');
-      await pause(periodMs * (1 - share), over);
+      await pause(periodMs * (1 - share), abortSignal);
       send('SIGCONT');
-      await pause(periodMs * share, over);
+      await pause(periodMs * share, abortSignal);
     }
     return success;
   };
   let cycle = Promise.resolve(success);
   return {
-    async begin(over) {
+    async begin(abortSignal) {
       const process = processCalled(target, tools);
       process.pids();
       process.signal('SIGSTOP');
       // On a busy machine, a thread may have to wait for its turn before it takes the signal.
-      const isSuspended = await pollUntil(() => process.isSuspended() !== false, { timeoutMs, signal: over });
+      const isSuspended = await pollUntil(() => process.isSuspended() !== false, { timeoutMs, signal: abortSignal });
       process.signal('SIGCONT');
       if (!isSuspended)
         return err(
           `${target} was not suspended within ${timeoutMs / 1000} s: check that all its processes run as your user`,
         );
-      cycle = goOn(over);
+      cycle = runCycles(abortSignal);
       return success;
     },
     end: () => cycle,

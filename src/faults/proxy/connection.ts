@@ -166,13 +166,13 @@ export class Connection {
     this.apply();
   }
 
-  /** Ends both sides at once. Bytes that wait are lost. */
+  /** Closes both sides immediately. Queued bytes are lost. */
   reset(): void {
     this.#closeLanes();
     for (const socket of this.#sockets) resetSocket(socket);
   }
 
-  /** The end of `source` reaches `target` after its bytes, as an end or as a reset. A cut holds it back like them. */
+  /** The close of `source` reaches `target` after its bytes, as a FIN or a reset. A cut delays it too. */
   #newLane(direction: Direction, source: Socket, target: Socket): Lane {
     const lane = new Lane(source, target, this.#options.random, () =>
       this.#isBroken[direction] ? this.reset() : this.#passEnd(direction, source, target),

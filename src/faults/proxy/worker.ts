@@ -19,7 +19,7 @@ const ownerOfSocket = async (inode: number, launchers: ReadonlyMap<number, strin
   return owner.ok ? owner.value : null;
 };
 
-/** A message for each connection would keep waking the supervisor, which only looks now and then. */
+/** A message for each connection would keep waking the supervisor, which only needs periodic updates. */
 const callUpdateMs = 20;
 /** The calls that were sent just now, each with its newest facts. */
 const recentCalls = new Map<string, CallFacts>();

@@ -49,7 +49,7 @@ export function commandKeysAt([kind]: YamlPath): readonly string[] {
   return kind === undefined ? Object.keys(commandsSchema.shape) : kind === 'restart' ? ['run'] : ['run', 'heal'];
 }
 
-/** A text is the name of a ready-made set, or else a path from `folder`. The error is for the user. */
+/** A string is the name of a ready-made set, or else a path from `folder`. The error is for the user. */
 export function readCommands(named: string | WrittenCommands, folder: string): Result<FaultCommands, string> {
   if (typeof named !== 'string') return ok(commandsOf(named));
   const known = readyMade.get(named);

@@ -66,7 +66,7 @@ export class RemoteFaults {
     const fault = new RemoteFault({ type, member, others, lines, withinMs: this.#commands.withinMs, cwd: this.#cwd });
     this.#faults.add(fault);
     return {
-      begin: (over) => fault.begin(over),
+      begin: (signal) => fault.begin(signal),
       end: async () => {
         const healed = await fault.heal();
         if (healed.ok) this.#faults.delete(fault);
@@ -108,11 +108,11 @@ class RemoteFault {
     return `${type} ${this.#name} is not healed; to heal it, run: ${variables.join(' ')} sh -c ${shellWord(lines.heal)}`;
   }
 
-  async begin(over: AbortSignal): Promise<Outcome> {
+  async begin(signal: AbortSignal): Promise<Outcome> {
     const { type, lines, withinMs } = this.#task;
     const before = await this.#before();
     if (!before.ok) return err(`no effect could be observed: ${before.error}`);
-    if (over.aborted) return success;
+    if (signal.aborted) return success;
     this.#stage = 'tried';
     if (lines.heal !== undefined) this.#shell.postGuard(lines.heal);
     // The member may be back before the command returns.
@@ -131,8 +131,8 @@ class RemoteFault {
       if (!hasShown) await look();
       if (hasShown) return this.#deposed(before.value);
       return err(`${this.#name} still ${type === 'partition' ? 'knows a leader' : 'answers'}`);
-    }, over);
-    if (shown.ok || over.aborted) return success;
+    }, signal);
+    if (shown.ok || signal.aborted) return success;
     return err(`the command for ${type} exited with 0, but had no effect within ${withinMs / 1000} s: ${shown.error}`);
   }
 

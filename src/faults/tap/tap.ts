@@ -142,7 +142,7 @@ export class Tap {
     if (this.#proxy.dropsPackets(call)) this.#proxy.countCut(call);
     // Docker can publish a port by firewall rules alone, without a listening socket.
     const isUp = inode !== 0 || (service !== undefined && (await connectionError({ host, port }, 1)) === null);
-    // Where nothing listens, the launcher finds out by itself what the kernel says.
+    // Without a listener, the launcher gets the error directly from the kernel.
     return isRefused(rules, isUp) ? direct : this.#portFor(call, request);
   }
 

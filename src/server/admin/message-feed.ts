@@ -83,8 +83,18 @@ export class MessageFeed {
     const asks = seen === 'sent' && requestsForVotes.has(type);
     this.#waiting.push({
       at: performance.timeOrigin + performance.now(),
-      ...{ seen, fate, type: messageTypeName(type), from: formatId(from), to: formatId(to) },
-      ...{ term, logTerm, index, commit, reject, entries: entries.length, contextBytes: context?.length ?? 0 },
+      seen,
+      fate,
+      type: messageTypeName(type),
+      from: formatId(from),
+      to: formatId(to),
+      term,
+      logTerm,
+      index,
+      commit,
+      reject,
+      entries: entries.length,
+      contextBytes: context?.length ?? 0,
       silentMs: asks && this.#leaderMs !== null ? performance.now() - this.#leaderMs : null,
     });
   }

@@ -27,12 +27,12 @@ interface Lease extends StoredLease {
   readonly number: number;
 }
 
-const nobody: LeaseListener = { granted: () => {}, revoked: () => {}, checkpointed: () => {} };
+const noListener: LeaseListener = { granted: () => {}, revoked: () => {}, checkpointed: () => {} };
 
 export class Lessor implements LeaseBook {
   /** Whether checkpoints are stored in the database even before the cluster version is 3.6 (the gate LeaseCheckpointPersist). */
   readonly persistsCheckpoints: boolean;
-  listener: LeaseListener = nobody;
+  listener: LeaseListener = noListener;
   readonly #ttlSecondsMin: number;
   #backend: Backend;
   #leases = new Map<bigint, Lease>();

@@ -100,7 +100,7 @@ function urlOf(text: string): string {
   return text.startsWith('/') ? `http://127.0.0.1:$PORT${text}` : text;
 }
 
-/** Whether a text is a regular expression, whatever its variables stand for. */
+/** Whether a string is a valid regular expression for any values of its variables. */
 export function isRolePattern(text: string): boolean {
   return isPattern(expandEscaped(text, () => 'x'));
 }

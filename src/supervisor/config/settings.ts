@@ -29,7 +29,7 @@ export function withoutGroups(names: readonly string[], groups: Groups): readonl
   return names.flatMap((name) => groups.get(name) ?? name);
 }
 
-/** What the user wants of the dashboard. Only the dashboard knows what the keys mean. */
+/** The user's dashboard settings. Only the dashboard interprets the keys. */
 export interface DashboardConfig {
   /** False prints lines instead of opening the dashboard. */
   readonly tui: boolean | null;
@@ -78,7 +78,7 @@ export function resolveEndpoint({ endpoint }: EtcdSettings, port: number | null)
   return ok(expand(endpoint, (name) => (name === 'PORT' ? String(port) : undefined)));
 }
 
-/** A mistake in the user's keys, and where it is. */
+/** An error in the user's key bindings, with its position. */
 export interface KeyProblem {
   /** The name of the wrong entry. */
   readonly name: string;

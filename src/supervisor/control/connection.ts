@@ -66,7 +66,7 @@ export class ControlConnection {
   #dashboard: DashboardStream | null = null;
   #pending = '';
   #answering: Promise<void> | null = null;
-  #over = false;
+  #isClosing = false;
   #hasLeft = false;
   readonly #onData = (text: string) => this.#take(text);
 
@@ -83,7 +83,7 @@ export class ControlConnection {
     socket.once('end', () => {
       this.#hasLeft = true;
       if (this.#answering !== null) return; // the connection ends after that
-      if (this.#over || this.#onInput !== null) socket.end();
+      if (this.#isClosing || this.#onInput !== null) socket.end();
       else this.#take('');
     });
     socket.once('close', () => clearTimeout(this.#firstRequestTimer ?? undefined));
@@ -96,7 +96,7 @@ export class ControlConnection {
 
   /** Stops accepting requests. Resolves when the request in flight has its response. */
   async finish(): Promise<void> {
-    this.#over = true;
+    this.#isClosing = true;
     await this.#answering;
     this.#dashboard?.end();
     this.#socket.end();
@@ -119,7 +119,7 @@ export class ControlConnection {
     }
     this.#answering = this.#answerAll().finally(() => {
       this.#answering = null;
-      if (this.#over) return;
+      if (this.#isClosing) return;
       this.#socket.resume();
       this.#take('');
     });
@@ -127,7 +127,7 @@ export class ControlConnection {
 
   /** Handles all complete requests in the buffer. */
   async #answerAll(): Promise<void> {
-    for (let end = this.#pending.indexOf('\n'); end >= 0 && !this.#over; end = this.#pending.indexOf('\n')) {
+    for (let end = this.#pending.indexOf('\n'); end >= 0 && !this.#isClosing; end = this.#pending.indexOf('\n')) {
       const line = this.#pending.slice(0, end);
       this.#pending = this.#pending.slice(end + 1);
       await this.#answerLine(line);
@@ -158,7 +158,7 @@ export class ControlConnection {
     const reply: ControlReply = request.ok ? await this.#handler.answer(request.value) : request;
     this.#send(reply);
     if (request.ok && reply.ok) this.#follow(request.value);
-    if (this.#hasLeft && (this.#over || this.#onInput !== null)) this.#socket.end();
+    if (this.#hasLeft && (this.#isClosing || this.#onInput !== null)) this.#socket.end();
   }
 
   #greet(token: string, hello: string): void {
@@ -189,7 +189,7 @@ export class ControlConnection {
 
   /** Reads on only to notice when the client closes the connection. */
   #ignoreRest(): void {
-    this.#over = true;
+    this.#isClosing = true;
     this.#pending = '';
     this.#socket.off('data', this.#onData);
     this.#socket.resume();

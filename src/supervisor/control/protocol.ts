@@ -86,7 +86,7 @@ export interface RunEnvironment {
 export type FaultRequest =
   /** `fault` is a `FaultCommand`, validated by its handler. `words` is the fallback for supervisors without `fault`. */
   | { readonly command: 'fault'; readonly fault: object; readonly words?: readonly string[] }
-  /** What the command line has after `clusterctl fault`. */
+  /** The arguments of `clusterctl fault`. */
   | { readonly command: 'fault'; readonly fault?: never; readonly words: readonly string[] };
 
 /** The result of a fault request. */
@@ -95,7 +95,7 @@ export interface FaultReply {
   readonly doubt?: string | undefined;
   /** The traffic that a fault on links may miss. `text` includes these clauses. */
   readonly gaps?: readonly string[];
-  /** What a power failure has taken back. `file` is null for a bundled member, which reports only a total. */
+  /** What a power failure has discarded. `file` is null for a bundled member, which reports only a total. */
   readonly lostWrites?: readonly { readonly process: string; readonly file: string | null; readonly bytes: number }[];
   /** Why the injected fault has shown no effect, if that is known. */
   readonly hint?: string;

@@ -31,7 +31,7 @@ export interface EnvFile {
 
 /** Maximum total length of a file's values. Files are shorter, so only references between values reach it. */
 const valuesLengthMax = 4 * 1024 * 1024;
-/** A warning shows no more of a name. What follows a `$` may be part of a secret. */
+/** Warnings truncate names to this length, because the text after a `$` may be part of a secret. */
 const nameShownMax = 40;
 
 /** Parses an env file. By overmind's rules, values may reference the variables in `around`. Never throws. */

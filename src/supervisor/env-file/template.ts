@@ -26,7 +26,7 @@ export function templateOf(value: string, isFilled: (name: string) => boolean): 
   return value.replace(/\\\$\{?(\w*)/g, (whole, name) => (isFilled(name) ? whole : `\\${whole}`));
 }
 
-/** Returns the text of a template. What it still mentions stays as it is written. */
+/** Returns the text of a template. Unresolved references stay verbatim. */
 export function textOf(template: string): string {
   return template.replaceAll('\\$', () => '$');
 }

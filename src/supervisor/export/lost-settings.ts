@@ -17,7 +17,7 @@ interface Target {
 type RestartKey = keyof Extract<RawSettings['restart'], object>;
 type Key = Exclude<keyof RawSettings, 'restart'> | `restart.${RestartKey}`;
 
-/** Every format carries this over, or says in its own words what differs. */
+/** Every format either exports this setting or has its own warning. */
 const kept = () => false;
 
 /** Whether the user has set this, and the target does not get it. */

@@ -21,7 +21,7 @@ export interface LeaderlessPeriod {
 }
 
 /** A time in which several members of a cluster claimed to lead. */
-export interface Rivalry {
+export interface SplitBrainPeriod {
   readonly members: readonly string[];
   readonly fromMs: number;
   /** Null if they still do. */
@@ -29,20 +29,20 @@ export interface Rivalry {
 }
 
 /** Returns the times with two or more leaders, in the order in which they began. */
-export function rivalriesOf(events: readonly RunEvent[]): readonly Rivalry[] {
-  const rivalries: Rivalry[] = [];
+export function splitBrainPeriods(events: readonly RunEvent[]): readonly SplitBrainPeriod[] {
+  const splitBrains: SplitBrainPeriod[] = [];
   const open = new Map<string, number>();
   for (const event of events) {
     if (event.type !== 'two-leaders' && event.type !== 'two-leaders-ended') continue;
     const { cluster, atMs } = event;
-    const at = open.get(cluster) ?? rivalries.length;
-    const last = rivalries[at];
-    if (last !== undefined) rivalries[at] = { ...last, toMs: atMs };
+    const at = open.get(cluster) ?? splitBrains.length;
+    const last = splitBrains[at];
+    if (last !== undefined) splitBrains[at] = { ...last, toMs: atMs };
     if (event.type === 'two-leaders')
-      open.set(cluster, rivalries.push({ members: event.members, fromMs: atMs, toMs: null }) - 1);
+      open.set(cluster, splitBrains.push({ members: event.members, fromMs: atMs, toMs: null }) - 1);
     else open.delete(cluster);
   }
-  return rivalries;
+  return splitBrains;
 }
 
 export function timelineOf(events: readonly RunEvent[]): LeaderTimeline {

@@ -262,7 +262,7 @@ export interface MessageFacts extends Omit<AdminMessage, 'at'> {
 /** The most messages that are kept: those of some fifty elections among three members. */
 export const messagesMax = 2_000;
 
-/** The most events that are kept. That is more than anybody looks at; only a crash loop for days has more. */
+/** The maximum number of retained events. Only a crash loop that lasts for days exceeds it. */
 export const eventsMax = 10_000;
 
 export interface Observation {

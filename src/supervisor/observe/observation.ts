@@ -1,4 +1,4 @@
-/** Puts together what is known about a run. Whatever has not changed is the same object as before. */
+/** Assembles the observation of a run. Unchanged parts keep their object identity. */
 
 import type { ProcessStatus } from '../control/protocol.ts';
 import { proxyAddress } from '../etcd/endpoint.ts';

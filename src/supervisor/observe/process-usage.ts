@@ -10,7 +10,7 @@ interface Usage {
   readonly stopped: number | null;
 }
 
-/** What a process uses. */
+/** The resource usage of a process. */
 export interface MeasuredUsage extends Usage {
   /** True if the process is stopped for longer than a moment. */
   readonly paused: boolean;

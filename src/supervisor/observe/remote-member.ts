@@ -8,7 +8,7 @@ import type { RemoteFacts } from './model.ts';
 import type { Probe } from './observed-member.ts';
 
 export interface RemoteIdentity {
-  /** What the run calls it. */
+  /** Its name in the run. */
   readonly name: string;
   /** In hex. */
   readonly id: string;

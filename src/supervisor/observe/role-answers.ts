@@ -21,10 +21,10 @@ const roles = ['leader', 'candidate', 'follower'] as const;
 /** The time limit for finding the term in a line that has matched. */
 const termMs = 200;
 
-/** What a line says. The error says that a pattern took too long on it. */
+/** The role in a log line. Fails if a pattern times out. */
 type Reading = Result<ReportedRole, string>;
 
-/** Returns a function that reads lines of a log, and returns what those say that mention a role. */
+/** Returns a function that extracts roles from log lines. */
 export function lineReader(patterns: RolePatterns): (lines: readonly string[]) => readonly Reading[] {
   return matcher(patterns, (pattern) => pattern);
 }
@@ -88,7 +88,7 @@ function termOf(text: string | null): number | null {
   return text !== null && /^\d+$/.test(text) && Number.isSafeInteger(Number(text)) ? Number(text) : null;
 }
 
-/** Returns the text, number or boolean at a path such as `members.0.state`, as a text. Null if there is none. */
+/** Returns the string, number or boolean at a path such as `members.0.state`, as a string. Null if there is none. */
 function textAt(json: unknown, path: string): string | null {
   const value = valueAt(json, path);
   return value === undefined || typeof value === 'object' ? null : String(value);

@@ -164,7 +164,7 @@ function endOf(pattern: RegExp, text: string, from: number): number {
   return pattern.lastIndex;
 }
 
-/** Removes the returns at the end of a line. They belong to the line end, as Windows writes it. */
+/** Removes trailing carriage returns, which belong to Windows line endings. */
 function withoutReturns(line: string): string {
   let end = line.length;
   while (line[end - 1] === '\r') end--;

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { ftruncateSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The most that is kept. Beyond it, whoever produces must wait. */
+/** Maximum spill size. Above it, the producer is paused. */
 const spillBytesMax = 1024 * 1024 * 1024;
 
 export class Spill {

@@ -14,11 +14,11 @@ import { type ProcessGroup, startGroup } from './group.ts';
 import { describeExit, type Exit, type Signal } from './machine.ts';
 import type { ProcessSpec } from './spec.ts';
 
-/** The time between two looks at a daemon that runs, and at one that is expected to come or go. */
+/** The polling intervals for a running daemon, and for one that is starting or stopping. */
 const pollMs = { steady: 200, changing: 20 };
 /** A daemon that has not written its pid file this long after its launcher has exited counts as failed. */
 const pidFileMs = 10_000;
-/** How long the end of an instance that was killed waits for its stop command, which goes on afterwards. */
+/** How long a killed instance waits for its stop command, which keeps running after the timeout. */
 const lastStopMs = 1_000;
 
 export interface DaemonInstance {

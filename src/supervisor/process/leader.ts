@@ -8,7 +8,7 @@ export interface TerminalSize {
 
 /** A viewer of a process's terminal. */
 export interface TerminalViewer {
-  /** Called with the end of what the terminal has shown before, and then with each piece of output. */
+  /** Called with the terminal's recent output, and then with each new chunk. */
   onOutput(bytes: Buffer): void;
   /** Called when the process has exited. */
   ended(): void;

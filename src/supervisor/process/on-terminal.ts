@@ -128,7 +128,7 @@ export class TerminalLeader implements GroupLeader {
     this.#screen.write(chunk);
     const shown = this.#shown + chunk;
     const from = shown.length - shownBytesMax;
-    // A sequence that was cut would show as text. Hardly any goes on in the next line.
+    // A truncated escape sequence would show as text. Sequences rarely span lines.
     this.#shown = from <= 0 ? shown : shown.slice(Math.max(from, shown.indexOf('\n', from) + 1));
     for (const viewer of this.#viewers) viewer.onOutput(Buffer.from(chunk, 'latin1'));
   }

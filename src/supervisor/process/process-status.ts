@@ -10,7 +10,7 @@ export interface Described {
   readonly state: State;
   readonly wish: Wish | null;
   /** Nothing is alive or about to start, and all output has been read. */
-  readonly over: boolean;
+  readonly isDown: boolean;
   readonly ready: boolean;
   readonly dormant?: boolean;
   readonly paused: boolean;
@@ -24,9 +24,9 @@ export interface Described {
 }
 
 export function statusOf(process: Described, now: Date): ProcessStatus {
-  const { spec, over, ready, paused, terminal, pid, starts, startedAt, exit } = process;
+  const { spec, isDown, ready, paused, terminal, pid, starts, startedAt, exit } = process;
   const { type } = process.state;
-  const state = type === 'running' || type === 'waiting' ? type : over ? 'stopped' : 'stopping';
+  const state = type === 'running' || type === 'waiting' ? type : isDown ? 'stopped' : 'stopping';
   const isUp = state === 'running' || state === 'stopping';
   return {
     name: spec.name,
@@ -51,8 +51,8 @@ export function statusOf(process: Described, now: Date): ProcessStatus {
 }
 
 /** Classifies the process's own exit. Null if it is alive, will restart, or was stopped without being done. */
-export function outcomeOf({ spec, state, over, exit, wish }: Described): Outcome | null {
-  if (!over || state.type !== 'idle' || exit === null) return null;
+export function outcomeOf({ spec, state, isDown, exit, wish }: Described): Outcome | null {
+  if (!isDown || state.type !== 'idle' || exit === null) return null;
   if (state.retry) return isDone(spec, exit) ? 'done' : 'failed';
   return state.isStoppedAfterExit && wish?.type !== 'run' && isDone(spec, exit) ? 'done' : null;
 }

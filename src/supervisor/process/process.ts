@@ -131,7 +131,7 @@ export class SupervisedProcess {
     const { type } = this.#spec.ready;
     const isRunning = this.#state.type === 'running';
     if (type === 'finished' && this.#daemon !== null) return isRunning && this.#daemon.hasLaunched;
-    if (type === 'finished') return this.over && this.#exit?.code === 0;
+    if (type === 'finished') return this.isDown && this.#exit?.code === 0;
     return isRunning && this.#readiness.isReady && (type !== 'started' || this.#daemon?.lacksPid !== true);
   }
 
@@ -152,10 +152,10 @@ export class SupervisedProcess {
 
   /** True if the process starts only on request, and has not been started yet. */
   get dormant(): boolean {
-    return this.#spec.isManual === true && this.#starts === 0 && this.over;
+    return this.#spec.isManual === true && this.#starts === 0 && this.isDown;
   }
 
-  /** True if it is to end, but waits for others to end first. */
+  /** True if its stop is waiting for other processes to exit. */
   get queued(): boolean {
     return this.#state.type === 'stopping' && this.#state.isQueued === true;
   }
@@ -165,13 +165,13 @@ export class SupervisedProcess {
   }
 
   /** True if nothing is alive, nothing is about to start, and all output has been read. */
-  get over(): boolean {
+  get isDown(): boolean {
     return this.#state.type === 'idle' && this.#draining === 0;
   }
 
-  /** False while it is only about to start, although its state says that it runs, and while it ends. */
+  /** False while it is stopping, and while its state is `running` but it has not been spawned yet. */
   get settled(): boolean {
-    return this.#state.type === 'running' ? this.#group !== null : this.#state.type === 'waiting' || this.over;
+    return this.#state.type === 'running' ? this.#group !== null : this.#state.type === 'waiting' || this.isDown;
   }
 
   /** True while the process is suspended: it exists but does nothing. */
@@ -197,7 +197,7 @@ export class SupervisedProcess {
     return this.#group?.pid ?? 0;
   }
 
-  /** What the operating system has of the newest instance. Null if it has not been started. */
+  /** The operating system's processes of the newest instance. Null if it has not been started. */
   get group(): ProcessGroup | null {
     return this.#group;
   }
@@ -250,7 +250,9 @@ export class SupervisedProcess {
     this.#feed({ type: 'kill' });
   }
 
-  /** Kills everything without waiting for it. This is the last resort when the supervisor itself must end at once. */
+  /**
+   * Kills everything without waiting for it. This is the last resort when the supervisor itself must exit immediately.
+   */
   killNow(): void {
     if (this.#state.type === 'idle') return;
     this.#readiness.end();
@@ -452,7 +454,7 @@ export class SupervisedProcess {
     this.#led = null;
     this.#daemon?.close();
     this.#readiness.end();
-    // Processes that the leader leaves behind must not stay suspended, or they would miss the signal to end.
+    // Processes that the leader leaves behind must not stay suspended, or they would miss the stop signal.
     this.#group?.resume();
     this.#events.onExited(exit);
   }

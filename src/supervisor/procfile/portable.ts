@@ -79,7 +79,7 @@ const portStep = 100;
 
 type Readings = ReadonlyMap<Tool, ToolReading>;
 
-/** Yields differences in what a line is taken for. */
+/** Yields differences in how a line is parsed. */
 function* lineDifferences(
   line: Line,
   raw: string,
@@ -167,7 +167,7 @@ function causeOfPair({ name, command }: Extract<Line, { type: 'pair' }>, raw: st
   return { column: afterName + 1, code: 'no-blank', hint: 'put a space after the colon' };
 }
 
-/** Yields differences in what a command is turned into. */
+/** Yields differences in how a command is rewritten. */
 function* commandDifferences(line: Extract<Line, { type: 'pair' }>, env: Setting['env']): Generator<Difference> {
   const { command } = line;
   const at = (offset: number) => ({

@@ -135,7 +135,7 @@ export const typingBindings = {
   'type-end': { keys: ['ctrl-]'], label: 'back to the dashboard', help: 'Back to the dashboard' },
 } as const satisfies Table;
 
-/** Bindings of `clusterctl tour`. They come before all others, unless a text is typed. */
+/** Bindings of `clusterctl tour`. They take precedence, except during text input. */
 export const tourBindings = {
   'tour-next': { keys: ['>'], label: 'on', help: 'The next page' },
   'tour-previous': { keys: ['<'], label: 'back', help: 'The page before' },
@@ -160,7 +160,7 @@ export type AnyBinding =
   | TypingBinding
   | TourBinding;
 
-/** Bindings of the screen that also work in the log pane, unless a text is typed there. */
+/** Bindings of the screen that also work in the log pane, except during text input. */
 export const everywhere: readonly Binding[] = [
   'quit',
   'help',

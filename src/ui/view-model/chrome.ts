@@ -88,7 +88,7 @@ const noticeStyles: Readonly<Record<Notice['level'], StyleName>> = {
 };
 const noticeSigns: Readonly<Record<Notice['level'], string>> = { info: '·', busy: '…', done: '✓', failed: '✗' };
 
-/** Returns what was done and what came of it, or else the URLs for clients. `command` is what `copyKey` copies. */
+/** Returns the last action and its result, or else the URLs for clients. `command` is what `copyKey` copies. */
 export function statusLine(
   notice: Notice | null,
   command: string | null,
@@ -151,7 +151,7 @@ const barOf: Readonly<Record<Exclude<SectionName, 'members'>, readonly AnyBindin
 };
 const barOfRecording: readonly AnyBinding[] = ['earlier', 'later', 'closer', 'wider', 'live', 'first'];
 const barOfSteps: readonly AnyBinding[] = ['freeze', 'earlier', 'later', 'first', 'closer', 'wider'];
-/** What keys do instead while the screen stands still. */
+/** The actions of keys while the view is frozen. */
 const frozenLabels: Readonly<Partial<Record<AnyBinding, string>>> = {
   freeze: 'back to now',
   earlier: 'step back',

@@ -1,5 +1,5 @@
 /** Finds out who led when, which processes were down, and which had faults, from the events of a run. Pure. */
-import { rivalriesOf, timelineOf } from '../../supervisor/observe/leader-timeline.ts';
+import { splitBrainPeriods, timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
 import type { NameOf } from '../../supervisor/observe/process-names.ts';
 
@@ -29,7 +29,7 @@ export function lanesOf(events: readonly RunEvent[], nameOf: NameOf): ReadonlyMa
   for (const { leader, fromMs, toMs } of timelineOf(events).periods) {
     lane(leader).leads.push({ fromMs, toMs: toMs ?? Number.POSITIVE_INFINITY });
   }
-  for (const { members, fromMs, toMs } of rivalriesOf(events))
+  for (const { members, fromMs, toMs } of splitBrainPeriods(events))
     for (const name of members) lane(name).contested.push({ fromMs, toMs: toMs ?? Number.POSITIVE_INFINITY });
   const targets = new Map<string, readonly string[]>();
   for (const event of events) {

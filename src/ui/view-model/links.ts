@@ -49,7 +49,7 @@ function matrixLines(members: Observation['processes'], observation: Observation
   const isWide = share >= wideCell;
   const cellWidth = isWide ? Math.min(widestCell, share) : narrowCell;
   const head: Span[] = [span(padTo('→', labelWidth), 'dim')];
-  // The ends of their names are what tells members apart.
+  // Member names differ in their suffixes.
   for (const { name, colourIndex } of members)
     head.push(span(padTo(clipStart(printable(name), cellWidth - 1), cellWidth), processStyle(colourIndex)));
   const rows = members.map((from): Line => {

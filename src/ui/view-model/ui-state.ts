@@ -84,7 +84,7 @@ export interface Context extends DialogContext {
   readonly isOver: boolean;
   /** True if quitting stops nothing, because another process supervises the run. */
   readonly isJoined?: boolean;
-  /** The words that commands need to mean the run. */
+  /** The flags that select this run on the command line. */
   readonly named: readonly string[];
   readonly layout: Layout;
   /** The indexes of the processes in the table, and the row of the screen that the first one is on. */
@@ -205,7 +205,7 @@ function perform(state: UiState, binding: Binding, context: Context): UiTransiti
     return only(withNotice(state, 'That key is for clusters, and this run has none.'));
   switch (binding) {
     case 'quit':
-      // While everything is being stopped, the key ends what is left. A replay has no processes to stop.
+      // During shutdown, the key kills the remaining processes. A replay has no processes to stop.
       return !context.isOver && !context.isJoined && context.newest.processes.some(isAlive)
         ? only({ ...state, dialog: { type: 'quit' } })
         : { state, effects: [{ type: 'quit' }] };

@@ -126,12 +126,12 @@ describe('a lock', () => {
     const path = join(folder, 'db');
     writeFileSync(path, '');
     const allowed: string[] = [];
-    for (const one of ['shared', 'exclusive'] as const) {
-      const release = await first(path, one);
+    for (const mode of ['shared', 'exclusive'] as const) {
+      const release = await first(path, mode);
       expect(release).not.toBe(null);
       for (const other of ['shared', 'exclusive'] as const) {
         const beside = await second(path, other);
-        if (beside !== null) allowed.push(`${one} ${other}`);
+        if (beside !== null) allowed.push(`${mode} ${other}`);
         await beside?.();
       }
       await release?.();

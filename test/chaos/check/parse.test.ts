@@ -4,7 +4,7 @@ import { compareKeys, KeyOrder } from '../../../src/chaos/check/etcd/key-range.t
 import { type HistoryLimits, HistoryParser } from '../../../src/chaos/check/etcd/parse.ts';
 import { Texts } from '../../../src/chaos/check/texts.ts';
 
-/** Returns what is wrong with a history, or nothing. The lines follow the first one. */
+/** Returns the errors in a history that has these lines after its header. */
 function problemsOf(lines: readonly string[], first = '{"version":1}', limits?: HistoryLimits): readonly string[] {
   const parser = new HistoryParser('h', limits);
   for (const line of [first, ...lines]) if (!parser.push(line)) break;

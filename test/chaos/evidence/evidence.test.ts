@@ -31,7 +31,13 @@ const recording = join(import.meta.dirname, '../../testdata/recording/version-1.
 const startMs = JSON.parse(readFileSync(recording, 'utf8').split('\n')[0] ?? '').at;
 
 const step = (text: string, line: number, outcome: Outcome = 'passed', detail = 'done'): StepResult => ({
-  ...{ text, name: text, line, outcome, detail, startMs: startMs + 1_000, endMs: startMs + 4_000 },
+  text,
+  name: text,
+  line,
+  outcome,
+  detail,
+  startMs: startMs + 1_000,
+  endMs: startMs + 4_000,
 });
 const lost: CheckResult = {
   name: 'lost writes',
@@ -47,8 +53,15 @@ const lost: CheckResult = {
   ],
 };
 const result: ScenarioResult = {
-  ...{ version: 1, name: 'leader loss', file: "leader's loss.yaml", seed: 7, outcome: 'failed', startMs },
-  ...{ startedAt: '2026-12-20T01:02:03.456Z', durationMs: 9_000, members: ['etcd1', 'etcd2', 'etcd3'] },
+  version: 1,
+  name: 'leader loss',
+  file: "leader's loss.yaml",
+  seed: 7,
+  outcome: 'failed',
+  startMs,
+  startedAt: '2026-12-20T01:02:03.456Z',
+  durationMs: 9_000,
+  members: ['etcd1', 'etcd2', 'etcd3'],
   etcd: { program: 'bundled', version: '3.6.5' },
   steps: [step('fault kill leader --for 3s', 6), step('fault kill leader --for 3s', 6, 'inconclusive', 'no effect')],
   checks: [lost, { ...lost, name: 'linearizable', code: null, outcome: 'passed', detail: 'all is well', witness: [] }],
@@ -58,7 +71,10 @@ const result: ScenarioResult = {
 function withText(text: string): ScenarioResult {
   const witness = lost.witness.map((entry) => ({ ...entry, who: text, request: text, answer: text }));
   return {
-    ...{ ...result, name: text, file: text, etcd: { program: text, version: text } },
+    ...result,
+    name: text,
+    file: text,
+    etcd: { program: text, version: text },
     steps: [step(text, 1, 'failed', text)],
     checks: [{ ...lost, name: text, detail: text, witness }],
     probes: [{ name: text, fromMs: startMs, toMs: startMs + 9_000, bad: [{ fromMs: startMs, toMs: startMs + 1 }] }],
@@ -108,7 +124,7 @@ it('gives the job page the verdict, the operations, and the time without a leade
   const period = { fromMs: 0, toMs: 1, leader: 'etcd1', term: 2 };
   const story = {
     leaders: [period, period, period],
-    rivalries: [],
+    splitBrains: [],
     leaderless: [{ fromMs: 0, toMs: 1_250 }],
     faults: [],
     members: [],
@@ -226,7 +242,7 @@ it('escapes user text', () => {
       const period = { leader: text, term: 2, fromMs: startMs, toMs: startMs + 9_000 };
       const story = {
         leaders: [period],
-        rivalries: [],
+        splitBrains: [],
         leaderless: [],
         faults: [fault],
         members: [],

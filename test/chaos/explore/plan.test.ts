@@ -9,7 +9,7 @@ import { liveMember, liveProcess } from '../../support/participants.ts';
 import { call, roles, scenarioOf, shop } from './shop.ts';
 
 const candidates = candidatesOf(shop);
-const words = candidates.map((one) => one.words);
+const words = candidates.map((candidate) => candidate.words);
 const plan = (seed: number, text = 'load: false') => planOf(scenarioOf(text), candidates, roles, seededRandom(seed));
 
 describe('candidate faults', () => {
@@ -22,11 +22,12 @@ describe('candidate faults', () => {
       new Set(faultKinds.flatMap(({ type, isArmed }) => (isArmed ? [] : type))),
     );
     for (const { type, samples = [] } of faultKinds)
-      for (const [, sample] of samples) expect(five.map((one) => one.sample)).toContain(`${type} ${sample}`.trim());
+      for (const [, sample] of samples)
+        expect(five.map((candidate) => candidate.sample)).toContain(`${type} ${sample}`.trim());
   });
 
   it('target the links and members in use, and never a task', () => {
-    const cuts = words.flatMap((one) => /^partition --link (\S+=\S+)$/.exec(one)?.[1] ?? []);
+    const cuts = words.flatMap((line) => /^partition --link (\S+=\S+)$/.exec(line)?.[1] ?? []);
     expect(cuts).toEqual(['proxy=web', 'web=used-by:web', 'web=etcd', 'web=redis']);
     expect(words).toContain('partition --isolate used-by:web');
     expect(words.join()).not.toContain('migrate');
@@ -35,7 +36,7 @@ describe('candidate faults', () => {
   it("name the members of another cluster by their roles, and leave out etcd's faults", () => {
     const participants = [liveProcess('web'), ...['a', 'b', 'c'].map((name) => liveProcess(name, { cluster: 'db' }))];
     const found = candidatesOf({ participants, tasks: [], calls: [call('a', 'b'), call('web', 'a')] }).map(
-      (one) => one.words,
+      (candidate) => candidate.words,
     );
     expect(found).toEqual(
       expect.arrayContaining([
@@ -49,8 +50,13 @@ describe('candidate faults', () => {
 
   it('are narrowed by only and except', () => {
     const { explore } = scenarioOf('explore: { only: [kill, pause redis], except: [etcd, kill web] }');
-    const wanted = candidates.filter((one) => isWanted(one, explore));
-    expect(wanted.map((one) => one.words)).toEqual(['kill proxy', 'kill redis', 'kill mailer', 'pause redis']);
+    const wanted = candidates.filter((candidate) => isWanted(candidate, explore));
+    expect(wanted.map((candidate) => candidate.words)).toEqual([
+      'kill proxy',
+      'kill redis',
+      'kill mailer',
+      'pause redis',
+    ]);
   });
 });
 

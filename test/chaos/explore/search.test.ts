@@ -36,7 +36,7 @@ function resultOf(written: readonly WrittenStep[], application: Application): Sc
   });
   for (const step of unrolled) {
     const text = Object.entries(step).flat().join(' ');
-    const end = application([...steps.map((one) => one.text), text].join('; '));
+    const end = application([...steps.map((earlier) => earlier.text), text].join('; '));
     if (end === 'no start') return { ...resultOf(written, () => crash), faults: [] };
     if (typeof end === 'object') checks.push(end);
     else
@@ -54,8 +54,17 @@ function resultOf(written: readonly WrittenStep[], application: Application): Sc
     if (end) break;
   }
   return {
-    ...{ version: 1, name: 'shop', file: '', seed: 1, startedAt: '', startMs: 0, durationMs: 0, members: [] },
-    ...{ etcd: { program: '', version: '' }, steps, checks },
+    version: 1,
+    name: 'shop',
+    file: '',
+    seed: 1,
+    startedAt: '',
+    startMs: 0,
+    durationMs: 0,
+    members: [],
+    etcd: { program: '', version: '' },
+    steps,
+    checks,
     outcome: severest([...steps, ...checks].map(({ outcome }) => outcome)),
   };
 }
@@ -89,7 +98,7 @@ async function searched(application: Application, runsMax = 300, isInterrupted =
     events,
     entries,
     findings,
-    lines: findings.map((one) => `${one.faults}: ${rateText(one)}`),
+    lines: findings.map((finding) => `${finding.faults}: ${rateText(finding)}`),
     outcome: outcomeOf(findings, entries),
   };
 }
@@ -98,7 +107,7 @@ describe('a search', () => {
   it('continues with sequences if all faults pass, on fewer clusters than trials', async () => {
     const { entries, outcome } = await searched(() => false);
     expect(outcome).toBe('passed');
-    expect(entries.filter((one) => one.outcome !== 'passed')).toEqual([]);
+    expect(entries.filter((entry) => entry.outcome !== 'passed')).toEqual([]);
     expect(entries.length).toBeGreaterThan(300);
     expect(entries.at(-1)?.phase).toBe('sequence');
   });
@@ -193,7 +202,7 @@ describe('a search', () => {
 
   it('does not pass if no fault has an effect, or a trial stays undecided', async () => {
     const { entries, outcome } = await searched(() => 'no effect');
-    expect([outcome, ...new Set(entries.map((one) => one.outcome))]).toEqual(['inconclusive', 'not-tried']);
+    expect([outcome, ...new Set(entries.map((entry) => entry.outcome))]).toEqual(['inconclusive', 'not-tried']);
     expect((await searched((steps) => /kill redis/.test(steps) && { ...down, outcome: 'inconclusive' })).outcome).toBe(
       'inconclusive',
     );

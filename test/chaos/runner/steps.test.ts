@@ -15,7 +15,7 @@ import { faultOf } from '../../support/fault-words.ts';
 
 const never = new AbortController().signal;
 
-/** A step that raises an alarm whose time is over at once. */
+/** A step that raises an alarm that expires immediately. */
 const alarm: PlannedStep = {
   text: 'fault alarm etcd1 --nospace --for 1ms',
   name: 'fault alarm etcd1 --nospace --for 1ms',

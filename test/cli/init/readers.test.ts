@@ -13,7 +13,7 @@ function converted(read: typeof fromMprocs, content: string) {
   const entries = processes.map(({ name }) => name);
   const known = { entries, specs: entries.map((name) => ({ name, entry: name })) };
   expect(parseConfig('out.yaml', configText(stack.value), known).problems).toEqual([]);
-  const settings = Object.fromEntries(processes.map((one) => [one.name, one.settings]));
+  const settings = Object.fromEntries(processes.map((entry) => [entry.name, entry.settings]));
   return { ...stack.value, procfile: procfileText(stack.value), settings };
 }
 

@@ -13,5 +13,5 @@ const never = new AbortController().signal;
 
 /** Undoes a fault in a run that goes on. */
 export function undo(steps: Steps) {
-  return steps.end?.({ begun: never, over: never });
+  return steps.end?.({ begun: never, deadline: never });
 }

@@ -41,7 +41,7 @@ async function carryOut(type: string, target: string, says: Says) {
   const { signal } = new AbortController();
   return {
     begun: await steps.begin(signal),
-    ended: await steps.end?.({ begun: signal, over: signal }),
+    ended: await steps.end?.({ begun: signal, deadline: signal }),
     left: faults.unhealed,
   };
 }

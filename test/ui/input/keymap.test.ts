@@ -88,7 +88,7 @@ describe('the keymap', () => {
 
   it('reports all errors at once, with suggestions', () => {
     const made = keymapOf({ 'log-serch': 'x', stopp: 'x', kill: '', 'log-wander': 'z', nosuch: 'y' });
-    const hints = made.ok ? [] : made.error.map((one) => one.hint);
+    const hints = made.ok ? [] : made.error.map((problem) => problem.hint);
     expect(hints).toHaveLength(5);
     expect(hints.slice(0, 2)).toEqual(['did you mean log-search?', 'did you mean stop?']);
     expect(hints[3]).toMatch(/^expected one of logs, log-search, log-next, /);

@@ -108,7 +108,7 @@ describe('action keys', () => {
 
   it('shell-quote a link, whose direction sign is a metacharacter', () => {
     const menu = press(calm, 'x').state.dialog;
-    const cut = menu?.type === 'menu' ? menu.choices.find((one) => one.label === 'Cut etcd1 → etcd2') : undefined;
+    const cut = menu?.type === 'menu' ? menu.choices.find((choice) => choice.label === 'Cut etcd1 → etcd2') : undefined;
     expect(cut === undefined ? '' : commandText(cut.action)).toBe("clusterctl fault partition --link 'etcd1>etcd2'");
   });
 
@@ -125,7 +125,7 @@ describe('the key bar', () => {
     const hasFaults = observation.faults.length > 0;
     const situation = { selected: observation.processes[selected] ?? null, hasFaults, isTyping: false, isOver };
     return keyBarView(focus, situation, keys, 80)
-      .line.map((one) => one.text)
+      .line.map((span) => span.text)
       .join('');
   };
 
@@ -227,7 +227,11 @@ describe('the frozen view', () => {
 });
 
 describe('the palette', () => {
-  const find = (query: string) => [':', ...[...query].map((one) => (one === ' ' ? 'space' : one)), 'enter'];
+  const find = (query: string) => [
+    ':',
+    ...[...query].map((character) => (character === ' ' ? 'space' : character)),
+    'enter',
+  ];
 
   it('finds an action by fuzzy match', () => {
     expect(commands(calm, ...find('isol lead'))).toEqual(['clusterctl fault partition --isolate leader']);
@@ -388,12 +392,12 @@ describe('custom keys in dialogs', () => {
   });
 
   it('appear in help and hints', () => {
-    const lines = helpLines(keys, true, calm).map((line) => line.map((one) => one.text).join(''));
+    const lines = helpLines(keys, true, calm).map((line) => line.map((span) => span.text).join(''));
     expect(lines).toContain('j           Down');
     expect(lines).toContain('Space F2    Do what is chosen');
     expect(lines).toContain('/           Search the whole history for a pattern');
     expect(
-      helpLines(keymapWith({ undo: [] }), false, calm).map((line) => line.map((one) => one.text).join('')),
+      helpLines(keymapWith({ undo: [] }), false, calm).map((line) => line.map((span) => span.text).join('')),
     ).toContain('-           Heal the latest fault');
     const menu = dialogView({ type: 'menu', title: '', choices: [], index: 0 }, calm, keys, true, {
       width: 80,
@@ -426,7 +430,7 @@ describe('the status line', () => {
   const command = 'clusterctl fault kill leader';
   const line = (text: string) =>
     statusLine({ level: 'info', text }, command, 'y', 100)
-      .map((one) => one.text)
+      .map((span) => span.text)
       .join('')
       .trimEnd();
 
@@ -459,8 +463,8 @@ describe('a run without a cluster', () => {
   });
 
   it('offers nothing about leaders, and links only with a relay', () => {
-    const offers = (one: Observation) =>
-      JSON.stringify([header(one), helpLines(keymap, true, one), paletteItems('', one, keymap)]);
+    const offers = (observed: Observation) =>
+      JSON.stringify([header(observed), helpLines(keymap, true, observed), paletteItems('', observed, keymap)]);
     expect(offers(calm)).toContain('leader');
     expect(offers(plain)).not.toMatch(/leader|member|links|timeline/i);
     expect(offers({ ...plain, calls: [] })).toContain('3 links');

@@ -62,7 +62,7 @@ export class JepsenParser {
     return !this.#isBroken;
   }
 
-  /** Returns the history, or what is wrong with it. */
+  /** Returns the history, or its errors. */
   finish(): Result<WorkloadHistory, readonly Problem[]> {
     if (this.#isBroken) return this.#target.finish();
     const { unterminated } = this.#reader;

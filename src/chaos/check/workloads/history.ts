@@ -82,7 +82,7 @@ export interface KeyHistory extends Guarantees, Pick<WorkloadHistory, 'initial'>
   readonly finals: readonly Operation[];
 }
 
-/** What is wrong with a key, by the names of the checks. Null means that the check has found nothing. */
+/** The violations on a key, by check name. Null if the check found none. */
 export type Objections = Readonly<Record<string, Verdict | null>>;
 
 /** Returns what does not fit the workload, and why, or null. */

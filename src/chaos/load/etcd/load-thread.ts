@@ -64,7 +64,7 @@ export class LoadThread {
   aroundRestore<T>(restore: () => Promise<T>): Promise<T> {
     return this.#turns.take(async () => {
       const hasFaults = await this.#cluster.hasFaults();
-      // The thread tells nothing else at this time, except that it is over.
+      // The only other message that the thread can send now is that it has finished.
       const told = new Promise((resolve) => this.#worker.once('message', resolve));
       this.#send(hasFaults ? 'close-part' : 'finish-part');
       await Promise.race([told, this.#done.catch(() => {})]);
@@ -104,7 +104,7 @@ export class LoadThread {
     this.#worker.postMessage(command);
   }
 
-  /** Resolves when the thread tells this. Rejects if it fails or ends before. */
+  /** Resolves when the thread sends this message. Rejects if it fails or exits first. */
   #news(expected: LoadNews['type']): Promise<LoadNews> {
     return new Promise((resolve, reject) => {
       const fail = (reason: string) => reject(new Error(`the load has failed: ${reason}`));

@@ -10,7 +10,7 @@ import type { Attempt, Connection, Reply, StoreNode, WorkloadPlan } from './plan
 
 export interface ClientContext {
   readonly plan: WorkloadPlan;
-  /** Ends every wait. */
+  /** Aborts all waits. */
   readonly signal: AbortSignal;
   /** The clock of `settleWithin`, which stops while the machine stalls. */
   runningMs(): number;
@@ -24,7 +24,7 @@ export class Client {
   readonly node: StoreNode;
   readonly #side: 'outside' | 'inside';
   readonly #context: ClientContext;
-  /** Each connection has a name of its own, because a store owes it nothing of what the one before has seen. */
+  /** Each connection has its own name, because a store's session guarantees do not span connections. */
   #session: { readonly name: string; readonly connection: Connection } | null = null;
   /** The latency of the first response, including program startup. */
   #startMs: number | null = null;

@@ -33,7 +33,7 @@ export class FirstPass {
     this.#context = context;
   }
 
-  /** Rejects with the mistake. */
+  /** Rejects with the client's error. */
   async run(): Promise<void> {
     const { workload } = this.#context.plan;
     await this.#greetAll();

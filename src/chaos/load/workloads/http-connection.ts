@@ -1,4 +1,4 @@
-/** Carries out the operations of a workload as HTTP requests. */
+/** Executes the operations of a workload as HTTP requests. */
 import { once } from 'node:events';
 import http from 'node:http';
 import https from 'node:https';

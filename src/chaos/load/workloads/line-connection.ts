@@ -1,4 +1,4 @@
-/** Carries out the operations of a workload through a program of the user: one JSON line in, one out. */
+/** Executes the operations of a workload through a user's program: one JSON line in, one out. */
 import type { Readable, Writable } from 'node:stream';
 import { parseObject } from '../../../base/json-check.ts';
 import { shortened } from '../../../base/shortened.ts';

@@ -37,7 +37,7 @@ export interface HttpTemplate {
   readonly body: string;
   /** The dotted path of the result in a JSON response. Null for the whole body. */
   readonly path: string | null;
-  /** The statuses with which the store says that it has certainly done nothing. */
+  /** The statuses that guarantee that the operation had no effect. */
   readonly failed: readonly number[];
 }
 

@@ -132,7 +132,7 @@ export class Actions {
       : { outcome: 'inconclusive', detail: `not tried: ${miss}` };
   }
 
-  /** An attempt that an interruption has cut short says nothing. */
+  /** An interrupted attempt is not evidence. */
   #record(violation: CheckReport | null): void {
     if (!this.hasEnded) this.violation = violation;
   }

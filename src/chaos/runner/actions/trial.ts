@@ -45,7 +45,7 @@ export async function runTrial(
 
   const { attempt, hang, tookMs } = await action.run(addedMs);
   await untilHit(context, ids, read, profile.windowMs, lateMs(faults));
-  // A worker retries when it likes, and nothing tells when it is done.
+  // A worker retries on its own schedule, and does not signal completion.
   const hasHitWorker = profile.tailMs > 0 && (await read()).some(({ effect, atMs }) => effect && atMs > tookMs);
   await pause(hasHitWorker ? profile.windowMs : cleanUpMs, context.interrupted);
   await untilAllCalls(context, profile, read, Math.min(profile.windowMs, 2 * profile.tailMs));
@@ -115,7 +115,7 @@ async function untilReady(action: ScenarioAction): Promise<CheckReport | null> {
   const poll = () => {
     const underFault = run.faults.faults().flatMap(({ targets }) => targets);
     const readiness = readinessNow(
-      run.supervisor.processes.filter(({ over, spec }) => !over && !underFault.includes(spec.name)),
+      run.supervisor.processes.filter(({ isDown, spec }) => !isDown && !underFault.includes(spec.name)),
     );
     return readiness.type === 'ready' ? ok(undefined) : err(readiness.reason);
   };

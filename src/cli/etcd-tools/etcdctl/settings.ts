@@ -45,7 +45,9 @@ export async function readSettings(call: Call): Promise<Settings> {
   const format = outputFormats.find((one) => one === flags['write-out']);
   if (format === undefined) throw new Failure(exitCode.badFeature, 'unsupported output format');
   const tls = tlsOf({
-    ...{ cert, key, cacert },
+    cert,
+    key,
+    cacert,
     serverName: flags['insecure-discovery'] ? '' : flags['discovery-srv'],
     isPlain: flags['insecure-transport'],
     isVerified: !flags['insecure-skip-tls-verify'],

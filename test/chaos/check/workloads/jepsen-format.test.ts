@@ -4,14 +4,14 @@ import { type WorkloadHistory, workloads } from '../../../../src/chaos/check/wor
 import { seeds } from '../../../support/sweep.ts';
 import { changesOf, correctOperations, historyOf, objectionsTo, parsed } from './histories.ts';
 
-const fails = (history: WorkloadHistory) => objectionsTo(history).some((one) => one.startsWith('failed'));
+const fails = (history: WorkloadHistory) => objectionsTo(history).some((objection) => objection.startsWith('failed'));
 
 it.for(workloads)('a %s gets the same verdict after it was written as EDN or JSON', { timeout: 60_000 }, (workload) => {
   for (const seed of seeds(3))
     for (const changed of changesOf(correctOperations(workload, seed, 6))) {
       // Jepsen's format does not tell a refused cas from one that has failed.
       const operations = changed.filter(({ answer }) => answer !== false);
-      const twins = operations.flatMap((one) => [one, { ...one, key: 'y' }]);
+      const twins = operations.flatMap((operation) => [operation, { ...operation, key: 'y' }]);
       for (const [syntax, history] of [
         ['edn', historyOf(workload, operations)],
         ['json', historyOf(workload, twins)],

@@ -68,9 +68,9 @@ function bench(options: { readonly preVote: boolean }, ids: readonly bigint[] = 
 
 describe('the lowest id of a cluster that is being founded', () => {
   const founding = () => {
-    const one = bench({ preVote: true }, [2n, 3n, 4n]);
-    one.elections.start(false);
-    return { ...one, asked: () => one.raft.sentOf(messageType.preVote).length > 0 };
+    const member = bench({ preVote: true }, [2n, 3n, 4n]);
+    member.elections.start(false);
+    return { ...member, asked: () => member.raft.sentOf(messageType.preVote).length > 0 };
   };
 
   it('campaigns as soon as all are connected', () => {
@@ -95,14 +95,16 @@ describe('the lowest id of a cluster that is being founded', () => {
 describe('when a peer is connected', () => {
   /** Makes a member whose leader, member 1, has stepped down for a candidate that was not elected. */
   function leaderless(options: { readonly preVote: boolean }) {
-    const one = bench(options);
-    one.follow();
-    one.elections.leaderChanged(1n);
-    one.raft.driver.step(newMessage(messageType.vote, 3n, 2n, { term: 9, context: Buffer.from('CampaignTransfer') }));
-    one.raft.turn();
-    while (one.raft.saves.length > 0) one.raft.disk();
-    expect(one.raft.driver.leaderId).toBe(0n);
-    return one;
+    const member = bench(options);
+    member.follow();
+    member.elections.leaderChanged(1n);
+    member.raft.driver.step(
+      newMessage(messageType.vote, 3n, 2n, { term: 9, context: Buffer.from('CampaignTransfer') }),
+    );
+    member.raft.turn();
+    while (member.raft.saves.length > 0) member.raft.disk();
+    expect(member.raft.driver.leaderId).toBe(0n);
+    return member;
   }
 
   it('a member that has lost its leader campaigns as soon as that makes a quorum', () => {
@@ -120,11 +122,11 @@ describe('when a peer is connected', () => {
     const following = bench({ preVote: true });
     following.follow();
     following.elections.leaderChanged(1n);
-    for (const one of [following, bench({ preVote: true }), leaderless({ preVote: false })]) {
-      one.active.add(1n).add(3n);
-      one.elections.peerConnected();
-      one.passMs(60);
-      expect([...one.raft.sentOf(messageType.preVote), ...one.raft.sentOf(messageType.vote)]).toEqual([]);
+    for (const member of [following, bench({ preVote: true }), leaderless({ preVote: false })]) {
+      member.active.add(1n).add(3n);
+      member.elections.peerConnected();
+      member.passMs(60);
+      expect([...member.raft.sentOf(messageType.preVote), ...member.raft.sentOf(messageType.vote)]).toEqual([]);
     }
   });
 });
@@ -268,11 +270,11 @@ describe('when two survivors ask for pre-votes at once', () => {
 describe('when the votes split after the leader has died', () => {
   /** Makes member 2 a candidate of term 3. All members but the leader are connected. */
   function candidate(ids: readonly bigint[]) {
-    const one = bench({ preVote: true }, ids);
-    const { raft, elections, active, passMs } = one;
+    const member = bench({ preVote: true }, ids);
+    const { raft, elections, active, passMs } = member;
     const others = ids.filter((id) => id !== 1n && id !== 2n);
     for (const id of others) active.add(id);
-    one.follow();
+    member.follow();
     elections.peerProcessGone(1n);
     passMs(60);
     for (const id of others) raft.driver.step(newMessage(messageType.preVoteResp, id, 2n, { term: 3 }));
@@ -283,7 +285,7 @@ describe('when the votes split after the leader has died', () => {
       raft.driver.step(refusal);
       elections.received(refusal);
     };
-    return { ...one, refuse, campaigns: () => raft.sentOf(messageType.preVote).length / (ids.length - 1) };
+    return { ...member, refuse, campaigns: () => raft.sentOf(messageType.preVote).length / (ids.length - 1) };
   }
 
   it('a candidate that has lost waits as long as its attempt took, and tries again', () => {

@@ -1,4 +1,4 @@
-/** What the clients of a workload send. Each kind of store needs its own way of having something to lose. */
+/** The requests of a workload's clients. Each kind of store needs different traffic to expose data loss. */
 import type { Requirement } from '../../../check/coverage.ts';
 import type { Phase } from '../../../check/workloads/history.ts';
 import type { Client } from '../client.ts';

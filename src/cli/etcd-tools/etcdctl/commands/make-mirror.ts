@@ -27,7 +27,10 @@ export async function makeMirror(session: Session, args: readonly string[], flag
   const destination = await session.connect({
     endpoints: [endpoint],
     tls: tlsOf({
-      ...{ cert: flags['dest-cert'], key: flags['dest-key'], cacert: flags['dest-cacert'], serverName: '' },
+      cert: flags['dest-cert'],
+      key: flags['dest-key'],
+      cacert: flags['dest-cacert'],
+      serverName: '',
       isPlain: flags['dest-insecure-transport'],
       isVerified: true,
     }),
