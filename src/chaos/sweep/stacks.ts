@@ -44,7 +44,7 @@ export class Stacks {
     this.#options = options;
   }
 
-  /** Runs these trials on a fresh stack, or lets `drive` add each to the list and run it. Null after an interruption. */
+  /** Runs these trials on a fresh stack, or lets `drive` append and run each. Null if interrupted. */
   async run(
     action: string,
     trials: readonly CallTrial[],
