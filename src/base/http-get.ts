@@ -10,7 +10,7 @@ export interface RequestContent {
 }
 
 export interface GetOptions {
-  /** Replaces the plain GET. Do not combine it with `followsRedirects`. */
+  /** Replaces the plain GET. It is repeated after a redirect, but only within its origin. */
   readonly request?: RequestContent | undefined;
   readonly signal: AbortSignal;
   /** The longest body. Without it, the body is not read, so it may be endless. */
@@ -46,8 +46,9 @@ export async function httpGet(address: string, options: GetOptions): Promise<Htt
   const isEnough = (answer: PartialAnswer) =>
     isRedirect(answer) ? answer.location !== null : bodyBytesMax === undefined || answer.body !== null;
   let url = new URL(address);
+  let { request } = options;
   for (let redirects = 0; redirects <= redirectsMax; redirects++) {
-    const answer = await getOnce(url, options, isEnough);
+    const answer = await getOnce(url, { ...options, request }, isEnough);
     const { status, location, body } = answer;
     if (!isRedirect(answer)) return { status, body: bodyBytesMax === undefined ? '' : utf8(body) };
     const next = new URL(utf8(location), url);
@@ -55,6 +56,7 @@ export async function httpGet(address: string, options: GetOptions): Promise<Htt
       next.username ||= url.username;
       next.password ||= url.password;
     } else if (options.staysOnOrigin) return { status, body: '' };
+    else request = undefined;
     url = next;
   }
   throw new Error(`more than ${redirectsMax} redirects`);

@@ -24,3 +24,9 @@ export function maskPasswords(text: string): string {
     /^"?\$\{?\w+\}?"?$/.test(password) ? match : `${prefix}***`;
   return passwordPatterns.reduce((masked, pattern) => masked.replace(pattern, mask), text);
 }
+
+/** Masks the longest secret first, because it may contain another. */
+export function maskSecrets(text: string, secrets: readonly string[]): string {
+  const longestFirst = [...new Set(secrets)].sort((a, b) => b.length - a.length);
+  return longestFirst.reduce((masked, secret) => masked.replaceAll(secret, '***'), text);
+}

@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { text as readAll } from 'node:stream/consumers';
 import { parseObject } from '../../base/json-check.ts';
 import { argumentsOfSelf } from '../../base/own-files.ts';
+import { maskSecrets } from '../../base/shown-url.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { createEvidenceFolder } from '../evidence/folder.ts';
 import type { ProcessOutput, ScenarioResult } from '../evidence/result.ts';
@@ -108,7 +109,7 @@ export class ProcessLab implements Lab {
     if (result === null || (interrupted.aborted && result.outcome === 'inconclusive')) return null;
     this.totals = addRun(this.totals, result);
     this.#startupMs = (result.steps[0]?.startMs ?? result.startMs) - result.startMs;
-    const logs = purpose === 'baseline' || result.outcome === 'failed' ? logsIn(folder, result) : [];
+    const logs = purpose === 'baseline' || result.outcome === 'failed' ? logsIn(folder, result, subject) : [];
     const isKept = keepsAll || result.outcome !== 'passed';
     if (!isKept) rmSync(folder, { recursive: true });
     return { result, symptoms: symptomsOf(result), logs, evidence: isKept ? folder : null };
@@ -151,7 +152,11 @@ function settleMsOf(scenario: Scenario, purpose: Purpose): number | undefined {
   return purpose === 'trial' ? 0 : lateHarmMs;
 }
 
-export function logsIn(folder: string, { topology, probes = [], logSizes }: ScenarioResult): readonly ProcessOutput[] {
+export function logsIn(
+  folder: string,
+  { topology, probes = [], logSizes }: ScenarioResult,
+  { secrets = [] }: Subject,
+): readonly ProcessOutput[] {
   // What the shutdown causes is not a cause of the failure. But a probed process may log an error after its response.
   const endOf = (name: string) =>
     logSizes === undefined || probes.some(({ processes }) => processes?.includes(name))
@@ -162,7 +167,7 @@ export function logsIn(folder: string, { topology, probes = [], logSizes }: Scen
     lines: tryOr(
       () => lastLinesOf(join(folder, 'logs', `${encodeURIComponent(name)}.log`), gistSourceLines, 0, endOf(name)),
       [],
-    ),
+    ).map((line) => maskSecrets(line, secrets)),
   }));
 }
 

@@ -8,9 +8,10 @@ import { plainText } from '../../base/plain-text.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { formatMs } from '../../faults/words.ts';
 import { headlessOptions } from '../../run/headless.ts';
-import { planRun } from '../../run/plan.ts';
+import { planRun, type RunPlan } from '../../run/plan.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { polledProcesses } from '../runner/ready-probes.ts';
+import { plannedEnvironment, scenarioSecrets } from '../runner/request-variables.ts';
 import { type ClusterFlags, folderOf, runOptionsOf } from '../runner/run-options.ts';
 import { parseScenario } from '../scenario/parse.ts';
 import { recoveredWithinMs } from '../scenario/parse-steps.ts';
@@ -24,6 +25,8 @@ export interface Subject extends ScenarioFile {
   readonly flags: ClusterFlags;
   /** Used unless the file has this key. */
   readonly awaitCalls?: Scenario['awaitCalls'];
+  /** The values of the variables in its requests, which a finding must not quote from a log. */
+  readonly secrets?: readonly string[];
 }
 
 /** What a scenario has beside the subject. */
@@ -50,24 +53,24 @@ export async function completed(given: Subject): Promise<Result<Subject, readonl
   if ((flags.etcd ?? 'bundled') !== 'bundled' && document.has('cluster')) document.deleteIn(['cluster', 'etcdVersion']);
   for (const [key, value] of Object.entries(ofFlags))
     if (value != null) document.setIn(['cluster', key], String(value));
-  const { load, probes } = scenario;
-  if (probes.length === 0 && (load.type === 'none' || (load.type === 'plan' && load.isDefault)))
-    for (const [name, probe] of await readyProbes(given))
-      document.setIn(['probes', name], document.createNode(probe, { flow: true }));
-  const text = document.toString(layout);
-  const parsed = parseScenario(file, text);
-  return parsed.ok ? ok({ ...given, text, scenario: parsed.value }) : err(parsed.error.map(formatProblem));
-}
-
-/** These probes only refer to the ready checks, so that no value of a process's environment gets into a scenario. */
-async function readyProbes({ scenario, file, flags }: Subject): Promise<ReadonlyMap<string, object>> {
   const options = { ...headlessOptions(runOptionsOf(scenario, file, flags)), stateDir: '' };
   // The subject has passed `lint`, which reports the same problems.
   const plan = await planRun(options, { report: () => {}, checkKeys: () => [] });
+  const secrets = plan.ok ? scenarioSecrets(scenario, plannedEnvironment(plan.value)) : [];
+  const { load, probes } = scenario;
+  if (plan.ok && probes.length === 0 && (load.type === 'none' || (load.type === 'plan' && load.isDefault)))
+    for (const [name, probe] of readyProbes(scenario, plan.value))
+      document.setIn(['probes', name], document.createNode(probe, { flow: true }));
+  const text = document.toString(layout);
+  const parsed = parseScenario(file, text);
+  return parsed.ok ? ok({ ...given, text, secrets, scenario: parsed.value }) : err(parsed.error.map(formatProblem));
+}
+
+/** These probes only refer to the ready checks, so that no value of a process's environment gets into a scenario. */
+function readyProbes(scenario: Scenario, plan: RunPlan): ReadonlyMap<string, object> {
   const probes = new Map<string, object>();
-  if (!plan.ok) return probes;
-  const { planned, config } = plan.value;
-  for (const spec of polledProcesses(scenario, plan.value)) {
+  const { planned, config, options } = plan;
+  for (const spec of polledProcesses(scenario, plan)) {
     const isStarted = spec === planned.application || processSettings(spec, config, options).all.autostart !== false;
     if (isStarted && spec.cluster === null)
       probes.set(spec.name.replace(/^[\W_]+|[^\w.-]/g, ''), { ready: spec.name, outage: readyOutage });

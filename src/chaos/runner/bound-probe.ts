@@ -1,13 +1,15 @@
 /** Binds a probe to a run: resolves `ready: NAME`, and finds the ports that the probe checks. */
+
 import { invariant } from '../../base/assert.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
 import { type Check, isEventCheck, targetOf } from '../../supervisor/ready/check.ts';
+import { expandRequest } from '../../supervisor/ready/request.ts';
 import { commandTiming } from '../scenario/parse-probes.ts';
 import type { PolledProbe, ReadyReference } from '../scenario/scenario.ts';
 import type { StepContext } from './step-context.ts';
 import { type TimedAttempt, timedAttempt } from './timed-attempt.ts';
 
-export type ProbeContext = Pick<StepContext, 'expand' | 'mask' | 'startAppending' | 'end'>;
+export type ProbeContext = Pick<StepContext, 'expand' | 'variable' | 'secrets' | 'startAppending' | 'end'>;
 
 export interface BoundProbe extends Omit<PolledProbe, 'check'> {
   readonly check: Check<string | number>;
@@ -41,8 +43,9 @@ function bindReadyProbe(
   const timeoutMs = timing.timeoutMs ?? Math.max(probe.timeoutMs, defaults.timeoutMs, check.timeoutMs);
   const place = { cwd, env: { ...env, ...readyEnv } };
   const start = (command: string) => context.startAppending(command, `probe-${probe.name}`, {}, place);
+  const variable = (name: string) => place.env[name];
   const attempt = async (signal: AbortSignal): Promise<TimedAttempt> => {
-    const { result, ...times } = await timedAttempt(check, context, { timeoutMs, signal, start });
+    const { result, ...times } = await timedAttempt(check, context, { timeoutMs, signal, start, variable });
     // Any failure of a ready check means that the process is unavailable.
     return { ...times, result: result.type === 'wrong' ? { ...result, type: 'unavailable' } : result };
   };
@@ -51,5 +54,6 @@ function bindReadyProbe(
 
 function portsOf(check: BoundProbe['check'], context: ProbeContext): readonly number[] {
   const pattern = check.type === 'http' ? /(?<=:)\d+(?=$|[/?#])/ : /\d+/g;
-  return context.expand(targetOf(check)).match(pattern)?.map(Number) ?? [];
+  const target = check.type === 'http' ? expandRequest(check, context.variable).url : targetOf(check);
+  return context.expand(target).match(pattern)?.map(Number) ?? [];
 }

@@ -130,8 +130,7 @@ function openEtcds(plan: RunPlan): Result<Etcds, string> {
   const isNeeded = planned.specs.some(({ cluster }) => cluster !== null);
   if (options.etcd === 'system' && isNeeded && findOnPath('etcd', environment['PATH'] ?? '') === null)
     return err('there is no etcd on the PATH: install it, or use bundled');
-  const etcds = Etcds.open(plan, options.etcd !== null);
-  return etcds.ok ? etcds : err(etcds.error.replace(/^--etcd: /, ''));
+  return Etcds.open(plan, options.etcd !== null);
 }
 
 /** Only the flags of the bundled member are known. Other releases of etcd have others. */

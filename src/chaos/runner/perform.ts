@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { pause } from '../../base/pause.ts';
-import { maskPasswords } from '../../base/shown-url.ts';
+import { maskPasswords, maskSecrets } from '../../base/shown-url.ts';
 import type { Run } from '../../run/run.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
@@ -96,6 +96,7 @@ class ScenarioRun {
   readonly #load: ScenarioLoad;
   /** Who called whom in a fair scenario, while the connections were still open. */
   #topology: ReportedTopology | null = null;
+  readonly #mask = (text: string) => maskPasswords(maskSecrets(text, this.#context.secrets));
 
   constructor(run: Run, stateDir: string, logs: LogFiles, request: ScenarioRequest, startMs: number) {
     this.#run = run;
@@ -109,7 +110,7 @@ class ScenarioRun {
       cwd: folderOf(request.scenario, request.file),
       logs: join(request.folder, 'logs'),
       interrupted: AbortSignal.any([request.interrupted, run.ending, this.#crashes.fatal]),
-      isFair: request.scenario.isFair,
+      scenario: request.scenario,
       failsFast: request.failsFast ?? false,
     });
     this.#load = new ScenarioLoad(request, this.#context);
@@ -283,7 +284,7 @@ class ScenarioRun {
       ...specs.filter(({ endpoint }) => endpoint === null).map(({ name }) => name),
     ]);
     return [...names]
-      .map((name) => ({ name, lines: this.#logs.lastLines(name, outputLines).map(maskPasswords) }))
+      .map((name) => ({ name, lines: this.#logs.lastLines(name, outputLines).map(this.#mask) }))
       .filter(({ lines }) => lines.length > 0)
       .slice(0, outputsMax);
   }
@@ -299,7 +300,8 @@ class ScenarioRun {
   }
 
   #check(report: CheckReport): void {
-    const result = judge(report);
+    const { detail, line } = report;
+    const result = judge({ ...report, detail: this.#mask(detail), ...(line && { line: this.#mask(line) }) });
     this.#checks.push(result);
     this.#request.progress.check(result);
   }

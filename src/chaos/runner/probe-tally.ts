@@ -223,7 +223,7 @@ export class ProbeTally {
   #comebackProblem(outage: Outage): string {
     const limitMs = this.#probe.limits.outageMs ?? comebackMs;
     const time = durationText(lengthOf(outage));
-    const limit = `limit ${durationText(limitMs)}, from the heal at ${this.#begin(outage)}`;
+    const limit = `limit ${durationText(limitMs)}, counted from ${this.#begin(outage)}`;
     if (outage !== this.#open) return `back after ${time}, ${limit}`;
     return `${lengthOf(outage) < limitMs + lingerMinMs ? 'not back after' : 'never came back in'} ${time}, ${limit}`;
   }

@@ -1,53 +1,33 @@
-/** Finds environment variables in the requests of a scenario that would be sent as they are written. */
-import { referencedVariables } from '../../base/expand.ts';
-import type { Complaint } from '../../base/files/checked-yaml.ts';
+/** The environment variables in the requests of a scenario: those that are not set, and the values to mask. */
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { Problem } from '../../base/files/problem.ts';
-import type { YamlPath } from '../../base/files/yaml.ts';
 import type { RunPlan } from '../../run/plan.ts';
 import { settingsEnv } from '../../run/process-settings.ts';
-import { variablesIn } from '../../run/variables.ts';
+import { requestSecrets, requestVariables } from '../../supervisor/ready/request.ts';
+import { checksIn } from '../scenario/references.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 
-/** An unset variable in a header is an error. One in a URL or a body is a warning, because it may be meant as text. */
-export function requestVariableProblems(
-  scenario: Scenario,
-  { environment, config, options }: RunPlan,
-): readonly Problem[] {
-  const env =
-    options.procfile === null ? process.env : { ...environment, ...settingsEnv(config.defaults, environment) };
-  const errors: Complaint[] = [];
-  const warnings: Complaint[] = [];
-  for (const section of ['actions', 'probes'] as const) {
-    for (const entry of scenario[section]) {
-      if (!('check' in entry) || entry.check.type !== 'http') continue;
-      const { url, request } = entry.check;
-      const path: YamlPath = [section, entry.name];
-      for (const name of environmentVariablesIn(Object.values(request?.headers ?? {})))
-        if (env[name] === undefined)
-          errors.push({
-            path: [...path, 'headers'],
-            target: 'key',
-            message: `$${name} is not set`,
-            hint: 'export it, or define it in an env file that the run loads',
-          });
-      for (const name of environmentVariablesIn([url, request?.body ?? '']))
-        warnings.push({
-          path,
-          target: 'key',
-          message: `$${name} is sent literally: only $PORT and $CLUSTERCTL_… are replaced in a URL or a body`,
-          hint: 'use exec with curl to send its value',
-        });
-    }
-  }
-  return [
-    ...scenario.problemsOf(errors),
-    ...scenario.problemsOf(warnings).map((problem): Problem => ({ ...problem, severity: 'warning' })),
-  ];
+/** Returns the user's variables that requests will get, before the run exists. */
+export function plannedEnvironment({ environment, config, options }: RunPlan): EnvironmentVariables {
+  return options.procfile === null ? process.env : { ...environment, ...settingsEnv(config.defaults, environment) };
 }
 
-/** Leaves out the variables of the run, and names such as GraphQL's `$id`. */
-function environmentVariablesIn(texts: readonly string[]): ReadonlySet<string> {
-  const text = texts.join('\n');
-  const ofRun = variablesIn(text);
-  return new Set(referencedVariables(text).filter((name) => name === name.toUpperCase() && !ofRun.includes(name)));
+export function scenarioSecrets(scenario: Scenario, env: EnvironmentVariables): readonly string[] {
+  const checks = [scenario.app?.ready, ...checksIn(scenario).map(({ check }) => check)];
+  return checks.flatMap((check) => (check?.type === 'http' ? requestSecrets(check, (name) => env[name]) : []));
+}
+
+/** An unset variable in a header is an error. One in a URL or a body is a warning, because it may be meant as text. */
+export function* requestVariableProblems(scenario: Scenario, plan: RunPlan): Generator<Problem> {
+  const env = plannedEnvironment(plan);
+  const hint = 'export it, or define it in an env file that the run loads';
+  for (const { check, path } of checksIn(scenario)) {
+    if (check.type !== 'http') continue;
+    for (const name of requestVariables(check).filter((variable) => env[variable] === undefined)) {
+      const isInHeader = requestVariables({ headers: check.headers ?? {} }).includes(name);
+      const message = `$${name} is not set${isInHeader ? '' : ', so it is sent literally'}`;
+      for (const problem of scenario.problemsOf([{ path, target: 'key', message, hint }]))
+        yield { ...problem, severity: isInHeader ? 'error' : 'warning' };
+    }
+  }
 }

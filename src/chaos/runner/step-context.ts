@@ -2,21 +2,23 @@
 
 import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { Scope } from '../../base/expand.ts';
 import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { ShellPlace } from '../../base/shell.ts';
-import { maskPasswords } from '../../base/shown-url.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { credentialsIn } from '../../faults/calls/labels.ts';
 import type { Run } from '../../run/run.ts';
 import { besideRunEnv, withVariables } from '../../run/variables.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import { etcdHealth } from '../../supervisor/ready/attempt.ts';
+import type { Scenario } from '../scenario/scenario.ts';
 import { AssertionFiles } from './assertion-files.ts';
 import { FaultWatch } from './fault-watch.ts';
 import { IdleGate } from './idle-gate.ts';
 import { Program } from './program.ts';
+import { scenarioSecrets } from './request-variables.ts';
 import { Stalls } from './stalls.ts';
 
 /** The timeout for member status requests. A paused or partitioned member does not respond. */
@@ -38,7 +40,7 @@ export interface StepContextOptions {
   readonly logs: string;
   /** Aborted when the steps should stop. */
   readonly interrupted: AbortSignal;
-  readonly isFair?: boolean;
+  readonly scenario: Scenario;
   /** Whether the first violation aborts `interrupted`. */
   readonly failsFast?: boolean;
 }
@@ -51,6 +53,8 @@ export class StepContext {
   readonly assertions: AssertionFiles;
   readonly interrupted: AbortSignal;
   readonly isFair: boolean;
+  /** The values of the variables that requests use, or that are named like credentials. */
+  readonly secrets: readonly string[];
   /** The start of each polled probe's last attempt, by name. Null unless that attempt succeeded. */
   readonly goodMs = new Map<string, number | null>();
   /** The probes that have had no successful attempt yet, and have not failed. */
@@ -62,12 +66,15 @@ export class StepContext {
   readonly #programs = new Set<Program>();
   /** How many programs of each name there have been. */
   readonly #started = new Map<string, number>();
-  #credentials: readonly string[] | undefined;
 
   constructor(options: StepContextOptions) {
     this.run = options.run;
     this.interrupted = AbortSignal.any([options.interrupted, this.#violated.signal]);
-    this.isFair = options.isFair ?? false;
+    this.isFair = options.scenario.isFair;
+    this.secrets = [
+      ...scenarioSecrets(options.scenario, this.run.sharedEnvironment({})),
+      ...this.run.supervisor.processes.flatMap(({ spec }) => credentialsIn(spec.env)),
+    ];
     this.faults = new FaultWatch(options.run.observer);
     this.assertions = new AssertionFiles(options.logs, () => this.noteViolation());
     this.#options = options;
@@ -97,11 +104,8 @@ export class StepContext {
     return withVariables(url, this.#variables());
   }
 
-  /** Masks passwords, and the values of the processes' variables that are named like credentials. */
-  mask(text: string): string {
-    this.#credentials ??= [...new Set(this.run.supervisor.processes.flatMap(({ spec }) => credentialsIn(spec.env)))];
-    return this.#credentials.reduce((masked, value) => masked.replaceAll(value, '***'), maskPasswords(text));
-  }
+  /** Looks up a variable in the environment of the scenario's commands. */
+  readonly variable: Scope = (name) => this.run.sharedEnvironment(this.#variables())[name];
 
   #variables(): Readonly<Record<string, string>> {
     const specs = this.run.everybody.map(({ spec }) => spec);

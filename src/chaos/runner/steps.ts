@@ -7,7 +7,7 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pause } from '../../base/pause.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { maskPasswords } from '../../base/shown-url.ts';
+import { maskPasswords, maskSecrets } from '../../base/shown-url.ts';
 import { ledClustersOf, retarget, targetsOf } from '../../faults/plan.ts';
 import { isInjection, verbOf } from '../../faults/table.ts';
 import { bundledFolders } from '../../run/bundled-folders.ts';
@@ -359,7 +359,7 @@ export class StepRunner {
     const exit = await program.endedWithin(withinMs, this.#context.interrupted);
     await this.#context.end(program);
     if (exit === null) return this.#late(startMs, `not done within ${withinMs} ms (within sets the timeout)`);
-    const output = lastWords(program);
+    const output = maskSecrets(lastWords(program), this.#context.secrets);
     return { outcome: exit.code === 0 ? 'passed' : 'failed', detail: output === '' ? describeExit(exit) : output };
   }
 }

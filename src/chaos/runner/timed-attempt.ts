@@ -1,6 +1,8 @@
 /** Makes one attempt at a check within a scenario: responses are read to their end, and commands have a log file. */
+
 import { invariant } from '../../base/assert.ts';
 import { expand } from '../../base/expand.ts';
+import { maskPasswords, maskSecrets } from '../../base/shown-url.ts';
 import { type AttemptContext, attempt, defaultBodyBytesMax } from '../../supervisor/ready/attempt.ts';
 import type { AttemptResult, Check } from '../../supervisor/ready/check.ts';
 import type { CommandRunner } from '../../supervisor/ready/command.ts';
@@ -16,7 +18,7 @@ export interface TimedAttempt {
   readonly result: AttemptResult;
 }
 
-interface AttemptOptions extends Pick<AttemptContext, 'acceptsStatus'> {
+interface AttemptOptions extends Pick<AttemptContext, 'acceptsStatus' | 'variable'> {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
   start(command: string): Program;
@@ -25,10 +27,11 @@ interface AttemptOptions extends Pick<AttemptContext, 'acceptsStatus'> {
 /** Resolves when nothing of a command is alive any more. That cleanup is not part of the measured time. */
 export async function timedAttempt(
   written: Check<string | number>,
-  context: Pick<StepContext, 'expand' | 'end' | 'mask'>,
+  context: Pick<StepContext, 'expand' | 'end' | 'variable' | 'secrets'>,
   { timeoutMs, signal, start, ...options }: AttemptOptions,
 ): Promise<TimedAttempt> {
   const check = expandCheck(written, context);
+  const { variable, secrets } = context;
   const askedMs = clockMs();
   // This is outside of the attempt, so that a log file that cannot be opened is not blamed on the application.
   const program = check.type === 'exec' ? start(check.command) : null;
@@ -38,18 +41,27 @@ export async function timedAttempt(
     const exit = await program.endedWithin(timeoutMs, signal);
     exitedMs = clockMs();
     await context.end(program);
-    return { exit, output: lastWords(program) };
+    return { exit, output: maskSecrets(lastWords(program), secrets) };
   };
-  const result = await attempt(check, { ...options, timeoutMs, signal, run, bodyBytesMax: defaultBodyBytesMax });
-  return { askedMs, answeredMs: exitedMs ?? clockMs(), result: masked(result, context) };
+  const result = await attempt(check, {
+    variable,
+    secrets,
+    ...options,
+    timeoutMs,
+    signal,
+    run,
+    bodyBytesMax: defaultBodyBytesMax,
+  });
+  return { askedMs, answeredMs: exitedMs ?? clockMs(), result: masked(result, secrets) };
 }
 
 /** Reports quote the result, and a debug page may show the application's environment. */
-function masked(result: AttemptResult, context: Pick<StepContext, 'mask'>): AttemptResult {
+function masked(result: AttemptResult, secrets: readonly string[]): AttemptResult {
+  const mask = (text: string) => maskPasswords(maskSecrets(text, secrets));
   return {
     ...result,
-    ...(result.body && { body: context.mask(result.body) }),
-    ...(result.type !== 'passed' && { message: context.mask(result.message) }),
+    ...(result.body && { body: mask(result.body) }),
+    ...(result.type !== 'passed' && { message: mask(result.message) }),
   };
 }
 

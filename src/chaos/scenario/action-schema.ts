@@ -5,7 +5,7 @@ import { checkKeys, commandKeys, refineCheck, statusSchema } from '../../supervi
 import { requestSchema } from './load-schema.ts';
 
 const httpError = 'expected a method and a URL, as in POST http://localhost:$CLUSTERCTL_PORT_WEB/order';
-const { contains, json } = checkKeys('PORT');
+const { headers, contains, json } = checkKeys('PORT');
 const positiveDuration = (description: string) =>
   duration(description).refine((text) => durationMs(text) >= 100, { error: 'expected a duration of at least 100ms' });
 
@@ -16,7 +16,7 @@ export const actionSchema = z
         .string({ error: httpError })
         .regex(/^(?:(?!HEAD)[A-Z]+ +)?(?:https?:\/\/[^/\s]|\/)\S*$/, { error: httpError })
         .describe('The method (default GET) and the URL'),
-      headers: requestSchema.shape.headers,
+      headers,
       body: requestSchema.shape.body.refine((body) => !hasUnsafeInteger(body), {
         error: 'an integer of 2^53 or more would lose digits: quote it, or write the whole body as a string',
       }),
@@ -36,9 +36,8 @@ export const actionSchema = z
     refineCheck(raw, context);
     if ((raw.http === undefined) === ((raw.command ?? raw.exec) === undefined))
       context.addIssue({ code: 'custom', message: 'an action needs either http or command' });
-    for (const key of ['headers', 'body'] as const)
-      if (raw[key] !== undefined && raw.http === undefined)
-        context.addIssue({ code: 'custom', path: [key], message: 'this needs http' });
+    if (raw.body !== undefined && raw.http === undefined)
+      context.addIssue({ code: 'custom', path: ['body'], message: 'this needs http' });
   });
 
 export type RawAction = z.output<typeof actionSchema>;

@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { listed } from '../../base/english.ts';
 import { duration } from '../../supervisor/config/value-schemas.ts';
-import { commandError } from '../../supervisor/ready/check-schema.ts';
+import { commandError, headersSchema } from '../../supervisor/ready/check-schema.ts';
 import { anomalies, consistencies, operationsOf, workloads } from '../check/workloads/history.ts';
 import { text, whole, words } from './value-schemas.ts';
 
@@ -45,7 +45,6 @@ const commandLoadSchema = z.strictObject({
 const operation = oneOf([...new Set(Object.values(operationsOf).flat())]);
 const requestError = 'expected a method and a URL, as in GET http://localhost:$NODE_PORT/kv/$KEY';
 const requestLine = z.string({ error: requestError }).regex(/^[A-Z]+ +https?:\/\/[^/\s]+\S*$/, { error: requestError });
-const headersError = 'expected headers, as in { If-Match: $EXPECTED }';
 const statusError = { error: 'expected statuses from 300 to 599, as in [421]' };
 const nodesError = 'expected the name of a cluster, or a list of processes';
 
@@ -57,14 +56,7 @@ export const requestSchema = z.strictObject({
     })
     .optional()
     .describe('Text, or a map or list to send as JSON'),
-  headers: z
-    .record(
-      z.string().regex(/^[\w-]+$/, { error: headersError }),
-      z.string({ error: headersError }).regex(/^[ -~]*$/, { error: headersError }),
-      { error: headersError },
-    )
-    .optional()
-    .describe('Request headers by name; values can contain variables'),
+  headers: headersSchema.optional().describe('Request headers by name; values can contain variables'),
   path: text('expected keys with dots between them, as in node.value')
     .optional()
     .describe(

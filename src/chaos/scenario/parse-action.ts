@@ -10,13 +10,16 @@ export function actionOf(name: string, raw: RawAction): ActionPlan {
   const [url, method = 'GET'] = http?.split(/ +/).reverse() ?? [];
   const [check] = scenarioChecks({ ...raw, http: url });
   invariant(check !== undefined, 'an action has http or command');
-  const request =
+  const content =
     typeof body === 'string'
-      ? { method, body, headers: { ...headers } }
-      : { method, body: JSON.stringify(body), headers: { 'Content-Type': 'application/json', ...headers } };
+      ? { request: { method, body } }
+      : {
+          request: { method, body: JSON.stringify(body) },
+          headers: { 'Content-Type': 'application/json', ...headers },
+        };
   return {
     name,
-    check: check.type === 'http' ? { ...check, request } : check,
+    check: check.type === 'http' ? { ...check, ...content } : check,
     hasStatus: status !== undefined,
     timeoutMs: durationMs(timeout),
     settleWithinMs: durationMs(settleWithin),

@@ -196,10 +196,10 @@ function spanOf(text: string): TimeSpan {
 
 /** Converts what a step or the scenario expects of members and of the application. */
 export function stepExpectationsOf(raw: NonNullable<RawStep['expect']>): StepExpectations {
-  const { majority = null, minority = null, http = {}, status, contains, json, port = raw.tcp } = raw;
+  const { majority = null, minority = null, http = {}, headers, status, contains, json, port = raw.tcp } = raw;
   const requests =
     typeof http === 'string'
-      ? [{ http, status, contains, json }]
+      ? [{ http, headers, status, contains, json }]
       : Object.entries(http).map(([http, status]) => ({ http, status }));
   const commands = [raw.command ?? raw.exec ?? []].flat().map((command) => ({ command }));
   const checks = [...requests, { port }, ...commands].flatMap(scenarioChecks);

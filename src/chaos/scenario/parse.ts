@@ -75,10 +75,10 @@ function nameOfFile(file: string): string {
 
 /** Reads variables, passwords and required texts as they are in the file: VERSION: 1.10 must not become 1.1. */
 const readScalar: ReadScalar = ({ value, source }, path) =>
-  /^(?:run\.env\.|cluster\.auth\.|actions\.[^.]+\.(?:headers\.|contains$)|probes\..*\.contains$)|\b(?:expect|ready)\.contains$/.test(
+  /^(?:run\.env\.|cluster\.auth\.|(?:actions|probes)\..+\.(?:headers\.|contains$))|\b(?:expect|ready)\.(?:headers\.|contains$)/.test(
     path.join('.'),
   ) &&
-  (path[0] !== 'probes' || path.length === 3) &&
+  path[2] !== 'json' &&
   value !== null
     ? (source ?? value)
     : value;

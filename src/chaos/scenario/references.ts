@@ -2,9 +2,11 @@
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
+import { allTarget } from '../../faults/all-target.ts';
 import { faultProblem } from '../../faults/dry-run.ts';
 import { withNestedFaults } from '../../faults/parse.ts';
-import { type FaultCommand, isInjection } from '../../faults/table.ts';
+import { type FaultCommand, faultKinds, faultVerbs, isInjection } from '../../faults/table.ts';
+import { roleTargets } from '../../faults/target-resolver.ts';
 import { clusterNames, isEtcd, type Participant, selectorsOf } from '../../supervisor/participant.ts';
 import { targetOf } from '../../supervisor/ready/check.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
@@ -12,6 +14,7 @@ import {
   actionVariables,
   type Expectations,
   isInstanceOf,
+  type PolledProbe,
   type Probe,
   type PromiseName,
   type Scenario,
@@ -55,6 +58,7 @@ export function referenceComplaints(scenario: Scenario, scope: Scope): readonly 
     ...scenario.probes.flatMap((probe) => probeReferences(probe, scope)),
     ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, run)]),
     ...faultComplaints(splitAtInventoryChange(scenario)[0], run),
+    ...checksIn(scenario).flatMap((located) => checkComplaints(located, run)),
     ...healComplaints(scenario),
     ...actionComplaints(scenario, run),
     ...needsComplaints(scenario, run),
@@ -66,6 +70,32 @@ export function referenceComplaints(scenario: Scenario, scope: Scope): readonly 
     ...leaderComplaints(expect, run),
     ...(run.participants.some(isEtcd) ? untestedChecks(scenario) : checksOfEtcd(scenario)),
   ];
+}
+
+interface LocatedCheck {
+  readonly check: PolledProbe['check'];
+  readonly path: YamlPath;
+}
+
+/** Returns the checks of all actions, probes and expectations. */
+export function checksIn({ actions, probes, setup, steps, expect }: Scenario): readonly LocatedCheck[] {
+  const ofStep = (step: Step): readonly LocatedCheck[] => [
+    ...step.expect.checks.map((check) => ({ check, path: [...step.path, 'expect'] })),
+    ...('steps' in step.action ? step.action.steps.flatMap(ofStep) : []),
+  ];
+  return [
+    ...actions.map(({ name, check }) => ({ check, path: ['actions', name] })),
+    ...probes.flatMap((probe) => (probe.type === 'polled' ? { check: probe.check, path: ['probes', probe.name] } : [])),
+    ...[...setup, ...steps].flatMap(ofStep),
+    ...expect.checks.map((check) => ({ check, path: ['expect'] })),
+  ];
+}
+
+/** Checks headers and commands. A command may get any variable from elsewhere, except those that describe an action. */
+function checkComplaints({ check, path }: LocatedCheck, run: Scope): readonly Complaint[] {
+  if (check.type === 'http') return unknownVariables(Object.values(check.headers ?? {}).join(' '), path, run);
+  const variablesIn = (text: string) => run.variablesIn(text).filter((name) => name.startsWith('CLUSTERCTL_ACTION'));
+  return check.type === 'exec' ? unknownVariables(check.command, path, { ...run, variablesIn }) : [];
 }
 
 function probeReferences(probe: Probe, run: Scope): readonly Complaint[] {
@@ -86,7 +116,7 @@ function probeReferences(probe: Probe, run: Scope): readonly Complaint[] {
 function* actionComplaints({ actions, setup, steps }: Scenario, run: Scope): Generator<Complaint> {
   for (const { name, check } of actions)
     if (check.type === 'http')
-      yield* unknownVariables(JSON.stringify([check.url, check.request]), ['actions', name, 'http'], run);
+      yield* unknownVariables(`${check.url} ${check.request?.body}`, ['actions', name, 'http'], run);
   const names = actions.map(({ name }) => name);
   const hint = names.length === 0 ? 'define it under actions' : `there are ${names.join(', ')}`;
   for (const { action, path } of leavesOf([...setup, ...steps])) {
@@ -124,7 +154,27 @@ function* stepComplaints({ action, expect, path }: Step, run: Scope): Generator<
 export function referenceWarnings(scenario: Scenario, scope: Scope): readonly Complaint[] {
   const [, later] = splitAtInventoryChange(scenario);
   const hint = `ignore this if the command in line ${later[0]?.line} changes that`;
-  return [...faultComplaints(later, scope).map((complaint) => ({ ...complaint, hint })), ...resumeWarnings(scenario)];
+  return [
+    ...faultComplaints(later, scope).map((complaint) => ({ ...complaint, hint })),
+    ...resumeWarnings(scenario),
+    ...patternWarnings(scenario, scope),
+  ];
+}
+
+/** Finds misspelled words in `only` and `except`. The search checks whole patterns once it has seen the links. */
+function* patternWarnings({ explore }: Scenario, { participants }: Scope): Generator<Complaint> {
+  const names = [...new Set(participants.flatMap(selectorsOf))];
+  const samples = faultKinds.flatMap((kind) => [...(kind.samples ?? []), ...(kind.dataSamples ?? [])]);
+  const known = [...names, ...faultVerbs, ...roleTargets, allTarget, ...samples.flatMap(([, text]) => text.split(' '))];
+  for (const key of ['only', 'except'] as const)
+    for (const [index, pattern] of explore[key].entries()) {
+      const words = pattern.split(/\s+/);
+      const unknown = words.find((word) => /^[a-z][\w-]*$/i.test(word) && !known.includes(word));
+      // The label of a call can have any word.
+      if (unknown === undefined || words.includes('call')) continue;
+      const message = `explore.${key}: ${unknown} is not a fault or a process`;
+      yield { path: ['explore', key, index], target: 'value', message, hint: `there are ${names.join(', ')}` };
+    }
 }
 
 /** Splits the steps before the first `scale` or `reload`, after which the run may have other processes. */

@@ -166,7 +166,8 @@ export function callText({ label, match = label, nth, times, share, effect }: Ca
   const amount = times === null ? 'all calls' : times === 1 ? 'the next call' : `the next ${times} calls`;
   const skipped = nth > 1 ? ` after skipping ${nth - 1}` : '';
   const chance = share < 1 ? ` with a chance of ${formatShare(share)}` : '';
-  return `${effectText(effect)}${chance} for ${amount}${match === undefined ? '' : ` "${match}"`}${skipped}`;
+  const protocol = effect.type === 'status' ? ', only in plain HTTP/1' : '';
+  return `${effectText(effect)}${chance} for ${amount}${match === undefined ? '' : ` "${match}"`}${skipped}${protocol}`;
 }
 
 export function effectText(effect: CallEffect): string {

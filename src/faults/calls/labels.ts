@@ -36,8 +36,12 @@ export function sqlLabel(statement: string): string {
   return [verb, ...words.filter((word) => word !== undefined)].join(' ');
 }
 
-/** Returns the values of variables that are named like credentials. Short ones could be ordinary words of a path. */
+/** A shorter value could be an ordinary word of a path. */
+export const credentialLengthMin = 10;
+
+/** Returns the values of variables that are named like credentials. */
 export function credentialsIn(env: EnvironmentVariables): readonly string[] {
-  const isCredential = (name: string, value: string) => /token|secret|key|passw/i.test(name) && value.length >= 10;
+  const isCredential = (name: string, value: string) =>
+    /token|secret|key|passw/i.test(name) && value.length >= credentialLengthMin;
   return Object.entries(env).flatMap(([name, value = '']) => (isCredential(name, value) ? value : []));
 }

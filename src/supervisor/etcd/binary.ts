@@ -69,10 +69,10 @@ export function chooseEtcd(
 /** Links the chosen programs into a private folder, so that nothing else from the user's folder comes before their PATH. */
 function givenEtcd(target: string, own: string, pathWith: (folder: string) => string): Result<EtcdChoice, string> {
   if (!existsSync(target))
-    return err(`--etcd: there is no ${target} (give bundled, system, or a binary or its folder)`);
+    return err(`there is no etcd at ${target} (give bundled, system, or a binary or its folder)`);
   const isFolder = statSync(target).isDirectory();
   const etcd = isFolder ? join(target, 'etcd') : target;
-  if (!isProgram(etcd)) return err(`--etcd: ${etcd} is not an executable file`);
+  if (!isProgram(etcd)) return err(`the etcd at ${etcd} is not an executable file`);
 
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-'));
   symlinkSync(realpathSync(etcd), join(folder, 'etcd'));

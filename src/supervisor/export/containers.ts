@@ -1,10 +1,12 @@
 /** Converts the instances of an application to container workloads: clusters of real etcd, and services. Pure. */
+
 import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord, shellWords } from '../../base/shell-word.ts';
 import { commandOption, runsEtcdMember } from '../etcd/endpoint.ts';
 import { programWord } from '../plan.ts';
 import { firstCommand } from '../procfile/first-command.ts';
 import type { ReadyCheck } from '../ready/check.ts';
+import { requestVariables } from '../ready/request.ts';
 import { resolveReady } from '../ready/setting.ts';
 import type { Unit } from './application.ts';
 
@@ -210,6 +212,9 @@ function differences(workload: Cluster | Service, group: readonly Unit[]): strin
     workload.ready.type === 'http' &&
       (workload.ready.contains ?? workload.ready.json) !== undefined &&
       'the engine checks only the status of its ready check, not the body: use exec',
+    workload.ready.type === 'http' &&
+      (workload.ready.headers !== undefined || requestVariables(workload.ready).length > 0) &&
+      'the headers and variables of its ready check are not exported: use exec',
     workload.ready.type === 'log' &&
       'containers have no log check, so it counts as ready at once: check a port or a URL',
     !unit.finishes &&

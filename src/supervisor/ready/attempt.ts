@@ -3,9 +3,11 @@
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { withDeadline } from '../../base/deadline.ts';
+import type { Scope } from '../../base/expand.ts';
 import { connectUnverified, httpGet } from '../../base/http-get.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { abridged } from '../../base/shortened.ts';
+import { maskSecrets } from '../../base/shown-url.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { durationText } from '../observe/event-text.ts';
@@ -19,6 +21,7 @@ import {
   unavailableExitCode,
 } from './check.ts';
 import type { CommandResult, CommandRunner } from './command.ts';
+import { expandRequest, requestSecrets } from './request.ts';
 import { classifyResponse, keptBodyChars } from './response.ts';
 
 /** A longer body counts as no response. */
@@ -28,6 +31,10 @@ export interface AttemptContext {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
   readonly run: CommandRunner;
+  /** Looks up the variables of a request. A failure does not quote their values. */
+  readonly variable?: Scope;
+  /** Further values that a failure must not quote from a response. */
+  readonly secrets?: readonly string[];
   /** Reads the whole body, up to this size. By default, the body is read only for `contains` and `json`. */
   readonly bodyBytesMax?: number;
   /** Further statuses that count as the expected one. */
@@ -83,15 +90,18 @@ async function getEither(check: HttpCheck, context: AttemptContext, limit: Abort
 async function get(check: HttpCheck, context: AttemptContext, signal: AbortSignal): Promise<AttemptResult> {
   const { bodyBytesMax = defaultBodyBytesMax, acceptsStatus, staysOnOrigin = false } = context;
   const readsBody = (context.bodyBytesMax ?? check.contains ?? check.json) !== undefined;
-  const { status, body } = await httpGet(check.url, {
+  const { variable = () => undefined, secrets = [] } = context;
+  const { url, ...request } = expandRequest(check, variable);
+  const { status, body } = await httpGet(url, {
     signal,
     connect: connectUnverified,
-    request: check.request,
+    request,
     followsRedirects: check.request === undefined && (check.status < 300 || check.status >= 400),
     staysOnOrigin,
     ...(readsBody && { bodyBytesMax }),
   });
-  return classifyResponse(acceptsStatus?.(status) ? { ...check, status } : check, status, body);
+  const mask = (text: string) => maskSecrets(text, [...secrets, ...requestSecrets(check, variable)]);
+  return classifyResponse(acceptsStatus?.(status) ? { ...check, status } : check, status, body, mask);
 }
 
 /** Succeeds if the etcd is healthy, which it is only while it knows a leader. */

@@ -14,6 +14,7 @@ export const urlError = 'expected an address such as http://127.0.0.1:$PORT/heal
 const statusError = 'expected an HTTP status such as 200';
 const containsError = 'expected a string that the body must contain';
 const jsonError = 'expected paths with plain values, as in { status: ok, db.connected: true }';
+const headersError = 'expected headers, as in { Accept: text/html }';
 export const commandError = 'expected a shell command';
 
 export const urlSchema = z
@@ -23,6 +24,11 @@ export const statusSchema = z
   .int({ error: statusError })
   .min(100, { error: statusError })
   .max(599, { error: statusError });
+export const headersSchema = z.record(
+  z.string().regex(/^[\w-]+$/, { error: headersError }),
+  z.string({ error: headersError }).regex(/^[ -~]*$/, { error: headersError }),
+  { error: headersError },
+);
 export const commandSchema = z.string({ error: commandError }).trim().min(1, { error: commandError });
 
 /** Returns the schema keys of a check. `portVariables` is a pattern for the variables allowed as a port. */
@@ -36,6 +42,7 @@ export function checkKeys(portVariables: string) {
   const jsonValue = z.union([z.string(), z.number(), z.boolean(), z.null()], { error: jsonError });
   return {
     http: urlSchema.optional().describe('A URL that must respond; a path alone is requested at $PORT'),
+    headers: headersSchema.optional().describe('With http: request headers, as in { Authorization: Bearer $TOKEN }'),
     status: statusSchema.optional().describe('With http: the expected status (default 200)'),
     contains: z
       .string({ error: containsError })
@@ -75,16 +82,23 @@ export function refineCheck(raw: { readonly [Key in keyof RawCheck]?: unknown },
   for (const [key, synonym] of synonyms)
     if (raw[key] !== undefined && raw[synonym] !== undefined)
       complain(synonym, `this is another spelling of ${key}: remove one of the two`);
-  for (const key of ['status', 'contains', 'json'] as const)
+  for (const key of ['headers', 'status', 'contains', 'json'] as const)
     if (raw[key] !== undefined && typeof raw.http !== 'string') complain(key, 'this needs http with a single URL');
 }
 
 /** Returns a check for each of `http`, `port` and `exec` that is present. */
 export function toChecks(raw: RawCheck): readonly Check<string>[] {
-  const { http: url, status = 200, contains, json, port = raw.tcp, command = raw.exec } = raw;
+  const { http: url, headers, status = 200, contains, json, port = raw.tcp, command = raw.exec } = raw;
   const checks: Check<string>[] = [];
   if (url !== undefined)
-    checks.push({ type: 'http', url, status, ...(contains && { contains }), ...(json && { json }) });
+    checks.push({
+      type: 'http',
+      url,
+      status,
+      ...(headers && { headers }),
+      ...(contains && { contains }),
+      ...(json && { json }),
+    });
   if (port !== undefined) checks.push({ type: 'port', port: portOf(String(port)) });
   if (command !== undefined) checks.push({ type: 'exec', command });
   return checks;

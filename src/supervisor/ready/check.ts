@@ -17,7 +17,8 @@ export interface HttpCheck {
   readonly type: 'http';
   readonly url: string;
   /** Replaces the GET. Redirects are then not followed. */
-  readonly request?: RequestContent;
+  readonly request?: Omit<RequestContent, 'headers'>;
+  readonly headers?: RequestContent['headers'];
   /** Redirects are followed unless this is a 3xx status. */
   readonly status: number;
   readonly contains?: string;

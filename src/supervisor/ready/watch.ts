@@ -4,7 +4,7 @@ import type { ShellPlace } from '../../base/shell.ts';
 import { LinePattern } from '../output/line-pattern.ts';
 import { holderText } from '../ports/holder.ts';
 import { attempt, stillListens } from './attempt.ts';
-import { describeCheck, type PolledCheck, type ReadyCheck } from './check.ts';
+import { type AttemptResult, describeCheck, type PolledCheck, type ReadyCheck } from './check.ts';
 import { shellRunner } from './command.ts';
 import { type PriorServers, remainingListeners } from './prior-listeners.ts';
 
@@ -72,13 +72,19 @@ export class ReadyWatch {
     this.#events.onReady();
   }
 
+  #attempt(check: PolledCheck, place: ShellPlace): Promise<AttemptResult> {
+    const { signal } = this.#abort;
+    const variable = (name: string) => place.env[name];
+    return attempt(check, { timeoutMs: check.timeoutMs, signal, run: shellRunner(place), variable });
+  }
+
   async #poll(check: PolledCheck, watched: Watched): Promise<void> {
     const { signal } = this.#abort;
     /** Null if no such line is expected, or if the attempt that follows it has been taken. */
     let served = check.type === 'etcd' ? this.#untilServed(watched) : null;
     if (watched.priors !== undefined) await this.#untilReleased(watched.priors);
     while (!signal.aborted) {
-      const result = await attempt(check, { timeoutMs: check.timeoutMs, signal, run: shellRunner(watched) });
+      const result = await this.#attempt(check, watched);
       if (result.type === 'passed') {
         this.#ready();
         break;
@@ -121,7 +127,7 @@ export class ReadyWatch {
       if (signal.aborted) return;
       // After a failure, only a correct response shows that the process is back.
       if (failures === 0 && check.type === 'http' && check.isQuiet && (await stillListens(check, signal))) continue;
-      const result = await attempt(check, { timeoutMs: check.timeoutMs, signal, run: shellRunner(environment) });
+      const result = await this.#attempt(check, environment);
       if (signal.aborted) return;
       if (result.type === 'passed' && failures >= failuresUntilLost) this.#events.onRegained();
       failures = result.type === 'passed' ? 0 : failures + 1;

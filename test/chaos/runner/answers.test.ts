@@ -51,7 +51,8 @@ function stageWith(url: string, interrupted = never): Parameters<typeof checkAns
     interrupted,
     members: new Map([['etcd1', plainEndpoint(url)]]),
     stalls: new Stalls(),
-    mask: String,
+    secrets: [],
+    variable: () => undefined,
     expand: (address) => address,
     poll: async () => ({ ...calm, processes: [facts(0)] }),
     start: (command) =>

@@ -29,7 +29,7 @@ async function lint(text: string, flags: Partial<ClusterFlags> = {}): Promise<re
 
 it.each([
   [`cluster: { procfile: Procfle }\n${wait}`, 'a.yaml:1:22: cluster.procfile: file Procfle does not exist'],
-  [`cluster: { etcd: /no/etcd }\n${wait}`, 'a.yaml:1:18: cluster.etcd: there is no /no/etcd'],
+  [`cluster: { etcd: /no/etcd }\n${wait}`, 'a.yaml:1:18: cluster.etcd: there is no etcd at /no/etcd'],
   [`cluster: { flags: { snapshot-cuont: 1 } }\n${wait}`, 'a.yaml:1:21: cluster.flags: etcd has no flag snapshot-cuont'],
   [`cluster: { flags: { snapshot-count: many } }\n${wait}`, 'a.yaml:1:37: cluster.flags: invalid value "many"'],
   [`cluster: { flags: { data-dir: here } }\n${wait}`, 'a.yaml:1:21: cluster.flags: clusterctl sets data-dir'],
@@ -165,6 +165,20 @@ it('reports a request that would not be sent as intended', async () => {
   const action = (keys: string) => lint(`run: a\nactions: { a: { http: POST /, ${keys} } }\n${wait}`);
   expect(await action('headers: { A: $PATH, B: $CLUSTERCTL_ACTION_ID }, body: $id')).toEqual([]);
   expect(await action('headers: { A: $UNSET_TOKEN }')).toEqual([expect.stringContaining('$UNSET_TOKEN is not set')]);
-  expect(await action('body: $PATH')).toEqual([expect.stringContaining('warning: $PATH is sent literally')]);
+  expect(await action('body: $PATH')).toEqual([]);
   await expect(action('body: { ids: [12345678901234567890] }')).rejects.toThrow('would lose digits');
+});
+
+it.each([
+  ['probes: { a: { http: /, headers: { A: $UNSET_TOKEN, B: 1.10 } } }', '$UNSET_TOKEN is not set'],
+  ['expect: { http: /, headers: { A: $UNSET_TOKEN } }', '$UNSET_TOKEN is not set'],
+  ['steps: [{ wait: 1s, expect: { http: "/?$filter=$UNSET_TOKEN" } }]', 'warning: $UNSET_TOKEN is not set'],
+  ['probes: { a: { http: /, headers: { A: $CLUSTERCTL_PORT_B } } }', '$CLUSTERCTL_PORT_B has no value'],
+  [
+    'actions: { a: { exec: a } }\nexpect: { exec: a $CLUSTERCTL_ACTION_ID $CLUSTERCTL_ACTION_OUTCOM $CLUSTERCTL_MINE }',
+    '$CLUSTERCTL_ACTION_OUTCOM has no value',
+  ],
+  ['explore: { only: [dbb, app, kill leader, refuse, "localhost:1"] }', 'warning: explore.only: dbb is not a'],
+])('reports the unknown name in %s', async (text, expected) => {
+  expect(await lint(`run: a\n${text}`)).toEqual([expect.stringContaining(expected)]);
 });

@@ -57,6 +57,13 @@ describe('the verdict on a probe', () => {
     expect(`${outcome}: ${detail}`.slice(0, expected.length)).toBe(expected);
   });
 
+  it('does not blame the start for a failure after skipped attempts', () => {
+    const tally = tallyOf('', {});
+    tally.excuse({ askedMs: 0, answeredMs: 10, result: refused });
+    tally.add({ askedMs: 9_000, answeredMs: 9_010, result: refused });
+    expect(tally.verdict(coverage).detail).toBe('1 of 1 attempts failed, the first at 9 s: refused');
+  });
+
   it('is not improved by successful attempts while the application settles', () => {
     const tally = tallyOf('.x', { goodPercent: 60 });
     tally.add({ askedMs: 200, answeredMs: 210, result: good, isSettling: true });
@@ -117,7 +124,8 @@ describe('a probe that runs a command', () => {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   afterAll(() => rmSync(folder, { recursive: true }));
   const context: ProbeContext = {
-    mask: String,
+    secrets: [],
+    variable: () => undefined,
     expand: (address) => address,
     startAppending: (command, name) =>
       new Program({ command, cwd: folder, env: process.env, log: join(folder, name), tag: `probes-${process.pid}` }),

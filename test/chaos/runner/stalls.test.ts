@@ -85,7 +85,13 @@ it.each<[string, Partial<ProbeLimits>, readonly Scripted[], string]>([
   };
   // A probe uses no more of a program than this.
   const program = { endedWithin, log: '/dev/null', logStart: 0 } as unknown as Program;
-  const context: ProbeContext = { mask: String, expand: String, startAppending: () => program, end: async () => {} };
+  const context: ProbeContext = {
+    secrets: [],
+    variable: () => undefined,
+    expand: String,
+    startAppending: () => program,
+    end: async () => {},
+  };
   const limits = { outageMs: null, goodPercent: null, latency: null, ...given };
   const check = { type: 'exec', command: '' } as const;
   const probe = { type: 'polled', name: 'a', check, everyMs: 10, timeoutMs: 2_000, limits } as const;

@@ -296,7 +296,7 @@ describe('a cluster of several programs', () => {
 
   it('says which program is wrong, and keeps those that it has', async () => {
     const etcd = ['bundled', '/no/etcd'];
-    await expect(startCluster({ etcd })).rejects.toThrow('etcd2: --etcd: there is no /no/etcd');
+    await expect(startCluster({ etcd })).rejects.toThrow('etcd2: there is no etcd at /no/etcd');
     await expect(startCluster({ etcd, members: 3 })).rejects.toThrow(
       'members: 3 does not match the 2 programs in etcd',
     );
@@ -305,7 +305,7 @@ describe('a cluster of several programs', () => {
     await expect(startCluster({ etcd: ['bundled', ''] })).rejects.toThrow("etcd[1]: expected 'bundled', 'system' or");
     const cluster = await started(startCluster({ members: 1 }));
     await expect(cluster.restart('leader', { etcd: '/no/etcd' })).rejects.toThrow(
-      'etcd1: --etcd: there is no /no/etcd',
+      'etcd1: there is no etcd at /no/etcd',
     );
     await expect(cluster.log('nobody')).rejects.toMatchObject({ code: 'refused' });
     await cluster.restart('leader');
@@ -351,7 +351,7 @@ describe('what cannot be', () => {
     await expect(failing).rejects.toBeInstanceOf(ClusterError);
     await expect(failing).rejects.toMatchObject({ code: 'not-ready' });
     await expect(failing).rejects.toThrow('flag provided but not defined: -nonsense');
-    await expect(startCluster({ etcd: '/no/etcd' })).rejects.toThrow('--etcd: there is no /no/etcd');
+    await expect(startCluster({ etcd: '/no/etcd' })).rejects.toThrow('there is no etcd at /no/etcd');
     await expect(startCluster({ snapshot: '/no/file' })).rejects.toMatchObject({
       code: 'bad-snapshot',
       message: expect.stringMatching(

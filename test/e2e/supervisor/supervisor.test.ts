@@ -515,7 +515,7 @@ describe('a generated cluster', () => {
     expect(system.lines).toContain(`e | ${process.env['PATH']}`);
     const missing = clusterctl('start', '--etcd', '/no/such/etcd');
     expect((await missing.ended).code).toBe(1);
-    expect(missing.stderr).toContain('clusterctl: --etcd: there is no /no/such/etcd');
+    expect(missing.stderr).toContain('clusterctl: there is no etcd at /no/such/etcd');
   });
 });
 

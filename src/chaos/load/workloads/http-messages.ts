@@ -1,6 +1,7 @@
 /** Turns an operation into an HTTP request, and the response into its reply. Pure. */
 
 import { invariant } from '../../../base/assert.ts';
+import { bodyEncoding } from '../../../base/body-encoding.ts';
 import { expand } from '../../../base/expand.ts';
 import { parseJson, valueAt } from '../../../base/json-value.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
@@ -58,18 +59,12 @@ export function filled(
   const fill = (text: string, quote: (value: string) => string) =>
     expand(text, (name) => quote(lookUp(name)), templateSyntax);
   const url = fill(template.url, encodeURIComponent);
-  const body = fill(template.body, quotingOf(template));
+  const body = fill(template.body, bodyEncoding(template));
   const headers = Object.entries(template.headers).map(([name, text]) => [name, fill(text, String)]);
   if (missing.length > 0)
     return err(`$${missing[0]} has no value at this node: define it for every node, or remove it from the request`);
   if (!URL.canParse(url)) return err(`${shownUrl(url)} is not a valid URL`);
   return ok({ ...template, url: new URL(url), body, headers: Object.fromEntries(headers) });
-}
-
-function quotingOf({ headers, body }: HttpTemplate): (value: string) => string {
-  const [, type = ''] = Object.entries(headers).findLast(([name]) => name.toLowerCase() === 'content-type') ?? [];
-  if (type.includes('urlencoded')) return encodeURIComponent;
-  return type.includes('json') || /^\s*[{["]/.test(body) ? (value) => JSON.stringify(value).slice(1, -1) : String;
 }
 
 export function replyOf(

@@ -1,13 +1,13 @@
 /** Runs one action of a scenario, tells the checks its outcome, and traces its calls. */
 import { randomInt } from 'node:crypto';
 import { invariant } from '../../../base/assert.ts';
-import { expand } from '../../../base/expand.ts';
 import { pause } from '../../../base/pause.ts';
 import { pollUntil } from '../../../base/poll-until.ts';
 import { quoted } from '../../../base/shortened.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { stillListens } from '../../../supervisor/ready/attempt.ts';
-import { type AttemptResult, type Check, defaultTiming } from '../../../supervisor/ready/check.ts';
+import { type AttemptResult, defaultTiming } from '../../../supervisor/ready/check.ts';
+import { expandRequest } from '../../../supervisor/ready/request.ts';
 import { betweenGroups, type Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../evidence/result.ts';
 import { clockMs } from '../../recording/recorder.ts';
@@ -51,7 +51,7 @@ export class ScenarioAction {
     const id = ++this.#lastId;
     this.#announce(id, 'none');
     const timeoutMs = plan.timeoutMs + extraMs;
-    const { askedMs, answeredMs, result } = await timedAttempt(this.#expandedCheck(), context, {
+    const { askedMs, answeredMs, result } = await timedAttempt(plan.check, context, {
       timeoutMs,
       signal: context.interrupted,
       start: (command) => context.startAppending(command, `action-${plan.name}`),
@@ -80,7 +80,7 @@ export class ScenarioAction {
     const { context, plan } = this;
     const isFirst = this.successes + this.failures === 0 && context.faults.periods.length === 0;
     if (isFirst && plan.check.type === 'http') {
-      const check = { ...plan.check, ...defaultTiming, url: context.expand(plan.check.url) };
+      const check = { ...plan.check, ...defaultTiming, url: expandRequest(plan.check, context.variable).url };
       const signal = context.interrupted;
       await pollUntil(() => stillListens(check, signal), { timeoutMs: plan.timeoutMs, signal });
     }
@@ -146,19 +146,6 @@ export class ScenarioAction {
   #announce(id: number, outcome: 'none' | 'succeeded' | 'failed'): void {
     const { plan, successes, failures } = this;
     this.context.actionVariables = actionVariables({ name: plan.name, id, outcome, successes, failures });
-  }
-
-  /** Headers can use the whole environment, so that a token need not be in the file. */
-  #expandedCheck(): Check<string> {
-    const {
-      context,
-      plan: { check },
-    } = this;
-    if (check.type !== 'http' || check.request === undefined) return check;
-    const { method, headers, body } = check.request;
-    const env = context.run.sharedEnvironment(context.place.variables);
-    const expanded = Object.entries(headers).map(([name, value]) => [name, expand(value, (variable) => env[variable])]);
-    return { ...check, request: { method, headers: Object.fromEntries(expanded), body: context.expand(body) } };
   }
 }
 

@@ -1,9 +1,10 @@
 /** The actions of one run: carries out their steps and trials, and judges them in the end. */
+
 import { invariant } from '../../../base/assert.ts';
 import type { Result } from '../../../base/result.ts';
 import { Turns } from '../../../base/turns.ts';
 import type { CallCommand } from '../../../faults/calls/call-words.ts';
-import { credentialsIn } from '../../../faults/calls/labels.ts';
+import { credentialLengthMin } from '../../../faults/calls/labels.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
 import type { Profile } from '../../call-sites.ts';
 import { type CallSequence, sequenceOf } from '../../evidence/call-diagram.ts';
@@ -47,9 +48,9 @@ export class Actions {
 
   /** Call this before any process starts, so that the relay sees each statement being prepared. */
   async prepare(): Promise<void> {
-    const { relay, supervisor } = this.#context.run;
+    const { relay } = this.#context.run;
     if (this.#actions.size === 0 || relay === null) return;
-    await relay.calls.hideCredentials(supervisor.processes.flatMap(({ spec }) => credentialsIn(spec.env)));
+    await relay.calls.hideCredentials(this.#context.secrets.filter(({ length }) => length >= credentialLengthMin));
     await relay.calls.startTrace();
   }
 
