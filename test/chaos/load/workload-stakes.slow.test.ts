@@ -117,6 +117,31 @@ describe.concurrent('a workload', { timeout: 60_000 }, () => {
     expect(await finish()).toContainEqual(expect.stringContaining('failed returning elements'));
   });
 
+  it.for([
+    [0, 'failed lost elements'],
+    [2, 'failed invented elements'],
+  ] as const)('fails a set whose node without a writer applies an add %i times', async ([times, failure], test) => {
+    let isBroken = false;
+    const load: RawWorkload = { workload: 'set', clients: 1, operations: ['read', 'add', 'remove'] };
+    const { finish } = await start(test, load, (request, node, serve) => {
+      if (!isBroken || node !== 'n2' || request.type !== 'add') return serve(request);
+      for (let count = 0; count < times; count++) serve(request);
+      return { type: 'ok', value: null };
+    });
+    isBroken = true;
+    expect(await finish()).toContainEqual(expect.stringContaining(failure));
+  });
+
+  it('fails a register whose node drops a write that another node overwrites', async (test) => {
+    let isBroken = false;
+    const load: RawWorkload = { workload: 'register', keys: 1, clients: 1, rate: 1, operations: ['read', 'write'] };
+    const { finish } = await start(test, load, (request, node, serve) =>
+      isBroken && node === 'n1' && request.type === 'write' ? { type: 'ok', value: null } : serve(request),
+    );
+    isBroken = true;
+    expect(await finish()).toContainEqual(expect.stringMatching(/^failed /));
+  });
+
   it('does not treat a missing response field as an empty key', async (test) => {
     let errors = 0;
     const { finish } = await start(test, { workload: 'register', keys: 1 }, (request, _, serve) => {

@@ -124,8 +124,8 @@ export class Survey {
 
   async #tryAll(clients: readonly Client[], phase: Phase): Promise<void> {
     const tryAt = async (client: Client) => this.#attempts.push(...(await this.#traffic.tryAll(client, phase)));
-    // Concurrent acquires or swaps would make each other fail.
-    if (this.#context.plan.operations.some((type) => type === 'acquire' || type === 'cas'))
+    // Concurrent acquires or swaps would make each other fail, and concurrent writes would hide a lost one.
+    if (this.#context.plan.operations.some((type) => type === 'acquire' || type === 'write'))
       for (const client of clients) await tryAt(client);
     else await Promise.all(clients.map(tryAt));
   }

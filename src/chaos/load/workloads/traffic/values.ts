@@ -36,8 +36,13 @@ export class ValueTraffic implements Traffic {
     if (write.outcome !== 'ok') return attempts;
     if (plan.operations.includes('cas'))
       attempts.push(await client.ask({ ...requests.fresh('cas', key), expected: String(write.value) }, phase));
-    if (plan.operations.includes('remove'))
+    // The next node's write would hide that this one was lost.
+    else if (plan.workload === 'register') attempts.push(await client.ask({ type: 'read', key }, phase));
+    if (plan.operations.includes('remove')) {
       attempts.push(await client.ask({ type: 'remove', key, value: write.value }, phase));
+      // The remove hides a lost or repeated add, so a second element stays for the final reads.
+      attempts.push(await client.ask(requests.fresh('add', key), phase));
+    }
     return attempts;
   }
 
