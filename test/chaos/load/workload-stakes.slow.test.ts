@@ -132,14 +132,14 @@ describe.concurrent('a workload', { timeout: 60_000 }, () => {
     expect(await finish()).toContainEqual(expect.stringContaining(failure));
   });
 
-  it('fails a register whose node drops a write that another node overwrites', async (test) => {
-    let isBroken = false;
-    const load: RawWorkload = { workload: 'register', keys: 1, clients: 1, rate: 1, operations: ['read', 'write'] };
-    const { finish } = await start(test, load, (request, node, serve) =>
-      isBroken && node === 'n1' && request.type === 'write' ? { type: 'ok', value: null } : serve(request),
+  it('reads a register back after the last heal, before the next node overwrites it', async (test) => {
+    const load: RawWorkload = { workload: 'register', keys: 1, operations: ['read', 'write'] };
+    const { finish, recorded } = await start(test, load, (request, _, serve) => serve(request));
+    expect(await finish()).toEqual([]);
+    const recovery = recorded().operations.filter(({ phase }) => phase === 'recovery');
+    expect(recovery.map(({ type, node }) => `${type} ${node}`).join(', ')).toBe(
+      'read n1, write n1, read n1, read n2, write n2, read n2',
     );
-    isBroken = true;
-    expect(await finish()).toContainEqual(expect.stringMatching(/^failed /));
   });
 
   it('does not treat a missing response field as an empty key', async (test) => {
