@@ -104,12 +104,15 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
     await expect.poll(() => run.survivors(), { timeout: 10_000 }).toEqual([]);
   });
 
-  it('runs one trial at a time if two copies disturb each other, and does not pass without a trial', async () => {
-    const run = await exitsWith(
-      3,
-      project(shop.replace('hold: 2900ms', 'hold: 5s')).chaos('explore shop.yaml --for 1ms', 'lock'),
-    );
-    expect(run.stdout.toString()).toMatch(/one trial runs at a time.*0 of 1 single fault tried/s);
+  it('runs one trial at a time if two copies disturb each other', async () => {
+    const run = project(shop.replace('hold: 2900ms', 'hold: 5s')).chaos('explore shop.yaml --jobs 2', 'lock');
+    await run.seen(/one trial runs at a time: two copies/);
+    expect((await run.endBy('SIGINT')).code).toBe(130);
+  });
+
+  it('does not pass without a trial', async () => {
+    const run = await exitsWith(3, project().chaos('explore shop.yaml --for 1ms'));
+    expect(run.stdout.toString()).toContain('0 of 1 single fault tried');
   });
 
   it('plans from the Procfile alone, with its ready checks as probes', async () => {

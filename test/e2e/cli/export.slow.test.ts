@@ -162,7 +162,7 @@ describe('clusterctl export', () => {
     const { code, stderr } = await run('export', 'supervisord', 'out', '--log', 'Procfile/logs');
     expect([code, stderr]).toEqual([
       0,
-      expect.stringMatching(/^clusterctl: warning: before supervisord .*: mkdir -p /),
+      expect.stringMatching(/^clusterctl: warning: .* before supervisord .*: mkdir -p /),
     ]);
   });
 

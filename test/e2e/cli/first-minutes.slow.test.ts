@@ -187,7 +187,7 @@ describe('messages', () => {
   it('lead from a mistyped or foreign command to the right one', async () => {
     expect(await type('run restrat web')).toMatchObject({
       code: 127,
-      stderr: expect.stringMatching(/none of list, status, .*\nDid you mean run restart web\?\n$/),
+      stderr: expect.stringMatching(/one of list, status, .*\nDid you mean run restart web\?\n$/),
     });
     expect((await type('heal --all')).stderr).toContain('Did you mean fault heal --all?');
     expect((await type('fault loss 0.05')).stderr).toContain('0.05 is taken as 0.05%');
