@@ -154,6 +154,15 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
     });
   });
 
+  // pgx sends its cancel requests to the peer address of its connection.
+  it('does not report the relay as an outside server when a client dials its peer address', async () => {
+    const { port } = await startDb();
+    const redial = `const first = net.connect(${port}, '127.0.0.1', () =>
+      net.connect(first.remotePort, '127.0.0.1').end('cancel').on('data', (text) => { console.log('' + text); first.destroy(); }))`;
+    expect(await outputOf('web', node(redial))).toBe('cancel');
+    expect(tap.outsideCalls).toEqual([]);
+  });
+
   it('refuses connections under a rule and to a dead server, but tells nothing across a black hole', async () => {
     const { db, port } = await startDb();
     relay.setRules([{ ...wholeLink('web', 'db'), cut: true, mode: 'reset', refuses: true }]);
