@@ -165,6 +165,8 @@ interface CheckDetails {
   readonly failure?: AttemptFailure | undefined;
   /** How long after the heal a probe was back, if it was back too late. */
   readonly backAfterMs?: number;
+  /** Set if a probe was watched well past its limit, and did not come back. */
+  readonly staysDown?: true;
   /** The first line of output that a `never` probe has matched. */
   readonly line?: string;
   /** The time that decided the outcome. Absent if that is the whole run. */

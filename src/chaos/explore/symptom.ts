@@ -69,7 +69,8 @@ function symptomOf(result: Omit<CheckResult, 'coverage' | 'witness'>, processes:
   }
   const manner = code === 'too-slow' || failure?.code === 'timeout' ? 'waits' : 'error';
   if (code === 'not-recovered') {
-    const down = { ...symptom('outage', name, `${name} stays down after`), manner };
+    const says = `${name} ${result.staysDown ? 'stays down' : 'is not back in time'} after`;
+    const down = { ...symptom('outage', name, says, `${name} ${code}`), manner };
     return result.backAfterMs === undefined ? down : { ...down, says: `${name} is back too late after`, isLate: true };
   }
   return { ...symptom('outage', name, `${name} ${code === 'too-slow' ? 'is too slow' : 'fails'} when`, check), manner };
@@ -94,7 +95,7 @@ export function titleOf({ says }: Symptom, trial: Trial): string {
   return `${says} ${trialSentence(trial)}${takesBackData(trial) ? ' (this takes back data on purpose)' : ''}`;
 }
 
-/** Unlike a title, this does not claim that a probe stays down, which only the repetitions show. */
+/** Describes a failure that has not been repeated yet. */
 export function sightingText({ type, subject, detail }: Symptom, trial: Trial): string {
   return `${trialWords(trial) || 'before any fault'}: ${type === 'crash' ? '' : `${subject}: `}${detail}`;
 }

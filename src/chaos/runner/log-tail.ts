@@ -20,9 +20,9 @@ export function lastLinesOf(path: string, count: number, from = 0, to = Number.P
     const size = Math.min(to, fstatSync(file).size);
     const bytes = Buffer.alloc(Math.max(0, Math.min(tailBytesMax, size - from)));
     const length = readSync(file, bytes, 0, bytes.length, size - bytes.length);
-    return textLines(bytes.toString('utf8', 0, length))
-      .slice(-count)
-      .map(shortLine);
+    const lines = textLines(bytes.toString('utf8', 0, length));
+    const startsMidLine = size - bytes.length > from && lines.length > 1;
+    return (startsMidLine ? lines.slice(1) : lines).slice(-count).map(shortLine);
   } finally {
     closeSync(file);
   }

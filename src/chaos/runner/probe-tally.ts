@@ -191,6 +191,7 @@ export class ProbeTally {
     readonly when: Span;
     readonly failure?: AttemptFailure;
     readonly backAfterMs?: number;
+    readonly staysDown?: true;
   } {
     const { outageMs, goodPercent } = this.#probe.limits;
     if (this.#first === null || (this.#outageProblem() ?? this.#shareProblem()) === null)
@@ -203,7 +204,7 @@ export class ProbeTally {
       code: 'not-recovered',
       when,
       failure,
-      ...(this.#open?.fromMs !== fromMs && { backAfterMs: toMs - fromMs }),
+      ...(this.#open?.fromMs === fromMs ? this.#staysDown && { staysDown: true } : { backAfterMs: toMs - fromMs }),
     };
   }
 
@@ -225,7 +226,11 @@ export class ProbeTally {
     const time = durationText(lengthOf(outage));
     const limit = `limit ${durationText(limitMs)}, counted from ${this.#begin(outage)}`;
     if (outage !== this.#open) return `back after ${time}, ${limit}`;
-    return `${lengthOf(outage) < limitMs + lingerMinMs ? 'not back after' : 'never came back in'} ${time}, ${limit}`;
+    return `${this.#staysDown ? 'never came back in' : 'not back after'} ${time}, ${limit}`;
+  }
+
+  get #staysDown(): boolean {
+    return this.#open !== null && lengthOf(this.#open) >= (this.#probe.limits.outageMs ?? comebackMs) + lingerMinMs;
   }
 
   #shareProblem(): string | null {

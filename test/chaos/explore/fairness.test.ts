@@ -116,6 +116,7 @@ describe('a probe in a fair scenario', () => {
     tally.add(last);
     const verdict = tally.verdict([{ what: 'attempts', phase: 'run', required: 1, seen: 2, advice: '' }]);
     expect([verdict.detail.slice(0, text.length), verdict.backAfterMs]).toEqual([text, backAfterMs]);
+    expect(verdict.staysDown ?? false).toBe(text.startsWith('never'));
   });
 
   it('is not excused before the first fault, or after it has recovered', () => {

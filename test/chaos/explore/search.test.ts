@@ -145,7 +145,7 @@ describe('a search', () => {
   });
 
   it('distinguishes a probe that stays down from a known late recovery', async () => {
-    const gone = { ...down, code: 'not-recovered' } as const;
+    const gone = { ...down, code: 'not-recovered', staysDown: true } as const;
     let restarts = 0;
     const { findings } = await searched((steps) => {
       if (/restart redis/.test(steps)) return restarts++ === 0 ? gone : { ...gone, backAfterMs: 5_400 };
@@ -155,6 +155,11 @@ describe('a search', () => {
       'page is back too late after redis is restarted',
       'page stays down after redis is killed',
     ]);
+  });
+
+  it('does not claim that a probe stays down if it was watched only up to its limit', async () => {
+    const { findings } = await searched((steps) => /restart redis/.test(steps) && { ...down, code: 'not-recovered' });
+    expect(findings.map(({ title }) => title)).toEqual(['page is not back in time after redis is restarted']);
   });
 
   it('keeps both faults of a pair that needs them', async () => {
