@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
-import { filesOf, tcpSockets } from '../../base/system/proc.ts';
+import { tcpSockets } from '../../base/system/proc.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { Address } from '../../supervisor/participant.ts';
 import { connectionError, isOfThisMachine } from '../../supervisor/services/network.ts';
@@ -63,8 +63,9 @@ export class Tap {
   /** The process that has a listening socket, by its inode, and the one that has last listened at an address. */
   readonly #owners = new Map<number, Promise<string | null>>();
   readonly #lastServers = new Map<string, Promise<string | null>>();
-  readonly #ownSockets = new Map<number, boolean>();
   readonly #listeners = new Map<string, Listener>();
+  /** A client may dial these, because `getpeername()` shows them. Closed ports stay: a request can race a close. */
+  readonly #relayPorts = new Set<number>();
   readonly #outsideCalls = new Map<string, OutsideCall>();
 
   /** `onFailed` is called when a connection cannot be relayed. */
@@ -131,7 +132,7 @@ export class Tap {
     const { caller, host, port, inode } = request;
     const service = this.#proxy.services.find((candidate) => hasAddress(candidate, request));
     const server = service?.name ?? (await this.#serverAt(request));
-    if (server === null && inode !== 0 && !this.#isOwnSocket(inode))
+    if (server === null && inode !== 0 && !this.#relayPorts.has(port))
       remember(this.#outsideCalls, `${caller} ${host} ${port}`, { caller, host, port });
     if (server === null || server === caller) return direct;
     const call = { caller, server };
@@ -145,13 +146,6 @@ export class Tap {
     const isUp = inode !== 0 || (service !== undefined && (await connectionError({ host, port }, 1)) === null);
     // Without a listener, the launcher gets the error directly from the kernel.
     return isRefused(rules, isUp) ? direct : this.#portFor(call, request);
-  }
-
-  /** Whether clusterctl itself listens on the socket. A client learns the relay's port from `getpeername()`. */
-  #isOwnSocket(inode: number): boolean {
-    const isOwn = this.#ownSockets.get(inode) ?? filesOf(process.pid).includes(`socket:[${inode}]`);
-    remember(this.#ownSockets, inode, isOwn);
-    return isOwn;
   }
 
   /** Returns the process that listens at the address. If none does now, returns the last one that did. */
@@ -174,6 +168,7 @@ export class Tap {
     if (sourcePort !== 0 && listener.sourcePorts.push(sourcePort) > sourcePortsMax) listener.sourcePorts.shift();
     const answer = await listener.port;
     if (answer === refuse) this.#listeners.delete(key);
+    else this.#relayPorts.add(answer);
     return answer;
   }
 
