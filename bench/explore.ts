@@ -24,7 +24,8 @@ const limitSeconds = Number(values.seconds);
 if (!(limitSeconds > 0)) throw new Error(`invalid --seconds ${values.seconds}: expected a positive number`);
 const parts = ['findings', 'rate', 'sweep'].filter((part) => part === (values.only ?? part));
 if (parts.length === 0) throw new Error(`invalid --only ${values.only}: expected findings, rate or sweep`);
-const fileOf = (name: string) => (/\.ya?ml$/.test(name) ? name : join('examples/chaos', name, 'explore.yaml'));
+/** An example's path stays relative: each checkout runs its own copy, because an older build lacks newer keys. */
+const fileOf = (name: string) => (/\.ya?ml$/.test(name) ? resolve(name) : join('examples/chaos', name, 'explore.yaml'));
 const checkouts = values.against === undefined ? ['.'] : ['.', values.against];
 const examples = readdirSync('examples/chaos')
   // It has rows of its own, because older builds have no actions.
@@ -67,7 +68,8 @@ async function printFindings(files: readonly string[]): Promise<void> {
   const times = checkouts.map((): number[] => []);
   const text = (seconds = 0) => (Number.isFinite(seconds) ? `${seconds.toFixed(0)} s` : `> ${limitSeconds} s`);
   for (const file of files) {
-    for (const [at, checkout] of checkouts.entries()) times[at]?.push(await findingSeconds(checkout, file));
+    for (const [at, checkout] of checkouts.entries())
+      times[at]?.push(await findingSeconds(checkout, resolve(checkout, file)));
     printRow(
       basename(dirname(resolve(file))),
       times.map((column) => text(column.at(-1))),
@@ -115,7 +117,8 @@ async function findingSeconds(checkout: string, file: string): Promise<number> {
     child.kill();
   }
   const { timedOut, stdout, stderr } = await child;
-  if (!timedOut && !Number.isFinite(seconds)) console.error(`${checkout}: the search ended early:\n${stdout}${stderr}`);
+  if (!timedOut && !Number.isFinite(seconds))
+    throw new Error(`${checkout}: the search ended early:\n${stdout}${stderr}`);
   return seconds;
 }
 
