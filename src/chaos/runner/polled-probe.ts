@@ -19,6 +19,11 @@ const lastOutageMs = 10_000;
 const lastEveryMaxMs = 1_000;
 /** A fault that cannot be healed would excuse a probe for ever. */
 const excusedMaxMs = 60_000;
+/**
+ * The first step begins after the first successful attempt. A slow command that was repeated at once would start just
+ * before that step's fault, and would not count as an attempt during the fault.
+ */
+const firstStepMs = 300;
 
 export interface PollOptions {
   /** The start of the run. */
@@ -69,6 +74,7 @@ export async function pollProbe(
   const observed = new ProbeCoverage(probe);
   const fromMs = clockMs();
   let lingerEndMs = 0;
+  let successes = 0;
   let endMs: number | null = null;
   let cutShort: string | null = 'the run ended early';
   try {
@@ -98,7 +104,9 @@ export async function pollProbe(
         cutShort = null;
         break;
       }
-      const nextMs = attempt.askedMs + everyMs - clockMs();
+      const isFirstSuccess = attempt.result.type === 'passed' && ++successes === 1;
+      const minPauseMs = isFirstSuccess && probe.check.type === 'exec' ? Math.min(everyMs, firstStepMs) : 0;
+      const nextMs = Math.max(minPauseMs, attempt.askedMs + everyMs - clockMs());
       await (endMs === null ? pause(nextMs, ending) : pause(Math.min(nextMs, lastEveryMaxMs), interrupted));
     }
   } catch (error) {

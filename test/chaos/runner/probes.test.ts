@@ -146,6 +146,27 @@ describe('a probe that runs a command', () => {
     ).verdict;
   }
 
+  it('lets the first step begin before it repeats a command that is slower than its interval', async () => {
+    const check = { type: 'exec', command: 'true' } as const;
+    const probe = bindProbe(
+      { type: 'polled', name: 'a', check, everyMs: 500, timeoutMs: 5_000, limits: none },
+      context,
+    );
+    const ending = new AbortController();
+    const events: string[] = [];
+    const attempt = async () => {
+      if (events.push('attempt') === 1) setTimeout(() => events.push('step'), 50);
+      else ending.abort();
+      return { askedMs: 0, answeredMs: 1_000, result: good };
+    };
+    await pollProbe({ ...probe, attempt }, new Stalls(), {
+      startMs: 0,
+      ending: ending.signal,
+      interrupted: ending.signal,
+    });
+    expect(events).toEqual(['attempt', 'step', 'attempt']);
+  });
+
   it('is polled after the run until its last outage ends', async () => {
     const verdict = await verdictOf('test -e up || { touch up; exit 1; }', { ...none, outageMs: 20_000 });
     expect(verdict).toMatchObject({ outcome: 'passed', detail: expect.stringContaining('1 of 2 answers') });
