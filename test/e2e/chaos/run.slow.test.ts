@@ -136,7 +136,8 @@ probes:
   port: { tcp: localhost:$PORT }
   audit: { command: test -n "$CLUSTERCTL_ENDPOINTS" }
   fatal: { never: ^FATAL, in: app }
-steps: [{ fault: pause app, for: 1s }]
+steps: [{ fault: pause app, for: 4s }] # longer than the stalls of a busy machine
+settle: 500ms
 expect: { http: { http://localhost:$PORT/: 200 } }`;
     const run = chaos('run', write('probed.yaml', text), '--report', 'probed');
     expect([(await run.ended).code, run.stderr], run.stdout.toString()).toEqual([1, '']);
