@@ -9,12 +9,14 @@
 #include <execinfo.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -135,6 +137,23 @@ __attribute__((constructor)) static void find_exec(void) {
 int execve(const char *file, char *const *words, char *const *variables) { return start(real_execve, file, words, variables); }
 
 int execvp(const char *file, char *const *words) { return start(real_execvpe, file, words, environ); }
+
+/* Processes */
+
+static int is_orphaned_zombie(pid_t pid) {
+  char path[32], stat[128] = "";
+  snprintf(path, sizeof path, "/proc/%d/stat", pid);
+  int file = openat(AT_FDCWD, path, O_RDONLY | O_CLOEXEC);
+  if (file < 0) return 0;
+  ssize_t length = read(file, stat, sizeof stat - 1);
+  close(file);
+  return length > 0 && strstr(stat, ") Z 1 ") != NULL;
+}
+
+/* launchd reaps orphans at once. The first process of a container may take seconds, or never do it. */
+int kill(pid_t pid, int signal) {
+  return signal == 0 && pid > 0 && is_orphaned_zombie(pid) ? fail(ESRCH) : syscall(SYS_kill, pid, signal);
+}
 
 /* Sockets */
 

@@ -179,9 +179,10 @@ describe('a probe that runs a command', () => {
   });
 
   it('fails if it hangs, and leaves no process', async () => {
-    const { detail } = await verdictOf('sleep 60 & echo $! > pid; wait', none, 400);
-    expect(detail).toContain('not done within 400 ms');
-    expect(isAlive(Number(readFileSync(join(folder, 'pid'), 'utf8')))).toBe(false);
+    const { detail } = await verdictOf('sleep 60 & echo $! > pid; wait', none, 2_000);
+    expect(detail).toContain('not done within 2 s');
+    const pid = Number(readFileSync(join(folder, 'pid'), 'utf8'));
+    await expect.poll(() => isAlive(pid), { timeout: 10_000 }).toBe(false);
   });
 
   it('is undecided if the run ends early', async () => {
