@@ -14,10 +14,11 @@ export function trySignal(pid: number, signal: NodeJS.Signals): void {
 
 /** Tells whether a process with this id is alive, even if another user owns it. Zombies do not count. */
 export function isAlive(pid: number): boolean {
+  // In the other order, a zombie that is reaped between the two checks would pass both.
+  if (system.isZombie(pid)) return false;
   try {
-    process.kill(pid, 0);
+    return process.kill(pid, 0);
   } catch (error) {
-    if (errnoCode(error) !== 'EPERM') return false;
+    return errnoCode(error) === 'EPERM';
   }
-  return !system.isZombie(pid);
 }

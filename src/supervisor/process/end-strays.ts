@@ -1,16 +1,22 @@
-/** Ends the processes that the command of `clusterctl test` has left behind. */
+/** Ends the processes that a command has left behind. */
 import { isAlive, trySignal } from './alive.ts';
 import { ProcessScan } from './scan.ts';
 
 /** The delay between two polls. */
 const pollMs = 20;
+/** How long killed processes get to exit. One in an uninterruptible system call may never do so. */
+const killTimeoutMs = 5_000;
 
-/** Ends all processes that carry the tag. They get SIGTERM first, and SIGKILL after the grace period or once `hurry` is aborted. */
+/**
+ * Ends all processes that carry the tag, including those that they start meanwhile. They get SIGTERM first, and SIGKILL
+ * after the grace period or once `hurry` is aborted.
+ */
 export async function endStrays(tag: string, graceMs: number, hurry: AbortSignal): Promise<void> {
   const scan = new ProcessScan();
   const told = new Set<number>();
   const endMs = performance.now() + graceMs;
-  for (;;) {
+  let killedMs = Number.POSITIVE_INFINITY;
+  while (performance.now() < killedMs + killTimeoutMs) {
     const { strays } = await scan.leftovers({ groupId: 0, tag, outputs: [] });
     const left = strays.filter(isAlive);
     if (left.length === 0) return;
@@ -19,7 +25,7 @@ export async function endStrays(tag: string, graceMs: number, hurry: AbortSignal
       if (late || !told.has(pid)) trySignal(pid, late ? 'SIGKILL' : 'SIGTERM');
       told.add(pid);
     }
-    if (late) return;
+    if (late) killedMs = Math.min(killedMs, performance.now());
     await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
 }
