@@ -31,7 +31,7 @@ export function keyTables(root: JsonSchema): string {
     const keys = new Map<string, JsonSchema[]>();
     for (const [key, value] of forms.flatMap(({ properties = {} }) => Object.entries(properties)))
       keys.set(key, [...(keys.get(key) ?? []), value]);
-    const rows = [...keys].map(([key, values]) => row(key, values.flatMap(alternatives))).join('\n');
+    const rows = [...keys].map(([key, values]) => row(key, values.map(alternatives))).join('\n');
     const heading = path === '' ? '## Top level' : `## \`${path}\``;
     if (keys.size > 0 && seen.has(rows)) return [`${heading}\nThe same keys as \`${seen.get(rows)}\`.`];
     seen.set(rows, path);
@@ -47,8 +47,11 @@ export function keyTables(root: JsonSchema): string {
   return sections('', [root]).join('\n\n');
 }
 
-function row(key: string, forms: readonly JsonSchema[]): string {
-  const description = forms.find((form) => form.description !== undefined)?.description ?? '';
+/** A key has one definition in each variant of its mapping, and each definition has several forms. */
+function row(key: string, definitions: readonly (readonly JsonSchema[])[]): string {
+  const forms = definitions.flat();
+  const meanings = definitions.flatMap((definition) => definition.find((form) => form.description)?.description ?? []);
+  const description = [...new Set(meanings)].join('. ');
   return `| \`${key}\` | ${[...new Set(forms.flatMap(typeNames))].join(', ')} | ${description.replace(/[|<*$]/g, '\\$&')} |`;
 }
 
