@@ -209,7 +209,7 @@ describe.skipIf(realEtcd === null)('a cluster on the fabric (needs REAL_ETCD_DIR
         expect(await command('fault', 'partition', ...words)).toMatch(/^0 f\d: .* \(after \d+ ms\)/);
         expect(await command('fault', 'heal', '--all')).toMatch(/^0 f\d healed/);
       }
-      expect(await command('fault', 'loss', '20%', '--messages', 'MsgApp')).toMatch(/^1 .*TLS hides the Raft messages/);
+      expect(await command('fault', 'loss', '20%', '--messages', 'MsgApp')).toMatch(/^1 .*needs a bundled member/);
       expect(await command('wait', '--for=leader', '--timeout=20s')).toMatch(/^0 /);
     } finally {
       for (let more = run.child.exitCode === null; more; more = run.child.exitCode === null) {
