@@ -292,7 +292,7 @@ export async function processNames(
     own.push(...ofGroup.map((process) => process.name));
     if (ofGroup.length > 0) continue;
     const isOwn = status.processes.some((process) => isCalled(process, [name]));
-    const reply = isOwn ? null : await askSupervisor(address, { command: 'status', names: [name] });
+    const reply = isOwn ? null : await askSupervisor(address, { command: 'status', names: [name] }, 0);
     if (reply?.ok === false && reply.code !== 'unknown-process') return reply;
     own.push((reply?.ok === true ? reply.names?.[0] : undefined) ?? name);
   }

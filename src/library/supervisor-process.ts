@@ -43,7 +43,8 @@ export class SupervisorProcess {
   /** Sends a request. Rejects if the supervisor refuses it or has ended. */
   async ask(request: AnyRequest): Promise<Extract<ControlReply, { readonly ok: true }>> {
     if (this.#closing !== null) throw closed();
-    const reply = await askSupervisor(this.ready.control, request);
+    // With a timeout, a busy machine or a blocking call of this program would look like the end of the cluster.
+    const reply = await askSupervisor(this.ready.control, request, 0);
     if (reply === null) throw this.#ended();
     if (!reply.ok) throw new ClusterError('refused', reply.error);
     return reply;

@@ -90,10 +90,14 @@ const workloadSchema = z.strictObject({
   from: oneOf(['outside', 'inside', 'both'])
     .optional()
     .describe('Whether clients are inside the partitions, beside their nodes (default outside)'),
-  clients: whole(1, 1_000).optional().describe('With workload: the number of clients (default: two for each node and side)'),
+  clients: whole(1, 1_000)
+    .optional()
+    .describe('With workload: the number of clients (default: two for each node and side)'),
   keys: whole(1, 100_000)
     .optional()
-    .describe('With workload: a fixed number of keys (default 1; a lock uses up to 2, and a register keeps moving to new keys)'),
+    .describe(
+      'With workload: a fixed number of keys (default 1; a lock uses up to 2, and a register keeps moving to new keys)',
+    ),
   rate: rate('Operations of all clients together, if the store keeps up (default 100/s)'),
   timeout: etcdLoadSchema.shape.timeout,
   hold: duration(

@@ -34,17 +34,21 @@ const unproven =
 export type ControlAddress = string | { readonly host: string; readonly port: number; readonly token: string };
 
 /**
- * Resolves to the reply, or to null if nobody answers at `address`. Only a `status` has a time limit. The reply to any other request comes
- * when that has been carried out.
+ * Resolves to the reply, or to null if nobody answers at `address` within `timeoutMs`; 0 disables the timeout. By
+ * default only a `status` has one. The reply to any other request comes when that has been carried out.
  */
-export function askSupervisor(address: ControlAddress, request: AnyRequest): Promise<ControlReply | null> {
+export function askSupervisor(
+  address: ControlAddress,
+  request: AnyRequest,
+  timeoutMs = request.command === 'status' ? statusTimeoutMs : 0,
+): Promise<ControlReply | null> {
   return new Promise((resolve) => {
     let reply: ControlReply | null = null;
     const { socket } = converse(address, request, (line) => {
       reply ??= parseLine<ControlReply>(line);
       socket.end();
     });
-    if (request.command === 'status') socket.setTimeout(statusTimeoutMs, () => socket.destroy());
+    socket.setTimeout(timeoutMs, () => socket.destroy());
     socket.on('close', () => resolve(reply && (reply.ok ? upgraded(reply) : withErrorCode(reply))));
   });
 }

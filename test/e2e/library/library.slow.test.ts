@@ -222,6 +222,13 @@ describe('a cluster of a program', () => {
     await expect(cluster.leader()).rejects.toMatchObject({ code: 'closed', message: 'the cluster has ended' });
   });
 
+  it('has not ended when a response is late because the program blocks', async () => {
+    const cluster = await started(startCluster({ members: 1 }));
+    const log = cluster.log('etcd1');
+    execaSync('sleep', ['2.1']);
+    expect(await log).toContain('starting');
+  });
+
   it('starts although the process that waited for it was killed at this moment', async () => {
     const first = await started(startCluster({ members: 1 }));
     const { stdout } = execaSync(`${root}/bin/clusterctl`, ['status', '--json'], { env: first.env });
