@@ -147,10 +147,12 @@ export class CallInterceptor {
   #awaitTickets(): void {
     const release = this.#wire.block('up');
     this.#awaitsTickets = true;
-    setTimeout(() => {
+    const endWait = () => {
       this.#awaitsTickets = false;
       release();
-    }, ticketWaitMs);
+    };
+    // After an event loop stall, the timer fires before tickets that have already arrived are read.
+    setTimeout(() => setImmediate(endWait), ticketWaitMs);
   }
 }
 

@@ -9,6 +9,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { invariant } from '../../../src/base/assert.ts';
 import { deferred } from '../../../src/base/deferred.ts';
 import { seededRandom } from '../../../src/base/prng.ts';
+import { CallInterceptor } from '../../../src/faults/calls/interceptor.ts';
 import { CallLedger } from '../../../src/faults/calls/ledger.ts';
 import { OwnPorts } from '../../../src/faults/proxy/own-ports.ts';
 import { LinkProxy } from '../../../src/faults/proxy/proxy.ts';
@@ -178,6 +179,28 @@ it('counts gRPC requests on an old connection, but neither pings nor watches', a
   ]);
 });
 
+function useFakeTimeouts(): void {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+}
+
+it('does not take a session ticket for the response if a stall delays reading it', () => {
+  useFakeTimeouts();
+  const ledger = new CallLedger(seededRandom(1), () => 0);
+  const interceptor = new CallInterceptor(
+    { caller: 'web', server: 'db' },
+    { pass: vi.fn(), block: () => vi.fn(), reset: vi.fn(), end: vi.fn() },
+    { ledger, onHit: vi.fn(), onSpent: vi.fn() },
+  );
+  const [clientHello, encrypted] = ['16030100020100', '1703030001ff'];
+  ledger.startTrace();
+  // The encrypted records are the Finished message and the request.
+  interceptor.push('up', Buffer.from(clientHello + encrypted + encrypted, 'hex'));
+  vi.runOnlyPendingTimers();
+  interceptor.push('down', Buffer.from(encrypted, 'hex'));
+  expect(ledger.trace()).toMatchObject([{ label: 'TLS', responseBytes: null }]);
+});
+
 it.each(['TLSv1.2', 'TLSv1.3'] as const)('the first call under %s is the first request', async (maxVersion) => {
   const received: string[] = [];
   const server = tls.createServer(pairOf([make({ subject: named('db'), extensions: null })]), (socket) =>
@@ -189,8 +212,14 @@ it.each(['TLSv1.2', 'TLSv1.3'] as const)('the first call under %s is the first r
   const { port, arm, ledger } = await relayTo(server);
   ledger.startTrace();
   arm('--lose-response');
+  // The relay's wait for session tickets ends only after they have passed, however slow the server is.
+  useFakeTimeouts();
   const socket = tls.connect({ host, port, maxVersion, rejectUnauthorized: false });
   socket.write('charge');
-  await expect(once(socket, 'data')).rejects.toThrow('ECONNRESET');
+  const response = once(socket, 'data').then(String, ({ code }) => code);
+  await once(socket, 'session');
+  await settled(() => socket.bytesRead);
+  vi.runOnlyPendingTimers();
+  expect(await response).toBe('ECONNRESET');
   expect([received, ledger.trace()]).toMatchObject([['charge'], [{ label: 'TLS' }]]);
 });
