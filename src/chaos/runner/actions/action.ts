@@ -89,18 +89,19 @@ export class ScenarioAction {
 
   /**
    * Repeats the action until it succeeds, because a pool may hold broken connections. Resolves to the failed check, or
-   * null.
+   * null. Stalls of the machine do not count towards `settleWithin`.
    */
   async runUntilSuccess(): Promise<CheckReport | null> {
     const fromMs = clockMs();
-    const signal = this.context.interrupted;
+    const { interrupted: signal, stalls } = this.context;
+    const timeoutMs = this.plan.settleWithinMs;
     const { attempt, hang } = await pollUntil(
       () => this.run().then((result) => ({ ...result, ok: result.attempt.type === 'passed' || result.hang !== null })),
-      { timeoutMs: this.plan.settleWithinMs, signal, pause: () => pause(retryMs, signal) },
+      { timeoutMs, signal, pause: () => pause(retryMs, signal), nowMs: () => stalls.runningMs(clockMs()) },
     );
     if (attempt.type === 'passed') return null;
-    const detail = `does not work again within ${durationText(this.plan.settleWithinMs)}: ${outcomeText(attempt)}`;
-    return hang ?? this.failure('not-recovered', detail, fromMs);
+    const detail = `does not work again within ${durationText(timeoutMs)}: ${outcomeText(attempt)}`;
+    return hang ?? this.failure('not-recovered', detail, fromMs, timeoutMs);
   }
 
   /** Repeats the checks of the scenario's `expect` until they hold, or `settleWithin` is over. */
@@ -123,16 +124,11 @@ export class ScenarioAction {
     return null;
   }
 
-  failure(code: 'hangs' | 'not-recovered', detail: string, fromMs: number): CheckReport {
+  /** Stalls make it inconclusive, unless the machine has run for more than `limitMs` since `fromMs`. */
+  failure(code: 'hangs' | 'not-recovered', detail: string, fromMs: number, limitMs?: number): CheckReport {
     const when = { fromMs, toMs: clockMs() };
-    return this.context.stalls.excuse<CheckReport>({
-      kind: 'action',
-      subject: this.plan.name,
-      outcome: 'failed',
-      code,
-      detail,
-      when,
-    });
+    const report: CheckReport = { kind: 'action', subject: this.plan.name, outcome: 'failed', code, detail, when };
+    return this.context.stalls.excuse(report, limitMs);
   }
 
   /** Resolves to a function that reads the calls on all links from now on, until the next trace starts. */
