@@ -131,6 +131,8 @@ export class Run {
   readonly #out: Buffer[] = [];
   readonly #err: Buffer[] = [];
   #changed: (() => void)[] = [];
+  /** Output can still arrive between the exit and this. */
+  #isClosed = false;
 
   constructor(installation: Installation, { cwd, args, env = {}, input = '' }: RunOptions) {
     const [name = '', value = ''] = this.#mark.split('=');
@@ -154,6 +156,7 @@ export class Run {
     this.child.stderr?.on('data', note(this.#err));
     this.ended = new Promise((resolve) => {
       this.child.once('close', (code, signal) => {
+        this.#isClosed = true;
         resolve({ code, signal });
         this.#wake();
       });
@@ -187,7 +190,8 @@ export class Run {
 
   async #until(pattern: RegExp, text: () => string): Promise<void> {
     while (!pattern.test(text())) {
-      if (this.child.exitCode !== null) throw new Error(`ended without ${pattern}:\n${this.stdout}${this.stderr}`);
+      if (this.#isClosed && this.child.exitCode !== null)
+        throw new Error(`ended without ${pattern}:\n${this.stdout}${this.stderr}`);
       await new Promise<void>((resolve) => this.#changed.push(resolve));
     }
   }

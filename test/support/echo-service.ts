@@ -1,10 +1,11 @@
 /** A server outside the run, and a project whose processes use it. */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, createServer, type Socket } from 'node:net';
+import { createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
+import { freePorts } from './ports.ts';
 
 /** Sends its name and the time to DB_URL every 20 ms, prints the echoes and errors, and reconnects. */
 export const echoClient = `const { hostname, port } = new URL(process.env.DB_URL);
@@ -16,31 +17,30 @@ setInterval(() => {
   socket.write(process.argv[2] + ' ' + Date.now() + '\\n');
 }, 20);`;
 
-/** Starts a server for one test. While `accepts` is false, it closes each connection, as Docker's forwarder does. */
+/** Starts a server for one test. After `close`, its port refuses connections until `listen`. */
 export async function echoService() {
+  const [port = 0] = await freePorts(1);
   const sockets = new Set<Socket>();
   let received = '';
   const server = createServer((socket) => {
     sockets.add(socket.on('error', () => {}));
-    if (service.accepts) socket.on('data', (chunk) => (received += chunk)).pipe(socket);
-    else socket.end();
+    socket.on('data', (chunk) => (received += chunk)).pipe(socket);
   });
   const close = () => {
     server.close();
     for (const socket of sockets) socket.destroy();
   };
   onTestFinished(close);
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const service = {
-    port: (server.address() as AddressInfo).port,
-    accepts: true,
+  const listen = () => once(server.listen(port, '127.0.0.1'), 'listening');
+  await listen();
+  return {
+    port,
+    listen,
     close,
-    connections: () => sockets.size,
     /** Whether a line has arrived that this client has sent after that time. */
     heard: (name: string, sinceMs: number) =>
       [...received.matchAll(/(\w+) (\d+)\n/g)].some(([, from, atMs]) => from === name && Number(atMs) > sinceMs),
   };
-  return service;
 }
 
 /** Writes a project with the clients `web` and `worker`, and returns the path of its Procfile. */

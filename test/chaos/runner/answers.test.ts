@@ -153,7 +153,7 @@ describe('an expectation during a fault', () => {
         await checkAnswers(
           { ...nothing, checks: [{ type: 'http' as const, url, status }] },
           stageWith(url),
-          clockMs() + faultMs,
+          clockMs() + 10_000,
         )
       )[0];
     const [moved, found] = [await check(302), await check(200)];

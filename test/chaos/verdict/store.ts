@@ -20,6 +20,8 @@ const log: Command[] = [];
 const outcomes: Outcome[] = [];
 /** Stale and wrong responses are rare and transient, which makes them hard to catch. */
 let liesLeft = 3;
+/** Whether the node has tried to forget. That fails while n1 is unreachable. */
+let hasTriedToForget = false;
 
 const has = (wanted: string) => defect === wanted && existsSync('armed');
 const isRead = ({ op }: Command) => op === 'read' || op === 'list';
@@ -73,6 +75,8 @@ async function serve(command: Command, client: Socket): Promise<Outcome> {
     note('harmed');
     return defect === 'hangs' ? new Promise(() => {}) : Promise.reject(new Error('the database is locked'));
   }
+  // Once n1 is back, a response could end the holding of a lock before the timer tries again.
+  if (hasTriedToForget) await misbehave();
   const outcome = await execute(command);
   const isFirstWrite = !wasAcknowledged && ['write', 'count', 'push'].includes(command.op);
   if (isFirstWrite && (await isWaiting(client))) appendFileSync(marker, '');
@@ -101,6 +105,7 @@ async function misbehave(): Promise<void> {
     process.exit(1);
   }
   if (!has('forgets') || log.some(({ op }) => op === 'forget')) return;
+  hasTriedToForget = true;
   note('acted');
   if (await execute({ op: 'forget', key: '', value: '', expected: '' })) note('harmed');
 }

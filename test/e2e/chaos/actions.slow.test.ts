@@ -7,7 +7,8 @@ import { chaosProject } from './project.ts';
 
 const store = `import { appendFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-createServer(async (request, response) => {
+// The connection must stay open from one step to the next, to be silenced.
+createServer({ keepAliveTimeout: 60_000 }, async (request, response) => {
   for await (const chunk of request) appendFileSync('rows', chunk + '\\n');
   response.end();
 }).listen(process.env.PORT);`;

@@ -22,6 +22,7 @@ function shop(test: TestContext, probes: Readonly<Record<string, string>>, rest:
 }
 
 const page = (path: string) => `http: "http://127.0.0.1:$CLUSTERCTL_PORT_WEB/${path}", contains: alice`;
+const untilWritten = (file: string) => `{ run: until test -s ${file}; do sleep 0.05; done }`;
 const fair = (fault: string) => `fair: true\nsteps: [{ fault: ${fault} }]`;
 
 describe.concurrent('a run', { timeout: 180_000 }, () => {
@@ -32,7 +33,7 @@ describe.concurrent('a run', { timeout: 180_000 }, () => {
     const { chaos } = chaosProject(test, {
       Procfile: `worker: echo >> starts; case $(grep -c '' starts) in 1|${goodStart}) exec sleep 600;; esac; sleep 1; exit 1`,
       'clusterctl.yaml': 'defaults: { restart: { max: 1s, maxRestarts: 99 } }',
-      'a.yaml': 'cluster: { procfile: Procfile }\nsteps: [{ fault: kill worker }]',
+      'a.yaml': `cluster: { procfile: Procfile }\nsteps: [${untilWritten('starts')}, { fault: kill worker }]`,
     });
     expect(await chaos('run a.yaml', code)).toMatch(expected);
   });
@@ -41,8 +42,8 @@ describe.concurrent('a run', { timeout: 180_000 }, () => {
     const probes = {
       strict: `${page('lies')}, invariant: true`,
       lax: page('lies'),
-      honest: `${page('')}, invariant: true`,
-      rare: `${page('')}, every: 1h`,
+      honest: `${page('')}, invariant: true, timeout: 20s`,
+      rare: `${page('')}, every: 1h, timeout: 20s`,
     };
     const { chaos, read } = shop(test, probes, fair('kill db.1, for: 2s'));
     const output = await chaos('run a.yaml --junit junit.xml', 1);
@@ -54,8 +55,9 @@ describe.concurrent('a run', { timeout: 180_000 }, () => {
   });
 
   it('lets an audit skip attempts with exit code 75, but not the last ones', async (test) => {
-    const audit = (file: string) => `command: test ! -e ${file} || exit 75, invariant: true`;
-    const steps = 'steps: [{ run: touch a b }, { wait: 2s }, { run: rm a }]';
+    const audit = (file: string) =>
+      `command: if test -e ${file}; then echo >> ${file}.skipped; exit 75; fi, invariant: true`;
+    const steps = `steps: [{ run: touch a b }, ${untilWritten('a.skipped')}, { run: rm a }]`;
     const output = await shop(test, { a: audit('a'), b: audit('b') }, steps).chaos('run a.yaml', 1);
     expect(output).toMatch(/passed +probe a: .*excuse.*\n.*failed +probe b: .*code 75/);
   });
@@ -67,7 +69,7 @@ describe.concurrent('a run', { timeout: 180_000 }, () => {
   });
 
   it('does not excuse an outage while one of two replicas works', async (test) => {
-    const { chaos } = shop(test, { page: `${page('')}, outage: < 2s` }, fair('kill db.1, for: 4s'), 2);
+    const { chaos } = shop(test, { page: `${page('')}, outage: < 1s` }, fair('kill db.1, for: 4s'), 2);
     expect(await chaos('run a.yaml', 1)).toContain('Cause: probe page: down for');
   });
 

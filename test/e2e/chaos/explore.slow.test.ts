@@ -29,10 +29,17 @@ function connect() {
   });
 }
 if (BUG === 'lock') {
-  require('fs').mkdirSync('lock');
-  process.on('SIGTERM', () => process.exit(require('fs').rmdirSync('lock')));
-}
-connect();
+  const fs = require('fs');
+  try {
+    fs.mkdirSync('lock');
+  } finally {
+    fs.mkdirSync('starts/' + process.pid, { recursive: true });
+  }
+  process.on('SIGTERM', () => process.exit(fs.rmdirSync('lock')));
+  // The first start is alone. The second keeps the lock until the third has tried to take it.
+  const start = () => (fs.readdirSync('starts').length === 2 ? setTimeout(start, 50) : connect());
+  start();
+} else connect();
 require('http').createServer((_, response) => response.writeHead(status).end()).listen(PORT, '127.0.0.1');`,
 };
 
@@ -105,7 +112,7 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
   });
 
   it('runs one trial at a time if two copies disturb each other', async () => {
-    const run = project(shop.replace('hold: 2900ms', 'hold: 5s')).chaos('explore shop.yaml --jobs 2', 'lock');
+    const run = project().chaos('explore shop.yaml --jobs 2', 'lock');
     await run.seen(/one trial runs at a time: two copies/);
     expect((await run.endBy('SIGINT')).code).toBe(130);
   });

@@ -73,12 +73,14 @@ describe.skipIf(whyNoTap !== null)(`disk faults on any process${whyNoTap ?? ''}`
   });
 
   it('let a process exit on a failed sync, lose power and come back, in a scenario', async () => {
-    const { run, write } = project(`db: ${command}\nother: grep 'TracerPid:.0' /proc/self/status && ${command}`, {
-      db: settings,
-      other: settings,
-    });
-    const [fail, heal] = [{ fault: 'disk db --fail EIO' }, [{ fault: 'heal --all' }, { wait: 'recovered' }]];
-    const steps = [fail, { fault: 'kill db --lose-unsynced' }, ...heal, fail, ...heal];
+    const { run, write } = project(
+      `db: echo $$ > db.pid; ${command}\nother: grep 'TracerPid:.0' /proc/self/status && ${command}`,
+      { db: settings, other: settings },
+    );
+    // An exit after the heal would be a crash.
+    const fail = [{ fault: 'disk db --fail EIO' }, { run: 'while kill -0 $(cat db.pid); do sleep 0.02; done' }];
+    const heal = [{ fault: 'heal --all' }, { wait: 'recovered' }];
+    const steps = [...fail, { fault: 'kill db --lose-unsynced' }, ...heal, ...fail, ...heal];
     const check = { run: 'test "$(head -3 "$CLUSTERCTL_STATE_DIR/db.1/journal" | xargs)" = "kept kept lost"' };
     write('disk.yaml', JSON.stringify({ cluster: { procfile: 'Procfile' }, steps: [...steps, check] }));
     expect(await run('chaos run disk.yaml')).toContain('took back 5 bytes');

@@ -1,5 +1,5 @@
 /** Services outside the run in `dependsOn`, `status`, reloads and scenarios. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { echoClient, echoProject, echoService } from '../../support/echo-service.ts';
@@ -9,15 +9,17 @@ import { until } from '../../support/until.ts';
 
 it("dependsOn waits for a service and logs why, a restart does not wait, and status shows the service's state", async () => {
   const db = await echoService();
-  db.accepts = false;
+  db.close();
   const address = `127.0.0.1:${db.port}`;
   const procfile = echoProject(`services: { db: ${address} }\nprocesses: { web: { dependsOn: [db] } }`);
+  const marker = join(dirname(procfile), 'started');
+  appendFileSync(procfile, `last: touch ${marker}; exec sleep 600\n`);
   const starting = FaultRun.start({ procfile, env: { DB_URL: `redis://${address}` } });
-  await until(() => db.connections() > 20);
+  await until(() => existsSync(marker));
   const upMs = Date.now();
-  db.accepts = true;
+  await db.listen();
   await using run = await starting;
-  expect(run.log('web')).toContain(`waiting for db at ${address} (connection closed by the server)`);
+  expect(run.log('web')).toContain(`waiting for db at ${address} (connection refused)`);
   expect(Date.parse((await run.status()).processes[0]?.startedAt ?? '')).toBeGreaterThanOrEqual(upMs);
   expect((await run.command('status')).stdout).toMatch(new RegExp(`db +up +${address}`));
   expect((await run.command('restart', 'db')).stderr).toContain('db is a service outside the run');
@@ -65,10 +67,11 @@ it('a fault is not effective while another connection bypasses the relay', async
 it('a scenario turns on the relay for a service, and its evidence has no password', async (context) => {
   const db = await echoService();
   const files = {
-    Procfile: 'web: node client.cjs web > /dev/null\n',
+    // The first line of the client has the password.
+    Procfile: 'web: node client.cjs web | { read url; cat; }\n',
     'client.cjs': echoClient,
     'app.env': `DB_URL=redis://:hunter2@127.0.0.1:${db.port}\n`,
-    'clusterctl.yaml': 'services: { db: { env: DB_URL } }\ndefaults: { envFile: app.env }',
+    'clusterctl.yaml': 'services: { db: { env: DB_URL } }\ndefaults: { envFile: app.env, ready: { log: ^web } }',
   };
   const { cwd, run } = scenarioFolder(context, files, 'settle: 100ms\nsteps: [{ fault: partition --link web=db }]');
   expect(await run()).toMatch(/exit 0$/);

@@ -180,6 +180,6 @@ describe('a second start', () => {
   it('does not ask in a script', async () => {
     await startDetached('job: echo started >> starts\n', '{}', '--exit-on-stop=false');
     expect(await clusterctl('start')).toMatchObject({ exitCode: 0 });
-    expect(starts()).toBe(2);
+    await expect.poll(starts).toBe(2);
   });
 });

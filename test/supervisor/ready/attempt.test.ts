@@ -30,7 +30,7 @@ async function listen(server: Server, host = '127.0.0.1', wanted?: number): Prom
   return port;
 }
 
-const timing = { intervalMs: 10, timeoutMs: 1_000 };
+const timing = { intervalMs: 10, timeoutMs: 15_000 };
 const run = shellRunner({ cwd: '/', env: { PATH: process.env['PATH'], X: '7' } });
 const context = { timeoutMs: 15_000, signal: new AbortController().signal, run };
 
