@@ -27,10 +27,10 @@ export interface ActiveFault extends Injected {
   /** Null if the fault stays for as long as it is active. */
   readonly flapping: Flapping | null;
   /**
-   * Set if the fault terminates a process. A timed heal waits for it, as the restart would anyway: otherwise a process
-   * that takes longer to exit than `--for` would count as unaffected.
+   * Resolves when the process has exited, the links have been checked once, or that has timed out. A timed heal waits
+   * for it, because a fault would count as ineffective if that takes longer than `--for`.
    */
-  exitObserved?: Promise<Outcome>;
+  checked?: Promise<unknown>;
 }
 
 export interface ActiveFaultsOptions {

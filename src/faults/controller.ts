@@ -5,6 +5,7 @@
  * restore the quorum.
  */
 
+import { deferred } from '../base/deferred.ts';
 import { pause } from '../base/pause.ts';
 import type { Random } from '../base/ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
@@ -280,10 +281,17 @@ export class FaultController {
     const gaps = kind.gaps ? await kind.gaps(plan, this.#options) : [];
     this.#active.injected(active, [report.summary ?? [], report.doubt ?? [], gaps].flat());
     const polled = new AbortController();
-    const observed = this.#observe(active, () => this.#poll(active, isEffective).finally(() => polled.abort()));
+    const missed = deferred();
+    const check = async () => {
+      const isSeen = await isEffective();
+      if (!isSeen) missed.resolve();
+      return isSeen;
+    };
+    const observed = this.#observe(active, () => this.#poll(active, check).finally(() => polled.abort()));
     const late = pause(kind.effectTimeoutMs ?? effectTimeoutMs, polled.signal);
     const done = late.then(() => (polled.signal.aborted ? observed : success));
-    if (kind.onProcess === 'silences' && kind.keepsDown?.(plan.command)) active.exitObserved = done;
+    if (kind.onProcess === 'silences' && kind.keepsDown?.(plan.command)) active.checked = done;
+    if (plan.links !== undefined) active.checked = Promise.race([done, missed.promise]);
     return ok({ ...report, active, gaps, done });
   }
 
@@ -348,7 +356,7 @@ export class FaultController {
   }
 
   /** Resolves when the effect of a fault has been observed, or the fault is over. */
-  async #poll(active: ActiveFault, isEffective: () => boolean | Promise<boolean>): Promise<void> {
+  async #poll(active: ActiveFault, isEffective: () => Promise<boolean>): Promise<void> {
     const signal = active.lifetime.signal;
     const startMs = performance.now();
     for (
@@ -423,7 +431,7 @@ export class FaultController {
   /** Heals an expired fault. */
   async #healInTime(id: string): Promise<Outcome> {
     await this.#turns.done; // it may still be about to begin, and fail
-    await this.#active.get(id)?.exitObserved;
+    await this.#active.get(id)?.checked;
     const healed = this.#active.get(id) === null ? success : await this.#heal([id]);
     return healed.ok ? success : healed;
   }

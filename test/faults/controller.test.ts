@@ -271,6 +271,16 @@ describe('a fault', () => {
     expect(told()).toEqual(['fault-injected f1', 'fault-effective f1', 'fault-healed f1']);
   });
 
+  it.each([true, false])('checks a cut that takes longer to apply than --for (traffic: %s)', async (hits) => {
+    const { faults, told, processes, links } = setUp();
+    const observed = links.observed.bind(links);
+    links.hits = hits;
+    links.observed = () => new Promise((resolve) => setTimeout(resolve, 20)).then(observed);
+    await text(faults, 'partition --isolate a --for 1ms');
+    await until(() => processes.calls.includes('release'));
+    expect(told().includes('fault-effective f1')).toBe(hits);
+  });
+
   it('on all hits each member that runs, and keeps the run alive until the last one is healed', async () => {
     const { faults, processes } = setUp();
     await text(faults, 'kill b');
