@@ -5,7 +5,7 @@ import { localAddressesOf } from '../supervisor/services/network.ts';
 import type { Service } from '../supervisor/services/service.ts';
 import { RelayCalls } from './calls/relay-calls.ts';
 import { directlyConnected } from './direct-connections.ts';
-import type { Link, LinkRule } from './link-backend.ts';
+import type { Link, LinkObservation, LinkRule } from './link-backend.ts';
 import { gapsOf } from './link-gaps.ts';
 import { endsOf, namesOf, othersThan } from './links.ts';
 import type { LiveParticipant } from './live-state.ts';
@@ -45,6 +45,12 @@ export class Relay {
     const count = await this.#proxy.ask('silence', links);
     if (!count.ok) throw new Error(count.error);
     return count.value > 0;
+  }
+
+  /** Resolves to the counters of the links that the relay has carried so far. */
+  async traffic(): Promise<readonly LinkObservation[]> {
+    const observed = this.#proxy.isStarted ? await this.#proxy.ask('observed') : null;
+    return observed?.ok ? observed.value.filter(({ isRelayed }) => isRelayed) : [];
   }
 
   /** Replaces the declared services. Open connections stay as they are. */

@@ -60,7 +60,8 @@ export async function untilReady(
       );
       return err(blocked === undefined ? readiness.reason : describeWait(blocked, run.supervisor));
     }
-    const reason = `${readiness.reason}, so not everything can be ready`;
+    const down = downServices.map(({ name, address }) => ` (the service ${name} at ${address} is down)`).join('');
+    const reason = `${readiness.reason}${down}, so not everything can be ready`;
     return ok(err({ type: 'failed', reason, words: outputs.get(readiness.name)?.text ?? '' }));
   };
   try {

@@ -34,7 +34,7 @@ export function explain(failed: Failed, baseline: Ran, scenario: Scenario): Expl
   return {
     response: response === '' ? undefined : shown(response),
     log: newLines(baseline.logs, logsByRelevance(failed), failed.symptom.process),
-    hint: silenceHint(failed) ?? needsHint(failed, scenario),
+    hint: silenceHint(failed) ?? needsHint(failed, scenario) ?? slownessHint(failed, scenario),
   };
 }
 
@@ -88,6 +88,15 @@ function shown(text: string): string {
 function silenceHint({ trial, symptom }: Failed): string | undefined {
   if (symptom.type !== 'outage' || !trial.some(isPermanent)) return undefined;
   return 'the old connections stay silent, and only new ones work: give the client a timeout or a heartbeat that makes it reconnect';
+}
+
+/** A limit on `latency` withdraws the excuse for a slow dependency, which its user may not have intended. */
+function slownessHint({ trial: [fault, another], symptom }: Failed, { probes }: Scenario): string | undefined {
+  const probe = probes.find(({ name }) => name === symptom.subject);
+  if (probe?.type !== 'polled' || probe.limits.latency === null || probe.needs !== undefined) return undefined;
+  if (fault?.candidate.harm !== 'slows' || another !== undefined || symptom.code !== 'outage') return undefined;
+  const { verb, aim } = fault.candidate;
+  return `latency requires good responses while ${aim.group} is slow. If a timely error is enough, add "${verb} ${aim.group}" to explore.except: cuts still test the timeout`;
 }
 
 /** A probe may depend on a process that its own process never calls, such as the only worker behind a queue. */

@@ -115,12 +115,14 @@ export function summaryText(entries: readonly Entry[], leftOut: readonly Entry[]
   const undecided = entries.filter(({ outcome }) => outcome === 'inconclusive').length;
   const missed = (phase: Entry['phase']) =>
     entries.filter((entry) => entry.phase === phase && entry.outcome === 'not-tried').length;
+  const [futile] = entries.filter(({ outcome, detail }) => outcome === 'not-tried' && detail !== null);
   return [
     progressText(entries),
     ...(undecided === 0 ? [] : [`${undecided} inconclusive`]),
     `not tried: ${counted(missed('single'), 'single fault')} and ${counted(missed('pair'), 'pair')}`,
     ...(leftOut.length === 0 ? [] : [`${counted(leftOut.length, 'more single fault')} left out of the plan`]),
-    ...(untried.length === 0 ? [] : [`never injected: ${untried.join(', ')}`]),
+    ...(untried.length === 0 ? [] : [`never tried: ${untried.join(', ')}`]),
+    ...(tried.size > 0 || futile === undefined ? [] : [`the first trial does not count: ${futile.detail}`]),
   ].join('; ');
 }
 

@@ -1,6 +1,7 @@
 /** Performs a scenario on a run that is open: starts everything, carries out the steps, heals, and judges. */
 
 import { join } from 'node:path';
+import { warning } from '../../base/notice.ts';
 import { pause } from '../../base/pause.ts';
 import { maskPasswords, maskSecrets } from '../../base/shown-url.ts';
 import type { Run } from '../../run/run.ts';
@@ -10,6 +11,7 @@ import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import {
   type CheckReport,
   type CheckResult,
+  type Outcome,
   type ProcessOutput,
   type ScenarioResult,
   severest,
@@ -24,6 +26,7 @@ import { checkAnswers } from './answers.ts';
 import { callWaiter } from './await-calls.ts';
 import { Crashes, type Stability } from './crashes.ts';
 import { topologyOf } from './excuses.ts';
+import { findIdleCuts } from './idle-cuts.ts';
 import { inconclusive, judge } from './judge.ts';
 import { LeaderChecks } from './leader-checks.ts';
 import { ScenarioLoad } from './loads/scenario-load.ts';
@@ -142,7 +145,7 @@ class ScenarioRun {
     // A step may wait for the effect of a command for long.
     const heal = () => void this.#run.faults.close();
     if (this.#run.remote !== null) interrupted.addEventListener('abort', heal);
-    await this.#runSteps().finally(() => interrupted.removeEventListener('abort', heal));
+    await this.#startAndRun().finally(() => interrupted.removeEventListener('abort', heal));
     if (this.#request.scenario.isFair)
       this.#topology = {
         ...topologyOf(this.#run),
@@ -180,10 +183,16 @@ class ScenarioRun {
     await supervisor.execute({ command: 'stop', names });
   }
 
-  async #runSteps(): Promise<void> {
-    const { scenario, progress, interrupted } = this.#request;
+  async #startAndRun(): Promise<void> {
     await this.#actions.prepare();
     if (!(await this.#start())) return;
+    const idleCuts = await findIdleCuts(this.#run, () => this.#runSteps());
+    if (this.#outcome === 'passed' && !this.#request.interrupted.aborted)
+      for (const message of idleCuts) this.#request.report(warning(message));
+  }
+
+  async #runSteps(): Promise<void> {
+    const { scenario, progress, interrupted } = this.#request;
     if (scenario.probes.length > 0) progress.begin('run the probes for the first time', 0);
     await this.#probes.start(this.#request.lingerMs);
     this.#leaders.start();
@@ -237,12 +246,16 @@ class ScenarioRun {
     for (const check of await this.#crashes.checks(stability)) this.#check(check);
   }
 
+  get #outcome(): Outcome {
+    return severest([...this.#steps.results, ...this.#checks].map(({ outcome }) => outcome));
+  }
+
   result(): ScenarioResult {
     const { scenario, file, seed, flags } = this.#request;
     const { results: steps } = this.#steps;
     const { processes } = this.#run.observer.observation();
     const version = processes.find(({ member }) => member?.version != null)?.member?.version ?? 'unknown';
-    const outcome = severest([...steps, ...this.#checks].map((result) => result.outcome));
+    const outcome = this.#outcome;
     return {
       version: 1,
       name: scenario.name,

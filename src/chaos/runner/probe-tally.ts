@@ -180,7 +180,7 @@ export class ProbeTally {
       `${this.#attempts - this.#failures} of ${this.#attempts} answers were good`,
       ...(this.#excused === 0 ? [] : [`faults excuse ${this.#excused} more`]),
       ...(this.#longest === null ? [] : [`the longest outage lasted ${durationText(lengthOf(this.#longest))}`]),
-      `the slowest answer took ${durationText(lengthOf(this.#slowest))}`,
+      `the slowest answer took ${durationText(lengthOf(this.#slowest))}${this.#excused === 0 ? '' : ', not counting excused delays'}`,
     ];
     return { outcome: 'passed', detail: facts.join('; '), coverage };
   }

@@ -208,7 +208,10 @@ export class ActionSweep {
   async #confirm(seen: CallFailure): Promise<CallFailure> {
     const { listener } = this.#request;
     const draft = writeCallFinding(this.#action, { ...seen, trials: seen.trials.slice(-1) }, this.#request);
-    listener.note([`! seen once, repeating: ${draft.title}  ${draft.file}`, ...detailLines(draft)].join('\n'));
+    const caveat = seen.trials.length > 1 && draft.log?.length ? ['  (log lines may be from earlier trials)'] : [];
+    listener.note(
+      [`! seen once, repeating: ${draft.title}  ${draft.file}`, ...detailLines(draft), ...caveat].join('\n'),
+    );
     listener.watch(() => `${this.#action}: repeating a failure on a fresh stack`);
     const failure = await confirmCall(seen, async (trials) => {
       const ran =

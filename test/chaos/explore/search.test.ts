@@ -12,7 +12,7 @@ import { candidatesOf } from '../../../src/chaos/explore/candidates.ts';
 import type { Lab } from '../../../src/chaos/explore/confirm.ts';
 import { planOf } from '../../../src/chaos/explore/plan.ts';
 import { explorationHtml } from '../../../src/chaos/explore/report.ts';
-import { type Finding, findingOf, outcomeOf, rateText } from '../../../src/chaos/explore/result.ts';
+import { type Finding, findingOf, outcomeOf, rateText, summaryText } from '../../../src/chaos/explore/result.ts';
 import { Search } from '../../../src/chaos/explore/search.ts';
 import { symptomsOf } from '../../../src/chaos/explore/symptom.ts';
 import { trialWords, type WrittenStep } from '../../../src/chaos/explore/trial.ts';
@@ -110,6 +110,11 @@ describe('a search', () => {
     expect(entries.filter((entry) => entry.outcome !== 'passed')).toEqual([]);
     expect(entries.length).toBeGreaterThan(300);
     expect(entries.at(-1)?.phase).toBe('sequence');
+  });
+
+  it('says why if no trial has counted', async () => {
+    const { entries } = await searched(() => 'no effect');
+    expect(summaryText(entries, [])).toMatch(/; the first trial does not count: no effect$/);
   });
 
   it('reports each cause once, and continues', async () => {

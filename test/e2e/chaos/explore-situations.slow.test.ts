@@ -1,7 +1,9 @@
 /** `chaos explore` with stale connections, slow starts, workers, shared files and servers outside the run. */
+
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, it } from 'vitest';
+import { freePorts } from '../../support/ports.ts';
 import { chaosProject } from './project.ts';
 
 function application(web: string, explore: string) {
@@ -28,6 +30,31 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
       '✗ page fails when db is restarted while the application is idle',
     );
     expect(read('found/page-1.yaml')).toContain('idle: 1s');
+  });
+
+  it('warns of a cut only if its link is idle', async (test) => {
+    const files = application(
+      "const db = connect(); connect(process.env.CLUSTERCTL_PORT_IDLE); isUp = () => db.write('x');",
+      'only: [db]',
+    );
+    files.Procfile += '\nidle: node db.cjs';
+    files['clusterctl.yaml'] = 'defaults: { ready: port }\nprocesses: { web: { dependsOn: [db, idle] } }';
+    files['a.yaml'] +=
+      '\nsettle: 1s\nsteps: [{ fault: partition --link web=db }, { fault: partition --link web=idle }]';
+    const { chaos, read } = chaosProject(test, files);
+    await chaos('run a.yaml --report out', 0);
+    expect(read('out/result.json').match(/no TCP data passed between \w+ and \w+/g)).toEqual([
+      'no TCP data passed between idle and web',
+    ]);
+  });
+
+  it('names a service that is down when a process does not start', async (test) => {
+    const files = application('process.exit(1);', 'only: [db]');
+    const [port] = await freePorts(1);
+    files['clusterctl.yaml'] += `\nservices: { mail: ${port} }`;
+    expect(await chaosProject(test, files).chaos('explore a.yaml', 3)).toContain(
+      `the service mail at localhost:${port} is down`,
+    );
   });
 
   it('waits for a worker without a ready check, and points to needs when it is killed', async (test) => {

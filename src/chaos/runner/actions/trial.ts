@@ -62,7 +62,9 @@ export async function runTrial(
     sites: sitesOf(trace, profile.idle),
     miss:
       refusal ??
-      (missed === undefined ? null : `no call was hit (${missed}); the calls were: ${callNames(trace) || 'none'}`),
+      (missed === undefined
+        ? null
+        : `no call was hit (${missed}); the calls were: ${callNames(trace) || 'none'}. If the action has changed, aim the fault at one of its calls, or search again`),
     violation: hang ?? (await checkAftermath(action, profile)),
   };
 }
