@@ -119,6 +119,16 @@ export class Leader {
     this.#state.report({ type: 'transferStarted', successor: id });
   }
 
+  /**
+   * Tells the followers whose disks are ahead of this node's to forget it, so that they can elect another leader at once.
+   * If they cannot, their pre-votes fail and this node keeps leading. A transfer would end its term in that case too.
+   */
+  releaseFollowers(): void {
+    const { id, term, log, outbox } = this.#state;
+    for (const follower of this.followers.values())
+      if (follower.match > log.durable) outbox.send(newMessage(messageType.forgetLeader, id, follower.id, { term }));
+  }
+
   #abortTransfer(): void {
     if (this.#transfer !== null) this.#state.report({ type: 'transferAborted', successor: this.successor });
     this.#transfer = null;

@@ -289,6 +289,11 @@ export class Raft {
     role.leader = 0n;
   }
 
+  /** See Leader. Does nothing in another role, or without pre-vote. */
+  releaseFollowers(): void {
+    if (this.#role.name === 'leader' && this.#state.settings.preVote) this.#role.releaseFollowers();
+  }
+
   /** Ends this node's pre-vote, so that later grants do not make it a candidate. Its election timer keeps running. */
   abandonPreVote(): void {
     if (this.#role.name === 'pre-candidate') this.#become(new Follower(this.#state, this.#role.timer));

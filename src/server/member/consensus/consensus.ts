@@ -224,14 +224,13 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
     this.elections.start(this.#opened.restarted);
   }
 
-  /** The followers of a stalled leader would elect another one by their timers. A transfer is quicker. */
   #logStalled(): void {
     this.#ports.logger.warn('WAL write is stalled; suspending heartbeats until it completes', {
       'local-member-id': formatId(this.memberId),
       'last-index': this.log.lastIndex,
       'saved-index': this.log.durable,
     });
-    void this.transfers.toVoterAhead();
+    this.driver.update((raft) => raft.releaseFollowers());
   }
 
   /** Stops Raft and answers every waiting client. The owners of the transport and of the WAL close those. */

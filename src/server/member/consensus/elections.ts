@@ -1,11 +1,11 @@
 /**
- * Elections that this member starts without waiting for its timer: at the start, and when a leader's process dies. Raft's timers serve only
+ * Elections that this member starts without waiting for its timer: at the start, and when a leader dies or stalls. Raft's timers serve only
  * liveness, so this changes only how fast a leader is found.
  */
 import { Duration } from '../../../base/duration.ts';
 import type { Timer } from '../../../base/ports.ts';
 import { quorumOf } from '../../../base/quorum.ts';
-import type { Message } from '../../../etcd/proto/raftpb.ts';
+import { type Message, messageType } from '../../../etcd/proto/raftpb.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { Environment } from '../ports.ts';
 import { EarlyCampaign, type ElectionPorts } from './early-campaign.ts';
@@ -113,6 +113,10 @@ export class Elections {
    * would disturb the others, so nothing is done.
    */
   peerProcessGone(id: bigint): void {
+    this.#replaceLeader(id);
+  }
+
+  #replaceLeader(id: bigint): void {
     const { driver } = this.#ports;
     if (!this.#config.preVote || id === 0n || id !== driver.leaderId) return;
     driver.update((raft) => raft.forgetLeader());
@@ -134,7 +138,9 @@ export class Elections {
 
   /** Must be called when Raft has processed a message. */
   received(message: Message): void {
-    this.#early.received(message);
+    const { type, term, from } = message;
+    if (type === messageType.forgetLeader && term === this.#ports.driver.raft.term) this.#replaceLeader(from);
+    else this.#early.received(message);
   }
 
   /** Calls the listener for each elected leader, including this member. Returns a function that removes the listener. */

@@ -74,20 +74,6 @@ export class LeadershipTransfer {
   }
 
   /**
-   * If this member leads and the others commit without it, hands over to the connected voter with the longest log.
-   * Otherwise the successor might need this member's vote, which a slow disk cannot store in time.
-   */
-  async toVoterAhead(): Promise<void> {
-    const { localId, driver, connections } = this.#ports;
-    const { configuration, leadership } = driver.raft;
-    if (leadership === null) return;
-    const voters = configuration.voters.filter((id) => id !== localId && connections.isConnected(id));
-    const [readiest] = voters.sort((a, b) => leadership.matchOf(b) - leadership.matchOf(a));
-    if (readiest === undefined || driver.raft.log.committed <= leadership.matchOf(localId)) return;
-    await this.#transfer(readiest, { isWanted: (leader) => leader !== localId });
-  }
-
-  /**
    * Transfers leadership to a member. Resolves when that member leads, or when the caller has given up. The election may take longer than
    * Raft waits for it, so only the caller has a time limit. Without a caller, it is a time-out.
    */

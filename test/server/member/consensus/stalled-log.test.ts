@@ -36,7 +36,7 @@ function delaySyncs(machines: readonly Machine[], delayMs = Number.POSITIVE_INFI
 
 it.each([
   [0, 1_400],
-  [1, 3_300],
+  [1, 1_400],
 ])('a stalled leader with %i cut links is replaced within %i ms', async (cuts, withinMs) => {
   const { cluster, leader, followers, writesWithin } = await busyCluster(3);
   link(cluster, leader, followers.slice(1, 1 + cuts), false);
@@ -60,11 +60,23 @@ it('a slow leader that the quorum needs keeps leading', async () => {
   expect([cluster.leader()?.name, leader.member?.raftTerm()]).toEqual([leader.name, term]);
 });
 
-it('a stalled leader that cannot hand over is replaced by an election', async () => {
+it.each([1_200, 2_200])(
+  'a leader whose syncs take %i ms keeps leading followers that are cut apart',
+  async (delayMs) => {
+    const { cluster, leader, followers, writesWithin } = await busyCluster(3);
+    const term = leader.member?.raftTerm();
+    for (const follower of followers.slice(1)) link(cluster, follower, followers.slice(0, 1), false);
+    delaySyncs([leader], delayMs);
+    expect(await writesWithin(10_000)).toBeGreaterThan(70);
+    expect([cluster.leader()?.name, leader.member?.raftTerm()]).toEqual([leader.name, term]);
+  },
+);
+
+it('a stalled leader that cannot release its followers is replaced by their timers', async () => {
   const { cluster, leader, followers, writesWithin } = await busyCluster(3);
   delaySyncs([leader]);
   await cluster.pass(900);
-  for (const { number } of followers) cluster.network.cut(number, leader.number);
+  for (const { number } of followers) cluster.network.cut(leader.number, number);
   await writesWithin(2_500);
   expect(followers).toContain(cluster.leader());
 });
