@@ -136,7 +136,7 @@ export class LeaseKeeper {
       this.#releasePromotion();
     };
     // Short leases must not end while their renewals wait, so this comes before other long work.
-    this.#endPromotion = this.#ports.slices.run(promotion, begin, true);
+    this.#endPromotion = this.#ports.slices.run(promotion, begin, 'urgent');
   }
 
   /** Called when this member does not lead, or no longer does. */

@@ -51,7 +51,7 @@ export class LongApply<T> {
       if (isLate) this.#resume();
       this.#release();
     };
-    const giveUp = this.#slices.run(work, done, true);
+    const giveUp = this.#slices.run(work, done, 'urgent');
     if (this.#finished === null) this.#giveUp = giveUp;
     isLate = true;
   }

@@ -22,10 +22,11 @@ export class LongReads {
   /** See MemberApi. */
   read<T>(begin: ReadWork<T>, caller: Caller | null, done: (outcome: Result<T, RpcError>) => void): void {
     let isDone = false;
-    const giveUpReading = this.#slices.run(this.#reading(begin), (outcome) => {
+    const onDone = (outcome: Result<T, RpcError>): void => {
       isDone = true;
       done(outcome);
-    });
+    };
+    const giveUpReading = this.#slices.run(this.#reading(begin), onDone, 'isolated');
     if (!isDone) caller?.tellOfCancel({ callCancelled: giveUpReading });
   }
 

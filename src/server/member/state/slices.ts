@@ -12,9 +12,14 @@ const defaultStepsAtOnce = 4;
 
 export type SliceEnvironment = Pick<Environment, 'clock' | 'schedule' | 'slicing'>;
 
+/**
+ * `urgent` work changes the state, and `normal` work waits until that is complete. `isolated` work reads one revision
+ * of the store, so it cannot see an incomplete change, and takes turns with urgent work.
+ */
+type Priority = 'urgent' | 'isolated' | 'normal';
+
 interface Job {
-  /** Urgent jobs come before all others. */
-  readonly isUrgent: boolean;
+  readonly priority: Priority;
   /** Does some of the work. Returns true once it is done or given up. */
   advance(untilMs: number): boolean;
 }
@@ -29,6 +34,7 @@ export class Slices {
   /** The time already spent in this turn. */
   #spentMs = 0;
   #isAwake = false;
+  #wasLastTurnUrgent = false;
 
   constructor(environment: SliceEnvironment) {
     this.#environment = environment;
@@ -40,7 +46,7 @@ export class Slices {
    * Does the work, and calls back once with its result. For short work that happens before this returns. Returns a function that gives the
    * work up. It may be called at any time, except from within the work.
    */
-  run<T>(work: Work<T>, done: (value: T) => void, isUrgent = false): () => void {
+  run<T>(work: Work<T>, done: (value: T) => void, priority: Priority = 'normal'): () => void {
     let isOver = false;
     const advance = (untilMs: number): boolean => {
       while (!isOver) {
@@ -52,11 +58,10 @@ export class Slices {
       }
       return true;
     };
-    const job = { isUrgent, advance };
-    const mayBegin = (isUrgent || this.#jobs.length === 0) && this.#spentMs < this.#sliceMs;
+    const job = { priority, advance };
+    const mayBegin = (priority === 'urgent' || this.#jobs.length === 0) && this.#spentMs < this.#sliceMs;
     if (!mayBegin || !this.#spend(job)) {
-      if (isUrgent) this.#jobs.unshift(job);
-      else this.#jobs.push(job);
+      this.#enqueue(job);
       this.#wake();
     }
     return () => {
@@ -86,14 +91,32 @@ export class Slices {
   readonly #turn = (): void => {
     this.#isAwake = false;
     this.#spentMs = 0;
-    const job = this.#jobs.shift();
-    if (job === undefined) return;
-    if (!this.#spend(job)) {
-      if (job.isUrgent) this.#jobs.unshift(job);
-      else this.#jobs.push(job);
-    }
+    const isUrgent = this.#jobs[0]?.priority === 'urgent';
+    const hasYielded = isUrgent && this.#wasLastTurnUrgent && this.#advanceIsolated();
+    this.#wasLastTurnUrgent = isUrgent && !hasYielded;
+    if (!hasYielded) this.#advanceAt(0);
     if (this.#jobs.length > 0) this.#wake();
   };
+
+  /** Gives this turn's slice to the isolated jobs. Returns false if there are none. */
+  #advanceIsolated(): boolean {
+    const jobs = this.#jobs.filter(({ priority }) => priority === 'isolated');
+    for (const job of jobs) {
+      this.#advanceAt(this.#jobs.indexOf(job));
+      if (this.#spentMs >= this.#sliceMs) break;
+    }
+    return jobs.length > 0;
+  }
+
+  #advanceAt(index: number): void {
+    const [job] = this.#jobs.splice(index, 1);
+    if (job !== undefined && !this.#spend(job)) this.#enqueue(job);
+  }
+
+  #enqueue(job: Job): void {
+    if (job.priority === 'urgent') this.#jobs.unshift(job);
+    else this.#jobs.push(job);
+  }
 
   #nowMs(): number {
     return this.#environment.clock.monotonicMs();

@@ -48,10 +48,20 @@ it('urgent work goes before all other, and what is given up lets go of what it h
   const { slices, work, turn } = bench();
   const done: string[] = [];
   const giveUp = slices.run(work('read', 99), (name) => done.push(name));
-  slices.run(work('apply', 6), (name) => done.push(name), true);
+  slices.run(work('apply', 6), (name) => done.push(name), 'urgent');
   expect([turn(), turn()]).toEqual(['apply apply apply apply', 'apply apply apply ends']);
   expect(turn()).toBe('read read read read');
   giveUp();
   expect([turn(), turn()]).toEqual(['', '']);
   expect(done).toEqual(['apply']);
+});
+
+it('isolated work takes turns with urgent work, while normal work waits', () => {
+  const { slices, work, turn } = bench();
+  slices.run(work('u', 99), () => {}, 'urgent');
+  slices.run(work('n', 1), () => {});
+  slices.run(work('a', 1), () => {}, 'isolated');
+  slices.run(work('b', 4), () => {}, 'isolated');
+  const urgent = 'u u u u';
+  expect(Array.from({ length: 6 }, turn)).toEqual([urgent, 'a a ends b b b', urgent, 'b b ends', urgent, urgent]);
 });
