@@ -70,6 +70,7 @@ export class FakeMember implements MemberApi {
   readonly tokens = new SimpleTokens({ clock: nodeClock, random: seededRandom(2) }, 0);
   readonly requestIds = new RequestIds(this.memberId, seededRandom(1));
   /** The timers of a fake member never fire, so no lease ends by itself. */
+  readonly log = { durable: Number.POSITIVE_INFINITY };
   readonly leases = new Leases(
     { clock: { ...nodeClock, every: () => ({ cancel: () => {} }) }, logger: silentLogger, metrics: unmeasured },
     { requestTimeoutMs: 7_000, electionTimeoutMs: 1_000, heartbeatIntervalMs: 100, checkpointIntervalMs: null },

@@ -35,6 +35,7 @@ export class LeaseBench {
   readonly lessor = new Lessor(memoryStore().backend, 2);
   leader = self;
   committed = 0;
+  readonly log = { durable: Number.POSITIVE_INFINITY };
   appliedIndex = 0;
   /** The leader's answers, in order. After the last one, it cannot be reached. */
   readonly remote: RemoteAnswer<number>[] = [];
@@ -82,6 +83,7 @@ export class LeaseBench {
           requestIds: { nextId: () => -1n },
           leaderId: () => this.leader,
           committedIndex: () => this.committed,
+          log: this.log,
           entriesFrom: (index) => this.#log.slice(index - 1),
           linearizableRead: (done) => this.#askQuorum(done),
         },

@@ -50,7 +50,8 @@ export class AppliedWait {
   }
 
   stop(): void {
-    for (const waiter of [...this.#waiters]) this.#release(waiter, false);
+    // The iteration includes the waiters that these callbacks add.
+    for (const waiter of this.#waiters) this.#release(waiter, false);
   }
 
   #release(waiter: Waiter, isApplied: boolean): void {

@@ -2,6 +2,7 @@
  * The duties of the leader's lessor: it renews leases, revokes expired ones through the log, and records how much time long leases have
  * left. On all other members it only updates the counters. `lease/primary.ts` makes the decisions.
  */
+
 import type { Timer } from '../../../base/ports.ts';
 import type { Work } from '../../../base/work.ts';
 import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
@@ -18,8 +19,10 @@ import type { LeasedKeys } from '../../auth/check-request.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { Lessor } from '../../lease/lessor.ts';
 import { PrimaryLessor, revocationsPerSecond } from '../../lease/primary.ts';
+import type { LogView } from '../../raft/raft.ts';
 import type { StoredLease } from '../../storage/schema/leases.ts';
 import type { LeaseLife } from '../api.ts';
+import type { ConsensusApi } from '../consensus/api.ts';
 import type { Leadership } from '../consensus/leadership.ts';
 import type { Environment } from '../ports.ts';
 import type { AppliedWait } from './applied-wait.ts';
@@ -38,7 +41,7 @@ const revocationsInFlightMax = 16;
 const revocationsWaitingMax = 8_000;
 /** The number of leases that are listed at once. */
 const idsAtOnce = 256;
-/** The longest that a request waits for this member to apply what is committed. */
+/** The longest that a request waits for this member to apply what is committed and on its disk. */
 const applyTimeoutMs = 1_000;
 
 /** The answer of a member from its own state. */
@@ -51,6 +54,7 @@ export type LeaseAnswer<T> =
 
 export interface LeaseKeeperPorts {
   readonly memberId: bigint;
+  readonly consensus: Pick<ConsensusApi, 'committedIndex' | 'leaderId'> & { readonly log: Pick<LogView, 'durable'> };
   readonly leadership: Leadership;
   readonly appliedWait: AppliedWait;
   readonly requests: Pick<ClientRequests, 'proposeAsLeader'>;
@@ -231,11 +235,22 @@ export class LeaseKeeper {
     this.#ports.slices.run(reading, () => done({ type: 'found', value: { ...life, packedKeys: keys.parts() } }));
   }
 
+  /**
+   * Unlike etcd, a leader applies an entry only after its own sync. So it waits for a slow disk until the request
+   * timeout: clients may give up their lease after `timeoutWaitAppliedIndex`.
+   */
   #whenApplied<T>(done: (answer: LeaseAnswer<T>) => void, then: () => void): void {
-    this.#ports.appliedWait.wait(applyTimeoutMs, (isApplied) => {
-      if (isApplied) then();
-      else done({ type: 'failed', error: rpcErrors.timeoutWaitAppliedIndex });
-    });
+    const { appliedWait, consensus, memberId } = this.#ports;
+    const index = consensus.committedIndex();
+    const wait = (leftMs: number): void =>
+      appliedWait.waitFor(index, applyTimeoutMs, (isApplied) => {
+        if (isApplied) then();
+        else if (index <= consensus.log.durable || leftMs <= applyTimeoutMs)
+          done({ type: 'failed', error: rpcErrors.timeoutWaitAppliedIndex });
+        else if (consensus.leaderId() === memberId) wait(leftMs - applyTimeoutMs);
+        else done({ type: 'notPrimary' });
+      });
+    wait(this.#settings.requestTimeoutMs);
   }
 
   #renewConfirmed(id: bigint, done: (answer: LeaseAnswer<number>) => void): void {

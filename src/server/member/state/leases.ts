@@ -2,6 +2,7 @@
  * Answers questions about leases. A leader answers from its own state. Any other member asks the leader, over its peer port and for as long
  * as a request may take (etcd server/etcdserver/v3_server.go, LeaseRenew and LeaseTimeToLive).
  */
+
 import type { Timer } from '../../../base/ports.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
@@ -20,7 +21,13 @@ import type { LeaderLeases, RemoteAnswer } from '../peers.ts';
 import type { Environment, RareIntervals } from '../ports.ts';
 import { AppliedWait, type AppliedWaitPorts } from './applied-wait.ts';
 import type { ClientRequests } from './client-requests.ts';
-import { type LeaseAnswer, LeaseKeeper, type LeaseKeeperSettings, notPrimary } from './lease-keeper.ts';
+import {
+  type LeaseAnswer,
+  LeaseKeeper,
+  type LeaseKeeperPorts,
+  type LeaseKeeperSettings,
+  notPrimary,
+} from './lease-keeper.ts';
 import { ReplacedLeases } from './replaced-leases.ts';
 import type { Slices } from './slices.ts';
 
@@ -49,7 +56,8 @@ export function leaseSettings(config: EtcdConfig, requestTimeoutMs: number, inte
 
 export interface LeasePorts extends AppliedWaitPorts {
   readonly consensus: ConfirmedConsensus &
-    Pick<ConsensusApi, 'committedIndex' | 'entriesFrom'> & { readonly requestIds: Pick<RequestIds, 'nextId'> };
+    LeaseKeeperPorts['consensus'] &
+    Pick<ConsensusApi, 'entriesFrom'> & { readonly requestIds: Pick<RequestIds, 'nextId'> };
   readonly requests: Pick<ClientRequests, 'proposeAsLeader'>;
   readonly membership: { members(): readonly MemberRecord[] };
   readonly atLeader: LeaderLeases;
@@ -85,7 +93,7 @@ export class Leases implements LeaseApi {
     const appliedWait = this.#appliedWait;
     const { memberId } = consensus;
     const replaced = new ReplacedLeases(ports);
-    const keeperPorts = { memberId, leadership, appliedWait, requests, slices, replaced };
+    const keeperPorts = { memberId, consensus, leadership, appliedWait, requests, slices, replaced };
     this.keeper = new LeaseKeeper(environment, settings, lessor, keeperPorts);
   }
 

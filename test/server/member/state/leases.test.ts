@@ -94,6 +94,23 @@ describe('a lease on the leader', () => {
     await bench.clock.advance(1_000);
     expect(never.outcome).toBe(rpcErrors.timeoutWaitAppliedIndex.message);
   });
+
+  it.each([
+    ['the entries are applied', '30', (bench: LeaseBench) => bench.leases.applied(7)],
+    ['another member leads', '29', (bench: LeaseBench) => bench.lead(2n)],
+    ['the request times out', rpcErrors.timeoutWaitAppliedIndex.message, () => {}],
+  ])('is waited for on a slow disk until %s', async (_, outcome, change) => {
+    const bench = benchWith(30);
+    bench.committed = 7;
+    bench.log.durable = 6;
+    bench.remote.push({ type: 'found', value: 29 });
+    const renewal = bench.renew(1n);
+    await bench.clock.advance(2_500);
+    expect(renewal.outcome).toBe('waits');
+    change(bench);
+    await bench.clock.advance(5_000);
+    expect(renewal.outcome).toBe(outcome);
+  });
 });
 
 describe('a new leader of thousands of leases', () => {
