@@ -17,30 +17,24 @@ const momentMs = 30;
 const promotionMs = 200;
 /** Two proposals fail within this time, in addition to four election time-outs. */
 const failuresMs = 13_000;
-/** A sync takes at least half of this, which is longer than all of that. */
-const stalledMs = 100_000;
 
 export async function tryLateCheckpoint(cluster: Cluster, random: Random, electionMs: number): Promise<void> {
   const leader = cluster.leader();
   if (leader === null) return;
-  const others = cluster.memberMachines().filter((machine) => machine !== leader);
   const calls = new LeaseCalls(cluster);
   const leases: bigint[] = [];
   for (let left = 2; left > 0; left--) {
     calls.grant(leader, ttlSeconds, (id) => leases.push(id));
     await cluster.pass(apartMs);
   }
-  const slow = { syncMs: stalledMs };
-  for (const machine of others) machine.slowDisks.add(slow);
-  await cluster.pass(failuresMs + 4 * electionMs);
+  const lossMs = failuresMs + 4 * electionMs;
+  for (const machine of cluster.memberMachines())
+    machine.strainedUntilMs = Math.max(machine.strainedUntilMs, cluster.world.nowMs + lossMs + recoveryMs);
+  leader.losesAppends = true;
+  await cluster.pass(lossMs);
   for (const id of leases) calls.renew(leader, id);
   await cluster.pass(momentMs);
-  // The log is on the disks by now, as far as another process can tell.
-  for (const machine of others) {
-    machine.slowDisks.delete(slow);
-    cluster.kill(machine, false);
-    cluster.start(machine);
-  }
+  leader.losesAppends = false;
   const hasCommitted = (): boolean => leader.member?.appliedIndex() === leader.member?.raftView().lastIndex;
   await cluster.run(cluster.world.nowMs + recoveryMs, hasCommitted);
   const next = oneOf(

@@ -79,6 +79,7 @@ export class SimLinks implements PeerLinks {
   send(messages: readonly Message[]): void {
     for (const message of messages) {
       this.#net.sending(message);
+      if (message.type === messageType.app && this.#local.losesAppends) continue;
       if (message.type === messageType.app && this.#net.network.bandwidth !== null) this.#queue(copyOf(message));
       else this.#pack(copyOf(message));
     }

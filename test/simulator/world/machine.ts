@@ -115,6 +115,8 @@ export class Machine {
   /** What slows the disk down at the moment. The worst of it counts. */
   readonly slowDisks = new Set<SlowDisk>();
   readonly slowIo: SlowIo;
+  /** While this is set, the appends that it sends are lost. Its heartbeats still arrive, so it keeps leading. */
+  losesAppends = false;
   wallAheadMs = 0;
   /** The member that takes part in its cluster. Null while the process opens or closes its directory, or if there is no process. */
   member: LocalMember | null = null;
@@ -127,7 +129,7 @@ export class Machine {
   steadySinceMs = 0;
   /** The links of its member, or of its last one. */
   links: PeerLinks | null = null;
-  /** When the last sync ends that a fault has made slow. */
+  /** Until when a slow sync, or the loss of all appends, may hold up its log. */
   strainedUntilMs = 0;
   /** The pauses in long work that have taken time. */
   readonly rests: { readonly atMs: number; readonly forMs: number }[] = [];
