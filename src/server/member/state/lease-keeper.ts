@@ -19,7 +19,6 @@ import type { LeasedKeys } from '../../auth/check-request.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { Lessor } from '../../lease/lessor.ts';
 import { PrimaryLessor, revocationsPerSecond } from '../../lease/primary.ts';
-import type { LogView } from '../../raft/raft.ts';
 import type { StoredLease } from '../../storage/schema/leases.ts';
 import type { LeaseLife } from '../api.ts';
 import type { ConsensusApi } from '../consensus/api.ts';
@@ -54,7 +53,9 @@ export type LeaseAnswer<T> =
 
 export interface LeaseKeeperPorts {
   readonly memberId: bigint;
-  readonly consensus: Pick<ConsensusApi, 'committedIndex' | 'leaderId'> & { readonly log: Pick<LogView, 'durable'> };
+  readonly consensus: Pick<ConsensusApi, 'committedIndex' | 'leaderId'> & {
+    readonly log: Pick<ConsensusApi['log'], 'durable'>;
+  };
   readonly leadership: Leadership;
   readonly appliedWait: AppliedWait;
   readonly requests: Pick<ClientRequests, 'proposeAsLeader'>;
