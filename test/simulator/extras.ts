@@ -7,7 +7,7 @@ export type Visitors = 'operators' | 'tenants';
 
 export type Trial = 'handovers' | 'crashes' | 'members' | 'logs';
 
-export type EpisodeName = 'lastingFaults' | 'backlog' | 'divergentLogs';
+export type EpisodeName = 'lastingFaults' | 'backlog' | 'divergentLogs' | 'replacedEntry' | 'lateCancellation';
 
 export interface Extras {
   /** Whether the run has anything that takes as long as the rest of a quick one. */
@@ -104,10 +104,11 @@ export function extrasOf(seed: number, mode: Mode): Extras {
   };
 }
 
-function episodeOf(seed: number): EpisodeName | null {
+function episodeOf(seed: number): EpisodeName {
   if (seed % 2 === 0) return 'lastingFaults';
   if (seed % 4 === 3) return 'divergentLogs';
-  return seed % 16 === 5 ? 'backlog' : null;
+  if (seed % 16 === 5) return 'backlog';
+  return seed % 32 === 13 ? 'replacedEntry' : 'lateCancellation';
 }
 
 function visitorsOf(number: number): Visitors | null {

@@ -7,8 +7,16 @@ import { backlog } from './backlog.ts';
 import { divergentLogs } from './divergent-logs.ts';
 import { type Episode, healthyScenario, whenServing } from './episode.ts';
 import { lastingFaults } from './lasting-faults.ts';
+import { lateCancellation } from './late-cancellation.ts';
+import { replacedEntry } from './replaced-entry.ts';
 
-const episodes: Readonly<Record<EpisodeName, Episode>> = { backlog, divergentLogs, lastingFaults };
+const episodes: Readonly<Record<EpisodeName, Episode>> = {
+  backlog,
+  divergentLogs,
+  lastingFaults,
+  lateCancellation,
+  replacedEntry,
+};
 
 /** Resolves to the cluster after it has recovered, or at its first violation. */
 export async function runEpisode(name: EpisodeName, seed: number, trace: Cluster['trace'] = null): Promise<Cluster> {
