@@ -6,6 +6,7 @@ import { startCluster } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { clientOf, memberOf } from '../support/clusters.ts';
 import { debianEtcd, realProgram } from '../support/real-etcd.ts';
+import { until } from '../support/until.ts';
 import { hashesOf, WriteLoad } from '../support/write-load.ts';
 
 const realEtcd = realProgram('etcd');
@@ -57,5 +58,27 @@ describe.skipIf(realEtcd === null)(`a cluster of bundled and real members${skipp
     for (const endpoint of endpoints) expect(await load.violations(endpoint)).toEqual([]);
     expect(new Set(await hashesOf(endpoints)).size).toBe(1);
     expect(kindsThatLed.size).toBe(2);
+  });
+
+  // The leader sends MsgForgetLeader, which only 3.6 knows.
+  it.for([
+    ['3.6.5', realEtcd],
+    ['3.5.23', lastRelease],
+    ['3.4.23', debian],
+  ] as const)('followers of %s replace a bundled leader whose disk stalls', async ([, real], { skip }) => {
+    if (real === null) return skip('this etcd is not installed');
+    await using cluster = await startCluster({ etcd: ['bundled', real, real] });
+    if ((await cluster.leader()).name !== 'etcd1') await cluster.moveLeader('etcd1');
+    const load = new WriteLoad(cluster.endpoints.slice(1), 2);
+    onTestFinished(() => load.close());
+    await load.acknowledges(20);
+    await cluster.fault('disk etcd1 --slow 8s');
+    await until(async () => (await cluster.leader()).name !== 'etcd1', { what: 'another leader', withinMs: 30_000 });
+    await load.acknowledges(20);
+    await cluster.heal();
+    await load.stop();
+    await cluster.caughtUp();
+    for (const endpoint of cluster.endpoints) expect(await load.violations(endpoint)).toEqual([]);
+    expect(new Set(await hashesOf(cluster.endpoints)).size).toBe(1);
   });
 });
