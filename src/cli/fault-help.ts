@@ -28,8 +28,7 @@ export function verbHelp(word: string): string | null {
   return helpPage(`fault ${verb.usage}`, [`${verb.summary}.`, example], [{ title: 'Flags', rows }]);
 }
 
-function flagRow(name: string, { takes, summary, values }: Flag): readonly [string, string] {
-  const value = values === 'targets' ? 'NAME' : 'VALUE';
-  const operand = { none: '', value: ` ${value}`, optional: ` [${value}]` }[takes ?? 'none'];
+function flagRow(name: string, { takes, valueName = 'VALUE', summary, values }: Flag): readonly [string, string] {
+  const operand = { none: '', value: ` ${valueName}`, optional: ` [${valueName}]` }[takes ?? 'none'];
   return [`--${name}${operand}`, typeof values === 'object' ? `${summary} (${values.join(', ')})` : summary];
 }

@@ -17,7 +17,7 @@ export function flagsOf(verb: Verb<FaultCommand>): Flags {
   const timed = times.filter(({ trait }) => verb[trait] === true);
   return {
     ...verb.flags,
-    ...Object.fromEntries(timed.map(({ flag, summary }) => [flag, { takes: 'value', summary }])),
+    ...Object.fromEntries(timed.map(({ flag, summary }) => [flag, { takes: 'value', valueName: 'TIME', summary }])),
   };
 }
 

@@ -26,7 +26,14 @@ export function defineRestartFault<C extends Command & ReleaseChange>(
   return {
     ...kind,
     family: 'process',
-    flags: { 'etcd-version': { takes: 'value', summary: 'Come back as this version of etcd', values: releaseNames } },
+    flags: {
+      'etcd-version': {
+        takes: 'value',
+        valueName: 'VERSION',
+        summary: 'Come back as this version of etcd',
+        values: releaseNames,
+      },
+    },
     requires: [
       'supervised',
       { flag: '--etcd-version', isSet: ({ etcdVersion }) => etcdVersion !== undefined, requires: ['bundled'] },

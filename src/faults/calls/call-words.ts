@@ -28,22 +28,22 @@ const effects = ['lose-request', 'lose-response', 'late', 'kill-caller', 'status
 const sizePattern = /^\d+(?::\d+)?$/;
 
 export const callFlags = {
-  link: { takes: 'value', summary: 'A>B for the calls of A to B, A=B for those of both' },
-  match: { takes: 'value', summary: 'Only calls whose label contains this' },
-  label: { takes: 'value', summary: 'Only calls with exactly this label' },
-  follows: { takes: 'value', summary: 'Only calls right after one with this label' },
-  'except-size': { takes: 'value', summary: 'Not the calls of these sizes, such as heartbeats' },
-  nth: { takes: 'value', summary: 'Begin with this call (default 1)' },
-  times: { takes: 'value', summary: 'Hit this many calls, or all (default 1)' },
-  share: { takes: 'value', summary: 'Hit this share of the calls, as in 20%' },
+  link: { takes: 'value', valueName: 'LINK', summary: 'A>B for the calls of A to B, A=B for those of both' },
+  match: { takes: 'value', valueName: 'TEXT', summary: 'Only calls whose label contains this' },
+  label: { takes: 'value', valueName: 'LABEL', summary: 'Only calls with exactly this label' },
+  follows: { takes: 'value', valueName: 'LABEL', summary: 'Only calls right after one with this label' },
+  'except-size': { takes: 'value', valueName: 'SIZES', summary: 'Not the calls of these sizes, such as heartbeats' },
+  nth: { takes: 'value', valueName: 'N', summary: 'Begin with this call (default 1)' },
+  times: { takes: 'value', valueName: 'N', summary: 'Hit this many calls, or all (default 1)' },
+  share: { takes: 'value', valueName: 'PERCENT', summary: 'Hit this share of the calls, as in 20%' },
   'lose-request': { summary: 'Reset the connection instead of sending the request' },
   'lose-response': { summary: 'Reset the connection instead of sending the response' },
-  late: { takes: 'value', summary: 'Hold the response for this time' },
+  late: { takes: 'value', valueName: 'TIME', summary: 'Hold the response for this time' },
   'kill-caller': { summary: 'Kill the caller before it gets the response' },
-  status: { takes: 'value', summary: 'Respond with this HTTP status' },
-  'retry-after': { takes: 'value', summary: 'With --status: the seconds in Retry-After' },
-  before: { takes: 'value', summary: 'Inject this fault while the request is held' },
-  after: { takes: 'value', summary: 'Inject this fault while the response is held' },
+  status: { takes: 'value', valueName: 'CODE', summary: 'Respond with this HTTP status' },
+  'retry-after': { takes: 'value', valueName: 'SECONDS', summary: 'With --status: the seconds in Retry-After' },
+  before: { takes: 'value', valueName: 'FAULT', summary: 'Inject this fault while the request is held' },
+  after: { takes: 'value', valueName: 'FAULT', summary: 'Inject this fault while the response is held' },
 } as const satisfies Flags;
 
 const labelField = orElse(text(/./, 'a label such as commit'), undefined);

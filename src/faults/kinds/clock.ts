@@ -32,9 +32,9 @@ export const clock = defineEtcdFault<ClockCommand>({
   operands: 'targets',
   takesAll: true,
   flags: {
-    jump: { takes: 'value', summary: 'The clock is ahead, or behind (-1h)' },
-    strobe: { takes: 'value', summary: 'The clock jumps back and forth' },
-    drift: { takes: 'value', summary: 'The clock runs too fast, or too slow (-10%)' },
+    jump: { takes: 'value', valueName: 'TIME', summary: 'The clock is ahead, or behind (-1h)' },
+    strobe: { takes: 'value', valueName: 'TIME', summary: 'The clock jumps back and forth by this much' },
+    drift: { takes: 'value', valueName: 'PERCENT', summary: 'The clock runs too fast, or too slow (-10%)' },
   },
   lasts: true,
   fields: {

@@ -30,8 +30,8 @@ export const disk = defineProcessFault<DiskCommand>({
   operands: 'targets',
   takesAll: true,
   flags: {
-    slow: { takes: 'value', summary: 'Each sync takes this much longer' },
-    fail: { takes: 'value', summary: 'Syncs fail with this error', values: errors },
+    slow: { takes: 'value', valueName: 'TIME', summary: 'Each sync takes this much longer' },
+    fail: { takes: 'value', valueName: 'ERROR', summary: 'Syncs fail with this error', values: errors },
     full: { summary: 'Writes fail: no space' },
     force: forceDiskFlag,
   },

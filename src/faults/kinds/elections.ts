@@ -19,7 +19,7 @@ export const elections = defineEtcdFault<{ readonly type: 'elections'; readonly 
   usage: 'elections',
   summary: 'Transfer the leadership repeatedly',
   example: 'elections --every 2s',
-  flags: { every: { takes: 'value', summary: 'How often leadership moves' } },
+  flags: { every: { takes: 'value', valueName: 'TIME', summary: 'How often leadership moves' } },
   lasts: true,
   fields: { everyMs: numberFrom(everyMinMs, delayMaxMs) },
   parse(words) {

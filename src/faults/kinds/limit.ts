@@ -42,8 +42,8 @@ export const limit = defineProcessFault<LimitCommand>({
   operands: 'targets',
   takesAll: true,
   flags: {
-    files: { takes: 'optional', summary: 'No more files and connections, or only this many' },
-    memory: { takes: 'value', summary: 'Only this much more memory, such as 100M' },
+    files: { takes: 'optional', valueName: 'N', summary: 'No more files and connections, or only this many' },
+    memory: { takes: 'value', valueName: 'SIZE', summary: 'Only this much more memory, such as 100M' },
   },
   lasts: true,
   fields: {

@@ -64,9 +64,14 @@ interface Cut {
 }
 
 const shapeFlags: Flags = {
-  isolate: { takes: 'value', summary: 'Cut this process off from all others', values: 'targets' },
-  halves: { takes: 'optional', summary: 'Cut these processes off from the rest' },
-  bridge: { takes: 'value', summary: 'Two halves, connected only through this member', values: 'targets' },
+  isolate: { takes: 'value', valueName: 'NAME', summary: 'Cut this process off from all others', values: 'targets' },
+  halves: { takes: 'optional', valueName: 'NAMES', summary: 'Cut these processes off from the rest' },
+  bridge: {
+    takes: 'value',
+    valueName: 'NAME',
+    summary: 'Two halves, connected only through this member',
+    values: 'targets',
+  },
   ring: { summary: 'Connect each member only to two neighbours' },
   link: scopeFlags.link,
   'leader-outbound': { summary: 'Nobody hears the leader' },
@@ -83,7 +88,7 @@ export const partition = defineLinkFault<PartitionCommand>({
   operands: 'flags',
   flags: {
     ...shapeFlags,
-    mode: { takes: 'value', summary: 'What happens to messages on a cut link', values: modes },
+    mode: { takes: 'value', valueName: 'MODE', summary: 'What happens to messages on a cut link', values: modes },
     messages: scopeFlags.messages,
   },
   fields: {

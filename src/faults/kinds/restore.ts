@@ -60,7 +60,11 @@ export const restore = defineEtcdFault<RestoreCommand>({
   summary: 'Restart all members from the saved snapshot',
   operands: 'flags',
   flags: {
-    'bump-revision': { takes: 'value', summary: 'Raise the revision by this much, and mark it compacted' },
+    'bump-revision': {
+      takes: 'value',
+      valueName: 'N',
+      summary: 'Raise the revision by this much, and mark it compacted',
+    },
     force: { summary: 'Even if nothing was written since the snapshot' },
   },
   fields: { bump: integerFrom(0, bumpMax), isForced: flag },
