@@ -86,6 +86,13 @@ it('checks the id of a faulted action again in the end', async (context) => {
   expect(await chaos('run shop.yaml', 1)).toContain('stored twice');
 });
 
+it('lists the calls of an action whose fault hits none', async (context) => {
+  const steps = 'steps: [{ action: save, under: call --link web=store --match DELETE --lose-request }]';
+  expect(await project(context, 'none', steps).chaos('run shop.yaml', 3)).toMatch(
+    /the calls were: .*POST \/rows.*aim the fault at one of its calls/s,
+  );
+});
+
 describe('a fault in a step of its own', () => {
   it.for([
     ['none', 'call --link web=store --nth 2 --lose-request', 3, 'no call was hit'],

@@ -75,6 +75,20 @@ require('http').createServer(({ url, socket }, response) => {
     expect(read('found/page-1.yaml')).toContain('awaitCalls: [ worker ]');
   });
 
+  it('points to explore.except when a latency limit forbids a timely error', async (test) => {
+    const files = application('', 'only: [delay db]');
+    files['db.cjs'] =
+      `require('http').createServer((_, response) => response.end()).listen(process.env.PORT, '127.0.0.1');`;
+    files['web.cjs'] = `require('http').createServer((_, response) => {
+  fetch('http://127.0.0.1:' + process.env.CLUSTERCTL_PORT_DB, { signal: AbortSignal.timeout(300) })
+    .then(() => response.end(), () => response.writeHead(503).end());
+}).listen(process.env.PORT, '127.0.0.1');`;
+    files['a.yaml'] = files['a.yaml'].replace('/" }', '/", latency: 2s }');
+    expect(await chaosProject(test, files).chaos('explore a.yaml --jobs 1', 1)).toContain(
+      'add "delay db" to explore.except',
+    );
+  });
+
   it('starts no second copy of an application with a data file, and does not kill its owner', async (test) => {
     const web = `const fs = require('fs');
 fs.writeSync(fs.openSync('shop.db', 'a'), 'started;');
