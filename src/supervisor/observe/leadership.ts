@@ -231,7 +231,7 @@ function onClaim(given: Leadership, claim: Claim): LeadershipStep {
   if (state.down.has(claim.process)) return nothing;
   const before = state.clusters.get(claim.cluster) ?? unknownCluster;
   const old = before.members.get(claim.member);
-  if (old?.alive === true && old.process === claim.process && claim.term < old.term) return nothing;
+  if (old?.alive === true && old.process === claim.process && isStale(claim, old)) return nothing;
   const memberState = stateAfter(claim, old);
   const known: Cluster = { ...before, members: withMember(before.members, claim.member, memberState) };
   const led = follow(state, known, claim, memberState);
@@ -242,6 +242,11 @@ function onClaim(given: Leadership, claim: Claim): LeadershipStep {
     : [];
   const clusters = new Map(state.clusters).set(claim.cluster, cluster);
   return { state: { ...state, clusters }, events: [...led.events, ...lost, ...election] };
+}
+
+/** Whether the claim predates the member's known state, as a log line can that is read after a polled status. */
+function isStale({ term, role }: Claim, known: MemberState): boolean {
+  return term < known.term || (term === known.term && role === 'candidate' && known.role === 'leader');
 }
 
 /** Sets the state of a member. A process is only one member: if its id is a new one, it has started from scratch. */

@@ -208,7 +208,8 @@ export class ObservedMember implements MemberSource {
   }
 
   readLog(block: Buffer): void {
-    if (this.#hasAdminStatus || !this.#running) return; // its admin socket says the same, and in order
+    // A connected admin socket reports the same changes in order. A log line could overtake an older status.
+    if (this.#admin?.connected === true || !this.#running) return;
     const identity = this.#identity === null ? identityLine(block) : null;
     if (identity !== null) this.#identify(identity.member, identity.cluster);
     const lines = raftLines(block);

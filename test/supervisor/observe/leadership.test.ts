@@ -55,6 +55,12 @@ describe('leadership', () => {
     expect(leader).toBe('a');
   });
 
+  it('ignores a candidacy that is reported after the member has won the term', () => {
+    const { events, leader } = run([...aLeads, says('a', 2, 'candidate', null, 90)]);
+    expect(brief(events)).toEqual(['- → a in 2 after -']);
+    expect(leader).toBe('a');
+  });
+
   it.each([2, 5])('finds the leader after a restore in term %i, while a member stays down', (term) => {
     const { leader } = run([
       ...['a', 'b', 'c'].map((process) => says(process, term, process === 'a' ? 'leader' : 'follower', 'a')),

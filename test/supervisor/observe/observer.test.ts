@@ -355,7 +355,8 @@ class FakeAdmin {
   readonly #folder = mkdtempSync(join(tmpdir(), 'clusterctl-adm-'));
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
-  status: AdminStatus = adminStatus({ memberId: '1', leader: '1' });
+  /** Null if the member has not started yet. */
+  status: AdminStatus | null = adminStatus({ memberId: '1', leader: '1' });
   readonly asked: AdminRequest[] = [];
 
   constructor() {
@@ -367,7 +368,8 @@ class FakeAdmin {
         for (const line of chunk.toString().trim().split('\n')) {
           const request: AdminRequest = JSON.parse(line);
           this.asked.push(request);
-          socket.write(`${JSON.stringify({ id: request.id, ok: true, status: this.status })}\n`);
+          const result = this.status === null ? { ok: false, error: 'not started' } : { ok: true, status: this.status };
+          socket.write(`${JSON.stringify({ id: request.id, ...result })}\n`);
         }
       });
     });
@@ -388,6 +390,20 @@ class FakeAdmin {
 }
 
 describe('Observer of a bundled member', () => {
+  it('reports one election if the log is read before the first push', async () => {
+    const admin = new FakeAdmin();
+    admin.status = null;
+    const { observer, events } = observe(new Map());
+    observer.follow((event) => events.push(event));
+    observer.started(spec('a', { adminSocket: admin.path }), 11);
+    await until(() => admin.asked.length > 0, { what: 'the status request' });
+    admin.push(adminStatus({ memberId: '1', clusterId: 'c1', role: 'candidate', leader: '0', term: 2 }));
+    observer.logReader('a')(Buffer.concat([identityLine('1'), logLine('1 became leader at term 2')]));
+    admin.push(adminStatus({ memberId: '1', clusterId: 'c1', role: 'leader', leader: '1', term: 2 }));
+    await observer.poll();
+    expect(events.map(({ type }) => type)).toEqual(['member-started', 'election', 'leader-changed']);
+  });
+
   it('hears its pushes, and takes them for better than its log', async () => {
     const admin = new FakeAdmin();
     const { observer, asked } = observe(new Map());
