@@ -6,33 +6,46 @@ import { createServer } from 'node:net';
 
 const lowest = 10_000;
 const highest = 28_000;
-/** Each worker of vitest draws from ports of its own, so that two cannot find the same one free. */
+/** Each worker of vitest has its own range, so that two cannot find the same port free. */
 const workersMax = 16;
-const worker = Number(process.env['VITEST_POOL_ID'] ?? 0) % workersMax;
+const rangeSize = (highest - lowest) / workersMax;
+const rangeStart = lowest + rangeSize * (Number(process.env['VITEST_POOL_ID'] ?? 0) % workersMax);
 const rememberedMax = 500;
 const taken = new Set<number>();
 
 /** Returns ports that were free on 127.0.0.1 and on ::1 a moment ago. A port comes again only after 500 others. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
-  while (ports.length < count) {
-    const port = lowest + worker + workersMax * Math.floor((Math.random() * (highest - lowest)) / workersMax);
-    if (taken.has(port)) continue;
-    taken.add(port);
-    const [oldest = port] = taken;
-    if (taken.size > rememberedMax) taken.delete(oldest);
-    if ((await isFree(port, '127.0.0.1')) && (await isFree(port, '::1'))) ports.push(port);
-  }
+  while (ports.length < count) ports.push(await freePortWith([0]));
   return ports;
 }
 
 /** Returns a `--base-port` at which the PORTs of so many entries were free a moment ago. */
-export async function freeBasePort(entries: number): Promise<number> {
+export function freeBasePort(entries: number): Promise<number> {
+  return freePortWith(Array.from({ length: entries }, (_, at) => 100 * at));
+}
+
+/** Returns a `--client-port` at which the client and peer ports of so many members were free a moment ago. */
+export function freeClientPort(members: number): Promise<number> {
+  return freePortWith(Array.from({ length: members }, (_, at) => [10 * at, 10 * at + 1]).flat());
+}
+
+/** Returns a port from which every offset leads to a free port in this worker's range. */
+async function freePortWith(offsets: readonly number[]): Promise<number> {
   for (;;) {
-    const [base = 0] = await freePorts(1);
-    const free = await Promise.all(Array.from({ length: entries }, (_, at) => isFree(base + 100 * at, '127.0.0.1')));
-    if (!free.includes(false)) return base;
+    const first = rangeStart + Math.floor(Math.random() * (rangeSize - Math.max(...offsets)));
+    const ports = offsets.map((offset) => first + offset);
+    if (ports.some((port) => taken.has(port) || isMemberDefault(port))) continue;
+    for (const port of ports) taken.add(port);
+    for (const old of [...taken].slice(0, -rememberedMax)) taken.delete(old);
+    const free = await Promise.all(ports.flatMap((port) => [isFree(port, '127.0.0.1'), isFree(port, '::1')]));
+    if (!free.includes(false)) return first;
   }
+}
+
+/** Generated clusters of other tests can take such a port at any time, and reserve it without listening. */
+function isMemberDefault(port: number): boolean {
+  return port % 10 === 9 || port % 10 === 0;
 }
 
 function isFree(port: number, host: string): Promise<boolean> {

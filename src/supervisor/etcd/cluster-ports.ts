@@ -30,7 +30,7 @@ export async function allocateFrom(
   for (const { name, clientPort, peerPort } of members) {
     for (const port of [clientPort, peerPort]) {
       const isPort = port > 0 && port <= portMax;
-      const problem = !isPort ? 'none' : (await isFree(port)) ? null : `in use${holderText(port)}`;
+      const problem = !isPort ? 'out of range' : (await isFree(port)) ? null : `in use${holderText(port)}`;
       if (problem !== null) return err(`port ${port} for ${name} is ${problem}: choose another --client-port`);
     }
     if (!(await claimPort(clientPort)))

@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { findOnPath } from '../../../src/supervisor/etcd/binary.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freeClientPort, freePorts } from '../../support/ports.ts';
 import { isLinux, isRunning, setsid } from '../../support/processes.ts';
 import { DashboardTerminal, environmentIn } from '../ui/dashboard-terminal.ts';
 
@@ -57,7 +57,7 @@ const installed = (name: string) => findOnPath(name, process.env['PATH'] ?? '') 
 
 describe('a cluster', () => {
   it('does not take the ports of a member of another one that is down', async () => {
-    const [port = 0] = await freePorts(1);
+    const port = await freeClientPort(1);
     await memberAt(port);
     expect((await clusterctl('run stop etcd1')).exitCode).toBe(0);
     const second = await clusterctl(`start --members 1 --client-port ${port} --state-dir other`);
@@ -74,7 +74,7 @@ describe('a cluster', () => {
   });
 
   it('is not ruined by etcdutl defrag, which waits until the member has ended', async () => {
-    const [port = 0] = await freePorts(1);
+    const port = await freeClientPort(1);
     await memberAt(port);
     const defrag = clusterctl('etcdutl defrag --data-dir .clusterctl/etcd1', { PATH: pathWith({}) });
     const [output] = await Promise.race([once(defrag.stderr, 'data'), defrag.then(() => ['it has not waited'])]);

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { defaultGraceMs } from '../../../src/run/options.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freeClientPort, freePorts } from '../../support/ports.ts';
 import { isLinux, isRunning, setsid } from '../../support/processes.ts';
 import { type Run, workplace } from '../supervisor-harness.ts';
 
@@ -447,7 +447,7 @@ describe('a generated cluster', () => {
       return run.lines.filter((line) => line.includes('ETCD_')).sort();
     };
     // Between two runs, a cluster of another test could take the usual ports.
-    const [port] = await freePorts(1);
+    const port = await freeClientPort(3);
     const first = await envOf('--members', '3', '--client-port', `${port}`);
     expect(first.filter((line) => line.startsWith('etcd2 | ')).map((line) => line.slice(8).split('=')[0])).toEqual([
       'ETCD_ADVERTISE_CLIENT_URLS',

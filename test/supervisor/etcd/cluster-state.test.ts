@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { loadOrCreateCluster, renewCluster } from '../../../src/supervisor/etcd/cluster-state.ts';
 import { releasePort } from '../../../src/supervisor/ports/claims.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freeClientPort, freePorts } from '../../support/ports.ts';
 
 describe('the state of generated clusters', () => {
   let folder: string;
@@ -63,7 +63,7 @@ describe('the state of generated clusters', () => {
   });
 
   it('takes the ports that it is told, or says what is wrong with them', async () => {
-    const [first = 0] = await freePorts(1);
+    const first = await freeClientPort(1);
     const at = (port: number) => ({ first: port, start: 0, known: null });
     const made = await loadOrCreateCluster(folder, 'etcd', ['etcd1'], [], direct, at(first));
     expect(made.ok && made.value.members).toEqual([{ name: 'etcd1', clientPort: first, peerPort: first + 1 }]);
@@ -79,7 +79,6 @@ describe('the state of generated clusters', () => {
   });
 
   it('takes the same order for two clusters of a folder again, and for other ports once they begin anew', async () => {
-    const ports = await freePorts(2);
     const start = async (port: number) => {
       const portChoice = { first: port, start: 0, known: null };
       const all: unknown[] = [];
@@ -91,15 +90,17 @@ describe('the state of generated clusters', () => {
       }
       return all;
     };
-    const [first = 0, second = 0] = ports;
+    const [first, second] = [await freeClientPort(2), await freeClientPort(2)];
     expect(await start(first)).toEqual([first, first + 10]);
     expect(await start(first)).toEqual([first, first + 10]);
-    for (const name of ['a', 'b'])
-      expect(await renewCluster(folder, name, direct, second, () => {})).toEqual({ ok: true, value: undefined });
+    for (const name of ['a', 'b']) {
+      const renewed = await renewCluster(folder, name, direct, second, () => {});
+      expect(renewed.ok, JSON.stringify(renewed)).toBe(true);
+    }
     expect(await start(second)).toEqual([second, second + 10]);
     mkdirSync(join(folder, 'a/member'), { recursive: true });
     const refused = await renewCluster(folder, 'a', direct, 70_000, () => {});
-    expect(refused.ok ? '' : refused.error).toMatch(/^nothing is deleted: port 70000 for a is none/);
+    expect(refused.ok ? '' : refused.error).toMatch(/^nothing is deleted: port 70000 for a is out of range/);
     expect(existsSync(join(folder, 'a/member'))).toBe(true);
   });
 
