@@ -3,6 +3,8 @@
 set -uo pipefail
 cd "$(dirname "$0")/.."
 export CI=true TEST_SWEEPS=full REAL_ETCD_DIR="${REAL_ETCD_DIR:-$HOME/.cache/clusterctl/real-etcd}"
+nats_bin=/var/tmp/clusterctl-ci/nats/bin
+PATH=$nats_bin:$PATH
 reports=$(mktemp -d)
 # The processes of `aside` and `beside` by name.
 declare -A asides=()
@@ -102,7 +104,7 @@ tools() {
     return 1
   }
   # The tests of `clusterctl export` verify and run units with systemd, supervisor and libplist-utils.
-  apt etcd-server etcd-client curl tmux systemd supervisor libplist-utils python3 nats-server redis-server gcc libc6-dev || return
+  apt etcd-server etcd-client curl tmux systemd supervisor libplist-utils python3 redis-server gcc libc6-dev || return
   # These count syncs, imitate macOS and slim images, and try the completion.
   apt strace procps lsof iproute2 busybox-static zsh fish || return
   # `clusterctl init` is compared with this.
@@ -112,6 +114,8 @@ tools() {
   # The client libraries for Python and Java are installed with these.
   python3 -m pip --version > /dev/null 2>&1 || apt python3-pip || return
   { command -v mvn && command -v javac; } > /dev/null || apt maven default-jdk-headless || return
+  # Debian's NATS 2.9.10 has no `sync_interval`, and its replicas can diverge after a partition.
+  GOBIN=$nats_bin go install github.com/nats-io/nats-server/v2@v2.12.1 || return
   # This module has the histories that Jepsen recorded of etcd.
   go mod download github.com/anishathalye/porcupine@v1.0.3
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { causesOf } from '../../src/chaos/evidence/causes.ts';
 import type { ScenarioResult } from '../../src/chaos/evidence/result.ts';
-import { endsAsDocumented, unprivilegedProject } from '../support/other-clusters.ts';
+import { endsAsDocumented, needsNats, unprivilegedProject } from '../support/other-clusters.ts';
 import { realProgram } from '../support/real-etcd.ts';
 import { whyNoTap } from '../support/tap.ts';
 
@@ -95,7 +95,7 @@ describe.skipIf(whyNot !== '')(`under power failures${whyNot}`, { timeout: 600_0
     expect(await runCluster(false, 1)).toMatchObject({ outcome: 'failed', losses: 1 });
   });
 
-  const example = { name: 'power-loss', needs: "nats-server -v | grep -E 'v2[.][1-9][0-9]'" };
+  const example = { name: 'power-loss', needs: needsNats };
   it.for([
     { ...example, how: 'loses messages', cause: /^lost elements: / },
     { ...example, how: 'is mended by one line', mend: ['nats.conf', 'sync_interval'] as const },

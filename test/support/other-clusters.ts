@@ -27,8 +27,11 @@ interface Example {
 const zookeeper = { name: 'zookeeper', needs: 'test -e /usr/share/java/zookeeper.jar && python3 -c "import kazoo"' };
 const raft = { name: 'raft-kv', needs: 'python3 -c "import pysyncobj"' };
 
+/** Succeeds if NATS 2.10 or newer is installed. */
+export const needsNats = "nats-server -v | grep -E 'v2[.][1-9][0-9]'";
+
 export const otherClusters: readonly Example[] = [
-  { name: 'nats', how: 'keeps its queue', needs: 'command -v nats-server' },
+  { name: 'nats', how: 'keeps its queue', needs: needsNats },
   { name: 'sentinel', how: 'loses elements', needs: 'command -v valkey-server', cause: /^lost elements: / },
   { name: 'patroni', how: 'keeps its set', needs: 'command -v patroni' },
   { ...zookeeper, how: 'is only sequential', asLinearizable: 1 },
