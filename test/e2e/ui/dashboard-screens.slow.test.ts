@@ -74,7 +74,14 @@ function plainMasked(screen: string): string {
       .replace(/(?<=port |:)\d+$/, (port) => port.replace(/\d/g, '#'))
       .replace(/(?<=ready after )[\d.]+/, '#');
   });
-  return `${[withFigure(header, header.length), title, titles, ...masked].join('\n')}\n`;
+  return `${[withFigure(header, header.length), title, titles, ...withSortedStart(masked)].join('\n')}\n`;
+}
+
+/** Sorts the log lines before the first output. Their order varies, because `web` may have to wait for its pipes. */
+function withSortedStart(rows: readonly string[]): readonly string[] {
+  const from = rows.findIndex((row) => row.startsWith('##:##:##'));
+  const to = rows.findIndex((row) => row.endsWith(' listening'));
+  return to < 0 ? rows : rows.toSpliced(from, to - from, ...rows.slice(from, to).sort());
 }
 
 /** Puts a sign in the place of the word that ends there. */
