@@ -29,6 +29,7 @@ createServer(async (request, response) => {
     response.writeHead(201).end();
   } catch (error) {
     failedId = id;
+    if (bug === 'lies') console.error('ignored error: ' + error.message);
     if (bug === 'crashes') throw error;
     if (bug !== 'hangs') response.writeHead(bug === 'lies' ? 200 : 500).end();
   }
@@ -133,6 +134,11 @@ explore: { only: [call] }`,
     expect(read('found/save-1.yaml')).not.toMatch(/s3cret|stored twice/);
     expect(output + read('report/result.json')).not.toMatch(/s3cret|onlylettershere/);
     expect(await chaos('run found', 1)).toContain('stored twice');
+  });
+
+  it('warns that the log of an unconfirmed finding includes earlier trials', async (context) => {
+    const { chaos } = project(context, 'lies', 'explore: { only: [call] }');
+    expect(await chaos('explore shop.yaml', 1)).toMatch(/ignored error.*\n.*log lines may be from earlier trials/);
   });
 
   it('kills no caller while the action writes a file of the project', async (context) => {
