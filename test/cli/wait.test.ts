@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, type MockInstance, onTestFinished, vi } from 'vitest';
 import { commands } from '../../src/cli/command-table.ts';
 import { command, whyDown } from '../../src/cli/commands/wait.ts';
 import { exitCode } from '../../src/cli/exit-codes.ts';
@@ -38,6 +38,13 @@ async function wait(...argv: readonly string[]): Promise<number> {
   return command.run({ words: [], flags, from: '.', typed: new Map(), settings: [], commands });
 }
 
+/** Keeps expected errors out of the test runner's output, until the test ends. */
+function captureStderr(): MockInstance {
+  const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  onTestFinished(() => write.mockRestore());
+  return write;
+}
+
 describe('a wait for all to be ready', () => {
   const web = status('web', { state: 'stopped' });
   const migrate = status('migrate', { state: 'stopped', exit: { code: 1, signal: null }, outcome: 'failed' });
@@ -64,6 +71,7 @@ describe('a wait for all to be ready', () => {
 });
 
 it('a wait for the exit goes on after the socket of the run is gone, as at a logout', async () => {
+  const stderr = captureStderr();
   const folder = mkdtempSync(join(tmpdir(), 'ctl-wait-'));
   vi.stubEnv('XDG_RUNTIME_DIR', folder);
   const procfile = join(folder, 'Procfile');
@@ -91,6 +99,7 @@ it('a wait for the exit goes on after the socket of the run is gone, as at a log
     rmSync(folder, { recursive: true });
     // Another wait gives up after several looks.
     expect(await wait('-f', procfile, '--timeout=200ms')).toBe(exitCode.timedOut);
+    expect(stderr).toHaveBeenCalledWith(expect.stringContaining('no supervisor runs'));
     expect(code).toBeNull();
   } finally {
     await listening.server.close();
@@ -102,6 +111,7 @@ it('a wait for the exit goes on after the socket of the run is gone, as at a log
 });
 
 it('a wait for the exit goes on while the supervisor listens but does not respond', async () => {
+  const stderr = captureStderr();
   vi.stubEnv('CLUSTERCTL_TOKEN', 'wrong');
   const server = await ControlServer.listenTcp('127.0.0.1', 0, 'secret', {
     answer: async () => ({ ok: false, error: '' }),
@@ -112,6 +122,7 @@ it('a wait for the exit goes on while the supervisor listens but does not respon
   const waited = () => wait('--for=exit', '--control-tcp', `${server.port}`, '--timeout=0');
   try {
     expect(await waited()).toBe(exitCode.timedOut);
+    expect(stderr).toHaveBeenCalledWith(expect.stringContaining('the supervisor does not respond'));
   } finally {
     await server.close();
     vi.unstubAllEnvs();
