@@ -3,6 +3,7 @@
 // is a result of its own, so that it cannot pass unseen.
 import { appendFileSync } from 'node:fs';
 import { relative } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 
 const shownLines = 12;
 
@@ -43,8 +44,10 @@ function append(line) {
   appendFileSync(process.env.CI_RESULTS, `${JSON.stringify(line)}\n`);
 }
 
+/** Includes the diff, because an assertion message abbreviates objects. */
 function textOf(errors = []) {
-  return errors.map(({ message }) => inBrief(message ?? '')).join('\n');
+  const texts = errors.flatMap(({ message, diff }) => [message, diff]).filter(Boolean);
+  return texts.map((text) => inBrief(stripVTControlCharacters(text))).join('\n');
 }
 
 /** The beginning says what was expected; the end of a program's output says why it failed. */

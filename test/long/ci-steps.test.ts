@@ -83,6 +83,16 @@ it('counts a file that cannot be loaded, a hook that fails, and an unhandled err
   expect([exitCode, lines.at(-1)]).toEqual([1, '1 passed, 4 failed, 1 skipped']);
 });
 
+it('prints the values that an assertion message abbreviates', async () => {
+  const test = `const status = (version) => [{ rpc: 'Maintenance/Status', response: { leader: 'infra1', version } }];
+    it('a', () => expect(status('3.5.0')).toEqual(status('3.6.0')));`;
+  const { lines } = await run(`suite one 5 '' env -u NO_COLOR FORCE_COLOR=1 ${vitest}`, { 'a.test.js': test });
+  expect(lines.filter((line) => line.includes('"version"'))).toEqual([
+    '    -       "version": "3.6.0",',
+    '    +       "version": "3.5.0",',
+  ]);
+});
+
 it('keeps the results of a suite that is killed, does not repeat it, and goes on', async () => {
   // The alarm makes `timeout` act as it does at its limit.
   const endless = `import fs from 'node:fs';
