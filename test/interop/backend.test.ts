@@ -12,6 +12,7 @@ import { openBackend } from '../../src/server/storage/backend/open.ts';
 import { lockFile } from '../../src/server/storage/directory-lock.ts';
 import { nodeDisk } from '../../src/server/storage/node-disk.ts';
 import { buildWriter, revisionsAt, revisionsIn, writeUntilKilled } from '../server/storage/backend/killed-writer.ts';
+import { untilStorageVersion } from '../support/calls.ts';
 import { TestClient } from '../support/client.ts';
 import { freePorts } from '../support/ports.ts';
 import { debianEtcd, realProgram, run } from '../support/real-etcd.ts';
@@ -60,6 +61,8 @@ async function startReal(etcd: string): Promise<TestClient> {
     });
     child.once('exit', (code) => reject(new Error(`etcd exited with ${code}:\n${log.slice(-2000)}`)));
   });
+  // Releases before 3.6 have no storage version.
+  if (etcd === realProgram('etcd')) await untilStorageVersion([{ endpoint: url }], '3.6.0');
   client = new TestClient(url);
   return client;
 }

@@ -7,7 +7,7 @@ import { copyFile, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../src/base/prng.ts';
-import { type Answer, bytes, call, contentsOf, hashOf, membersOf, put } from '../support/calls.ts';
+import { type Answer, bytes, call, contentsOf, hashOf, membersOf, put, untilStorageVersion } from '../support/calls.ts';
 import { leasesOf, lifeOf } from '../support/leases.ts';
 import { bundledEtcd, TestMember } from '../support/member.ts';
 import { debianEtcd, debianEtcdctl, realProgram, run } from '../support/real-etcd.ts';
@@ -164,9 +164,7 @@ describe.skipIf(realEtcd === '')(`a data directory with a history${skipped}`, ()
     for (const binary of [realEtcd, bundledEtcd]) {
       await using member = await TestMember.create({ binary, flags: ['--snapshot-count=10'] });
       await member.start().ready;
-      await expect
-        .poll(async () => (await call(member, 'Maintenance/Status', {}))['storageVersion'], { timeout: 20_000 })
-        .toBe('3.6.0');
+      await untilStorageVersion([member], '3.6.0');
       for (let i = 0; i < 25; i++) await put(member, `k${i % 9}`, `${i}`);
       await call(member, 'KV/DeleteRange', { key: bytes('k3') });
       const before = await served(member);

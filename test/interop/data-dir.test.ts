@@ -5,13 +5,12 @@
 import { type Member, startCluster } from 'clusterctl';
 import { describe, expect, it } from 'vitest';
 import type { Content } from '../server/storage/backend/backends.ts';
-import { bytes, call, contentsOf, hashOf, membersOf, put } from '../support/calls.ts';
+import { bytes, call, contentsOf, hashOf, membersOf, put, untilStorageVersion } from '../support/calls.ts';
 import { memberOf } from '../support/clusters.ts';
 import { databaseOf, databasePath } from '../support/database.ts';
 import { bundledEtcd, TestMember } from '../support/member.ts';
 import { freePorts } from '../support/ports.ts';
 import { debianEtcd, realProgram, run } from '../support/real-etcd.ts';
-import { until } from '../support/until.ts';
 
 const realEtcd = realProgram('etcd') ?? '';
 const etcdutl = realProgram('etcdutl') ?? '';
@@ -38,13 +37,6 @@ async function restartAs(member: TestMember, binary: string, signal: NodeJS.Sign
   await member.start().ready;
 }
 
-/** Real etcd writes the schema's version some seconds after the cluster's version. */
-async function schemaIsWritten(member: Pick<Member, 'endpoint'>): Promise<void> {
-  await until(async () => (await call(member, 'Maintenance/Status', {}))['storageVersion'] === '3.6.0', {
-    everyMs: 50,
-  });
-}
-
 describe.skipIf(realEtcd === '')(`a data directory${skipped}`, () => {
   it('holds, pair by pair, what real etcd writes after the same operations', async () => {
     const ports = await freePorts(2);
@@ -57,7 +49,7 @@ describe.skipIf(realEtcd === '')(`a data directory${skipped}`, () => {
       await call(member, 'Maintenance/Alarm', alarm);
       await call(member, 'Maintenance/Alarm', { ...alarm, action: 'DEACTIVATE' });
       await call(member, 'Maintenance/Alarm', { ...alarm, memberID: '78', alarm: 'NOSPACE' });
-      await schemaIsWritten(member);
+      await untilStorageVersion([member], '3.6.0');
       await member.kill('SIGTERM');
       contents.push(await databaseOf(member));
     }
@@ -149,7 +141,7 @@ describe.skipIf(realEtcd === '')(`a data directory${skipped}`, () => {
     await call(bundled, 'KV/Put', { key: bytes('leased too'), value: bytes('v'), lease: 7 });
     await call(real, 'Lease/LeaseRevoke', { ID: 6 });
     await call(bundled, 'Maintenance/Alarm', { action: 'ACTIVATE', memberID: '9', alarm: 'NOSPACE' });
-    for (const member of cluster.members) await schemaIsWritten(member);
+    await untilStorageVersion(cluster.members, '3.6.0');
     // Members that answer the same linearizable read have applied the same entries. Without a quorum, nothing more is applied.
     for (const member of cluster.members) await call(member, 'KV/Range', { key: bytes('leased') });
     for (const { name } of cluster.members) await cluster.stop(name);

@@ -1,7 +1,7 @@
 /** A cluster's way from 3.6 down to 3.5 and up again, with bundled members and with real 3.5 members that take over their directories. */
 import { type Member, startCluster } from 'clusterctl';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { call } from '../support/calls.ts';
+import { call, untilStorageVersion } from '../support/calls.ts';
 import { memberOf, untilLogged } from '../support/clusters.ts';
 import { databasePath } from '../support/database.ts';
 import { TestMember } from '../support/member.ts';
@@ -54,8 +54,7 @@ describe.skipIf(oldEtcd === null || etcdctl === null || etcdutl === null)(`a dow
     await until(async () => `${await logs()}`.includes('the cluster has been downgraded'), { everyMs: 50 });
     await swapAll('bundled');
     await until(async () => (await clusterVersion(first)) === '3.6.0');
-    for (const member of members)
-      await until(async () => (await call(member, 'Maintenance/Status', {}))['storageVersion'] === '3.6.0');
+    await untilStorageVersion(members, '3.6.0');
     await load.stop();
     for (const endpoint of endpoints) expect(await load.violations(endpoint)).toEqual([]);
     expect(new Set(await hashesOf(endpoints)).size).toBe(1);
@@ -74,6 +73,6 @@ describe.skipIf(oldEtcd === null || etcdctl === null || etcdutl === null)(`a dow
     await member.waitForLog('The server is ready to downgrade');
     expect((await ctl('downgrade', 'enable', '3.4')).stderr).toContain('cluster has a downgrade job in progress');
     expect((await ctl('downgrade', 'cancel')).stdout).toBe('Downgrade cancel success, cluster version 3.5\n');
-    await until(async () => (await call(member, 'Maintenance/Status', {}))['storageVersion'] === '3.6.0');
+    await untilStorageVersion([member], '3.6.0');
   });
 });

@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { nameOf } from '../../src/base/cobra/command.ts';
 import { etcdctl } from '../../src/cli/etcd-tools/etcdctl/commands.ts';
 import { defaultRelease } from '../../src/etcd/releases.ts';
+import { untilStorageVersion } from '../support/calls.ts';
 import { TestClient } from '../support/client.ts';
 import {
   compare,
@@ -186,6 +187,7 @@ describe.skipIf(realEtcdctl === '' || realEtcd === '')(
       const differences = await compare(steps, async (etcdctl, binary) => {
         await using member = await TestMember.create({ binary, ports, flags: ['--bcrypt-cost=4'] });
         await member.start().ready;
+        await untilStorageVersion([member], '3.6.0');
         return await outputs(steps, etcdctl, [member.endpoint], nobody);
       });
       expect(differences).toEqual([]);

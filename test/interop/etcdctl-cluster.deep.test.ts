@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { Cluster } from 'clusterctl';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { memberId } from '../../src/server/cluster/ids.ts';
+import { untilStorageVersion } from '../support/calls.ts';
 import { scratchFolder } from '../support/clusters.ts';
 import {
   compare,
@@ -92,19 +93,13 @@ describe.skipIf(realEtcdctl === '' || realEtcd === '')(
   },
 );
 
-/** Starts three members, and has the first one lead. Each notes the version of its storage some time after the start. */
+/** Starts three members, and has the first one lead. */
 async function start(binary: string, ports: readonly number[]): Promise<Cluster> {
   const flags = ['--strict-reconfig-check=false'];
   const cluster = await startWritten([binary, binary, binary], { ports, flags });
   await cluster.moveLeader('etcd1');
-  const versions = () => Promise.all(cluster.endpoints.map(storageVersion));
-  await expect.poll(versions, { timeout: 20_000 }).toEqual(['3.6.0', '3.6.0', '3.6.0']);
+  await untilStorageVersion(cluster.members, '3.6.0');
   return cluster;
-}
-
-async function storageVersion(endpoint: string): Promise<unknown> {
-  const answer = await fetch(`${endpoint}/v3/maintenance/status`, { method: 'POST', body: '{}' });
-  return ((await answer.json()) as { readonly storageVersion?: string }).storageVersion;
 }
 
 function idsOf(ports: readonly number[]): string[] {

@@ -1,6 +1,7 @@
 /** Replays the recorded requests to the JSON gateway against etcd itself, which proves that the replay is right. */
 import { startCluster } from 'clusterctl';
 import { describe, expect, it } from 'vitest';
+import { untilStorageVersion } from '../support/calls.ts';
 import { replayGateway } from '../support/gateway-replay.ts';
 import { realProgram } from '../support/real-etcd.ts';
 
@@ -10,6 +11,7 @@ const skipped = realEtcd === null ? ' (skipped: REAL_ETCD_DIR names no folder wi
 describe.skipIf(realEtcd === null)(`the recorded requests to the JSON gateway${skipped}`, () => {
   it('are answered by real etcd as they were recorded', async () => {
     await using cluster = await startCluster({ members: 1, etcd: realEtcd ?? '' });
+    await untilStorageVersion(cluster.members, '3.6.0');
     expect(await replayGateway(cluster.endpoints[0] ?? '')).toEqual([]);
   });
 });

@@ -6,6 +6,7 @@ import { request as httpRequest } from 'node:http';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import type { Cluster, Member } from 'clusterctl';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { untilStorageVersion } from '../support/calls.ts';
 import { TestClient } from '../support/client.ts';
 import { memberOf } from '../support/clusters.ts';
 import { tokenOfSortedIds } from '../support/ctl-replay.ts';
@@ -30,6 +31,7 @@ beforeAll(async () => {
     const ports = await freePorts(6);
     // Members are listed by their ids.
     const cluster = await startWritten([program, program, program], { ports, token: tokenOfSortedIds(ports) });
+    await untilStorageVersion(cluster.members, '3.6.0');
     return { cluster, peerUrls: [1, 3, 5].map((at) => `http://127.0.0.1:${ports[at]}`) };
   };
   subjects = await Promise.all([realEtcd, 'etcd'].map(start));

@@ -46,3 +46,18 @@ export async function contentsOf(member: Pick<Member, 'endpoint'>): Promise<unkn
 export async function membersOf(member: Pick<Member, 'endpoint'>): Promise<readonly Answer[]> {
   return (await call(member, 'Cluster/MemberList', {}))['members'] as readonly Answer[];
 }
+
+/**
+ * Waits until every member reports this storage version. Real etcd can write the version 4 s after it is ready, which changes its Status
+ * response, its snapshots and the hash of its database.
+ */
+export async function untilStorageVersion(
+  members: readonly Pick<Member, 'endpoint'>[],
+  version: string,
+): Promise<void> {
+  for (const member of members)
+    await until(async () => (await call(member, 'Maintenance/Status', {}))['storageVersion'] === version, {
+      what: `${member.endpoint} reports storage version ${version}`,
+      everyMs: 20,
+    });
+}

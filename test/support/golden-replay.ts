@@ -16,6 +16,7 @@ import {
 } from '@grpc/grpc-js';
 import { fromJSON } from '@grpc/proto-loader';
 import { schema } from '../etcd/proto/schema.ts';
+import { untilStorageVersion } from './calls.ts';
 import { until } from './until.ts';
 
 export interface GoldenCall {
@@ -229,6 +230,8 @@ class Caller {
 
 /** Replays all calls that can be replayed. Returns the differences; there are none if the target answers like etcd. */
 export async function replayGoldens(target: ReplayTarget): Promise<Difference[]> {
+  const members = target.addresses.map((address) => ({ endpoint: `http://${address}` }));
+  await untilStorageVersion(members, '3.6.0');
   const callers = new Map(target.addresses.map((address, at) => [`infra${at + 1}`, new Caller(address)]));
   try {
     const first = callerOf(callers, 'infra1');
