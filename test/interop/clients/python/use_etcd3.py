@@ -1,6 +1,6 @@
 """Uses etcd through the package etcd3."""
 import itertools
-import threading
+import os
 from concurrent.futures import ThreadPoolExecutor
 
 import etcd3
@@ -72,8 +72,8 @@ tell("watch from the past", take(past, 7))
 client.put("kv/d", "d")
 tell("and on", take(past, 1))
 cancel()
-threading.Timer(0.1, lambda: client.put("kv/once", "now")).start()
-tell("watch once", client.watch_once("kv/once", timeout=10).value)
+once = client.put("kv/once", "now").header.revision
+tell("watch once", client.watch_once("kv/once", timeout=10, start_revision=once).value)
 client.compact(first + 2, physical=True)
 compacted, cancel = client.watch("kv/a", start_revision=first)
 tell_error("watch what is compacted", lambda: next(compacted))
@@ -172,4 +172,5 @@ seen = [key.decode() for _, key, *_ in take(events, len(written))]
 tell("seen while the leader was lost", seen == written or seen)
 cancel()
 tell("counted", len(list(client.get_prefix("loss/", keys_only=True))))
-client.close()
+# client.close() makes the watcher's daemon thread print a traceback, which can abort Python during its shutdown.
+os._exit(0)

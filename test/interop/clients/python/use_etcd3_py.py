@@ -56,8 +56,8 @@ client.put("kv/d", "d")
 client.delete_range("kv/d")
 deletes = client.Watcher(key="kv/d", start_revision=first, no_put=True)
 tell("watch deletions", take(deletes, 1))
-threading.Timer(0.1, lambda: client.put("kv/once", "now")).start()
-tell("watch once", client.Watcher(key="kv/once").watch_once(timeout=10).value)
+once = client.put("kv/once", "now").header.revision
+tell("watch once", client.Watcher(key="kv/once", start_revision=once).watch_once(timeout=10).value)
 client.compact(first + 2, physical=True)
 try:
     take(client.Watcher(key="kv/a", start_revision=first), 1)

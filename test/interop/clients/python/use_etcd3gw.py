@@ -75,8 +75,8 @@ client.put("kv/d", "e")
 client.delete("kv/d")
 tell("watch deletions", take(deletes, 1))
 cancel()
-threading.Timer(0.1, lambda: client.put("kv/once", "now")).start()
-tell("watch once", take([client.watch_once("kv/once", timeout=10)], 1))
+once = int(post("/kv/put", key=base64("kv/once"), value=base64("now"))["header"]["revision"])
+tell("watch once", take([client.watch_once("kv/once", timeout=10, start_revision=once)], 1))
 
 # Large values and long replays
 start = int(post("/kv/put", key=base64("bulk"))["header"]["revision"]) + 1
