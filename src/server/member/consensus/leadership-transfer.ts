@@ -53,7 +53,7 @@ export class LeadershipTransfer {
    */
   async beforeStop(): Promise<void> {
     const { logger } = this.#environment;
-    const { localId, driver, connections } = this.#ports;
+    const { localId, driver, membership, connections } = this.#ports;
     const endMs = this.#environment.clock.monotonicMs() + this.#timeoutMs;
     const leader = {
       'local-member-id': formatId(localId),
@@ -64,7 +64,11 @@ export class LeadershipTransfer {
       return;
     }
     let transferee = connections.longestConnectedVoter();
-    if (transferee === null) logger.info('skipped leadership transfer for single voting member cluster', leader);
+    if (transferee === null) {
+      const failure = { 'local-member-id': formatId(localId), error: rpcErrors.unhealthy.message };
+      if (membership.votingMembers().length > 1) logger.warn('leadership transfer failed', failure);
+      else logger.info('skipped leadership transfer for single voting member cluster', leader);
+    }
     while (transferee !== null && this.#environment.clock.monotonicMs() < endMs) {
       const to = transferee;
       const isWanted = (leader: bigint): boolean => leader !== localId;

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { RevocableCaller } from '../../../../src/base/caller.ts';
 import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import { messageType, newMessage } from '../../../../src/etcd/proto/raftpb.ts';
@@ -26,7 +26,8 @@ function bench() {
   const membership = new Membership({ clusterId: 9n, localId: 1n, members, removed: [], version: null });
   const connections = new Connections(1n, membership);
   const listeners = new Set<(leader: bigint) => void>();
-  const transfers = new LeadershipTransfer({ clock, logger: silentLogger }, 1_000, {
+  const warn = vi.fn();
+  const transfers = new LeadershipTransfer({ clock, logger: { ...silentLogger, warn } }, 1_000, {
     localId: 1n,
     driver: raft.driver,
     membership,
@@ -46,6 +47,7 @@ function bench() {
     transfers,
     clock,
     listeners,
+    warn,
     transferee: () => {
       settle();
       return raft.driver.raft.leadership?.successor ?? 0n;
@@ -156,10 +158,13 @@ describe('a leader that stops', () => {
     expect(listeners.size).toBe(0);
   });
 
-  it('waits for nobody if no voter is connected', async () => {
-    const { transfers, lead, transferee } = bench();
+  it('warns and does not wait if no voter is connected', async () => {
+    const { transfers, lead, transferee, warn } = bench();
     lead();
     await transfers.beforeStop();
+    expect(warn.mock.calls).toEqual([
+      ['leadership transfer failed', { 'local-member-id': '1', error: 'etcdserver: unhealthy cluster' }],
+    ]);
     expect(transferee()).toBe(0n);
   });
 });
