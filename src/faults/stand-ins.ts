@@ -58,7 +58,7 @@ export class StandIns {
     return spec !== undefined && this.#known.has(spec) ? refusal(spec) : success;
   }
 
-  /** Call this when the process has exited or is suspexited. Fails if its etcd is still running. */
+  /** Call this when the process has exited or is suspended. Fails if its etcd is still running. */
   async confirm(name: string | undefined, signal = new AbortController().signal): Promise<Outcome> {
     const process = this.#find(name);
     if (process?.spec.endpoint == null) return success;

@@ -38,7 +38,7 @@ export interface ObserverOptions {
 /** Receives the roles that the members of all clusters report. */
 export interface RoleListener {
   onSample(sample: RoleSample): void;
-  /** The process has exited, is suspexited, or has left its cluster. It reports nothing until it is awake again. */
+  /** The process has exited, is suspended, or has left its cluster. It reports nothing until it is awake again. */
   onAsleep(process: string): void;
 }
 
@@ -193,6 +193,7 @@ export class Observer {
 
   /** Resolves to an observation with current roles. Cheaper than `poll` for bundled etcds; others get `timeoutMs`. */
   async pollRoles(timeoutMs: number): Promise<Observation> {
+    if (this.#usage.hasResumedProcess()) this.#measure();
     const running = this.#runningEtcds();
     const awake = running.filter(({ name }) => !this.#paused.has(name));
     const hasOthers = running.some(({ isBundled }) => !isBundled);
@@ -398,7 +399,8 @@ export class Observer {
       member.pushEvery(this.#pushMs());
       member.reportMessages(this.#wantsMessages());
     }
-    const isNeeded = !this.#closed && (this.#isWatched() || this.#events.isFollowed);
+    // No event reports an external SIGCONT, so a paused process is polled until it resumes.
+    const isNeeded = !this.#closed && (this.#isWatched() || this.#events.isFollowed || this.#usage.hasPausedProcess);
     if (isNeeded && this.#timer === null) {
       this.#ticks = 0;
       this.#timer = setInterval(() => this.#tick(), tickMs).unref();
@@ -416,7 +418,10 @@ export class Observer {
     const asked = isWatched ? running : running.filter((member) => !member.reportsItself);
     if (asked.length > 0) void this.#ask(asked, isWatched, tick);
     if (this.#roleListeners.size > 0) for (const member of running) void member.requestStatusIfConnected();
-    if (!isWatched) return;
+    if (!isWatched) {
+      if (this.#usage.hasResumedProcess()) this.#measure();
+      return;
+    }
     if (this.#options.watchesPorts === true && this.#listeners.size > 0) this.ports.scanIfDue();
     if (tick % usageEvery === 0) {
       this.#measure();
@@ -449,12 +454,14 @@ export class Observer {
 
   #measure(): void {
     const suspended = this.#events.faults.flatMap(({ isSuspending, targets }) => (isSuspending ? targets : []));
-    const running = ({ spec: { name }, pid, state }: ObservedProcess) => ({
+    const running = ({ spec: { name }, pid, state, paused }: ObservedProcess) => ({
       name,
       pid: state.type === 'idle' ? 0 : pid,
-      isThrottled: suspended.includes(name),
+      isSuspendedByRun: paused || suspended.includes(name),
     });
-    if (this.#usage.measure(this.#processes().map(running))) this.changed();
+    if (!this.#usage.measure(this.#processes().map(running))) return;
+    this.changed();
+    this.#pace();
   }
 
   #sampleLag(): void {

@@ -12,7 +12,7 @@ interface Usage {
 
 /** The resource usage of a process. */
 export interface MeasuredUsage extends Usage {
-  /** True if the process is stopped for longer than a moment. */
+  /** True if another program has suspended the process. */
   readonly paused: boolean;
   /** The CPU use since the measurement before, as a share of one core. Null at the first. */
   readonly cpu: number | null;
@@ -33,8 +33,8 @@ interface Measured {
   readonly name: string;
   /** 0 if the process does not run. */
   readonly pid: number;
-  /** True if the process is stopped for a moment many times a second, so that it does not count as paused. */
-  readonly isThrottled: boolean;
+  /** True if the supervisor pauses or throttles the process. A sample omits that state, which may end before the next one. */
+  readonly isSuspendedByRun: boolean;
 }
 
 export class UsageMeter {
@@ -49,9 +49,12 @@ export class UsageMeter {
   }
 
   /** Measures the processes, by name. Returns false if nothing is new, because it is too early for that. */
-  measure(processes: Iterable<Measured>): boolean {
+  measure(processes: readonly Measured[]): boolean {
     const beginMs = performance.now();
-    if (beginMs < this.#restUntilMs && !this.#hasOneResumed()) return false;
+    // Where measuring is slow, as on macOS, a resumed process would otherwise count as paused for seconds.
+    if (beginMs < this.#restUntilMs && !this.hasResumedProcess()) return false;
+    const names = new Set(processes.map(({ name }) => name));
+    for (const name of this.#samples.keys()) if (!names.has(name)) this.#samples.delete(name);
     const table = system.processes();
     for (const process of processes) this.#sample(table, process);
     const endMs = performance.now();
@@ -59,14 +62,18 @@ export class UsageMeter {
     return true;
   }
 
-  /** Where measuring is slow, as on macOS, a resumed process would otherwise count as paused for seconds. */
-  #hasOneResumed(): boolean {
+  get hasPausedProcess(): boolean {
+    return [...this.#samples.values()].some(({ usage }) => usage.paused);
+  }
+
+  /** Whether a process that was paused at the last measurement has resumed or exited. */
+  hasResumedProcess(): boolean {
     return [...this.#samples.values()].some(
       ({ usage }) => usage.paused && usage.stopped !== null && system.status(usage.stopped)?.isSuspended !== true,
     );
   }
 
-  #sample(table: ProcessTable, { name, pid, isThrottled }: Measured): void {
+  #sample(table: ProcessTable, { name, pid, isSuspendedByRun }: Measured): void {
     const usage = pid > 0 ? usageOf(table, pid) : null;
     const before = this.#samples.get(name);
     if (usage === null) {
@@ -76,7 +83,7 @@ export class UsageMeter {
     const atMs = performance.now();
     const isSame = before?.pid === pid && atMs > before.atMs;
     const cpu = isSame ? ((usage.cpuSeconds - before.usage.cpuSeconds) * 1000) / (atMs - before.atMs) : null;
-    const paused = usage.stopped !== null && !isThrottled;
+    const paused = usage.stopped !== null && !isSuspendedByRun;
     this.#samples.set(name, { pid, atMs, usage: { ...usage, paused, cpu: cpu === null ? null : Math.max(0, cpu) } });
   }
 

@@ -89,7 +89,7 @@ describe('orders that meet', () => {
       run.order('heal', '--all'),
     ];
     const replies = await Promise.all(orders);
-    expect(replies.every((reply) => reply.ok)).toBe(true);
+    expect(replies.filter((reply) => !reply.ok)).toEqual([]);
     const ids = replies
       .slice(0, 4)
       .flatMap((reply) => (reply.ok ? (reply.fault?.faults ?? []) : []).map(({ id }) => id));

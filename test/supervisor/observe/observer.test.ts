@@ -10,6 +10,7 @@ import { err, ok } from '../../../src/base/result.ts';
 import type { AdminRequest, AdminStatus } from '../../../src/etcd/admin-protocol.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import type { MemberStatus } from '../../../src/etcd/member-status.ts';
+import { leadersIn } from '../../../src/supervisor/observe/cluster-progress.ts';
 import type { RunEvent } from '../../../src/supervisor/observe/model.ts';
 import type { ObservedProcess } from '../../../src/supervisor/observe/observation.ts';
 import { ObservedMember, type Probe } from '../../../src/supervisor/observe/observed-member.ts';
@@ -331,6 +332,47 @@ describe('Observer', () => {
     expect(observer.observation().processes[0]?.state).toBe('running');
     closers.push(observer.subscribe(() => {}));
     await until(() => observer.observation().processes[0]?.state === 'paused');
+  });
+
+  describe('with a leader that was measured while it was suspended', () => {
+    /** Resolves when the leader has been resumed, and the observer has no subscriber left. */
+    async function afterResume(pausedBy: 'supervisor' | 'signal'): Promise<Observer> {
+      const child = spawn('sleep', ['600']);
+      closers.push(() => child.kill('SIGKILL'));
+      const { observer } = observe(new Map([['http://a', polled]]));
+      // `pollRoles` skips the full poll only for members with an admin socket.
+      const a = spec('a', { adminSocket: '/nonexistent/a.sock' });
+      let paused = pausedBy === 'supervisor';
+      observer.watch(() => [{ ...running(a, child.pid), paused }]);
+      observer.started(a, child.pid ?? 0);
+      observer.logReader('a')(identityLine('1'));
+      observer.logReader('a')(logLine('1 became leader at term 2'));
+      child.kill('SIGSTOP');
+      await until(() => stateOf(child.pid) === 'T');
+      const unsubscribe = observer.subscribe(() => {});
+      await until(() => observer.observation().processes[0]?.rssBytes !== null);
+      unsubscribe();
+      child.kill('SIGCONT');
+      paused = false;
+      observer.changed();
+      return observer;
+    }
+
+    it('reports the leader as soon as the supervisor resumes it', async () => {
+      const observer = await afterResume('supervisor');
+      expect(leadersIn(observer.observation())).toEqual(['a']);
+    });
+
+    it('detects an external SIGCONT when roles are polled', async () => {
+      const observer = await afterResume('signal');
+      expect(leadersIn(await observer.pollRoles(300))).toEqual(['a']);
+    });
+
+    it('detects an external SIGCONT without a subscriber', async () => {
+      const observer = await afterResume('signal');
+      await until(() => observer.observation().processes[0]?.state === 'running');
+      expect(observer.observation().events.at(-1)).toMatchObject({ type: 'leader-changed', from: 'a', to: 'a' });
+    });
   });
 
   it('never lets the time of events fall', () => {
