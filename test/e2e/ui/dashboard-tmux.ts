@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa, execaSync } from 'execa';
 import { afterEach, beforeEach, expect } from 'vitest';
+import { processesWith } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 import { environmentIn } from './dashboard-terminal.ts';
 
@@ -41,6 +42,8 @@ export function tmuxPlace(): TmuxPlace {
   afterEach(async () => {
     await terminal?.end();
     terminal = null;
+    // A supervisor outlives the pane's shell while it stops its processes, and still writes to the folder.
+    await expect.poll(() => processesWith(`TMUX_TMPDIR=${join(cwd, 'run')}`), { timeout: timeoutMs }).toEqual([]);
     rmSync(cwd, { recursive: true, force: true });
   });
   return {
