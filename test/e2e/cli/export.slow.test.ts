@@ -17,6 +17,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { freeClientPort } from '../../support/ports.ts';
 import { type Installation, install, Run } from '../supervisor-harness.ts';
 
 let installation: Installation;
@@ -167,7 +168,8 @@ describe('clusterctl export', () => {
   });
 
   it('exports a generated cluster as start would make it', async () => {
-    const { code } = await run('export', 'upstart', 'out', '--members', '3');
+    const clientPort = await freeClientPort(3);
+    const { code } = await run('export', 'upstart', 'out', '--members', '3', '--client-port', `${clientPort}`);
     expect(code).toBe(0);
     const third = readFileSync(join(folder, 'out/app-etcd-3.conf'), 'utf8');
     expect(third).toContain('env ETCD_NAME=etcd3\n');

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
-import { freePorts } from '../../support/ports.ts';
+import { freeClientPort, freePorts } from '../../support/ports.ts';
 import { builtIn, type Installation, Run } from '../supervisor-harness.ts';
 
 let installation: Installation;
@@ -67,7 +67,8 @@ describe('the only run that was started from a folder', () => {
 
 describe('a generated cluster', () => {
   it('is found by etcdctl with its certificates, and another one begins with its snapshot', async () => {
-    expect((await type('start --members 1 --tls --detach')).stdout).toMatch(
+    const port = await freeClientPort(1);
+    expect((await type(`start --members 1 --client-port ${port} --tls --detach`)).stdout).toMatch(
       /\nclients connect to https:\/\/127.0.0.1:\d+\nwith ETCDCTL_CACERT=/,
     );
     expect(await type('etcdctl put foo bar')).toMatchObject({ ...quiet, stdout: 'OK\n' });

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import type { RunStatus } from '../../../src/supervisor/control/protocol.ts';
+import { freeClientPort } from '../../support/ports.ts';
 import { isRunning } from '../../support/processes.ts';
 import { run as runProgram } from '../../support/real-etcd.ts';
 import { until } from '../../support/until.ts';
@@ -19,7 +20,9 @@ async function clusterctl(...args: readonly string[]): Promise<string> {
   return done.stdout;
 }
 
-const start = () => clusterctl('start', '--members', '3', '--detach');
+// Between two runs, a cluster of another test could take the default ports.
+const clientPort = await freeClientPort(3);
+const start = () => clusterctl('start', '--members', '3', '--client-port', `${clientPort}`, '--detach');
 const status = async (): Promise<RunStatus> => JSON.parse(await clusterctl('status', '--json'));
 
 async function killSupervisor(): Promise<void> {
