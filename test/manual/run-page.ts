@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writ
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { execa } from 'execa';
-import { freeBasePort } from '../support/ports.ts';
+import { freeBasePort, freeClientPort } from '../support/ports.ts';
 
 const root = join(import.meta.dirname, '../..');
 
@@ -15,9 +15,16 @@ export async function runPage(page: string, env: NodeJS.ProcessEnv = {}, files: 
     for (const file of files) cpSync(file, join(cwd, basename(file)));
     const own = { PATH: `${root}/bin:${process.env['PATH']}`, XDG_RUNTIME_DIR: cwd, XDG_STATE_HOME: cwd };
     const text = readFileSync(join(root, page), 'utf8');
-    writeFileSync(join(cwd, 'page.md'), text.replace(/(?<=--base-port )\d+/g, String(await freeBasePort(4))));
+    writeFileSync(join(cwd, 'page.md'), await withFreePorts(text));
     await execa('node', [join(root, 'test/manual/run-page.mjs'), 'page.md'], { cwd, env: { ...env, ...own } });
   } finally {
     rmSync(cwd, { recursive: true, force: true });
   }
+}
+
+/** Avoids the default ports, which another test could take between two runs of the page's cluster. */
+async function withFreePorts(text: string): Promise<string> {
+  return text
+    .replace(/(?<=--base-port )\d+/g, String(await freeBasePort(4)))
+    .replace(/^\$ clusterctl start --members \d/gm, `$& --client-port ${await freeClientPort(9)}`);
 }
