@@ -26,5 +26,5 @@ export async function runPage(page: string, env: NodeJS.ProcessEnv = {}, files: 
 async function withFreePorts(text: string): Promise<string> {
   return text
     .replace(/(?<=--base-port )\d+/g, String(await freeBasePort(4)))
-    .replace(/^\$ clusterctl start --members \d/gm, `$& --client-port ${await freeClientPort(9)}`);
+    .replace(/^\$ clusterctl start --members [1-3]\b/gm, `$& --client-port ${await freeClientPort(3)}`);
 }

@@ -13,7 +13,7 @@ const rangeStart = lowest + rangeSize * (Number(process.env['VITEST_POOL_ID'] ??
 const rememberedMax = 500;
 const taken = new Set<number>();
 
-/** Returns ports that were free on 127.0.0.1 and on ::1 a moment ago. A port comes again only after 500 others. */
+/** Returns ports that were free on 127.0.0.1 and on ::1 a moment ago. A port is reused after 500 others, or when the range is full. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   while (ports.length < count) ports.push(await freePortWith([0]));
@@ -32,7 +32,10 @@ export function freeClientPort(members: number): Promise<number> {
 
 /** Returns a port from which every offset leads to a free port in this worker's range. */
 async function freePortWith(offsets: readonly number[]): Promise<number> {
-  for (;;) {
+  for (let attempt = 1; ; attempt++) {
+    // The remembered ports can fragment the range so that no place fits.
+    const [oldest] = taken;
+    if (attempt % rangeSize === 0 && oldest !== undefined) taken.delete(oldest);
     const first = rangeStart + Math.floor(Math.random() * (rangeSize - Math.max(...offsets)));
     const ports = offsets.map((offset) => first + offset);
     if (ports.some((port) => taken.has(port) || isMemberDefault(port))) continue;
