@@ -79,10 +79,12 @@ require('http').createServer(({ url, socket }, response) => {
     const files = application('', 'only: [delay db]');
     files['db.cjs'] =
       `require('http').createServer((_, response) => response.end()).listen(process.env.PORT, '127.0.0.1');`;
-    files['web.cjs'] = `require('http').createServer((_, response) => {
-  fetch('http://127.0.0.1:' + process.env.CLUSTERCTL_PORT_DB, { signal: AbortSignal.timeout(300) })
-    .then(() => response.end(), () => response.writeHead(503).end());
-}).listen(process.env.PORT, '127.0.0.1');`;
+    // The first fetch loads Node's HTTP client, which can exceed the timeout on a busy machine.
+    files['web.cjs'] = `const db = 'http://127.0.0.1:' + process.env.CLUSTERCTL_PORT_DB;
+const server = require('http').createServer((_, response) => {
+  fetch(db, { signal: AbortSignal.timeout(300) }).then(() => response.end(), () => response.writeHead(503).end());
+});
+fetch(db).then(() => server.listen(process.env.PORT, '127.0.0.1'));`;
     files['a.yaml'] = files['a.yaml'].replace('/" }', '/", latency: 2s }');
     expect(await chaosProject(test, files).chaos('explore a.yaml --jobs 1', 1)).toContain(
       'add "delay db" to explore.except',
