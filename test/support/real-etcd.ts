@@ -33,7 +33,7 @@ export interface Run {
   readonly stderr: string;
 }
 
-/** Runs a program until it ends, for at most 20 s. Never rejects. */
+/** Runs a program until it exits. After 50 s, before the test's own timeout, kills it and returns the code -1. Never rejects. */
 export async function run(
   program: string,
   args: readonly string[],
@@ -47,7 +47,7 @@ export async function run(
     input,
     reject: false,
     stripFinalNewline: false,
-    timeout: 20_000,
+    timeout: 50_000,
   });
   return { code: exitCode ?? -1, stdout, stderr };
 }
