@@ -31,8 +31,8 @@ const folders = ['cli', 'library', 'ui', 'chaos', 'run', 'faults', 'supervisor',
 /** The files of `src/etcd` that say what a member is, for those who only watch it. */
 const aboutMembers = ['admin-protocol', 'member-endpoint', 'member-status'].map((file) => `src/etcd/${file}.ts`);
 
-/** The table of etcd's releases. Everything above `src/base` may import it. */
-const releases = 'src/etcd/releases.ts';
+/** The releases and recoveries that a member can have. Everything above `src/base` may import them. */
+const memberChoices = ['src/etcd/releases.ts', 'src/etcd/recovery.ts'];
 
 /**
  * The longest matching prefix decides a file's layer. A layer may import itself and the layers listed for it. The
@@ -335,7 +335,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
 
 /** These import no packages. Other files whose first comment says "Pure." may import packages that only compute. */
 const pureFolders = [
-  releases,
+  ...memberChoices,
   'src/base',
   ...aboutMembers,
   'src/etcd/proto',
@@ -535,7 +535,7 @@ describe('the source tree', () => {
     const violations: string[] = [];
     for (const file of sources) {
       const layer = layerOf(file);
-      const allowed = [layer, ...(mayImport[layer] ?? []), ...(within(layer, 'src/base') ? [] : [releases])];
+      const allowed = [layer, ...(mayImport[layer] ?? []), ...(within(layer, 'src/base') ? [] : memberChoices)];
       for (const specifier of importsOf(file)) {
         if (!specifier.startsWith('.')) continue;
         const target = posix.join(dirname(file), specifier);

@@ -39,6 +39,7 @@ export function runOptions(
     clientPort: flags['client-port'],
     etcd: flags.etcd,
     etcdVersion: flags['etcd-version'],
+    recovery: flags.recovery,
     memberEtcds: [],
     variables: {},
     fabric: flags.fabric,

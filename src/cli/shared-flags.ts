@@ -3,6 +3,7 @@
 import { uintFlag } from '../base/go/flags.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { tryOr } from '../base/try-or.ts';
+import { parseRecovery, recoveries } from '../etcd/recovery.ts';
 import { parseReleaseName, releaseNames } from '../etcd/releases.ts';
 import { membersMax, parseFormation } from '../supervisor/formation.ts';
 import { files, folders, oneOf } from './completion/wanted.ts';
@@ -93,10 +94,15 @@ export const processFlags = {
   }),
 };
 
+const recoveryFlags = grouped('etcd', {
+  recovery: valueFlag('Recovery from faults (default fast)', parseRecovery, oneOf(...recoveries)),
+});
+
 /** The flags that override the `cluster` of a chaos scenario. */
 export const scenarioFlags = {
   etcd: processFlags.etcd,
   'etcd-version': processFlags['etcd-version'],
+  ...recoveryFlags,
   members: projectFlags.members,
   procfile: { ...projectFlags.procfile, summary: 'Run the processes of this Procfile' },
   formation: formationFlags.formation,
@@ -106,6 +112,7 @@ export const scenarioFlags = {
 /** The options of a run. `run-options.ts` turns their values into `RunOptions`. */
 export const runFlags = {
   ...processFlags,
+  ...recoveryFlags,
   ...grouped('etcd', {
     fresh: switchFlag('Delete the data of generated clusters first'),
     tls: switchFlag('Use TLS in generated clusters'),

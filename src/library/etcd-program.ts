@@ -1,6 +1,7 @@
 /** Checks the names of etcds in options. */
 
 import { resolve } from 'node:path';
+import { parseRecovery, type Recovery } from '../etcd/recovery.ts';
 import { parseReleaseName, type ReleaseName } from '../etcd/releases.ts';
 
 const expected = "expected 'bundled', 'system' or the path of a program";
@@ -21,6 +22,13 @@ export function etcdPrograms(programs: unknown): readonly string[] {
 
 function shown(value: unknown): string {
   return JSON.stringify(value) ?? String(value);
+}
+
+/** Checks the option `recovery`. */
+export function recoveryName(wanted: string): Recovery {
+  const name = parseRecovery(wanted);
+  if (!name.ok) throw new TypeError(`recovery: ${name.error}, not ${shown(wanted)}`);
+  return name.value;
 }
 
 /** Checks the option `etcdVersion`. */

@@ -4,6 +4,7 @@
  */
 
 import type { LoadTarget } from '../chaos/load/etcd/api.ts';
+import type { Recovery } from '../etcd/recovery.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
 import type { ResetProblem, ResetRequest } from '../run/reset.ts';
 import type { Certificates, ClusterErrorCode, Member } from './api.ts';
@@ -33,6 +34,7 @@ export interface WantedCluster {
   /** The same for each member. Empty if they do not differ. */
   readonly memberEtcds: readonly string[];
   readonly etcdVersion: ReleaseName | null;
+  readonly recovery: Recovery | null;
   /** The variables for all processes, which the environment of the host has, too. */
   readonly variables: Readonly<Record<string, string>>;
   /** More flags for the members, as words for a shell. */

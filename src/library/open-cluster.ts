@@ -3,7 +3,7 @@
 import { shellWord } from '../base/shell-word.ts';
 import { membersMax } from '../supervisor/formation.ts';
 import type { ClusterOptions } from './api.ts';
-import { etcdProgram, etcdPrograms, releaseName } from './etcd-program.ts';
+import { etcdProgram, etcdPrograms, recoveryName, releaseName } from './etcd-program.ts';
 import { RunningCluster } from './running-cluster.ts';
 import { startSupervisor } from './supervisor-process.ts';
 import { milliseconds } from './time.ts';
@@ -15,6 +15,7 @@ const knownOptions: Record<keyof ClusterOptions, true> = {
   procfile: true,
   etcd: true,
   etcdVersion: true,
+  recovery: true,
   flags: true,
   tls: true,
   links: true,
@@ -65,6 +66,7 @@ export async function openCluster(options: ClusterOptions): Promise<RunningClust
     etcd: typeof wanted === 'string' ? etcdProgram(wanted, 'etcd') : null,
     memberEtcds: programs,
     etcdVersion: options.etcdVersion === undefined ? null : releaseName(options.etcdVersion),
+    recovery: options.recovery === undefined ? null : recoveryName(options.recovery),
     variables: env,
     etcdFlags: flags === undefined ? '' : flagWords(flags),
     stateDir: stateDir ?? null,

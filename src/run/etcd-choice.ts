@@ -3,7 +3,9 @@
 import { statSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { err, ok, type Result } from '../base/result.ts';
+import { recoveryVariable } from '../etcd/recovery.ts';
 import { releaseVariable } from '../etcd/releases.ts';
+import type { Config } from '../supervisor/config/settings.ts';
 import { chooseEtcd, type EtcdChoice } from '../supervisor/etcd/binary.ts';
 import { bundledFolders, installedFolders } from './bundled-folders.ts';
 import type { RunOptions } from './options.ts';
@@ -29,6 +31,21 @@ export function releaseEnvOf({
   return err(
     `cannot run ${programs[0]} as version ${etcdVersion}, which works only for the bundled etcd: choose either the program or the version`,
   );
+}
+
+/** Returns the variable that selects the recovery of bundled members, if the options or `clusterctl.yaml` set one. */
+export function recoveryEnvOf(options: Pick<RunOptions, 'recovery'>, config: Config): Readonly<Record<string, string>> {
+  const recovery = options.recovery ?? config.recovery;
+  return recovery === undefined ? {} : { [recoveryVariable]: recovery };
+}
+
+/** Returns why the options cannot have their recovery, or null. `etcd` is valid for every etcd. */
+export function recoveryProblem({ etcd, memberEtcds, remote, recovery }: RunOptions): string | null {
+  const hasBundled =
+    remote === null && (memberEtcds.length > 0 ? memberEtcds : [etcd ?? 'bundled']).includes('bundled');
+  return recovery === 'fast' && !hasBundled
+    ? 'recovery fast works only for the bundled etcd: remove the setting, or use the bundled etcd'
+    : null;
 }
 
 /** Returns a permanent folder to prepend to PATH for the chosen etcd, or null if PATH needs no change. */

@@ -2,6 +2,7 @@
 
 import { dirname, resolve } from 'node:path';
 import type { StartInProcess } from '../base/in-process.ts';
+import type { Recovery } from '../etcd/recovery.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
 import type { FabricChoice } from '../faults/cluster-fabric.ts';
 import type { WrittenCommands } from '../faults/remote/read-commands.ts';
@@ -52,6 +53,8 @@ export interface RunOptions {
   readonly etcdVersion: ReleaseName | null;
   /** The same for each member of the generated cluster, in their order. Empty if they do not differ. */
   readonly memberEtcds: readonly string[];
+  /** How bundled members recover from faults. Null leaves it to `clusterctl.yaml`, and then to their environment. */
+  readonly recovery: Recovery | null;
   /** Variables that are meant for this run. Those of the environment may be meant for others. */
   readonly variables: Readonly<Record<string, string>>;
   readonly fabric: FabricChoice;
@@ -167,6 +170,7 @@ export const defaultOptions: RunOptions = {
   clientPort: null,
   etcd: null,
   etcdVersion: null,
+  recovery: null,
   memberEtcds: [],
   variables: {},
   fabric: 'auto',

@@ -2,6 +2,7 @@
 
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { recoveryIn } from '../etcd/recovery.ts';
 import { portProblems, portsOf } from '../supervisor/config/ports.ts';
 import { type Config, withoutGroups } from '../supervisor/config/settings.ts';
 import { effective, type Variable } from '../supervisor/env-file/merge.ts';
@@ -10,7 +11,7 @@ import type { Scaled, Spec } from '../supervisor/plan.ts';
 import { withServerPort } from '../supervisor/ports/server-port.ts';
 import type { Service } from '../supervisor/services/service.ts';
 import { withDeclaredFiles } from './declared-files.ts';
-import { releaseEnvOf } from './etcd-choice.ts';
+import { recoveryEnvOf, recoveryProblem, releaseEnvOf } from './etcd-choice.ts';
 import { missingEtcdWarnings } from './missing-etcd.ts';
 import type { RunOptions } from './options.ts';
 import { alsoRunning, neededBy, type Planned, planAll, withAll, withBasePort } from './planned-specs.ts';
@@ -45,7 +46,18 @@ export async function planRun(options: RunOptions, reader: Reader, scaled?: Scal
   const read = await planWithConfig(options, variables.value, reader, scaled);
   if (!read.ok) return read;
   reportAll(missingEtcdWarnings(read.value.planned.specs, read.value.config, options), reader.report);
-  const environment = { ...process.env, ...effective(variables.value), ...release.value };
+  const environment = {
+    ...process.env,
+    ...effective(variables.value),
+    ...release.value,
+    ...recoveryEnvOf(options, read.value.config),
+  };
+  const recovery = recoveryIn(environment);
+  const problem = recovery.ok ? recoveryProblem(options) : recovery.error;
+  if (problem !== null) {
+    reader.report(problem);
+    return err('usage');
+  }
   const services = planServices(read.value, environment, reader.report);
   if (!services.ok) return services;
   const whole = await withRemote({ ...read.value, environment, services: services.value });

@@ -14,7 +14,7 @@ const json = 'json output';
 const target = 'procfile members basedir state-dir rpc-port control-tcp control-token-file';
 const envFiles = 'procfile members basedir env env-rules';
 const processes = `${envFiles} config formation base-port set-ports client-port etcd-flags etcd etcd-version state-dir grace stop-signal`;
-const run = `${processes} fresh tls snapshot fabric disks links exit-on-any exit-on-error rpc-server control-tcp control-token-file history history-files history-size`;
+const run = `${processes} recovery fresh tls snapshot fabric disks links exit-on-any exit-on-error rpc-server control-tcp control-token-file history history-files history-size`;
 const reach = 'endpoints cacert cert key insecure-skip-tls-verify login user password';
 const remote = `${reach} write-prefix faults`;
 const lines = `${target} ${json} lines since grep timestamps prefix color`;
@@ -46,10 +46,10 @@ const effective: Readonly<Record<string, string>> = {
   dashboard: `${target} color`,
   wait: `${target} ${json} for deadline`,
   'fault list': `${target} ${json} for`,
-  'chaos run': `${json} ${remote} seed repeat until-fail fail-fast linger discard-data etcd etcd-version members procfile formation report junit color`,
-  'chaos explore': `${json} ${remote} for out jobs shard plan seed etcd etcd-version members procfile formation report junit color`,
+  'chaos run': `${json} ${remote} seed repeat until-fail fail-fast linger discard-data etcd etcd-version recovery members procfile formation report junit color`,
+  'chaos explore': `${json} ${remote} for out jobs shard plan seed etcd etcd-version recovery members procfile formation report junit color`,
   'chaos init': `${json} from`,
-  'chaos lint': `${json} ${remote} etcd etcd-version members procfile formation`,
+  'chaos lint': `${json} ${remote} etcd etcd-version recovery members procfile formation`,
   'chaos record': `${target} ${json}`,
   'chaos check': `${json} write-gap consistency allow workload initial to`,
   replay: `${json} basedir color tui`,

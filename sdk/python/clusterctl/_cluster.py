@@ -74,6 +74,7 @@ class Cluster:
         procfile: str | PathLike[str] | None = None,
         etcd: str | PathLike[str] | Sequence[str] | None = None,
         etcd_version: Literal["3.6", "3.7"] | None = None,
+        recovery: Literal["etcd", "fast"] | None = None,
         flags: Mapping[str, str | float | bool] | None = None,
         tls: bool = False,
         links: bool = False,

@@ -39,6 +39,7 @@ export function flagWords({
   procfile,
   formation,
   'etcd-version': release = null,
+  recovery = null,
   remote,
 }: ClusterFlags): readonly string[] {
   const counts = formation === null ? [] : [['all', formation.others], ...formation.counts];
@@ -57,6 +58,7 @@ export function flagWords({
     ),
     ...(remote?.isVerified === false ? ['--insecure-skip-tls-verify'] : []),
     ...(release === null ? [] : ['--etcd-version', release]),
+    ...(recovery === null ? [] : ['--recovery', recovery]),
     ...(members === null ? [] : ['--members', String(members)]),
     ...(procfile === null ? [] : ['-f', procfile]),
     ...(formation === null ? [] : ['-m', counts.map((count) => count.join('=')).join(',')]),

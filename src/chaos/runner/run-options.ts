@@ -1,6 +1,7 @@
 /** Derives the run options from a scenario. */
 
 import { dirname, resolve } from 'node:path';
+import type { Recovery } from '../../etcd/recovery.ts';
 import type { ReleaseName } from '../../etcd/releases.ts';
 import { withNestedFaults } from '../../faults/parse.ts';
 import { type Injection, isInjection } from '../../faults/table.ts';
@@ -14,6 +15,7 @@ const membersDefault = 3;
 export interface ClusterFlags {
   readonly etcd: string | null;
   readonly 'etcd-version'?: ReleaseName | null;
+  readonly recovery?: Recovery | null;
   readonly members: number | null;
   /** Relative to the working folder. */
   readonly procfile: string | null;
@@ -29,14 +31,16 @@ export function runOptionsOf(scenario: Scenario, file: string, flags: ClusterFla
   const own = cluster.procfile === null ? null : resolve(cwd, cluster.procfile);
   const procfile = flags.procfile === null ? own : resolve(flags.procfile);
   const remote = remoteOf(cluster.remote, cwd, flags.remote);
+  // A real etcd on the command line has its own version and recovery.
+  const ofBundled = (flags.etcd ?? 'bundled') === 'bundled' ? cluster : { etcdVersion: null, recovery: null };
   return {
     procfile,
     remote,
     members: flags.members ?? cluster.members ?? ((procfile ?? remote) === null ? membersDefault : null),
     formation: flags.formation,
     etcd: flags.etcd ?? cluster.etcd,
-    // A real etcd on the command line has a version of its own.
-    etcdVersion: flags['etcd-version'] ?? ((flags.etcd ?? 'bundled') === 'bundled' ? cluster.etcdVersion : null),
+    etcdVersion: flags['etcd-version'] ?? ofBundled.etcdVersion,
+    recovery: flags.recovery ?? ofBundled.recovery,
     etcdFlags: cluster.flags,
     tls: cluster.tls,
     fsync: cluster.fsync,

@@ -144,6 +144,7 @@ function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {
     procfile: procfile ?? null,
     etcd: etcd ?? null,
     etcdVersion: releaseNames.find((name) => name === String(raw.etcdVersion)) ?? null,
+    recovery: raw.recovery ?? null,
     flags: Object.entries(flags)
       .map(([name, value]) => shellWord(`--${name}=${value}`))
       .join(' '),

@@ -3,6 +3,7 @@
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
+import type { Recovery } from '../../etcd/recovery.ts';
 import type { ReleaseName } from '../../etcd/releases.ts';
 import type { CallCommand } from '../../faults/calls/call-words.ts';
 import type { WrittenCommands } from '../../faults/remote/read-commands.ts';
@@ -57,6 +58,7 @@ export interface ClusterPlan {
   /** `bundled`, `system` or a path, or null for whatever the command line says. */
   readonly etcd: string | null;
   readonly etcdVersion: ReleaseName | null;
+  readonly recovery: Recovery | null;
   /** Flags for all members, in shell syntax. */
   readonly flags: string;
   readonly tls: boolean;

@@ -1,6 +1,7 @@
 /** The schema of scenarios. Messages say what is expected, and editors show the descriptions. */
 
 import * as z from 'zod';
+import { recoveries, recoveryExpected } from '../../etcd/recovery.ts';
 import { releaseNames } from '../../etcd/releases.ts';
 import { commandsSchema } from '../../faults/remote/read-commands.ts';
 import { isPattern } from '../../supervisor/config/clusters.ts';
@@ -203,6 +204,10 @@ const clusterSchema = z.strictObject(
       .literal([...releaseNames, ...releaseNames.map(Number)], { error: `expected ${releaseNames.join(' or ')}` })
       .optional()
       .describe('The version of the bundled etcd at the start (default 3.6); --etcd-version wins'),
+    recovery: z
+      .enum(recoveries, { error: recoveryExpected })
+      .optional()
+      .describe('Whether bundled members recover from faults like etcd, or sooner (default fast); --recovery wins'),
     flags: z
       .record(
         z.string().regex(/^[a-z][a-z0-9-]*$/, {

@@ -1,4 +1,5 @@
 /** The requests of `clusterctl session` (docs/reference/session.md). The library checks the ranges of values. */
+
 import {
   anyNumber,
   anyText,
@@ -12,6 +13,7 @@ import {
 } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { suggest } from '../../base/suggest.ts';
+import { recoveries } from '../../etcd/recovery.ts';
 import type {
   CheckOptions,
   ClusterOptions,
@@ -61,6 +63,7 @@ const commands: { readonly [C in keyof Commands]: Required<Fields<Commands[C]>> 
     procfile: text,
     etcd: optional(anyOf<string | readonly string[]>([anyText, listOf(anyText)], 'a string, or a list of strings')),
     etcdVersion,
+    recovery: optional(oneOf(recoveries)),
     flags: optional(recordOf(flagValue)),
     tls: onOff,
     links: onOff,

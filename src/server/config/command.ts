@@ -3,6 +3,7 @@
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { errnoText } from '../../base/go/errno.ts';
 import { goQuote } from '../../base/go/quote.ts';
+import { recoveryIn } from '../../etcd/recovery.ts';
 import { type Release, takeRelease } from '../../etcd/releases.ts';
 import type { LogConfig } from '../log/open.ts';
 import { advertiseUnset, checkFlags, checkLogging, checkStart } from './checks.ts';
@@ -134,6 +135,8 @@ async function applySources(input: ReleaseInput, flags: EtcdFlags, lines: Startu
 /** Checks the flags in etcd's order and builds the configuration. */
 function checked(input: ReleaseInput, { flags, clientCommonNames, file }: Sourced, lines: StartupLines): ParsedCommand {
   const { release } = input;
+  const recovery = recoveryIn(input.environment);
+  if (!recovery.ok) return { type: 'usageError', exitCode: 2, text: `${recovery.error}\n` };
   const conflict = gatedConflict(flags) ?? renamedConflict(flags);
   if (conflict !== null) return invalid(input, lines, null, conflict);
   if (flags.values['discovery-fallback'] === 'proxy') {
@@ -179,6 +182,7 @@ function checked(input: ReleaseInput, { flags, clientCommonNames, file }: Source
   warnOfNoEffect(flags, log, lines);
   const config = buildConfig(reachable, clientCommonNames, {
     release,
+    recovery: recovery.value ?? 'fast',
     dataDir,
     initialCluster: initialClusterOf(reachable),
     advertiseClientUrls: reachable['advertise-client-urls'],

@@ -1,4 +1,5 @@
 /** The texts of --help and of a mistyped command line. Loaded only when they are needed. */
+import { recoveries, recoveryVariable } from '../../etcd/recovery.ts';
 import { type Release, releaseNames, releaseVariable } from '../../etcd/releases.ts';
 import { gateStates } from './feature-gates.ts';
 import { allFlags, type FlagName, hasFlag } from './flags.ts';
@@ -18,6 +19,9 @@ export const usageText = `Usage:
 
   etcd --etcd-version ${releaseNames.join('|')} [flags]
     Behave like this release of etcd (default: $${releaseVariable}, or else 3.6). Real etcd has no such flag.
+
+  ${recoveryVariable}=${recoveries.join('|')} etcd [flags]
+    Recover from faults like etcd, or sooner (default: fast). Real etcd ignores this variable.
 
   etcd --config-file
     Path to the server configuration file: all other flags and environment variables are then ignored.

@@ -195,6 +195,7 @@ function* wrongKeys({ keys }: DashboardConfig, checkKeys: CheckKeys): Generator<
 function toConfig(raw: RawConfig): Config {
   return {
     ...(raw.basePort !== undefined && { basePort: raw.basePort }),
+    ...(raw.recovery !== undefined && { recovery: raw.recovery }),
     defaults: raw.defaults ?? emptyConfig.defaults,
     processes: new Map(Object.entries(raw.processes ?? {})),
     groups: new Map(Object.entries(raw.groups ?? {})),

@@ -1,6 +1,7 @@
 /** The schema of `clusterctl.yaml`. It is loaded only if there is such a file, because zod takes time to load. */
 
 import * as z from 'zod';
+import { recoveries, recoveryExpected } from '../../etcd/recovery.ts';
 import { commandKeys, refineCheck, timingKeys, urlSchema } from '../ready/check-schema.ts';
 import { serviceSchema } from '../services/schema.ts';
 import { etcdCluster, isRolePattern } from './clusters.ts';
@@ -151,6 +152,10 @@ export const configSchema = z
         .describe(
           'PORT of the first entry (default: 5000); auto for free ports per checkout, none to leave PORT unset',
         ),
+      recovery: z
+        .enum(recoveries, { error: recoveryExpected })
+        .optional()
+        .describe('Whether bundled members recover from faults like etcd, or sooner (default: fast); --recovery wins'),
       defaults: defaultsSchema.transform(toSettings).optional().describe('For all processes that say nothing else'),
       processes: z
         .record(z.string(), processSchema.transform(toSettings), {

@@ -2,6 +2,7 @@
 
 import { expand, referencedVariables } from '../../base/expand.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { Recovery } from '../../etcd/recovery.ts';
 import type { Spec } from '../plan.ts';
 import { defaultRestart, type RestartPolicy } from '../process/restart-policy.ts';
 import type { ServiceSetting } from '../services/service.ts';
@@ -12,6 +13,8 @@ import { buildSettings, mergeSettings, type Settings } from './setting-table.ts'
 export interface Config {
   /** The default of `--base-port`. `none` means `--set-ports=false`. */
   readonly basePort?: number | 'auto' | 'none';
+  /** The default of `--recovery`. */
+  readonly recovery?: Recovery;
   readonly defaults: Settings;
   /** Keyed by the name of an entry or an instance. */
   readonly processes: ReadonlyMap<string, Settings>;

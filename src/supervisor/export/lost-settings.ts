@@ -59,7 +59,7 @@ const namesIn: Readonly<
   Record<
     Exclude<
       keyof RawConfig,
-      'basePort' | 'procfile' | 'envFiles' | 'defaults' | 'processes' | keyof Config['dashboard']
+      'basePort' | 'recovery' | 'procfile' | 'envFiles' | 'defaults' | 'processes' | keyof Config['dashboard']
     >,
     (config: Config) => string[]
   >
