@@ -3,7 +3,7 @@ import type { RequestContent } from './http-get.ts';
 
 export type Encode = (value: string) => string;
 
-export const escapeJson: Encode = (value) => JSON.stringify(value).slice(1, -1);
+const escapeJson: Encode = (value) => JSON.stringify(value).slice(1, -1);
 
 /** Returns the function that encodes a value for a form, a JSON string or plain text. */
 export function bodyEncoding({ headers, body }: Pick<RequestContent, 'headers' | 'body'>): Encode {

@@ -6,6 +6,8 @@ export function shownUrl(url: string): string {
 /** A quoted string, or a word that ends where a URL parameter, a shell word or a YAML value does. */
 const value = String.raw`('[^'\n]*'|"[^"\n]*"|(?:[^\s"'&;,]|[',](?=\w))+)`;
 
+const variable = /^"?\$\{?\w+\}?"?$/;
+
 /** Each pattern has two groups: what precedes a password, and the password. */
 const passwordPatterns = [
   /(:\/\/[^\s:/?#"]*:)([^\s/?#"]+)(?=@)/g,
@@ -20,13 +22,13 @@ const passwordPatterns = [
 
 /** Masks the passwords in URLs, `password=…`, JSON, Authorization headers and login flags. Variables are kept. */
 export function maskPasswords(text: string): string {
-  const mask = (match: string, prefix: string, password: string) =>
-    /^"?\$\{?\w+\}?"?$/.test(password) ? match : `${prefix}***`;
+  const mask = (match: string, prefix: string, password: string) => (variable.test(password) ? match : `${prefix}***`);
   return passwordPatterns.reduce((masked, pattern) => masked.replace(pattern, mask), text);
 }
 
-/** Masks the longest secret first, because it may contain another. */
-export function maskSecrets(text: string, secrets: readonly string[]): string {
-  const longestFirst = [...new Set(secrets)].sort((a, b) => b.length - a.length);
-  return longestFirst.reduce((masked, secret) => masked.replaceAll(secret, '***'), text);
+/** Returns the passwords that `maskPasswords` masks, without their quotes. */
+export function passwordsIn(text: string): readonly string[] {
+  return passwordPatterns
+    .flatMap((pattern) => [...text.matchAll(pattern)])
+    .flatMap(([, , password = '']) => (variable.test(password) ? [] : password.replace(/^(["'])(.*)\1$/, '$2')));
 }

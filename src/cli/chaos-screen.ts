@@ -3,6 +3,7 @@
 import { isatty } from 'node:tty';
 import type { Notice } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
+import type { Redacted } from '../base/redactor.ts';
 import { timeAxis } from '../chaos/check/time-axis.ts';
 import { causesOf, faultsAround, outputTitle } from '../chaos/evidence/causes.ts';
 import {
@@ -15,7 +16,6 @@ import {
 } from '../chaos/evidence/result.ts';
 import { wrongAnswerLines } from '../chaos/evidence/wrong-answers.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
-import type { ProgressListener } from '../chaos/runner/request.ts';
 import { complain } from './complain.ts';
 import { wantsColour } from './output.ts';
 import type { ColourChoice } from './shared-flags.ts';
@@ -24,7 +24,7 @@ const colours: Readonly<Record<Outcome, number>> = { passed: 32, failed: 31, inc
 const outcomeWidth = 'inconclusive'.length;
 const columnsDefault = 80;
 
-export class ChaosScreen implements ProgressListener {
+export class ChaosScreen {
   readonly #isQuiet: boolean;
   readonly #hasColour: boolean;
   /** Whether a line can be replaced. */
@@ -43,19 +43,19 @@ export class ChaosScreen implements ProgressListener {
     this.#print(`${file} with seed ${seed}`);
   }
 
-  begin(text: string): void {
+  begin(text: Redacted<string>): void {
     this.#status = `${this.#time()}  ${text} …`;
     this.#draw();
   }
 
-  end({ text, outcome, detail, line }: StepResult): void {
+  end({ text, outcome, detail, line }: Redacted<StepResult>): void {
     const where = outcome === 'passed' ? '' : ` (line ${line})`;
     this.#print(
       `${this.#time()}  ${this.#mark(outcome)}  ${oneLine(text)}${where}${detail === '' ? '' : `: ${oneLine(detail)}`}`,
     );
   }
 
-  check({ name, outcome, detail, coverage, witness }: CheckResult): void {
+  check({ name, outcome, detail, coverage, witness }: Redacted<CheckResult>): void {
     this.#print(
       `${this.#time()}  ${this.#mark(outcome)}  ${oneLine(name)}: ${oneLine(checkText({ detail, coverage }))}`,
     );
@@ -65,7 +65,7 @@ export class ChaosScreen implements ProgressListener {
   }
 
   /** Prints the verdict. If the scenario has not passed, the last lines of the application come before it, and the cause after it. */
-  close(result: ScenarioResult, folder: string | null): void {
+  close(result: Redacted<ScenarioResult>, folder: string | null): void {
     const { outcome, seed, output = [] } = result;
     this.#status = '';
     for (const log of output) this.#print(plainText([`${outputTitle(log)}:`, ...log.lines].join('\n    ')));
@@ -78,7 +78,7 @@ export class ChaosScreen implements ProgressListener {
   }
 
   /** Ends several runs with the cause of this one, which later ones have pushed off the screen. */
-  recall(result: ScenarioResult): void {
+  recall(result: Redacted<ScenarioResult>): void {
     const { file, seed, outcome } = result;
     this.#print(`\n${oneLine(file)} with seed ${seed}: ${this.#coloured(outcome, outcome)}`);
     this.#printCause(result);
@@ -91,7 +91,7 @@ export class ChaosScreen implements ProgressListener {
     for (const text of faultsAround(cause, result)) this.#print(`    ${oneLine(text)}`);
   }
 
-  report(notice: Notice): void {
+  report(notice: Redacted<Notice>): void {
     this.#clear();
     complain(notice);
     this.#draw();

@@ -1,7 +1,9 @@
 /** Shows a search on the terminal: a line for each finding, and below them the progress. */
+
 import { isatty } from 'node:tty';
 import { warning } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
+import type { Redactor } from '../base/redactor.ts';
 import type { Outcome } from '../chaos/evidence/result.ts';
 import { detailLines, findingLine } from '../chaos/explore/report.ts';
 import type { ExploreListener, Finding } from '../chaos/explore/result.ts';
@@ -16,6 +18,7 @@ const redrawMs = 500;
 const logMs = 30_000;
 
 export class ExploreScreen implements ExploreListener {
+  readonly #redactor: Redactor;
   readonly #isQuiet: boolean;
   readonly #isLive: boolean;
   readonly #hasColour: boolean;
@@ -23,7 +26,8 @@ export class ExploreScreen implements ExploreListener {
   #timer: NodeJS.Timeout | undefined;
 
   /** A quiet screen shows only warnings, because standard output is for programs. */
-  constructor(colour: ColourChoice, isQuiet: boolean) {
+  constructor(colour: ColourChoice, isQuiet: boolean, redactor: Redactor) {
+    this.#redactor = redactor;
     this.#isQuiet = isQuiet;
     this.#isLive = !isQuiet && isatty(1) && process.env['TERM'] !== 'dumb';
     this.#hasColour = wantsColour(colour);
@@ -40,7 +44,7 @@ export class ExploreScreen implements ExploreListener {
   note(text: string, outcome?: Outcome): void {
     if (this.#isQuiet) return;
     this.#draw('');
-    const line = plainText(text);
+    const line = plainText(this.#redactor.text(text));
     process.stdout.write(
       this.#hasColour && outcome !== undefined ? `\x1b[${colours[outcome]}m${line}\x1b[m\n` : `${line}\n`,
     );
@@ -53,7 +57,7 @@ export class ExploreScreen implements ExploreListener {
 
   warn(text: string): void {
     this.#draw('');
-    complain(warning(text));
+    complain(warning(this.#redactor.text(text)));
   }
 
   /** Ends the line with the progress. Notes can still follow. */

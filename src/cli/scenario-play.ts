@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errnoCode } from '../base/go/errno.ts';
 import { atPlace, isWarning, type Notice, noticeText, warning } from '../base/notice.ts';
+import type { Redacted } from '../base/redactor.ts';
 import { messageOf } from '../base/thrown.ts';
 import { takeFolder } from '../chaos/evidence/folder.ts';
 import type { ScenarioResult } from '../chaos/evidence/result.ts';
@@ -15,6 +16,7 @@ import { inconclusive, judge } from '../chaos/runner/judge.ts';
 import { flagWords, programOf } from '../chaos/runner/request.ts';
 import type { ClusterFlags } from '../chaos/runner/run-options.ts';
 import { runScenario } from '../chaos/runner/run-scenario.ts';
+import { quietPlan, redactorOf } from '../chaos/runner/secrets.ts';
 import type { ScenarioFile } from '../chaos/scenario-file.ts';
 import type { ChaosScreen } from './chaos-screen.ts';
 import { complain } from './complain.ts';
@@ -34,7 +36,7 @@ export interface PlayOptions {
 }
 
 export interface Played {
-  readonly result: ScenarioResult;
+  readonly result: Redacted<ScenarioResult>;
   /** `begun`: the scenario ran to its end. Otherwise the reason has been printed; `usage` means invalid input. */
   readonly type: 'begun' | 'usage' | 'failed' | 'interrupted';
 }
@@ -46,10 +48,12 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
   let isKept = keptIn !== null;
   const reasons: string[] = [];
   const warnings: string[] = [];
+  const redactor = redactorOf(file, await quietPlan(file, options.flags));
+  const noVerdict = () => redactor.redact(withoutVerdict(file, options, startMs, reasons));
   const report = (notice: Notice) => {
     if (isWarning(notice)) warnings.push(atPlace(notice.place, notice.text));
     reasons.push(noticeText(notice));
-    screen.report(notice);
+    screen.report(redactor.redact(notice));
   };
   try {
     folder = keptIn ?? mkdtempSync(join(tmpdir(), 'clusterctl-chaos-'));
@@ -57,7 +61,7 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
     const others = takeFolder(folder);
     if (others.length > 0) {
       report(`${folder} has files that are not from an earlier run: ${others.join(', ')}: choose another --report`);
-      return { type: 'usage', result: withoutVerdict(file, options, startMs, reasons) };
+      return { type: 'usage', result: noVerdict() };
     }
     writeFileSync(join(folder, 'scenario.yaml'), withoutPasswords(file.text));
     screen.open(file.file, options.seed);
@@ -70,13 +74,18 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
       discardsData,
       program,
       interrupted,
-      progress: screen,
+      redactor,
+      progress: {
+        begin: (text) => screen.begin(redactor.redact(text)),
+        end: (step) => screen.end(redactor.redact(step)),
+        check: (check) => screen.check(redactor.redact(check)),
+      },
       report,
     });
     if (!run.ok && run.error === 'interrupted') reasons.push('interrupted');
     const result = run.ok
-      ? { ...run.value, ...(warnings.length > 0 && { warnings }) }
-      : withoutVerdict(file, options, startMs, reasons);
+      ? { ...run.value, ...(warnings.length > 0 && { warnings: redactor.redact(warnings) }) }
+      : noVerdict();
     if (run.ok || keptIn !== null) await writeEvidence(result, folder).catch(evidenceIsMissing);
     if (!run.ok) return { type: run.error, result };
     isKept ||= result.outcome !== 'passed';
@@ -85,7 +94,7 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
   } catch (error) {
     if (!isSystemError(error)) throw error;
     report(`${file.file} cannot run: ${messageOf(error)}`);
-    return { type: 'failed', result: withoutVerdict(file, options, startMs, reasons) };
+    return { type: 'failed', result: noVerdict() };
   } finally {
     if (!isKept && folder !== '') rmSync(folder, { recursive: true, force: true });
   }

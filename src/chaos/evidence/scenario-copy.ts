@@ -1,7 +1,7 @@
 /** Masks the passwords in the copies of a scenario that are shared, and restores them from the original. Pure. */
 import { isPair, isSeq, parseDocument, type Scalar, visit } from 'yaml';
 import { err, ok, type Result } from '../../base/result.ts';
-import { maskPasswords } from '../../base/shown-url.ts';
+import { maskPasswords, passwordsIn } from '../../base/shown-url.ts';
 
 const mask = '***';
 const secretPath = /\.(?:headers|body|env)\..*(?:authorization|cookie|passw|secret|token|api.?key|etcdctl_user)/i;
@@ -25,6 +25,13 @@ export function withoutPasswords(scenario: string): string {
 
 export function hasPasswords(scenario: string): boolean {
   return fieldsOf(scenario).some((field) => masked(field) !== field.value);
+}
+
+/** Returns what `withoutPasswords` masks. A header's value also comes without its scheme, such as `Bearer`. */
+export function scenarioPasswords(scenario: string): readonly string[] {
+  return fieldsOf(scenario).flatMap((field) =>
+    masked(field) === mask ? [field.value, field.value.replace(/^\w+[ =]/, '')] : passwordsIn(field.value),
+  );
 }
 
 /** Returns the value of `passwordsFrom`, a path relative to the scenario. */

@@ -4,6 +4,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readLines } from '../../base/files/lines.ts';
+import type { Redacted } from '../../base/redactor.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { runClock } from '../clock.ts';
 import { type RecordedRun, readRecording } from '../recording/read.ts';
@@ -23,7 +24,7 @@ const lineBytesMax = 16 * 1024 * 1024;
  * Writes `result.json`, `junit.xml`, `summary.md` and `report.html`. The folder exists, with `recording.jsonl` and `history.jsonl` if there
  * are any. Rejects with the error of the system if a file cannot be written.
  */
-export async function writeEvidence(result: ScenarioResult, folder: string): Promise<void> {
+export async function writeEvidence(result: Redacted<ScenarioResult>, folder: string): Promise<void> {
   const run = readRun(join(folder, 'recording.jsonl'));
   const endMs = result.startMs + result.durationMs;
   const story = run === null ? null : storyOf(run.records, endMs);

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { text as readAll } from 'node:stream/consumers';
 import { parseObject } from '../../base/json-check.ts';
 import { argumentsOfSelf } from '../../base/own-files.ts';
-import { maskSecrets } from '../../base/shown-url.ts';
+import type { Redactor } from '../../base/redactor.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { createEvidenceFolder } from '../evidence/folder.ts';
 import type { ProcessOutput, ScenarioResult } from '../evidence/result.ts';
@@ -30,6 +30,7 @@ import type { WrittenStep } from './trial.ts';
 
 export interface LabOptions {
   readonly subject: Subject;
+  readonly redactor: Redactor;
   readonly seed: number;
   readonly forMs: number;
   /** How many clusters run at once. Null: as many as leave the processors some idle time. */
@@ -109,7 +110,7 @@ export class ProcessLab implements Lab {
     if (result === null || (interrupted.aborted && result.outcome === 'inconclusive')) return null;
     this.totals = addRun(this.totals, result);
     this.#startupMs = (result.steps[0]?.startMs ?? result.startMs) - result.startMs;
-    const logs = purpose === 'baseline' || result.outcome === 'failed' ? logsIn(folder, result, subject) : [];
+    const logs = purpose === 'baseline' || result.outcome === 'failed' ? logsIn(folder, result) : [];
     const isKept = keepsAll || result.outcome !== 'passed';
     if (!isKept) rmSync(folder, { recursive: true });
     return { result, symptoms: symptomsOf(result), logs, evidence: isKept ? folder : null };
@@ -152,11 +153,7 @@ function settleMsOf(scenario: Scenario, purpose: Purpose): number | undefined {
   return purpose === 'trial' ? 0 : lateHarmMs;
 }
 
-export function logsIn(
-  folder: string,
-  { topology, probes = [], logSizes }: ScenarioResult,
-  { secrets = [] }: Subject,
-): readonly ProcessOutput[] {
+export function logsIn(folder: string, { topology, probes = [], logSizes }: ScenarioResult): readonly ProcessOutput[] {
   // What the shutdown causes is not a cause of the failure. But a probed process may log an error after its response.
   const endOf = (name: string) =>
     logSizes === undefined || probes.some(({ processes }) => processes?.includes(name))
@@ -167,7 +164,7 @@ export function logsIn(
     lines: tryOr(
       () => lastLinesOf(join(folder, 'logs', `${encodeURIComponent(name)}.log`), gistSourceLines, 0, endOf(name)),
       [],
-    ).map((line) => maskSecrets(line, secrets)),
+    ),
   }));
 }
 

@@ -7,11 +7,9 @@ import { formatProblem } from '../../base/files/problem.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { formatMs } from '../../faults/words.ts';
-import { headlessOptions } from '../../run/headless.ts';
-import { planRun, type RunPlan } from '../../run/plan.ts';
+import type { RunPlan } from '../../run/plan.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { polledProcesses } from '../runner/ready-probes.ts';
-import { plannedEnvironment, scenarioSecrets } from '../runner/request-variables.ts';
 import { type ClusterFlags, folderOf, runOptionsOf } from '../runner/run-options.ts';
 import { parseScenario } from '../scenario/parse.ts';
 import { recoveredWithinMs } from '../scenario/parse-steps.ts';
@@ -25,8 +23,6 @@ export interface Subject extends ScenarioFile {
   readonly flags: ClusterFlags;
   /** Used unless the file has this key. */
   readonly awaitCalls?: Scenario['awaitCalls'];
-  /** The values of the variables in its requests, which a finding must not quote from a log. */
-  readonly secrets?: readonly string[];
 }
 
 /** What a scenario has beside the subject. */
@@ -45,7 +41,7 @@ const readyOutage = '< 10s';
 const layout = { lineWidth: 0 } as const;
 
 /** Adds the flags to the scenario and, if it has no probes, one for each ready check. The error lists the problems. */
-export async function completed(given: Subject): Promise<Result<Subject, readonly string[]>> {
+export function completed(given: Subject, plan: RunPlan | null): Result<Subject, readonly string[]> {
   const { file, scenario, flags } = given;
   const document = documentOf(given.text);
   const procfile = flags.procfile && relative(folderOf(scenario, file), resolve(flags.procfile));
@@ -53,17 +49,13 @@ export async function completed(given: Subject): Promise<Result<Subject, readonl
   if ((flags.etcd ?? 'bundled') !== 'bundled' && document.has('cluster')) document.deleteIn(['cluster', 'etcdVersion']);
   for (const [key, value] of Object.entries(ofFlags))
     if (value != null) document.setIn(['cluster', key], String(value));
-  const options = { ...headlessOptions(runOptionsOf(scenario, file, flags)), stateDir: '' };
-  // The subject has passed `lint`, which reports the same problems.
-  const plan = await planRun(options, { report: () => {}, checkKeys: () => [] });
-  const secrets = plan.ok ? scenarioSecrets(scenario, plannedEnvironment(plan.value)) : [];
   const { load, probes } = scenario;
-  if (plan.ok && probes.length === 0 && (load.type === 'none' || (load.type === 'plan' && load.isDefault)))
-    for (const [name, probe] of readyProbes(scenario, plan.value))
+  if (plan !== null && probes.length === 0 && (load.type === 'none' || (load.type === 'plan' && load.isDefault)))
+    for (const [name, probe] of readyProbes(scenario, plan))
       document.setIn(['probes', name], document.createNode(probe, { flow: true }));
   const text = document.toString(layout);
   const parsed = parseScenario(file, text);
-  return parsed.ok ? ok({ ...given, text, secrets, scenario: parsed.value }) : err(parsed.error.map(formatProblem));
+  return parsed.ok ? ok({ ...given, text, scenario: parsed.value }) : err(parsed.error.map(formatProblem));
 }
 
 /** These probes only refer to the ready checks, so that no value of a process's environment gets into a scenario. */

@@ -1,6 +1,8 @@
 /** Writes the scenarios that a search has found, and its report. The functions throw file system errors. */
+
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import type { Redacted } from '../../base/redactor.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { folderName } from '../evidence/folder.ts';
 import { junitXml } from '../evidence/junit.ts';
@@ -44,7 +46,7 @@ export function headingOf(finding: Finding, subject: Subject): Pick<Additions, '
   return { cwd, comment };
 }
 
-export function writeReport(result: Exploration, entries: readonly Entry[], folder: string): void {
+export function writeReport(result: Redacted<Exploration>, entries: readonly Entry[], folder: string): void {
   const files = {
     'result.json': `${JSON.stringify(result, null, 2)}\n`,
     'junit.xml': junitXml(suitesOf(result)),

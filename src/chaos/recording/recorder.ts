@@ -1,5 +1,6 @@
 /** Records what a supervisor sees of a run, while the run goes on. */
 
+import type { Redactor } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { AdminMessage } from '../../etcd/admin-protocol.ts';
@@ -15,6 +16,8 @@ export interface RecordingOptions {
   readonly observer: Pick<Observer, 'observation' | 'subscribe' | 'follow' | 'followMessages'>;
   /** What writes the recording, such as `clusterctl 1.2.0`. */
   readonly program: string;
+  /** Masks the texts of steps, events and processes. */
+  readonly redactor?: Redactor;
 }
 
 /** The moment on the clock of histories and recordings, in milliseconds. */
@@ -23,13 +26,14 @@ export function clockMs(): number {
 }
 
 /** Begins to record. The events that the run has had so far come first. Rejects if the file cannot be created. */
-export async function openRecording({ file, observer, program }: RecordingOptions): Promise<Recording> {
-  return new Recording(await LineFile.open(file), observer, program);
+export async function openRecording(options: RecordingOptions): Promise<Recording> {
+  return new Recording(await LineFile.open(options.file), options);
 }
 
 export class Recording {
   readonly #file: LineFile;
   readonly #observer: RecordingOptions['observer'];
+  readonly #redactor: Redactor | undefined;
   readonly #leave: readonly (() => void)[];
   /** The facts that are in the recording so far. Null if all of them must be written again. */
   #lastWritten: Observation | null = null;
@@ -37,7 +41,8 @@ export class Recording {
   #missed = 0;
 
   /** Only `openRecording` calls this. */
-  constructor(file: LineFile, observer: RecordingOptions['observer'], program: string) {
+  constructor(file: LineFile, { observer, program, redactor }: RecordingOptions) {
+    this.#redactor = redactor;
     this.#file = file;
     this.#observer = observer;
     const wallMs = Date.now();
@@ -89,6 +94,8 @@ export class Recording {
   }
 
   #write(record: RecordingHeading | RecordingRecord | ReturnType<typeof messageRecord>): void {
-    if (!this.#file.add(JSON.stringify(record))) this.#missed++;
+    // Raft messages are frequent, and have no text.
+    const shared = record.type === 'message' ? record : (this.#redactor?.redact(record) ?? record);
+    if (!this.#file.add(JSON.stringify(shared))) this.#missed++;
   }
 }

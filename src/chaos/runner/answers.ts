@@ -31,7 +31,7 @@ const harmfulStallMs = 1_000;
 
 type ExpectContext = Pick<
   StepContext,
-  'interrupted' | 'members' | 'prefix' | 'expand' | 'variable' | 'secrets' | 'poll' | 'start' | 'end' | 'stalls'
+  'interrupted' | 'members' | 'prefix' | 'expand' | 'variable' | 'poll' | 'start' | 'end' | 'stalls'
 >;
 
 /**

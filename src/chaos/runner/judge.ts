@@ -1,15 +1,12 @@
-/** Turns the report of a check into its result. Every check of a run passes through here. Pure. */
-import { maskPasswords } from '../../base/shown-url.ts';
 import { shortfallText, totalCounts } from '../check/coverage.ts';
 import type { CheckKind, CheckReport, CheckResult } from '../evidence/result.ts';
 
 /** A check that has found no violation passes only if it has observed all that it requires. */
 export function judge(report: CheckReport): CheckResult {
   const result = {
-    name: maskPasswords(nameOf(report)),
+    name: nameOf(report),
     ...report,
-    subject: report.subject === undefined ? null : maskPasswords(report.subject),
-    detail: maskPasswords(report.detail),
+    subject: report.subject ?? null,
     witness: report.witness ?? [],
   };
   if (report.outcome !== 'passed') return { ...result, code: report.code, coverage: [] };

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { warning } from '../../base/notice.ts';
 import { pause } from '../../base/pause.ts';
-import { maskPasswords, maskSecrets } from '../../base/shown-url.ts';
+import type { Redacted } from '../../base/redactor.ts';
 import type { Run } from '../../run/run.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
@@ -56,10 +56,15 @@ export async function perform(
   stateDir: string,
   logs: LogFiles,
   request: ScenarioRequest,
-): Promise<ScenarioResult | null> {
-  const { folder, program, interrupted } = request;
+): Promise<Redacted<ScenarioResult> | null> {
+  const { folder, program, interrupted, redactor } = request;
   const startMs = clockMs();
-  const recording = await openRecording({ file: join(folder, 'recording.jsonl'), observer: run.observer, program });
+  const recording = await openRecording({
+    file: join(folder, 'recording.jsonl'),
+    observer: run.observer,
+    program,
+    redactor,
+  });
   const progress: ProgressListener = {
     begin(text, line) {
       request.progress.begin(text, line);
@@ -74,7 +79,7 @@ export async function perform(
   const performance = new ScenarioRun(run, stateDir, logs, { ...request, progress }, startMs);
   try {
     await performance.perform();
-    return interrupted.aborted ? null : performance.result();
+    return interrupted.aborted ? null : redactor.redact(performance.result());
   } finally {
     await performance.close();
     await recording.close();
@@ -99,7 +104,6 @@ class ScenarioRun {
   readonly #load: ScenarioLoad;
   /** Who called whom in a fair scenario, while the connections were still open. */
   #topology: ReportedTopology | null = null;
-  readonly #mask = (text: string) => maskPasswords(maskSecrets(text, this.#context.secrets));
 
   constructor(run: Run, stateDir: string, logs: LogFiles, request: ScenarioRequest, startMs: number) {
     this.#run = run;
@@ -184,7 +188,7 @@ class ScenarioRun {
   }
 
   async #startAndRun(): Promise<void> {
-    await this.#actions.prepare();
+    await this.#actions.prepare(this.#request.redactor);
     if (!(await this.#start())) return;
     const idleCuts = await findIdleCuts(this.#run, () => this.#runSteps());
     if (this.#outcome === 'passed' && !this.#request.interrupted.aborted)
@@ -297,7 +301,7 @@ class ScenarioRun {
       ...specs.filter(({ endpoint }) => endpoint === null).map(({ name }) => name),
     ]);
     return [...names]
-      .map((name) => ({ name, lines: this.#logs.lastLines(name, outputLines).map(this.#mask) }))
+      .map((name) => ({ name, lines: this.#logs.lastLines(name, outputLines) }))
       .filter(({ lines }) => lines.length > 0)
       .slice(0, outputsMax);
   }
@@ -313,8 +317,7 @@ class ScenarioRun {
   }
 
   #check(report: CheckReport): void {
-    const { detail, line } = report;
-    const result = judge({ ...report, detail: this.#mask(detail), ...(line && { line: this.#mask(line) }) });
+    const result = judge(report);
     this.#checks.push(result);
     this.#request.progress.check(result);
   }

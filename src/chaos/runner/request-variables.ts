@@ -1,20 +1,15 @@
-/** The environment variables in the requests of a scenario: those that are not set, and the values to mask. */
+/** Finds the variables in the requests of a scenario that are not set. */
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import type { RunPlan } from '../../run/plan.ts';
 import { settingsEnv } from '../../run/process-settings.ts';
-import { requestSecrets, requestVariables } from '../../supervisor/ready/request.ts';
+import { requestVariables } from '../../supervisor/ready/request.ts';
 import { checksIn } from '../scenario/references.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 
 /** Returns the user's variables that requests will get, before the run exists. */
 export function plannedEnvironment({ environment, config, options }: RunPlan): EnvironmentVariables {
   return options.procfile === null ? process.env : { ...environment, ...settingsEnv(config.defaults, environment) };
-}
-
-export function scenarioSecrets(scenario: Scenario, env: EnvironmentVariables): readonly string[] {
-  const checks = [scenario.app?.ready, ...checksIn(scenario).map(({ check }) => check)];
-  return checks.flatMap((check) => (check?.type === 'http' ? requestSecrets(check, (name) => env[name]) : []));
 }
 
 /** An unset variable in a header is an error. One in a URL or a body is a warning, because it may be meant as text. */

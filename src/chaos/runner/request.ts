@@ -1,5 +1,6 @@
 /** Everything that a scenario needs to run. */
 
+import type { Redactor } from '../../base/redactor.ts';
 import type { Report } from '../../run/report.ts';
 import type { CheckResult, StepResult } from '../evidence/result.ts';
 import { remoteProgram } from '../evidence/result.ts';
@@ -29,6 +30,7 @@ export interface ScenarioRequest {
   readonly program: string;
   /** Aborted when the user wants no more. */
   readonly interrupted: AbortSignal;
+  readonly redactor: Redactor;
   readonly progress: ProgressListener;
   readonly report: Report;
 }

@@ -3,6 +3,7 @@
 import { cpSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { warning } from '../../base/notice.ts';
+import type { Redacted } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { closeQuickly, withHeadlessRun } from '../../run/headless.ts';
@@ -17,7 +18,7 @@ import { perform } from './perform.ts';
 import type { ScenarioRequest } from './request.ts';
 import { runOptionsOf } from './run-options.ts';
 
-type Ran = Result<ScenarioResult, Refusal | 'interrupted'>;
+type Ran = Result<Redacted<ScenarioResult>, Refusal | 'interrupted'>;
 
 /** Resolves to the result of the scenario. The user has already been told the error, unless it is `interrupted`. */
 export function runScenario(request: ScenarioRequest): Promise<Ran> {

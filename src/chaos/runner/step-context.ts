@@ -8,7 +8,6 @@ import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { ShellPlace } from '../../base/shell.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
-import { credentialsIn } from '../../faults/calls/labels.ts';
 import type { Run } from '../../run/run.ts';
 import { besideRunEnv, withVariables } from '../../run/variables.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
@@ -18,7 +17,6 @@ import { AssertionFiles } from './assertion-files.ts';
 import { FaultWatch } from './fault-watch.ts';
 import { IdleGate } from './idle-gate.ts';
 import { Program } from './program.ts';
-import { scenarioSecrets } from './request-variables.ts';
 import { Stalls } from './stalls.ts';
 
 /** The timeout for member status requests. A paused or partitioned member does not respond. */
@@ -53,8 +51,6 @@ export class StepContext {
   readonly assertions: AssertionFiles;
   readonly interrupted: AbortSignal;
   readonly isFair: boolean;
-  /** The values of the variables that requests use, or that are named like credentials. */
-  readonly secrets: readonly string[];
   /** The start of each polled probe's last attempt, by name. Null unless that attempt succeeded. */
   readonly goodMs = new Map<string, number | null>();
   /** The probes that have had no successful attempt yet, and have not failed. */
@@ -71,10 +67,6 @@ export class StepContext {
     this.run = options.run;
     this.interrupted = AbortSignal.any([options.interrupted, this.#violated.signal]);
     this.isFair = options.scenario.isFair;
-    this.secrets = [
-      ...scenarioSecrets(options.scenario, this.run.sharedEnvironment({})),
-      ...this.run.supervisor.processes.flatMap(({ spec }) => credentialsIn(spec.env)),
-    ];
     this.faults = new FaultWatch(options.run.observer);
     this.assertions = new AssertionFiles(options.logs, () => this.noteViolation());
     this.#options = options;

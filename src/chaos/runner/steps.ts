@@ -7,7 +7,6 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pause } from '../../base/pause.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { maskPasswords, maskSecrets } from '../../base/shown-url.ts';
 import { ledClustersOf, retarget, targetsOf } from '../../faults/plan.ts';
 import { isInjection, verbOf } from '../../faults/table.ts';
 import { bundledFolders } from '../../run/bundled-folders.ts';
@@ -106,8 +105,7 @@ export class StepRunner {
   async carryOut(steps: readonly PlannedStep[]): Promise<void> {
     const { interrupted } = this.#context;
     const startMs = clockMs();
-    for (const planned of steps) {
-      const step = { ...planned, text: maskPasswords(planned.text), name: maskPasswords(planned.name) };
+    for (const step of steps) {
       if (step.atMs !== null) await pause(startMs + step.atMs - clockMs(), interrupted);
       if (this.#hasStopped || interrupted.aborted) return;
       const { task } = step;
@@ -359,7 +357,7 @@ export class StepRunner {
     const exit = await program.endedWithin(withinMs, this.#context.interrupted);
     await this.#context.end(program);
     if (exit === null) return this.#late(startMs, `not done within ${withinMs} ms (within sets the timeout)`);
-    const output = maskSecrets(lastWords(program), this.#context.secrets);
+    const output = lastWords(program);
     return { outcome: exit.code === 0 ? 'passed' : 'failed', detail: output === '' ? describeExit(exit) : output };
   }
 }

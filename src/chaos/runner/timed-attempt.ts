@@ -2,7 +2,6 @@
 
 import { invariant } from '../../base/assert.ts';
 import { expand } from '../../base/expand.ts';
-import { maskPasswords, maskSecrets } from '../../base/shown-url.ts';
 import { type AttemptContext, attempt, defaultBodyBytesMax } from '../../supervisor/ready/attempt.ts';
 import type { AttemptResult, Check } from '../../supervisor/ready/check.ts';
 import type { CommandRunner } from '../../supervisor/ready/command.ts';
@@ -27,11 +26,11 @@ interface AttemptOptions extends Pick<AttemptContext, 'acceptsStatus' | 'variabl
 /** Resolves when nothing of a command is alive any more. That cleanup is not part of the measured time. */
 export async function timedAttempt(
   written: Check<string | number>,
-  context: Pick<StepContext, 'expand' | 'end' | 'variable' | 'secrets'>,
+  context: Pick<StepContext, 'expand' | 'end' | 'variable'>,
   { timeoutMs, signal, start, ...options }: AttemptOptions,
 ): Promise<TimedAttempt> {
   const check = expandCheck(written, context);
-  const { variable, secrets } = context;
+  const { variable } = context;
   const askedMs = clockMs();
   // This is outside of the attempt, so that a log file that cannot be opened is not blamed on the application.
   const program = check.type === 'exec' ? start(check.command) : null;
@@ -41,28 +40,17 @@ export async function timedAttempt(
     const exit = await program.endedWithin(timeoutMs, signal);
     exitedMs = clockMs();
     await context.end(program);
-    return { exit, output: maskSecrets(lastWords(program), secrets) };
+    return { exit, output: lastWords(program) };
   };
   const result = await attempt(check, {
     variable,
-    secrets,
     ...options,
     timeoutMs,
     signal,
     run,
     bodyBytesMax: defaultBodyBytesMax,
   });
-  return { askedMs, answeredMs: exitedMs ?? clockMs(), result: masked(result, secrets) };
-}
-
-/** Reports quote the result, and a debug page may show the application's environment. */
-function masked(result: AttemptResult, secrets: readonly string[]): AttemptResult {
-  const mask = (text: string) => maskPasswords(maskSecrets(text, secrets));
-  return {
-    ...result,
-    ...(result.body && { body: mask(result.body) }),
-    ...(result.type !== 'passed' && { message: mask(result.message) }),
-  };
+  return { askedMs, answeredMs: exitedMs ?? clockMs(), result };
 }
 
 function expandCheck(check: Check<string | number>, context: Pick<StepContext, 'expand'>): Check {

@@ -33,7 +33,7 @@ export function writeCallFinding(
     result,
     evidence,
     symptoms: symptomsOf(result),
-    logs: evidence === null ? [] : logsIn(evidence, result, subject),
+    logs: evidence === null ? [] : logsIn(evidence, result),
   };
   const symptom = ran.symptoms.find((candidate) => candidate.check === check.name);
   // A busy machine can make an action miss a time limit once. It does not explain a crash or wrong data.

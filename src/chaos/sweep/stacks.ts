@@ -1,9 +1,11 @@
 /** Starts the stacks of a sweep, one at a time and in this process, and writes their scenarios. */
+
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseDocument } from 'yaml';
 import { invariant } from '../../base/assert.ts';
 import { noticeText } from '../../base/notice.ts';
+import type { Redactor } from '../../base/redactor.ts';
 import { createEvidenceFolder } from '../evidence/folder.ts';
 import type { ScenarioResult } from '../evidence/result.ts';
 import { withoutPasswords } from '../evidence/scenario-copy.ts';
@@ -23,6 +25,7 @@ const settleMarginMs = 5_000;
 
 export interface StackOptions {
   readonly subject: Subject;
+  readonly redactor: Redactor;
   readonly seed: number;
   /** Each stack gets a folder in this one. */
   readonly folder: string;
@@ -66,6 +69,7 @@ export class Stacks {
       flags: subject.flags,
       failsFast: true,
       drive,
+      redactor: this.#options.redactor,
       folder,
       isTemporary: false,
       program,

@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { invariant } from '../../base/assert.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import { warning } from '../../base/notice.ts';
+import type { Redactor } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { createEvidenceFolder } from '../../chaos/evidence/folder.ts';
@@ -20,6 +21,7 @@ import { trialWords } from '../../chaos/explore/trial.ts';
 import { writeReport } from '../../chaos/explore/write.ts';
 import { scenarioProblems } from '../../chaos/runner/lint.ts';
 import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
+import { quietPlan, redactorOf } from '../../chaos/runner/secrets.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import { defaultProcfile } from '../../run/options.ts';
 import { reportAll } from '../../run/report.ts';
@@ -75,17 +77,18 @@ export const command = defineCommand({
     const procfile = flags.procfile ?? (file === undefined ? flags.fileDefaults.procfile : null) ?? null;
     const given = await readSubject(file, clusterFlags({ ...flags, procfile }));
     if (!given.ok) return refuse(given.error);
-    const subject = await completed(given.value);
+    const plan = await quietPlan(given.value, given.value.flags);
+    const subject = completed(given.value, plan);
     if (!subject.ok) return refuse(subject.error);
     const folder = prepareFolders(flags);
     if (!folder.ok) return refuse([folder.error]);
     // Errors are reported at their positions in the user's original file.
     const scenario = { ...subject.value.scenario, problemsOf: given.value.scenario.problemsOf };
-    return search({ ...subject.value, scenario }, folder.value, flags);
+    return search({ ...subject.value, scenario }, redactorOf(given.value, plan), folder.value, flags);
   },
 });
 
-async function search(subject: Subject, folder: string, flags: OwnValues): Promise<number> {
+async function search(subject: Subject, redactor: Redactor, folder: string, flags: OwnValues): Promise<number> {
   const { scenario, file } = subject;
   const interrupted = new AbortController();
   setMaxListeners(0, interrupted.signal);
@@ -93,13 +96,14 @@ async function search(subject: Subject, folder: string, flags: OwnValues): Promi
   // The trials must also end if nobody reads the output any more.
   process.once('exit', () => interrupted.abort());
   const seed = flags.seed ?? scenario.seed ?? randomInt(seedMax);
-  const screen = new ExploreScreen(flags.color, wantsJson(flags));
+  const screen = new ExploreScreen(flags.color, wantsJson(flags), redactor);
   const probes = scenario.probes.map(({ name }) => name).join(', ');
   screen.note(
     `${file} with seed ${seed}; ${probes === '' ? 'no probes, so an outage goes unnoticed (add probes or ready checks)' : `probes: ${probes}`}`,
   );
   const explored = await explore({
     subject,
+    redactor,
     seed,
     folder,
     out: flags.out ?? outDefault,
@@ -112,7 +116,7 @@ async function search(subject: Subject, folder: string, flags: OwnValues): Promi
     warn: (text) => screen.warn(text),
   }).finally(() => screen.close());
   if (explored.ok && !(flags.plan && explored.value.result.scenarios[0]?.outcome === 'passed')) {
-    conclude(explored.value, folder, screen, flags);
+    conclude(explored.value, redactor, folder, screen, flags);
     return interrupted.signal.aborted ? interruptedCode() : exitCodes[explored.value.result.outcome];
   }
   if (flags.report === null) rmSync(folder, { recursive: true });
@@ -126,16 +130,27 @@ async function search(subject: Subject, folder: string, flags: OwnValues): Promi
   return printResult(flags, { version: 1, seed, learned, trials: planned }, tableLines(planned.map(Object.values)));
 }
 
-function conclude({ result, entries }: Explored, folder: string, screen: ExploreScreen, flags: OwnValues): void {
+function conclude(
+  explored: Explored,
+  redactor: Redactor,
+  folder: string,
+  screen: ExploreScreen,
+  flags: OwnValues,
+): void {
+  const result = redactor.redact(explored.result);
   const { outcome, summary, findings, trials } = result;
   const isKept = flags.report !== null || outcome !== 'passed';
   try {
-    if (isKept) writeReport(result, entries, folder);
+    if (isKept) writeReport(result, explored.entries, folder);
     else rmSync(folder, { recursive: true });
   } catch (error) {
     complain(warning(`cannot write the report to ${folder}: ${messageOf(error)}`));
   }
-  if (flags.junit !== null) writeJunit(flags.junit, suitesOf(result));
+  if (flags.junit !== null)
+    writeJunit(
+      flags.junit,
+      suitesOf(result).map((suite) => redactor.redact(suite)),
+    );
   for (const { file } of findings) {
     const alike = trials.filter(({ finding }) => finding === file).map(({ faults }) => faults);
     const more = alike.length > alikeMax ? `; and ${alike.length - alikeMax} more` : '';

@@ -5,6 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errnoText } from '../../base/go/errno.ts';
 import { warning } from '../../base/notice.ts';
+import type { Redacted } from '../../base/redactor.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { clearFolder, folderName } from '../../chaos/evidence/folder.ts';
 import { junitXml } from '../../chaos/evidence/junit.ts';
@@ -138,7 +139,7 @@ function makeFolders(junit: string | null, report: string | null, isSingle: bool
 }
 
 /** The verdict is worth more than the file, so it is only a warning if that cannot be written. */
-export function writeJunit(file: string, results: readonly ScenarioResult[]): void {
+export function writeJunit(file: string, results: readonly Redacted<ScenarioResult>[]): void {
   try {
     writeFileSync(file, junitXml(results));
   } catch (error) {

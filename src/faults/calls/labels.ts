@@ -1,6 +1,3 @@
-/** Labels for HTTP requests and SQL statements. They end up in shared files, so they leave out values. Pure. */
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-
 /** Words in lower case or camel case, or a version such as `v2`. Anything else may be an id or a token. */
 const plainSegment = /^(?:v\d{1,2}|[A-Z]?[a-z_.-]{0,24}(?:[A-Z][a-z]{2,12}){0,3})$/;
 const segmentsMax = 6;
@@ -34,14 +31,4 @@ export function sqlLabel(statement: string): string {
   if (!sqlVerbs.has(verb)) return 'query';
   const [, ...words] = sqlTable.exec(start) ?? [];
   return [verb, ...words.filter((word) => word !== undefined)].join(' ');
-}
-
-/** A shorter value could be an ordinary word of a path. */
-export const credentialLengthMin = 10;
-
-/** Returns the values of variables that are named like credentials. */
-export function credentialsIn(env: EnvironmentVariables): readonly string[] {
-  const isCredential = (name: string, value: string) =>
-    /token|secret|key|passw/i.test(name) && value.length >= credentialLengthMin;
-  return Object.entries(env).flatMap(([name, value = '']) => (isCredential(name, value) ? value : []));
 }

@@ -5,9 +5,9 @@ import { createConnection } from 'node:net';
 import { withDeadline } from '../../base/deadline.ts';
 import type { Scope } from '../../base/expand.ts';
 import { connectUnverified, httpGet } from '../../base/http-get.ts';
+import { Redactor } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { abridged } from '../../base/shortened.ts';
-import { maskSecrets } from '../../base/shown-url.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { durationText } from '../observe/event-text.ts';
@@ -33,8 +33,6 @@ export interface AttemptContext {
   readonly run: CommandRunner;
   /** Looks up the variables of a request. A failure does not quote their values. */
   readonly variable?: Scope;
-  /** Further values that a failure must not quote from a response. */
-  readonly secrets?: readonly string[];
   /** Reads the whole body, up to this size. By default, the body is read only for `contains` and `json`. */
   readonly bodyBytesMax?: number;
   /** Further statuses that count as the expected one. */
@@ -90,7 +88,7 @@ async function getEither(check: HttpCheck, context: AttemptContext, limit: Abort
 async function get(check: HttpCheck, context: AttemptContext, signal: AbortSignal): Promise<AttemptResult> {
   const { bodyBytesMax = defaultBodyBytesMax, acceptsStatus, staysOnOrigin = false } = context;
   const readsBody = (context.bodyBytesMax ?? check.contains ?? check.json) !== undefined;
-  const { variable = () => undefined, secrets = [] } = context;
+  const { variable = () => undefined } = context;
   const { url, ...request } = expandRequest(check, variable);
   const { status, body } = await httpGet(url, {
     signal,
@@ -100,7 +98,7 @@ async function get(check: HttpCheck, context: AttemptContext, signal: AbortSigna
     staysOnOrigin,
     ...(readsBody && { bodyBytesMax }),
   });
-  const mask = (text: string) => maskSecrets(text, [...secrets, ...requestSecrets(check, variable)]);
+  const mask = (text: string) => new Redactor(requestSecrets(check, variable)).text(text);
   return classifyResponse(acceptsStatus?.(status) ? { ...check, status } : check, status, body, mask);
 }
 

@@ -1,5 +1,5 @@
 /** Expands the variables in the request of an HTTP check. Pure. */
-import { bodyEncoding, type Encode, escapeJson } from '../../base/body-encoding.ts';
+import { bodyEncoding, type Encode } from '../../base/body-encoding.ts';
 import { expand, referencedVariables, type Scope } from '../../base/expand.ts';
 import type { RequestContent } from '../../base/http-get.ts';
 import type { HttpCheck } from './check.ts';
@@ -33,10 +33,9 @@ export function requestVariables({ url, headers = {}, request }: Partial<HttpChe
   return [...names].filter((name) => isVariable(name) && !/^(?:PORT$|CLUSTERCTL_)/.test(name));
 }
 
-/** Returns the values of `requestVariables`, in each encoding in which they can be sent. */
+/** Returns the values of `requestVariables` that are long enough to be masked. */
 export function requestSecrets(check: HttpCheck, variable: Scope): readonly string[] {
   return requestVariables(check)
     .map((name) => variable(name) ?? '')
-    .filter((value) => value.length >= secretLengthMin)
-    .flatMap((value) => [value, escapeJson(value), encodeURI(value), encodeURIComponent(value).replaceAll("'", '%27')]);
+    .filter((value) => value.length >= secretLengthMin);
 }

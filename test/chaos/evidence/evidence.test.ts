@@ -1,10 +1,12 @@
 /** Writes evidence of results that the test makes up, with a recording of a real cluster. */
+
 import { createHash } from 'node:crypto';
 import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
+import { Redactor } from '../../../src/base/redactor.ts';
 import { hrtimeOriginMs, runClock } from '../../../src/chaos/clock.ts';
 import { causesOf } from '../../../src/chaos/evidence/causes.ts';
 import { junitXml } from '../../../src/chaos/evidence/junit.ts';
@@ -87,7 +89,7 @@ it('writes a file for each reader', async () => {
   copyFileSync(recording, join(folder, 'recording.jsonl'));
   const put = { type: 'put', client: 1, call: startMs + 10, return: startMs + 12, outcome: 'ok', key: 'x', value: '1' };
   writeFileSync(join(folder, 'history.jsonl'), `{"version":1}\n${JSON.stringify(put)}\n`);
-  await writeEvidence(result, folder);
+  await writeEvidence(new Redactor([]).redact(result), folder);
   const files = ['history.jsonl', 'junit.xml', 'recording.jsonl', 'report.html', 'result.json', 'summary.md'];
   expect(readdirSync(folder).sort()).toEqual(files);
   expect(JSON.parse(readFileSync(join(folder, 'result.json'), 'utf8'))).toEqual(result);
@@ -95,7 +97,7 @@ it('writes a file for each reader', async () => {
 
 it('needs neither a recording nor a history', async () => {
   const bare = mkdtempSync(join(folder, 'bare-'));
-  await writeEvidence(result, bare);
+  await writeEvidence(new Redactor([]).redact(result), bare);
   expect(readFileSync(join(bare, 'report.html'), 'utf8')).toContain('failed</span> · lost writes, and 1 more');
   expect(readFileSync(join(bare, 'report.html'), 'utf8')).not.toContain('<script');
 });
@@ -109,7 +111,7 @@ it.each([
   const middleMs = nowMs + result.durationMs / 2 - originMs;
   const put = { type: 'put', client: 1, call: middleMs, return: middleMs, outcome: 'ok', key: 'x', value: '1' };
   writeFileSync(join(own, 'history.jsonl'), `{"version":1}\n${JSON.stringify(put)}\n`);
-  await writeEvidence({ ...result, startMs: nowMs }, own);
+  await writeEvidence(new Redactor([]).redact({ ...result, startMs: nowMs }), own);
   const [, x] = /class="ok" d="M(\S+)/.exec(readFileSync(join(own, 'report.html'), 'utf8')) ?? [];
   expect(Math.abs(Number(x) - 500)).toBeLessThan(20);
   const [entry] = lost.witness;

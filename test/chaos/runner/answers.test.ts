@@ -51,7 +51,6 @@ function stageWith(url: string, interrupted = never): Parameters<typeof checkAns
     interrupted,
     members: new Map([['etcd1', plainEndpoint(url)]]),
     stalls: new Stalls(),
-    secrets: [],
     variable: () => undefined,
     expand: (address) => address,
     poll: async () => ({ ...calm, processes: [facts(0)] }),

@@ -16,7 +16,6 @@ async function verdictOn(answer: (response: ServerResponse) => void, keys = '', 
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
   const context: ProbeContext = {
-    secrets: [],
     variable: () => undefined,
     expand: () => url,
     startAppending: () => expect.unreachable(),

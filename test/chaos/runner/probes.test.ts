@@ -124,7 +124,6 @@ describe('a probe that runs a command', () => {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   afterAll(() => rmSync(folder, { recursive: true }));
   const context: ProbeContext = {
-    secrets: [],
     variable: () => undefined,
     expand: (address) => address,
     startAppending: (command, name) =>

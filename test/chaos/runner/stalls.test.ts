@@ -86,7 +86,6 @@ it.each<[string, Partial<ProbeLimits>, readonly Scripted[], string]>([
   // A probe uses no more of a program than this.
   const program = { endedWithin, log: '/dev/null', logStart: 0 } as unknown as Program;
   const context: ProbeContext = {
-    secrets: [],
     variable: () => undefined,
     expand: String,
     startAppending: () => program,

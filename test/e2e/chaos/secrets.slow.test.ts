@@ -33,6 +33,34 @@ describe.concurrent('a secret', { timeout: 240_000 }, () => {
     expect(filesWithMarker(join(folder, 'out'))).toEqual([]);
   });
 
+  it('that the application logs and returns in any encoding is only in the raw logs', async (test) => {
+    const { chaos, folder, read } = chaosProject(test, {
+      Procfile: 'api: node api.cjs\nweb: node web.cjs',
+      '.env': `PAYMENT_API_KEY='${marker}/"a'\nDB_URL=db://ann:${marker}-b@db`,
+      'clusterctl.yaml': `defaults: { ready: port }\nprocesses: { web: { env: { TOKEN: ${marker}-c } } }`,
+      'api.cjs': `require('http').createServer((_, response) => response.end()).listen(process.env.PORT);`,
+      'web.cjs': `const { PAYMENT_API_KEY: key, DB_URL, TOKEN, PORT, CLUSTERCTL_PORT_API } = process.env;
+const forms = [key, encodeURIComponent(key), JSON.stringify(key), btoa('me:' + key), new URL(DB_URL).password, TOKEN];
+let error = '';
+require('http').createServer(async (_, response) => {
+  await fetch('http://127.0.0.1:' + CLUSTERCTL_PORT_API).catch(() => console.log((error = 'error ' + forms.join(' '))));
+  response.writeHead(error ? 500 : 200).end(error);
+}).listen(PORT);`,
+      'a.yaml': `cluster: { procfile: Procfile }
+actions: { pay: { http: "POST http://127.0.0.1:$CLUSTERCTL_PORT_WEB/", settleWithin: 1s } }
+explore: { only: [call --lose-response] }`,
+    });
+    const outputs = [
+      await chaos('explore a.yaml --jobs 1 --out out/found --report out/search --junit out/search.xml', 1),
+      await chaos('run out/found --report out/run --junit out/run.xml', 1),
+    ];
+    for (const output of [...outputs, read('out/search/summary.md')]) {
+      expect(output).toMatch(/error \*{3} \*{3} "\*{3}" bWU6\*{3} \*{3} \*{3}/);
+      expect(output).not.toContain(marker);
+    }
+    expect(filesWithMarker(join(folder, 'out')).filter((path) => !path.includes('/logs/'))).toEqual([]);
+  });
+
   it('of a scenario is not in the evidence of a failed run', async (test) => {
     const url = `http://ann:${marker}@127.0.0.1:$CLUSTERCTL_PORT_WEB/`;
     const scenario = `cluster: { procfile: Procfile, members: 1, auth: { password: ${marker} } }

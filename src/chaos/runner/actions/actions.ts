@@ -1,10 +1,10 @@
 /** The actions of one run: carries out their steps and trials, and judges them in the end. */
 
 import { invariant } from '../../../base/assert.ts';
+import type { Redactor } from '../../../base/redactor.ts';
 import type { Result } from '../../../base/result.ts';
 import { Turns } from '../../../base/turns.ts';
 import type { CallCommand } from '../../../faults/calls/call-words.ts';
-import { credentialLengthMin } from '../../../faults/calls/labels.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
 import type { Profile } from '../../call-sites.ts';
 import { type CallSequence, sequenceOf } from '../../evidence/call-diagram.ts';
@@ -13,6 +13,7 @@ import { clockMs } from '../../recording/recorder.ts';
 import { actionVariables, type Scenario } from '../../scenario/scenario.ts';
 import { lastHealMs } from '../crash-loop.ts';
 import { judge } from '../judge.ts';
+import { credentialLengthMin } from '../secrets.ts';
 import type { StepContext } from '../step-context.ts';
 import { outcomeText, ScenarioAction } from './action.ts';
 import { learnProfile } from './learn.ts';
@@ -47,10 +48,10 @@ export class Actions {
   }
 
   /** Call this before any process starts, so that the relay sees each statement being prepared. */
-  async prepare(): Promise<void> {
+  async prepare({ forms }: Redactor): Promise<void> {
     const { relay } = this.#context.run;
     if (this.#actions.size === 0 || relay === null) return;
-    await relay.calls.hideCredentials(this.#context.secrets.filter(({ length }) => length >= credentialLengthMin));
+    await relay.calls.hideCredentials(forms.filter(({ length }) => length >= credentialLengthMin));
     await relay.calls.startTrace();
   }
 
