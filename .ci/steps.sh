@@ -1,141 +1,174 @@
 # shellcheck shell=bash
-# What .ci/run and .ci/deep share: steps that count their results, and the programs that tests need.
+# Runs the steps of .ci/run and .ci/deep. A script lists their names in `steps`, defines `step_NAME` for each, orders them in the function
+# `schedule`, and calls `main`. A step consists of gates and suites.
 set -uo pipefail
-cd "$(dirname "$0")/.."
-export CI=true TEST_SWEEPS=full REAL_ETCD_DIR="${REAL_ETCD_DIR:-$HOME/.cache/clusterctl/real-etcd}"
-nats_bin=/var/tmp/clusterctl-ci/nats/bin
-PATH=$nats_bin:$PATH
-reports=$(mktemp -d)
-# The processes of `aside` and `beside` by name.
-declare -A asides=()
-trap clean_up EXIT
-failed_gates=0
-passed_gates=0
-suites=0
+cd "$(dirname "$0")/.." || exit
+export CI=true TEST_SWEEPS=full
+state=$PWD/tmp/ci/$(basename "$0")
+# The logs and results of the last run.
+reports=$state/reports
+# A file for each step that has not passed since it was last selected.
+failed=$state/failed
+# The prefix of a suite's command that gives each worker a network namespace.
+isolated=(env "TEST_WORKER_WRAPPER=$PWD/test/support/runner/in-namespace.sh")
 
-# Ends what still runs aside, and removes the reports.
-clean_up() {
-  local process
-  for process in "${asides[@]}"; do
-    # shellcheck disable=SC2046 # one argument for each process
-    kill "$process" $(pgrep -P "$process") 2> /dev/null
-  done
-  rm -rf "$reports"
+main() {
+  select_steps "$@"
+  mkdir -p "$failed"
+  exec {lock}> "$state/../lock"
+  flock -n "$lock" || { echo "$0: another run is using this checkout: wait for it, or use another checkout" >&2 && exit 2; }
+  rm -rf "$reports" && mkdir "$reports"
+  local name
+  [ "$mode" = failed ] || for name in "${selected[@]}"; do : > "$failed/$name"; done
+  trap 'kill_descendants $$; exit 130' INT TERM HUP
+  # Bash handles a signal at once only during `wait`.
+  timed total run_selected < /dev/null {lock}>&- &
+  wait
+  echo "== summary (logs: ${reports#"$PWD"/}; to repeat failures: $0 --failed)"
+  node .ci/tally.mjs summary "$reports" "$failed"
 }
 
-# gate NAME COMMAND…: runs a check that has no tests of its own, and counts it as one test.
-gate() {
-  local name=$1 started=$SECONDS
-  shift
-  echo "== $name"
-  if "$@"; then
-    passed_gates=$((passed_gates + 1))
-    echo "-- $name: ok ($((SECONDS - started)) s)"
-  else
-    failed_gates=$((failed_gates + 1))
-    echo "-- $name: FAILED ($((SECONDS - started)) s)"
-  fi
+# Sets `selected`, and `mode` to all, named or failed. Exits with 2 for an unknown step.
+select_steps() {
+  local name usage="usage: $0 [STEP… | --failed | --list]"
+  case "$*" in
+    '') mode=all selected=("${steps[@]}") ;;
+    --list) printf '%s\n' "${steps[@]}" && exit ;;
+    -h | --help) echo "$usage" && exit ;;
+    --failed)
+      [ -d "$failed" ] || { echo "$0: --failed needs an earlier run in this checkout" >&2 && exit 2; }
+      mode=failed
+      mapfile -t selected < <(ls "$failed")
+      [ ${#selected[@]} -gt 0 ] || { echo "$0: no step has failed" && exit; }
+      ;;
+    *)
+      mode=named selected=("$@")
+      for name; do
+        includes "$name" "${steps[@]}" && continue
+        printf '%s\n' "$0: \"$name\" is not a step. The steps are: ${steps[*]}" "$usage" >&2
+        exit 2
+      done
+      ;;
+  esac
 }
 
-# aside NAME COMMAND…: begins gates that need no quiet machine, with the processor time that everything else leaves. `join NAME` must follow.
-aside() {
-  beside "$1" yielding "${@:2}"
+# includes WORD LIST…
+includes() {
+  local word
+  for word in "${@:2}"; do [ "$word" != "$1" ] || return 0; done
+  return 1
 }
 
-yielding() {
+# is_selected STEP…: succeeds if any of these steps is selected.
+is_selected() {
+  local name
+  for name; do includes "$name" "${selected[@]}" && return; done
+}
+
+run_selected() {
+  run_step install
+  ! has_failure "$reports/install.results" || return
+  schedule
+  wait
+  timed retries retry_failed_files
+}
+
+step_install() {
+  [ "$mode" != all ] || gate 'npm ci' npm ci --no-audit --no-fund --silent
+  gate build node scripts/ensure-built.mjs
+}
+
+# run STEP…: runs those of the steps that are selected, one after the other.
+run() {
+  local name
+  for name; do ! is_selected "$name" || run_step "$name"; done
+}
+
+# run_when_idle STEP…: the same, with only the CPU time that other steps leave.
+run_when_idle() (
   renice -n 19 "$BASHPID" > /dev/null
-  "$@"
+  run "$@"
+)
+
+# Steps overlap, so each line of output starts with the name of its step.
+run_step() {
+  local step=$1 suites=0
+  echo "$step" >> "$reports/steps"
+  timed "$step" "step_$step" 2>&1 | tee "$reports/$step.log" | sed -u "s/^/$step | /"
 }
 
-# beside NAME COMMAND…: begins gates that run at the same time as what follows, and with the same priority. `join NAME` must follow.
-beside() {
-  local name=$1
-  shift
-  {
-    passed_gates=0 failed_gates=0
-    "$@"
-    echo "$passed_gates $failed_gates" > "$reports/$name.gates"
-  } > "$reports/$name.log" 2>&1 &
-  asides[$name]=$!
+# timed NAME COMMAND…: records the elapsed, user and system seconds of a command, unless it exits the shell or is killed.
+timed() (
+  TIMEFORMAT='%0R %0U %0S'
+  { time "${@:2}" 2>&1; } 2> "$reports/$1.timing"
+  mv "$reports/$1.timing" "$reports/$1.time"
+)
+
+# gate NAME COMMAND…: runs a check that has no tests of its own, and counts it as one test. A gate is never retried.
+gate() {
+  local result=passed
+  echo "== $1"
+  "${@:2}" || result=failed
+  echo "-- $1: $result"
+  record "$result" "$1" >> "$reports/$step.results"
 }
 
-# join NAME: waits for what began aside, shows what it said, and counts its gates. If it has not come to its end, that is a failure.
-join() {
-  local name=$1 passed failed
-  wait "${asides[$name]}"
-  unset "asides[$name]"
-  cat "$reports/$name.log"
-  read -r passed failed < "$reports/$name.gates" || { passed=0 failed=1; }
-  passed_gates=$((passed_gates + passed))
-  failed_gates=$((failed_gates + failed))
-}
-
-# suite NAME MINUTES FILTER COMMAND…: runs vitest on the files that match FILTER, or on all if that is empty, and kills it after MINUTES.
-# If only files of flaky-files.txt have failed, they run again, one at a time, up to twice. `tally` judges skips.
+# suite MINUTES FILTERS COMMAND…: runs the test files that match FILTERS, or all if that is empty, and kills the command after MINUTES.
+# The command takes filters as its last arguments, and writes to CI_RESULTS as reporter.ts does.
 suite() {
-  local name=$1 minutes=$2 files=$3 title="$1${3:+ $3}" started=$SECONDS results=$reports/$((++suites)).$1.results try status
-  shift 3
-  echo "== $title"
-  for try in 1 2 3; do
-    # shellcheck disable=SC2086 # one argument for each file
-    CI_RESULTS=$results timeout --kill-after=30 "${minutes}m" "$@" $files --reporter=default --reporter=./.ci/reporter.mjs < /dev/null
-    status=$?
-    if [ $status = 0 ]; then
-      echo "-- $title: ok at try $try ($((SECONDS - started)) s)"
-      return
-    fi
-    if [ $status = 124 ] || [ $status = 137 ]; then
-      echo "-- $title: killed; its limit is $minutes minutes"
-      break
-    fi
-    files=$(node .ci/tally.mjs --failed "$results")
-    if [ -z "$files" ] || [ $try = 3 ]; then break; fi
-    echo "-- $title: failed ($((SECONDS - started)) s); once more: ${files//$'\n'/ }"
-    files="--maxWorkers=1 $files"
+  local filters=$2 results=$reports/$step.$((++suites)).results
+  if [ -s "$failed/$step" ]; then
+    filters=$(grep -F "${filters// /$'\n'}" "$failed/$step") || return 0
+  fi
+  printf '%s\0' timeout --kill-after=30 "${1}m" "${@:3}" > "$results.command"
+  # shellcheck disable=SC2086 # one argument for each filter
+  run_suite "$results" $filters
+}
+
+# run_suite RESULTS FILTER…: runs a suite's command, and appends to its results.
+run_suite() {
+  local command status=0 current=$1.current
+  mapfile -d '' command < "$1.command"
+  : > "$current"
+  CI_RESULTS=$current "${command[@]}" "${@:2}" || status=$?
+  if [ ! -s "$current" ]; then
+    record failed "the suite exited with $status, and ran no test" >> "$current"
+  elif [ $status != 0 ] && ! { [ $status = 1 ] && has_failure "$current"; }; then
+    record failed "the suite exited with $status" >> "$current"
+  fi
+  cat "$current" >> "$1" && rm "$current"
+}
+
+# Runs each failed file once more, while nothing else runs. retry-rule.ts has the exceptions.
+retry_failed_files() {
+  local results file step
+  for results in "$reports"/*.results; do
+    has_failure "$results" || continue
+    step=${results##*/} && step=${step%%.*}
+    for file in $(node .ci/tally.mjs retries "$results"); do
+      echo "== retry $file"
+      run_suite "$results" "$file" 2>&1 | tee -a "$reports/retries.log"
+    done
   done
-  failed_gates=$((failed_gates + 1))
-  echo "-- $title: FAILED ($((SECONDS - started)) s)"
 }
 
-# Builds real etcd 3.6.5 and 3.5.23 from their Go modules, and installs Debian's 3.4.23 and the other programs that tests need.
-tools() {
-  test/interop/real-etcd/build.sh "$REAL_ETCD_DIR" > "$reports/real-etcd.log" 2>&1 || {
-    tail -20 "$reports/real-etcd.log"
-    return 1
-  }
-  # The tests of `clusterctl export` verify and run units with systemd, supervisor and libplist-utils.
-  apt etcd-server etcd-client curl tmux systemd supervisor libplist-utils python3 redis-server gcc libc6-dev || return
-  # These count syncs, imitate macOS and slim images, and try the completion.
-  apt strace procps lsof iproute2 busybox-static zsh fish || return
-  # `clusterctl init` is compared with this.
-  apt ruby-foreman || return
-  # This packs the wheel.
-  apt zip || return
-  # The client libraries for Python and Java are installed with these.
-  python3 -m pip --version > /dev/null 2>&1 || apt python3-pip || return
-  { command -v mvn && command -v javac; } > /dev/null || apt maven default-jdk-headless || return
-  # Debian's NATS 2.9.10 has no `sync_interval`, and its replicas can diverge after a partition.
-  GOBIN=$nats_bin go install github.com/nats-io/nats-server/v2@v2.12.1 || return
-  # This module has the histories that Jepsen recorded of etcd.
-  go mod download github.com/anishathalye/porcupine@v1.0.3
+record() {
+  echo "{\"state\":\"$1\",\"file\":\"\",\"name\":\"$step: $2\"}"
 }
 
-# conda NAME PACKAGE…: installs programs from conda-forge, once, and puts them at the end of the PATH. Some tests run them as another user,
-# who cannot read our home folder.
-conda() {
-  local folder=/var/tmp/clusterctl-ci/$1
-  PATH=$PATH:$folder/bin
-  [ -d "$folder/bin" ] || micromamba create -y -q -p "$folder" -c conda-forge "${@:2}"
+has_failure() {
+  grep -qs '^{"state":"failed"' "$1"
 }
 
-# apt PACKAGE…: installs those of Debian's packages that are missing.
-apt() {
-  # dpkg also knows packages that were removed, as long as their settings are left.
-  [ "$(dpkg -s "$@" 2> /dev/null | grep -c '^Status: .* ok installed$')" = $# ] && return
-  apt-get update -q > /dev/null && apt-get install -y -q "$@" > /dev/null
+# `timeout` and the tests start process groups of their own. A parent is signalled first, so that it starts no further step.
+kill_descendants() {
+  # shellcheck disable=SC2046 # one argument for each process
+  kill $(descendants "$1") 2> /dev/null
 }
 
-# Names what has failed, prints the counts, and fails if anything has.
-tally() {
-  node .ci/tally.mjs "$reports" "$passed_gates" "$failed_gates"
+descendants() {
+  local child
+  for child in $(cat /proc/"$1"/task/*/children 2> /dev/null); do
+    [ "$child" = "$BASHPID" ] || { echo "$child" && descendants "$child"; }
+  done
 }

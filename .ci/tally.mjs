@@ -1,72 +1,128 @@
-// tally.mjs FOLDER PASSED FAILED: adds the results that reporter.mjs wrote to the counts of the checks that are not vitest suites, and names
-// everything that failed. A skip that is not in expected-skips.txt counts as a failure.
-// tally.mjs --failed FILE: lists the test files to run again. There are none unless all that have failed are in flaky-files.txt.
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+// Reads the results that steps.sh and reporter.ts have written.
+// tally.mjs summary REPORTS FAILED: prints the times, the failures and the counts, and exits with 1 if anything failed. A skip that is not in
+//   expected-skips.txt is a failure. Leaves a file in FAILED for each failed step, which lists its test files unless all must be repeated.
+// tally.mjs retries RESULTS: lists the test files of one suite that get a second try.
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const skipList = 'expected-skips.txt';
-const flakyList = 'flaky-files.txt';
+/** More failed files in one suite have a common cause, and retrying each would exceed CI's time. */
+const retriesMax = 20;
+const slowFilesShown = 10;
+/** The order of shorter files does not matter. */
+const recordedSecondsMin = 15;
 
-const words = process.argv.slice(2);
-if (words[0] === '--failed') listFailed(words[1]);
-else tally(words[0], Number(words[1]), Number(words[2]));
+const [command, path, failedFolder] = process.argv.slice(2);
+if (command === 'retries') listRetries(path);
+else summarize(path, failedFolder);
 
-function listFailed(path) {
-  const failed = testFilesIn(path).filter(({ file, results }) => file !== '' && results.some(isFailure));
-  if (failed.every(({ file }) => entriesOf(flakyList).includes(file)))
-    console.log(failed.map(({ file }) => file).join('\n'));
+function listRetries(results) {
+  const failed = testFilesIn(results).filter(({ file, results }) => file !== '' && results.some(isFailure));
+  if (failed.length > retriesMax) return;
+  for (const { file, results } of failed) if (!results.some(({ retryProblem }) => retryProblem)) console.log(file);
 }
 
-function tally(folder, passed, failed) {
-  const count = { passed, failed, skipped: 0 };
-  const expectedSkips = entriesOf(skipList);
-  const newSkips = new Set();
-  for (const name of readdirSync(folder).filter((one) => one.endsWith('.results'))) {
-    const [, suite] = /^\d+\.(.*)\.results$/.exec(name);
-    for (const { results, earlier } of testFilesIn(join(folder, name))) {
-      const hasFailed = results.some(isFailure);
-      for (const result of earlier.filter(isFailure)) show('failed at first', result);
-      for (const result of results) {
-        // A hook that fails skips its tests, which is no news.
-        const isNewSkip = result.state === 'skipped' && !hasFailed && !isExpected(result, suite, expectedSkips);
-        count[isNewSkip ? 'failed' : result.state]++;
-        if (isFailure(result)) show('FAILED', result);
-        if (!isNewSkip) continue;
-        show('FAILED, because it was skipped', result);
-        newSkips.add(`${suite}: ${reasonOf(result)}`);
-      }
-    }
-  }
+function summarize(reports, failedFolder) {
+  const steps = linesOf(join(reports, 'steps')).map((name) => readStep(reports, name));
+  const files = steps.flatMap((step) => step.files);
+  const slowest = files.filter(({ seconds }) => seconds >= 0).sort((a, b) => b.seconds - a.seconds);
+  showTimes('step', [...steps, ...['retries', 'total'].flatMap((name) => readTime(reports, name) ?? [])]);
+  showTimes(
+    'slowest files',
+    slowest.slice(0, slowFilesShown).map((one) => ({ ...one, name: one.file })),
+  );
+  writeDurations(join(reports, 'durations.json'), slowest);
+  for (const file of files) showFailures(file);
+  const results = files.flatMap((file) => file.results);
+  const newSkips = new Set(results.flatMap(({ skipEntry }) => skipEntry ?? []));
   suggest(`Make the skipped tests run, or add these lines to .ci/${skipList}:`, newSkips);
-  console.log(`${count.passed} passed, ${count.failed} failed, ${count.skipped} skipped`);
-  process.exitCode = count.failed === 0 ? 0 : 1;
+  for (const step of steps) recordFailure(join(failedFolder, step.name), step);
+  const count = (state) => results.filter((result) => result.state === state).length;
+  console.log(`${count('passed')} passed, ${count('failed')} failed, ${count('skipped')} skipped`);
+  process.exitCode = count('failed') === 0 ? 0 : 1;
 }
 
-/** Returns each test file of a suite, with the results of its last try and of the earlier ones. Unhandled errors have the file ''. */
+function readStep(reports, name) {
+  const expectedSkips = entriesOf(skipList);
+  const files = readdirSync(reports)
+    .filter((entry) => entry.startsWith(`${name}.`) && entry.endsWith('.results'))
+    .flatMap((entry) => testFilesIn(join(reports, entry)));
+  // A hook that fails skips its tests, so only the skips of other files are judged.
+  for (const { results } of files.filter((file) => !file.results.some(isFailure)))
+    for (const result of results)
+      if (result.state === 'skipped' && !isExpected(result, name, expectedSkips))
+        Object.assign(result, { state: 'failed', skipEntry: `${name}: ${reasonOf(result)}` });
+  const time = readTime(reports, name);
+  if (time === null)
+    files.push({
+      file: '',
+      earlier: [],
+      results: [{ state: 'failed', file: '', name: `step ${name} did not finish` }],
+    });
+  return { name, files, ...time };
+}
+
+function readTime(reports, name) {
+  const [line] = linesOf(join(reports, `${name}.time`));
+  if (line === undefined) return null;
+  const [seconds, user, system] = line.split(' ').map(Number);
+  return { name, seconds, cpuSeconds: user + system };
+}
+
+/** Returns each test file of a suite, with the results of its last try and of the one before. Gates have the file ''. */
 function testFilesIn(path) {
   const files = new Map();
   for (const line of linesOf(path).map((text) => JSON.parse(text))) {
-    const { file, state } = line;
+    const { file, state, seconds, cpuSeconds } = line;
     const known = files.get(file) ?? { file, results: [], earlier: [] };
     files.set(file, known);
     if (state === 'queued') {
-      const message = 'vitest was killed at its time limit, or has crashed';
-      const unfinished = { state: 'failed', file, name: '(did not finish)', message };
-      Object.assign(known, { earlier: [...known.earlier, ...known.results], results: [unfinished] });
-    } else if (state === 'finished') known.results.shift();
+      const retryProblem = 'the suite reached its timeout, or crashed';
+      const unfinished = { state: 'failed', file, name: '(did not finish)', retryProblem };
+      Object.assign(known, { earlier: known.results, results: [unfinished] });
+    } else if (state === 'finished') Object.assign(known, { results: known.results.slice(1), seconds, cpuSeconds });
     else known.results.push(line);
   }
   return [...files.values()];
+}
+
+function showTimes(title, rows) {
+  if (rows.length === 0) return;
+  const cell = (seconds) => (seconds === undefined ? '-' : `${Math.round(seconds)} s`).padStart(8);
+  console.log(` elapsed     CPU  ${title}`);
+  for (const { name, seconds, cpuSeconds } of rows) console.log(`${cell(seconds)}${cell(cpuSeconds)}  ${name}`);
+}
+
+function showFailures({ results, earlier }) {
+  const failures = results.filter(isFailure);
+  for (const result of earlier.filter(isFailure)) show(failures.length === 0 ? 'FLAKY' : 'first try', result);
+  for (const result of failures) {
+    if (result.skipEntry) show('FAILED, because it was skipped', result);
+    else if (earlier.length > 0) show('FAILED twice', result);
+    else show(result.retryProblem ? `FAILED (not retried: ${result.retryProblem})` : 'FAILED', result);
+  }
+}
+
+function writeDurations(path, files) {
+  const long = files.filter(({ file, seconds }) => file.endsWith('.ts') && seconds >= recordedSecondsMin);
+  const entries = long.map(({ file, seconds }) => [file, Math.round(seconds)]).sort();
+  writeFileSync(path, `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`);
+}
+
+function recordFailure(path, step) {
+  const failed = step.files.filter(({ results }) => results.some(isFailure)).map(({ file }) => file);
+  if (failed.length === 0) rmSync(path, { force: true });
+  else writeFileSync(path, failed.includes('') ? '' : failed.join('\n'));
 }
 
 function isFailure({ state }) {
   return state === 'failed';
 }
 
-function isExpected({ file, name, message }, suite, entries) {
+function isExpected({ file, name, message }, step, entries) {
   return entries.some((entry) => {
-    const [, suites, text] = /^([^:]*):\s*(.*)$/.exec(entry);
-    return suites.split(' ').includes(suite) && `${file} > ${name}\n${message}`.includes(text);
+    const [, steps, text] = /^([^:]*):\s*(.*)$/.exec(entry);
+    return steps.split(' ').includes(step) && `${file} > ${name}\n${message}`.includes(text);
   });
 }
 
@@ -76,8 +132,10 @@ function reasonOf({ file, name, message }) {
   return message.split('\n')[0] || (inTitle ?? `${file} > ${name}`);
 }
 
-function show(what, { file, name, message }) {
-  console.log(`${what}: ${file} > ${name}${message === '' ? '' : `\n${message.replace(/^/gm, '    ')}`}`);
+function show(what, { file, name, message = '' }) {
+  console.log(
+    `${what}: ${file === '' ? '' : `${file} > `}${name}${message === '' ? '' : `\n${message.replace(/^/gm, '    ')}`}`,
+  );
 }
 
 function suggest(advice, lines) {

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import { displayWidth, fitting } from '../../src/base/display-width.ts';
+import { cpuMsOf } from '../support/cpu-time.ts';
 
 describe('the width of a text', () => {
   it('is two columns for an emoji, however many code points it has', () => {
@@ -50,8 +51,9 @@ describe('the width of a text', () => {
 
   it('is told in time linear in the length, whatever is in it', () => {
     const text = `e${'\u0301\u200d'.repeat(100_000)}${'👩‍🚀'.repeat(2)}`;
-    const startMs = performance.now();
-    expect(displayWidth(text)).toBe(5);
-    expect(performance.now() - startMs).toBeLessThan(5_000);
+    const cpuMs = cpuMsOf(() => {
+      expect(displayWidth(text)).toBe(5);
+    });
+    expect(cpuMs).toBeLessThan(5_000);
   });
 });

@@ -1,12 +1,12 @@
 /** Runs the built `clusterctl` command, and watches its processes. */
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest';
-import { processesWith, withoutAirPlay } from '../support/processes.ts';
+import { childPid, processesWith, withoutAirPlay } from '../support/processes.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -209,7 +209,7 @@ export class Run {
 
   /** The pid of the guard, which outlives the supervisor by a moment. */
   get guardPid(): number {
-    return Number(execFileSync('pgrep', ['-P', String(this.child.pid), '-f', 'clusterctl-guard']));
+    return childPid(this.child.pid, 'clusterctl-guard');
   }
 
   /** Returns the command lines of all processes of this run that are alive, including the supervisor. */

@@ -64,7 +64,7 @@ it('leaves an alarm to the next run if there is no quorum when the run closes', 
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   try {
     const ended = procedures.end(alarm);
-    await vi.waitFor(() => expect(served.member.asked).toBeGreaterThan(asked));
+    await expect.poll(() => served.member.asked).toBeGreaterThan(asked);
     procedures.close();
     let isOver = false;
     void ended.then(() => {

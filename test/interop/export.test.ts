@@ -105,11 +105,11 @@ files="${dir}/app.conf"
     return existsSync(log) ? readFileSync(log, 'utf8') : '';
   };
   await expect.poll(() => output('web'), { timeout: 15_000 }).toContain('web up\n');
-  await expect.poll(() => output('db'), { timeout: 5_000 }).toContain('db up\n');
+  await expect.poll(() => output('db')).toContain('db up\n');
   await expect.poll(() => output('migrate')).toBe(`migrating one %h "two" in ${folder}/sub\n`);
   const status = () => execaSync('supervisorctl', ['-c', file, 'status'], { reject: false }).stdout;
   const state = (name: string) => new RegExp(`app:app-${name}-1\\s+(\\w+)`).exec(status())?.[1];
-  await expect.poll(() => state('web'), { timeout: 5_000 }).toBe('RUNNING');
+  await expect.poll(() => state('web')).toBe('RUNNING');
   await expect.poll(() => state('db')).toBe('RUNNING');
   await expect.poll(() => state('migrate')).toBe('EXITED');
   // `flaky` is not restarted after a run, but supervisord retries what ends within its first second, so the line may appear again.

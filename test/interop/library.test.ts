@@ -1,21 +1,27 @@
 /** Clusters of real etcd in the tests of a project. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { startCluster } from 'clusterctl';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { realProgram } from '../support/real-etcd.ts';
 import { resetCases } from '../support/reset-cases.ts';
 
 const etcd = realProgram('etcd');
-/** How long vitest and Jest let a test or a hook take. */
-const usualLimitMs = 5_000;
 
+// A leader would try for 7 s to transfer its leadership, and Vitest and Jest give a hook 5 s.
 it.skipIf(etcd === null)(
-  'a cluster of real etcd closes within the time that test runners give (needs REAL_ETCD_DIR)',
+  'a cluster of real etcd closes without waiting for a graceful shutdown (needs REAL_ETCD_DIR)',
   async () => {
-    const cluster = await startCluster({ etcd: etcd ?? '' });
+    const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const log = join(folder, 'log');
+    const cluster = await startCluster({ etcd: etcd ?? '', flags: { 'log-outputs': `stderr,${log}` } });
     await cluster.leader();
-    const startMs = performance.now();
     await cluster.close();
-    expect(performance.now() - startMs).toBeLessThan(usualLimitMs);
+    const count = (message: string) => readFileSync(log, 'utf8').split(message).length - 1;
+    expect(count('starting an etcd server')).toBe(3);
+    expect(count('closed etcd server')).toBeLessThan(3);
   },
 );
 

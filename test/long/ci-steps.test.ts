@@ -1,64 +1,132 @@
 /** The steps of .ci, with real vitest on small suites in a folder of their own. */
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { isRunning } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const root = join(import.meta.dirname, '../..');
-const vitest = `'${process.execPath}' '${root}/node_modules/vitest/vitest.mjs' run --globals`;
+const vitest = `'${process.execPath}' '${root}/node_modules/vitest/vitest.mjs' run --globals --reporter=./.ci/reporter.ts`;
 
 let folder: string;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'clusterctl-ci-'));
-  mkdirSync(join(folder, '.ci'));
-  for (const file of ['steps.sh', 'reporter.mjs', 'tally.mjs', 'deep'])
-    cpSync(join(root, '.ci', file), join(folder, '.ci', file));
+  cpSync(join(root, '.ci'), join(folder, '.ci'), { recursive: true });
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-/** Runs a script that has the steps, beside these files. Resolves to its exit code, and to what `tally` prints. */
-async function run(steps: string, files: Readonly<Record<string, string>>) {
+/** Writes a script with these steps, and the files beside it. */
+function writeScript(steps: Readonly<Record<string, string>>, files: Readonly<Record<string, string>> = {}): void {
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-  writeFileSync(join(folder, '.ci/script'), `source .ci/steps.sh\n{ ${steps}; } >&2\ntally`);
-  const { exitCode, stdout } = await execa('bash', ['.ci/script'], { cwd: folder, reject: false });
-  return { exitCode, lines: stdout.split('\n') };
+  const names = Object.keys(steps).join(' ');
+  const functions = Object.entries({ install: ':', ...steps }).map(([name, body]) => `step_${name}() { ${body}; }`);
+  const lines = ['source .ci/steps.sh', `steps=(${names})`, ...functions, `schedule() { run ${names}; }`, 'main "$@"'];
+  writeFileSync(join(folder, '.ci/script'), lines.join('\n'));
 }
 
-/** Returns a test file that notes each of its runs in the file `runs`, and fails at first if it is `flaky`. */
-const noting = (name: string) => `import fs from 'node:fs';
+const script = (...args: string[]) => execa('bash', ['.ci/script', ...args], { cwd: folder, reject: false });
+
+/** Runs a script with the step `one`. Resolves to its exit code, and to its summary without the times. */
+async function run(one: string, files: Readonly<Record<string, string>>) {
+  writeScript({ one }, files);
+  const { exitCode, stdout } = await script();
+  const summary = stdout.slice(stdout.indexOf('== summary')).split('\n').slice(1);
+  return { exitCode, lines: summary.filter((line) => !/^ +(elapsed|\d+ s|- +-) /.test(line)) };
+}
+
+/** Returns a test file that records each of its runs in the file `runs`, and throws in the first `failures`. */
+const recording = (name: string, failures = 0, message = 'not yet') => `import fs from 'node:fs';
   it('works', () => {
     fs.appendFileSync('runs', '${name} ');
-    if (fs.readFileSync('runs', 'utf8').split('flaky').length === 2 && '${name}' === 'flaky') throw new Error('not yet');
+    if (fs.readFileSync('runs', 'utf8').split('${name}').length <= ${failures + 1}) throw new Error('${message}');
   });`;
-const oneFlaky = { 'flaky.deep.test.js': noting('flaky'), 'sound.deep.test.js': noting('sound') };
+const runs = () => readFileSync(join(folder, 'runs'), 'utf8').trim().split(' ');
 
-const runs = () => readFileSync(join(folder, 'runs'), 'utf8').trim().split(' ').sort();
-
-it('does not repeat a file that is not on the list', async () => {
-  expect(await run(`suite one 5 .deep.test.js ${vitest}`, oneFlaky)).toEqual({
-    exitCode: 1,
-    lines: ['FAILED: flaky.deep.test.js > works', '    not yet', '1 passed, 2 failed, 0 skipped'],
-  });
-  expect(runs()).toEqual(['flaky', 'sound']);
-});
-
-it('repeats only the file that failed if that is on the list, and says so', async () => {
-  const files = { ...oneFlaky, '.ci/flaky-files.txt': '# A comment.\nflaky.deep.test.js\n' };
-  expect(await run(`suite one 5 .deep.test.js ${vitest}`, files)).toEqual({
+it('retries a failed file after all steps, and names it as flaky with its first failure', async () => {
+  const files = { 'flaky.test.js': recording('flaky', 1), 'sound.test.js': recording('sound') };
+  expect(await run(`suite 5 .test.js ${vitest}; printf 'later ' >> runs`, files)).toEqual({
     exitCode: 0,
-    lines: ['failed at first: flaky.deep.test.js > works', '    not yet', '2 passed, 0 failed, 0 skipped'],
+    lines: ['FLAKY: flaky.test.js > works', '    not yet', '2 passed, 0 failed, 0 skipped'],
   });
-  expect(runs()).toEqual(['flaky', 'flaky', 'sound']);
+  expect(runs().slice(2)).toEqual(['later', 'flaky']);
 });
 
-it('fails for skips that are not listed for this suite, and passes with the lines that it prints', async () => {
+it('does not retry a file with a safety violation', async () => {
+  const { exitCode, lines } = await run(`suite 5 '' ${vitest}`, { 'a.test.js': recording('a', 1, 'a stale read') });
+  expect([exitCode, runs()]).toEqual([1, ['a']]);
+  expect(lines[0]).toMatch(/^FAILED \(not retried: .*safety violation.*\): a.test.js > works$/);
+});
+
+it('fails for a file that fails twice, and repeats only the failed files and gates with --failed', async () => {
+  const steps = {
+    good: `printf 'good ' >> runs; gate a true`,
+    bad: 'gate b test -e fixed',
+    tests: `suite 5 .test.js ${vitest}`,
+  };
+  writeScript(steps, { 'broken.test.js': recording('broken', 2), 'sound.test.js': recording('sound') });
+  const first = await script();
+  expect(first.stdout).toMatch(/FAILED: bad: b\n.*FAILED twice: broken.test.js > works\n.*\n2 passed, 2 failed/s);
+  expect((await script('good')).exitCode).toBe(0);
+  writeFileSync(join(folder, 'fixed'), '');
+  const before = runs().length;
+  expect((await script('--failed')).stdout).toMatch(/\n2 passed, 0 failed, 0 skipped$/);
+  expect(runs().slice(before)).toEqual(['broken']);
+  expect((await script('--failed')).stdout).toBe('.ci/script: no step has failed');
+});
+
+it('lists the steps, runs only the named ones, and prints their times', async () => {
+  writeScript({ one: 'gate a true', two: 'gate b false' });
+  expect((await script('--list')).stdout).toBe('one\ntwo');
+  expect((await script('one')).stdout).toMatch(/ \d+ s +\d+ s {2}one\n.* total\n1 passed, 0 failed, 0 skipped$/s);
+});
+
+it('fails for a step that exits before its end', async () => {
+  expect(await run('gate a true; echo $unset', {})).toEqual({
+    exitCode: 1,
+    lines: ['FAILED: step one did not finish', '1 passed, 1 failed, 0 skipped'],
+  });
+});
+
+it('ends its processes on SIGINT, and leaves the remaining steps for --failed', async () => {
+  writeScript({
+    one: `gate a timeout 600 sh -c '[ -e pid ] || { echo $$ > new; mv new pid; exec sleep 600; }'`,
+    two: 'gate b touch two',
+  });
+  const running = script();
+  const pid = await until(() => existsSync(join(folder, 'pid')) && Number(readFileSync(join(folder, 'pid'))));
+  running.kill('SIGINT');
+  expect([(await running).exitCode, existsSync(join(folder, 'two'))]).toEqual([130, false]);
+  await until(() => !isRunning(pid));
+  expect((await script('--failed')).stdout).toMatch(/\n2 passed, 0 failed/);
+});
+
+it('gives each worker a network namespace of its own', async ({ skip }) => {
+  const runner = join(root, 'test/support/runner');
+  skip((await execa(`${runner}/in-namespace.sh`, ['true'], { reject: false })).failed, 'needs root and ip');
+  const test = `import fs from 'node:fs'; import net from 'node:net'; import { once } from 'node:events';
+    it('listens', { timeout: 0 }, async () => {
+      await once(net.createServer().listen(2379, '127.0.0.1'), 'listening').finally(() => fs.appendFileSync('runs', 'x'));
+      await vi.waitUntil(() => fs.statSync('runs').size >= 2, 300_000);
+    });`;
+  const config = `import { wrappedPool } from '${runner}/wrapped-pool.ts';
+    export default { test: { maxWorkers: 2, pool: wrappedPool('${runner}/in-namespace.sh') } };`;
+  const { lines } = await run(`suite 5 '' ${vitest}`, {
+    'a.test.js': test,
+    'b.test.js': test,
+    'vitest.config.mts': config,
+  });
+  expect(lines).toEqual(['2 passed, 0 failed, 0 skipped']);
+});
+
+it('fails for skips that are not listed for this step, and passes with the lines that it prints', async () => {
   const test = `it('a', ({ skip }) => skip('cc is missing\\nand more'));
     describe.skip('b (needs root)', () => { it('c', () => {}); it('d', () => {}); });
     it.skip('e', () => {});
     it.skip('f (needs a Mac)', () => {});`;
   const listed = 'one two: needs a Mac\ntwo: needs root\n';
-  const steps = `suite one 5 '' ${vitest}`;
+  const steps = `suite 5 '' ${vitest}`;
   const first = await run(steps, { 'a.test.js': test, '.ci/expected-skips.txt': listed });
   const advised = first.lines.slice(first.lines.findIndex((line) => line.endsWith('expected-skips.txt:')) + 1, -1);
   expect([first.exitCode, first.lines.at(-1)]).toEqual([1, '0 passed, 4 failed, 1 skipped']);
@@ -70,24 +138,24 @@ it('fails for skips that are not listed for this suite, and passes with the line
 });
 
 it('counts a file that cannot be loaded, a hook that fails, and an unhandled error', async () => {
-  const { exitCode, lines } = await run(`suite one 5 '' ${vitest}`, {
+  const { exitCode, lines } = await run(`suite 5 '' ${vitest}`, {
     'hook.test.js': `beforeAll(() => { throw new Error('no server'); }); it('a', () => {});`,
     'load.test.js': `throw new Error('no module');`,
     'stray.test.js': `it('b', async () => { Promise.reject(new Error('stray')); await new Promise(setImmediate); });`,
   });
   expect(lines.filter((line) => line.startsWith('FAILED')).sort()).toEqual([
-    'FAILED:  > unhandled error',
-    'FAILED: hook.test.js >  (load or hooks)',
-    'FAILED: load.test.js >  (load or hooks)',
+    'FAILED twice: hook.test.js >  (load or hooks)',
+    'FAILED twice: load.test.js >  (load or hooks)',
+    'FAILED twice: stray.test.js > unhandled error',
   ]);
-  expect([exitCode, lines.at(-1)]).toEqual([1, '1 passed, 4 failed, 1 skipped']);
+  expect([exitCode, lines.at(-1)]).toEqual([1, '1 passed, 3 failed, 1 skipped']);
 });
 
 it('prints the values that an assertion message abbreviates', async () => {
   const test = `const status = (version) => [{ rpc: 'Maintenance/Status', response: { leader: 'infra1', version } }];
     it('a', () => expect(status('3.5.0')).toEqual(status('3.6.0')));`;
-  const { lines } = await run(`suite one 5 '' env -u NO_COLOR FORCE_COLOR=1 ${vitest}`, { 'a.test.js': test });
-  expect(lines.filter((line) => line.includes('"version"'))).toEqual([
+  const { lines } = await run(`suite 5 '' env -u NO_COLOR FORCE_COLOR=1 ${vitest}`, { 'a.test.js': test });
+  expect(lines.filter((line) => line.includes('"version"')).slice(0, 2)).toEqual([
     '    -       "version": "3.6.0",',
     '    +       "version": "3.5.0",',
   ]);
@@ -102,19 +170,26 @@ it('keeps the results of a suite that is killed, does not repeat it, and goes on
       process.kill(Number(process.env.TIMEOUT_PID), 'SIGALRM');
       await new Promise(() => {});
     });`;
-  const killed = `suite one 5 endless bash -c 'TIMEOUT_PID=$PPID exec "$@"' - ${vitest}`;
-  const files = { 'endless.test.js': endless, 'sound.test.js': noting('sound') };
-  expect(await run(`${killed}; suite one 5 sound ${vitest}`, files)).toEqual({
+  const killed = `suite 5 endless bash -c 'TIMEOUT_PID=$PPID exec "$@"' - ${vitest}`;
+  const files = { 'endless.test.js': endless, 'sound.test.js': recording('sound') };
+  expect(await run(`${killed}; suite 5 sound ${vitest}`, files)).toEqual({
     exitCode: 1,
-    lines: ['FAILED: endless.test.js > (did not finish)', expect.any(String), '2 passed, 2 failed, 0 skipped'],
+    lines: [
+      expect.stringMatching(/^FAILED .*: endless.test.js > \(did not finish\)$/),
+      'FAILED: one: the suite exited with 124',
+      '2 passed, 2 failed, 0 skipped',
+    ],
   });
 });
 
 it('fails if vitest ends before it has any result', async () => {
-  expect(await run(`suite one 5 '' false`, {})).toEqual({ exitCode: 1, lines: ['0 passed, 1 failed, 0 skipped'] });
+  expect(await run(`suite 5 '' false`, {})).toEqual({
+    exitCode: 1,
+    lines: ['FAILED: one: the suite exited with 1, and ran no test', '0 passed, 1 failed, 0 skipped'],
+  });
 });
 
-it('refuses an unknown part of .ci/deep before it does anything', async () => {
+it('refuses an unknown step of .ci/deep before it does anything', async () => {
   const { exitCode, all } = await execa('bash', ['.ci/deep', 'soak', 'sock'], {
     cwd: folder,
     reject: false,
@@ -122,6 +197,6 @@ it('refuses an unknown part of .ci/deep before it does anything', async () => {
   });
   expect([exitCode, all]).toEqual([
     2,
-    expect.stringMatching(/^\.ci\/deep: there is no part sock\. The parts are: [^\n]+$/),
+    expect.stringMatching(/^\.ci\/deep: "sock" is not a step\. The steps are: .+\nusage: .+$/),
   ]);
 });

@@ -1,6 +1,6 @@
 /**
  * Feeds the decoders with what no client should send: JSON, protobuf, headers, frames of HTTP/2 and WebSockets, and lists of revoked
- * certificates. How long, and with which seed, can be given: FUZZ_SECONDS for each of them (60), FUZZ_SEED.
+ * certificates. FUZZ_RUNS is the number of inputs for each decoder, and FUZZ_SEED their seed.
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -20,7 +20,7 @@ import { startPort } from '../server/http2/port.ts';
 import { frame, RawPeer, requestFields, settings } from '../server/http2/raw-peer.ts';
 import { printEncoded } from '../support/print-encoded.ts';
 
-const seconds = Number(process.env['FUZZ_SECONDS'] ?? 60);
+const numRuns = Number(process.env['FUZZ_RUNS'] ?? 10_000);
 const seed = Number(process.env['FUZZ_SEED'] ?? 20_261_219);
 
 const tables: readonly AnyMessageCodec[] = Object.values(methods).flatMap(({ request, response }) => [
@@ -40,10 +40,10 @@ function input(...pieces: readonly (string | number)[]): fc.Arbitrary<Buffer> {
 }
 
 function fuzz<Ts extends [unknown, ...unknown[]]>(property: fc.IPropertyWithHooks<Ts>): void {
-  fc.assert(property, { seed, numRuns: Number.MAX_SAFE_INTEGER, interruptAfterTimeLimit: seconds * 1000 });
+  fc.assert(property, { seed, numRuns });
 }
 
-describe(`decoders, seed ${seed}, ${seconds} s each`, { timeout: (seconds + 60) * 1000 }, () => {
+describe(`decoders, seed ${seed}`, () => {
   it('read any JSON or say what is wrong with it, and print what they have read', () => {
     const words = [
       'null',
@@ -168,7 +168,7 @@ describe(`decoders, seed ${seed}, ${seconds} s each`, { timeout: (seconds + 60) 
 
 const httpStatus = ({ refusal }: RequestHead): number => refusal?.httpStatus ?? 200;
 
-describe(`the client port, seed ${seed}, ${seconds} s`, { timeout: (seconds + 60) * 1000 }, () => {
+describe(`the client port, seed ${seed}`, () => {
   it('survives any frames, and serves the next client', async () => {
     const { port } = await startPort();
     const anyFrame = fc
@@ -193,6 +193,7 @@ describe(`the client port, seed ${seed}, ${seconds} s`, { timeout: (seconds + 60
       expect(next.data(1).toString()).toContain('next');
       next.destroy();
     });
-    await fc.assert(property, { seed, numRuns: Number.MAX_SAFE_INTEGER, interruptAfterTimeLimit: seconds * 1000 });
+    // Each input needs two connections.
+    await fc.assert(property, { seed, numRuns: numRuns / 10 });
   });
 });

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { formatProblem } from '../../src/base/files/problem.ts';
 import { effective, mergeEnvFiles } from '../../src/supervisor/env-file/merge.ts';
 import { type EnvRules, parseEnvFile } from '../../src/supervisor/env-file/parse.ts';
+import { cpuMsOf } from '../support/cpu-time.ts';
 
 const cases = new URL('../testdata/procfile/', import.meta.url).pathname;
 
@@ -55,10 +56,11 @@ describe("an env file by goreman's rules", () => {
   });
 
   it('reads a value with 200,000 blanks at once', () => {
-    const started = performance.now();
-    const { assignments } = parseEnvFile('.env', `A=x${'\t'.repeat(200_000)}y # z\n`, 'goreman');
-    expect(assignments[0]?.value).toHaveLength(200_002);
-    expect(performance.now() - started).toBeLessThan(1_000);
+    const cpuMs = cpuMsOf(() => {
+      const { assignments } = parseEnvFile('.env', `A=x${'\t'.repeat(200_000)}y # z\n`, 'goreman');
+      expect(assignments[0]?.value).toHaveLength(200_002);
+    });
+    expect(cpuMs).toBeLessThan(1_000);
   });
   it('leaves passwords and colours as they are', () => {
     const text = [

@@ -5,10 +5,15 @@ import { seededRandom } from '../../src/base/prng.ts';
 import { ok } from '../../src/base/result.ts';
 import type { ControlCommand } from '../../src/supervisor/control/protocol.ts';
 import { withDependencies } from '../../src/supervisor/dependency-order.ts';
+import * as preflight from '../../src/supervisor/ports/preflight.ts';
 import { sweep } from '../support/sweep.ts';
 import { type Entry, instancesOf, PretendRun, type Program } from './pretend-run.ts';
 
-vi.mock('../../src/supervisor/ports/preflight.ts', () => ({ portConflicts: async () => ({ refused: new Map() }) }));
+// Files share their modules, so vi.mock() would depend on the order of files.
+beforeEach(() => {
+  const spy = vi.spyOn(preflight, 'portConflicts').mockResolvedValue({ refused: new Map(), warnings: [] });
+  return () => spy.mockRestore();
+});
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
 afterEach(() => void vi.useRealTimers());
 

@@ -118,12 +118,12 @@ async function watch(
   if (input !== null) child.stdin.write(input);
   const lines = input?.split('\n') ?? ['watch'];
   const count = lines.filter((line) => line.startsWith('watch')).length;
-  await expect.poll(() => watchersAt(endpoint), { timeout: 5_000 }).toBe(watchersBefore + count);
+  await expect.poll(() => watchersAt(endpoint)).toBe(watchersBefore + count);
   // Each watcher prints the progress.
   const told = lines.includes('progress') ? count : 0;
-  await expect.poll(() => printed.stdout.split('progress notify').length - 1, { timeout: 5_000 }).toBe(told);
+  await expect.poll(() => printed.stdout.split('progress notify').length - 1).toBe(told);
   await act();
-  await expect.poll(() => printed.stdout.length, { timeout: 5_000 }).toBeGreaterThanOrEqual(expected.length);
+  await expect.poll(() => printed.stdout.length).toBeGreaterThanOrEqual(expected.length);
   if (input === null) child.kill('SIGKILL');
   else child.stdin.end();
   return { code: (await ended) ?? -9, ...printed };

@@ -29,6 +29,17 @@ export function processesWith(variable: string): SeenProcess[] {
     .map((line) => ({ pid: Number.parseInt(line, 10), command: line.replace(/^ *\d+ /, '') }));
 }
 
+/** Returns the pid of the child whose command line contains `text`. Throws if there is none. */
+export function childPid(parent: number | undefined, text: string): number {
+  if (!isLinux) return Number(execFileSync('pgrep', ['-P', String(parent), '-f', text]));
+  // Slim images lack pgrep.
+  const found = readdirSync('/proc').find(
+    (pid) => read(pid, 'status').includes(`\nPPid:\t${parent}\n`) && read(pid, 'cmdline').includes(text),
+  );
+  if (found === undefined) throw new Error(`process ${parent} has no child with "${text}" in its command line`);
+  return Number(found);
+}
+
 /** Returns the letter of a process's state, such as T if it is suspended and Z for a zombie. Empty if there is no such process. */
 export function stateOf(pid: number | null | undefined): string {
   if (isLinux) return read(String(pid), 'stat').split(') ').at(-1)?.charAt(0) ?? '';

@@ -11,6 +11,7 @@ import { lock as linuxLock } from '../../../src/base/system/linux-locks.ts';
 import { system } from '../../../src/base/system/system.ts';
 import { trySignal } from '../../../src/supervisor/process/alive.ts';
 import { isLinux, isRunning, setsid } from '../../support/processes.ts';
+import { programOnPath } from '../../support/real-etcd.ts';
 
 /** Starts a shell as the leader of a session. Resolves when it has printed a number. */
 async function started(script: string): Promise<{ pid: number; said: number }> {
@@ -44,7 +45,8 @@ describe('a process', () => {
     await expect.poll(() => system.status(child), { timeout: 10_000 }).toBe(null);
   });
 
-  it.runIf(isLinux)('keeps its status and its sockets after its main thread has exited', async () => {
+  it.runIf(isLinux)('keeps its status and its sockets after its main thread has exited', async ({ skip }) => {
+    skip(programOnPath('python3') === null, 'needs python3');
     const { pid } = await started(`exec python3 -uc '
 import ctypes, os, socket, threading, time
 server = socket.create_server(("127.0.0.1", 0))

@@ -71,7 +71,7 @@ describe('a lease that lives longer than its time', () => {
     expect(complaintsOf([start, ...withoutModRevision])).toEqual([]);
   });
 
-  it('may have been renewed more than a hundred thousand times', () => {
+  it('may have been renewed more than a hundred thousand times', { tags: 'slow' }, () => {
     const parser = new HistoryParser('history');
     const get = { type: 'get', key: 'x', value: '1', modRevision: 2, revision: 2 };
     const lines = [start, ...inTurn([{ ...grant, ttl: 60 }, { ...put, lease: 'l' }, get])];

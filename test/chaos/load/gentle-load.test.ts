@@ -21,7 +21,7 @@ it('writes and reads as the user of the run if the cluster has authentication', 
   closers.push(server.close);
   const load = new GentleLoad([plainEndpoint(server.url)], []);
   closers.push(() => load.close());
-  await expect.poll(() => load.writes[0]?.tookMs ?? null, { timeout: 5_000 }).not.toBeNull();
+  await expect.poll(() => load.writes[0]?.tookMs ?? null).not.toBeNull();
   expect(load.writes[0]?.isFailed).toBe(false);
   expect(await readGentleKey(plainEndpoint(server.url), false)).toBe('1');
 });

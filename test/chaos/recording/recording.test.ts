@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, it, vi } from 'vitest';
+import { afterAll, expect, it } from 'vitest';
 import { readRecording } from '../../../src/chaos/recording/read.ts';
 import { openRecording, type Recording } from '../../../src/chaos/recording/recorder.ts';
 import { Replay } from '../../../src/chaos/recording/replay.ts';
@@ -123,7 +123,7 @@ it('says everything again after the disk was too slow', async () => {
   observer.change({ processes: [web] });
   // Nothing is written in this turn, so there is no room for the second one.
   for (const text of ['a', 'b']) recording.step({ text: text.repeat(600_000), line: 1, outcome: null, detail: '' });
-  await vi.waitFor(() => expect(statSync(slow).size).toBeGreaterThan(600_000));
+  await expect.poll(() => statSync(slow).size).toBeGreaterThan(600_000);
   observer.change({ processes: [{ ...web, ready: true }] });
   expect(await recording.close()).toEqual({ ok: true });
   const read = readRecording(slow);

@@ -31,7 +31,9 @@ describe('clusterctl chaos check', () => {
     expect(await check('nosuch.jsonl', 'bad.jsonl')).toEqual({ code: 2, stdout: '', stderr });
   });
 
-  it('reads a history of Jepsen that is one long line, and refuses flags that do not fit it', async () => {
+  it('reads a history of Jepsen that is one long line, and refuses flags that do not fit it', {
+    tags: 'slow',
+  }, async () => {
     const events = Array.from({ length: 4000 }, (_, at) => ({ process: 0, type: at % 2 ? 'ok' : 'invoke', f: 'read' }));
     writeFileSync(join(cwd, 'long.json'), JSON.stringify(events));
     expect(await check('long.json')).toMatchObject({ code: 0, stdout: expect.stringContaining('2000 operations') });
@@ -39,7 +41,7 @@ describe('clusterctl chaos check', () => {
     expect(await check('long.json', '--allow', 'lost')).toMatchObject({ code: 2, stderr });
   });
 
-  it('takes the workload and the initial value of a Jepsen history as flags', async () => {
+  it('takes the workload and the initial value of a Jepsen history as flags', { tags: 'slow' }, async () => {
     writeFileSync(join(cwd, 'zero.txt'), '0 :invoke :read nil\n0 :ok :read 0');
     writeFileSync(join(cwd, 'adds.txt'), '0 :invoke :add 1\n0 :ok :add 1\n0 :invoke :read nil\n0 :ok :read nil');
     expect(await check('zero.txt', '--initial', '0')).toMatchObject({ code: 0 });
@@ -53,7 +55,7 @@ describe('clusterctl chaos check', () => {
     });
   });
 
-  it('exits 3 if there is too much to search', async () => {
+  it('exits 3 if there is too much to search', { tags: 'slow' }, async () => {
     const operation = { client: 1, call: 1, return: 2 };
     const lines = Array.from({ length: 4001 }, (_, at) => [
       { ...operation, type: 'put', key: `x${at}`, value: '1', outcome: 'failed' },

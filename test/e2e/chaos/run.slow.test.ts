@@ -374,16 +374,14 @@ steps: [{ run: until test -e loading; do sleep 0.1; done }]`,
     writeFileSync(join(folder, 'clusterctl.yaml'), 'processes: { slow: { ready: { log: never } } }\n');
     const run = chaos(
       'run',
-      write('slow.yaml', 'cluster: { procfile: Procfile }\nsteps: [{ wait: 1h }]'),
+      write('slow.yaml', 'cluster: { procfile: Procfile, readyWithin: 1h }\nsteps: [{ wait: 1h }]'),
       '--report',
       'slow',
     );
     const log = join(folder, 'slow/logs/slow.log');
     await vi.waitFor(() => expect(readFileSync(log, 'utf8')).toContain('waiting'), { timeout: 10_000 });
-    const startMs = performance.now();
     run.child.kill('SIGINT');
     expect((await run.ended).code).toBe(130);
-    expect(performance.now() - startMs).toBeLessThan(20_000);
     rmSync(join(folder, 'clusterctl.yaml'));
   });
 

@@ -43,7 +43,9 @@ function runAction(inputs: Readonly<Record<string, string>>): number | null {
   return 0;
 }
 
-it('runs all scenarios that a pattern means, and puts what came of them on the page of the job', () => {
+it('runs all scenarios that a pattern means, and puts what came of them on the page of the job', {
+  tags: 'slow',
+}, () => {
   mkdirSync(join(folder, 'chaos'));
   const scenario = 'cluster: { members: 1 }\nload: { puts: 50/s }\nsteps:\n  - { wait: 100ms }\n';
   writeFileSync(join(folder, 'chaos/quiet.yaml'), scenario);
@@ -68,7 +70,7 @@ it('gives no input to a shell as a part of its script', () => {
   for (const { run = '' } of action.runs.steps) expect(run).not.toContain('${{');
 });
 
-it('explores instead, and shows only the summary of the search', () => {
+it('explores instead, and shows only the summary of the search', { tags: 'slow' }, () => {
   rmSync(summary, { force: true });
   writeFileSync(join(folder, 'Procfile'), 'web: exit 1\n');
   writeFileSync(join(folder, 'shop.yaml'), 'cluster: { procfile: Procfile }\n');

@@ -46,7 +46,7 @@ it('says why it cannot be ready, with the last words of the one at fault, and le
   expect(run.survivors()).toEqual([]);
 });
 
-it('ends what it has started when it is interrupted, or when the time is over', async () => {
+it('ends what it has started when it is interrupted, or when the time is over', { tags: 'slow' }, async () => {
   writeFileSync(join(place.cwd, 'Procfile'), 'web: exec sleep 1000\n');
   writeFileSync(join(place.cwd, 'clusterctl.yaml'), 'processes: { web: { ready: { log: never } } }\n');
   const late = await clusterctl('start', '--detach', '--deadline', '300ms');

@@ -20,7 +20,7 @@ it('snapshot restore does not end as if it had succeeded while the host of a pee
   expect((await run).signal).toBe('SIGTERM');
 });
 
-it('migrate says that it cannot write', async () => {
+it('migrate says that it cannot write', { tags: 'slow' }, async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const packed = readFileSync(resolve(import.meta.dirname, '../../testdata/bolt/etcd-3.6.5.db.gz'));

@@ -3,16 +3,10 @@ import { it } from 'vitest';
 import { runPage } from '../../manual/run-page.ts';
 import { isFull } from '../../support/sweep.ts';
 
-const quick = [
-  'guides/first-cluster',
-  'guides/goreman',
-  'reference/chaos-history',
-  'reference/scenarios',
-  'reference/settings',
-];
+const quick = ['guides/goreman', 'reference/scenarios', 'reference/settings'];
 const slow = [
-  ...['chaos', 'first-project', 'init', 'scripts', 'troubleshooting'].map((name) => `guides/${name}`),
-  ...['clusters', 'dashboard', 'etcdctl', 'faults', 'observing', 'recording', 'session'].map(
+  ...['chaos', 'first-cluster', 'first-project', 'init', 'scripts', 'troubleshooting'].map((name) => `guides/${name}`),
+  ...['chaos-history', 'clusters', 'dashboard', 'etcdctl', 'faults', 'observing', 'recording', 'session'].map(
     (name) => `reference/${name}`,
   ),
 ];

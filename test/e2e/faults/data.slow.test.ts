@@ -95,7 +95,7 @@ describe('a clock', () => {
     await run.do('heal', id);
     const healed = await run.member(leader);
     // The two clocks are read one after the other.
-    expect(Math.abs((healed?.clockMs ?? 0) - (healed?.atMs ?? 0))).toBeLessThan(100);
+    expect(Math.abs((healed?.clockMs ?? 0) - (healed?.atMs ?? 0))).toBeLessThan(Math.abs(ms) / 2);
   });
 
   it('that is too slow falls behind', async () => {

@@ -2,10 +2,11 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { echoProject, echoService } from '../../support/echo-service.ts';
 import { FaultRun } from '../../support/fault-run.ts';
+import { isFull } from '../../support/sweep.ts';
 import { whyNoTap } from '../../support/tap.ts';
 import { until } from '../../support/until.ts';
 
-it.each(whyNoTap === null ? ['on', 'off'] : ['off'])(
+it.each(whyNoTap === null ? ['on', ...(isFull ? ['off'] : [])] : ['off'])(
   'with the tap %s, a fault hits only the named link to a service',
   async (tap) => {
     const db = await echoService();
@@ -47,7 +48,9 @@ it.each(whyNoTap === null ? ['on', 'off'] : ['off'])(
   },
 );
 
-it('without the tap, a fault reports a process that does not read the address from the variable', async () => {
+it('without the tap, a fault reports a process that does not read the address from the variable', {
+  tags: 'slow',
+}, async () => {
   const db = await echoService();
   const url = `postgres://127.0.0.1:${db.port}`;
   const procfile = echoProject(`services: { db: { env: UNUSED_URL } }`);

@@ -124,7 +124,9 @@ describe('a cluster of bundled members', () => {
   });
 });
 
-it('members find each other over sockets that are files, and again after one was killed', async () => {
+it('members find each other over sockets that are files, and again after one was killed', {
+  tags: 'slow',
+}, async () => {
   const procfile = await writeProcfile(scratchFolder(), ['etcd', 'etcd', 'etcd'], { peerScheme: 'unix' });
   await using run = await startCluster({ procfile });
   expect((await clientOf(memberOf(run, 0)).put('foo', 'bar')).ok).toBe(true);

@@ -106,7 +106,7 @@ export function compareWith(tool: string, flags: readonly string[], table: Reado
       const { lines: theirs } = differs?.like === undefined ? golden : goldenOf(name, differs.like);
       const expected = differs?.lines ?? differs?.change?.(theirs) ?? theirs;
       expect(byProcess(output)).toEqual(byProcess(expected));
-      await expect.poll(() => run.survivors(), { timeout: 5_000 }).toEqual([]);
+      await expect.poll(() => run.survivors()).toEqual([]);
     });
   });
 }

@@ -4,7 +4,6 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { defaultGraceMs } from '../../../src/run/options.ts';
 import type { RunStatus } from '../../../src/supervisor/control/protocol.ts';
 import { bundledEtcd } from '../../support/member.ts';
 import { freePorts } from '../../support/ports.ts';
@@ -12,7 +11,7 @@ import { hashesOf, WriteLoad } from '../../support/write-load.ts';
 import { Run, workplace } from '../supervisor-harness.ts';
 
 const place = workplace('SIGTERM', async (run) => {
-  await expect.poll(() => run.survivors(), { timeout: 5_000 }).toEqual([]);
+  await expect.poll(() => run.survivors()).toEqual([]);
 });
 let cwd: string;
 beforeEach(() => {
@@ -309,25 +308,27 @@ describe('clusterctl.yaml', () => {
   });
 
   it('does not restart what was stopped, not even during the delay', async () => {
-    files('a: echo up; exec sleep 60\nb: exit 1\nc: sleep 60\n', 'defaults: { restart: { initial: 1m, max: 1m } }\n');
+    files(
+      'a: echo up; exec sleep 60\nb: exit 1\nc: sleep 60\n',
+      'defaults: { grace: 1h, restart: { initial: 1h, max: 1h } }\n',
+    );
     const run = start();
     await run.seen(/a \| up/);
     await run.seen(/b \| restarting/);
     expect((await command('run', 'stop', 'a', 'b'))[2]).toBe(0);
     expect((await status()).processes.map((one) => one.state)).toEqual(['stopped', 'stopped', 'running']);
-    expect((await run.endBy('SIGINT')).tookMs).toBeLessThan(defaultGraceMs);
+    expect((await run.endBy('SIGINT')).code).toBe(0);
   });
 
   it('stops a run at once while something waits', async () => {
     files(
       'a: exit 1\nb: sleep 60\nc: echo never\n',
-      'processes: { a: { restart: { initial: 1h, max: 1h } }, b: { ready: { log: x } }, c: { dependsOn: [b] } }\n',
+      'defaults: { grace: 1h }\nprocesses: { a: { restart: { initial: 1h, max: 1h } }, b: { ready: { log: x } }, c: { dependsOn: [b] } }\n',
     );
     const run = start();
     await run.seen(/restarting in 3600 s/);
-    const { code, tookMs } = await run.endBy('SIGINT');
+    const { code } = await run.endBy('SIGINT');
     expect(code).toBe(0);
-    expect(tookMs).toBeLessThan(defaultGraceMs);
     expect(run.stdout.toString()).not.toContain('never');
   });
 
@@ -349,7 +350,7 @@ processes:
     await run.seen(/sub all 2/);
     await run.seen(/stubborn/);
     await run.seen(/c \| cannot start: there is no folder .*nosuch/);
-    expect((await run.endBy('SIGTERM')).tookMs).toBeLessThan(defaultGraceMs);
+    expect((await run.endBy('SIGTERM')).code).toBe(0);
     expect(run.lines).toContain('a | got int');
     expect(run.lines.find((line) => line.includes('killing'))).toMatch(/^b \| still running after 0.2 s/);
   });

@@ -164,10 +164,10 @@ describe('in a terminal, clusterctl', () => {
     const pid = Number(/pid (\d+)\./.exec(terminal.screen)?.[1]);
     terminal.type('\x13');
     writeFileSync(join(cwd, 'fifo'), 'go\n');
-    await expect.poll(() => existsSync(join(cwd, 'reloaded')), { timeout: 5_000 }).toBe(true);
+    await expect.poll(() => existsSync(join(cwd, 'reloaded'))).toBe(true);
     process.kill(pid, 'SIGTERM');
     const isAlive = () => running().some((command) => command.includes('start'));
-    await expect.poll(isAlive, { timeout: 5_000 }).toBe(false);
+    await expect.poll(isAlive).toBe(false);
   });
 
   it('takes SIGHUP for a reload as long as the window is there', async () => {
@@ -223,6 +223,6 @@ describe('in a terminal, clusterctl', () => {
       },
     });
     expect(stdout).toMatch(/^\d\d:\d\d:\d\d a \| Starting a on port 5000$/);
-    await expect.poll(running, { timeout: 5_000 }).toEqual([]);
+    await expect.poll(running).toEqual([]);
   });
 });

@@ -36,7 +36,7 @@ it('tells what happened in a recorded run, with who voted for whom and why', () 
   expect(JSON.parse(replay(recording, '--json').stdout).leaders).toHaveLength(3);
 });
 
-it('says what is wrong with a file', () => {
+it('says what is wrong with a file', { tags: 'slow' }, () => {
   const other = replay(pathOf('package.json'));
   expect([other.status, other.stderr]).toEqual([1, expect.stringContaining('is not a recording')]);
   expect(replay('nosuch.jsonl').stderr).toContain('nosuch.jsonl: no such file or directory');

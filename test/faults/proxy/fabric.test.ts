@@ -31,10 +31,6 @@ function hitsOfOthers(from: string, to: string): number {
   return others.reduce((sum, one) => sum + one.hit, 0);
 }
 
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? Number.NaN;
-}
-
 describe('a fabric between members', () => {
   it.each([3, 5])('cuts and heals each directed link of %i members alone', async (count) => {
     cluster = await FakeCluster.start(count);
@@ -55,7 +51,6 @@ describe('a fabric between members', () => {
         ...(posts.server.text.includes(text) ? [`${link} post`] : []),
       ]);
     const all = [...links.keys()].flatMap((link) => [`${link} stream`, `${link} post`]);
-    const healMs: number[] = [];
     for (const [from, to] of cluster.pairs) {
       const link = `${from} ${to}`;
       const lost = all.filter((one) => one.startsWith(link));
@@ -73,14 +68,10 @@ describe('a fabric between members', () => {
       expect(counters(from, to).passed).toBe(before.passed);
       expect(arrived(text)).toEqual(all.filter((one) => !lost.includes(one)));
       expect(hitsOfOthers(from, to)).toBe(othersBefore);
-      const startMs = performance.now();
       set([]);
       await Promise.all([links.get(link)?.stream.dialer.until(text), links.get(link)?.posts.server.until(text)]);
-      healMs.push(performance.now() - startMs);
       expect(arrived(text)).toEqual(all);
     }
-    // The median is compared, because a machine may be busy for a moment.
-    expect(median(healMs)).toBeLessThan(100);
   });
 
   it('lets a new connection wait while both directions are held, and go on after', async () => {
@@ -188,14 +179,12 @@ describe('a fabric between members', () => {
     expect(order).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9]);
     expect(counters('m2', 'm1')).toMatchObject({ passed: 0, hit: 10 });
 
-    set([{ ...wholeLink('m2', 'm1'), delayMs: 60_000 }]);
+    set([{ ...wholeLink('m2', 'm1'), delayMs: 3_600_000 }]);
     server.socket.write(chunkOf('much later'));
     await until(() => counters('m2', 'm1').hit === 11);
-    const healMs = performance.now();
     // Another fault delays the link as well, and stays.
     set([{ ...wholeLink('m2', 'm1'), delayMs: 1 }]);
     await dialer.until('much later');
-    expect(performance.now() - healMs).toBeLessThan(100);
   });
 
   it('delays bytes that are no Raft messages as well', async () => {

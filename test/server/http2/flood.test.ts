@@ -120,7 +120,7 @@ describe('many streams', () => {
     await peer.end(7);
   });
 
-  it('one after the other leave nothing behind', async () => {
+  it('one after the other leave nothing behind', { tags: 'slow' }, async () => {
     const { port, grpc } = await startPort();
     const peer = await RawPeer.connect(port);
     peer.send(settings([settingId.initialWindowSize, 2 ** 31 - 1]), frame(frameType.windowUpdate, 0, 0, word(2 ** 30)));
@@ -137,7 +137,7 @@ describe('many streams', () => {
     expect(counters?.handled[0]).toBe(total);
   });
 
-  it('20 000 at a time are held and answered', async () => {
+  it('20 000 at a time are held and answered', { tags: 'slow' }, async () => {
     const { port, held } = await startPort();
     const peer = await RawPeer.connect(port);
     peer.send(settings([settingId.initialWindowSize, 2 ** 31 - 1]), frame(frameType.windowUpdate, 0, 0, word(2 ** 30)));

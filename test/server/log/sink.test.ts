@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { openLogger } from '../../../src/server/log/open.ts';
 import { DescriptorSink, pendingMax, type SinkIo } from '../../../src/server/log/sink.ts';
 
@@ -48,7 +48,7 @@ describe('a sink', () => {
     sink.write('xé\n');
     await nextTurn();
     io.capacity = Number.POSITIVE_INFINITY;
-    await vi.waitFor(() => expect(io.calls).toBeGreaterThan(2));
+    await expect.poll(() => io.calls).toBeGreaterThan(2);
     expect(Buffer.byteLength(io.written)).toBeGreaterThan(3);
     expect(io.written.startsWith('x')).toBe(true);
     expect(io.written.endsWith('\n')).toBe(true);

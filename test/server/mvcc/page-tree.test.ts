@@ -122,7 +122,7 @@ describe('the tree of keys', () => {
     tester.check();
   });
 
-  it('holds what fills its first memory, and more', () => {
+  it('holds what fills its first memory, and more', { tags: 'slow' }, () => {
     const tree = new PageTree();
     const keyOf = (i: number) =>
       Buffer.from(`a key of a hundred bytes, so that few fit into a page ${'x'.repeat(40)}${i}`);

@@ -86,7 +86,7 @@ describe('a store that is restored', () => {
     expect(restored(backend).revision).toBe(3);
   });
 
-  it('knows more keys than fit the memo of rows, put in turns', async () => {
+  it('knows more keys than fit the memo of rows, put in turns', { tags: 'slow' }, async () => {
     const count = 20_000;
     const backend = await storeOf((store) => {
       for (let i = 0; i < 2 * count; i++) put(store, `key/${i % count}`);

@@ -443,7 +443,7 @@ describe('a compaction', () => {
     expect(store.finishedCompactRevision).toBe(6);
   });
 
-  it('deletes the records of a large store in small batches', () => {
+  it('deletes the records of a large store in small batches', { tags: 'slow' }, () => {
     const { store, backend } = memoryStore();
     const value = 'x'.repeat(200);
     for (let round = 0; round < 3; round++) {
@@ -477,7 +477,7 @@ describe('a compaction', () => {
     expect(backend.dump('key').length).toBe(1);
   });
 
-  it('waits for the backend when that is far behind', () => {
+  it('waits for the backend when that is far behind', { tags: 'slow' }, () => {
     const { store, backend } = memoryStore();
     for (let round = 0; round < 3; round++) {
       putAll(

@@ -101,7 +101,7 @@ describe('a disk under faults', () => {
     void lost.then((bytes) => {
       lostBytes = bytes;
     });
-    await vi.waitFor(() => expect(lostBytes).toBe(8));
+    await expect.poll(() => lostBytes).toBe(8);
     expect(file.writeNow(Buffer.from('x'), 0)).toBe(false);
     const bytes = Buffer.alloc(6);
     await file.read(bytes, 0);

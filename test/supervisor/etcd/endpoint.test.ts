@@ -8,6 +8,7 @@ import {
   neighbourEnv,
   runsEtcdMember,
 } from '../../../src/supervisor/etcd/endpoint.ts';
+import { cpuMsOf } from '../../support/cpu-time.ts';
 
 const unsaid: EtcdSettings = { endpoint: null, cacert: null, cert: null, key: null };
 type Variables = Readonly<Record<string, string>>;
@@ -114,9 +115,10 @@ describe('the client certificate for an etcd', () => {
 });
 
 it('reads a command of 200,000 characters at once', () => {
-  const started = performance.now();
-  expect(runsEtcdMember(`etcd ${'tcd\0'.repeat(50_000)}\t/etcd`)).toBe(true);
-  expect(performance.now() - started).toBeLessThan(1_000);
+  const cpuMs = cpuMsOf(() => {
+    expect(runsEtcdMember(`etcd ${'tcd\0'.repeat(50_000)}\t/etcd`)).toBe(true);
+  });
+  expect(cpuMs).toBeLessThan(1_000);
 });
 
 describe('what runs beside etcds', () => {

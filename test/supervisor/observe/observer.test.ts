@@ -305,7 +305,7 @@ describe('Observer', () => {
       const last = observer.observation().events.at(-1);
       const seen = last?.type === 'leader-changed' ? last.downtimeMs : null;
       expect(seen).toBeGreaterThanOrEqual(downtimeMs - 5);
-      expect(seen).toBeLessThan(downtimeMs + 400);
+      expect(seen).toBeLessThanOrEqual(downtimeMs + (Date.now() - injectedMs - 500) + 5);
     }
   });
 

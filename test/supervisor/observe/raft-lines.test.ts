@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { identityLine, raftLines } from '../../../src/supervisor/observe/raft-lines.ts';
+import { cpuMsOf } from '../../support/cpu-time.ts';
 
 /** Lines that etcd 3.6.5 has written. */
 const lines36 = [
@@ -68,13 +69,11 @@ describe('raftLines', () => {
     }
   });
 
-  it('costs little where there is nothing to find', () => {
+  it('scans 1 MB without Raft lines in linear time', () => {
     const bytes = Buffer.from(
       'web: GET /index.html 200 in 12 ms, to a client at 127.0.0.1:51234, agent of term x\n'.repeat(12_000),
     );
-    raftLines(bytes);
-    const startMs = performance.now();
-    raftLines(bytes);
-    expect(performance.now() - startMs).toBeLessThan(100); // for 1 MB, which takes about 2 ms on an idle machine
+    const cpuMs = cpuMsOf(() => expect(raftLines(bytes)).toEqual([]));
+    expect(cpuMs).toBeLessThan(1_000); // it takes about 2 ms
   });
 });

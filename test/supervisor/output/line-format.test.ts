@@ -7,6 +7,7 @@ import {
   prefixLinesForTerminal,
 } from '../../../src/supervisor/output/line-format.ts';
 import { eventRecord, lineRecords } from '../../../src/supervisor/output/ndjson-format.ts';
+import { cpuMsOf } from '../../support/cpu-time.ts';
 
 const plain = { colour: false, timestamps: true, nameWidth: 4 };
 
@@ -117,11 +118,12 @@ describe('on a terminal, a line', () => {
     'of 200,000 × %j and a return takes no time',
     (piece) => {
       const line = `${piece.repeat(200_000)}\rx`;
-      const started = performance.now();
-      contained(line);
-      containedText(line);
-      containedText(`${line}\r`);
-      expect(performance.now() - started).toBeLessThan(2_000); // a regular expression would take minutes
+      const cpuMs = cpuMsOf(() => {
+        contained(line);
+        containedText(line);
+        containedText(`${line}\r`);
+      });
+      expect(cpuMs).toBeLessThan(2_000); // a regular expression would take minutes
     },
   );
 });

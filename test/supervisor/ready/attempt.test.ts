@@ -174,7 +174,7 @@ describe('an attempt', () => {
       expect(await errorOf({ type: 'exec', command, intervalMs: 10, timeoutMs: 1_000 })).toBe('not done within 1 s');
       const started = readFileSync(pids, 'utf8').trim().split('\n').map(Number);
       expect(started).toHaveLength(2);
-      await expect.poll(() => started.filter(isAlive), { timeout: 5_000 }).toEqual([]);
+      await expect.poll(() => started.filter(isAlive)).toEqual([]);
     } finally {
       rmSync(folder, { recursive: true });
     }

@@ -8,6 +8,7 @@ import { lineRows, nameColumns, paintRow } from '../../../src/ui/logs/row-view.t
 import { columnsFrom, matchesIn, paintRange, styledLine, wrapped } from '../../../src/ui/logs/styled-line.ts';
 import { plainText, visibleWidth } from '../../../src/ui/terminal/ansi.ts';
 import { themeOf } from '../../../src/ui/theme.ts';
+import { cpuMsOf } from '../../support/cpu-time.ts';
 
 function level(line: string): string {
   const bytes = Buffer.from(`xx${line}yy`);
@@ -157,9 +158,10 @@ describe('a line in rows', () => {
   });
 
   it('is laid out at once with 8,000 tabs, which used to hold the dashboard for half a minute', () => {
-    const started = performance.now();
-    styledLine(lineSpans('ü\t'.repeat(8_000), true));
-    expect(performance.now() - started).toBeLessThan(2_000);
+    const cpuMs = cpuMsOf(() => {
+      styledLine(lineSpans('ü\t'.repeat(8_000), true));
+    });
+    expect(cpuMs).toBeLessThan(2_000);
   });
 
   const text = fc.string({

@@ -5,6 +5,7 @@ import { Prompt, remember } from '../../../src/ui/logs/prompt.ts';
 import { parseTime } from '../../../src/ui/logs/time-text.ts';
 import { plainText } from '../../../src/ui/terminal/ansi.ts';
 import { themeOf } from '../../../src/ui/theme.ts';
+import { cpuMsOf } from '../../support/cpu-time.ts';
 import { keymap } from '../keymap.ts';
 
 function pressed(prompt: Prompt, ...keys: readonly string[]): string {
@@ -56,12 +57,13 @@ describe('a prompt', () => {
   it('shows a pasted text of 64 KiB at once, which used to hold the dashboard for minutes', () => {
     const prompt = new Prompt(keymap, 'search', '', false, []);
     prompt.type('x'.repeat(64 * 1024));
-    const started = performance.now();
-    const shown = () => plainText(prompt.row(20, '', '', themeOf('mono')));
-    expect(shown()).toBe(`/${'x'.repeat(18)} `);
-    pressed(prompt, 'home');
-    expect(shown()).toBe(`/${'x'.repeat(19)}`);
-    expect(performance.now() - started).toBeLessThan(2_000);
+    const cpuMs = cpuMsOf(() => {
+      const shown = () => plainText(prompt.row(20, '', '', themeOf('mono')));
+      expect(shown()).toBe(`/${'x'.repeat(18)} `);
+      pressed(prompt, 'home');
+      expect(shown()).toBe(`/${'x'.repeat(19)}`);
+    });
+    expect(cpuMs).toBeLessThan(2_000);
   });
 
   it('remembers fifty texts, each once', () => {

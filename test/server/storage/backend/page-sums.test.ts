@@ -204,7 +204,7 @@ describe('page checksums', () => {
     await backend.close();
   });
 
-  it('go on in one log that stays short', async () => {
+  it('go on in one log that stays short', { tags: 'slow' }, async () => {
     const disk = await freshDisk();
     const { backend } = await open(disk);
     let longest = 0;

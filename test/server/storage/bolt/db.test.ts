@@ -195,7 +195,7 @@ describe('a database', () => {
     await db.close();
   });
 
-  it('lets readers see the state they began with, whatever is written meanwhile', async () => {
+  it('lets readers see the state they began with, whatever is written meanwhile', { tags: 'slow' }, async () => {
     const random = seededRandom(9);
     const db = await BoltDb.open(await newDisk(), path, { pageSize: 1024, cacheBytesMax: 16_384 });
     const model = emptyModel();

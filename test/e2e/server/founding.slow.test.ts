@@ -6,11 +6,6 @@ import { call, put } from '../../support/calls.ts';
 import { TestMember } from '../../support/member.ts';
 import { freePorts } from '../../support/ports.ts';
 
-/**
- * etcd's own joiner waits 7 s for what the lone member cannot answer, and 7 s more for a lost publication. The rest allows for a busy
- * machine.
- */
-const joinMs = 6_500;
 /** etcd gives each peer a second to answer. A running peer may be busy, so its answer may take this long. */
 const slowAnswerMs = 600;
 
@@ -34,18 +29,16 @@ describe('a founder', () => {
 });
 
 describe('a second member', () => {
-  it('joins the first within seconds, whether that still leads or has stepped down for lack of it', async () => {
-    for (const [at, isLate] of [false, true].entries()) {
+  it('joins the first without a request timeout, whether that still leads or has stepped down for lack of it', async () => {
+    for (const isLate of [false, true]) {
       await using first = await TestMember.create();
       await first.start().ready;
       await using second = await TestMember.create({ name: 'infra2', joins: `infra1=${first.options.peerUrl}` });
       await call(first, 'Cluster/MemberAdd', { peerURLs: [second.options.peerUrl] });
       if (isLate) await first.waitForLog('stepped down to follower since quorum is not active');
-      const startMs = performance.now();
       await second.start().ready;
-      const tookMs = performance.now() - startMs;
-      console.log(`join ${at + 1} took ${Math.round(tookMs)} ms`);
-      expect(tookMs).toBeLessThan(joinMs);
+      // etcd waits 7 s for a request that the lone member cannot serve, and 7 s for a lost publication. Each ends with a warning.
+      expect(second.log).not.toMatch(/unexpected http status|failed to publish local member/);
       await put(second, 'foo', 'bar');
     }
   });

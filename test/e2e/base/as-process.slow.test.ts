@@ -6,6 +6,7 @@ import { execa } from 'execa';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { bundledEtcd, TestMember } from '../../support/member.ts';
 import { isLinux } from '../../support/processes.ts';
+import { programOnPath } from '../../support/real-etcd.ts';
 import { until } from '../../support/until.ts';
 
 const inRepository = (path: string) => resolve(import.meta.dirname, '../../..', path);
@@ -35,7 +36,8 @@ async function started(name: string, [program = '', ...args]: readonly string[])
 }
 
 describe.runIf(isLinux)('a member, which has its name only on Linux,', () => {
-  it('survives nohup and the signals that Go ignores, and pgrep finds it', async () => {
+  it('survives nohup and the signals that Go ignores, and pgrep finds it', async ({ skip }) => {
+    skip(programOnPath('pgrep') === null, 'needs pgrep');
     const binary = join(folder, 'nohup-etcd');
     writeFileSync(binary, `#!/bin/sh\nexec nohup "${bundledEtcd}" "$@"\n`, { mode: 0o755 });
     await using member = await TestMember.create({ binary });

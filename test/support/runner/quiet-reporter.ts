@@ -1,5 +1,5 @@
 /**
- * Prints only what fails, with the reasons at the end, then the slowest files and a last line with the counts and with what was left out.
+ * Prints only what fails, with the reasons at the end, then the skips of `npm test`, the slowest files, the counts and what was left out.
  * A terminal also shows what is running. `--reporter=default` lists all files instead.
  */
 import { DefaultReporter, type TestCase, type TestModule, type TestModuleState } from 'vitest/node';
@@ -39,8 +39,15 @@ export class QuietReporter extends DefaultReporter {
 
 function lastLines(modules: readonly TestModule[], unhandled: number, tookMs: number, leftOut: string): string[] {
   const count = { passed: 0, failed: unhandled, skipped: 0, pending: 0 };
+  const skips = new Set<string>();
   for (const testModule of modules) {
-    for (const test of testModule.children.allTests()) count[test.result().state]++;
+    for (const test of testModule.children.allTests()) {
+      const result = test.result();
+      if (result.state === 'skipped' && leftOut !== '' && test.tags.includes('slow')) continue;
+      count[result.state]++;
+      if (result.state === 'skipped')
+        skips.add(`skipped in ${testModule.relativeModuleId}: ${result.note ?? test.fullName}`);
+    }
     // A file that cannot be loaded and a hook that fails have no test of their own.
     for (const suite of [testModule, ...testModule.children.allSuites()]) count.failed += suite.errors().length;
   }
@@ -53,6 +60,7 @@ function lastLines(modules: readonly TestModule[], unhandled: number, tookMs: nu
   const counts = Object.entries(count).filter(([state, number]) => number > 0 || state === 'passed');
   const counted = counts.map(([state, number]) => `${number} ${state}`).join(', ');
   return [
+    ...(leftOut === '' ? [] : skips),
     ...(slow.length === 0 ? [] : [`slowest: ${slow.join(', ')}`]),
     `${counted} in ${modules.length} ${modules.length === 1 ? 'file' : 'files'} (${seconds(tookMs)})${leftOut === '' ? '' : `; left out: ${leftOut}`}`,
   ];

@@ -1,0 +1,32 @@
+/**
+ * Decides which failures CI never retries. A safety violation may need a rare interleaving, so a pass at the second try disproves nothing.
+ * When in doubt, the patterns refuse the retry.
+ */
+export interface Failure {
+  /** Relative to the repository. */
+  readonly file: string;
+  /** The titles of the test and its suites. */
+  readonly name: string;
+  /** The whole error messages, with their diffs. */
+  readonly message: string;
+}
+
+/** Tests whose subject is safety. A lost write can look like any error there, including a timeout. */
+const safetyFile =
+  /^test\/(?:simulator|chaos\/check|server\/(?:raft|storage|mvcc))\/|\/(?:durability|safety|lease-partition|snapshot-crash|forced-commits|power-loss|fuzz|kv-random|raft-oracle)\.[^/]*$/;
+const safetyTitle = /acknowledged|\bloses? no|\bno .{0,20}\blost\b|\bstale\b|lineari[sz]ab|two holders|\bseeds? \d/i;
+/** What the checkers, the write load and fast-check report. */
+const violation =
+  /not lineari[sz]able|\blost (?:\d+ )?(?:acknowledged )?(?:write|event)|(?:write|event)s? .{0,40}\b(?:is|are|was|were) (?:lost|missing)|stale read|two holders|Property failed|^seed \d+|false (?:green|pass)/im;
+const verdictFile = /chaos|verdict|explore|sweep|planted|workload|other-clusters|job-queue|\/action\./;
+/** An unexpected exit code 0 or outcome "passed": in the message, or among the received lines of the diff. */
+const unexpectedPass =
+  /^expected (?:\[ )?(?:\+0|'passed')|^\+.*(?:(?:code|status)": 0\b|"passed",?$)|^\+\s+0,?$|: expected (?:\+0|'passed')/im;
+
+/** Returns why a failure must not be retried, or null if it may be. */
+export function retryProblem({ file, name, message }: Failure): string | null {
+  if (violation.test(message)) return 'it reports a safety violation or a failed seed';
+  if (verdictFile.test(file) && unexpectedPass.test(message)) return 'it may be a false pass';
+  if (safetyFile.test(file) || safetyTitle.test(name)) return 'the test checks safety';
+  return null;
+}

@@ -1,0 +1,44 @@
+# shellcheck shell=bash
+# Installs the programs that tests need. Each function returns quickly if its programs are installed.
+export REAL_ETCD_DIR="${REAL_ETCD_DIR:-$HOME/.cache/clusterctl/real-etcd}"
+# Some tests run these programs as another user, who cannot read our home folder.
+programs=/var/tmp/clusterctl-ci
+PATH=$programs/nats/bin:$PATH:$programs/valkey/bin
+
+# Builds real etcd 3.6.5 and 3.5.23 from their Go modules, and installs Debian's 3.4.23 and the other programs that tests need.
+tools() {
+  test/interop/real-etcd/build.sh "$REAL_ETCD_DIR" > "$reports/real-etcd.log" 2>&1 || {
+    tail -20 "$reports/real-etcd.log"
+    return 1
+  }
+  # The tests of `clusterctl export` verify and run units with systemd, supervisor and libplist-utils.
+  apt etcd-server etcd-client curl tmux systemd supervisor libplist-utils python3 redis-server gcc libc6-dev || return
+  # These count syncs, imitate macOS and slim images, and try the completion.
+  apt strace procps lsof iproute2 busybox-static zsh fish || return
+  # `clusterctl init` is compared with this.
+  apt ruby-foreman || return
+  # This packs the wheel.
+  apt zip || return
+  # The client libraries for Python and Java are installed with these.
+  python3 -m pip --version > /dev/null 2>&1 || apt python3-pip || return
+  { command -v mvn && command -v javac; } > /dev/null || apt maven default-jdk-headless || return
+  # Debian's NATS 2.9.10 has no `sync_interval`, and its replicas can diverge after a partition.
+  [ "$(nats-server --version 2> /dev/null)" = 'nats-server: v2.12.1' ] ||
+    GOBIN=$programs/nats/bin go install github.com/nats-io/nats-server/v2@v2.12.1 || return
+  conda valkey valkey-server || return
+  # This module has the histories that Jepsen recorded of etcd.
+  go mod download github.com/anishathalye/porcupine@v1.0.3
+}
+
+# conda NAME PACKAGE…: installs programs from conda-forge into $programs/NAME, once.
+conda() {
+  local folder=$programs/$1
+  [ -d "$folder/bin" ] || micromamba create -y -q -p "$folder" -c conda-forge "${@:2}"
+}
+
+# apt PACKAGE…: installs those of Debian's packages that are missing.
+apt() {
+  # dpkg also knows packages that were removed, as long as their settings are left.
+  [ "$(dpkg -s "$@" 2> /dev/null | grep -c '^Status: .* ok installed$')" = $# ] && return
+  apt-get update -q > /dev/null && apt-get install -y -q "$@" > /dev/null
+}

@@ -1,0 +1,12 @@
+#!/usr/bin/env bash
+# in-namespace.sh COMMAND…: executes a command with MACOS_LIBRARY preloaded, in a new network namespace in which AirPlay's ports are taken.
+set -euo pipefail
+[ "$1" = --inside ] || exec "$(dirname "$0")/../support/runner/in-namespace.sh" "$0" --inside "$@"
+shift
+# The listener is not a child of the command, and exits after it.
+airplay="
+  for (const port of [5000, 7000]) net.createServer((one) => one.destroy()).listen(port, '0.0.0.0', () => port > 5000 && console.log());
+  setInterval(() => fs.existsSync('/proc/$$') || process.exit(), 200);"
+# Descriptor 3 is the IPC channel of a Vitest worker.
+read -r < <(unset NODE_CHANNEL_FD && exec -a /System/ControlCenter node -e "$airplay" 3<&- 2> /dev/null &)
+LD_PRELOAD=$MACOS_LIBRARY exec "$@"

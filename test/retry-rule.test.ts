@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest';
+import { retryProblem } from '../.ci/retry-rule.ts';
+
+const [member, chaos] = ['test/e2e/server/cluster.test.ts', 'test/e2e/chaos/run.slow.test.ts'];
+const timeout = 'Test timed out in 120000ms.';
+
+it.each([
+  [member, 'keeps every acknowledged write', "expected undefined to be 'x'"],
+  [member, 'restarts', 'the history is not linearizable'],
+  [member, 'restarts', 'Property failed after 3 tests'],
+  [member, 'restarts (seed 7)', 'expected 1 to be 2'],
+  ['test/long/durability.test.ts', 'restarts', timeout],
+  [chaos, 'finds a crash', 'expected +0 to be 1'],
+  [chaos, 'finds a crash', 'all of the\noutput: expected +0 to be 3'],
+  [chaos, 'finds a crash', '-   "outcome": "failed",\n+   "outcome": "passed",'],
+  [chaos, 'finds a crash', '-   "exitCode": 1,\n+   "exitCode": 0,'],
+])('refuses a retry of %s > %s after %j', (file, name, message) => {
+  expect(retryProblem({ file, name, message })).not.toBeNull();
+});
+
+it.each([
+  [member, 'restarts', timeout],
+  [member, 'restarts', 'listen EADDRINUSE'],
+  [chaos, 'passes', 'expected 3 to be +0'],
+  [chaos, 'passes', '-   "outcome": "passed",\n+   "outcome": "inconclusive",'],
+])('allows a retry of %s > %s after %j', (file, name, message) => {
+  expect(retryProblem({ file, name, message })).toBeNull();
+});
