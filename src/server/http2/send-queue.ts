@@ -125,13 +125,16 @@ export class SendQueue {
     while (pass.length > 0 && this.window > 0 && this.#hasRoom()) {
       // The next pass contains the streams that can continue after their turn, and those whose owners add data meanwhile.
       this.#waiting = [];
-      for (let i = 0; i < pass.length; i++) {
-        const stream = pass[i] as ServerStream;
+      let served = 0;
+      for (; served < pass.length && this.window > 0 && this.#hasRoom(); served++) {
+        const stream = pass[served] as ServerStream;
         const { queue } = stream;
         if (queue === null) continue;
-        if (this.window <= 0 || !this.#hasRoom() || this.#sendFrame(stream, queue)) this.#waiting.push(stream);
+        if (this.#sendFrame(stream, queue)) this.#waiting.push(stream);
         else queue.waiting = false;
       }
+      // Streams that missed this pass lead the next. With small windows, they would otherwise wait for the others to end.
+      if (served < pass.length) this.#waiting = pass.slice(served).concat(this.#waiting);
       pass = this.#waiting;
     }
     this.#unpark();

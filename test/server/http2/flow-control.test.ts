@@ -64,6 +64,22 @@ describe('what is sent', () => {
     expect(sent()).toBe(50_005 * 2 + 5);
   });
 
+  it('includes a short response behind long ones, when the window grows by one frame at a time', async () => {
+    const { port } = await startPort();
+    const peer = await RawPeer.connect(port);
+    peer.send(
+      settings([initialWindowSize, 1 << 24]),
+      ...[1, 3].map((id) => peer.call(id, '/t.T/Bytes', Buffer.from('500000'))),
+    );
+    await peer.sync();
+    peer.send(peer.call(5, '/t.T/Bytes', Buffer.from('10')));
+    for (let frames = 0; frames < 3; frames++) {
+      peer.send(frame(frameType.windowUpdate, 0, 0, word(16_384)));
+      await peer.sync();
+    }
+    expect(peer.data(5)).toHaveLength(15);
+  });
+
   it('leaves a full queue full until half of it is sent, although the call writes meanwhile', async () => {
     const { port, streams } = await startPort();
     const peer = await RawPeer.connect(port);
