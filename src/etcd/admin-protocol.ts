@@ -47,6 +47,8 @@ export interface AdminLinkRule {
   /** How late each message is, plus or minus up to the jitter. */
   readonly delayMs: number;
   readonly jitterMs: number;
+  /** For `in`: a delay of HTTP responses only. The peer delays its Raft messages itself, but cannot tell who sent a request. */
+  readonly responseDelayMs?: number | undefined;
   /** The share of lost messages, from 0 to 1. */
   readonly loss: number;
   /** The types of Raft messages (`MsgApp`, `MsgHeartbeat`…) that the rule applies to. Null means all. */

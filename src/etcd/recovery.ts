@@ -24,3 +24,43 @@ export function recoveryIn(environment: EnvironmentVariables): Result<Recovery |
     ? recovery
     : err(`invalid value ${JSON.stringify(text)} for ${recoveryVariable}: ${recovery.error}`);
 }
+
+/**
+ * Every way in which the member recovers from a fault sooner than etcd. `recovery: etcd` turns them all off. They
+ * affect only timing and availability: no safety rule may depend on one. See docs/reference/recovery.md.
+ */
+export interface Shortcuts {
+  /** Campaigns when the leader's process ends or its log stalls. etcd waits for the election timer. */
+  readonly campaignsEarly: boolean;
+  /** Queues proposals while the leader is unreachable or transfers its leadership. etcd loses or refuses them. */
+  readonly keepsProposals: boolean;
+  /** Drops a proposal that a link fault has held until its client gave up. etcd's connections deliver it. */
+  readonly dropsLateProposals: boolean;
+  /** Counts a peer behind a silent cut as disconnected. etcd notices only connections that break. */
+  readonly noticesCuts: boolean;
+  /** Keeps ticking and sending during a WAL sync. In etcd, the sync blocks the loop around Raft. */
+  readonly runsDuringSyncs: boolean;
+  /** Applies entries and serves reads during a database commit. In etcd, the commit holds the locks of both. */
+  readonly runsDuringCommits: boolean;
+  /** Renews a known lease before committed entries are applied. etcd does so only with FastLeaseKeepAlive. */
+  readonly renewsBeforeApplying: boolean;
+  /** Sends a pending lease request to a new leader at once. etcd waits for the old one, and polls for a new one. */
+  readonly redirectsLeaseRequests: boolean;
+  /** Ends streams and lock requests at once after SIGTERM. etcd waits for them until the request timeout. */
+  readonly stopsEarly: boolean;
+}
+
+export function shortcutsOf(recovery: Recovery): Shortcuts {
+  const isFast = recovery === 'fast';
+  return {
+    campaignsEarly: isFast,
+    keepsProposals: isFast,
+    dropsLateProposals: isFast,
+    noticesCuts: isFast,
+    runsDuringSyncs: isFast,
+    runsDuringCommits: isFast,
+    renewsBeforeApplying: isFast,
+    redirectsLeaseRequests: isFast,
+    stopsEarly: isFast,
+  };
+}

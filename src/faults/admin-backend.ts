@@ -77,8 +77,10 @@ export class AdminBackend implements LinkBackend, MemberBackend {
       if (!sends && !receives) return err(`${from} and ${to} are not bundled members`);
       if (sends) push(links, from, adminRuleOf(rule, this.#ids.get(to) ?? '', 'out'));
       // Only the sender delays and loses messages. If both ends did, the effect would be too large.
-      const theirs = sends ? { ...rule, delayMs: 0, jitterMs: 0, loss: 0 } : rule;
-      if (receives && (!sends || rule.cut)) push(links, to, adminRuleOf(theirs, this.#ids.get(from) ?? '', 'in'));
+      const incoming = adminRuleOf(rule, this.#ids.get(from) ?? '', 'in');
+      if (!sends) push(links, to, incoming);
+      else if (receives && (rule.cut || rule.delayMs > 0))
+        push(links, to, { ...incoming, delayMs: 0, jitterMs: 0, loss: 0, responseDelayMs: rule.delayMs });
     }
     this.#links = links;
     return this.#sendAll((name) => ({ op: 'set-links', rules: this.#links.get(name) ?? [] }));

@@ -125,6 +125,7 @@ async function open(
     logger,
     tls: toPeers,
     dialling: config.peerDialling,
+    faults: admin?.linkFaults,
     invitations: traffic.invitations,
     waits: (errors) => {
       logger.warn('waiting for other founders of the cluster', { errors });

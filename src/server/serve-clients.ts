@@ -91,8 +91,11 @@ export function serveClients(
       for (const { port } of [...listeners.client, ...listeners.clientHttp]) await port.close();
       pages?.goAway();
       const isHopeless = () => !member.isQuorumConnected() || member.membership.isRemoved(member.memberId);
-      const leaving = context.clock.after(drainMs, () => local.leaveLines());
-      await port.drain({ graceMs: drainMs, callsMs: member.requestTimeoutMs, isHopeless });
+      const callsMs = member.requestTimeoutMs;
+      const waitsForAll = !context.config.shortcuts.stopsEarly && !member.membership.isRemoved(member.memberId);
+      // Lock requests need a moment to leave their queues.
+      const leaving = context.clock.after(waitsForAll ? callsMs - drainMs : drainMs, () => local.leaveLines());
+      await port.drain({ graceMs: drainMs, callsMs, isHopeless, waitsForAll });
       leaving.cancel();
     },
     close: async () => {

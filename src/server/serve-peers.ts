@@ -81,6 +81,7 @@ export class PeerTraffic {
       metrics: peerMetrics(metrics.etcd),
       tls,
       dialling: config.peerDialling,
+      shortcuts: config.shortcuts,
       timeouts: { readMs: config.raftReadTimeoutMs, writeMs: config.raftWriteTimeoutMs },
       fallback: peerRoutes(member),
       snapshots: { save: (message, database) => member.receiveSnapshot(message, database) },

@@ -9,7 +9,9 @@ import { putRequest } from '../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { alarmAction, alarmRequest } from '../../src/etcd/proto/etcdserverpb-maintenance.ts';
 import { internalField } from '../../src/etcd/proto/raft-internal.ts';
 import type { Message } from '../../src/etcd/proto/raftpb.ts';
+import { type Recovery, shortcutsOf } from '../../src/etcd/recovery.ts';
 import type { MemberRecord } from '../../src/server/cluster/member.ts';
+import type { EtcdConfig } from '../../src/server/config/config.ts';
 import type { LocalMember } from '../../src/server/member/member.ts';
 import { encodePutRequest } from '../support/kv-requests.ts';
 import { Checks } from './checks/checks.ts';
@@ -89,10 +91,18 @@ export class Cluster {
     const cluster = new Cluster(scenario);
     const founders = cluster.founders();
     const urls = new Map(founders.map(({ name, url }) => [name, url]));
-    const configs = await configsOf(urls, scenario.flags);
+    const configs = (await configsOf(urls, scenario.flags)).map((config) => cluster.#withRecovery(config));
     for (const [at, machine] of founders.entries()) machine.config = configs[at] ?? null;
     for (const machine of founders) machine.start();
     return cluster;
+  }
+
+  get recovery(): Recovery {
+    return this.#scenario.recovery;
+  }
+
+  #withRecovery(config: EtcdConfig): EtcdConfig {
+    return { ...config, shortcuts: shortcutsOf(this.recovery) };
   }
 
   #machine(number: number): Machine {
@@ -352,7 +362,9 @@ export class Cluster {
     if (!urls.some(([name]) => name === machine.name)) return;
     const flags = [...this.#scenario.flags, '--initial-cluster-state=existing'];
     const named = urls.map(([name, url]) => [name, name === machine.name ? url : withHostName(url)] as const);
-    machine.config = await configOf(machine.name, new Map(this.#scenario.hasHostNames ? named : urls), flags);
+    machine.config = this.#withRecovery(
+      await configOf(machine.name, new Map(this.#scenario.hasHostNames ? named : urls), flags),
+    );
     this.#excused.add(machine);
     this.start(machine);
   }

@@ -7,7 +7,13 @@ export type Visitors = 'operators' | 'tenants';
 
 export type Trial = 'handovers' | 'crashes' | 'members' | 'logs';
 
-export type EpisodeName = 'lastingFaults' | 'backlog' | 'divergentLogs' | 'replacedEntry' | 'lateCancellation';
+export type EpisodeName =
+  | 'lastingFaults'
+  | 'renewals'
+  | 'backlog'
+  | 'divergentLogs'
+  | 'replacedEntry'
+  | 'lateCancellation';
 
 export interface Extras {
   /** Whether the run has anything that takes as long as the rest of a quick one. */
@@ -105,6 +111,7 @@ export function extrasOf(seed: number, mode: Mode): Extras {
 }
 
 function episodeOf(seed: number): EpisodeName {
+  if (seed % 16 === 10) return 'renewals';
   if (seed % 2 === 0) return 'lastingFaults';
   if (seed % 4 === 3) return 'divergentLogs';
   if (seed % 16 === 5) return 'backlog';

@@ -2,22 +2,25 @@
  * `npm run sim` runs seeds on all processors, and then shows the first failure with as few events as possible. A seed that fails once
  * always fails, on every machine and version of Node.
  */
+
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, workerData } from 'node:worker_threads';
+import { parseRecovery } from '../../src/etcd/recovery.ts';
 import type { Mode } from './choices.ts';
 import { explain } from './explain.ts';
 import { runScenario } from './run.ts';
 import { scenarioOf } from './scenario.ts';
 import { type Result, type Run, resultOf, runInWorkers, runsOf, type Share, tuneV8 } from './workers.ts';
 
-const usage = `Usage: npm run sim -- [--seed S | --seeds N [--from S] | --list FILE] [--members 3|5] [--busy | --trials] [--until-fail] [--jobs J]
+const usage = `Usage: npm run sim -- [--seed S | --seeds N [--from S] | --list FILE] [--members 3|5] [--recovery R] [--busy | --trials] [--until-fail] [--jobs J]
 
   --seed S       run one seed, and show all that happens in it
   --seeds N      run N seeds, from a random one on unless --from says which (default: 1000)
   --list FILE    run the seeds with which the lines of a file begin; "busy" after one is like --busy, and "trials" like --trials
   --members M    founders of the cluster (default: 3)
+  --recovery R   etcd or fast (default: fast)
   --busy         let several times as much happen in each seed, which takes as much longer
   --trials       let every seed end with a trial, and not only a few
   --until-fail   stop at the first seed that fails
@@ -34,6 +37,7 @@ async function main(): Promise<number> {
       from: { type: 'string' },
       list: { type: 'string' },
       members: { type: 'string', default: '3' },
+      recovery: { type: 'string', default: 'fast' },
       jobs: { type: 'string' },
       busy: { type: 'boolean', default: false },
       trials: { type: 'boolean', default: false },
@@ -46,10 +50,13 @@ async function main(): Promise<number> {
     return 0;
   }
   const members = whole('members', values.members, 3);
+  const parsed = parseRecovery(values.recovery);
+  if (!parsed.ok) throw new Error(`--recovery: ${parsed.error}`);
+  const recovery = parsed.value;
   const mode = values.busy ? 'busy' : values.trials ? 'trials' : 'quick';
   if (values.seed !== undefined) {
     const scenario = scenarioOf(whole('seed', values.seed, 0), members, mode);
-    return (await explain(scenario, (line) => console.log(line))) ? 0 : 1;
+    return (await explain({ ...scenario, recovery }, (line) => console.log(line))) ? 0 : 1;
   }
   const runs = values.list === undefined ? range(values.seeds, values.from, mode) : listed(values.list, mode);
   const jobs = Math.min(runs.length, whole('jobs', values.jobs ?? String(availableParallelism()), 1));
@@ -72,7 +79,7 @@ async function main(): Promise<number> {
     return values['until-fail'] && failed.length > 0;
   };
   tuneV8();
-  await runInWorkers({ runs, members }, { script: new URL(import.meta.url), jobs, timeoutMs }, take);
+  await runInWorkers({ runs, members, recovery }, { script: new URL(import.meta.url), jobs, timeoutMs }, take);
   const seconds = (performance.now() - begunMs) / 1000;
   const cpu = process.cpuUsage(begunCpu);
   const each = (sum: number): string => (sum / sums.seeds).toFixed(1);
@@ -84,7 +91,7 @@ async function main(): Promise<number> {
   const worst = failed.sort((a, b) => a.seed - b.seed)[0];
   if (worst === undefined) return 0;
   console.log(
-    `see it with: npm run sim -- --seed ${worst.seed}${members === 3 ? '' : ` --members ${members}`}${worst.mode === 'quick' ? '' : ` --${worst.mode}`}`,
+    `see it with: npm run sim -- --seed ${worst.seed}${members === 3 ? '' : ` --members ${members}`}${recovery === 'fast' ? '' : ` --recovery ${recovery}`}${worst.mode === 'quick' ? '' : ` --${worst.mode}`}`,
   );
   return 1;
 }
@@ -112,8 +119,9 @@ function listed(file: string, mode: Mode): readonly Run[] {
 }
 
 async function work(share: Share): Promise<void> {
+  const { members, recovery = 'fast' } = share;
   for (const run of runsOf(share))
-    parentPort?.postMessage(resultOf(run, await runScenario(scenarioOf(run.seed, share.members, run.mode))));
+    parentPort?.postMessage(resultOf(run, await runScenario({ ...scenarioOf(run.seed, members, run.mode), recovery })));
 }
 
 if (isMainThread) {

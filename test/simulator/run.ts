@@ -89,9 +89,12 @@ export async function runScenario(scenario: Scenario, trace: Cluster['trace'] = 
 }
 
 /** In the trace, the episode's time continues that of the main part. */
-async function playEpisode({ checks, trace, world }: Cluster, { episode, seed }: Scenario): Promise<Cluster | null> {
+async function playEpisode(
+  { checks, trace, world }: Cluster,
+  { episode, seed, recovery }: Scenario,
+): Promise<Cluster | null> {
   if (episode === null || checks.violation !== null) return null;
-  return runEpisode(episode, seed, trace && ((event) => trace({ ...event, atMs: world.nowMs + event.atMs })));
+  return runEpisode(episode, seed, trace && ((event) => trace({ ...event, atMs: world.nowMs + event.atMs })), recovery);
 }
 
 async function play(

@@ -2,8 +2,10 @@
  * Derives a scenario from a seed: a cluster, the quality of its disks and links, the requests of its clients, and the faults with their
  * times. [pure]
  */
+
 import type { Random } from '../../src/base/ports.ts';
 import { seededRandom } from '../../src/base/prng.ts';
+import type { Recovery } from '../../src/etcd/recovery.ts';
 import type { RaftLimits } from '../../src/server/raft/state.ts';
 import {
   burstsOf,
@@ -134,6 +136,7 @@ export interface ElectionSettings {
 export interface Scenario extends Extras {
   readonly seed: number;
   readonly members: number;
+  readonly recovery: Recovery;
   /** How long clients and faults continue. */
   readonly durationMs: number;
   /** Flags for the members' command lines. */
@@ -256,6 +259,7 @@ export function scenarioOf(seed: number, members = 3, mode: Mode = 'quick', dura
   return {
     seed,
     members,
+    recovery: 'fast',
     durationMs,
     // The last flag of a name counts.
     flags: needsSnapshot ? [...flags, ...snapshotsSoon] : flags,

@@ -1,6 +1,8 @@
 /** Runs seeds in threads. A seed that ends its thread, or never ends, fails like any other, and a new thread runs the rest. */
+
 import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
+import type { Recovery } from '../../src/etcd/recovery.ts';
 import type { Mode } from './choices.ts';
 import type { Outcome } from './run.ts';
 
@@ -14,6 +16,8 @@ export interface Run {
 export interface Task {
   readonly runs: readonly Run[];
   readonly members: number;
+  /** Default: fast. */
+  readonly recovery?: Recovery;
 }
 
 /** What a worker gets. Both arrays hold one position in `runs`, in shared memory. */

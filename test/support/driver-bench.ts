@@ -1,4 +1,5 @@
 /** A Raft driver for which the test moves the disk, the network and the turns of the event loop. */
+
 import { seededRandom } from '../../src/base/prng.ts';
 import {
   confChangeType,
@@ -9,6 +10,7 @@ import {
   type Snapshot,
 } from '../../src/etcd/proto/raftpb.ts';
 import { confChange } from '../../src/etcd/proto/raftpb-tables.ts';
+import { shortcutsOf } from '../../src/etcd/recovery.ts';
 import { type LeaderChange, RaftDriver } from '../../src/server/member/consensus/driver.ts';
 import { defaultLimits } from '../../src/server/member/consensus/raft-config.ts';
 
@@ -52,7 +54,15 @@ export class DriverBench {
     });
     const hardState: HardState = { term: 1, vote: 0n, commit: voters.length };
     this.driver = new RaftDriver(
-      { ...defaultLimits, id, electionTicks: 10, preVote, random: seededRandom(1), report() {} },
+      {
+        ...defaultLimits,
+        id,
+        electionTicks: 10,
+        preVote,
+        shortcuts: shortcutsOf('fast'),
+        random: seededRandom(1),
+        report() {},
+      },
       { hardState, start: { index: 0, term: 0 }, entries, applied: 0, confState: emptyConfState },
       {
         wal: {

@@ -12,6 +12,7 @@ import { alarmAction, alarmRequest, alarmType } from '../../src/etcd/proto/etcds
 import { type AuthInfo, encodeInternalRequest, internalField } from '../../src/etcd/proto/raft-internal.ts';
 import { type ConfChangeType, confChangeType, entryType } from '../../src/etcd/proto/raftpb.ts';
 import { confChange } from '../../src/etcd/proto/raftpb-tables.ts';
+import { shortcutsOf } from '../../src/etcd/recovery.ts';
 import { defaultRelease, type Release } from '../../src/etcd/releases.ts';
 import { Alarms } from '../../src/server/apply/alarms.ts';
 import { Applier } from '../../src/server/apply/applier.ts';
@@ -73,7 +74,13 @@ export class FakeMember implements MemberApi {
   readonly log = { durable: Number.POSITIVE_INFINITY };
   readonly leases = new Leases(
     { clock: { ...nodeClock, every: () => ({ cancel: () => {} }) }, logger: silentLogger, metrics: unmeasured },
-    { requestTimeoutMs: 7_000, electionTimeoutMs: 1_000, heartbeatIntervalMs: 100, checkpointIntervalMs: null },
+    {
+      ...shortcutsOf('fast'),
+      requestTimeoutMs: 7_000,
+      electionTimeoutMs: 1_000,
+      heartbeatIntervalMs: 100,
+      checkpointIntervalMs: null,
+    },
     this.#lessor,
     {
       consensus: this,
@@ -234,6 +241,18 @@ export class FakeMember implements MemberApi {
     const raise = { action: alarmAction.activate, memberId: this.memberId, alarm: alarmType.noSpace };
     this.propose(internalField.alarm, alarmRequest.encode(raise), () => refuse(rpcErrors.noSpace));
     return true;
+  }
+
+  blockingCommit(): Promise<void> | null {
+    return null;
+  }
+
+  isDeposed(): boolean {
+    return this.leaderId() !== this.memberId;
+  }
+
+  confirmLeader(done: (error: RpcError | null) => void): void {
+    this.linearizableRead(done);
   }
 
   linearizableRead(done: (error: RpcError | null) => void): void {

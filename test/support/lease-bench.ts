@@ -1,4 +1,5 @@
 /** The leases of a member for which the test moves the clock, Raft and the leader. Proposals wait until the test applies them. */
+
 import { err, ok, type Result } from '../../src/base/result.ts';
 import { type RpcError, rpcErrors } from '../../src/etcd/grpc/status.ts';
 import {
@@ -8,6 +9,8 @@ import {
 } from '../../src/etcd/proto/etcdserverpb-lease.ts';
 import { decodeInternalRequest, encodeInternalRequest, internalField } from '../../src/etcd/proto/raft-internal.ts';
 import { type Entry, entryType } from '../../src/etcd/proto/raftpb.ts';
+import type { Recovery } from '../../src/etcd/recovery.ts';
+import { shortcutsOf } from '../../src/etcd/recovery.ts';
 import type { ApplyResponse } from '../../src/server/apply/response.ts';
 import type { MemberRecord } from '../../src/server/cluster/member.ts';
 import { Lessor } from '../../src/server/lease/lessor.ts';
@@ -56,7 +59,7 @@ export class LeaseBench {
   #ticking = true;
   readonly #log: Entry[] = [];
 
-  constructor(settings: { readonly checkpoints?: boolean } = {}) {
+  constructor(settings: { readonly checkpoints?: boolean; readonly recovery?: Recovery } = {}) {
     const members: MemberRecord[] = [self, 2n, 3n].map((id) => ({
       id,
       name: `m${id}`,
@@ -71,6 +74,7 @@ export class LeaseBench {
         metrics: { ...unmeasured, leases: { ...unmeasured.leases, expired: { inc: () => this.expired++ } } },
       },
       {
+        ...shortcutsOf(settings.recovery ?? 'fast'),
         requestTimeoutMs: 7_000,
         electionTimeoutMs: 1_000,
         heartbeatIntervalMs: heartbeatMs,
@@ -85,6 +89,8 @@ export class LeaseBench {
           committedIndex: () => this.committed,
           log: this.log,
           entriesFrom: (index) => this.#log.slice(index - 1),
+          isDeposed: () => this.leader !== self,
+          confirmLeader: (done) => this.#askQuorum(done),
           linearizableRead: (done) => this.#askQuorum(done),
         },
         state: { appliedIndex: () => this.appliedIndex },

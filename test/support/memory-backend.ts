@@ -121,6 +121,7 @@ class Cursor implements BackendCursor {
 
 export class MemoryBackend implements Backend {
   readonly isFull = false;
+  readonly pendingCommit = null;
   batch = 1;
   committedBatch = 0;
   committedIndex = 0;

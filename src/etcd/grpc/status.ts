@@ -136,6 +136,7 @@ export const rpcErrors = {
   authOldRevision: rpcError(invalidArgument, 'etcdserver: revision of auth store is old'),
   corrupt: rpcError(dataLoss, 'etcdserver: corrupt cluster'),
   canceled: rpcError(statusCode.canceled, 'etcdserver: request canceled'),
+  proposalDropped: rpcError(statusCode.unknown, 'raft proposal dropped'),
   deadlineExceeded: rpcError(statusCode.deadlineExceeded, 'context deadline exceeded'),
 } as const;
 

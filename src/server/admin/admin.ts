@@ -238,7 +238,7 @@ export class Admin {
       clockMs: this.clock.now(),
       links: transport.peerIds().map((peer) => ({
         peer: formatId(peer),
-        active: transport.activeSince(peer) !== null,
+        active: transport.activeSince(peer) !== null && !this.linkFaults.isSevered(peer),
         rttMs: transport.roundTripMs(peer),
         ...this.linkFaults.counters(peer),
         ...transport.held(peer),

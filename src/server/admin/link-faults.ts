@@ -30,6 +30,7 @@ interface Rule {
   readonly cut: CutMode | null;
   readonly delayMs: number;
   readonly jitterMs: number;
+  readonly responseDelayMs: number;
   /** The number of lost messages out of `lossScale`. */
   readonly loss: number;
   /** Null means all types. */
@@ -97,6 +98,14 @@ export class LinkFaults implements PeerFaults {
     return this.#isCut('in', peer) && this.#isCut('out', peer);
   }
 
+  requestVerdict(direction: Direction, peer: bigint): 'hold' | 'reset' | number {
+    if (!this.#rules.in.has(peer) && !this.#rules.out.has(peer)) return 0;
+    const rulesOf = (side: RuleDirection) => this.#rules[side].get(peer)?.filter(({ types }) => types === null) ?? [];
+    if (this.isSevered(peer)) return worstCut([...rulesOf('in'), ...rulesOf('out')]) === 'reset' ? 'reset' : 'hold';
+    const rules = rulesOf(directions[direction]);
+    return rules.reduce((sum, rule) => sum + rule.delayMs + this.#jitter(rule.jitterMs) + rule.responseDelayMs, 0);
+  }
+
   take(message: Message): boolean {
     if (!isProbe(message)) return false;
     this.counters(message.from).inProbes++;
@@ -161,19 +170,20 @@ function worstCut(rules: readonly Rule[]): CutMode | null {
 }
 
 function parseRule(rule: AdminLinkRule): Result<Rule, string> {
-  const { cut, delayMs, jitterMs, loss, messages } = rule;
-  if (!(delayMs >= 0 && delayMs <= linkDelayMaxMs))
+  const { cut, delayMs, jitterMs, loss, messages, responseDelayMs = 0 } = rule;
+  if (![delayMs, responseDelayMs].every((ms) => ms >= 0 && ms <= linkDelayMaxMs))
     return err(`a link delay must be between 0 and ${linkDelayMaxMs} ms`);
   if (!(jitterMs >= 0 && jitterMs <= delayMs)) return err('jitter must not exceed the delay');
   if (!(loss >= 0 && loss <= 1)) return err('a loss rate must be between 0 and 1');
-  if (messages === null) return ok({ cut, delayMs, jitterMs, loss: Math.round(loss * lossScale), types: null });
+  const effects = { cut, delayMs, jitterMs, responseDelayMs, loss: Math.round(loss * lossScale) };
+  if (messages === null) return ok({ ...effects, types: null });
   const types = new Set<MessageType>();
   for (const name of messages) {
     const type = typesByName.get(name);
     if (type === undefined) return err(`${name} is not a Raft message type such as MsgApp`);
     types.add(type);
   }
-  return ok({ cut, delayMs, jitterMs, loss: Math.round(loss * lossScale), types });
+  return ok({ ...effects, types });
 }
 
 /**

@@ -22,6 +22,7 @@ const linkRules = anyListOf(
     cut: orNull(oneOf(cutModes)),
     delayMs: anyNumber,
     jitterMs: anyNumber,
+    responseDelayMs: orElse(anyNumber, undefined),
     loss: anyNumber,
     messages: orElse(anyListOf(anyText), null),
   }),

@@ -3,7 +3,7 @@
 import { isIP } from 'node:net';
 import type { Duration } from '../../base/duration.ts';
 import { timerMsMax } from '../../base/ports.ts';
-import type { Recovery } from '../../etcd/recovery.ts';
+import type { Shortcuts } from '../../etcd/recovery.ts';
 import type { Release } from '../../etcd/releases.ts';
 import type { LogConfig } from '../log/open.ts';
 import type { CompactionPolicy } from './compaction.ts';
@@ -68,7 +68,7 @@ export interface PeerDialling {
 export interface EtcdConfig {
   /** The release of etcd that this member behaves like. */
   readonly release: Release;
-  readonly recovery: Recovery;
+  readonly shortcuts: Shortcuts;
   readonly name: string;
   /** Never empty. The default is `<name>.etcd`. */
   readonly dataDir: string;
@@ -158,7 +158,7 @@ export interface EtcdConfig {
 /** The settings that do not come straight from one flag. */
 export interface Derived {
   readonly release: Release;
-  readonly recovery: Recovery;
+  readonly shortcuts: Shortcuts;
   readonly dataDir: string;
   readonly initialCluster: string;
   readonly advertiseClientUrls: readonly EtcdUrl[];

@@ -91,6 +91,11 @@ export class GrpcServer implements CallServer {
     return false;
   }
 
+  /** Whether any call is in progress, streams included. */
+  get hasCalls(): boolean {
+    return [...this.#methods.all()].some(({ counters }) => counters.open > 0);
+  }
+
   /** Ends the calls of the gateway with an error, so that their HTTP answers are complete. */
   endGatewayCalls(): void {
     for (const call of this.gatewayCalls) call.abort(serverGone);

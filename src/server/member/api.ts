@@ -67,7 +67,7 @@ export interface LeaseApi {
    */
   list(done: (packed: readonly Uint8Array[]) => void): void;
   /** Restores the full time of a lease, and calls `done` with the number of seconds. Gives up once `isWanted` returns false. */
-  renew(id: bigint, isWanted: () => boolean, done: (outcome: Result<number | null, RpcError>) => void): void;
+  renew(id: bigint, isWanted: () => boolean, done: RenewalDone): void;
   timeToLive(
     request: LeaseTimeToLiveRequest,
     isWanted: () => boolean,
@@ -129,6 +129,8 @@ export interface MemberApi {
    * so, the alarm NOSPACE is raised, and then `refuse` is called with the client's error.
    */
   refuseForSpace(costBytes: number, refuse: (error: RpcError) => void): boolean;
+  /** Returns the database commit that reads must wait for, or null. It rejects if the disk fails. See Shortcuts. */
+  blockingCommit(): Promise<void> | null;
   /** Calls `done` once, with null as soon as this member has applied a read index that a quorum confirmed after this call. */
   linearizableRead(done: (error: RpcError | null) => void): void;
   /**
@@ -192,3 +194,6 @@ export interface MemberApi {
   /** The value of --max-txn-ops (128 by default). */
   readonly maxTxnOps: number;
 }
+
+/** `wasSlow`: the renewal took longer than a leader's confirmation is valid, so the next one needs a quorum again. */
+export type RenewalDone = (outcome: Result<number | null, RpcError>, wasSlow: boolean) => void;

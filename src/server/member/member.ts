@@ -154,6 +154,10 @@ export class LocalMember implements MemberApi {
     return this.#state.requests.pending;
   }
 
+  blockingCommit(): Promise<void> | null {
+    return this.#state.blockingCommit();
+  }
+
   linearizableRead(done: (error: RpcError | null) => void): void {
     this.#consensus.linearizableRead(done);
   }

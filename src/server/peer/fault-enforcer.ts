@@ -3,6 +3,7 @@
 import { unreachable } from '../../base/assert.ts';
 import type { CutMode, HeldCounters } from '../../etcd/admin-protocol.ts';
 import { type Entry, type Message, messageType } from '../../etcd/proto/raftpb.ts';
+import type { Shortcuts } from '../../etcd/recovery.ts';
 import { formatId } from '../cluster/ids.ts';
 import type { PeerContext } from './context.ts';
 import { DelayLine } from './delay-line.ts';
@@ -21,13 +22,15 @@ export interface LinkEnds {
 export class FaultEnforcer {
   readonly #context: PeerContext;
   readonly #ends: LinkEnds;
+  readonly #dropsLateProposals: boolean;
   readonly #delayed: DelayLine;
   /** The lines on which messages have been late so far. */
   readonly #lines = new Map<string, { readonly direction: Direction; readonly peer: bigint }>();
   readonly #held = new HeldMessages();
   #closed = false;
 
-  constructor(context: PeerContext, ends: LinkEnds) {
+  constructor(context: PeerContext, { dropsLateProposals }: Shortcuts, ends: LinkEnds) {
+    this.#dropsLateProposals = dropsLateProposals;
     this.#context = context;
     this.#ends = ends;
     this.#delayed = new DelayLine(context.clock);
@@ -98,10 +101,10 @@ export class FaultEnforcer {
     return line;
   }
 
-  /** Sends a message that was late, without the proposals that nobody waits for any more. */
+  /** Sends a message that was late. `dropsLateProposals` removes the proposals that nobody waits for any more. */
   #transmitLate(message: Message): void {
     const { raft } = this.#context;
-    const left = awaitedPart(message, (entry) => raft.isAwaited?.(entry) ?? true);
+    const left = this.#dropsLateProposals ? awaitedPart(message, (entry) => raft.isAwaited?.(entry) ?? true) : message;
     if (left !== null) this.#ends.transmit(left);
   }
 
@@ -127,15 +130,15 @@ export class FaultEnforcer {
 
   /**
    * Holds an incoming message. It has left its sender, and arrives late whatever happens to that. This member does not know whether anybody
-   * still waits for a proposal, so a proposal is lost after the time in which a real stream would break.
+   * still waits for a proposal, so `dropsLateProposals` drops it after the time in which a real stream would break.
    */
   #holdIncoming(message: Message): void {
     const { clock, metrics, raft } = this.#context;
     const sinceMs = clock.monotonicMs();
     const proceed = (): void => {
       if (raft.isIdRemoved(message.from)) return;
-      if (message.type !== messageType.prop || clock.monotonicMs() - sinceMs < streamReadTimeoutMs)
-        this.#ends.process(message);
+      const mayExpire = this.#dropsLateProposals && message.type === messageType.prop;
+      if (!mayExpire || clock.monotonicMs() - sinceMs < streamReadTimeoutMs) this.#ends.process(message);
     };
     const isHeld = this.#held.hold({ direction: 'incoming', message, proceed, lose: () => {} });
     if (!isHeld) metrics.receivedFailure(formatId(message.from));

@@ -23,11 +23,17 @@ export interface PeerFaults {
    * Returns by how many milliseconds a message on a link with a peer can be late now: 0 if the link is whole, Infinity while it is cut.
    */
   latenessMax(direction: Direction, peer: bigint): number;
+  /**
+   * Returns what happens to an HTTP request to a peer (`outgoing`) or to its response. A number is a delay in
+   * milliseconds. The rules are those of the fabric between real members: only a cut in both directions stops a
+   * request, and none is lost, because TCP would retransmit it.
+   */
+  requestVerdict(direction: Direction, peer: bigint): 'hold' | 'reset' | number;
   /** Sets a listener that is called immediately when the faults change. Held and late messages may then proceed. */
   watch(listener: () => void): void;
   /** Returns whether nothing arrives from the peer. Then not even the end of its process may be reported. */
   isSilent(peer: bigint): boolean;
-  /** Returns whether nothing passes in either direction. The peer then does not count as connected, whatever its streams look like. */
+  /** Returns whether nothing passes in either direction. */
   isSevered(peer: bigint): boolean;
   /** Returns true if the message was for the faults themselves, which have handled it. Raft must not see it. */
   take(message: Message): boolean;
@@ -38,6 +44,7 @@ export const noFaults: PeerFaults = {
   incoming: () => 'pass',
   cutOf: () => null,
   latenessMax: () => 0,
+  requestVerdict: () => 0,
   watch: () => {},
   isSilent: () => false,
   isSevered: () => false,

@@ -1,10 +1,12 @@
 /**
  * Reaches the other members over the network. Raft's messages travel by streams and posts, questions as short requests to their peer ports.
  */
+
 import type { Clock } from '../../base/ports.ts';
 import type { Logger } from '../log/logger.ts';
 import type { Peers } from '../member/peers.ts';
 import type { TlsSource } from './agent.ts';
+import type { PeerFaults } from './faults.ts';
 import type { Invitations } from './invitations.ts';
 import { fetchHashes } from './questions/hashes.ts';
 import { PeerLeases } from './questions/leases.ts';
@@ -20,6 +22,7 @@ export interface NetworkPeersOptions {
   /** Returns the options of connections to https URLs. */
   readonly tls: TlsSource | undefined;
   readonly dialling: Dialling;
+  readonly faults: PeerFaults | undefined;
   readonly invitations: Invitations;
   /** Called with the reasons when a founder has to wait for others. */
   waits(errors: readonly string[]): void;
@@ -39,12 +42,13 @@ export function networkPeers({
   logger,
   tls,
   dialling,
+  faults,
   invitations,
   waits,
   aborted,
   connect,
 }: NetworkPeersOptions): NetworkPeers {
-  const requester = new Requester(clock, tls, dialling);
+  const requester = new Requester(clock, tls, dialling, faults);
   const asking = { requester, clock, aborted, invitations };
   return {
     connect,

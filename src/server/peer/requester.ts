@@ -2,13 +2,16 @@
  * Sends requests to peer URLs (http, https, unix, unixs). There are two kinds of connections: those for streams are used once, those for
  * posts are kept.
  */
+
 import http from 'node:http';
 import https from 'node:https';
 import { isIP, type OnReadOpts, type Socket } from 'node:net';
 import type { Clock } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { PlainPeerAgent, securePeerAgent, type TlsSource, trustOnly } from './agent.ts';
+import { noFaults } from './faults.ts';
 import { answerTimeoutMs, dialTimeoutMs, pipelineIdleMs, pipelineWorkersMax } from './limits.ts';
+import { RequestFaults } from './request-faults.ts';
 
 /** What the member's settings say about its connections to peers. Null leaves each to the peer's URL. */
 export interface Dialling {
@@ -38,7 +41,9 @@ type Agents = Readonly<Record<ConnectionKind, http.Agent>>;
 const kept = { keepAlive: true, maxFreeSockets: pipelineWorkersMax, timeout: pipelineIdleMs };
 
 export class Requester {
-  readonly #clock: Clock;
+  /** For the callers that know which member they ask. */
+  readonly faults: RequestFaults;
+  readonly clock: Clock;
   readonly #plain: Agents;
   readonly #tls: TlsSource | undefined;
   readonly #dialling: Dialling;
@@ -46,9 +51,15 @@ export class Requester {
   #secure: Agents | null = null;
 
   /** Without `tls`, peers with https URLs need a certificate that the system trusts. */
-  constructor(clock: Clock, tls?: TlsSource, dialling: Dialling = { localAddress: null, serverName: null }) {
+  constructor(
+    clock: Clock,
+    tls?: TlsSource,
+    dialling: Dialling = { localAddress: null, serverName: null },
+    faults = noFaults,
+  ) {
+    this.faults = new RequestFaults(faults, clock);
     this.#dialling = dialling;
-    this.#clock = clock;
+    this.clock = clock;
     this.#tls = tls;
     this.#plain = { stream: new PlainPeerAgent(), pipeline: new PlainPeerAgent(kept) };
   }
@@ -106,10 +117,10 @@ export class Requester {
     const timeout = (): void => {
       request.destroy(new Error('i/o timeout'));
     };
-    let timer = this.#clock.after(dialTimeoutMs, timeout);
+    let timer = this.clock.after(dialTimeoutMs, timeout);
     const restart = (): void => {
       timer.cancel();
-      if (answerMs !== null) timer = this.#clock.after(answerMs, timeout);
+      if (answerMs !== null) timer = this.clock.after(answerMs, timeout);
     };
     request.once('socket', (socket) => {
       if (!socket.connecting) restart();
@@ -122,6 +133,7 @@ export class Requester {
 
   /** Closes all unused connections, and the others when their requests end. */
   close(): void {
+    this.faults.close();
     for (const agents of [this.#plain, this.#secure]) {
       agents?.stream.destroy();
       agents?.pipeline.destroy();

@@ -2,10 +2,12 @@
  * The peer protocol (rafthttp). It carries Raft's messages between this member and all others, which may be real etcd members. Messages may
  * be lost, late, repeated or out of order, and Raft can handle that. What the transport promises is to report lost ones.
  */
+
 import type { RequestListener } from 'node:http';
 import type { Clock } from '../../base/ports.ts';
 import type { HeldCounters } from '../../etcd/admin-protocol.ts';
 import type { Message } from '../../etcd/proto/raftpb.ts';
+import { type Shortcuts, shortcutsOf } from '../../etcd/recovery.ts';
 import { formatId } from '../cluster/ids.ts';
 import { parsePeerUrls } from '../cluster/peer-urls.ts';
 import type { OutgoingSnapshot, PeerLinks } from '../member/peers.ts';
@@ -49,6 +51,8 @@ export interface PeerTransportOptions extends Identity {
   /** Returns the TLS options for peers with https URLs. */
   readonly tls?: TlsSource | undefined;
   readonly dialling?: Dialling;
+  /** By default, all are on. */
+  readonly shortcuts?: Shortcuts;
   /** --raft-read-timeout and --raft-write-timeout. The default is etcd's. */
   readonly timeouts?: PeerContext['timeouts'];
 }
@@ -65,9 +69,12 @@ export class PeerTransport implements PeerLinks {
   readonly #losses: LossReports;
   readonly #leaving = new Set<Promise<void>>();
   readonly #onSent: PeerTransportOptions['onSent'];
+  readonly #noticesCuts: boolean;
   #closed = false;
 
   constructor(options: PeerTransportOptions) {
+    const { shortcuts = shortcutsOf('fast') } = options;
+    this.#noticesCuts = shortcuts.noticesCuts;
     this.#onSent = options.onSent;
     const losses = new LossReports(options.raft);
     const warnings = new RepeatedWarnings(options.clock);
@@ -93,7 +100,7 @@ export class PeerTransport implements PeerLinks {
     };
     this.#context = context;
     this.#losses = losses;
-    this.#enforcer = new FaultEnforcer(context, {
+    this.#enforcer = new FaultEnforcer(context, shortcuts, {
       streamTo: (id) => this.#peers.get(id)?.stream() ?? null,
       transmit: (message) => this.#transmit(message),
       process: (message) => this.#incoming.process(message),
@@ -162,7 +169,9 @@ export class PeerTransport implements PeerLinks {
    * reachable.
    */
   activeSince(id: bigint): number | null {
-    return this.#context.faults.isSevered(id) ? null : (this.#peers.get(id)?.activeSince() ?? null);
+    const { faults } = this.#context;
+    const isCut = this.#noticesCuts ? faults.isSevered(id) : faults.requestVerdict('outgoing', id) === 'reset';
+    return isCut ? null : (this.#peers.get(id)?.activeSince() ?? null);
   }
 
   /** Returns whether messages get through to a peer: see PeerLinks. */

@@ -31,6 +31,9 @@ interface PendingSave {
 /** Further promises are dropped while so many wait for one save. Raft repeats what is lost. */
 const promisesMax = 1_024;
 
+/** Further messages of a follower are dropped while so many wait for a flush, which a hung disk can put off forever. */
+const followerTrafficMax = 16_384;
+
 const none: readonly never[] = [];
 
 export class Outbox {
@@ -61,6 +64,7 @@ export class Outbox {
 
   /** Sends a message with the next flush. */
   send(message: Message): void {
+    if (this.#messages.length >= followerTrafficMax && isFollowerTraffic(message)) return;
     enqueue(this.#messages, message);
   }
 
@@ -143,6 +147,11 @@ export class Outbox {
     this.#messages = [];
     return messages;
   }
+}
+
+/** Returns whether a message is one that a follower sends to its leader without promising anything. */
+export function isFollowerTraffic({ type }: Message): boolean {
+  return type === messageType.heartbeatResp || type === messageType.prop || type === messageType.readIndex;
 }
 
 /** Adds a message to a queue. Of two acknowledgements in a row only the higher one stays, because it includes the other. */

@@ -2,6 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { nodeClock } from '../../../src/base/node-ports.ts';
 import type { CutMode } from '../../../src/etcd/admin-protocol.ts';
 import { type Message, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
+import { shortcutsOf } from '../../../src/etcd/recovery.ts';
 import type { OutgoingSnapshot } from '../../../src/server/member/peers.ts';
 import { type FaultVerdict, noFaults, type PeerFaults } from '../../../src/server/peer/faults.ts';
 import { dialTimeoutMs, heldBytesMax, heldMessagesMax, streamReadTimeoutMs } from '../../../src/server/peer/limits.ts';
@@ -17,6 +18,7 @@ class TestFaults implements PeerFaults {
   incoming: (message: Message) => FaultVerdict = noFaults.incoming;
   cutOf: PeerFaults['cutOf'] = noFaults.cutOf;
   latenessMax: PeerFaults['latenessMax'] = noFaults.latenessMax;
+  requestVerdict: PeerFaults['requestVerdict'] = noFaults.requestVerdict;
   isSilent: (peer: bigint) => boolean = noFaults.isSilent;
   isSevered: (peer: bigint) => boolean = noFaults.isSevered;
   take: (message: Message) => boolean = noFaults.take;
@@ -143,6 +145,17 @@ describe('proposals that a fault keeps back', () => {
     a.transport.send([proposal(a, b, 'given up'), proposal(a, b, 'late')]);
     await until(() => b.received.length === 2);
     expect(texts(b)).toEqual([['kept'], ['late']]);
+  });
+
+  it('arrive with recovery etcd although nobody waits for them', async () => {
+    const faults = new TestFaults();
+    const [a, b] = await pair({ faults, shortcuts: shortcutsOf('etcd') });
+    faults.cut('hold');
+    a.transport.send([proposal(a, b, 'given up', 'kept')]);
+    a.givenUp.add('given up');
+    faults.cut(null);
+    await until(() => b.received.length === 1);
+    expect(texts(b)).toEqual([['given up', 'kept']]);
   });
 
   it('at their receiver are lost once a real stream would have broken', async () => {

@@ -24,7 +24,7 @@ let isReal: boolean;
 const requester = new Requester(nodeClock);
 
 beforeEach(async () => {
-  bench = new LeaseBench();
+  bench = new LeaseBench({ recovery: 'etcd' });
   bench.lessor.grant(7n, 60);
   paths = [];
   isReal = false;

@@ -1,5 +1,7 @@
 /** Runs an episode in a cluster of its own. */
+
 import { seededRandom } from '../../../src/base/prng.ts';
+import type { Recovery } from '../../../src/etcd/recovery.ts';
 import { Cluster } from '../cluster.ts';
 import type { EpisodeName } from '../extras.ts';
 import { recover } from '../trials/recovery.ts';
@@ -8,6 +10,7 @@ import { divergentLogs } from './divergent-logs.ts';
 import { type Episode, healthyScenario, whenServing } from './episode.ts';
 import { lastingFaults } from './lasting-faults.ts';
 import { lateCancellation } from './late-cancellation.ts';
+import { renewals } from './renewals.ts';
 import { replacedEntry } from './replaced-entry.ts';
 
 const episodes: Readonly<Record<EpisodeName, Episode>> = {
@@ -15,14 +18,20 @@ const episodes: Readonly<Record<EpisodeName, Episode>> = {
   divergentLogs,
   lastingFaults,
   lateCancellation,
+  renewals,
   replacedEntry,
 };
 
 /** Resolves to the cluster after it has recovered, or at its first violation. */
-export async function runEpisode(name: EpisodeName, seed: number, trace: Cluster['trace'] = null): Promise<Cluster> {
+export async function runEpisode(
+  name: EpisodeName,
+  seed: number,
+  trace: Cluster['trace'] = null,
+  recovery: Recovery = 'fast',
+): Promise<Cluster> {
   const episode = episodes[name];
   const random = seededRandom(seed + 17);
-  const cluster = await Cluster.found({ ...healthyScenario(seed), ...episode.settings(random) });
+  const cluster = await Cluster.found({ ...healthyScenario(seed), recovery, ...episode.settings(random) });
   cluster.trace = trace;
   cluster.tell(null, () => `episode ${name}, in a new cluster`);
   try {

@@ -94,6 +94,10 @@ function fail(call: UnaryCall, error: RpcError | null): boolean {
   return error !== null;
 }
 
+function afterCommit(commit: Promise<void>, call: UnaryCall, read: () => void): void {
+  commit.then(read, () => call.fail(rpcErrors.stopped));
+}
+
 /** A larger transaction is checked in slices, unless it has few operations. */
 const checkedAtOnceBytesMax = 16 * 1024;
 const fewOpsMax = 1024;
@@ -145,6 +149,12 @@ class KvService {
   }
 
   #answerRange(request: RangeRequest, call: UnaryCall, begunMs: number): void {
+    const commit = this.#member.blockingCommit();
+    if (commit === null) this.#readRange(request, call, begunMs);
+    else afterCommit(commit, call, () => this.#readRange(request, call, begunMs));
+  }
+
+  #readRange(request: RangeRequest, call: UnaryCall, begunMs: number): void {
     if (fail(call, this.#rights.refuseRead(call, request.key, request.rangeEnd))) return;
     this.#ranges.beginShort();
     const few = readFew(this.#member.store, request, this.#member.release);
@@ -207,7 +217,8 @@ class KvService {
 
   #carryOutTxn(request: TxnRequest, call: UnaryCall, raw: Uint8Array): void {
     if (!isReadOnly(request)) this.#proposeTxn(request, call, raw);
-    else if (isSerializable(request)) this.#answerReadOnlyTxn(request, call);
+    else if (isSerializable(request) && this.#member.blockingCommit() === null) this.#readTxn(request, call);
+    else if (isSerializable(request)) this.#answerReadOnlyTxn(decodeTxnRequest(Buffer.from(raw)), call);
     else {
       const kept = decodeTxnRequest(Buffer.from(raw));
       this.#member.linearizableRead((error) => {
@@ -238,7 +249,14 @@ class KvService {
     return this.#rights.refuse(call, (permissions, requester) => refuseTxn(permissions, keys, requester, request));
   }
 
+  /** `request` must not be a view of the call's bytes. */
   #answerReadOnlyTxn(request: TxnRequest, call: UnaryCall): void {
+    const commit = this.#member.blockingCommit();
+    if (commit === null) this.#readTxn(request, call);
+    else afterCommit(commit, call, () => this.#readTxn(request, call));
+  }
+
+  #readTxn(request: TxnRequest, call: UnaryCall): void {
     if (fail(call, this.#refusalOfTxn(request, call))) return;
     const { revision } = this.#member.auth;
     const begin = (store: KvStore) => readTxn(store, request, this.#member.release);

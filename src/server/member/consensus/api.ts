@@ -65,6 +65,10 @@ export interface ConsensusApi {
   entriesFrom(index: number): readonly Entry[];
   /** Calls back with null once this member has applied an index that a quorum confirmed to be current after this call. */
   linearizableRead(done: (error: RpcError | null) => void): void;
+  /** Like `linearizableRead`, but calls back as soon as the quorum has responded, whatever this member has applied. */
+  confirmLeader(done: (error: RpcError | null) => void): void;
+  /** Returns whether Raft has left the leader's role. `isLeader` says so only after the driver's next flush. */
+  isDeposed(): boolean;
   /** Tells Raft of a committed membership change. Returns the new configuration. */
   applyConfChange(change: ConfChange): ConfState;
   /** Tells Raft whether a follower received the database that was sent to it. */
@@ -73,5 +77,5 @@ export interface ConsensusApi {
 
 export type ProposalQueue = Pick<
   RaftDriver,
-  'isOverloaded' | 'propose' | 'proposeAsLeader' | 'dropQueued' | 'withdraw'
+  'isOverloaded' | 'refusesProposals' | 'propose' | 'proposeAsLeader' | 'dropQueued' | 'withdraw'
 >;

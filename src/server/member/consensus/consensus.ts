@@ -50,7 +50,8 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
   readonly #membership: Membership;
   readonly #ports: MemberPorts;
   readonly #heartbeatIntervalMs: number;
-  readonly #electionTimeoutMs: number;
+  /** How much sooner than etcd this member may forget a leader. */
+  readonly #leaderGraceMs: number;
   readonly #barrier: ReadBarrier;
   readonly #lateHeartbeats: LateHeartbeats;
   #firstCommitTerm = 0;
@@ -79,6 +80,7 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
       id: localId,
       electionTicks: electionTicks(config),
       preVote: config.preVote,
+      shortcuts: config.shortcuts,
       random,
       report: raftLogger(logger, localId),
     };
@@ -119,7 +121,7 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
     this.#membership = membership;
     this.#ports = ports;
     this.#heartbeatIntervalMs = config.heartbeatIntervalMs;
-    this.#electionTimeoutMs = config.electionTimeoutMs;
+    this.#leaderGraceMs = config.shortcuts.campaignsEarly ? electionTimeoutMs : 0;
     this.state = stateOf(this);
   }
 
@@ -262,7 +264,7 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
   /** See MemberApi. */
   hadLeader(): boolean {
     const { clock } = this.#ports;
-    return this.leaderId() !== 0n || clock.monotonicMs() - this.#leaderLostMs < this.#electionTimeoutMs;
+    return this.leaderId() !== 0n || clock.monotonicMs() - this.#leaderLostMs < this.#leaderGraceMs;
   }
 
   /** See MemberApi. */
@@ -301,6 +303,14 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
 
   linearizableRead(done: (error: RpcError | null) => void): void {
     this.#barrier.wait(done);
+  }
+
+  confirmLeader(done: (error: RpcError | null) => void): void {
+    this.#barrier.waitForQuorum(done);
+  }
+
+  isDeposed(): boolean {
+    return this.driver.raft.role !== 'leader';
   }
 
   applyConfChange(change: ConfChange): ConfState {

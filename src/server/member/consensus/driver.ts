@@ -4,9 +4,13 @@
  * There is one pass in each turn of the event loop, so that everything that arrived in a turn becomes one batch: one MsgProp, one append to
  * the WAL with one fdatasync, one write to each peer. A pass sends first, then saves, then applies. So a leader's own sync overlaps with
  * those of its followers (Raft thesis §10.2.1), and they are told of a commit before its client is.
+ *
+ * Without the shortcut `runsDuringSyncs`, there is no flush and no tick until the save is durable.
  */
+
 import { type Entry, type HardState, type Message, messageType, type Snapshot } from '../../../etcd/proto/raftpb.ts';
-import type { Save } from '../../raft/outbox.ts';
+import type { Shortcuts } from '../../../etcd/recovery.ts';
+import { isFollowerTraffic, type Save } from '../../raft/outbox.ts';
 import { Raft } from '../../raft/raft.ts';
 import type { ConfirmedRead, RaftSettings, Stored } from '../../raft/state.ts';
 import type { Wal } from '../../storage/wal/wal.ts';
@@ -47,6 +51,17 @@ export interface LeaderChange {
   readonly leader: bigint;
 }
 
+export interface DriverSettings extends RaftSettings {
+  readonly shortcuts: Pick<Shortcuts, 'keepsProposals' | 'runsDuringSyncs'>;
+}
+
+/** What waits for a sync that blocks the driver. */
+interface BlockingSync {
+  readonly messages: readonly Message[];
+  /** Any number of missed ticks count as one. */
+  isTickDue: boolean;
+}
+
 export class RaftDriver {
   /** A change must be followed by `wake`, as in `update`. */
   readonly raft: Raft;
@@ -56,16 +71,19 @@ export class RaftDriver {
   #role: Raft['role'] = 'follower';
   readonly #ports: DriverPorts;
   readonly #proposals: QueuedProposals;
+  readonly #shortcuts: DriverSettings['shortcuts'];
+  #blockingSync: BlockingSync | null = null;
   /** Whether committed entries wait for the database, or for an entry that takes long. */
   #isApplyHeld = false;
   #isScheduled = false;
   #isInPass = false;
   #stopped = false;
 
-  constructor(settings: RaftSettings, stored: Stored, ports: DriverPorts) {
+  constructor(settings: DriverSettings, stored: Stored, ports: DriverPorts) {
     this.raft = new Raft(settings, stored);
     this.raftTerm = this.raft.term;
     this.#ports = ports;
+    this.#shortcuts = settings.shortcuts;
     this.#proposals = new QueuedProposals(settings.maxSizePerMsg);
   }
 
@@ -73,6 +91,11 @@ export class RaftDriver {
   propose(data: Uint8Array): void {
     this.#proposals.add(data);
     this.wake();
+  }
+
+  /** Returns whether proposals must be refused now, because this member is transferring its leadership. */
+  refusesProposals(): boolean {
+    return !this.#shortcuts.keepsProposals && (this.raft.leadership?.successor ?? 0n) !== 0n;
   }
 
   /** Appends an entry if this member leads at this moment, and returns whether it has. The entry is never forwarded to another leader. */
@@ -111,6 +134,10 @@ export class RaftDriver {
 
   /** Advances Raft's time by one heartbeat interval. */
   tick(): void {
+    if (this.#blockingSync !== null) {
+      this.#blockingSync.isTickDue = true;
+      return;
+    }
     this.saveCommit();
     this.update((raft) => raft.tick());
   }
@@ -158,20 +185,25 @@ export class RaftDriver {
     this.#isInPass = true;
     this.#proposals.tidy();
     if (!this.#proposals.isEmpty && this.#reachesLeader()) this.#proposals.handTo(this.raft);
-    this.#flush();
+    if (this.#blockingSync === null) this.#flush();
     this.#apply();
   };
 
   /** A proposal to a leader that has just died would be lost, and its client would wait until it times out. So it waits here for the next. */
   #reachesLeader(): boolean {
     const { role, leader } = this.raft;
+    if (!this.#shortcuts.keepsProposals) return leader !== 0n;
     return leader === this.leaderId && (role === 'leader' || (leader !== 0n && this.#ports.reaches(leader)));
   }
 
   #flush(): void {
     const { messages, save, reads } = this.raft.flush();
     this.#reportChanges();
-    if (messages.length > 0) this.#ports.send(messages);
+    const blocks = !this.#shortcuts.runsDuringSyncs && save !== null && save.snapshot === null;
+    // A follower of etcd syncs before it sends. The promises among these messages have waited for their own sync.
+    if (blocks) this.#blockingSync = { messages: messages.filter(isFollowerTraffic), isTickDue: false };
+    if (messages.length > 0)
+      this.#ports.send(blocks ? messages.filter((message) => !isFollowerTraffic(message)) : messages);
     if (save !== null) this.#save(save);
     for (const read of reads) this.#ports.readConfirmed(read);
   }
@@ -197,9 +229,16 @@ export class RaftDriver {
     if (error !== null) this.#fail(error);
     if (this.#stopped) return;
     this.raft.saved();
+    if (this.#blockingSync !== null) this.#unblock(this.#blockingSync);
     // Nothing that could join the batch will arrive in this turn, and clients are waiting.
     this.#ports.soon(this.runNow);
   };
+
+  #unblock({ messages, isTickDue }: BlockingSync): void {
+    this.#blockingSync = null;
+    if (messages.length > 0) this.#ports.send(messages);
+    if (isTickDue) this.raft.tick();
+  }
 
   readonly #fail = (error: unknown): void => {
     if (this.#stopped) return;

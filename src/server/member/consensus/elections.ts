@@ -116,9 +116,13 @@ export class Elections {
     this.#replaceLeader(id);
   }
 
+  get #mayCampaignEarly(): boolean {
+    return this.#config.preVote && this.#config.shortcuts.campaignsEarly;
+  }
+
   #replaceLeader(id: bigint): void {
     const { driver } = this.#ports;
-    if (!this.#config.preVote || id === 0n || id !== driver.leaderId) return;
+    if (!this.#mayCampaignEarly || id === 0n || id !== driver.leaderId) return;
     driver.update((raft) => raft.forgetLeader());
     this.#early.start();
   }
@@ -130,7 +134,7 @@ export class Elections {
    */
   peerConnected(): void {
     const { localId, connections, driver, membership } = this.#ports;
-    if (!this.#config.preVote || !this.#hadLeader || driver.leaderId !== 0n) return;
+    if (!this.#mayCampaignEarly || !this.#hadLeader || driver.leaderId !== 0n) return;
     const voters = membership.votingMembers();
     if (voters.every(({ id }) => id !== localId)) return;
     if (connections.activePeers() + 1 >= quorumOf(voters.length)) this.#early.start();

@@ -32,7 +32,9 @@ export interface LeadershipSettings {
  * The part of consensus that is needed here. A linearizable read is answered when a quorum has confirmed the leader in a round that began
  * after the call.
  */
-export type ConfirmedConsensus = Pick<ConsensusApi, 'memberId' | 'leaderId' | 'linearizableRead'>;
+export type ConfirmedConsensus = Pick<ConsensusApi, 'memberId' | 'leaderId' | 'isDeposed' | QuorumRound>;
+
+type QuorumRound = 'confirmLeader' | 'linearizableRead';
 
 export class Leadership {
   /**
@@ -48,6 +50,8 @@ export class Leadership {
   #confirmedMs = Number.NEGATIVE_INFINITY;
   /** Whether anybody has relied on the confirmation since the last question. */
   #isInUse = false;
+  /** The callbacks that wait for a round. */
+  readonly #waiting = new Set<{ readonly done: (check: LeaderCheck) => void }>();
 
   constructor(
     environment: Pick<Environment, 'clock' | 'logger'>,
@@ -68,9 +72,17 @@ export class Leadership {
 
   /** Renews the confirmation if it is in use and due. Called at each tick of Raft's clock. */
   ticked(): void {
+    if (this.#waiting.size > 0 && this.#consensus.isDeposed()) this.deposed();
     if (!this.#isInUse || this.#ageMs() < this.#replacedAtMs) return;
     this.#isInUse = false;
     if (this.#isBelieved()) this.#ask(() => {});
+  }
+
+  /** Ends all waits. Their rounds would go to the next leader, which this member may be unable to reach. */
+  deposed(): void {
+    const waiting = [...this.#waiting];
+    this.#waiting.clear();
+    for (const { done } of waiting) done('follows');
   }
 
   /**
@@ -91,14 +103,17 @@ export class Leadership {
    * the call.
    */
   confirmAnew(done: (check: LeaderCheck) => void): void {
-    this.#ask(done);
+    this.#ask(done, 'linearizableRead');
   }
 
-  #ask(done: (check: LeaderCheck) => void): void {
+  #ask(done: (check: LeaderCheck) => void, round: QuorumRound = 'confirmLeader'): void {
     const consensus = this.#consensus;
     const { clock, logger } = this.#environment;
     const askedMs = clock.monotonicMs();
-    consensus.linearizableRead((error) => {
+    const waiter = { done };
+    this.#waiting.add(waiter);
+    consensus[round]((error) => {
+      if (!this.#waiting.delete(waiter)) return;
       if (error !== null) {
         logger.warn("Failed to check current member's leadership", { error: error.message });
         done(error === rpcErrors.leaderChanged ? 'follows' : 'unheard');

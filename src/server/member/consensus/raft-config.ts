@@ -6,7 +6,7 @@ import type { OpenedLog } from './opened-log.ts';
 
 export type ElectionConfig = Pick<
   EtcdConfig,
-  'electionTimeoutMs' | 'heartbeatIntervalMs' | 'initialElectionTickAdvance' | 'preVote'
+  'electionTimeoutMs' | 'heartbeatIntervalMs' | 'initialElectionTickAdvance' | 'preVote' | 'shortcuts'
 >;
 
 /**

@@ -33,6 +33,8 @@ export class ReadBarrier {
   readonly #ports: ReadBarrierPorts;
   readonly #timeoutMs: number;
   #arrived: Done[] = [];
+  /** The waiters that do not need their round's index to be applied. */
+  readonly #quorumOnly = new WeakSet<Done>();
   #round: Round | null = null;
   /** Rounds that are confirmed, but whose index is not applied here yet. Their indexes never decrease. */
   #confirmedRounds: { readonly index: number; readonly waiters: readonly Done[] }[] = [];
@@ -62,6 +64,12 @@ export class ReadBarrier {
     }
   }
 
+  /** Like `wait`, but calls back as soon as the round is confirmed. */
+  waitForQuorum(done: Done): void {
+    this.#quorumOnly.add(done);
+    this.wait(done);
+  }
+
   /** Handles a read index that Raft confirmed. Answers to rounds that are over only count as slow, if the next round has begun. */
   confirmed(context: Uint8Array | null, index: number): void {
     const round = this.#round;
@@ -73,7 +81,13 @@ export class ReadBarrier {
     this.#round = null;
     round.timer.cancel();
     if (index <= this.#ports.appliedIndex()) release(round.waiters, null);
-    else this.#confirmedRounds.push({ index, waiters: round.waiters });
+    else {
+      this.#confirmedRounds.push({ index, waiters: round.waiters.filter((done) => !this.#quorumOnly.has(done)) });
+      release(
+        round.waiters.filter((done) => this.#quorumOnly.has(done)),
+        null,
+      );
+    }
     this.#startRound();
   }
 

@@ -56,6 +56,7 @@ export interface LeaseKeeperPorts {
   readonly consensus: Pick<ConsensusApi, 'committedIndex' | 'leaderId'> & {
     readonly log: Pick<ConsensusApi['log'], 'durable'>;
   };
+  readonly state: { appliedIndex(): number };
   readonly leadership: Leadership;
   readonly appliedWait: AppliedWait;
   readonly requests: Pick<ClientRequests, 'proposeAsLeader'>;
@@ -68,6 +69,8 @@ export interface LeaseKeeperSettings {
   readonly electionTimeoutMs: number;
   /** Null means no checkpoints. */
   readonly checkpointIntervalMs: number | null;
+  /** See Shortcuts. */
+  readonly renewsBeforeApplying: boolean;
 }
 
 /** etcd has no status code of its own for this error. */
@@ -184,7 +187,7 @@ export class LeaseKeeper {
    */
   renew(id: bigint, done: (answer: LeaseAnswer<number>) => void): void {
     const { leadership } = this.#ports;
-    this.#whenApplied(done, () => {
+    this.#whenApplied(this.#indexBeforeRenewal(id), done, () => {
       // The client was in time, so the lease must not end while a quorum is being asked.
       if (leadership.overdueMs > 0 && !this.#primary.isExpired(id, this.#now())) this.#primary.renew(id, this.#now());
       leadership.confirm((check) => {
@@ -197,11 +200,23 @@ export class LeaseKeeper {
   }
 
   /**
+   * Returns the entry that must be applied before a renewal. Only a grant or a revocation of the lease can change the
+   * response. Without one, the renewal must not wait for this member's sync, because its stream waits behind it.
+   */
+  #indexBeforeRenewal(id: bigint): number {
+    const { consensus, state, replaced } = this.#ports;
+    const committed = consensus.committedIndex();
+    if (committed <= state.appliedIndex() || !this.#primary.isPrimary) return committed;
+    if (!this.#lessor.exists(id) || replaced.isRevoked(id)) return committed;
+    return this.#settings.renewsBeforeApplying ? 0 : Math.min(committed, consensus.log.durable);
+  }
+
+  /**
    * Looks up the remaining time of a lease. Nobody is told that a lease does not exist before its absence is certain: a new leader may not know
    * yet what was committed before it, and an old one not what its successor commits.
    */
   timeToLive(request: LeaseTimeToLiveRequest, done: (answer: LeaseAnswer<LeaseLife>) => void): void {
-    this.#whenApplied(done, () => {
+    this.#whenApplied(this.#ports.consensus.committedIndex(), done, () => {
       if (this.#lessor.exists(request.id)) {
         this.#tellLife(request, done);
         return;
@@ -240,9 +255,8 @@ export class LeaseKeeper {
    * Unlike etcd, a leader applies an entry only after its own sync. So it waits for a slow disk until the request
    * timeout: clients may give up their lease after `timeoutWaitAppliedIndex`.
    */
-  #whenApplied<T>(done: (answer: LeaseAnswer<T>) => void, then: () => void): void {
+  #whenApplied<T>(index: number, done: (answer: LeaseAnswer<T>) => void, then: () => void): void {
     const { appliedWait, consensus, memberId } = this.#ports;
-    const index = consensus.committedIndex();
     const wait = (leftMs: number): void =>
       appliedWait.waitFor(index, applyTimeoutMs, (isApplied) => {
         if (isApplied) then();

@@ -13,7 +13,7 @@ import type { EtcdConfig } from '../../config/config.ts';
 import { gateEnabled } from '../../config/feature-gates.ts';
 import type { Lessor } from '../../lease/lessor.ts';
 import { checkpointIntervalMs } from '../../lease/primary.ts';
-import type { LeaseApi, LeaseLife } from '../api.ts';
+import type { LeaseApi, LeaseLife, RenewalDone } from '../api.ts';
 import type { ConsensusApi } from '../consensus/api.ts';
 import { type ConfirmedConsensus, Leadership } from '../consensus/leadership.ts';
 import type { RequestIds } from '../consensus/request-id.ts';
@@ -44,14 +44,24 @@ interface Pause {
 /** Times in milliseconds. */
 export interface LeaseSettings extends LeaseKeeperSettings {
   readonly heartbeatIntervalMs: number;
+  /** See Shortcuts. */
+  readonly redirectsLeaseRequests: boolean;
 }
 
 export function leaseSettings(config: EtcdConfig, requestTimeoutMs: number, intervals?: RareIntervals): LeaseSettings {
-  const { electionTimeoutMs, heartbeatIntervalMs, featureGates } = config;
+  const { electionTimeoutMs, heartbeatIntervalMs, featureGates, release, shortcuts } = config;
   const checkpoints = gateEnabled(featureGates, 'LeaseCheckpoint')
     ? (intervals?.leaseCheckpointMs ?? checkpointIntervalMs)
     : null;
-  return { requestTimeoutMs, electionTimeoutMs, heartbeatIntervalMs, checkpointIntervalMs: checkpoints };
+  const hasFastKeepAlive = release.hasNewGates && gateEnabled(featureGates, 'FastLeaseKeepAlive');
+  return {
+    requestTimeoutMs,
+    electionTimeoutMs,
+    heartbeatIntervalMs,
+    checkpointIntervalMs: checkpoints,
+    renewsBeforeApplying: shortcuts.renewsBeforeApplying || hasFastKeepAlive,
+    redirectsLeaseRequests: shortcuts.redirectsLeaseRequests,
+  };
 }
 
 export interface LeasePorts extends AppliedWaitPorts {
@@ -69,10 +79,12 @@ export class Leases implements LeaseApi {
   readonly keeper: LeaseKeeper;
   readonly #environment: Pick<Environment, 'clock'>;
   readonly #ports: LeasePorts;
-  readonly #timeoutMs: number;
+  readonly #settings: LeaseSettings;
   readonly #leadership: Leadership;
   readonly #appliedWait: AppliedWait;
   readonly #pauses = new Set<Pause>();
+  /** The requests that wait for another member's response, each with the id of that member. */
+  readonly #forwarded = new Map<(answer: { readonly type: 'failed' }) => void, bigint>();
   /** The last term in which this member has taken over the leases. */
   #openTerm = 0;
   #stopped = false;
@@ -83,17 +95,17 @@ export class Leases implements LeaseApi {
     lessor: Lessor,
     ports: LeasePorts,
   ) {
-    const { consensus, requests, slices } = ports;
+    const { consensus, state, requests, slices } = ports;
     this.#environment = environment;
     this.#ports = ports;
-    this.#timeoutMs = settings.requestTimeoutMs;
+    this.#settings = settings;
     this.#leadership = new Leadership(environment, settings, consensus);
     this.#appliedWait = new AppliedWait(environment, ports);
     const leadership = this.#leadership;
     const appliedWait = this.#appliedWait;
     const { memberId } = consensus;
     const replaced = new ReplacedLeases(ports);
-    const keeperPorts = { memberId, consensus, leadership, appliedWait, requests, slices, replaced };
+    const keeperPorts = { memberId, consensus, state, leadership, appliedWait, requests, slices, replaced };
     this.keeper = new LeaseKeeper(environment, settings, lessor, keeperPorts);
   }
 
@@ -110,6 +122,10 @@ export class Leases implements LeaseApi {
   /** Called when there is another leader, or none. */
   leaderChanged(): void {
     if (!this.#isLeader()) this.keeper.demote();
+    if (!this.#isLeader()) this.#leadership.deposed();
+    const leader = this.#ports.consensus.leaderId();
+    if (leader === 0n || !this.#settings.redirectsLeaseRequests) return;
+    for (const [settle, asked] of this.#forwarded) if (asked !== leader) settle({ type: 'failed' });
   }
 
   /**
@@ -142,9 +158,13 @@ export class Leases implements LeaseApi {
     this.keeper.list(done);
   }
 
-  renew(id: bigint, isWanted: () => boolean, done: (outcome: Result<number | null, RpcError>) => void): void {
+  renew(id: bigint, isWanted: () => boolean, renewed: RenewalDone): void {
     // The time for a request begins now, however late this member learns that another one leads.
     const deadlineMs = this.#deadlineMs();
+    const { requestTimeoutMs, electionTimeoutMs } = this.#settings;
+    const slowAtMs = deadlineMs - requestTimeoutMs + electionTimeoutMs;
+    const done = (outcome: Result<number | null, RpcError>): void =>
+      renewed(outcome, this.#environment.clock.monotonicMs() >= slowAtMs);
     const elsewhere = (): void => {
       const here = (tell: (answer: LeaseAnswer<number>) => void): void => this.keeper.renew(id, tell);
       const there = (leader: MemberRecord, timeoutMs: number) => this.#ports.atLeader.renew(leader, id, timeoutMs);
@@ -197,6 +217,7 @@ export class Leases implements LeaseApi {
   ): Promise<Result<T | null, RpcError>> {
     const { clock } = this.#environment;
     const { memberId } = this.#ports.consensus;
+    const leaderPollMs = this.#settings.redirectsLeaseRequests ? pauseMs : this.#settings.electionTimeoutMs;
     let isLed = true;
     while (!this.#stopped && isWanted()) {
       const leftMs = deadlineMs - clock.monotonicMs();
@@ -208,18 +229,30 @@ export class Leases implements LeaseApi {
         const answer =
           leader.id === memberId
             ? await new Promise<LeaseAnswer<T>>((done) => here(done))
-            : await there(leader, leftMs);
+            : await this.#unlessRedirected(leader.id, there(leader, leftMs));
         if (answer.type === 'found') return ok(answer.value);
         if (answer.type === 'notFound') return ok(null);
       }
-      await this.#pause();
+      await this.#pause(isLed ? pauseMs : leaderPollMs);
     }
     return err(this.#stopped ? rpcErrors.stopped : rpcErrors.canceled);
   }
 
+  /** Resolves to the response of a leader, or to a failure as soon as `leaderChanged` gives up on that leader. */
+  #unlessRedirected<T>(leader: bigint, response: Promise<RemoteAnswer<T>>): Promise<RemoteAnswer<T>> {
+    return new Promise((resolve, reject) => {
+      const settle = (answer: RemoteAnswer<T>): void => {
+        this.#forwarded.delete(settle);
+        resolve(answer);
+      };
+      this.#forwarded.set(settle, leader);
+      response.then(settle, reject);
+    });
+  }
+
   /** Returns when a request that arrives now times out, by the monotonic clock. */
   #deadlineMs(): number {
-    return this.#environment.clock.monotonicMs() + this.#timeoutMs;
+    return this.#environment.clock.monotonicMs() + this.#settings.requestTimeoutMs;
   }
 
   #isLeader(): boolean {
@@ -232,9 +265,9 @@ export class Leases implements LeaseApi {
     return this.#ports.membership.members().find((member) => member.id === id) ?? null;
   }
 
-  #pause(): Promise<void> {
+  #pause(ms: number): Promise<void> {
     return new Promise((done) => {
-      const pause: Pause = { timer: this.#environment.clock.after(pauseMs, () => this.#resume(pause)), done };
+      const pause: Pause = { timer: this.#environment.clock.after(ms, () => this.#resume(pause)), done };
       this.#pauses.add(pause);
     });
   }

@@ -51,6 +51,11 @@ export class Proposals {
       done(err(rpcErrors.stopped));
       return;
     }
+    if (this.#driver.refusesProposals()) {
+      this.#environment.metrics.proposalsFailed.inc();
+      done(err(rpcErrors.proposalDropped));
+      return;
+    }
     const waiting = this.#wait(key, data, done);
     this.#driver.propose(data);
     caller?.tellOfCancel(waiting);

@@ -28,6 +28,17 @@ export class ReplacedLeases {
 
   /** The answer holds until the next entry is appended, so it must be used in the same turn. */
   has(id: bigint): boolean {
+    this.#readLog();
+    return this.#revoked.get(id)?.isReplaced === true;
+  }
+
+  /** Returns whether an unapplied entry revokes the lease, whether or not a grant follows. */
+  isRevoked(id: bigint): boolean {
+    this.#readLog();
+    return this.#revoked.has(id);
+  }
+
+  #readLog(): void {
     const appliedIndex = this.#ports.state.appliedIndex();
     for (const [revoked, { index }] of this.#revoked) {
       if (index > appliedIndex) break;
@@ -35,7 +46,6 @@ export class ReplacedLeases {
     }
     for (const entry of this.#ports.consensus.entriesFrom(Math.max(this.#readIndex, appliedIndex) + 1))
       this.#read(entry);
-    return this.#revoked.get(id)?.isReplaced === true;
   }
 
   /** Must be called when this member stops leading, because another leader may replace the entries. */

@@ -48,6 +48,7 @@ export class StateMachine implements ReplicatedState, StateApi {
   readonly #consensus: ConsensusApi;
   readonly #committed: CommittedEntries;
   readonly #exchange: SnapshotExchange;
+  readonly #runsDuringCommits: boolean;
 
   constructor(
     config: EtcdConfig,
@@ -60,6 +61,7 @@ export class StateMachine implements ReplicatedState, StateApi {
     this.#state = state;
     this.#ports = from('state-machine.ts');
     this.#consensus = consensus;
+    this.#runsDuringCommits = config.shortcuts.runsDuringCommits;
     const requests = new ClientRequests(from('client-requests.ts'), config, { consensus, states: this });
     const times = leaseSettings(config, consensus.timeouts.requestMs, this.#ports.intervals);
     const slices = new Slices(ports);
@@ -158,7 +160,13 @@ export class StateMachine implements ReplicatedState, StateApi {
     // A finished entry must still be marked. Otherwise the database never catches up with what the entry wrote.
     if (long.isPending) return !long.isRunning;
     if (pace.isResting) return false;
+    if (this.blockingCommit() !== null) return false;
     return !this.#state.backend.isFull;
+  }
+
+  /** See MemberApi. */
+  blockingCommit(): Promise<void> | null {
+    return this.#runsDuringCommits ? null : this.#state.backend.pendingCommit;
   }
 
   apply(entries: readonly Entry[]): number {

@@ -1,6 +1,8 @@
 /** Asks other members short questions over their peer ports, each with one request and one answer. */
+
 import { errorText, isRefused } from '../dial-error.ts';
 import { headerOf } from '../http-answers.ts';
+import { answerTimeoutMs } from '../limits.ts';
 import type { Requester } from '../requester.ts';
 
 /** The largest answer that is read, unless the question sets another limit. */
@@ -39,6 +41,21 @@ export type PeerAnswer =
     }
   /** `isRefused`: nothing is listening there. */
   | { readonly type: 'failed'; readonly error: string; readonly isRefused: boolean };
+
+const faultErrors = { reset: 'connection reset by peer', timeout: 'i/o timeout' } as const;
+
+/** Asks a member whose id is known, subject to the faults on the link with it. Never rejects. */
+export async function askMember(requester: Requester, id: bigint, question: PeerQuestion): Promise<PeerAnswer> {
+  const { clock, faults } = requester;
+  const { signal, timeoutMs = signal === undefined ? answerTimeoutMs : null } = question;
+  const limit = { deadlineMs: clock.monotonicMs() + (timeoutMs ?? Number.POSITIVE_INFINITY), signal };
+  const sent = await faults.cross('outgoing', id, limit);
+  if (sent !== 'passed') return { type: 'failed', error: faultErrors[sent], isRefused: false };
+  const leftMs = Math.max(1, limit.deadlineMs - clock.monotonicMs());
+  const answer = await askPeer(requester, timeoutMs === null ? question : { ...question, timeoutMs: leftMs });
+  const received = await faults.cross('incoming', id, limit);
+  return received === 'passed' ? answer : { type: 'failed', error: faultErrors[received], isRefused: false };
+}
 
 /** Never rejects. */
 export function askPeer(requester: Requester, question: PeerQuestion): Promise<PeerAnswer> {

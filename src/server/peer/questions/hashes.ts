@@ -7,7 +7,7 @@ import type { KvHashReport } from '../../member/api.ts';
 import type { HashQuestion, PeerHash, PeerHashError } from '../../member/peers.ts';
 import type { StructuredLogger } from '../logger.ts';
 import type { Requester } from '../requester.ts';
-import { askPeer, type PeerAnswer } from './ask.ts';
+import { askMember, type PeerAnswer } from './ask.ts';
 
 /** Returns the answer of each member, in the same order. As in etcd, the members are asked one after another. Never rejects. */
 export async function fetchHashes(
@@ -19,13 +19,14 @@ export async function fetchHashes(
   const hashes: PeerHash[] = [];
   for (const { id, peerUrls } of members) {
     if (peerUrls.length === 0) continue;
-    hashes.push({ id, endpoints: peerUrls, answer: await fetchHash(requester, peerUrls, question, logger) });
+    hashes.push({ id, endpoints: peerUrls, answer: await fetchHash(requester, id, peerUrls, question, logger) });
   }
   return hashes;
 }
 
 async function fetchHash(
   requester: Requester,
+  id: bigint,
   urls: readonly string[],
   question: HashQuestion,
   logger: StructuredLogger,
@@ -35,7 +36,14 @@ async function fetchHash(
   const body = revision === 0 ? '{}' : `{"revision":${revision}}`;
   let failure: PeerHashError = 'failed';
   for (const url of urls) {
-    const answer = await askPeer(requester, { method: 'GET', url, path: '/members/hashkv', headers, body, timeoutMs });
+    const answer = await askMember(requester, id, {
+      method: 'GET',
+      url,
+      path: '/members/hashkv',
+      headers,
+      body,
+      timeoutMs,
+    });
     const hash = answer.type === 'answered' && answer.status === 200 ? parseHash(answer.body) : null;
     if (hash !== null) return ok(hash);
     failure = failureIn(answer);

@@ -13,7 +13,7 @@ import { decodeLeaseInternal } from '../../../etcd/proto/lease-life.ts';
 import type { MemberRecord } from '../../cluster/member.ts';
 import type { LeaderLeases, RemoteAnswer } from '../../member/peers.ts';
 import type { Requester } from '../requester.ts';
-import { askPeer } from './ask.ts';
+import { askMember } from './ask.ts';
 import { RenewalBatches, renewalsPath } from './renewal-batches.ts';
 
 export const leasesPath = '/leases';
@@ -28,6 +28,12 @@ const answerBytesMax = 64 * 1024 * 1024;
 const questionsMax = 64;
 const questionsWaitingMax = 10_000;
 
+interface Queue {
+  asking: number;
+  /** In the order of their arrival. */
+  readonly waiting: Set<(isMyTurn: boolean) => void>;
+}
+
 /** Tries the peer URLs of the leader one after another. */
 export class PeerLeases implements LeaderLeases {
   readonly #requester: Requester;
@@ -36,9 +42,8 @@ export class PeerLeases implements LeaderLeases {
     (leader, body, timeoutMs) => this.#ask(leader, renewalsPath, body, timeoutMs, (bytes) => Buffer.from(bytes)),
     setImmediate,
   );
-  #asking = 0;
-  /** In the order of their arrival. */
-  readonly #waiting = new Set<(isMyTurn: boolean) => void>();
+  /** By leader, so that requests that hang at a former leader do not hold up those to its successor. */
+  readonly #queues = new Map<bigint, Queue>();
 
   constructor(requester: Requester, clock: Clock) {
     this.#requester = requester;
@@ -79,14 +84,16 @@ export class PeerLeases implements LeaderLeases {
     read: (bytes: Uint8Array) => T | null,
   ): Promise<RemoteAnswer<T>> {
     const deadlineMs = this.#clock.monotonicMs() + timeoutMs;
-    if (!(await this.#enter(timeoutMs))) return { type: 'failed' };
+    const queue = this.#queues.get(leader.id) ?? { asking: 0, waiting: new Set() };
+    this.#queues.set(leader.id, queue);
+    if (!(await this.#enter(queue, timeoutMs))) return { type: 'failed' };
     try {
       const headers = { 'Content-Type': leaseContentType };
       for (const url of leader.peerUrls) {
         const leftMs = deadlineMs - this.#clock.monotonicMs();
         if (leftMs <= 0) break;
         const question = { url, path, headers, body, timeoutMs: leftMs, answerBytesMax, keepsConnection: true };
-        const answer = await askPeer(this.#requester, { ...question, method: 'POST' });
+        const answer = await askMember(this.#requester, leader.id, { ...question, method: 'POST' });
         if (answer.type === 'failed') continue;
         if (answer.status === 404) return { type: 'notFound' };
         const value = answer.status === 200 ? decoded(answer.bytes, read) : null;
@@ -94,31 +101,32 @@ export class PeerLeases implements LeaderLeases {
       }
       return { type: 'failed' };
     } finally {
-      this.#leave();
+      this.#leave(queue);
+      if (queue.asking === 0) this.#queues.delete(leader.id);
     }
   }
 
   /** Waits for its turn. Returns false if that does not come in time. */
-  async #enter(timeoutMs: number): Promise<boolean> {
-    if (this.#asking < questionsMax) {
-      this.#asking++;
+  async #enter(queue: Queue, timeoutMs: number): Promise<boolean> {
+    if (queue.asking < questionsMax) {
+      queue.asking++;
       return true;
     }
-    if (this.#waiting.size >= questionsWaitingMax) return false;
+    if (queue.waiting.size >= questionsWaitingMax) return false;
     return new Promise<boolean>((done) => {
       const decide = (isMyTurn: boolean): void => {
-        this.#waiting.delete(decide);
+        queue.waiting.delete(decide);
         timer.cancel();
         done(isMyTurn);
       };
       const timer = this.#clock.after(timeoutMs, () => decide(false));
-      this.#waiting.add(decide);
+      queue.waiting.add(decide);
     });
   }
 
-  #leave(): void {
-    const [next] = this.#waiting;
-    if (next === undefined) this.#asking--;
+  #leave(queue: Queue): void {
+    const [next] = queue.waiting;
+    if (next === undefined) queue.asking--;
     else next(true);
   }
 }

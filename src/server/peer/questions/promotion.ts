@@ -9,7 +9,7 @@ import { type MemberRecord, membersJson, parseMembers } from '../../cluster/memb
 import type { LocalMember } from '../../member/member.ts';
 import { allowMethod, answerError, headerOf } from '../http-answers.ts';
 import type { Requester } from '../requester.ts';
-import { askPeer } from './ask.ts';
+import { askMember } from './ask.ts';
 
 /** The asking member distinguishes these answers by their texts. etcd's own handler gives the first three. */
 const promotionFailures = new Map<RpcError, { readonly status: number; readonly text: string }>([
@@ -72,7 +72,7 @@ export async function promoteAt(
   for (const url of leader.peerUrls) {
     if (signal.aborted) break;
     const question = { method: 'POST', url, path: `/members/promote/${id}`, headers, signal, timeoutMs: null } as const;
-    const answer = await askPeer(requester, question);
+    const answer = await askMember(requester, leader.id, question);
     if (answer.type === 'failed') continue;
     if (answer.status === 200) {
       try {

@@ -7,7 +7,7 @@ import { formatId } from '../../cluster/ids.ts';
 import type { MemberRecord } from '../../cluster/member.ts';
 import type { StructuredLogger } from '../logger.ts';
 import type { Requester } from '../requester.ts';
-import { askPeer } from './ask.ts';
+import { askMember } from './ask.ts';
 
 const answerTimeoutMs = 1_000;
 
@@ -32,7 +32,12 @@ async function fetchVersion(
   let lastError = 'no peer URL';
   for (const url of member.peerUrls) {
     const address = `${url}/version`;
-    const answer = await askPeer(requester, { method: 'GET', url, path: '/version', timeoutMs: answerTimeoutMs });
+    const answer = await askMember(requester, member.id, {
+      method: 'GET',
+      url,
+      path: '/version',
+      timeoutMs: answerTimeoutMs,
+    });
     if (answer.type === 'answered') {
       const version = versionIn(answer.body, 'etcdserver');
       if (version !== null) return version;
@@ -50,7 +55,7 @@ async function fetchVersion(
 export function joinerQuestions(requester: Requester, logger: Pick<StructuredLogger, 'warn'>): VersionQuestions {
   const ask = async (member: MemberRecord, path: string): Promise<string | null> => {
     for (const url of member.peerUrls) {
-      const answer = await askPeer(requester, {
+      const answer = await askMember(requester, member.id, {
         method: 'GET',
         url,
         path,

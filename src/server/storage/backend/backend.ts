@@ -86,6 +86,8 @@ export interface Backend extends BackendReader {
    * applies entries must stop, and continue at `onCommitted`.
    */
   readonly isFull: boolean;
+  /** The commits that are in progress or queued, or null if there is none. It is null when the last one calls `onCommitted`. */
+  readonly pendingCommit: Promise<void> | null;
 
   /** The number of the batch that is being filled. Each put belongs to the batch with this number. */
   readonly batch: number;

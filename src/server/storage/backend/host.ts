@@ -91,6 +91,10 @@ export class BackendHost implements Backend {
     return this.#buffer.bytes + this.#sealedBytes > this.#options.pendingBytesMax;
   }
 
+  get pendingCommit(): Promise<void> | null {
+    return this.#sealedBytes > 0 ? this.#committed : null;
+  }
+
   put(bucket: BucketName, keyBytes: number, valueBytes: number): Writer {
     return this.#buffer.put(bucketNumbers[bucket], keyBytes, valueBytes);
   }

@@ -5,6 +5,7 @@ import type { Backend, BackendCursor, BackendReader, BucketName, OpenSnapshot } 
 
 export class ReadOnlyBackend implements Backend {
   readonly isFull = false;
+  readonly pendingCommit = null;
   readonly batch = 1;
   readonly committedBatch = 0;
   readonly committedIndex = 0;

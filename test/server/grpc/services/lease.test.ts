@@ -1,9 +1,9 @@
 import { Client, type ClientDuplexStream, credentials, type ServiceError } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { ok, type Result } from '../../../../src/base/result.ts';
-import type { RpcError } from '../../../../src/etcd/grpc/status.ts';
+import { ok } from '../../../../src/base/result.ts';
 import { leaseKeepAliveRequest, leaseKeepAliveResponse } from '../../../../src/etcd/proto/etcdserverpb-lease.ts';
 import { decodeInternalRequest } from '../../../../src/etcd/proto/raft-internal.ts';
+import type { RenewalDone } from '../../../../src/server/member/api.ts';
 import { TestClient } from '../../../support/client.ts';
 import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';
 
@@ -103,7 +103,7 @@ describe('a stream of renewals', () => {
   });
 
   it('takes them one after another if the leader is asked, and answers the last after its client has ended', async () => {
-    const waiting: ((outcome: Result<number | null, RpcError>) => void)[] = [];
+    const waiting: RenewalDone[] = [];
     served.member.leases.renew = (_id, _isWanted, done) => {
       waiting.push(done);
     };
@@ -112,8 +112,22 @@ describe('a stream of renewals', () => {
     stream.end();
     for (const ttl of [10, 20, 30]) {
       await expect.poll(() => waiting.length).toBe(1);
-      waiting.pop()?.(ok(ttl));
+      waiting.pop()?.(ok(ttl), false);
     }
+    expect(await ended).toBe('ok');
+    expect(answers).toEqual(['1 10', '2 20', '3 30']);
+  });
+
+  it('runs the queued renewals together after a slow one, and responds in order', async () => {
+    const waiting: RenewalDone[] = [];
+    served.member.leases.renew = (_id, _isWanted, done) => void waiting.push(done);
+    const { stream, answers, ended } = keepAlive();
+    for (const id of [1n, 2n, 3n]) stream.write(renewal(id));
+    stream.end();
+    await expect.poll(() => waiting.length).toBe(1);
+    waiting.pop()?.(ok(10), true);
+    await expect.poll(() => waiting.length).toBe(2);
+    for (const ttl of [30, 20]) waiting.pop()?.(ok(ttl), false);
     expect(await ended).toBe('ok');
     expect(answers).toEqual(['1 10', '2 20', '3 30']);
   });
@@ -122,7 +136,7 @@ describe('a stream of renewals', () => {
     served.member.leader = 0n;
     served.member.leases.leaderChanged();
     served.member.leases.renew = (_id, _isWanted, done) => {
-      done({ ok: false, error: { code: 14, message: 'etcdserver: no leader' } });
+      done({ ok: false, error: { code: 14, message: 'etcdserver: no leader' } }, false);
     };
     const { stream, ended } = keepAlive();
     stream.write(renewal(1n));

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Clock } from '../../../../src/base/ports.ts';
 import { messageType, newMessage } from '../../../../src/etcd/proto/raftpb.ts';
+import { shortcutsOf } from '../../../../src/etcd/recovery.ts';
 import { Membership } from '../../../../src/server/cluster/membership.ts';
 import { Connections } from '../../../../src/server/member/consensus/connections.ts';
 import { Elections } from '../../../../src/server/member/consensus/elections.ts';
@@ -33,7 +34,13 @@ function bench(options: { readonly preVote: boolean }, ids: readonly bigint[] = 
     isLearner: false,
   }));
   const membership = new Membership({ clusterId: 9n, localId: 2n, members, removed: [], version: null });
-  const config = { electionTimeoutMs: 1000, heartbeatIntervalMs: 100, initialElectionTickAdvance: true, ...options };
+  const config = {
+    electionTimeoutMs: 1000,
+    heartbeatIntervalMs: 100,
+    initialElectionTickAdvance: true,
+    shortcuts: shortcutsOf('fast'),
+    ...options,
+  };
   const connections = new Connections(2n, membership);
   const active = new Set<bigint>();
   connections.transport = { activeSince: (id: bigint) => (active.has(id) ? 0 : null) } as PeerLinks;

@@ -32,6 +32,7 @@ function bench(maxRequestBytes = 1_000) {
         requestIds: new RequestIds(localId, seededRandom(1)),
         timeouts: { requestMs: 7_000, error: () => rpcErrors.timeout },
         driver: {
+          refusesProposals: () => false,
           isOverloaded: () => load.isTooHigh,
           propose: (data) => void proposed.push(data),
           proposeAsLeader: () => false,

@@ -80,8 +80,9 @@ describe('a lease on the leader', () => {
     expect(renewal.outcome).toBe('5');
   });
 
-  it('is waited for while committed entries are to be applied, but not for ever', async () => {
-    const bench = benchWith(5);
+  it('is waited for while committed entries are to be applied with recovery etcd, but not for ever', async () => {
+    const bench = new LeaseBench({ recovery: 'etcd' });
+    bench.lessor.grant(1n, 5);
     bench.committed = 7;
     const [applied, late] = [bench.renew(1n), bench.life(1n)];
     expect([applied.outcome, late.outcome]).toEqual(['waits', 'waits']);
@@ -99,8 +100,9 @@ describe('a lease on the leader', () => {
     ['the entries are applied', '30', (bench: LeaseBench) => bench.leases.applied(7)],
     ['another member leads', '29', (bench: LeaseBench) => bench.lead(2n)],
     ['the request times out', rpcErrors.timeoutWaitAppliedIndex.message, () => {}],
-  ])('is waited for on a slow disk until %s', async (_, outcome, change) => {
+  ])('is waited for on a slow disk, if the log may revoke it, until %s', async (_, outcome, change) => {
     const bench = benchWith(30);
+    bench.append('leaseRevoke', 1n);
     bench.committed = 7;
     bench.log.durable = 6;
     bench.remote.push({ type: 'found', value: 29 });
@@ -110,6 +112,25 @@ describe('a lease on the leader', () => {
     change(bench);
     await bench.clock.advance(5_000);
     expect(renewal.outcome).toBe(outcome);
+  });
+
+  it('is renewed before unrelated entries are applied, while an unknown lease waits for its grant', async () => {
+    const bench = benchWith(30);
+    bench.append('leaseGrant', 2n);
+    bench.committed = 1;
+    const [known, unknown] = [bench.renew(1n), bench.renew(2n)];
+    await bench.clock.advance(100);
+    expect([known.outcome, unknown.outcome]).toEqual(['30', 'waits']);
+  });
+
+  it('is renewed at the next leader as soon as this one is deposed, although no quorum hears it', async () => {
+    const bench = benchWith(30);
+    bench.roundMs = 7_000;
+    bench.remote.push({ type: 'found', value: 29 });
+    const renewal = bench.renew(1n);
+    bench.lead(2n);
+    await settle();
+    expect(renewal.outcome).toBe('29');
   });
 });
 

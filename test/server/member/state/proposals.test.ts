@@ -28,6 +28,7 @@ function bench() {
     },
     {
       driver: {
+        refusesProposals: () => false,
         isOverloaded: () => false,
         propose: (data) => queue.add(data),
         proposeAsLeader: () => leads.now,
