@@ -24,6 +24,7 @@ import type { LiveParticipant } from './live-state.ts';
 import { nestedFault } from './parse.ts';
 import type { FaultPlan } from './plan.ts';
 import type { Procedures } from './procedures.ts';
+import { dependsOnRecovery, recoveryNote } from './recovery-note.ts';
 import type { StandIns } from './stand-ins.ts';
 import { carrierOf, type FaultCommand, type Injection } from './table.ts';
 import { TargetResolver } from './target-resolver.ts';
@@ -42,6 +43,8 @@ export interface FaultOptions extends FaultTools {
   /** Adapts a plan to the fault commands of a remote cluster. Absent if the run has none. */
   adopt?(plan: FaultPlan): Result<FaultPlan, string>;
   readonly standIns?: StandIns;
+  /** Returns the bundled members for which the user has chosen no recovery. */
+  membersWithDefaultRecovery?(): readonly string[];
   /** Returns the running processes and the current leader of each cluster. */
   participants(): Promise<readonly LiveParticipant[]>;
   readonly random: Random;
@@ -74,6 +77,8 @@ const earlyMs = 500;
 const pollMs = 250;
 
 export class FaultController {
+  /** The `note` of any fault so far, or null. */
+  note: string | null = null;
   readonly #options: FaultOptions;
   readonly #turns = new Turns();
   readonly #active: ActiveFaults;
@@ -221,10 +226,14 @@ export class FaultController {
     const doubt = all[0]?.plan.doubt ?? faults.find((fault) => fault.doubt !== undefined)?.doubt;
     const gaps = faults.flatMap((fault) => fault.gaps);
     const isPowerFailure = faults.some(({ lostWrites }) => lostWrites !== undefined);
+    const members = this.#options.membersWithDefaultRecovery?.() ?? [];
+    const isMilder = all.some(({ plan }) => dependsOnRecovery(plan, members));
+    if (isMilder) this.note = recoveryNote;
     return ok({
       text,
       faults: all.map(({ facts }) => facts),
       ...(hint !== null && { hint }),
+      ...(isMilder && { note: recoveryNote }),
       ...(doubt !== undefined && { doubt }),
       ...(gaps.length > 0 && { gaps }),
       ...(isPowerFailure && { lostWrites: faults.flatMap(({ lostWrites = [] }) => lostWrites) }),

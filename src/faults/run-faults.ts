@@ -3,6 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { pause } from '../base/pause.ts';
 import { err, ok } from '../base/result.ts';
+import { recoveryVariable } from '../etcd/recovery.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
 import { clusterHintOf, joiningEnv } from '../supervisor/etcd/members.ts';
 import { leadersIn } from '../supervisor/observe/cluster-progress.ts';
@@ -117,6 +118,10 @@ export function newRunFaults({
     ...tools,
     ...(remote !== null && { adopt: (plan: FaultPlan) => remote.faults.adopt(plan) }),
     standIns,
+    membersWithDefaultRecovery: () =>
+      supervisor.processes.flatMap(({ spec: { name, adminSocket, env, command } }) =>
+        adminSocket === null || env[recoveryVariable] || command.includes(recoveryVariable) ? [] : [name],
+      ),
     participants: relay === null ? live : async () => relay.withCalls(await live(), tapped()),
     procedures: new Procedures(tools),
     random: { below: (bound) => randomInt(bound) },

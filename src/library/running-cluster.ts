@@ -89,6 +89,9 @@ export class RunningCluster implements Cluster {
   /** Pending calls that change the cluster. The supervisor may not have received all their requests yet. */
   readonly #changes = new Activity();
 
+  /** Called with the `note` of a fault. */
+  onNote: (note: string) => void = () => {};
+
   constructor(supervisor: SupervisorProcess) {
     this.#supervisor = supervisor;
     this.#members = supervisor.ready.members;
@@ -421,6 +424,7 @@ export class RunningCluster implements Cluster {
       ? ask()
       : this.#changes.track(ask));
     warnOfMisses(fault, status.services ?? []);
+    if (fault.note !== undefined) this.onNote(fault.note);
     return fault;
   }
 

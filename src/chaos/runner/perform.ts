@@ -191,8 +191,10 @@ class ScenarioRun {
     await this.#actions.prepare(this.#request.redactor);
     if (!(await this.#start())) return;
     const idleCuts = await findIdleCuts(this.#run, () => this.#runSteps());
-    if (this.#outcome === 'passed' && !this.#request.interrupted.aborted)
-      for (const message of idleCuts) this.#request.report(warning(message));
+    if (this.#request.interrupted.aborted) return;
+    if (this.#outcome === 'passed') for (const message of idleCuts) this.#request.report(warning(message));
+    const { note } = this.#run.faults;
+    if (note !== null) this.#request.report(warning(note));
   }
 
   async #runSteps(): Promise<void> {

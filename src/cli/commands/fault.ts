@@ -52,7 +52,9 @@ async function fault(words: readonly string[], flags: OwnValues): Promise<number
   const reply = await askTarget(target.value, { command: 'fault', fault: parsed.value, words });
   if (!reply.ok) return failed(`fault ${parsed.value.type}: ${reply.error}`);
   if (reply.fault === undefined) return failed(versionMismatch(target.value));
-  return printResult(flags, reply.fault, linesOf(reply.fault, parsed.value.type === 'list'));
+  const code = printResult(flags, reply.fault, linesOf(reply.fault, parsed.value.type === 'list'));
+  if (reply.fault.note !== undefined && !flags.json) complain(reply.fault.note);
+  return code;
 }
 
 function linesOf({ text, faults }: FaultReply, isList: boolean): readonly string[] {

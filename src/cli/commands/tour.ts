@@ -39,7 +39,8 @@ async function tour(words: readonly string[], flags: OwnValues): Promise<number>
   if (!wantsDashboard(screen))
     return misused('tour needs a terminal, in the foreground: run clusterctl tour in a shell');
   const language = flags.lang ?? languageOf(process.env);
-  const run = await isolatedRun({ ...defaultOptions, members: memberCount });
+  // A learner should see the election timer run out.
+  const run = await isolatedRun({ ...defaultOptions, members: memberCount, recovery: 'etcd' });
   // The files of this folder must not affect the tour's cluster.
   process.chdir(run.stateDir);
   const onBegun = removeOnSignal(run);

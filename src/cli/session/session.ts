@@ -90,7 +90,11 @@ export class Session {
     const { fault, ...reply } = await this.#cluster.executeLine(line, (text) => this.#warn(text));
     if (reply.hint !== undefined) this.#warn(`${line} has shown no effect yet: ${reply.hint}`);
     if (fault !== null) this.#faults.set(fault.id, fault);
-    return { id: fault?.id ?? '', targets: fault?.targets ?? [], text: reply.text };
+    return {
+      id: fault?.id ?? '',
+      targets: fault?.targets ?? [],
+      text: [reply.text, reply.note ?? []].flat().join('\n'),
+    };
   }
 
   /** Heals the fault, and rejects if it has had no effect. */

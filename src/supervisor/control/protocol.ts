@@ -99,6 +99,8 @@ export interface FaultReply {
   readonly lostWrites?: readonly { readonly process: string; readonly file: string | null; readonly bytes: number }[];
   /** Why the injected fault has shown no effect, if that is known. */
   readonly hint?: string;
+  /** Says that real etcd recovers more slowly, if the user has chosen no recovery. */
+  readonly note?: string;
   /** The result for people, with a line for each fault. */
   readonly text: string;
   /** The faults that were injected, healed or listed. */
