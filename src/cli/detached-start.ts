@@ -117,6 +117,8 @@ function outcomeOf(child: ChildProcess, onProgress: (progress: Progress) => void
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const) {
       if (launch().ignoredSignals.includes(signal)) continue;
       process.on(signal, () => {
+        // A second SIGTERM kills the processes, and a closed terminal may send SIGHUP twice.
+        if (signal === 'SIGHUP' && interrupted !== null) return;
         interrupted ??= signal;
         child.kill('SIGTERM');
       });

@@ -78,7 +78,8 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
       isInterrupted = true;
       stopReading();
       if (isOver) giveUp();
-      if (task?.interrupt(signal) !== true) run.stop(signal);
+      // SIGHUP is not forwarded, because servers ignore it or reload.
+      if (task?.interrupt(signal) !== true) run.stop(signal === 'SIGHUP' ? 'SIGTERM' : signal);
     },
     () => {
       task?.kill();

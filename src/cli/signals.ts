@@ -13,7 +13,8 @@ const endingSignals = ['SIGINT', 'SIGTERM', 'SIGQUIT'] as const;
 
 /**
  * The first signal stops the run and the second one kills it. SIGHUP reloads, unless the terminal has hung up, which
- * stops the run, except under `nohup`. Keys such as Ctrl-C call the returned function.
+ * stops the run, except under `nohup`. A hangup never counts towards a kill, because the shell and the kernel both
+ * report it. Keys such as Ctrl-C call the returned function.
  */
 export function listenForSignals(
   stop: (signal: Signal) => void,
@@ -21,19 +22,23 @@ export function listenForSignals(
   reload: () => void,
 ): (signal: Signal) => void {
   let hadTerminal = hasTerminal();
+  let hasHungUp = false;
   let firstMs: number | null = null;
   const onSignal = (signal: Signal) => {
     const nowMs = performance.now();
     if (firstMs === null) {
       firstMs = nowMs;
-      stop(signal);
+      if (!hasHungUp) stop(signal);
     } else if (nowMs - firstMs > sameSignalMs) kill();
   };
   for (const signal of endingSignals) process.on(signal, () => onSignal(signal));
   process.on('SIGHUP', () => {
     if (!hadTerminal || hasTerminal()) reload();
     else if (launch().ignoredSignals.includes('SIGHUP')) hadTerminal = false;
-    else onSignal('SIGHUP');
+    else if (firstMs === null && !hasHungUp) {
+      hasHungUp = true;
+      stop('SIGHUP');
+    }
   });
   return onSignal;
 }

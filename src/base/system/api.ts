@@ -12,12 +12,16 @@ export interface System {
   program(pid: number): RunningProgram;
   /** Returns a snapshot of the process table. On macOS its first use blocks while `ps` runs. */
   processes(): ProcessTable;
+  /** Returns a snapshot of the process groups. This reads all processes, and on macOS blocks while `ps` runs. */
+  groups(): GroupTable;
   /** Like `processes`, but with their environments, and without waiting for a program in the event loop. */
   environments(): Promise<EnvironmentTable>;
   /** The same for callers that cannot wait. On macOS this blocks while `ps` runs. */
   environmentsNow(): EnvironmentTable;
   /** Returns the target of a descriptor, such as `socket:[42]`. Empty if it is closed or unknown. */
   openFile(pid: number, descriptor: number): string;
+  /** Like `openFile` for these processes, but also on macOS, where it blocks while `lsof` runs. */
+  openFiles(pids: readonly number[]): OpenFiles;
   /** Returns the paths that these processes have open for writing. On macOS this blocks while `lsof` runs. */
   writableFiles(pids: readonly number[]): readonly string[];
   /** Kills a process and its descendants, including those in other sessions. Never rejects. */
@@ -75,7 +79,17 @@ export interface RunningProgram {
   readonly command: string;
   /** Whether it has a handler for the signal with this number. Null if the system does not tell. */
   catches(signal: number): boolean | null;
+  /** Whether it ignores that signal. Null if the system does not tell. */
+  ignores(signal: number): boolean | null;
 }
+
+/** Returns the processes of a group, without zombies. */
+export type GroupTable = (
+  groupId: number,
+) => readonly (RunningProgram & { readonly pid: number; readonly parentId: number })[];
+
+/** Returns the target of a descriptor, or '' if it is unknown. Both ends of a pipe have the same name, `pipe:[ID]`. */
+export type OpenFiles = (pid: number, descriptor: number) => string;
 
 export interface ProcessTable {
   /** Empty only if the system does not tell, as in a sandbox. */

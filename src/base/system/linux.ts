@@ -1,5 +1,14 @@
 /** Linux tells nearly everything through /proc, so this works in an image without `ps`. */
-import type { Connection, EnvironmentTable, PortHolder, ProcessTable, System } from './api.ts';
+import { groupBy } from '../group-by.ts';
+import type {
+  Connection,
+  EnvironmentTable,
+  GroupTable,
+  PortHolder,
+  ProcessTable,
+  RunningProgram,
+  System,
+} from './api.ts';
 import { bindError } from './bind.ts';
 import { claimName, lock } from './linux-locks.ts';
 import {
@@ -30,17 +39,13 @@ export const linux: System = {
   status: readStatus,
   // In a container whose first process does not reap its children, every orphan stays as a zombie.
   isZombie: (pid) => /\) Z [^)]*$/.test(readProc(`${pid}/stat`) ?? '') && readStatus(pid) === null,
-  program: (pid) => ({
-    command: (readProc(`${pid}/cmdline`) ?? '').replaceAll('\0', ' '),
-    catches(signal) {
-      const [, mask] = /^SigCgt:\s+([\da-f]+)$/m.exec(readProc(`${pid}/status`) ?? '') ?? [];
-      return mask === undefined ? null : ((BigInt(`0x${mask}`) >> BigInt(signal - 1)) & 1n) === 1n;
-    },
-  }),
+  program,
+  groups,
   processes: () => table,
   environments: async () => table,
   environmentsNow: () => table,
   openFile,
+  openFiles: () => openFile,
   writableFiles: (pids) => pids.flatMap(writableFilesOf),
   killTree,
   searchScript,
@@ -66,6 +71,27 @@ export const linux: System = {
   terminalPath: (descriptor) => `/dev/fd/${descriptor}`,
   hasUsualLibc: () => /^$|\/libc(?:\.so\.6|-2\.\d+\.so)\b/.test(readProc('self/maps') ?? ''),
 };
+
+function program(pid: number): RunningProgram {
+  const isIn = (field: RegExp) => (signal: number) => {
+    const [, mask] = field.exec(readProc(`${pid}/status`) ?? '') ?? [];
+    return mask === undefined ? null : ((BigInt(`0x${mask}`) >> BigInt(signal - 1)) & 1n) === 1n;
+  };
+  return {
+    command: (readProc(`${pid}/cmdline`) ?? '').replaceAll('\0', ' '),
+    catches: isIn(/^SigCgt:\s+([\da-f]+)$/m),
+    ignores: isIn(/^SigIgn:\s+([\da-f]+)$/m),
+  };
+}
+
+function groups(): GroupTable {
+  const all = table.ids().flatMap((pid) => {
+    const status = readStatus(pid);
+    return status === null ? [] : { ...status, pid };
+  });
+  const byGroup = groupBy(all, ({ groupId }) => groupId);
+  return (groupId) => (byGroup.get(groupId) ?? []).map(({ pid, parentId }) => ({ pid, parentId, ...program(pid) }));
+}
 
 async function killTree(root: number): Promise<void> {
   // `children` would miss those that other threads have started.

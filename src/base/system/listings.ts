@@ -1,5 +1,5 @@
 /** Parses what ps(1) and lsof(8) print on macOS. Pure. */
-import type { Connection, Listener, ListenerTable, ProcessStatus } from './api.ts';
+import type { Connection, Listener, ListenerTable, OpenFiles, ProcessStatus } from './api.ts';
 
 export interface ListedProcess extends ProcessStatus {
   readonly residentBytes: number;
@@ -64,6 +64,29 @@ export function parseLsofListeners(text: string): ListenerTable {
     ofProcess.push({ id: `${device} ${line}`, host: unmapped(host), port: Number(port) });
   }
   return { all: [...byPid.values()].flat(), of: (pid) => byPid.get(pid) ?? [] };
+}
+
+/**
+ * Parses the output of `lsof -Fpftdin`. Each end of a PIPE has its own address in `d`, and that of the other end in `n`,
+ * as in `n->0x1f`. Both ends of a FIFO have the inode `i`.
+ */
+export function parseLsofFiles(text: string): OpenFiles {
+  const files = new Map<string, string>();
+  let pid = '';
+  for (const record of text.split(/^(?=[pf])/m)) {
+    const fields = new Map(record.split('\n').map((line) => [line[0], line.slice(1)]));
+    pid = fields.get('p') ?? pid;
+    let name = decodeLsofName(fields.get('n') ?? '');
+    if (fields.get('t') === 'PIPE') name = `pipe:[${[fields.get('d'), name.replace('->', '')].sort().join()}]`;
+    if (fields.get('t') === 'FIFO') name = `pipe:[${fields.get('i') ?? name}]`;
+    files.set(`${pid} ${fields.get('f')}`, name);
+  }
+  return (owner, descriptor) => files.get(`${owner} ${descriptor}`) ?? '';
+}
+
+/** In the C locale, lsof escapes each byte outside ASCII. */
+export function decodeLsofName(name: string): string {
+  return name.replace(/(?:\\x[\da-f]{2})+/g, (escapes) => Buffer.from(escapes.replaceAll('\\x', ''), 'hex').toString());
 }
 
 /** Returns the plain form of an IPv4 address on an IPv6 socket, such as Java uses. */

@@ -9,6 +9,7 @@ import { errnoCode } from '../go/errno.ts';
 import type {
   Connection,
   EnvironmentTable,
+  GroupTable,
   ListenerTable,
   LockMode,
   PortHolder,
@@ -17,7 +18,15 @@ import type {
   System,
 } from './api.ts';
 import { answers, bindError } from './bind.ts';
-import { type ListedProcess, parseLsof, parseLsofListeners, parsePs, psColumns } from './listings.ts';
+import {
+  decodeLsofName,
+  type ListedProcess,
+  parseLsof,
+  parseLsofFiles,
+  parseLsofListeners,
+  parsePs,
+  psColumns,
+} from './listings.ts';
 
 const ps = '/bin/ps';
 const lsof = '/usr/sbin/lsof';
@@ -35,15 +44,19 @@ const listing = {
 /** With O_SHLOCK or O_EXLOCK, open(2) takes a flock(2) lock. Node has no names for them. */
 const lockFlags: Readonly<Record<LockMode, number>> = { shared: 0x10, exclusive: 0x20 };
 
+const hiddenHandlers = { catches: () => null, ignores: () => null };
+
 export const macos: System = {
   name: 'macOS',
   status: (pid) => parsePs(outputOf(ps, ['-p', String(pid), ...psColumns])).get(pid) ?? null,
   isZombie: () => false, // launchd reaps orphans at once
-  program: (pid) => ({ command: outputOf(ps, ['-ww', '-p', String(pid), '-o', 'command=']), catches: () => null }),
+  program: (pid) => ({ command: outputOf(ps, ['-ww', '-p', String(pid), '-o', 'command=']), ...hiddenHandlers }),
+  groups,
   processes,
   environments: async () => environmentsIn(await laterOutputOf(ps, withEnvironments)),
   environmentsNow: () => environmentsIn(outputOf(ps, withEnvironments)),
   openFile: () => '',
+  openFiles: (pids) => parseLsofFiles(outputOf(lsof, ['-nPw', '-a', '-p', pids.join(), '-d', '0-255', '-Fpftdin'])),
   writableFiles,
   killTree,
   searchScript,
@@ -74,6 +87,12 @@ function processes(): ProcessTable {
     children: (pid) => [...all()].flatMap(([id, { parentId }]) => (parentId === pid ? id : [])),
     residentBytes: (pid) => all().get(pid)?.residentBytes ?? 0,
   };
+}
+
+function groups(): GroupTable {
+  const listed = [...parsePs(outputOf(ps, ['-axww', ...psColumns, '-o', 'command=']))];
+  return (groupId) =>
+    listed.flatMap(([pid, one]) => (one.groupId === groupId ? { ...one, pid, ...hiddenHandlers } : []));
 }
 
 function environmentsIn(output: string): EnvironmentTable {
@@ -162,9 +181,7 @@ function connections(pids: readonly number[]): Connection[] {
 function writableFiles(pids: readonly number[]): string[] {
   if (pids.length === 0) return [];
   const listed = outputOf(lsof, ['-nPw', '-p', pids.join(), '-Fan']);
-  // In the C locale, lsof escapes each byte outside ASCII.
-  const decode = (escapes: string) => Buffer.from(escapes.replaceAll('\\x', ''), 'hex').toString();
-  return [...listed.matchAll(/^a[uw]\nn(\/.*)$/gm)].map(([, path = '']) => path.replace(/(?:\\x[\da-f]{2})+/g, decode));
+  return [...listed.matchAll(/^a[uw]\nn(\/.*)$/gm)].map(([, path = '']) => decodeLsofName(path));
 }
 
 function udpUsers(pids: readonly number[]): number[] {

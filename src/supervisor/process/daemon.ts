@@ -72,8 +72,8 @@ export class Daemon {
     this.#instance = instance;
     this.#events = events;
     this.#standby = stop === undefined ? null : standBy(stop, 'clusterctl-stop', instance.spec);
-    instance.group.leader.once('exit', (code, signal) => {
-      this.#launcher = { exit: { code, signal }, atMs: performance.now() };
+    instance.group.onExit((exit) => {
+      this.#launcher = { exit, atMs: performance.now() };
       this.#look();
       events.onChanged();
     });
@@ -93,7 +93,7 @@ export class Daemon {
   end(signal: Signal): void {
     const { stop = null } = this.#instance.spec;
     this.#told = signal;
-    if (stop === null || signal === 'SIGKILL') this.#instance.group.signal(signal);
+    if (stop === null || signal === 'SIGKILL') this.#instance.group.stop(signal);
     else this.#runStop(stop, signal);
     this.#lookIn(0);
   }
@@ -119,7 +119,7 @@ export class Daemon {
       this.#stop = exit.code === 0 ? 'done' : 'failed';
       if (exit.code !== 0) {
         log.note(`the stop command has failed (${describeExit(exit)}): sending ${signal}`);
-        group.signal(signal);
+        group.stop(signal);
       }
       this.#lookIn(0);
     };
@@ -159,7 +159,7 @@ export class Daemon {
       group.follow(pid);
       this.#events.onDaemon(pid);
       // It has missed the signal.
-      if (this.#told !== null && this.#stop !== 'running' && this.#stop !== 'done') group.signal(this.#told);
+      if (this.#told !== null && this.#stop !== 'running' && this.#stop !== 'done') group.stop(this.#told);
     }
     this.#events.onChanged();
   }

@@ -18,6 +18,7 @@ import { partsOf, type RunningInstance, sharedTable } from './parts.ts';
 import type { Pipes } from './pipes.ts';
 import { groupExists, type Leftovers, outputsOf, type ProcessScan, tagVariable } from './scan.ts';
 import type { ProcessSpec } from './spec.ts';
+import { stopGroup } from './stop-group.ts';
 
 /** The explanation of the system error E2BIG. */
 const tooLong =
@@ -98,6 +99,11 @@ export class ProcessGroup {
   #daemon: number | null = null;
   /** The group has no member any more, so the system may give its id to another one. */
   #isGone = false;
+  /** Resolves when the programs have exited. Null until `stop` is called. */
+  #stopped: Promise<void> | null = null;
+  readonly #killed = new AbortController();
+  /** Called during a stop, when the grace period of a later program begins. */
+  onTurn: () => void = () => {};
 
   constructor(
     leader: GroupLeader,
@@ -190,7 +196,28 @@ export class ProcessGroup {
     this.#send('SIGCONT');
   }
 
+  /** Calls `listener` when the leader has exited. During a stop, it also waits for the programs behind the leader. */
+  onExit(listener: (exit: Exit) => void): void {
+    this.leader.once('exit', (code, signal) => {
+      if (this.#stopped === null) listener({ code, signal });
+      else void this.#stopped.then(() => listener({ code, signal }));
+    });
+  }
+
+  /** Sends the stop signal to each process once: programs first, then the readers of their output, then wrappers. */
+  stop(signal: Signal): void {
+    if (signal === 'SIGKILL' || this.#origin === null || this.#isGone) {
+      this.signal(signal);
+      return;
+    }
+    this.resume();
+    this.#stopped ??= stopGroup(this.id, { signal, killed: this.#killed.signal, onTurn: () => this.onTurn() });
+    this.#sendToDaemon(signal);
+  }
+
+  /** Sends a signal to all processes of the group at once. */
   signal(signal: Signal): void {
+    if (signal === 'SIGKILL') this.#killed.abort();
     this.#send(signal);
     if (signal === 'SIGKILL') for (const pid of this.#livingOutsiders()) trySignal(pid, signal);
     this.resume(); // a suspended process reacts to no signal but SIGKILL
@@ -202,8 +229,12 @@ export class ProcessGroup {
   }
 
   #send(signal: NodeJS.Signals): void {
-    const daemon = this.#daemon;
     if (!this.#isGone) trySignal(-this.id, signal);
+    this.#sendToDaemon(signal);
+  }
+
+  #sendToDaemon(signal: NodeJS.Signals): void {
+    const daemon = this.#daemon;
     if (daemon !== null && daemon !== this.id && system.status(daemon)?.groupId !== this.id)
       trySignal(groupExists(daemon) ? -daemon : daemon, signal);
   }

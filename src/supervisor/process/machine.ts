@@ -9,6 +9,7 @@
  *
  * The leader is the shell that the supervisor spawned. Leftovers are the processes of the instance that still run once
  * the leader is gone: the rest of its process group, and strays that left the group but carry the instance's tag.
+ * During a stop, the leader's exit is reported only after the programs behind it have exited (stop-group.ts).
  */
 import { unreachable } from '../../base/assert.ts';
 

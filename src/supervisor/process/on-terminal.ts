@@ -62,7 +62,9 @@ export function startOnTerminal(
   accessSync(cwd);
   const variables = Object.entries(env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]]));
   const term = env['TERM'] === undefined || env['TERM'] === 'dumb' ? 'xterm-256color' : env['TERM'];
-  const { file, argv } = underLauncher(program, inShell(command));
+  // The terminal hangs up when its session leader exits. With `exit`, bash stays the leader, as dash does, instead of
+  // replacing itself with a command that may exit before its children.
+  const { file, argv } = underLauncher(program, inShell(`${command}\n\nexit`));
   return new TerminalLeader(
     library.spawn(file, argv.slice(1), {
       cols,

@@ -321,8 +321,9 @@ export class SupervisedProcess {
           this.#spawnWaits = false;
           this.#feed({ type: 'exited', exit: { code: null, signal: effect.signal } });
         } else if (effect.target === 'strays') this.#group?.signalStrays(effect.signal);
-        else if (this.#daemon !== null && this.#led !== null) this.#daemon.end(effect.signal);
-        else this.#group?.signal(effect.signal);
+        else if (this.#led === null) this.#group?.signal(effect.signal);
+        else if (this.#daemon === null) this.#led.stop(effect.signal);
+        else this.#daemon.end(effect.signal);
         return;
       case 'armGrace':
         clearTimeout(this.#grace ?? undefined);
@@ -424,6 +425,7 @@ export class SupervisedProcess {
     if (group === null) return;
     this.#group = group;
     this.#led = group;
+    group.onTurn = () => this.#led === group && this.#grace?.refresh();
     this.terminal.replace(group.terminal);
     this.#events.onStarted(group.id, group.outputs);
     const { stdout, stderr } = group.leader;
@@ -434,7 +436,7 @@ export class SupervisedProcess {
       this.#leaderOver(exit);
       this.#feed({ type: 'exited', exit });
     };
-    if (!hasDaemon(this.#spec)) group.leader.once('exit', (code, signal) => onOver({ code, signal }));
+    if (!hasDaemon(this.#spec)) group.onExit(onOver);
     else {
       const instance = { spec: this.#spec, env, group, log: this.#log, stalePidFile };
       this.#daemon = new Daemon(instance, {

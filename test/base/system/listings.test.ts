@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseLsof, parsePs } from '../../../src/base/system/listings.ts';
+import { parseLsof, parseLsofFiles, parsePs } from '../../../src/base/system/listings.ts';
 
 it("reads the columns of Apple's ps, and leaves out zombies", () => {
   const text = [
@@ -27,4 +27,11 @@ it('reads connections from lsof', () => {
     { pid: 4, localPort: 80, remoteHost: '127.0.0.1', remotePort: 50000 },
     { pid: 5, localPort: 1, remoteHost: '::1', remotePort: 2 },
   ]);
+});
+
+it('parseLsofFiles gives both ends of a pipe the same name', () => {
+  const writer = 'p1 f1 tPIPE d0xb n->0xa f2 tPIPE d0xc n->0xd f255 tREG i7 n/caf\\xc3\\xa9.sh';
+  const fileOf = parseLsofFiles(`${writer} p2 f0 tPIPE d0xa n->0xb `.replaceAll(' ', '\n'));
+  expect([fileOf(1, 1), fileOf(2, 0), fileOf(1, 2)]).toEqual(['pipe:[0xa,0xb]', 'pipe:[0xa,0xb]', 'pipe:[0xc,0xd]']);
+  expect([fileOf(1, 255), fileOf(2, 1)]).toEqual(['/café.sh', '']);
 });

@@ -1,0 +1,152 @@
+/**
+ * Decides when each process of a group gets the stop signal. Pure.
+ *
+ * Signalling all at once harms the user's program. A wrapper, such as a shell or npm, forwards the signal a second
+ * time, or exits and hangs up the terminal. The reader of a pipeline exits and breaks the program's output.
+ */
+import type { Signal } from './machine.ts';
+
+export interface GroupProcess {
+  readonly pid: number;
+  readonly parentId: number;
+  readonly isLeader: boolean;
+  /** The arguments, joined by spaces. */
+  readonly command: string;
+  /** The command string or script of a shell. Null for other programs, and if the script cannot be read. */
+  readonly script: string | null;
+  /** Whether it catches, and whether it ignores, the stop signal. Null if the system does not tell. */
+  readonly catches: boolean | null;
+  readonly ignores: boolean | null;
+  /** Its standard streams, as `System.openFiles` names them. */
+  readonly stdin: string;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+export interface StopStep {
+  readonly pid: number;
+  readonly signal: Signal;
+  /** The step begins when these processes have exited. */
+  readonly after: readonly number[];
+  /** It reads the output of `after`, so it gets time to exit at end of file. */
+  readonly isReader: boolean;
+  /** It is suspended until these processes have exited, and is signalled only then. Empty unless it is a wrapper. */
+  readonly wraps: readonly number[];
+  /** The stop lasts until it has exited. */
+  readonly isProgram: boolean;
+}
+
+/** Matches the command of a shell. The group is present if a command string follows. */
+export const shellCommand = /^(?:\S*\/)?(?:a|ba|da|k|z)?sh (-\w*c )?/;
+/** Programs that only run a command, and forward signals to it. */
+const runnerCommand =
+  /^(?:\S*node )?(?:\S*\/)?(?:(?:p?np[mx]|yarn|cross-env|dotenv)(?:(?:-[\d.]+|-cli)?\.[cm]?js)?|g?make|g?timeout|uv run|node --run)(?: |$)/;
+/** The numbers that `trap` accepts on every system. */
+const trapNumbers: Partial<Record<Signal, number>> = { SIGHUP: 1, SIGINT: 2, SIGQUIT: 3, SIGTERM: 15 };
+
+interface TreeNode extends GroupProcess {
+  /** From the top of the group down to the parent. */
+  readonly ancestors: readonly TreeNode[];
+  /** A `script` is a shell that handles the signal itself. */
+  readonly role: 'wrapper' | 'script' | 'other';
+}
+
+/** Returns a step for each process, parents before their children. */
+export function planStop(processes: readonly GroupProcess[], signal: Signal): readonly StopStep[] {
+  const nodes = treeOf(processes, signal);
+  // Background jobs ignore SIGINT, so they get SIGTERM last. Below a script, that is left to the trap.
+  const jobs = nodes.filter((node) =>
+    isBackgroundJob(withAncestors(node).find(({ role }) => role !== 'wrapper') ?? node, signal),
+  );
+  const programs = nodes.filter((node) => node.role !== 'wrapper' && (jobs.includes(node) || isAwaited(node, signal)));
+  const writersOf = (node: TreeNode) =>
+    programs.filter((program) => feeds(program, node, nodes) && !feeds(node, program, nodes));
+  const foreground = programs.filter((node) => !jobs.includes(node) && writersOf(node).length === 0);
+  const ids = (some: readonly TreeNode[]) => some.map(({ pid }) => pid);
+  return nodes.map((node) => {
+    const writers = writersOf(node);
+    const isLast = programs.includes(node) && jobs.includes(node);
+    return {
+      pid: node.pid,
+      signal: jobs.includes(node) ? 'SIGTERM' : signal,
+      after: ids(writers.length === 0 && isLast ? foreground : writers),
+      isReader: writers.length > 0,
+      wraps: node.role === 'wrapper' ? ids(programs.filter(({ ancestors }) => ancestors.includes(node))) : [],
+      isProgram: programs.includes(node),
+    };
+  });
+}
+
+function treeOf(processes: readonly GroupProcess[], signal: Signal): readonly TreeNode[] {
+  const visit = (one: GroupProcess, ancestors: readonly TreeNode[]): readonly TreeNode[] => {
+    const children = processes.filter(({ parentId }) => parentId === one.pid);
+    const node: TreeNode = { ...one, ancestors, role: roleOf({ ...one, ancestors }, children, signal) };
+    return [node, ...children.flatMap((child) => visit(child, [...ancestors, node]))];
+  };
+  const pids = new Set(processes.map(({ pid }) => pid));
+  return processes.filter(({ parentId }) => !pids.has(parentId)).flatMap((root) => visit(root, []));
+}
+
+function roleOf(one: Omit<TreeNode, 'role'>, children: readonly GroupProcess[], signal: Signal): TreeNode['role'] {
+  // A program manages its own children, whatever they run.
+  if (children.length === 0 || one.ancestors.at(-1)?.role === 'other') return 'other';
+  if (shellCommand.test(one.command))
+    return hasTrap(one, isBackgroundJob(one, signal) ? 'SIGTERM' : signal) ? 'script' : 'wrapper';
+  // A runner that relays output, as `pnpm --parallel` does, has to keep reading.
+  const isRelay = children.some(({ stdout }) => stdout !== one.stdout && !stdout.startsWith('/'));
+  return runnerCommand.test(one.command) && !isRelay ? 'wrapper' : 'other';
+}
+
+/** A handler alone does not prove a trap: shells always catch SIGINT, and bash catches all signals for an EXIT trap. */
+function hasTrap({ script, catches, ignores }: GroupProcess, signal: Signal): boolean {
+  if (catches === false && ignores === false) return false;
+  if (script === null) return true;
+  const code = script.replace(/^\s*#.*/gm, '');
+  // A sourced file may have set the trap.
+  if (!/\btrap\s/.test(code)) return catches === true && signal !== 'SIGINT';
+  const name = signal.slice('SIG'.length);
+  const others = code.replace(/\btrap (['"])(.*?)\1[\w ]*/g, (trap, _, action: string) =>
+    onlyForwards(action) ? '' : trap,
+  );
+  return new RegExp(`\\s["']?(?:SIG)?${name}\\b(?!=)|\\btrap\\s.*\\s${trapNumbers[signal] ?? name}\\b`, 'i').test(
+    others,
+  );
+}
+
+/** Whether the action of a trap only sends SIGTERM to the shell's children, and perhaps waits and exits. */
+function onlyForwards(action: string): boolean {
+  const commands = action.replace(/"| *2> *\/dev\/null/g, '').split(/ *(?:;|&&) */);
+  const kill = /^kill(?: -(?:s )?(?:SIG)?TERM)?(?: --)?(?: (?:0|-\$\$|\$!|\$\{?\w+\}?|\$\(jobs -p\)))+$/;
+  const others = commands.filter((command) => !kill.test(command));
+  return others.length < commands.length && others.every((command) => /^(?:wait\b|exit\b|trap - |$)/.test(command));
+}
+
+/** A shell starts a background job with SIGINT and SIGQUIT ignored, and with /dev/null as its input. */
+function isBackgroundJob({ ancestors, ignores, stdin }: Omit<TreeNode, 'role'>, signal: Signal): boolean {
+  if (ancestors.length === 0 || (signal !== 'SIGINT' && signal !== 'SIGQUIT')) return false;
+  return (
+    ignores ?? (stdin === '/dev/null' && ancestors.some(({ script }) => /(?<![&<>|])&(?![&>])/.test(script ?? '')))
+  );
+}
+
+/** A program's child counts too, because its parent may be an unknown wrapper, unless the child ignores the signal. */
+function isAwaited(node: TreeNode, signal: Signal): boolean {
+  const parent = node.ancestors.at(-1);
+  if (parent !== undefined && parent.role !== 'other') return !isBackgroundJob(node, signal);
+  return node.isLeader || !(node.ignores ?? signal !== 'SIGTERM');
+}
+
+/** Whether the output of `writer` is piped into `reader`, or into the command that `reader` is a part of. */
+function feeds(writer: TreeNode, reader: TreeNode, nodes: readonly TreeNode[]): boolean {
+  const pipes = new Set([writer.stdout, writer.stderr]);
+  for (const pipe of pipes) {
+    if (!pipe.startsWith('pipe:')) continue;
+    if (withAncestors(reader).some(({ stdin }) => stdin === pipe)) return true;
+    for (const { stdin, stdout } of nodes) if (stdin === pipe) pipes.add(stdout);
+  }
+  return false;
+}
+
+function withAncestors(node: TreeNode): readonly TreeNode[] {
+  return [...node.ancestors, node];
+}

@@ -1,0 +1,75 @@
+import { expect, it } from 'vitest';
+import type { Signal } from '../../../src/supervisor/process/machine.ts';
+import { type GroupProcess, planStop } from '../../../src/supervisor/process/stop-plan.ts';
+
+/** The pids count from 1, which is the leader and the default parent. Handlers are hidden, as on macOS. */
+function plan(signal: Signal, ...processes: Partial<GroupProcess>[]) {
+  const defaults = { command: 'worker', script: null, catches: null, ignores: null, stdin: '', stdout: '', stderr: '' };
+  return planStop(
+    processes.map((one, at) => ({ ...defaults, pid: at + 1, parentId: Math.min(at, 1), isLeader: at === 0, ...one })),
+    signal,
+  );
+}
+
+const shell = (script: string | null) => ({ command: '/bin/bash ./run.sh', script });
+
+it.each<[Partial<GroupProcess>, boolean]>([
+  [{ command: 'npm run dev' }, true],
+  [{ command: 'node /usr/lib/pnpm.cjs dev' }, true],
+  [{ command: 'node .yarn/releases/yarn-4.1.0.cjs dev' }, true],
+  [{ command: 'uv run rq worker' }, true],
+  [{ command: 'node make-thumbnails.js' }, false],
+  [{ command: 'node timeout.js' }, false],
+  [{ command: 'pnpm --parallel dev', stdout: 'socket:[1]' }, false],
+  [shell('source .venv/bin/activate\n# trap stop TERM\nworker'), true],
+  [{ ...shell("trap 'kill 0' EXIT\nexport TERM=dumb\nworker"), catches: true }, true],
+  [{ ...shell("trap 'kill 0' SIGINT SIGTERM EXIT\nworker & wait"), catches: true }, true],
+  [shell("trap 'kill -TERM $pid 2>/dev/null; wait $pid' TERM\nworker & pid=$!; wait"), true],
+  [shell("trap 'kill $(jobs -p)' INT TERM\nworker & wait"), true],
+  [shell("trap 'kill -QUIT $pid' TERM\nworker & pid=$!; wait"), false],
+  [shell("trap 'kill $(cat daemon.pid)' TERM\nworker"), false],
+  [shell('trap stop SIGINT SIGTERM\nworker'), false],
+  [shell('trap stop 2 15\nworker'), false],
+  [{ ...shell('. ./traps.sh\nworker'), catches: true }, false],
+  [shell(null), false],
+])('%j is suspended until its child has exited: %s', (leader, isWrapper) => {
+  expect(plan('SIGTERM', leader, {})).toMatchObject([
+    { wraps: isWrapper ? [2] : [], isProgram: !isWrapper },
+    { after: [], isProgram: true },
+  ]);
+});
+
+it('a reader waits for all writers before it in the pipeline', () => {
+  const steps = plan(
+    'SIGTERM',
+    shell('a | b | c'),
+    { stdout: 'pipe:[1]' },
+    { stdin: 'pipe:[1]', stdout: 'pipe:[2]' },
+    { stdin: 'pipe:[2]' },
+  );
+  expect(steps.map(({ after }) => after)).toEqual([[], [], [2], [2, 3]]);
+});
+
+it('processes that read from each other do not wait for each other', () => {
+  const steps = plan(
+    'SIGTERM',
+    shell(''),
+    { stdin: 'pipe:[2]', stdout: 'pipe:[1]' },
+    { stdin: 'pipe:[1]', stdout: 'pipe:[2]' },
+  );
+  expect(steps.flatMap(({ after }) => after)).toEqual([]);
+});
+
+it.each([{ ignores: true }, { stdin: '/dev/null' }])(
+  'a background job with %j gets SIGTERM after the foreground program',
+  (job) => {
+    expect(plan('SIGINT', shell('db & app'), job, {}).slice(1)).toMatchObject([
+      { signal: 'SIGTERM', after: [3] },
+      { signal: 'SIGINT', after: [] },
+    ]);
+  },
+);
+
+it("a program's child that ignores the signal does not prolong the stop", () => {
+  expect(plan('SIGINT', {}, { ignores: true }).map(({ isProgram }) => isProgram)).toEqual([true, false]);
+});
