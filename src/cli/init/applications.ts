@@ -7,14 +7,18 @@ import type { Problem } from '../../base/files/problem.ts';
 import { readTextFile } from '../../base/files/text-file.ts';
 import { parseObject } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { shellWord } from '../../base/shell-word.ts';
 import { portStep } from '../../supervisor/plan.ts';
-import { namesIn } from '../../supervisor/small-files.ts';
+import { namesIn, readIfThere } from '../../supervisor/small-files.ts';
+import { fromComposer } from './composer-script.ts';
 import { maybe } from './foreign-file.ts';
 import { fromScripts } from './package-scripts.ts';
 import { EntryNames, type Stack, type StackProcess } from './stack.ts';
 
+type FoundProcess = StackProcess & { readonly defaultPort?: number };
+
 /** What runs an application, and on which port by default, keyed by the file that shows its kind. */
-const frameworks: Readonly<Record<string, StackProcess & { readonly defaultPort?: number }>> = {
+const frameworks: Readonly<Record<string, FoundProcess>> = {
   'manage.py': {
     name: 'django',
     command: 'python3 -u manage.py runserver $PORT',
@@ -32,6 +36,29 @@ const frameworks: Readonly<Record<string, StackProcess & { readonly defaultPort?
   'src/main.rs': { name: 'app', command: 'cargo run', settings: { watch: ['src'] } },
 };
 
+/** These show an application, but not its command. */
+const otherManifests = [
+  'pyproject.toml',
+  'requirements.txt',
+  'Gemfile',
+  'composer.json',
+  'go.mod',
+  'pom.xml',
+  'mix.exs',
+];
+const backEndManifests = [
+  'package.json',
+  'build.gradle',
+  'build.gradle.kts',
+  'Cargo.toml',
+  'Program.cs',
+  'main.py',
+  'app.py',
+];
+const backEndFolder = /(?:^|[-_])(?:back-?end|server|api)$/i;
+const auxiliaryFolder = /^(?:node_modules|vendor|dist|build|docs?|examples?|tests?|e2e|src-tauri)$/;
+const workspaceRunner = /\b(?:turbo|nx|lerna|workspaces)\b|\bpnpm\b.* (?:-r|--recursive|--parallel)\b/;
+
 const lockFiles = { 'pnpm-lock.yaml': 'pnpm', 'yarn.lock': 'yarn', 'bun.lock': 'bun', 'bun.lockb': 'bun' };
 
 const manifestSchema = z.object({
@@ -47,59 +74,123 @@ export interface Package {
   readonly hasDependencies: boolean;
 }
 
-/** Returns the applications of the working folder, or else those of its subfolders. */
+/** The processes of one folder, each with the file that it comes from. */
+interface Application {
+  readonly folder: string;
+  readonly found: readonly (readonly [file: string, process: FoundProcess])[];
+  readonly notes: readonly string[];
+  /** The commands of the scripts that it runs. */
+  readonly script: string;
+}
+
+/** Returns the applications of the working folder with their back end, or else those of all subfolders. */
 export function findApplications(): Result<Stack, readonly Problem[]> {
-  const here = applicationsIn(['.']);
-  if (!here.ok || here.value.processes.length > 0) return here;
-  const below = ['.', 'apps', 'packages', 'services'].flatMap((parent) =>
+  const top = applicationIn('.');
+  if (!top.ok) return top;
+  const subfolders = ['.', 'apps', 'packages', 'services'].flatMap((parent) =>
     namesIn(parent)
       .filter((name) => !name.startsWith('.'))
       .sort()
       .map((name) => join(parent, name)),
   );
-  return applicationsIn(['.', ...below]);
+  const applications = [top.value];
+  const hasTop = top.value.found.length > 0;
+  for (const folder of subfolders.filter((name) => !hasTop || !isCovered(name, top.value))) {
+    const read = applicationIn(folder);
+    if (!read.ok && !hasTop) return read;
+    const application = read.ok ? read.value : { folder, found: [], notes: [], script: '' };
+    const isStarted = application.found.length > 0 && (!hasTop || isBackEndOf(top.value, application));
+    applications.push(isStarted ? application : leftOut(application));
+  }
+  return ok(stackOf(applications));
 }
 
-function applicationsIn(folders: readonly string[]): Result<Stack, readonly Problem[]> {
+/** Whether a subfolder needs no entry, because the scripts at the top run it, or it is not a part of the application. */
+function isCovered(folder: string, { script }: Application): boolean {
+  if (auxiliaryFolder.test(folder)) return true;
+  return workspaceRunner.test(script) && existsSync(join(folder, 'package.json'));
+}
+
+function isBackEndOf(top: Application, { folder, found }: Application): boolean {
+  const isFrontEnd = top.found.every(([file]) => file === 'package.json');
+  // A script that names the folder, or runs containers, probably starts the back end already.
+  const words: readonly string[] = top.script.match(/[\w-]+/g) ?? [];
+  if (!isFrontEnd || words.includes(basename(folder)) || /\b(?:docker|make|sh|bash)\b/.test(top.script)) return false;
+  return backEndFolder.test(basename(folder)) || found.some(([, { defaultPort }]) => defaultPort !== undefined);
+}
+
+function leftOut({ folder, found, notes }: Application): Application {
+  const manifests = backEndFolder.test(basename(folder)) ? [...otherManifests, ...backEndManifests] : otherManifests;
+  const file = found[0]?.[0] ?? manifests.find((name) => existsSync(join(folder, name)));
+  if (file === undefined) return { folder, found, notes, script: '' };
+  const command = found[0]?.[1].command ?? 'COMMAND';
+  const note = `${join(folder, file)}: left out; unless another entry starts it, add \`${basename(folder)}: cd ${shellWord(folder)} && ${command}\` to the Procfile`;
+  return { folder, found: [], notes: [note], script: '' };
+}
+
+function applicationIn(folder: string): Result<Application, readonly Problem[]> {
+  const read = readPackage(folder);
+  if (!read.ok) return read;
+  const { scripts, manager } = read.value;
+  const scripted = fromScripts(scripts, manager);
+  const composer = fromComposer(readIfThere(join(folder, 'composer.json')), scripts, manager);
+  const notes = [
+    ...scripted.notes.map((note) => `${join(folder, 'package.json')}: ${note}`),
+    ...composer.notes.map((note) => `${join(folder, 'composer.json')}: ${note}`),
+  ];
+  const found = [
+    ...Object.entries(frameworks).filter(([file]) => existsSync(join(folder, file))),
+    ...scripted.processes.map((process) => ['package.json', process] as const),
+  ];
+  if (composer.processes.length > 0) {
+    for (const [file, { command }] of found)
+      if (!composer.text.includes(file === 'artisan' ? 'artisan serve' : command))
+        notes.push(
+          `${join(folder, file)}: left out; unless Composer's dev script runs \`${command}\`, add it to the Procfile`,
+        );
+    const withPort = (process: StackProcess) =>
+      process.command === 'php artisan serve' ? { ...process, ...frameworks['artisan'], name: process.name } : process;
+    return ok({
+      folder,
+      found: composer.processes.map((process) => ['composer.json', withPort(process)]),
+      notes,
+      script: composer.text,
+    });
+  }
+  if (found.length === 0 && existsSync(join(folder, 'server.js'))) {
+    // This is the default of `npm start`. Only npm runs the script's hook.
+    const command = scripts.has('prestart') ? 'npm start' : 'node server.js';
+    // A subfolder without a manifest, such as `test`, is not an application.
+    if (folder === '.' || existsSync(join(folder, 'package.json')))
+      found.push(['server.js', { name: 'web', command, settings: {} }]);
+  }
+  return ok({ folder, found, notes, script: scripted.text });
+}
+
+function stackOf(applications: readonly Application[]): Stack {
   const names = new EntryNames();
   const sources = new Set<string>();
   const processes: StackProcess[] = [];
-  const notCarriedOver: string[] = [];
+  const notCarriedOver = applications.flatMap(({ notes }) => notes);
   let basePort: number | undefined;
-  for (const folder of folders) {
-    const read = readPackage(folder);
-    if (!read.ok) return read;
-    const { processes: scripted, notes } = fromScripts(read.value.scripts, read.value.manager);
-    notCarriedOver.push(...notes.map((note) => `${join(folder, 'package.json')}: ${note}`));
-    const found = [
-      ...Object.entries(frameworks).filter(([file]) => existsSync(join(folder, file))),
-      ...scripted.map((process) => ['package.json', process] as const),
-    ];
-    if (found.length === 0 && existsSync(join(folder, 'server.js'))) {
-      // This is the default of `npm start`. Only npm runs the script's hook.
-      const command = read.value.scripts.has('prestart') ? 'npm start' : 'node server.js';
-      // A subfolder without a manifest, such as `test`, is not an application.
-      if (folder === '.' || existsSync(join(folder, 'package.json')))
-        found.push(['server.js', { name: 'web', command, settings: {} }]);
-    }
+  for (const { folder, found } of applications)
     for (const [file, process] of found) {
       const { name, command, settings } = folder === '.' ? process : inSubfolder(process, folder);
       const entry = { name: names.take(name), command, settings };
       sources.add(join(folder, file));
       // The first entry gets the base port, so the first framework keeps its default port.
-      if (basePort === undefined && frameworks[file]?.defaultPort !== undefined) processes.unshift(entry);
+      if (basePort === undefined && process.defaultPort !== undefined) processes.unshift(entry);
       else processes.push(entry);
-      basePort ??= frameworks[file]?.defaultPort;
+      basePort ??= process.defaultPort;
     }
-  }
   if (basePort !== undefined) notCarriedOver.push(...newPorts(processes, basePort));
   // These applications load env files themselves, and a variable that is already set would win over `.env.local`.
-  return ok({
+  return {
     sources: [...sources],
     project: { envFiles: [], basePort: basePort ?? 'none' },
     processes,
     notCarriedOver,
-  });
+  };
 }
 
 function newPorts(processes: readonly StackProcess[], basePort: number): readonly string[] {
@@ -113,7 +204,9 @@ function newPorts(processes: readonly StackProcess[], basePort: number): readonl
 function inSubfolder({ command, settings }: StackProcess, cwd: string): StackProcess {
   const watch = Array.isArray(settings.watch) && { watch: settings.watch.map((path) => join(cwd, path)) };
   // A workspace installs programs at its root.
-  const env = settings.env && { env: { PATH: `./node_modules/.bin:${relative(cwd, 'node_modules/.bin')}:$PATH` } };
+  const env = settings.env && {
+    env: { PATH: String(settings.env['PATH']).replace('$PATH', `${relative(cwd, 'node_modules/.bin')}:$PATH`) },
+  };
   return { name: basename(cwd), command, settings: { cwd, ...settings, ...watch, ...env } };
 }
 

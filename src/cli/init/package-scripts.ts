@@ -8,6 +8,8 @@ export interface ScriptProcesses {
   readonly processes: readonly StackProcess[];
   /** What is left out, or behaves differently than under the package manager. */
   readonly notes: readonly string[];
+  /** The commands of the scripts that run, one per line. */
+  readonly text: string;
 }
 
 const devScripts = ['dev', 'start:dev', 'develop'];
@@ -26,7 +28,12 @@ export function fromScripts(scripts: Scripts, manager: string): ScriptProcesses 
   const used = new Set(main.flatMap((script) => [script, ...scriptsRunBy(script, scripts)]));
   const unused = [...scripts.keys()].filter((script) => longRunning.test(script) && !used.has(script));
   if (unused.length > 0) notes.push(`the scripts ${unused.join(', ')}`);
-  return { processes: splits.flatMap(({ parts }) => parts.map((part) => toProcess(part, scripts, manager))), notes };
+  const text = [...used].map((script) => scripts.get(script)).join('\n');
+  return {
+    text,
+    processes: splits.flatMap(({ parts }) => parts.map((part) => toProcess(part, scripts, manager))),
+    notes,
+  };
 }
 
 function mainScripts(scripts: Scripts): readonly string[] {
@@ -41,7 +48,7 @@ function mainScripts(scripts: Scripts): readonly string[] {
   return choices.find((names) => names.length > 0) ?? [];
 }
 
-function toProcess(part: Part, scripts: Scripts, manager: string): StackProcess {
+export function toProcess(part: Part, scripts: Scripts, manager: string): StackProcess {
   if ('command' in part) {
     const name = part.name ?? part.command.split(' ')[0] ?? '';
     // A relative folder in PATH would mean another folder after `cd`.

@@ -1,6 +1,7 @@
 /** Sets up the working folder: finds its processes, and writes the files that it does not have yet. */
 
 import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { formatProblem, type Problem } from '../../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
@@ -89,14 +90,18 @@ function withServices(stack: Stack): Stack {
 
 function configuredServers({ processes }: Stack, env: EnvironmentVariables): ConfiguredServers {
   const found: ConfiguredServers[] = [];
-  const railsFile = 'config/database.yml';
-  // In Rails, DATABASE_URL overrides the file.
-  if (existsSync(railsFile) && !env['DATABASE_URL']) found.push(railsServers(railsFile, readIfThere(railsFile), env));
+  const folders = new Set(['.', ...processes.map(({ settings }) => join(settings.cwd ?? '.'))]);
+  for (const folder of folders) {
+    const file = join(folder, 'config/database.yml');
+    // In Rails, DATABASE_URL overrides the file.
+    if (existsSync(file) && !env['DATABASE_URL']) found.push(railsServers(file, readIfThere(file), env));
+  }
   if (processes.some(({ command }) => /\bsidekiq\b/.test(command)) && !env['REDIS_PORT'] && !env['REDIS_HOST'])
     found.push({ urls: ['redis://localhost'], notes: [] });
-  const [, module] = /DJANGO_SETTINGS_MODULE["'],\s*["']([\w.]+)/.exec(readIfThere('manage.py')) ?? [];
-  if (module !== undefined) {
-    const file = `${module.replaceAll('.', '/')}.py`;
+  for (const folder of folders) {
+    const [, module] = /DJANGO_SETTINGS_MODULE["'],\s*["']([\w.]+)/.exec(readIfThere(join(folder, 'manage.py'))) ?? [];
+    if (module === undefined) continue;
+    const file = join(folder, `${module.replaceAll('.', '/')}.py`);
     found.push(djangoServers(file, readIfThere(file), env));
   }
   return { urls: found.flatMap(({ urls }) => urls), notes: found.flatMap(({ notes }) => notes) };

@@ -130,3 +130,50 @@ it('reads the Procfile that OVERMIND_PROCFILE names, and notes the other setting
   expect(stack.project.procfile).toBe('Procfile.local');
   expect(stack.notCarriedOver.join()).toContain('OVERMIND_FORMATION');
 });
+
+describe('a project without a Procfile', () => {
+  const dev = (script: string | string[]) => JSON.stringify({ scripts: { dev: script } });
+  const web = 'web: npm run dev';
+  const laravel = dev([
+    'Composer\\Config::disableProcessTimeout',
+    'npx concurrently -c "#93c5fd,#c4b5fd" "php artisan serve" "php artisan queue:listen" "npm run dev" --names=server,queue,vite --kill-others',
+  ]);
+
+  it.each<[string, Record<string, string>, string[], RegExp]>([
+    [
+      'Django in a subfolder',
+      { 'shop/manage.py': '' },
+      ['shop: python3 -u manage.py runserver $PORT', web],
+      /web now gets PORT/,
+    ],
+    ['a Node back end', { 'server/package.json': dev('node .') }, [web, 'server: npm run dev'], /^$/],
+    ['an unknown back end', { 'backend/pyproject.toml': '' }, [web], /^backend.pyproject.toml: left out/],
+    ['an invalid back end', { 'api/package.json': '{' }, [web], /^api.package.json: left out/],
+    ['a tool', { 'seed/main.go': '' }, [web], /add `seed: cd seed && go run .`/],
+    ['an example', { 'example/manage.py': '' }, [web], /^$/],
+    [
+      'a script that starts the back end',
+      { 'package.json': dev('vite & api/manage.py runserver'), 'api/manage.py': '' },
+      [web],
+      /left out/,
+    ],
+    ['a workspace', { 'package.json': dev('turbo dev'), 'apps/api/package.json': dev('node .') }, [web], /^$/],
+    [
+      "Laravel's dev script",
+      { artisan: '', 'composer.json': laravel },
+      ['server: php artisan serve --port=$PORT', 'queue: php artisan queue:listen', 'vite: npm run dev'],
+      /^composer.json: .*--exit-on-any/,
+    ],
+    [
+      'another Composer script',
+      { 'composer.json': dev('@php -S localhost:8080') },
+      ['dev: composer run-script --timeout=0 dev'],
+      /^package.json: left out/,
+    ],
+    ['an invalid composer.json', { 'composer.json': '{' }, [web], /^composer.json: not read/],
+  ])('gets entries or notes for a front end and %s', (_, files, entries, note) => {
+    const { processes, notCarriedOver } = stackOf({ Procfile: null, 'package.json': dev('vite'), ...files });
+    expect(processes.map(({ name, command }) => `${name}: ${command}`)).toEqual(entries);
+    expect(notCarriedOver.join('\n')).toMatch(note);
+  });
+});
