@@ -58,12 +58,8 @@ export function readYaml<T>(
   const checked = format.schema.safeParse(value.value ?? {});
   const lineOf = (path: YamlPath) => yaml.position(yaml.offsetAt(path, 'value')).line;
   if (checked.success) return ok({ data: checked.data, problemsOf, lineOf });
-  // Text copied from web pages can contain no-break spaces, which look like spaces but are not YAML whitespace.
-  const blank = text.search(/(?<=\w:)\u00a0/);
-  if (blank >= 0) {
-    const hint = 'replace it with a plain space';
-    return err([problemAt('yaml', { offset: blank, message: 'a no-break space after the colon', hint })]);
-  }
+  const space = yaml.noBreakSpace();
+  if (space !== null) return err([problemAt('yaml', space)]);
   return err(problemsOf(checked.error.issues.flatMap((issue) => complaintsOf(issue, [], format))));
 }
 

@@ -46,9 +46,55 @@ export class YamlText {
     this.#rules = rules;
     const { documents, tooDeep } = parseDocuments(this.#text, this.#lines);
     const [first, second] = documents;
-    this.problems = tooDeep === null ? problemsOf(first, second, rules) : [tooDeep];
     this.#contents = first === undefined || tooDeep !== null ? null : first.contents;
     this.#targets = this.#contents === null ? new Map() : aliasTargets(this.#contents);
+    const problems = tooDeep === null ? problemsOf(first, second, rules) : [tooDeep];
+    const [error] = rules.lenient || tooDeep !== null ? [] : (first?.errors ?? []);
+    const cause = error === undefined ? null : this.#whitespaceAt(error.pos);
+    this.problems = cause === null ? problems : [cause];
+  }
+
+  /** Finds a no-break space where YAML needs a space, as in text that was copied from a web page. */
+  noBreakSpace(): YamlProblem | null {
+    const offset = this.#searchSyntax(/(?:^[ -]*|:|^ *[\w.-]+: +)[\u00a0\u2007\u202f]/gm, 0);
+    if (offset === null) return null;
+    const message = `a no-break space ${
+      this.#text
+        .slice(0, offset)
+        .replace(/ {1,8}$/, '')
+        .endsWith(':')
+        ? 'after the colon'
+        : 'in the indentation'
+    }`;
+    return { offset, message, hint: 'replace it with a plain space' };
+  }
+
+  /** Finds the whitespace behind a syntax error. The parser reports only its effects, often on the previous line. */
+  #whitespaceAt([start, end]: readonly [number, number]): YamlProblem | null {
+    const isNear = (offset: number) => this.#lines.linePos(offset).line <= this.#lines.linePos(end).line + 1;
+    const offset = this.#searchSyntax(/^ *\t(?=[ \t]*[^\s#])/gm, this.#text.lastIndexOf('\n', start));
+    if (offset !== null && isNear(offset))
+      return { offset, message: 'a tab in the indentation', hint: 'YAML is indented with spaces' };
+    const space = this.noBreakSpace();
+    return space !== null && isNear(space.offset) ? space : null;
+  }
+
+  /** Returns the offset of the last character of the first match outside of comments, quotes and block scalars. */
+  #searchSyntax(pattern: RegExp, from: number): number | null {
+    const pieces: string[] = [];
+    let at = 0;
+    visit(this.#contents, {
+      Scalar: (_, { type, range }) => {
+        if (type === 'PLAIN' || range == null || range[0] < at) return;
+        pieces.push(this.#text.slice(at, range[0]), this.#text.slice(range[0], range[1]).replace(/./g, 'x'));
+        at = range[1];
+      },
+    });
+    const syntax = [...pieces, this.#text.slice(at)]
+      .join('')
+      .replace(/(?<!\S)#.*/g, (comment) => '#'.repeat(comment.length));
+    pattern.lastIndex = Math.max(0, from);
+    return pattern.test(syntax) ? pattern.lastIndex - 1 : null;
   }
 
   /**

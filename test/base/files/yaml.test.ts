@@ -57,3 +57,17 @@ describe('a YAML file', () => {
     expect(read(`a0: &a0 x\n${lines.join('\n')}\n`)).toMatch(/aliases repeat more than 100000 values$/);
   });
 });
+
+it.each([
+  ['a:\n\tb: 1\n', '2:1: a tab in the indentation'],
+  ['a:\n  b: 1\n\tc: 2\n', '3:1: a tab in the indentation'],
+  ['a:\n  b: 1\n\n  \tc: 2\n', '4:3: a tab in the indentation'],
+  ['a:\n  b:\n    c: 1\n\t\td: 2\n', '4:1: a tab in the indentation'],
+  ['a:\n  b:\u00a01\n  c: 2\n', '2:5: a no-break space after the colon'],
+  ['a:\u00a0\n  b: 1\n', '1:3: a no-break space after the colon'],
+  ['a:\n  b: 1\n \u00a0c: 2\n', '3:2: a no-break space in the indentation'],
+  ['a:\n  - b\n  -\u00a0c\n', '3:4: a no-break space in the indentation'],
+  ['a: |\n  \u00a0\tb\n# c:\u00a0\nd: "e:\u00a0"\nf: g: h\n', '5:4: Nested mappings'],
+])('the syntax error in %j is reported as %s', (text, message) => {
+  expect(read(text)).toContain(message);
+});
