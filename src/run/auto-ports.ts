@@ -1,20 +1,21 @@
 /** Replaces `--base-port auto` by the ports of the checkout, for a run that is about to start. */
 import { realpathSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { isWarning, type Warning, warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { portsOf } from '../supervisor/config/ports.ts';
 import { knownClustersFolder } from '../supervisor/etcd/known-clusters.ts';
 import { autoBasePortMin, type Spec } from '../supervisor/plan.ts';
 import { reserveBasePort } from '../supervisor/ports/checkout-ports.ts';
+import type { PortMention } from '../supervisor/ports/port-mentions.ts';
 import { serverPort } from '../supervisor/ports/server-port.ts';
 import { assignedPorts } from '../supervisor/ready/checked-addresses.ts';
 import { readIfThere } from '../supervisor/small-files.ts';
 import { procfileOf, stateDirOf } from './options.ts';
 import { planRun, type RunPlan } from './plan.ts';
-import { planAll, withAll } from './planned-specs.ts';
+import { planAll, withAll, withBasePort } from './planned-specs.ts';
 import { configFile, type Reader } from './read-config.ts';
-import { type Refusal, reportAll } from './report.ts';
+import type { Refusal } from './report.ts';
 import { portVariables } from './variables.ts';
 
 /** Reserves ports for all entries, including those that the run leaves out. Other plans are returned unchanged. */
@@ -44,27 +45,55 @@ export async function withAutoPorts(plan: RunPlan, reader: Reader): Promise<Resu
   // The first plan has reported the warnings.
   const report: Reader['report'] = (notice) => isWarning(notice) || reader.report(notice);
   const moved = await planRun({ ...options, basePort: basePort.value, movesServerPorts: true }, { ...reader, report });
-  if (moved.ok) reportAll([...literalPortNotices(plan, moved.value)], reader.report);
+  if (moved.ok) for await (const notice of movedPortNotices(plan, moved.value)) reader.report(notice);
   return moved;
 }
 
 /** Says which literal ports have moved, and what to change where one still ties the checkouts together. */
-function* literalPortNotices(original: RunPlan, moved: RunPlan): Generator<string | Warning> {
+async function* movedPortNotices(original: RunPlan, moved: RunPlan): AsyncGenerator<string | Warning> {
+  let mentions: readonly PortMention[] | undefined;
   for (const spec of moved.planned.specs.filter(({ instance }) => instance === 1)) {
     const { name, command } = spec;
-    const before = serverPort(original.planned.specs.find((other) => other.name === name)?.command ?? '');
+    const unmoved = original.planned.specs.find((other) => other.name === name) ?? spec;
+    const before = serverPort(unmoved.command) ?? usualPort(unmoved, original);
     const port = serverPort(command);
     const [, literal] = /\s(?:-p|--port)[ =](\d{4,5})\b/.exec(command) ?? [];
     if (port === null && literal !== undefined)
       yield warning(`${name} has port ${literal} in every checkout: if it listens there, write $PORT in its command`);
     if (before === null || before === port) continue;
-    yield `${name} gets port ${port} instead of ${before}, because the base port is auto`;
-    const [variable] = Object.keys(portVariables([{ ...spec, port }]));
-    for (const place of placesNaming(before, moved))
+    if (port !== null) yield `${name} gets port ${port} instead of ${before}, because the base port is auto`;
+    const [variable] = Object.keys(portVariables([{ ...spec, port: port ?? spec.port }]));
+    const places = placesNaming(before, moved);
+    for (const place of places)
       yield warning(
         `${place} still names port ${before}: write $${variable} there, or $PORT in the settings of ${name}`,
       );
+    mentions ??= (await import('../supervisor/ports/port-mentions.ts')).portMentions(
+      resolve(dirname(procfileOf(moved.options))),
+    );
+    const reported = new Set([resolve(configFile(moved.options))]);
+    for (const { port: named, file, line, variable: assigned = '' } of mentions) {
+      // The supervisor overrides PORT.
+      if (named !== before || reported.has(file) || assigned === 'PORT' || places.includes(assigned)) continue;
+      reported.add(file);
+      yield warning(
+        `${relative('.', file)}:${line} still names port ${before}: read the port of ${name} from the variable ${variable} there`,
+      );
+    }
   }
+}
+
+/** Returns the PORT that a process has without `--base-port auto`, or null if it is fixed or probably unused. */
+function usualPort(spec: Spec, { options, config, environment }: RunPlan): number | null {
+  const { PORT } = environment;
+  const { basePort, setPorts } = withBasePort(
+    { ...options, basePort: null },
+    config,
+    PORT === undefined ? {} : { PORT },
+  );
+  const isUsed = (config.basePort ?? PORT) !== undefined || /\$\{?PORT\b/.test(spec.command);
+  if (spec.port === null || portsOf(config, spec).port !== spec.port || !setPorts || !isUsed) return null;
+  return typeof basePort === 'number' ? basePort + spec.port - autoBasePortMin : null;
 }
 
 function placesNaming(port: number, { planned, environment, options }: RunPlan): readonly string[] {

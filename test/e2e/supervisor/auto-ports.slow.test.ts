@@ -89,3 +89,21 @@ it('moves the literal port of a web server, and says what else to change', async
   expect(stderr).not.toContain('secret');
   expect((await command('start'))[0]).toContain('rails server -p 3000');
 });
+
+it.each(['8000', '$PORT'])('names the configuration files that have the old port of runserver %s', async (port) => {
+  write({
+    Procfile: `web: echo manage.py runserver ${port}`,
+    'clusterctl.yaml': 'basePort: 8000',
+    'vite.config.js':
+      "// localhost:8000\nexport default { proxy: { '/api': 'http://localhost:8000', '/ws': 'ws://localhost:8000' } };",
+    'front/.env.local': 'API=http://user:secret@127.0.0.1:8000',
+    'front/package.json': '{"timeout":8000,"homepage":"http://example.com:8000"}',
+    'node_modules/a/a.config.js': 'localhost:8000',
+  });
+  const [, stderr] = await command('start', '-b', 'auto');
+  expect(stderr.match(/\S+(?= still names port 8000: .*CLUSTERCTL_PORT_WEB)/g)).toEqual([
+    'vite.config.js:2',
+    'front/.env.local:1',
+  ]);
+  expect(stderr).not.toContain('secret');
+});
