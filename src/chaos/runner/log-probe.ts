@@ -1,4 +1,5 @@
 /** Looks for a line that processes must never print. */
+import { visibleText } from '../../supervisor/output/line-format.ts';
 import { LinePattern } from '../../supervisor/output/line-pattern.ts';
 import { moment, type Span } from '../evidence/result.ts';
 import { clockText } from '../evidence/time-scale.ts';
@@ -38,8 +39,13 @@ export class LogWatch {
     if (!this.reads(process)) return;
     const lines = textLines(text);
     const found = this.#pattern.testAll(lines);
-    const matching = lines.filter((_, at) => found[at] === 'match');
-    const hard = lines[found.indexOf('undecided')];
+    // `textLines` keeps overwritten text, but leaves parts of some colours and hyperlinks.
+    const visible = text.includes('\x1b') ? text.split(/\r?\n/, lines.length).map(visibleText) : [];
+    const foundVisible = this.#pattern.testAll(visible);
+    const matching = lines
+      .map((line, at) => (foundVisible[at] === 'match' ? visible[at] : found[at] === 'match' ? line : undefined))
+      .filter((line) => line !== undefined);
+    const hard = lines[found.indexOf('undecided')] ?? visible[foundVisible.indexOf('undecided')];
     if (hard !== undefined) this.#undecided ??= `in the output of ${process}, ${this.#pattern.tooSlowOn(hard)}`;
     this.#lines += lines.length;
     this.#matches += matching.length;

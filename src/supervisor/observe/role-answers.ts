@@ -4,6 +4,7 @@ import { parseJson, valueAt } from '../../base/json-value.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { quoted } from '../../base/shortened.ts';
 import type { RolePatterns, RoleQuery } from '../config/clusters.ts';
+import { visibleText } from '../output/line-format.ts';
 import { LinePattern } from '../output/line-pattern.ts';
 import { withTimeLimit } from '../output/time-limit.ts';
 import type { Role } from './model.ts';
@@ -74,7 +75,8 @@ function matcher(patterns: RolePatterns, wrap: (pattern: string) => string): (li
       const found = all[index];
       if (found === undefined) return [];
       if (results[index]?.[at] === 'undecided') return [err(found.pattern.tooSlowOn(line))];
-      const term = found.hasTerm ? withTimeLimit(termMs, () => found.regex.exec(line)?.groups?.['term'] ?? null) : null;
+      const match = () => found.regex.exec(visibleText(line)) ?? found.regex.exec(line);
+      const term = found.hasTerm ? withTimeLimit(termMs, () => match()?.groups?.['term'] ?? null) : null;
       return [ok({ role: found.role, term: termOf(term), problem: null })];
     });
   };

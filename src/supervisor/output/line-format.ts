@@ -99,6 +99,12 @@ export function containedText(line: string): string {
   return contained(withoutErased(whole.slice(whole.lastIndexOf('\r') + 1)), '', inText);
 }
 
+/** Returns the text that a line with escape sequences shows, without styles. Other lines are returned unchanged. */
+export function visibleText(line: string): string {
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: escape sequences begin with a control character.
+  return line.includes('\x1b') ? containedText(line).replace(/\x1b\[[\d;:]*m/g, '') : line;
+}
+
 // biome-ignore lint/suspicious/noControlCharactersInRegex: sequences begin with one.
 const characters = /\x1b\[[0-?]*[ -/]*[@-~]|./gsu;
 

@@ -1,7 +1,8 @@
 /**
  * Tries a user's regular expression on lines of output, within a time limit. JavaScript backtracks: `x.*y` takes minutes on a long line, and
- * `(a+)+$` takes years on a short one.
+ * `(a+)+$` takes years on a short one. A coloured line matches if its raw text or its visible text does.
  */
+import { visibleText } from './line-format.ts';
 import { withTimeLimit } from './time-limit.ts';
 
 /** `undecided`: the pattern took too long, so nobody knows. Whoever gets this has to tell the user. */
@@ -39,12 +40,25 @@ export class LinePattern {
 
   /** Tries one line. Short ones go without the limit if they can, because setting it takes longer than a hundred tests. */
   test(line: string): LineMatch {
-    if (line.length <= shortLength && !this.#repeatsGroup) return this.#from(0, line);
-    return this.testAll([line])[0] ?? 'undecided';
+    if (line.length > shortLength || this.#repeatsGroup) return this.testAll([line])[0] ?? 'undecided';
+    const visible = visibleText(line);
+    return visible !== line && this.#from(0, visible) === 'match' ? 'match' : this.#from(0, line);
   }
 
   /** Returns the result for each line. Wastes half a second of processor time at most, however many of them are hard. */
   testAll(lines: readonly string[]): readonly LineMatch[] {
+    const results = this.#testRaw(lines);
+    if (!lines.some((line) => line.includes('\x1b'))) return results;
+    const coloured = lines.flatMap((line, at) =>
+      results[at] !== 'match' && line.includes('\x1b') ? { line, at } : [],
+    );
+    const visible = this.#testRaw(coloured.map(({ line }) => visibleText(line)));
+    for (const [index, { at }] of coloured.entries())
+      if (visible[index] !== 'no match') results[at] = visible[index] ?? 'undecided';
+    return results;
+  }
+
+  #testRaw(lines: readonly string[]): LineMatch[] {
     if (!this.#repeats) return lines.map((line) => this.#from(0, line));
     const nowMs = performance.now();
     if (nowMs > this.#forgetAtMs) [this.#forgetAtMs, this.#wastedMs] = [nowMs + 1_000, 0];

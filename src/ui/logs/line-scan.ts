@@ -3,6 +3,7 @@
  * searches the bytes for the text that the pattern begins with, so pages without it are skipped at the speed of memory.
  */
 
+import { visibleText } from '../../supervisor/output/line-format.ts';
 import type { FileIndex } from './file-index.ts';
 import { type LineSelection, LineSet } from './line-set.ts';
 import { shownText } from './line-text.ts';
@@ -76,7 +77,7 @@ export class LineScan {
     const piece =
       this.query.literal !== null && size <= buffer.length ? index.readBytes(position.offset, size, buffer) : null;
     const literal = this.#literalFor(piece);
-    if (piece !== null && literal !== null && !piece.includes(literal)) {
+    if (piece !== null && literal !== null && !piece.includes(literal) && !piece.includes(escapeByte)) {
       this.#found.skipTo(end);
       if (end === first + index.lines) this.#resume = { index, line: end, position: index.endPosition() };
       return;
@@ -102,20 +103,32 @@ export class LineScan {
 
 /** Returns a function that tells whether a line matches. It must get the lines of each piece of a file in order, from the beginning. */
 function matcher({ regex, asShown }: Query, literal: Buffer | null): (...line: Parameters<VisitLine>) => boolean {
-  let piece: Buffer | null = null;
-  /** The next place of the literal in the piece, at the line or after it. */
-  let hit = -1;
+  const hasLiteral = literal === null ? () => true : finder(literal);
+  // An escape sequence may interrupt the literal.
+  const hasEscape = finder(escapeByte);
   return (bytes, from, to) => {
-    if (literal !== null) {
-      if (piece !== bytes || (hit >= 0 && hit < from)) {
-        piece = bytes;
-        hit = bytes.indexOf(literal, from);
-      }
-      if (hit < 0 || hit >= to) return false;
-    }
+    const isColoured = hasEscape(bytes, from, to);
+    if (!isColoured && !hasLiteral(bytes, from, to)) return false;
     const text = bytes.toString('utf8', from, to);
-    return regex.test(text) || (asShown && regex.test(shownText(text)));
+    return (
+      regex.test(text) || (isColoured && regex.test(visibleText(text))) || (asShown && regex.test(shownText(text)))
+    );
   };
 }
 
+/** Returns a function that tells whether a line contains `wanted`. It reads each piece only once. */
+function finder(wanted: Buffer | number): (bytes: Buffer, from: number, to: number) => boolean {
+  let piece: Buffer | null = null;
+  /** The next occurrence in the piece, at the line or after it. */
+  let hit = -1;
+  return (bytes, from, to) => {
+    if (piece !== bytes || (hit >= 0 && hit < from)) {
+      piece = bytes;
+      hit = bytes.indexOf(wanted, from);
+    }
+    return hit >= 0 && hit < to;
+  };
+}
+
+const escapeByte = 0x1b;
 const unicodeEscape = Buffer.from('\\u');

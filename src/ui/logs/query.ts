@@ -1,6 +1,6 @@
 /**
- * What the user searches for: a regular expression, as `clusterctl logs --grep` takes it. It is tried on the line as the process wrote it.
- * If it contains `=`, it is also tried on the line as the pane shows it, where fields are `name=value`. Pure but for Buffer.
+ * What the user searches for: a regular expression, as `clusterctl logs --grep` takes it. It is tried on the line as the process wrote it,
+ * and without its colours. If it contains `=`, it is also tried on the line as the pane shows it, where fields are `name=value`. Pure but for Buffer.
  */
 
 import { err, ok, type Result } from '../../base/result.ts';
@@ -16,7 +16,7 @@ export interface Query {
   /** Tests a single line, and keeps no state between tests. */
   readonly regex: RegExp;
   /**
-   * Bytes that every matching line contains, or null if none are known. With `asShown` this is true only for lines in which JSON has not
+   * Bytes that every matching line without colours contains, or null if none are known. With `asShown` this is true only for lines in which JSON has not
    * escaped characters by their code (`\\u0074` for `t`).
    */
   readonly literal: Buffer | null;

@@ -42,3 +42,14 @@ describe("a user's pattern", () => {
     expect([found.length, new Set(found)]).toEqual([100_000, new Set(['undecided'])]);
   });
 });
+
+it.each([
+  [/^Local: http:\/\/localhost:5173\/$/, 'match'],
+  [/(?:\w+:)+5173/, 'match'],
+  [/\[1m5173/, 'match'],
+  [/localhost:5174/, 'no match'],
+])('%s on a coloured line is a %s', (regex, result) => {
+  const line = '\x1b[38:5:2mLocal\x1b(B\x1b[m: \x1b]8;;http://a\x1b\\http://localhost:\x1b[1m5173\x1b[22m/\x1b]8;;\x07';
+  const pattern = new LinePattern(regex);
+  expect([pattern.test(line), pattern.testAll(['plain', line])]).toEqual([result, ['no match', result]]);
+});

@@ -1,4 +1,5 @@
 import { appendFileSync, writeFileSync } from 'node:fs';
+import { stripVTControlCharacters } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { historyFile } from '../../../src/supervisor/history/files.ts';
@@ -24,6 +25,7 @@ const lines = fc.array(
     '{"level":"warn","msg":"lost leader","term":8,"id":"a b"}',
     '{"level":"error","msg":"über","error":"no leader"}',
     'a.b[c]',
+    '\x1b[1mlea\x1b[22mder\x1b[m',
     '{"level":"info","msg":"escaped","\\u0074erm":7}',
     '#7 o 12',
     'xx'.repeat(150),
@@ -80,7 +82,10 @@ describe('a scan', () => {
             }
             const regex = new RegExp(pattern, ignoreCase ? 'iu' : 'u');
             const expected = all.flatMap((text, line) => {
-              const matches = regex.test(text) || (pattern.includes('=') && regex.test(shownText(text)));
+              const matches =
+                regex.test(text) ||
+                regex.test(stripVTControlCharacters(text)) ||
+                (pattern.includes('=') && regex.test(shownText(text)));
               return matches && history.atLevel(level).has(line) ? [line] : [];
             });
             const found: number[] = [];
