@@ -4,7 +4,7 @@ import { warning } from '../base/notice.ts';
 import type { AnyRequest, ControlWarning, StartingRequest } from '../supervisor/control/protocol.ts';
 import { parseFormation } from '../supervisor/formation.ts';
 import { complain, failed, misused, quoteOutput } from './complain.ts';
-import { askTarget, findSupervisor, type TargetValues } from './control-target.ts';
+import { askTarget, type ControlTarget, findSupervisor, type TargetValues } from './control-target.ts';
 import { exitCode } from './exit-codes.ts';
 import { switchFlag, type Values } from './flags.ts';
 import { type OutputValues, printResult } from './output.ts';
@@ -14,6 +14,8 @@ type ChangeValues = TargetValues & OutputValues;
 
 /** The exit codes for warnings that make a command fail. */
 type FailureCodes = Partial<Record<ControlWarning['code'], number>>;
+
+export const startFailures: FailureCodes = { 'stale-settings': exitCode.failed, failed: exitCode.failed };
 
 /** How long a command waits by default for the processes that it has started. */
 export const defaultWatchMs = 5_000;
@@ -39,8 +41,7 @@ export async function restartProcesses(
   const failures: FailureCodes = isGoreman
     ? {}
     : {
-        'stale-settings': exitCode.failed,
-        failed: exitCode.failed,
+        ...startFailures,
         ...(deadline !== null && { 'not-ready': exitCode.timedOut }),
       };
   if (rolling)
@@ -78,8 +79,17 @@ export async function changeRun(
   failures: FailureCodes = {},
 ): Promise<number> {
   const target = await findSupervisor(flags);
-  if (!target.ok) return failed(target.error);
-  const reply = await askTarget(target.value, request);
+  return target.ok ? changeTarget(target.value, request, flags, failures) : failed(target.error);
+}
+
+/** Like `changeRun`, for a run that has been found already. */
+export async function changeTarget(
+  target: ControlTarget,
+  request: AnyRequest,
+  flags: OutputValues,
+  failures: FailureCodes,
+): Promise<number> {
+  const reply = await askTarget(target, request);
   if (!reply.ok) return failed(reply.error);
   const { status, warnings = [] } = reply;
   printResult(flags, status, []);

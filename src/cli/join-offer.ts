@@ -1,8 +1,12 @@
-/** Asks before `start` runs processes a second time, and offers to join the run that has them. */
+/** Asks before `start` runs processes a second time, and offers to join their run, or to start them in it. */
 import { plainText } from '../base/plain-text.ts';
 import { type Source, sourceText } from '../supervisor/control/path.ts';
+import type { ProcessStatus } from '../supervisor/control/protocol.ts';
+import { changeTarget, defaultWatchMs, startFailures } from './change-run.ts';
 import { failed } from './complain.ts';
 import { anyListens, type ControlTarget, findRunOf, isCalled, nearby } from './control-target.ts';
+import { exitCode } from './exit-codes.ts';
+import type { OutputValues } from './output.ts';
 
 /**
  * Resolves to the exit code of `start`, or to null if it should start its processes. `names` are the entries, instances
@@ -11,11 +15,13 @@ import { anyListens, type ControlTarget, findRunOf, isCalled, nearby } from './c
 export async function offerToJoin(
   source: Source,
   names: readonly string[],
+  flags: OutputValues,
   join: (target: ControlTarget) => Promise<number>,
 ): Promise<number | null> {
   if (!(await anyListens([source]))) return null;
   const target = await findRunOf(source);
-  if (names.length > 0 && (target === null || !runsAny(target, names))) return null;
+  const named = target === null ? [] : processesCalled(target, names);
+  if (names.length > 0 && named.length === 0) return null;
   const running = `${plainText(nearby(sourceText(source)))} is already running`;
   if (target === null) {
     process.stdout.write(`${running}, but does not respond. After Ctrl-Z, fg resumes it.\n`);
@@ -23,15 +29,32 @@ export async function offerToJoin(
     return answer === 'yes' ? null : failed('nothing was started');
   }
   process.stdout.write(`${running} (process ${target.status.pid}).\n`);
+  const stopped = named.filter(({ state }) => state === 'stopped').map(({ name }) => name);
+  if (stopped.length > 0) return offerToStart(target, names, stopped, flags);
   const answer = await ask('Join that run as it is? [Y]es, [n]o, [s]tart a second run: ', ['yes', 'no', 'start']);
   if (answer === 'start') return null;
   return answer === 'yes' ? join(target) : failed('nothing was started');
 }
 
-function runsAny({ status }: ControlTarget, names: readonly string[]): boolean {
+async function offerToStart(
+  target: ControlTarget,
+  names: readonly string[],
+  stopped: readonly string[],
+  flags: OutputValues,
+): Promise<number | null> {
+  const list = plainText(stopped.join(', '));
+  const answer = await ask(`Start ${list} in that run? [Y]es, [n]o, [s]tart a second run: `, ['yes', 'no', 'start']);
+  if (answer === 'start') return null;
+  if (answer !== 'yes') return failed('nothing was started');
+  const code = await changeTarget(target, { command: 'start', names, watchMs: defaultWatchMs }, flags, startFailures);
+  if (code === exitCode.ok) process.stdout.write(`Started ${list}; clusterctl dashboard shows the run.\n`);
+  return code;
+}
+
+function processesCalled({ status }: ControlTarget, names: readonly string[]): readonly ProcessStatus[] {
   const groups = new Map(Object.entries(status.groups ?? {}));
   const members = names.flatMap((name) => groups.get(name) ?? name);
-  return status.processes.some((process) => process.state !== 'stopped' && isCalled(process, members));
+  return status.processes.filter((process) => isCalled(process, members));
 }
 
 /** Asks until the input is a prefix of an answer. The first answer is the default. Resolves to null on Ctrl-D. */

@@ -69,7 +69,7 @@ export const command = defineCommand({
     const isSameRun = flags.endpoints === null && (words.length > 0 || !choosesEntries);
     // The prompt also appears if the user prefers line output to the dashboard.
     if (task === null && isSameRun && wantsDashboard({ ...flags, tui: flags.tui || null, prefix: true })) {
-      const code = await offerToJoin(sourceOf(options), words, (target) => join(target, flags));
+      const code = await offerToJoin(sourceOf(options), words, flags, (target) => join(target, flags));
       if (code !== null) return code;
     }
     const folders = [...new Set([from, process.cwd()])];

@@ -172,6 +172,22 @@ describe('a second start', () => {
     await expect.poll(starts, { timeout: 20_000 }).toBe(2);
   });
 
+  it('offers to start a stopped process in the existing run', async () => {
+    await startDetached(worker);
+    await clusterctl('stop', 'worker');
+    for (const [input, code, count] of [
+      ['n\r', 1, 1],
+      ['\r', 0, 2],
+    ] as const) {
+      const terminal = onTerminal('start', 'worker');
+      await terminal.wrote(/Start worker in that run\?/);
+      terminal.type(input);
+      expect(await terminal.ended).toBe(code);
+      await expect.poll(starts).toBe(count);
+    }
+    expect((await clusterctl('status')).stdout).toMatch(/worker +running/);
+  });
+
   it('does not ask about an entry that the run has left out', async () => {
     await startDetached(`${worker}web: exec sleep 600\n`, '{}', 'web');
     await onTerminal('start', 'worker').shows(/worker +● running[\s\S]*q quit/);
