@@ -6,6 +6,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { closedDebuggerFlags, nodeFlags } from '../base/launch/debugger.ts';
 import { launch } from '../base/launch/handover.ts';
+import { warning } from '../base/notice.ts';
 import { argumentsOfSelf } from '../base/own-files.ts';
 import { plainText } from '../base/plain-text.ts';
 import { err } from '../base/result.ts';
@@ -13,7 +14,7 @@ import { shellWord } from '../base/shell-word.ts';
 import { messageOf } from '../base/thrown.ts';
 import { madeCertificatesEnv } from '../run/certificates.ts';
 import { sourceOf } from '../run/options.ts';
-import { describeWait, readyTimeoutMs } from '../run/ready.ts';
+import { blockedByUnset, describeWait, readyTimeoutMs } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
 import { controlFolder, socketPath, sourceText } from '../supervisor/control/path.ts';
 import { endpointsValue } from '../supervisor/etcd/endpoint.ts';
@@ -165,11 +166,16 @@ class DetachedTask implements RunTask {
     const left = () => run.stop();
     process.once('disconnect', left);
     const progress = setInterval(() => sendProgress(run), progressIntervalMs);
+    const blocked = blockedByUnset(run.supervisor);
+    const unblocked = () =>
+      run.supervisor.processes.filter((process) => !process.dormant && !blocked.includes(process));
+    const only = blocked.length > 0 && unblocked().length > 0 ? unblocked() : undefined;
+    if (only !== undefined) for (const process of blocked) complain(warning(describeWait(process, run.supervisor)));
     // If there is no control, the reason has been reported already.
-    const became = run.hasControl ? await becomeReady(run, this.#timeoutMs) : err(exitCode.failed);
+    const became = run.hasControl ? await becomeReady(run, this.#timeoutMs, only) : err(exitCode.failed);
     clearInterval(progress);
     process.off('disconnect', left);
-    const specs = run.supervisor.processes.filter((process) => !process.dormant).map(({ spec }) => spec);
+    const specs = unblocked().map(({ spec }) => spec);
     const endpoints = run.remote?.address.endpoints ?? specs.flatMap(({ endpoint }) => endpoint?.url ?? []);
     const ready: Ready = { processes: specs.length, endpoints, certificates: madeCertificatesEnv(specs) };
     if (became.ok && process.connected) {

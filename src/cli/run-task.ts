@@ -3,6 +3,7 @@ import { err, type Result } from '../base/result.ts';
 import { untilReady } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
+import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import { complain, quoteOutput } from './complain.ts';
 import { exitCode } from './exit-codes.ts';
 
@@ -15,9 +16,13 @@ export interface RunTask {
   kill(): void;
 }
 
-/** Resolves when all processes are ready. On failure, prints the reason and the output, and returns the exit code. */
-export async function becomeReady(run: Run, timeoutMs: number): Promise<Result<void, number>> {
-  const ready = await untilReady(run, timeoutMs);
+/** Resolves when the processes are ready, by default all. On failure, prints the reason and the output, and returns the exit code. */
+export async function becomeReady(
+  run: Run,
+  timeoutMs: number,
+  only?: readonly SupervisedProcess[],
+): Promise<Result<void, number>> {
+  const ready = await untilReady(run, timeoutMs, only);
   if (ready.ok) return ready;
   const { type, reason, words } = ready.error;
   complain(reason);

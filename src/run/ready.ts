@@ -3,13 +3,14 @@
 import { setMaxListeners } from 'node:events';
 import { pollUntil } from '../base/poll-until.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { withDependencies } from '../supervisor/dependency-order.ts';
 import { OutputExcerpt } from '../supervisor/output/excerpt.ts';
 import { describeExit } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import { outcomeOf } from '../supervisor/process/process-status.ts';
 import { describeCheck } from '../supervisor/ready/check.ts';
 import { type RunReadiness, readinessOf } from '../supervisor/ready/run-readiness.ts';
-import { describeDependencies } from '../supervisor/services/service.ts';
+import { describeDependencies, describeService, isUnset } from '../supervisor/services/service.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 
 /** The part of a `Run` that waiting for its processes needs. */
@@ -53,15 +54,26 @@ export async function untilReady(
     if (readiness.type === 'ready') return ok(ok(undefined));
     if (stopping) return ok(err({ type: 'failed', reason: 'ended before everything was ready', words: '' }));
     if (readiness.type !== 'failed') {
+      const stuck = blockedByUnset(run.supervisor).filter((process) => (only ?? processes).includes(process));
+      const waits = stuck.map((process) => describeWait(process, run.supervisor));
+      if (waits.length > 0) return ok(err({ type: 'failed', reason: waits.join('; '), words: '' }));
       const blocked = (only ?? processes).find(
         ({ spec, state, portConflict }) =>
           portConflict !== null ||
           (state.type === 'waiting' && downServices.some(({ name }) => spec.dependsOn.includes(name))),
       );
-      return err(blocked === undefined ? readiness.reason : describeWait(blocked, run.supervisor));
+      const hints = (only ?? processes)
+        .filter(({ ready }) => !ready)
+        .map(hintOf)
+        .join('');
+      return err(blocked === undefined ? readiness.reason + hints : describeWait(blocked, run.supervisor));
     }
-    const down = downServices.map(({ name, address }) => ` (the service ${name} at ${address} is down)`).join('');
-    const reason = `${readiness.reason}${down}, so not everything can be ready`;
+    const down = downServices.map((service) => ` (the service ${describeService(service)} is down)`).join('');
+    const hint = processes
+      .filter(({ spec }) => spec.name === readiness.name)
+      .map(hintOf)
+      .join('');
+    const reason = `${readiness.reason}${down}, so not everything can be ready${hint}`;
     return ok(err({ type: 'failed', reason, words: outputs.get(readiness.name)?.text ?? '' }));
   };
   try {
@@ -72,6 +84,20 @@ export async function untilReady(
   } finally {
     listening.abort();
   }
+}
+
+function hintOf({ spec, hint }: SupervisedProcess): string {
+  return hint === null ? '' : `; hint for ${spec.name}: ${hint}`;
+}
+
+/** Returns the processes that wait, directly or through others, for a service whose variables are not set. */
+export function blockedByUnset({ processes, downServices }: Supervisor): readonly SupervisedProcess[] {
+  const unset = downServices.filter(isUnset);
+  const waiting = processes.filter(({ state }) => state.type === 'waiting' && state.for === 'dependencies');
+  const dependencies = new Map(waiting.map(({ spec }) => [spec.name, spec.dependsOn]));
+  return waiting.filter(({ spec }) =>
+    unset.some(({ name }) => withDependencies(dependencies, spec.dependsOn).has(name)),
+  );
 }
 
 /** Returns how far these processes are from being ready. */
@@ -88,7 +114,7 @@ export function describeWait(process: SupervisedProcess, { processes, downServic
   const { spec, state, exit, portConflict } = process;
   if (portConflict !== null) return `${spec.name}: ${portConflict}`;
   if (state.type !== 'waiting' && spec.ready.type === 'finished') return `${spec.name} has not finished yet`;
-  if (state.type !== 'waiting') return `${spec.name} is waiting for ${describeCheck(spec.ready)}`;
+  if (state.type !== 'waiting') return `${spec.name} is waiting for ${describeCheck(spec.ready)}${hintOf(process)}`;
   if (state.for === 'delay' && exit !== null) return `${spec.name} ${describeExit(exit)}, and is waiting to restart`;
   const awaited = processes.filter((other) => !other.ready && outcomeOf(other) !== 'done');
   const unready = [...awaited.map((other) => other.spec), ...downServices];

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { dirname, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { relayHost } from '../faults/proxy/link-policy.ts';
 import type { Relay } from '../faults/relay.ts';
@@ -13,7 +14,12 @@ import type { Address } from '../supervisor/participant.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { isSameAddress } from '../supervisor/services/connection-string.ts';
 import { localAddressesOf } from '../supervisor/services/network.ts';
-import { redirectedVariables, resolveService, type Service } from '../supervisor/services/service.ts';
+import {
+  redirectedVariables,
+  resolveService,
+  type Service,
+  unsetServiceMessages,
+} from '../supervisor/services/service.ts';
 import type { RunOptions } from './options.ts';
 import type { Planned } from './planned-specs.ts';
 import { processSettings, settingsEnv } from './process-settings.ts';
@@ -47,6 +53,7 @@ export function planServices(
     }
     services.push(service.value);
   }
+  for (const message of unsetServiceMessages(services)) report(warning(message, file));
   return ok(services);
 }
 

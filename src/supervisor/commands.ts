@@ -218,6 +218,7 @@ export class Commands {
       }
     }
     if (fresh.size < read.value.length) this.#run.changed();
+    processes.specsAdopted();
   }
 
   /**

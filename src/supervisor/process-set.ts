@@ -11,14 +11,15 @@ import { isKeptDown } from './process/wish.ts';
 import { assignedPorts } from './ready/checked-addresses.ts';
 import { type Action, type Facts, isAlive, reconcile } from './reconcile.ts';
 import { planReload, type ReloadPlan } from './reload-plan.ts';
-import { describeDependencies } from './services/service.ts';
+import { describeDependencies, isUnset } from './services/service.ts';
 
 /** The reasons why processes are not started, keyed by the name of the process. */
 export type Refused = ReadonlyMap<string, readonly string[]>;
 
 export class ProcessSet {
-  /** The services that processes have to wait for. */
-  downServices: readonly ServiceFacts[] = [];
+  #downServices: readonly ServiceFacts[] = [];
+  /** The services that were unset when the waiting processes got their specs. Those specs lack the variables. */
+  #unsetServices: readonly ServiceFacts[] = [];
   #all: readonly SupervisedProcess[];
   /** Processes that were removed from the files. They stay in the set until they exit. */
   readonly #leaving = new Set<SupervisedProcess>();
@@ -36,6 +37,22 @@ export class ProcessSet {
 
   get all(): readonly SupervisedProcess[] {
     return this.#all;
+  }
+
+  /** The services that processes have to wait for. */
+  get downServices(): readonly ServiceFacts[] {
+    const down = this.#downServices;
+    return [...down, ...this.#unsetServices.filter(({ name }) => !down.some((service) => service.name === name))];
+  }
+
+  set downServices(services: readonly ServiceFacts[]) {
+    this.#unsetServices = this.downServices.filter(isUnset);
+    this.#downServices = services;
+  }
+
+  /** Call this when the waiting processes have adopted the specs of the current files. */
+  specsAdopted(): void {
+    this.#unsetServices = [];
   }
 
   /** Whether the process belongs to the run, and is not about to leave it. */
@@ -135,6 +152,7 @@ export class ProcessSet {
         present[at]?.adopt(spec);
         for (const reason of refused.get(spec.name) ?? []) present[at]?.note(`not started: ${reason}`);
       }
+      this.specsAdopted();
       const restarted = present.filter((process) => plan.restart.includes(process.spec.name) && !isKeptDown(process));
       // Even with `autostart: false`, a new instance starts if its entry is running.
       const active = new Set(staying.filter((process) => !process.isDown).map(({ spec }) => spec.entry));

@@ -107,7 +107,7 @@ export class PretendRun {
   #create(spec: ProcessSpec): SupervisedProcess {
     const log: LogChannel = {
       attach() {},
-      listen: (onMessage) => this.#listeners.set(spec.name, onMessage),
+      listen: (onMessage) => this.#listeners.set(spec.name, (block) => onMessage(block, 'stdout')),
       listenToUnfinished() {},
       keepIn() {},
       note() {},

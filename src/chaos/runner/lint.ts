@@ -23,6 +23,7 @@ import { findOnPath } from '../../supervisor/etcd/binary.ts';
 import { endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
 import { isEtcd, type Participant, remoteParticipant, selectorsOf } from '../../supervisor/participant.ts';
 import { isGenerable } from '../../supervisor/plan.ts';
+import { unsetServiceMessages } from '../../supervisor/services/service.ts';
 import { referenceComplaints, referenceWarnings, type Scope } from '../scenario/references.ts';
 import { remoteComplaints, targetsIn } from '../scenario/remote.ts';
 import type { Scenario } from '../scenario/scenario.ts';
@@ -75,8 +76,10 @@ export async function errorsAndWarnings(
     { ...options, stateDir: '' },
     { report: (notice) => output.push(noticeText(notice)), checkKeys: () => [] },
   );
-  if (!plan.ok)
-    return output.flatMap((message) => scenario.problemsOf([{ path: ['cluster'], target: 'key', message }]));
+  // Without an address, no fault reaches a service, so a pass would say nothing about it.
+  const errors = plan.ok ? unsetServiceMessages(plan.value.services) : output;
+  if (!plan.ok || errors.length > 0)
+    return errors.flatMap((message) => scenario.problemsOf([{ path: ['cluster'], target: 'key', message }]));
   const etcds = openEtcds(plan.value);
   if (!etcds.ok) return ofKey('etcd', etcds.error);
   const participants = plannedParticipants(plan.value, etcds.value);

@@ -101,7 +101,12 @@ function portsText({ pid, port, listening }: ProcessStatus): string {
 }
 
 function serviceTable({ services = [] }: RunStatus): string[] {
-  const rows = services.map(({ name, address, isUp, error }) => [name, isUp ? 'up' : 'down', address, error ?? '-']);
+  const rows = services.map(({ name, address, isUp, error }) => [
+    name,
+    isUp ? 'up' : 'down',
+    address || '-',
+    error ?? '-',
+  ]);
   return rows.length === 0 ? [] : tableLines([['SERVICE', 'STATE', 'ADDRESS', 'ERROR'], ...rows]);
 }
 

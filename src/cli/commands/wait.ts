@@ -19,6 +19,7 @@ import {
 import { isEtcd, isMember, type Observation } from '../../supervisor/observe/model.ts';
 import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import { etcdHealth } from '../../supervisor/ready/attempt.ts';
+import { describeService } from '../../supervisor/services/service.ts';
 import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
 import {
@@ -148,9 +149,7 @@ async function notYet(given: readonly string[], flags: OwnValues, goal: Goal): P
 
 function serviceDown(names: readonly string[], { services = [] }: RunStatus): Missing {
   const down = services.find(({ name, isUp }) => !isUp && names.includes(name));
-  return down === undefined
-    ? null
-    : { type: 'later', reason: `${down.name} at ${down.address} is down: ${down.error}` };
+  return down === undefined ? null : { type: 'later', reason: `${describeService(down)} is down: ${down.error}` };
 }
 
 /** A plain status may still list a service as up that has gone down. */

@@ -32,7 +32,7 @@ export interface LogChannel {
   /** Reads a stream of the process to its end. */
   attach(stream: Readable, kind: 'stdout' | 'stderr', pid: number): void;
   /** Passes the lines of attached streams to `onData` as well, in whole blocks that it must not keep, until `signal` aborts. */
-  listen(onData: (block: Buffer) => void, signal: AbortSignal): void;
+  listen(onData: (block: Buffer, stream: 'stdout' | 'stderr') => void, signal: AbortSignal): void;
   /** The same for a line that stays unfinished, with a newline added. It may come again when it has grown, and `listen` gets it later. */
   listenToUnfinished(onData: (block: Buffer) => void, signal: AbortSignal): void;
   /** Keeps its lines in this history from now on. */
@@ -105,7 +105,7 @@ export class LogMux {
     const format = style !== 'ndjson' && style.contained ? prefixLinesForTerminal : prefixLines;
     const head = (time: Date) => ({ time, monotonicMs: performance.now(), process: name });
     const prefixAt = prefixClock(name, colourIndex);
-    const listeners = new Set<(block: Buffer) => void>();
+    const listeners = new Set<(block: Buffer, stream: 'stdout' | 'stderr') => void>();
     const unfinishedListeners = new Set<(block: Buffer) => void>();
     const part = (piece: Buffer, prefix: string) =>
       style !== 'ndjson' && style.contained ? partForTerminal(piece, prefix) : piece.toString('latin1');
@@ -128,7 +128,7 @@ export class LogMux {
       history?.append(now.getTime(), kind === 'stdout' ? 'o' : 'e', block);
       if (style === 'ndjson') this.#output.write(lineRecords(block, head(now), pid, kind));
       else printText(block, line, now, style);
-      for (const onData of listeners) onData(block);
+      for (const onData of listeners) onData(block, kind);
       if (this.#taps.size > 0) this.#tell(name, lineRecords(block, head(now), pid, kind));
     };
     const note = (text: string, event: LogEvent) => {

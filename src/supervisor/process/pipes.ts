@@ -11,7 +11,7 @@ import { closeSync, constants, mkdtempSync, openSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { system } from '../../base/system/system.ts';
-import { runsNode } from './runs-node.ts';
+import { runsNode } from './interpreter.ts';
 import type { ProcessSpec } from './spec.ts';
 
 /** The pipes of one process, as descriptors. Whoever takes them closes them. */

@@ -11,6 +11,7 @@ import { findPriorListeners, type PriorListener, type PriorServers } from '../re
 import { Readiness } from '../ready/readiness.ts';
 import { Daemon } from './daemon.ts';
 import { type ProcessGroup, type Streams, startGroup, taggedEnvironment } from './group.ts';
+import { Hints } from './hints.ts';
 import { InProcessGroup } from './in-process-group.ts';
 import { describeExit, type Effect, type Exit, type Input, idle, type Signal, type State, step } from './machine.ts';
 import { needsPipes, type PipePool } from './pipes.ts';
@@ -59,6 +60,7 @@ export class SupervisedProcess {
   readonly #pipes: PipePool;
   readonly #events: ProcessEvents;
   readonly #readiness: Readiness;
+  readonly #hints: Hints;
   #state: State = idle;
   /** The group of the newest instance. Null if it could not be started, and before the first start. */
   #group: ProcessGroup | null = null;
@@ -105,6 +107,7 @@ export class SupervisedProcess {
     this.#pipes = pipes;
     this.#events = events;
     this.#readiness = new Readiness(log, () => this.#changed());
+    this.#hints = new Hints(log);
     this.#restarts = new Restarts(log);
   }
 
@@ -138,6 +141,11 @@ export class SupervisedProcess {
   /** Names the server that had the port of its ready check first, and still has it. Otherwise null. */
   get portConflict(): string | null {
     return this.#readiness.conflict;
+  }
+
+  /** How to fix a likely mistake in its setup, or null. */
+  get hint(): string | null {
+    return this.#hints.latest;
   }
 
   /** True if it runs and has been ready, but its check fails now. */
@@ -431,6 +439,8 @@ export class SupervisedProcess {
     const { stdout, stderr } = group.leader;
     if (stdout !== null) this.#log.attach(stdout, 'stdout', group.id);
     if (stderr !== null) this.#log.attach(stderr, 'stderr', group.id);
+    const isStarting = () => this.#state.type === 'running' && this.#lastReady < this.#starts;
+    this.#hints.begin({ group, spec: () => this.#spec, isStarting });
     const onOver = (exit: Exit) => {
       if (this.#led !== group) return; // it was given up long ago
       this.#leaderOver(exit);
@@ -493,6 +503,7 @@ export class SupervisedProcess {
     const leftBehind = this.#leftBehind;
     void Promise.all([this.#log.drain(), this.#daemon?.closed]).then(() => {
       this.#draining--;
+      this.#hints.end();
       this.#exit = exit;
       if (!leftBehind) this.#log.note(describeExit(exit), { type: 'exited', ...exit });
       this.#trySpawn();

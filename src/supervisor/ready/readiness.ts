@@ -5,7 +5,7 @@ import type { LogChannel } from '../output/log-mux.ts';
 import type { LogEvent } from '../output/ndjson-format.ts';
 import type { ReadyCheck } from './check.ts';
 import type { PriorServers } from './prior-listeners.ts';
-import { ReadyWatch } from './watch.ts';
+import { ReadyWatch, type Watched } from './watch.ts';
 
 export class Readiness {
   readonly #log: LogChannel;
@@ -63,7 +63,7 @@ export class Readiness {
     this.#ready = check.type === 'started';
     if (check.type === 'started' || check.type === 'finished') return;
     let lostMs = this.#startMs;
-    const listen: LogChannel['listen'] = (onOutput, signal) => {
+    const listen: Watched['listen'] = (onOutput, signal) => {
       this.#log.listen(onOutput, signal);
       this.#log.listenToUnfinished(onOutput, signal);
     };

@@ -72,12 +72,14 @@ export class ServiceMonitor {
 
   #pollIfDown(watched: Watched): void {
     clearTimeout(watched.timer);
-    if (watched.error !== null) watched.timer = setTimeout(() => void this.#attempt(watched), downPollMs).unref();
+    if (watched.error !== null && watched.service.unset === undefined)
+      watched.timer = setTimeout(() => void this.#attempt(watched), downPollMs).unref();
   }
 }
 
 /** Resolves to null if any address or socket of the service accepts a connection, or else to the first error. */
-async function failureOf({ addresses, sockets }: Service): Promise<string | null> {
+async function failureOf({ addresses, sockets, unset }: Service): Promise<string | null> {
+  if (unset !== undefined) return unset.message;
   const targets = [...addresses, ...sockets.map((path) => ({ path }))];
   const errors = await Promise.all(targets.map((target) => connectionError(target, closeWaitMs)));
   return errors.includes(null) ? null : (errors[0] ?? null);

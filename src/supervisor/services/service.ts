@@ -18,6 +18,8 @@ export interface ServiceSetting {
 export interface Service extends Pick<ServiceSetting, 'name' | 'env'>, Pick<ConnectionString, 'addresses' | 'sockets'> {
   /** The values of its variables in its env files. They may hold passwords. */
   readonly fileValues: EnvironmentVariables;
+  /** Present if none of its variables is set. It then has no address, and is down. */
+  readonly unset?: { readonly message: string; readonly hint: string };
 }
 
 /** Finds the addresses of a service in the environments of the processes. The error begins with the key at fault. */
@@ -31,7 +33,8 @@ export function resolveService(
   if (address !== null) sources.unshift(['address', parseConnectionString(address)]);
   if (sources.length === 0) {
     const hint = envFiles.length > 0 ? `set it in ${envFiles.join(' or ')}` : 'set it, name its file with envFile';
-    return err(`services.${name}: ${env.join(' or ')} is not set: ${hint}, or add an address`);
+    const unset = { message: `${env.join(' or ')} is not set`, hint: `${hint}, or add an address` };
+    return ok({ name, env, addresses: [], sockets: [], fileValues, unset });
   }
   const addresses: Address[] = [];
   const sockets = new Set<string>();
@@ -52,11 +55,25 @@ export function serviceParticipant({ name, addresses }: Service): Participant {
   return { name, entry: name, addresses, isService: true };
 }
 
+/** Returns a message for each service whose variables are not set. */
+export function unsetServiceMessages(services: readonly Service[]): readonly string[] {
+  return services.flatMap(({ name, unset }) => (unset ? `services.${name}: ${unset.message}: ${unset.hint}` : []));
+}
+
+/** Whether the variables of the service are not set, so that it cannot come up before the files are read again. */
+export function isUnset({ address }: ServiceFacts): boolean {
+  return address === '';
+}
+
+export function describeService(service: ServiceFacts): string {
+  return isUnset(service) ? service.name : `${service.name} at ${service.address}`;
+}
+
 /** Lists the names that a process waits for, with the address and the error of each service. */
 export function describeDependencies(names: readonly string[], services: readonly ServiceFacts[]): string {
   const describe = (name: string) => {
     const service = services.find((candidate) => candidate.name === name);
-    return service === undefined ? name : `${name} at ${service.address} (${service.error})`;
+    return service === undefined ? name : `${describeService(service)} (${service.error})`;
   };
   return names.map(describe).join(', ');
 }

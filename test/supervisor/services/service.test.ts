@@ -1,6 +1,11 @@
 import { expect, it } from 'vitest';
 import { parseConfig } from '../../../src/supervisor/config/parse.ts';
-import { redirectedVariables, resolveService, type Service } from '../../../src/supervisor/services/service.ts';
+import {
+  redirectedVariables,
+  resolveService,
+  type Service,
+  unsetServiceMessages,
+} from '../../../src/supervisor/services/service.ts';
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -39,8 +44,13 @@ it.each([
   ['db: 70000', 'from 1 to 65535'],
   ['db: { env: $A }', 'expected the name of a variable'],
   ['db: { env: A, port: 1 }', 'unknown key port'],
-  ['db: { env: A }', 'services.db: A is not set'],
-  ['db: { env: A, envFile: [.env] }', 'A is not set: set it in .env,'],
   ['web: 1', 'web is already the name of'],
   ['db: 1, other: 127.0.0.1:1', 'db has the same address'],
 ])('refuses %s', (text, message) => expect(() => declare(text)).toThrow(message));
+
+it('a service whose variable is not set has a message that says where to set it', () => {
+  expect(unsetServiceMessages(declare('db: { env: A, envFile: [.env] }, cache: 1, mail: { env: [B, C] }'))).toEqual([
+    'services.db: A is not set: set it in .env, or add an address',
+    'services.mail: B or C is not set: set it, name its file with envFile, or add an address',
+  ]);
+});

@@ -2,11 +2,11 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { runsNode } from '../../../src/supervisor/process/runs-node.ts';
+import { runsBufferedPython, runsNode } from '../../../src/supervisor/process/interpreter.ts';
 
 let folder: string;
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'clusterctl-runs-node-'));
+  folder = mkdtempSync(join(tmpdir(), 'clusterctl-interpreter-'));
   mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true });
   for (const [name, text] of [
     ['serve', '#!/usr/bin/env node\n'],
@@ -39,4 +39,16 @@ it.each([
   ['', false],
 ])('%j runs Node: %s', (command, expected) => {
   expect(runsNode({ command, cwd: folder, env: { PATH: `node_modules/.bin:${folder}:/usr/bin:/bin` } })).toBe(expected);
+});
+
+it.each([
+  ['.venv/bin/python3.12 -m uvicorn app:app', {}, true],
+  ['cd api && uv run manage.py runserver', {}, true],
+  ['python3 worker.py -u redis://localhost', {}, true],
+  ['python3 -B -u worker.py', {}, false],
+  ['PYTHONUNBUFFERED=1 python worker.py', {}, false],
+  ['python worker.py', { PYTHONUNBUFFERED: '1' }, false],
+  ['node python-docs.js', {}, false],
+])('%s with %j runs Python with buffered output: %s', (command, env, expected) => {
+  expect(runsBufferedPython({ command, cwd: '/', env })).toBe(expected);
 });

@@ -1,0 +1,100 @@
+/** Recognises common mistakes in the setup of a process, and logs how to fix them. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { system } from '../../base/system/system.ts';
+import type { LogChannel } from '../output/log-mux.ts';
+import { checkedAddresses } from '../ready/checked-addresses.ts';
+import type { ProcessGroup } from './group.ts';
+import { runsBufferedPython } from './interpreter.ts';
+import type { ProcessSpec } from './spec.ts';
+
+/** How long after the start an instance is first examined. The delay doubles while the instance is not ready. */
+const delayMs = { first: 2_500, max: 60_000 };
+/** Only the end of each block of output is searched, so that a flood costs nothing. */
+const searchedBytes = 4 * 1024;
+/** ENXIO, as Linux, macOS and Node spell it. */
+const noTerminalError = /no such device|device not configured|ENXIO/i;
+
+export interface HintedInstance {
+  readonly group: ProcessGroup;
+  spec(): ProcessSpec;
+  /** Whether it is running, and has not been ready yet. */
+  isStarting(): boolean;
+}
+
+export class Hints {
+  readonly #log: LogChannel;
+  /** A restart does not repeat these. */
+  readonly #logged = new Set<string>();
+  #watching = new AbortController();
+  #latest: string | null = null;
+
+  constructor(log: LogChannel) {
+    this.#log = log;
+  }
+
+  /** The last hint about the newest instance, or null. */
+  get latest(): string | null {
+    return this.#latest;
+  }
+
+  /** Call this when an instance has started. */
+  begin(instance: HintedInstance): void {
+    this.#watching = new AbortController();
+    this.#latest = null;
+    if (instance.spec().endpoint !== null) return;
+    const { signal } = this.#watching;
+    if (instance.group.terminal === null) void this.#watchOutput(instance.spec(), signal);
+    void this.#watchPorts(instance, signal);
+  }
+
+  /** Call this when all output of the instance has been read. */
+  end(): void {
+    this.#watching.abort();
+  }
+
+  async #watchOutput(spec: ProcessSpec, signal: AbortSignal): Promise<void> {
+    let hasStdout = false;
+    this.#log.listen((block, stream) => {
+      hasStdout ||= stream === 'stdout';
+      const end = block.subarray(-searchedBytes);
+      if (
+        end.includes('/dev/tty') &&
+        end
+          .toString()
+          .split('\n')
+          .some((line) => /\/dev\/tty\b(?!\.)/.test(line) && noTerminalError.test(line))
+      )
+        this.#give('the program needs a terminal: set tty: true for it in clusterctl.yaml');
+    }, signal);
+    if ((await elapses(delayMs.first, signal)) && !hasStdout && runsBufferedPython(spec))
+      this.#give(
+        'Python buffers its standard output in a pipe: if lines are missing, set PYTHONUNBUFFERED=1 or tty: true',
+      );
+  }
+
+  async #watchPorts({ group, spec, isStarting }: HintedInstance, signal: AbortSignal): Promise<void> {
+    for (let ms = delayMs.first; (await elapses(ms, signal)) && isStarting(); ms = Math.min(2 * ms, delayMs.max)) {
+      const [checked] = spec().ready.type === 'exec' ? [] : checkedAddresses(spec());
+      const listeners = checked === undefined ? null : await system.listeners();
+      if (checked === undefined || listeners === null || signal.aborted || !isStarting()) return;
+      const ports = [...new Set(group.findParts().flatMap((pid) => listeners.of(pid).map(({ port }) => port)))];
+      if (ports.length === 0 || listeners.all.some(({ port }) => port === checked.port)) continue;
+      const fix =
+        checked.port === spec().port ? `pass $PORT to the program, or set port: ${ports[0]}` : 'correct ready';
+      this.#give(
+        `the process listens on port ${ports.join(', ')}, but its ready check uses port ${checked.port}: ${fix} in clusterctl.yaml`,
+      );
+    }
+  }
+
+  #give(hint: string): void {
+    this.#latest = hint;
+    if (!this.#logged.has(hint)) this.#log.note(`hint: ${hint}`);
+    this.#logged.add(hint);
+  }
+}
+
+/** Resolves to true after this time, or to false when `signal` aborts. */
+function elapses(ms: number, signal: AbortSignal): Promise<boolean> {
+  return sleep(ms, true, { signal, ref: false }).catch(() => false);
+}
