@@ -80,6 +80,8 @@ interface Cluster {
   readonly lostMs: number | null;
   /** True if the leader's process has ended since it led. It cannot lead in that term again. */
   readonly ended: boolean;
+  /** True if a member has been seen without a leader. Otherwise the first leader may have been elected long ago. */
+  readonly wasLeaderless: boolean;
 }
 
 /** What a member said last. */
@@ -195,6 +197,7 @@ const unknownCluster: Cluster = {
   sinceMs: 0,
   lostMs: null,
   ended: false,
+  wasLeaderless: false,
 };
 
 function onIdentity(before: Leadership, input: Extract<LeadershipInput, { type: 'identity' }>): LeadershipStep {
@@ -267,7 +270,7 @@ function follow(
   { cluster: id, atMs }: Pick<Claim, 'cluster' | 'atMs'>,
   { term, leader }: MemberState,
 ): Followed {
-  if (leader === '0') return { cluster: known, events: [] };
+  if (leader === '0') return { cluster: { ...known, wasLeaderless: true }, events: [] };
   // Its name is about to be known, so it is not reported by its id.
   if (!known.members.has(leader) && state.unidentified.size > 0) return { cluster: known, events: [] };
   const cluster = hasNewData(known) ? { ...known, term: 0, leader: null, lostMs: null, ended: false } : known;
@@ -280,7 +283,12 @@ function follow(
     const downtimeMs =
       from === null ? null : downtime(state, cluster, from, cluster.lostMs ?? campaignMs ?? atMs, atMs);
     const changed: LeadershipEvent = { type: 'leader-changed', atMs, cluster: id, from, to, term, downtimeMs };
-    return { cluster: { ...cluster, term, leader, sinceMs: atMs, lostMs: null, ended: false }, events: [changed] };
+    // A voter's report can overtake the winner's, and a status can skip the candidacy. Yet every leader has campaigned.
+    const isUnreported = (from !== null || cluster.wasLeaderless) && (cluster.members.get(leader)?.wanted ?? 0) < term;
+    const events: LeadershipEvent[] = isUnreported
+      ? [{ type: 'election', atMs, cluster: id, member: to, term }, changed]
+      : [changed];
+    return { cluster: { ...cluster, term, leader, sinceMs: atMs, lostMs: null, ended: false }, events };
   }
   return comeBack(state, id, cluster, atMs);
 }

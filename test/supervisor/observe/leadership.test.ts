@@ -55,9 +55,19 @@ describe('leadership', () => {
     expect(leader).toBe('a');
   });
 
+  it("reports the winner's campaign once, before its victory, if a voter's report arrives first", () => {
+    const late = [says('b', 2, 'pre-candidate', null), says('b', 3, 'candidate', null), says('b', 3, 'leader', 'b')];
+    const { events } = run([...aLeads, says('c', 3, 'follower', 'b'), ...late]);
+    expect(brief(events).slice(2)).toEqual(['b wants 3', 'a → b in 3 after 0']);
+  });
+
+  it('reports no campaign for a leader that was elected before the observation began', () => {
+    expect(brief(run([says('a', 9, 'leader', 'a')]).events)).toEqual(['- → a in 9 after -']);
+  });
+
   it('ignores a candidacy that is reported after the member has won the term', () => {
     const { events, leader } = run([...aLeads, says('a', 2, 'candidate', null, 90)]);
-    expect(brief(events)).toEqual(['- → a in 2 after -']);
+    expect(brief(events)).toEqual(['a wants 2', '- → a in 2 after -']);
     expect(leader).toBe('a');
   });
 
@@ -93,14 +103,14 @@ describe('leadership', () => {
 
   it('is lost while the leader is paused, and comes back if nobody else was elected', () => {
     const paused = [...aLeads, { type: 'paused', process: 'a', atMs: 1_000 }] as const;
-    expect(brief(run(paused).events)).toEqual(['- → a in 2 after -', 'a lost in 2']);
+    expect(brief(run(paused).events)).toEqual(['a wants 2', '- → a in 2 after -', 'a lost in 2']);
     expect(run(paused).leader).toBeNull();
     const resumed = run([
       ...paused,
       says('b', 2, 'follower', 'a', 1_100),
       { type: 'resumed', process: 'a', atMs: 1_400 },
     ]);
-    expect(brief(resumed.events).slice(2)).toEqual(['a → a in 2 after 400']);
+    expect(brief(resumed.events).slice(3)).toEqual(['a → a in 2 after 400']);
     expect(resumed.leader).toBe('a');
   });
 
@@ -129,7 +139,7 @@ describe('leadership', () => {
       says('a', 2, 'follower', null, 3_000),
       says('a', 3, 'follower', 'b', 3_001),
     ]);
-    expect(brief(events).slice(1)).toEqual(['a lost in 2', 'b wants 3', 'a → b in 3 after 1003']);
+    expect(brief(events).slice(2)).toEqual(['a lost in 2', 'b wants 3', 'a → b in 3 after 1003']);
   });
 
   it('counts the downtime from the campaign of the new leader if the end of the old one is heard of later', () => {
@@ -140,7 +150,7 @@ describe('leadership', () => {
       says('c', 3, 'follower', 'b', 1_030),
       { type: 'exited', process: 'a', atMs: 1_050 },
     ]);
-    expect(brief(events).slice(1)).toEqual(['b wants 3', 'a → b in 3 after 20']);
+    expect(brief(events).slice(2)).toEqual(['b wants 3', 'a → b in 3 after 20']);
   });
 
   it('counts the downtime from the fault that the leader was hit by', () => {
@@ -151,7 +161,7 @@ describe('leadership', () => {
       says('c', 2, 'pre-candidate', null, 1_700),
       says('b', 3, 'leader', 'b', 1_750),
     ]);
-    expect(brief(events).slice(1)).toEqual(['b wants 3', 'a lost in 2', 'c wants 3', 'a → b in 3 after 1250']);
+    expect(brief(events).slice(2)).toEqual(['b wants 3', 'a lost in 2', 'c wants 3', 'a → b in 3 after 1250']);
   });
 
   it('blames only the last fault, and none that had begun before the old leader was elected', () => {
@@ -188,14 +198,14 @@ describe('leadership', () => {
       says('a', 2, 'follower', null, 2_500),
       says('a', 2, 'pre-candidate', null, 2_501),
     ]);
-    expect(brief(events).slice(1)).toEqual(['a → b in 3 after 0']);
+    expect(brief(events).slice(2)).toEqual(['b wants 3', 'a → b in 3 after 0']);
     expect(leader).toBe('b');
   });
 
   it('loses a leader that steps down, and not one that a single follower has lost', () => {
-    expect(brief(run([...aLeads, says('b', 2, 'follower', null, 900)]).events).slice(1)).toEqual([]);
+    expect(brief(run([...aLeads, says('b', 2, 'follower', null, 900)]).events).slice(2)).toEqual([]);
     const { events, leader } = run([...aLeads, says('a', 2, 'follower', null, 900)]);
-    expect(brief(events).slice(1)).toEqual(['a lost in 2']);
+    expect(brief(events).slice(2)).toEqual(['a lost in 2']);
     expect(leader).toBeNull();
   });
 
@@ -252,7 +262,7 @@ describe('leadership', () => {
       says('a', 2, 'leader', 'a', 911),
       says('b', 2, 'follower', 'a', 950),
     ]);
-    expect(brief(events).slice(1)).toEqual(['a lost in 2', 'a → a in 2 after 40']);
+    expect(brief(events).slice(2)).toEqual(['a lost in 2', 'a → a in 2 after 40']);
   });
 
   it('never finds one again whose process has ended', () => {
@@ -264,7 +274,7 @@ describe('leadership', () => {
       { type: 'started', process: 'a' },
       says('b', 2, 'follower', 'a', 903),
     ]);
-    expect(brief(events).slice(1)).toEqual(['a lost in 2']);
+    expect(brief(events).slice(2)).toEqual(['a lost in 2']);
   });
 
   it('says that a leader is lost at once if its end was seen before its election', () => {
@@ -274,12 +284,12 @@ describe('leadership', () => {
       { type: 'exited', process: 'b', atMs: 300 },
       says('c', 3, 'follower', 'b', 301),
     ]);
-    expect(brief(events).slice(1)).toEqual(['a → b in 3 after 0', 'b lost in 3']);
+    expect(brief(events).slice(2)).toEqual(['b wants 3', 'a → b in 3 after 0', 'b lost in 3']);
   });
 
   it('takes no second leader of a term: such a status was read in the middle of a change', () => {
     const { events, leader } = run([...aLeads, says('b', 2, 'follower', 'c', 200), says('b', 3, 'follower', 'c', 201)]);
-    expect(brief(events).slice(1)).toEqual(['a → c in 3 after 0']);
+    expect(brief(events).slice(2)).toEqual(['c wants 3', 'a → c in 3 after 0']);
     expect(leader).toBe('c');
   });
 
@@ -292,7 +302,7 @@ describe('leadership', () => {
       says('b', 3, 'candidate', null),
       says('b', 3, 'pre-candidate', null),
     ]);
-    expect(brief(events).slice(1)).toEqual(['b wants 3', 'b wants 4']);
+    expect(brief(events).slice(2)).toEqual(['b wants 3', 'b wants 4']);
   });
 
   it('begins anew when all members come back without their data', () => {
@@ -302,7 +312,13 @@ describe('leadership', () => {
       says(process, 1, 'follower', null),
     ]);
     const { events } = run([...aLeads, says('b', 7, 'leader', 'b'), ...wiped, says('c', 2, 'leader', 'c', 1_900)]);
-    expect(brief(events).slice(1)).toEqual(['a → b in 7 after 0', 'b lost in 7', '- → c in 2 after -']);
+    expect(brief(events).slice(2)).toEqual([
+      'b wants 7',
+      'a → b in 7 after 0',
+      'b lost in 7',
+      'c wants 2',
+      '- → c in 2 after -',
+    ]);
   });
 
   it('names a leader that is no process of this run by its id', () => {
@@ -315,7 +331,7 @@ describe('leadership', () => {
       claim: { process: 'x', cluster: 'c2', member: '9', term: 9, role: 'leader', leader: '9', atMs: 0 },
     };
     const { events, leader } = run([...aLeads, other]);
-    expect(brief(events)).toEqual(['- → a in 2 after -', '- → x in 9 after -']);
+    expect(brief(events)).toEqual(['a wants 2', '- → a in 2 after -', '- → x in 9 after -']);
     expect(leader).toBe('a');
   });
 });
