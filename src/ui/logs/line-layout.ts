@@ -97,8 +97,9 @@ export class LineLayout {
     const own = this.#kept.get(process) ?? new Map<number, LineRows>();
     this.#kept.set(process, own);
     const known = own.get(line);
-    if (known !== undefined) return known;
-    const rows = lineRows(factsOf(process, line), options);
+    const count = this.#lines.countOf(process, line);
+    if (known?.facts.count === count) return known;
+    const rows = lineRows({ ...factsOf(process, line), count }, options);
     own.set(line, rows);
     this.#keptCount++;
     return rows;

@@ -33,6 +33,7 @@ export class LogView {
 
   toggleRaw(): void {
     this.layout.toggleRaw();
+    this.lines.foldsRepeats = !this.layout.options.raw;
     this.viewport.toLineStart();
   }
 
@@ -76,6 +77,7 @@ export class LogView {
 
   /** Puts a mark after all lines up to this time. */
   mark(timeMs: number): void {
+    this.lines.endFolds();
     this.lines.marks.add(Math.floor(timeMs));
   }
 
@@ -180,7 +182,7 @@ export class LogView {
 
   /** Returns the lines for a pager in pieces, at most `pagerLinesMax`, and which of them is the first on the screen. */
   pagerText(colour: boolean): { readonly line: number; readonly pieces: Iterable<string> } {
-    const shown = this.lines.shown();
+    const shown = this.lines.unfolded();
     const first = this.viewport.rows[0];
     const cursor = first === undefined ? shown.atStart() : this.lines.cursorAt(shown, first.place);
     let line = 0;

@@ -10,6 +10,7 @@ import { gradeOf, type LevelFilter, levelOf } from './level.ts';
 import { AllLines, type LineSelection, LineSet } from './line-set.ts';
 import type { PageCache } from './page-table.ts';
 import type { VisitLine } from './record-walker.ts';
+import { Repeats } from './repeats.ts';
 
 const infoGrade = gradeOf('info');
 const warnGrade = gradeOf('warn');
@@ -23,6 +24,7 @@ export interface HistoryPart {
 
 export class ProcessHistory {
   readonly name: string;
+  readonly repeats = new Repeats();
   readonly #folder: string;
   readonly #file: string;
   readonly #cache: PageCache;
@@ -36,6 +38,8 @@ export class ProcessHistory {
   readonly #all = new AllLines(() => this.end);
   /** The lines that pass a filter of each level. */
   readonly #levels = { info: new LineSet(), warn: new LineSet(), error: new LineSet() };
+  /** The same without repetitions. */
+  readonly #folded = { all: new LineSet(), info: new LineSet(), warn: new LineSet(), error: new LineSet() };
 
   constructor(folder: string, name: string, cache: PageCache) {
     this.name = name;
@@ -60,24 +64,38 @@ export class ProcessHistory {
     return filter === 'all' ? this.#all : this.#levels[filter];
   }
 
+  /** Returns the same lines without those that repeat an earlier one. */
+  foldedAtLevel(filter: LevelFilter): LineSelection {
+    return this.#folded[filter];
+  }
+
   /**
    * Takes in what is new until `mayGoOn` says no, which is asked after each buffer. Returns false if there is more to take in. The buffer
    * is used only during the call.
    */
   refresh(buffer: Buffer, mayGoOn: () => boolean): boolean {
-    this.#lookForFiles();
+    const current = statSync(this.#file, { throwIfNoEntry: false });
+    // Without the file there is no history yet, or the writer is about to open a new one.
+    if (current !== undefined) this.#lookForFiles(current.ino);
     this.#drop();
+    const newest = this.#parts.at(-1)?.index;
+    if (current !== undefined && current.ino === newest?.inode && current.size === newest.bytes) return true;
     for (;;) {
       // This is checked before the last file is read to its end, because the file may grow as long as all that follow are empty.
       const isLastWhole = this.#coming.some(({ descriptor }) => fstatSync(descriptor).size > 0);
       const last = this.#parts.at(-1);
       if (last !== undefined) {
         const size = last.index.size();
-        while (last.index.advance(size, buffer, this.#take)) if (!mayGoOn()) return false;
+        while (last.index.advance(size, buffer, this.#take)) {
+          this.repeats.release();
+          if (!mayGoOn()) return false;
+        }
       }
       const next = isLastWhole || last === undefined ? this.#coming.shift() : undefined;
       if (next === undefined) return true;
       const index = new FileIndex(next.descriptor, this.#cache, last?.index.orderMs ?? 0);
+      // Files are deleted one by one, and a repetition must not outlive the line that counts it.
+      this.repeats.reset();
       this.#parts.push({ first: this.end, index });
     }
   }
@@ -93,10 +111,16 @@ export class ProcessHistory {
     const { orderMs } = position;
     if (orderMs < this.#lastMs) this.#steps.add(this.end - 1, orderMs);
     this.#lastMs = orderMs;
-    const grade = gradeOf(position.stream === 'n' ? 'note' : levelOf(bytes, from, to));
+    const level = position.stream === 'n' ? 'note' : levelOf(bytes, from, to);
+    const grade = gradeOf(level);
     this.#levels.info.add(grade >= infoGrade);
     this.#levels.warn.add(grade >= warnGrade);
     this.#levels.error.add(grade >= errorGrade);
+    const isNew = !this.repeats.add(bytes, from, to, level, orderMs);
+    this.#folded.all.add(isNew);
+    this.#folded.info.add(isNew && grade >= infoGrade);
+    this.#folded.warn.add(isNew && grade >= warnGrade);
+    this.#folded.error.add(isNew && grade >= errorGrade);
   };
 
   /** Returns at most `bytesMax` bytes of a line. The line must be kept, so it is between `first` and `end`. */
@@ -141,9 +165,8 @@ export class ProcessHistory {
   }
 
   /** Opens the files that follow the known ones. The writer makes sure that a file stays empty until those before it are complete. */
-  #lookForFiles(): void {
-    const current = tryInode(this.#file);
-    if (current === null) return; // there is no history yet, or the writer is about to open a new file
+  #lookForFiles(current: number): void {
+    if (current === this.#parts.at(-1)?.index.inode) return;
     const known = new Set([...this.#parts.map(({ index }) => index.inode), ...this.#coming.map(({ inode }) => inode)]);
     if (known.has(current)) return;
     const older = agesOf(this.#folder, this.name).map((age) => olderFile(this.#file, age));
@@ -163,8 +186,9 @@ export class ProcessHistory {
       oldest.index.close();
       this.#parts.shift();
       [oldest] = this.#parts;
+      for (const set of [...Object.values(this.#levels), ...Object.values(this.#folded), this.repeats])
+        set.dropBefore(this.first);
     }
-    for (const set of Object.values(this.#levels)) set.dropBefore(this.first);
   }
 }
 

@@ -37,6 +37,8 @@ export interface RowOptions {
 export interface LineFacts extends StoredLine {
   readonly name: string;
   readonly colourIndex: number;
+  /** How many identical lines it stands for. The default is 1. */
+  readonly count?: number;
 }
 
 export interface LineRows {
@@ -70,7 +72,7 @@ export function nameColumns(names: readonly string[], width: number): number {
 }
 
 export function lineRows(facts: LineFacts, options: RowOptions): LineRows {
-  const { bytes, length, stream } = facts;
+  const { bytes, length, stream, count = 1 } = facts;
   const level = stream === 'n' ? 'note' : levelOf(bytes, 0, bytes.length);
   const text = bytes.toString('utf8');
   const cut = length > bytes.length ? [{ text: ` … ${length} bytes`, style: 'dim' as const, sgr: '' }] : [];
@@ -79,7 +81,9 @@ export function lineRows(facts: LineFacts, options: RowOptions): LineRows {
     text: options.raw ? span.text : withNames(span.text, options.members),
     style: stream === 'n' && span.sgr === '' ? 'accent' : span.style,
   }));
-  const body = styledLine([...spans, ...cut]);
+  // The count comes first, because the end of a line is often cut off.
+  const repeats = count > 1 ? [{ text: `×${count} `, style: 'accent' as const, sgr: '' }] : [];
+  const body = styledLine([...repeats, ...spans, ...cut]);
   const bodyWidth = options.width - prefixWidth(options);
   const ranges = options.wrap ? wrapped(body, bodyWidth, bodyWidth) : [visible(body, options.offset, bodyWidth)];
   return { facts, level, body, ranges };

@@ -38,6 +38,8 @@ const none: LineSelection = { end: 0, has: () => false, rank: () => 0, next: () 
 
 export class ShownLines {
   readonly marks = new MarkLines();
+  /** Whether repeated lines are folded. A search or a filter shows every line regardless. */
+  foldsRepeats = true;
   readonly #allMarks = new AllLines(() => this.marks.end);
   #processes: LogProcess[] = [];
   #hidden: ReadonlySet<string> = new Set();
@@ -111,10 +113,16 @@ export class ShownLines {
 
   /** Hides everything that has arrived until now. */
   clear(): void {
+    this.endFolds();
     this.#floors = new Map([
       ...this.#processes.map((process) => [process, process.history.end] as const),
       [null, this.marks.end],
     ]);
+  }
+
+  /** Shows the next repetition of each line, instead of counting it further up. */
+  endFolds(): void {
+    for (const { history } of this.#processes) history.repeats.reset();
   }
 
   get isCleared(): boolean {
@@ -169,6 +177,21 @@ export class ShownLines {
 
   /** Returns everything that is shown, including marks. */
   shown(): MergedLines {
+    if (!this.#isFolded) return this.unfolded();
+    return new MergedLines(this.#lanes(({ history }) => history.foldedAtLevel(this.#level), this.#allMarks));
+  }
+
+  /** Returns how many lines a shown line stands for. */
+  countOf({ history }: LogProcess, line: number): number {
+    return this.#isFolded ? history.repeats.countOf(line) : 1;
+  }
+
+  get #isFolded(): boolean {
+    return this.foldsRepeats && this.#filter === null && this.#search === null;
+  }
+
+  /** Returns the shown lines with all their repetitions. */
+  unfolded(): MergedLines {
     return new MergedLines(this.#lanes((process) => this.#shownOf(process), this.#allMarks));
   }
 

@@ -97,14 +97,14 @@ export class Viewport {
   /** Returns how many lines have arrived since the screen stopped following. */
   newLines(): number {
     if (this.#top === null) return 0;
-    const merged = this.#lines.shown();
+    const merged = this.#lines.unfolded();
     const seen = this.#lines.processes.map((process) => this.#seen.get(process) ?? 0);
     return merged.count - merged.countBefore(merged.atPositions([...seen, this.#lines.marks.end]));
   }
 
-  /** Returns how many lines scrolling can reach, and how many of them are above the screen. */
+  /** Returns how many lines there are, including folded ones, and how many of them are above the screen. */
   extent(): { readonly above: number; readonly count: number } {
-    const merged = this.#lines.shown();
+    const merged = this.#lines.unfolded();
     const first = this.#rows[0];
     return {
       above: first === undefined ? 0 : merged.countBefore(this.#lines.cursorAt(merged, first.place)),

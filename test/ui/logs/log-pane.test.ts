@@ -534,3 +534,50 @@ describe('the log pane', () => {
     await withPane(use, {}, keys);
   });
 });
+
+describe('repeated lines', () => {
+  const startMs = localTime(15, 0, 0);
+  const zap = (second: number, level: string, fields: object) =>
+    `${JSON.stringify({ level, ts: new Date(startMs + second * 1_000), ...fields })}\n`;
+  const texts = async (driver: Driver) => (await driver.rows()).map((row) => row.slice('15:00:00 etcd1 W '.length));
+
+  it('are folded into the first one if they are warnings or Raft lines, even when they alternate', () =>
+    withPane(async (driver) => {
+      for (const second of [0, 5, 10, 15]) {
+        const warning = (peer: string) => zap(second, 'warn', { msg: 'unreachable', peer });
+        const campaign = zap(second, 'info', { logger: 'raft', msg: 'campaign' });
+        driver.append('etcd1', startMs + second * 1_000, warning('a') + campaign + warning('b'));
+        await driver.rows();
+      }
+      expect(await texts(driver)).toEqual(['×4 unreachable peer=a', '×4 campaign', '×4 unreachable peer=b']);
+    }));
+
+  it('of other kinds are folded only if they are adjacent and not empty', () =>
+    withPane(async (driver) => {
+      for (const text of ['a\nb\na\n', 'a\n', 'b\n', 'c\n\n\n']) {
+        driver.append('web', startMs, text);
+        await driver.settled();
+      }
+      expect(await texts(driver)).toEqual(['a', 'b', '×2 a', 'b', 'c', '', '']);
+    }));
+
+  it('are shown again after a pause, and after the view was cleared', () =>
+    withPane(async (driver) => {
+      driver.append('web', startMs, 'retry\nretry\n');
+      driver.append('web', startMs + 60_000, 'retry\n');
+      expect(await texts(driver)).toEqual(['×2 retry', 'retry']);
+      driver.key('C');
+      driver.append('web', startMs + 60_001, 'retry\n');
+      expect(await texts(driver)).toEqual(['retry']);
+    }));
+
+  it.each(['j', '/retry', '&retry'])('are all shown after %s', (keys) =>
+    withPane(async (driver) => {
+      driver.append('web', startMs, 'retry\nretry\n');
+      expect(await texts(driver)).toEqual(['×2 retry']);
+      driver.type(keys);
+      driver.key('enter');
+      expect(await texts(driver)).toEqual(['retry', 'retry']);
+    }),
+  );
+});
