@@ -119,6 +119,7 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
           named,
           observation: () => observer.observation(),
           subscribe: (listener) => observer.subscribe(listener),
+          onOutput: (listener, signal) => run.listen(listener, signal),
           history: history === null ? null : { folder: history, unfinished: () => run.unfinished() },
           act: (action) => actOn({ supervisor: run, faults: run.faults }, action),
           terminals: terminalsOf(supervisor),

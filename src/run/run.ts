@@ -163,7 +163,9 @@ export class Run {
     this.#files = new SourceFiles(plan, specs, resources, { report, checkKeys });
     const { remote } = resources;
     this.remote = remote;
-    const nameWidth = Math.max(...[...specs, ...this.#remoteSpecs()].map((spec) => displayWidth(spec.name)));
+    const nameWidth = Math.max(
+      ...[...specs, ...this.#remoteSpecs(), ...resources.services.facts].map((spec) => displayWidth(spec.name)),
+    );
     this.#mux = new LogMux(output, style === 'ndjson' ? style : { ...style, nameWidth }, report);
     this.#history = openHistory(this.source, options.history, report);
     this.observer = new Observer({
@@ -195,8 +197,8 @@ export class Run {
         ending: () => (remote === null ? healBeforeEnd(this.faults) : this.faults.close()),
       },
     );
-    resources.services.onChanged = () => this.supervisor.servicesChanged(resources.services.facts);
-    resources.services.onChanged();
+    resources.services.onChanged = () => this.#servicesChanged();
+    this.supervisor.servicesChanged(resources.services.facts);
     this.observer.watch(() => this.supervisor.processes);
     this.faults = newRunFaults({
       supervisor: this.supervisor,
@@ -487,6 +489,17 @@ export class Run {
       if (event.type === 'leader-changed') this.#channels.get(event.to)?.note(eventText(event));
       if (event.type === 'leader-lost') this.#channels.get(event.from)?.note(eventText(event));
     });
+  }
+
+  /** Logs the services that have gone down or come up, before the processes that wait for them start. */
+  #servicesChanged(): void {
+    const { facts } = this.services;
+    for (const { name, address, isUp, error } of facts) {
+      const wasUp = !this.supervisor.downServices.some((service) => service.name === name);
+      if (isUp !== wasUp)
+        this.#channelOf({ name }).note(isUp ? `service is up at ${address}` : `service is down: ${error}`);
+    }
+    this.supervisor.servicesChanged(facts);
   }
 
   #remoteSpecs(): readonly RemoteMember['spec'][] {

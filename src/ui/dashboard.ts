@@ -13,18 +13,20 @@ import type { DashboardSource } from './source.ts';
 import { Terminal } from './terminal/terminal.ts';
 import { TerminalSync } from './terminal-sync.ts';
 import type { ThemeName } from './theme.ts';
+import { Ticker } from './ticker.ts';
 import type { Language } from './tour/languages.ts';
 import { Texts } from './tour/texts.ts';
 import { firstPage } from './tour/tour-state.ts';
 import { freeze, initialState } from './view-model/ui-state.ts';
 
-/** The screen's refresh interval. A key press redraws immediately. */
-const tickMs = 250;
 /** When to prepare the first dialog: after everything has started, and before most people want something. */
 const warmUpMs = 2_000;
 const backgroundQuery = '\x1b]11;?\x07';
 /** How long to wait after an escape character. If nothing follows, it was the Escape key and not a sequence. */
 const escapeMs = 40;
+const suspendWarning =
+  'clusterctl: suspended: processes will block once their output pipes are full.\n' +
+  'Type bg to keep them running, and fg to return to the dashboard.\n';
 
 export interface DashboardOptions {
   readonly source: DashboardSource;
@@ -60,11 +62,11 @@ export class Dashboard {
   readonly #effects: Effects;
   readonly #guide: Guide;
   readonly #router: EventRouter;
-  #ticks: NodeJS.Timeout | null = null;
+  readonly #ticker = new Ticker(() => this.#guarded(() => this.#tick()));
+  readonly #closing = new AbortController();
   #escape: NodeJS.Timeout | null = null;
   #warmUp: NodeJS.Timeout | null = null;
   #unsubscribe: () => void = () => {};
-  #closed = false;
   #lent: Promise<void> | null = null;
 
   constructor(options: DashboardOptions) {
@@ -77,6 +79,7 @@ export class Dashboard {
       onReturned: () => this.#guarded(() => this.#screen.repaint()),
       onDrained: () => this.#guarded(() => this.#screen.drained()),
       onTaken: options.onTerminalTaken,
+      suspendMessage: () => (source.isJoined || source.past !== undefined ? '' : suspendWarning),
     });
     this.#pane = options.pane({
       changed: () => this.#paintSoon(),
@@ -99,7 +102,7 @@ export class Dashboard {
       terminal: this.#terminal,
       report: (text) => this.report(text),
       guarded: (work) => this.#guarded(work),
-      type: (name, text) => this.#terminalSync?.type(name, text) ?? false,
+      type: (name, text) => this.#terminalSync?.type(name, text),
       quit: () => options.onQuit(),
     });
     this.#guide = new Guide(source, keymap, this.#scene, this.#effects);
@@ -116,8 +119,9 @@ export class Dashboard {
     this.#guarded(() => {
       this.#terminal.enter();
       if (isThemeGuessed) this.#terminal.write(backgroundQuery);
-      this.#unsubscribe = source.subscribe(() => {}); // nothing to do: every tick looks anyway
-      this.#ticks = setInterval(() => this.#guarded(() => this.#tick()), tickMs);
+      this.#unsubscribe = source.subscribe(() => this.#ticker.request());
+      source.onOutput?.(() => this.#ticker.wake(), this.#closing.signal);
+      this.#ticker.wake();
       const scene = this.#scene;
       // A recording has no present that people could wait for.
       if (source.past !== undefined) scene.state = freeze(scene.state, { newest: scene.observation });
@@ -136,7 +140,7 @@ export class Dashboard {
 
   /** Gives the terminal back as it was. */
   close(): void {
-    if (this.#closed) return;
+    if (this.#closing.signal.aborted) return;
     this.#stop();
     this.#terminal.close();
     this.#pane?.close();
@@ -144,9 +148,9 @@ export class Dashboard {
   }
 
   #stop(): void {
-    this.#closed = true;
+    this.#closing.abort();
     this.#screen.isOurs = false;
-    clearInterval(this.#ticks ?? undefined);
+    this.#ticker.close();
     clearTimeout(this.#escape ?? undefined);
     clearTimeout(this.#warmUp ?? undefined);
     this.#terminalSync?.close();
@@ -155,7 +159,7 @@ export class Dashboard {
 
   /** Runs `work` and closes the dashboard if it throws, because a bug in drawing must not end the run. */
   #guarded(work: () => void): void {
-    if (this.#closed) return;
+    if (this.#closing.signal.aborted) return;
     try {
       work();
     } catch (error) {
@@ -168,8 +172,10 @@ export class Dashboard {
   #tick(): void {
     if (!this.#screen.isOurs) return;
     if (this.#pane?.tick() === true) this.#screen.paneChanged();
-    const newest = this.#options.source.observation();
-    this.#scene.tick(newest);
+    const { source } = this.#options;
+    const newest = source.observation();
+    const hasStateChanged = this.#scene.tick(newest);
+    if (hasStateChanged || source.onOutput === undefined) this.#ticker.wake();
     this.#guide.watch(newest);
     this.#screen.paint();
   }
@@ -180,6 +186,7 @@ export class Dashboard {
   }
 
   #onText(text: string): void {
+    this.#ticker.wake();
     clearTimeout(this.#escape ?? undefined);
     this.#escape = null;
     this.#parser.passesPieces = this.#scene.state.typing !== null;

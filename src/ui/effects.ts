@@ -9,7 +9,7 @@ import type { Screen } from './screen.ts';
 import { commandText, type DashboardAction, type DashboardSource } from './source.ts';
 import type { Terminal } from './terminal/terminal.ts';
 import { browserUrl } from './view-model/addresses.ts';
-import type { UiEffect } from './view-model/ui-state.ts';
+import { type UiEffect, withResult } from './view-model/ui-state.ts';
 
 export interface EffectTools {
   readonly source: DashboardSource;
@@ -22,8 +22,7 @@ export interface EffectTools {
   report(text: string): void;
   /** Runs what follows an action, unless the dashboard has been closed meanwhile. */
   guarded(work: () => void): void;
-  /** Types into a process. Returns false if the process has no terminal. */
-  type(name: string, text: string): boolean;
+  type(name: string, text: string): void;
   quit(): void;
 }
 
@@ -51,8 +50,7 @@ export class Effects {
         void this.toggleLoad();
         return;
       case 'type':
-        if (!this.#tools.type(effect.into, effect.text))
-          this.#tools.report(`${effect.into} no longer has a terminal: restart it to type into it`);
+        this.#tools.type(effect.into, effect.text);
         return;
       case 'show-logs':
         pane?.showOnly(effect.of);
@@ -90,10 +88,8 @@ export class Effects {
     guarded(() => {
       scene.poll();
       const result = done.ok ? done.value : done.error;
-      scene.notify(
-        done.ok ? 'done' : 'failed',
-        result === '' ? commandText(action, source.named) : (result.split('\n')[0] ?? ''),
-      );
+      const text = result === '' ? commandText(action, source.named) : (result.split('\n')[0] ?? '');
+      scene.state = withResult(scene.state, { level: done.ok ? 'done' : 'failed', text }, scene.observation);
       screen.paint();
     });
   }

@@ -1,10 +1,8 @@
 /** Draws whole frames. It combines what React draws and what the log pane draws into the rows of the screen. */
 
-import type { ReactNode } from 'react';
 import type { WriteFacts } from '../chaos/load/write-facts.ts';
 import { isMember, type Observation } from '../supervisor/observe/model.ts';
 import { DialogBox } from './components/dialog.tsx';
-import { LineText, Section } from './components/section.tsx';
 import { type Keymap, keyText } from './input/keymap.ts';
 import type { Pane } from './pane.ts';
 import { commandText } from './source.ts';
@@ -116,7 +114,13 @@ export class Frame {
     let helpScrollMax = 0;
     if (state.dialog !== null) {
       const view = dialogView(state.dialog, newest, keymap, pane !== null, layout);
-      const rows = this.#draw('dialog', view, () => <DialogBox view={view} />, view, theme);
+      const rows = this.#surface('dialog').draw(
+        JSON.stringify(view),
+        () => <DialogBox view={view} />,
+        view.width,
+        view.height,
+        theme,
+      );
       screen.lay(rows, view);
       helpScrollMax = view.scrollMax;
     }
@@ -154,7 +158,7 @@ export class Frame {
     { width, header, status, keys }: Layout,
   ): { header: readonly string[]; status: readonly string[]; keys: readonly string[]; hits: KeyBarView['hits'] } {
     const { keymap, isOver, named } = this.#setting;
-    const command = state.lastAction === null ? null : commandText(state.lastAction, named);
+    const command = state.lastAction === null || state.typing !== null ? null : commandText(state.lastAction, named);
     const copyKey = keymap.keysOf('copy').slice(0, 1).map(keyText)[0] ?? null;
     const selected = observation.processes.find((process) => process.name === state.selected) ?? null;
     const situation = {
@@ -171,8 +175,7 @@ export class Frame {
         ? []
         : observation.processes.flatMap((process) => process.member?.clientUrl || []);
     const bar = keyBarView(state.focus, situation, keymap, width);
-    const line = (name: string, text: Line, rect: Rect) =>
-      this.#draw(name, text, () => <LineText line={text} width={rect.width} />, rect, theme);
+    const line = (name: string, text: Line, rect: Rect) => this.#line(name, text, rect.width, theme);
     return {
       header: line('header', headerLine(title, observation, state.view, width), header),
       status: line('status', statusLine(state.notice, command, copyKey, width, urls), status),
@@ -185,7 +188,7 @@ export class Frame {
     const { texts } = this.#setting;
     if (state.tour === null || texts === null || rect.height === 0) return [];
     const view = { ...panelView(state.tour, newest, texts, rect), width: rect.width, height: rect.height };
-    return this.#draw('tour', view, () => <Section {...view} />, rect, theme);
+    return this.#surface('tour').drawSection(view, theme);
   }
 
   #section(name: SectionName, rect: Rect, place: Place): { rows: readonly string[]; shown: readonly number[] } {
@@ -201,7 +204,7 @@ export class Frame {
         focused,
       );
       const view = { title, lines, width, height: rect.height };
-      return { rows: this.#draw(name, view, () => <Section {...view} />, rect, theme), shown };
+      return { rows: this.#surface(name).drawSection(view, theme), shown };
     };
     switch (name) {
       case 'members': {
@@ -239,7 +242,7 @@ export class Frame {
     const hint = logsKey === undefined ? [] : [span(`${keyText(logsKey)} shows its log`, 'dim')];
     const title = titleLine(`Screen of ${printable(processScreen.name)}`, hint, width, isTyping);
     return [
-      ...this.#draw('screen', title, () => <LineText line={title} width={width} />, { width, height: 1 }, theme),
+      ...this.#line('screen', title, width, theme),
       ...screenRows(processScreen, { width, height: height - 1 }, isTyping, theme),
     ];
   }
@@ -251,35 +254,28 @@ export class Frame {
     const height = rect.height - 1;
     const focused = hasFocus('logs', state);
     const title = titleLine(titles.logs, [], width, focused);
-    const rule =
-      this.#draw('logs', title, () => <LineText line={title} width={width} />, { width, height: 1 }, theme)[0] ?? '';
-    if (pane === null) {
-      const text = this.#draw(
-        'no-logs',
-        noPane,
-        () => <LineText line={noPane} width={width} />,
-        { width, height: 1 },
-        theme,
-      );
-      return [rule, ...text];
-    }
-    const key = `${width},${height},${theme.name}`;
+    const [rule = ''] = this.#line('logs', title, width, theme);
+    if (pane === null) return [rule, ...this.#line('no-logs', noPane, width, theme)];
+    const key = `${width},${height},${theme.name},${focused}`;
     if (this.#paneIsStale || key !== this.#paneKey) {
       const statusWidth = Math.max(1, width - 12);
       // The rows come first, because drawing them settles what the status says about them.
       const rows = pane.rows(width, height, theme).slice(0, height);
       this.#paneKey = key;
       this.#paneIsStale = false;
-      this.#paneRows = [pane.status(statusWidth, theme), ...rows];
+      this.#paneRows = [withStatus(rule, pane.status(statusWidth, theme), width, theme, focused), ...rows];
     }
-    const [status = '', ...rows] = this.#paneRows;
-    return [withStatus(rule, status, width, theme, focused), ...rows];
+    return this.#paneRows;
   }
 
-  #draw(name: string, view: unknown, node: () => ReactNode, { width, height }: Size, theme: Theme): readonly string[] {
+  #line(name: string, line: Line, width: number, theme: Theme): readonly string[] {
+    return this.#surface(name).drawSection({ title: line, lines: [], width, height: 1 }, theme);
+  }
+
+  #surface(name: string): Surface {
     const surface = this.#surfaces.get(name) ?? new Surface();
     this.#surfaces.set(name, surface);
-    return surface.draw(JSON.stringify(view), node, width, height, theme);
+    return surface;
   }
 }
 

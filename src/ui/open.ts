@@ -15,7 +15,10 @@ export function openDashboard({ environment, ...options }: OpenOptions): Dashboa
     pane: (host) => {
       const { history, named = [] } = source;
       if (history === null) return null;
-      const processes = () => source.observation().processes;
+      const processes = () => {
+        const { processes, services = [] } = source.observation();
+        return [...processes, ...services.map(({ name }, index) => ({ name, colourIndex: processes.length + index }))];
+      };
       return new LogPane({ history, host, keymap, named, processes, now: Date.now, environment });
     },
   });

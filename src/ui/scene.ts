@@ -8,8 +8,8 @@ import { agreedMoment } from './view-model/moment.ts';
 import { type ProcessScreen, processOnScreen } from './view-model/process-screen.ts';
 import { type Notice, settle, type UiState } from './view-model/ui-state.ts';
 
-/** Figures that change all the time are updated only with every second tick. Events are shown with the next one. */
-const ticksOfFigures = 2;
+/** The shortest interval between two updates of figures: every second tick. Events and states appear at once. */
+const figuresIntervalMs = 400;
 /** How long a notice stays if nothing replaces it. */
 const noticeMs = 10_000;
 
@@ -23,7 +23,7 @@ export class Scene {
   #observation: Observation;
   /** What was known at the last polls. */
   readonly #recent = new RecentPast();
-  #ticksSince = 0;
+  #polledMs = 0;
   #noticed: { readonly notice: Notice | null; readonly sinceMs: number } = { notice: null, sinceMs: 0 };
 
   constructor(source: DashboardSource, state: UiState) {
@@ -47,16 +47,22 @@ export class Scene {
     return this.#observation;
   }
 
-  /** Takes in what is known now, unless only figures have changed, and were updated a moment ago. */
-  tick(newest: Observation): void {
-    this.#ticksSince++;
-    if (this.#ticksSince >= ticksOfFigures || newest.events !== this.#observation.events) this.poll(newest);
+  /** Adopts the observation, unless only figures have changed too soon. Returns true for a new event or process state. */
+  tick(newest: Observation): boolean {
+    const { events, processes } = this.#observation;
+    const hasStateChanged =
+      newest.events !== events ||
+      newest.processes.some(
+        ({ state, pid }, index) => state !== processes[index]?.state || pid !== processes[index].pid,
+      );
+    if (hasStateChanged || performance.now() - this.#polledMs >= figuresIntervalMs) this.poll(newest);
     this.#expireNotice();
+    return hasStateChanged;
   }
 
   /** Takes in what is known now. */
   poll(newest = this.#source.observation()): void {
-    this.#ticksSince = 0;
+    this.#polledMs = performance.now();
     if (newest === this.#observation) return;
     this.#observation = newest;
     this.#recent.add(newest);

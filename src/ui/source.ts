@@ -45,8 +45,10 @@ export interface DashboardSource {
   readonly isJoined?: boolean;
   /** Returns the newest observation. If nothing has changed, it is mostly the same object as before. */
   observation(): Observation;
-  /** Calls `listener` after each change, at most a few times a second, until the returned function is called. */
+  /** Calls `listener` after each change, until the returned function is called. */
   subscribe(listener: () => void): () => void;
+  /** Calls `listener` when a process prints, until `signal` aborts. A source without this method is polled. */
+  onOutput?(listener: () => void, signal: AbortSignal): void;
   /** Earlier moments, if the run is a recording. Its observation then never changes. */
   readonly past?: Past;
   /** Missing if nothing can be written, as to a recording. */

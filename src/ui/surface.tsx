@@ -7,7 +7,9 @@ import { type Instance, render } from 'ink';
 import type { ReactNode } from 'react';
 import { CanvasProvider } from './components/canvas-context.ts';
 import { PaintedLines } from './components/painted-lines.ts';
+import { Section, type SectionProps } from './components/section.tsx';
 import type { Theme } from './theme.ts';
+import { clipLine, paintLine } from './view-model/line.ts';
 
 /** Ink takes this for its standard output. It keeps the last frame. */
 class Capture extends EventEmitter {
@@ -26,6 +28,9 @@ export class Surface {
   #instance: Instance | null = null;
   #key = '';
   #rows: readonly string[] = [];
+  /** Ink's last layout, with a mark in place of each line. */
+  #template: readonly string[] = [];
+  #section: { readonly key: string; readonly rows: readonly string[] } | null = null;
 
   /**
    * Returns the rows of `node`. They may depend only on what `key` names: if the key is the same as last time, nothing is drawn. Trailing
@@ -42,11 +47,21 @@ export class Surface {
     const tree = <CanvasProvider value={{ theme, lines }}>{node()}</CanvasProvider>;
     if (this.#instance !== null) this.#instance.rerender(tree);
     else this.#instance = render(tree, inkOptions(this.#capture));
-    this.#rows = this.#capture.frame
-      .split('\n')
-      .slice(0, height)
-      .map((row) => lines.fill(row));
+    this.#template = this.#capture.frame.split('\n').slice(0, height);
+    this.#rows = this.#template.map((row) => lines.fill(row));
     return this.#rows;
+  }
+
+  /** Returns the rows of a section. Ink runs only when the size or the number of lines changes, and not for new text. */
+  drawSection(section: SectionProps, theme: Theme): readonly string[] {
+    const { title, lines, width, height } = section;
+    const key = theme.name + JSON.stringify(section);
+    if (key === this.#section?.key) return this.#section.rows;
+    this.draw(String(lines.length), () => <Section {...section} />, width, height, theme);
+    const painted = new PaintedLines();
+    for (const line of [title, ...lines]) painted.mark(paintLine(clipLine(line, width), theme));
+    this.#section = { key, rows: this.#template.map((row) => painted.fill(row)) };
+    return this.#section.rows;
   }
 
   close(): void {

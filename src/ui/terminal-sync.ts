@@ -18,6 +18,8 @@ export class TerminalSync {
   /** The last resize. `key` has everything that it depended on. */
   #resized: { readonly key: string; readonly size: TerminalSize } | null = null;
   #watched: { readonly pid: number | null; stop(): void } | null = null;
+  /** Input for a process that is restarting. */
+  #typeAhead = '';
 
   constructor(terminals: Terminals, scene: Scene, pane: Pane | null, onScreenChanged: () => void) {
     this.#terminals = terminals;
@@ -36,12 +38,16 @@ export class TerminalSync {
     if (rect !== undefined && columns !== undefined)
       this.#resize({ columns: Math.max(sizeMin.columns, columns), rows: Math.max(sizeMin.rows, rect.height - 1) });
     if (process?.pid !== this.#watched?.pid) this.#watch(process);
+    if (state.typing === null) this.#typeAhead = '';
+    else if (this.#typeAhead !== '') this.type(state.typing, '');
   }
 
-  /** Returns false if the process has no terminal. Among several dashboards, the one that types sets the size. */
-  type(name: string, text: string): boolean {
+  /** Buffers the text until the process has a terminal. Among several dashboards, the one that types sets the size. */
+  type(name: string, text: string): void {
+    this.#typeAhead += text;
+    if (!this.#scene.observation.processes.some((process) => process.name === name && process.tty)) return;
     if (this.#resized !== null) this.#terminals.resize(name, this.#resized.size);
-    return this.#terminals.type(name, text);
+    if (this.#terminals.type(name, this.#typeAhead)) this.#typeAhead = '';
   }
 
   close(): void {

@@ -49,7 +49,7 @@ describe('settings of the dashboard', () => {
 
   it('are readable on any background, with the default keys, if nothing is configured', async () => {
     const made = await settings();
-    expect(made.ok ? [made.value.theme, made.value.keymap.bindingOf('k')] : made.error).toEqual(['neutral', 'kill']);
+    expect(made.ok ? [made.value.theme, made.value.keymap.bindingOf('X')] : made.error).toEqual(['neutral', 'kill']);
   });
 
   it('are the defaults for a user without a home', async () => {

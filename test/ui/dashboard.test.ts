@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ReadStream, WriteStream } from 'node:tty';
 import { execaSync } from 'execa';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { err, ok, type Result } from '../../src/base/result.ts';
-import type { Observation } from '../../src/supervisor/observe/model.ts';
+import type { Observation, ProcessFacts } from '../../src/supervisor/observe/model.ts';
 import { Dashboard, type DashboardOptions } from '../../src/ui/dashboard.ts';
 import type { KeyEvent, MouseEvent } from '../../src/ui/input/event.ts';
 import type { Pane } from '../../src/ui/pane.ts';
@@ -283,6 +283,62 @@ describe('the dashboard', () => {
     expect(written().endsWith(leaveSequence)).toBe(true);
     expect(input.raw).toBe(false);
   });
+});
+
+describe('typing into a process', () => {
+  const withWeb = (changes: Partial<ProcessFacts>): Observation => ({
+    ...calm,
+    processes: calm.processes.filter(({ name }) => name === 'web').map((process) => ({ ...process, ...changes })),
+  });
+
+  it('sends it every key that is typed during and after its restarts', async () => {
+    let now = withWeb({});
+    let typed = '';
+    const act = vi.fn(async (_: DashboardAction) => ok('done'));
+    const type = (_: string, text: string) => {
+      typed += text;
+      return true;
+    };
+    const { input } = open({
+      observation: () => now,
+      act,
+      terminals: { type, resize: () => {}, watchScreen: () => () => {} },
+    });
+    input.emit('data', Buffer.from('ayp'));
+    now = withWeb({ state: 'waiting', pid: null });
+    input.emit('data', Buffer.from(' x'));
+    expect(typed).toBe('');
+    now = withWeb({ pid: 2, tty: true });
+    await expect.poll(() => typed, { timeout: 20_000 }).toBe('p x');
+    now = withWeb({ state: 'stopping', pid: 2 });
+    input.emit('data', Buffer.from('s'));
+    now = withWeb({ pid: 3, tty: true });
+    input.emit('data', Buffer.from('\r'));
+    expect(typed).toBe('p xs\r');
+    expect(act.mock.calls).toEqual([[{ words: ['run', 'restart', '--tty', 'web'] }]]);
+  });
+
+  it('ends if the restart with a terminal fails', async () => {
+    const { input, quits } = open({ observation: () => withWeb({}), act: async () => err('no terminals') });
+    input.emit('data', Buffer.from('ay'));
+    await expect.poll(() => plainText(written())).toContain('✗ no terminals');
+    input.emit('data', Buffer.from('\x03'));
+    expect(quits()).toBe(1);
+  });
+});
+
+it('an idle dashboard polls the logs less than once a second, and at once after output', () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const tick = vi.fn(() => false);
+  const listeners: (() => void)[] = [];
+  open({ onOutput: (listener) => listeners.push(listener) }, undefined, { ...quietPane, tick });
+  vi.advanceTimersByTime(60_000);
+  expect(tick.mock.calls.length).toBeLessThan(60);
+  tick.mockClear();
+  for (const listener of listeners) listener();
+  vi.advanceTimersByTime(750);
+  expect(tick).toHaveBeenCalledTimes(3);
 });
 
 describe('a terminal that takes nothing', () => {

@@ -100,7 +100,7 @@ const process = z.object({
   rssBytes: number.nullable().optional(),
   proxy: text.optional(),
   hasData: z.literal(true).optional(),
-  idle: z.enum(['done', 'dormant']).nullable().optional(),
+  idle: z.enum(['done', 'dormant', 'stopped']).nullable().optional(),
   remote: z.object({ faults: names }).optional(),
 });
 

@@ -83,8 +83,8 @@ export interface ProcessFacts {
   readonly exit: Exit | null;
   /** The same for people: "exited with code 1". */
   readonly ended: string | null;
-  /** Why the process need not run: it is a successful task, or has `autostart: false`. Absent in old recordings. */
-  readonly idle?: 'done' | 'dormant' | null | undefined;
+  /** Why the process need not run: a successful task, `autostart: false`, or the user's stop. Absent in old recordings. */
+  readonly idle?: 'done' | 'dormant' | 'stopped' | null | undefined;
   readonly ready: boolean;
   /** Whether it runs on a pseudo-terminal. */
   readonly tty: boolean;
@@ -95,7 +95,7 @@ export interface ProcessFacts {
   /** When this instance started, in Unix milliseconds. */
   readonly startedMs: number | null;
   readonly restarts: number;
-  /** The CPU use over the last second as a share of one core, from 0 to n. Null if it cannot be read. */
+  /** The CPU use between the last two samples as a share of one core, from 0 to n. Null if it cannot be read. */
   readonly cpu: number | null;
   readonly rssBytes: number | null;
   /** Null if the process is neither an etcd nor a member of a declared cluster. */

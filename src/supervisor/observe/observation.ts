@@ -4,6 +4,7 @@ import type { ProcessStatus } from '../control/protocol.ts';
 import { proxyAddress } from '../etcd/endpoint.ts';
 import { describeExit } from '../process/machine.ts';
 import type { SupervisedProcess } from '../process/process.ts';
+import { isKeptDown } from '../process/wish.ts';
 import { linksOf } from './links.ts';
 import type { MemberSource } from './member-source.ts';
 import type {
@@ -21,7 +22,7 @@ import type { UsageMeter } from './process-usage.ts';
 import type { RemoteMember } from './remote-member.ts';
 
 /** What the observer needs of a process. */
-export type ObservedProcess = Pick<SupervisedProcess, 'spec' | 'pid' | 'paused' | 'state' | 'status'>;
+export type ObservedProcess = Pick<SupervisedProcess, 'spec' | 'pid' | 'paused' | 'state' | 'wish' | 'status'>;
 
 export interface Observed {
   readonly processes: readonly ObservedProcess[];
@@ -69,11 +70,19 @@ export function observationOf(before: Observation, observed: Observed): Observat
 
 function processFacts(process: ObservedProcess, observed: Observed): ProcessFacts {
   const proxy = proxyAddress(process.spec.command, process.spec.env);
+  const facts = factsOf(process.status(new Date()), observed);
   return {
-    ...factsOf(process.status(new Date()), observed),
+    ...facts,
+    ...(isStoppedByUser(process, facts, observed.faults) && { idle: 'stopped' }),
     ...(proxy !== null && { proxy }),
     ...(process.spec.data && { hasData: true }),
   };
+}
+
+/** A process that a fault keeps down is meant to look crashed. */
+function isStoppedByUser(process: ObservedProcess, facts: ProcessFacts, faults: readonly FaultFacts[]): boolean {
+  if (facts.state !== 'stopped' || facts.exit === null || facts.idle !== null || !isKeptDown(process)) return false;
+  return !faults.some(({ targets, links }) => links.length === 0 && targets.includes(facts.name));
 }
 
 function factsOf(status: ProcessStatus, observed: Observed): ProcessFacts {
@@ -122,8 +131,8 @@ function linkFacts(before: Observation, { processes, remote, members, faults }: 
 
 /** Whether all fields of the two have the same values. Both must have the same fields. */
 export function sameFields<T extends object>(a: T, b: T): boolean {
-  const other = new Map(Object.entries(b));
-  return Object.entries(a).every(([key, value]) => Object.is(value, other.get(key)));
+  for (const key in a) if (!Object.is(a[key], b[key])) return false;
+  return true;
 }
 
 /** Returns `before` if `after` holds the very same elements, else `after`. */

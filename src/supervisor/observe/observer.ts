@@ -44,8 +44,9 @@ export interface RoleListener {
 
 /** The interval between two polls of etcds that do not report by themselves. */
 const tickMs = 500;
-/** These three are in ticks. */
+/** These four are in ticks. Without members, no leader depends on how soon an external pause is noticed. */
 const usageEvery = 2;
+const usageWithoutMembersEvery = 6;
 const healthEvery = 4;
 const metricsEvery = 10;
 /** The interval of bundled members' periodic reports, with and without a viewer. They also report every change. */
@@ -422,11 +423,18 @@ export class Observer {
       if (this.#usage.hasResumedProcess()) this.#measure();
       return;
     }
-    if (this.#options.watchesPorts === true && this.#listeners.size > 0) this.ports.scanIfDue();
     if (tick % usageEvery === 0) {
-      this.#measure();
+      if (this.#options.watchesPorts === true && this.#listeners.size > 0) this.ports.scanIfDue();
+      if (this.#members.size > 0 || tick % usageWithoutMembersEvery === 0 || this.#isUsageUnsettled()) this.#measure();
       this.#sampleLag();
     }
+  }
+
+  /** Whether a running process has no CPU figure yet, or may have been resumed. */
+  #isUsageUnsettled(): boolean {
+    const isNew = ({ spec, state, pid }: ObservedProcess) =>
+      state.type === 'running' && this.#usage.of(spec.name, pid)?.cpu == null;
+    return this.#usage.hasPausedProcess || this.#processes().some(isNew);
   }
 
   async #ask(members: readonly ObservedMember[], isWatched: boolean, tick: number): Promise<void> {

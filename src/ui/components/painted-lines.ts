@@ -22,6 +22,7 @@ export class PaintedLines {
   fill(row: string): string {
     return row.replace(marks, (_, mark: string, blanks: string) => {
       const painted = this.#lines[mark.charCodeAt(0) - firstMark] ?? '';
+      if (blanks === '') return painted || ' ';
       const width = visibleWidth(painted);
       return width === 0 ? ` ${blanks}` : painted + blanks.slice(width - 1);
     });

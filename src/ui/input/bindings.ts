@@ -12,7 +12,7 @@ type Table = Readonly<Record<string, Bindable>>;
 
 /** Bindings for the run and for the screen as a whole, in the order of the help. */
 export const screenBindings = {
-  kill: { keys: ['k'], label: 'kill', help: 'Kill the selected process (SIGKILL)' },
+  kill: { keys: ['X', 'f9'], label: 'kill', help: 'Kill the selected process (SIGKILL)' },
   'kill-leader': { keys: ['K'], label: 'kill leader', help: 'Kill the leader' },
   pause: { keys: ['p'], label: 'pause', help: 'Pause it (SIGSTOP), or resume it' },
   partition: { keys: ['x'], label: 'partition', help: 'Cut links: isolate, halves, one direction' },
@@ -29,11 +29,12 @@ export const screenBindings = {
   type: { keys: ['a'], label: 'type', help: 'Type into its terminal' },
   open: { keys: ['o'], label: 'open', help: 'Open its address in the browser' },
   copy: { keys: ['y'], label: 'copy', help: 'Copy the command of the last action' },
-  zoom: { keys: ['enter', 'z'], label: 'zoom', help: 'Maximize or restore the focused part' },
+  output: { keys: ['enter'], label: 'output', help: 'Show the output of the selected process; elsewhere: zoom' },
+  zoom: { keys: ['z'], label: 'zoom', help: 'Maximize or restore the focused part' },
   'focus-next': { keys: ['tab'], label: 'focus', help: 'Focus the next part' },
   'focus-previous': { keys: ['shift-tab'], label: 'focus back', help: 'Focus the part before' },
-  up: { keys: ['up'], label: 'up', help: 'Select the process above' },
-  down: { keys: ['down'], label: 'down', help: 'Select the process below' },
+  up: { keys: ['up', 'k'], label: 'up', help: 'Select the process above' },
+  down: { keys: ['down', 'j'], label: 'down', help: 'Select the process below' },
   search: { keys: ['/'], label: 'search', help: 'Search the logs' },
   freeze: { keys: ['space'], label: 'step', help: 'Freeze or resume the view; ← and → step through messages' },
   earlier: { keys: ['left'], label: 'earlier', help: 'Timeline: scroll back' },
@@ -51,7 +52,7 @@ export const screenBindings = {
   help: { keys: ['?', 'f1'], label: 'help', help: 'This help' },
   back: { keys: ['escape'], label: 'back', help: 'Close what is open' },
   redraw: { keys: ['ctrl-l'], label: 'redraw', help: 'Redraw the screen' },
-  suspend: { keys: ['ctrl-z'], label: 'suspend', help: 'Back to the shell; fg returns' },
+  suspend: { keys: ['ctrl-z'], label: 'suspend', help: 'Back to the shell; bg keeps the run going, fg returns' },
   quit: { keys: ['q', 'ctrl-c'], label: 'quit', help: 'Stop everything and quit; again: kill' },
 } as const satisfies Table;
 
@@ -76,7 +77,7 @@ export const logBindings = {
   'log-one': { keys: ['.'], label: 'one process', help: 'Show only the next process, then all' },
   'log-one-back': { keys: [','], label: 'one back', help: 'Show only the previous process' },
   'log-case': { keys: ['i'], label: 'ignore case', help: 'Toggle case sensitivity' },
-  'log-raw': { keys: ['j'], label: 'JSON', help: 'Show raw or formatted JSON lines' },
+  'log-raw': { keys: ['j'], label: 'JSON', help: 'Show raw lines: JSON, ids and every repetition' },
   'log-clear': { keys: ['C'], label: 'clear', help: 'Clear or restore the view' },
   'log-mark-above': { keys: ['['], label: 'mark above', help: 'The mark above' },
   'log-mark-below': { keys: [']'], label: 'mark below', help: 'The mark below' },
@@ -95,8 +96,8 @@ export const dialogBindings = {
   'dialog-close': { keys: ['escape', 'q'], label: 'close', help: 'Close it' },
   'dialog-yes': { keys: ['y', 'Y'], label: 'yes', help: 'Yes, to a question' },
   'dialog-no': { keys: ['n', 'N'], label: 'no', help: 'No' },
-  'dialog-up': { keys: ['up', 'shift-tab', 'ctrl-p'], label: 'up', help: 'Up' },
-  'dialog-down': { keys: ['down', 'tab', 'ctrl-n'], label: 'down', help: 'Down' },
+  'dialog-up': { keys: ['up', 'k', 'shift-tab', 'ctrl-p'], label: 'up', help: 'Up' },
+  'dialog-down': { keys: ['down', 'j', 'tab', 'ctrl-n'], label: 'down', help: 'Down' },
   'dialog-page-up': { keys: ['page-up'], label: 'page up', help: 'A page up' },
   'dialog-page-down': { keys: ['page-down', 'space'], label: 'page down', help: 'A page down' },
   'dialog-first': { keys: ['home'], label: 'first', help: 'The first' },

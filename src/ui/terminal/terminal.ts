@@ -37,6 +37,8 @@ export interface TerminalEvents {
   onDrained(): void;
   /** For a process that outlives us: called with the text that gives the terminal back, before it is taken, and with '' afterwards. */
   onTaken(undo: string): void;
+  /** Returns the text to print above the shell's prompt when this process is suspended. */
+  suspendMessage?(): string;
 }
 
 export class Terminal {
@@ -142,6 +144,7 @@ export class Terminal {
   /** Does what Ctrl-Z does where it is a signal: it stops the whole foreground group, including npm and shells around us. */
   suspend(): void {
     this.leave();
+    this.#send(Buffer.from(this.#events.suspendMessage?.() ?? ''));
     this.#waitForReturn(stopTimeoutMs);
     process.kill(0, 'SIGTSTP');
   }

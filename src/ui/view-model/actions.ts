@@ -22,6 +22,8 @@ export interface Choice {
   readonly action: DashboardAction;
   /** The question to ask first. Null if the action needs no confirmation. */
   readonly question: string | null;
+  /** The process that receives the keys as soon as the action has begun. */
+  readonly typesInto?: ProcessFacts;
 }
 
 export type Intent =
@@ -80,7 +82,7 @@ export function intentOf(binding: ActionBinding, process: ProcessFacts | null, o
   switch (binding) {
     case 'kill': {
       if (process.pid === null) return notRunning(name);
-      // The default key means "up" in vi. A cluster survives a member killed by mistake; a migration may not.
+      // A cluster survives a member killed by mistake; a migration may not.
       const question = isMember(process) ? null : `Send SIGKILL to ${printable(name)}? It gets no time to clean up.`;
       return at({ ...kill(`Kill ${name}`, name), question });
     }

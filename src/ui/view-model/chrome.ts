@@ -61,12 +61,15 @@ export function headerLine(title: string, observation: Observation, view: ViewNa
   return spread(left, right, width);
 }
 
-/** Returns `5/5 up, 2 done`. Only the processes that ought to run count in the first part. */
+/** Returns `5/5 up, 2 done, 1 stopped`. Only the processes that ought to run count in the first part. */
 function countSpan(processes: readonly ProcessFacts[]): Span {
   const up = processes.filter(({ state }) => state === 'running').length;
   const wanted = processes.filter(({ idle }) => idle == null).length;
-  const done = processes.filter(({ idle }) => idle === 'done').length;
-  return span(`${up}/${wanted} up${done === 0 ? '' : `, ${done} done`}`, up === wanted ? 'good' : 'warn');
+  const others = (['done', 'stopped'] as const).flatMap((reason) => {
+    const count = processes.filter(({ idle }) => idle === reason).length;
+    return count === 0 ? [] : `${count} ${reason}`;
+  });
+  return span([`${up}/${wanted} up`, ...others].join(', '), up === wanted ? 'good' : 'warn');
 }
 
 /** Returns `━━ Members ━━━ right ━━`. The heavy line marks the part that has the focus. */
@@ -158,7 +161,9 @@ const frozenLabels: Readonly<Partial<Record<AnyBinding, string>>> = {
   later: 'step on',
 };
 /** Keys that are shown at the right end, whatever the width. */
-const always: readonly Binding[] = ['focus-next', 'zoom', 'palette', 'help', 'quit'];
+function always(focus: SectionName, { isOver }: Situation): readonly Binding[] {
+  return ['focus-next', focus === 'members' && !isOver ? 'output' : 'zoom', 'palette', 'help', 'quit'];
+}
 
 const ofMember: readonly AnyBinding[] = [
   'kill',
@@ -217,7 +222,7 @@ function needsNaming(name: LogBinding): boolean {
 
 /** Returns as many keys as there is room for, the most important first. */
 export function keyBarView(focus: SectionName, situation: Situation, keymap: Keymap, width: number): KeyBarView {
-  const right = (situation.isTyping ? [] : always)
+  const right = (situation.isTyping ? [] : always(focus, situation))
     .map((binding) => keyCell(keymap, binding))
     .filter((cell) => cell !== null);
   const own = offered(focus, situation, keymap)

@@ -2,6 +2,7 @@
  * Decides which part of the screen goes where, at any size. Members always have at least one row, and so have logs unless there is a tour.
  * Pure.
  */
+import { electionRows } from './event-lines.ts';
 import { linksWidth } from './links.ts';
 
 export type SectionName = 'members' | 'timeline' | 'links' | 'logs';
@@ -47,8 +48,9 @@ const besideWidthMin = 130;
 const sectionMin = 2;
 /** Two lines of the log and its title, if lanes are to have the rest. */
 const logsMin = 3;
-/** The rows that tell what happened last. A high screen has more of them. */
-const eventRowsMin = 2;
+/** On a short screen, more members than this share one lane. */
+const usualLanes = 3;
+/** The most rows that tell what happened last, on a high screen. */
 const eventRowsMax = 8;
 
 export function layoutOf(
@@ -92,11 +94,16 @@ function overview(body: Rect, contents: Contents, isTour: boolean): Layout['sect
   const members = membersHeight(contents, body.height, timelineMin + (isTour ? 0 : sectionMin));
   const rest = body.height - members;
   // The timeline wants a title, lanes, the load, marks, the axis, and what happened last.
-  const eventRows = Math.max(eventRowsMin, Math.min(eventRowsMax, Math.floor(rest / 6)));
+  const eventRows = Math.max(electionRows, Math.min(eventRowsMax, Math.floor(rest / 6)));
   const wanted = timelineMin === 0 ? 0 : contents.members + (contents.hasLoad === true ? 4 : 3) + eventRows;
-  // One lane for each member says more than another line of the log.
+  // A lane for each member and the last election say more than another line of the log. The tour explains elections itself.
   const lanes = contents.members + 2;
-  const share = Math.max(Math.floor(rest * 0.55), lanes <= rest - logsMin ? lanes : 0);
+  const election = isTour ? 0 : 1 + Math.min(contents.members, usualLanes) + electionRows;
+  const marks = rest - election > 2 * logsMin ? 1 : 0;
+  const share = Math.max(
+    Math.floor(rest * 0.55),
+    ...[lanes, election + marks].filter((rows) => rows <= rest - logsMin),
+  );
   const asked = timelineMin === 0 ? 0 : Math.max(timelineMin, Math.min(wanted, share));
   const hasLogs = rest - asked >= sectionMin;
   const timeline = hasLogs || asked === 0 ? asked : rest;

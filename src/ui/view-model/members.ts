@@ -278,11 +278,13 @@ export function membersView(
   });
   const shown = fitting(useful, widths, width - markerWidth);
   const at = Math.max(0, names.indexOf(selected ?? ''));
-  const hasFailed = [
-    ...processes.map((process) => roleView(process, 'whole').badge === failedBadge),
+  const isPinned = [
+    ...processes.map(
+      (process) => roleView(process, 'whole').badge === failedBadge || process.member?.role === 'leader',
+    ),
     ...services.map(({ isUp }) => !isUp),
   ];
-  const visible = visibleRows(hasFailed, at, Math.max(1, height - 1));
+  const visible = visibleRows(isPinned, at, Math.max(1, height - 1));
   const rows = visible.map((index) => {
     const row = cells[index] ?? [];
     const isSelected = names[index] === selected;
@@ -304,15 +306,15 @@ export function membersView(
   return { header: height > 1 ? trimmed(header, width) : null, rows, shown: visible, total: names.length };
 }
 
-/** Returns the indexes of the rows that fit: the selected row, the failed rows, and then its neighbours. */
-function visibleRows(hasFailed: readonly boolean[], selected: number, room: number): readonly number[] {
-  const first = Math.max(0, Math.min(selected - Math.floor(room / 2), hasFailed.length - room));
+/** Returns the indexes of the rows that fit: the selected row, failed rows and leaders, and then its neighbours. */
+function visibleRows(isPinned: readonly boolean[], selected: number, room: number): readonly number[] {
+  const first = Math.max(0, Math.min(selected - Math.floor(room / 2), isPinned.length - room));
   const rank = (index: number) => {
     if (index === selected) return 0;
-    if (hasFailed[index]) return 1;
+    if (isPinned[index]) return 1;
     return index >= first && index < first + room ? 2 : 3;
   };
-  return [...hasFailed.keys()]
+  return [...isPinned.keys()]
     .sort((a, b) => rank(a) - rank(b) || a - b)
     .slice(0, room)
     .sort((a, b) => a - b);

@@ -26,6 +26,7 @@ export function roleView(process: ProcessFacts, reach: Reach): RoleView {
       const { exit, remote } = process;
       if (remote !== undefined) return { badge: failedBadge, text: 'no answer', style: 'bad' };
       if (process.idle === 'done') return { badge: '✓', text: 'done', style: 'good' };
+      if (process.idle === 'stopped') return { badge: '○', text: 'stopped', style: 'dim' };
       if (exit === null) return { badge: '○', text: 'not started', style: 'dim' };
       const text = `down, ${printable(exit.signal ?? `exit ${exit.code}`)}`;
       return exit.code === 0 && exit.signal === null

@@ -2,14 +2,13 @@
 
 import { displayWidth } from '../../base/display-width.ts';
 import type { WriteFacts } from '../../chaos/load/write-facts.ts';
-import { ballotsText, campaignIn, isFailed, reasonText } from '../../supervisor/observe/campaigns.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
-import { inTerm, rivalsText } from '../../supervisor/observe/event-text.ts';
-import { clockMsText, clockText, elapsedText, latencyText } from '../../supervisor/observe/format.ts';
+import { clockText, elapsedText, latencyText } from '../../supervisor/observe/format.ts';
 import { isMember, type Observation, type ProcessFacts, type RunEvent } from '../../supervisor/observe/model.ts';
-import { type NameOf, namesIn } from '../../supervisor/observe/process-names.ts';
-import { processStyle, type StyleName } from '../theme.ts';
+import { namesIn } from '../../supervisor/observe/process-names.ts';
+import { processStyle } from '../theme.ts';
 import { type Axis, axisOf, type Cell, columnOf, covered, joined } from './axis.ts';
+import { electionRows, eventLines, eventSpans, marks } from './event-lines.ts';
 import { type Interval, lanesOf, type TimelineLane } from './lanes.ts';
 import { clipLine, type Line, padTo, printable, shortName, span, spread } from './line.ts';
 import { type Step, stepLines } from './steps.ts';
@@ -74,23 +73,26 @@ export function timelineView(
   const labelWidth = Math.min(12, Math.max(4, ...members.map((one) => displayWidth(one.name)))) + 1;
   const columns = Math.max(1, width - labelWidth - 1);
   const axis = axisOf(shown, columns, observation.startedMs, zoomLevels[window.zoom] === null);
-  const full = height > members.length && members.length > 0;
+  const writesRow = writesLine(writes, axis, labelWidth, observation.atMs);
+  // Where there is room to explain an election, that matters more than a lane for each member, the marks and the axis.
+  const explains = height > electionRows + 2;
+  const reserved = explains ? electionRows - (writesRow === null ? 1 : 0) : 1;
+  const full = height >= members.length + reserved && members.length > 0;
   const lines = full
     ? members.map((one) => laneLine(one, lanes.get(one.name), axis, labelWidth))
     : height > 1 && members.length > 0
       ? [stripLine(withClusters(observation).processes, lanes, axis, labelWidth)]
       : [];
-  const load = height > lines.length ? writesLine(writes, axis, labelWidth, observation.atMs) : null;
+  const load = height > lines.length ? writesRow : null;
   const drawn = load === null ? lines : [...lines, load];
-  let left = height - drawn.length - 1;
+  let left = height - drawn.length - (explains ? electionRows : 1);
   const marks = left > 0 ? [marksLine(observation.events, axis, labelWidth)] : [];
   left -= marks.length;
   const scale = left > 0 && full ? [axisLine(axis, labelWidth, offsetMinutes, window.endMs === null)] : [];
-  left -= scale.length;
-  const room = 1 + Math.max(0, left);
+  const room = Math.max(1, height - drawn.length - marks.length - scale.length);
   const captions =
     steps === null
-      ? eventLines(observation, shown, { count: room, width }, offsetMinutes)
+      ? eventLines(observation, shown.toMs, { count: room, width }, offsetMinutes)
       : stepLines(steps.all, steps.at, { width, height: room }, observation, offsetMinutes, eventSpans);
   return {
     range,
@@ -154,18 +156,6 @@ function stripLine(
   return [span(padTo('leads', labelWidth), 'dim'), ...joined(cells)];
 }
 
-/** The signs for events. If several fall on the same column, the first one in this list is shown. */
-const marks: readonly { readonly type: RunEvent['type']; readonly sign: string; readonly style: StyleName }[] = [
-  { type: 'two-leaders', sign: '‼', style: 'bad' },
-  { type: 'fault-injected', sign: '!', style: 'fault' },
-  { type: 'fault-healed', sign: '+', style: 'good' },
-  { type: 'leader-changed', sign: '★', style: 'leader' },
-  { type: 'leader-lost', sign: '∘', style: 'bad' },
-  { type: 'election', sign: '▲', style: 'warn' },
-  { type: 'member-exited', sign: '×', style: 'bad' },
-  { type: 'member-started', sign: '↑', style: 'good' },
-];
-
 function marksLine(events: readonly RunEvent[], axis: Axis, labelWidth: number): Line {
   const ranks = new Map<number, number>();
   for (const event of events) {
@@ -185,101 +175,4 @@ function axisLine(axis: Axis, labelWidth: number, offsetMinutes: number, isLive:
   const start = clockText(axis.fromMs, offsetMinutes);
   const end = isLive ? 'now' : clockText(axis.toMs, offsetMinutes);
   return [span(padTo('', labelWidth)), ...spread([span(`└${start}`, 'dim')], [span(`${end}┘`, 'dim')], axis.columns)];
-}
-
-/** With fewer rows than this for events, those that only explain how something came about are left out. */
-const rowsForAll = 4;
-
-/** Returns the last events up to the end of the window, the latest first. */
-function eventLines(
-  observation: Observation,
-  shown: Interval,
-  { count, width }: { readonly count: number; readonly width: number },
-  offsetMinutes: number,
-): Line[] {
-  const lines: Line[] = [];
-  const { events } = observation;
-  const nameOf = namesIn(observation);
-  const led = new Set<string>();
-  for (let at = events.length - 1; at >= 0 && lines.length < count; at--) {
-    const event = events[at];
-    if (event === undefined || event.atMs > shown.toMs) continue;
-    if (count < rowsForAll && isDetail(event, led)) continue;
-    if (event.type === 'leader-changed') led.add(event.cluster);
-    lines.push([span(`${clockMsText(event.atMs, offsetMinutes)} `, 'dim'), ...eventSpans(event, nameOf)]);
-    const why = explanationOf(event, observation, nameOf, width - explanationIndent);
-    if (why !== null && lines.length < count) lines.push([span(' '.repeat(explanationIndent)), span(why, 'dim')]);
-  }
-  return lines;
-}
-
-/** The width of the time and the sign before the text of an event. */
-const explanationIndent = 15;
-
-/**
- * Says how a leader was elected, or why a campaign failed. Null if there is nothing to say, or nobody has reported the votes. If not all of it
- * fits, the votes are left, because they decide.
- */
-function explanationOf(event: RunEvent, observation: Observation, nameOf: NameOf, width: number): string | null {
-  if (event.type !== 'leader-changed' && event.type !== 'election') return null;
-  if (event.term === null) return null;
-  const member = nameOf(event.type === 'election' ? event.member : event.to);
-  const campaign = campaignIn(observation, member, event.term);
-  if (campaign === null || (event.type === 'election' && !isFailed(campaign))) return null;
-  const votes = printable(ballotsText(campaign));
-  if (votes === '') return reasonText(campaign);
-  const whole = `${reasonText(campaign)} · ${votes}`;
-  return displayWidth(whole) <= width ? whole : votes;
-}
-
-/** Whether an event only explains another. `led` are the clusters that are known to have had a leader afterwards. */
-function isDetail(event: RunEvent, led: ReadonlySet<string>): boolean {
-  switch (event.type) {
-    case 'election':
-    case 'fault-effective':
-      return true;
-    case 'leader-lost':
-      return led.has(event.cluster);
-    default:
-      return false;
-  }
-}
-
-/** Returns what happened as a sentence. */
-export function eventSpans(event: RunEvent, nameOf: NameOf): Line {
-  const mark = marks.find((one) => one.type === event.type);
-  const sign = span(`${mark?.sign ?? '·'} `, mark?.style ?? 'dim');
-  switch (event.type) {
-    case 'leader-changed': {
-      const { to, from, term, downtimeMs } = event;
-      const subject = [sign, span(printable(nameOf(to)), 'title'), span(` leads${inTerm(term)}`)];
-      if (downtimeMs === null) return subject;
-      const after =
-        from === null || nameOf(from) === nameOf(to) ? 'without a leader' : `after ${printable(nameOf(from))}`;
-      return [...subject, span(', '), span(latencyText(downtimeMs), 'leader'), span(` ${after}`)];
-    }
-    case 'leader-lost':
-      return [
-        sign,
-        span(`${printable(nameOf(event.from))} leads no more${event.term === null ? '' : ` (term ${event.term})`}`),
-      ];
-    case 'two-leaders':
-      return [sign, span(printable(rivalsText(event.members)), 'bad')];
-    case 'two-leaders-ended':
-      return [sign, span(`no longer two leaders, after ${latencyText(event.afterMs)}`)];
-    case 'election':
-      return [sign, span(`${printable(nameOf(event.member))} campaigns in term ${event.term}`)];
-    case 'fault-injected':
-      return [sign, span(`${event.fault.id} `, 'fault'), span(printable(event.fault.text))];
-    case 'fault-effective':
-      return [sign, span(`${event.id} `, 'fault'), span(`effective after ${latencyText(event.afterMs)}`)];
-    case 'fault-healed':
-      return [sign, span(`${event.id} `, 'fault'), span(`healed: ${printable(event.command)}`)];
-    case 'member-started':
-      return [sign, span(`${printable(event.name)} started as process ${event.pid}`)];
-    case 'member-exited': {
-      const how = event.signal === null ? `exited with code ${event.code}` : `terminated by ${event.signal}`;
-      return [sign, span(`${printable(event.name)} ${how}`)];
-    }
-  }
 }

@@ -1,7 +1,7 @@
 /** The state of the dashboard that the user controls, and how keys and clicks change it. Pure. */
 
 import { unreachable } from '../../base/assert.ts';
-import type { Observation } from '../../supervisor/observe/model.ts';
+import type { Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
 import type { InputModes } from '../../supervisor/process/leader.ts';
 import type { Binding } from '../input/bindings.ts';
 import type { InputEvent, KeyEvent, MouseEvent } from '../input/event.ts';
@@ -37,6 +37,8 @@ export interface UiState {
   readonly view: ViewName;
   readonly focus: SectionName;
   readonly zoomed: boolean;
+  /** The part that gets the focus when the zoom ends. */
+  readonly zoomedFrom: SectionName;
   /** The name of the selected process or service. Null until there is one. */
   readonly selected: string | null;
   /** The process whose log lines are shown, because the user has selected it. Null shows all. */
@@ -47,6 +49,8 @@ export interface UiState {
   readonly dialog: Dialog | null;
   /** The process that gets the keys, until the user leaves it. */
   readonly typing: string | null;
+  /** The pid of that process when typing began. If it had no terminal, the input waits for its next instance. */
+  readonly typingPid: number | null;
   readonly theme: ThemeName;
   readonly notice: Notice | null;
   /** The last action, which can be copied. */
@@ -101,12 +105,14 @@ export function initialState(theme: ThemeName): UiState {
     view: 'overview',
     focus: 'members',
     zoomed: false,
+    zoomedFrom: 'members',
     selected: null,
     logsOf: null,
     window: { zoom: defaultZoom, endMs: null },
     frozen: null,
     dialog: null,
     typing: null,
+    typingPid: null,
     theme,
     notice: null,
     lastAction: null,
@@ -121,12 +127,17 @@ export function settle(state: UiState, observation: Observation, layout: Layout)
   const selected = names.find((name) => name === state.selected) ?? names[0] ?? null;
   const shown = layout.sections.map((section) => section.name);
   const focus = shown.includes(state.focus) ? state.focus : (shown[0] ?? 'members');
-  const typing = processes.some((process) => process.name === state.typing && process.tty) ? state.typing : null;
+  const typing = processes.some((process) => receivesKeys(process, state)) ? state.typing : null;
   const isSettled = selected === state.selected && focus === state.focus && typing === state.typing;
   if (isSettled) return state;
   // A user who is still typing must know that keys act on the run again.
   const settled = typing === state.typing ? state : withNotice(state, `${state.typing} has ended: ${typingEnded}`);
   return { ...settled, selected, focus, typing };
+}
+
+/** Typing outlasts a restart, because keys that are meant for a debugger must not act on the run. */
+function receivesKeys({ name, state, tty, pid }: ProcessFacts, { typing, typingPid }: UiState): boolean {
+  return name === typing && state !== 'stopped' && (tty || state === 'stopping' || pid === null || pid === typingPid);
 }
 
 export function update(state: UiState, event: InputEvent, context: Context): UiTransition {
@@ -177,7 +188,7 @@ function after(state: UiState, step: DialogStep, context: Context): UiTransition
     case 'close':
       return only(closed);
     case 'choose':
-      return step.sure ? act(closed, step.choice.action, context) : choose(closed, step.choice, context);
+      return step.sure ? act(closed, step.choice, context) : choose(closed, step.choice, context);
     case 'perform':
       return perform(closed, step.binding, context);
     case 'quit':
@@ -230,11 +241,17 @@ function perform(state: UiState, binding: Binding, context: Context): UiTransiti
       return only(moveFocus(state, context, 1));
     case 'focus-previous':
       return only(moveFocus(state, context, -1));
+    case 'output':
+      if (state.focus !== 'members' || context.isOver) return only(toggleZoom(state));
+      return {
+        state: { ...state, zoomed: true, zoomedFrom: 'members', focus: 'logs', logsOf: state.selected },
+        effects: [{ type: 'show-logs', of: state.selected }],
+      };
     case 'zoom':
-      return only({ ...state, zoomed: !state.zoomed });
+      return only(toggleZoom(state));
     case 'back':
       if (state.frozen !== null && !context.isOver) return only({ ...state, frozen: null });
-      if (state.zoomed) return only({ ...state, zoomed: false });
+      if (state.zoomed) return only(toggleZoom(state));
       return {
         state: { ...state, view: 'overview', notice: null, logsOf: null },
         effects: state.logsOf === null ? [] : [{ type: 'show-logs', of: null }],
@@ -293,9 +310,15 @@ function perform(state: UiState, binding: Binding, context: Context): UiTransiti
   }
 }
 
+function toggleZoom(state: UiState): UiState {
+  return state.zoomed
+    ? { ...state, zoomed: false, focus: state.zoomedFrom }
+    : { ...state, zoomed: true, zoomedFrom: state.focus };
+}
+
 /** Lets the user type into the selected process, or offers to give it a terminal first. */
 function typeInto(state: UiState, context: Context): UiTransition {
-  const { newest, layout, isOver, keymap } = context;
+  const { newest, isOver } = context;
   const process = newest.processes.find((process) => process.name === state.selected);
   if (process === undefined || isOver) return only(withNotice(state, 'No running process accepts input.'));
   const { name, pid, tty } = process;
@@ -303,13 +326,17 @@ function typeInto(state: UiState, context: Context): UiTransition {
   if (!tty) {
     const action = { words: ['run', 'restart', '--tty', name] };
     const question = `${name} has no terminal to type into. Restart it with one?`;
-    return choose(state, { label: `Restart ${name} with a terminal`, action, question }, context);
+    return choose(state, { label: `Restart ${name} with a terminal`, action, question, typesInto: process }, context);
   }
+  return beginTyping(state, process, context);
+}
+
+function beginTyping(state: UiState, { name, pid }: ProcessFacts, { layout, keymap }: Context): UiTransition {
   const shown = layout.sections.some((section) => section.name === 'logs') ? state : withView(state, 'logs');
   const [end = ''] = keymap.keysOf('type-end');
   const text = `You type into ${name}; ${keyText(end)} comes back`;
   return {
-    state: { ...withNotice(shown, text), typing: name, logsOf: name, frozen: null },
+    state: { ...withNotice(shown, text), typing: name, typingPid: pid, logsOf: name, frozen: null },
     effects: [{ type: 'show-answered', name }],
   };
 }
@@ -416,12 +443,22 @@ function followIntent(state: UiState, binding: ActionBinding, context: Context):
 
 function choose(state: UiState, choice: Choice, context: Context): UiTransition {
   if (choice.question !== null) return only({ ...state, dialog: { type: 'confirm', choice } });
-  return act(state, choice.action, context);
+  return act(state, choice, context);
 }
 
-function act(state: UiState, action: DashboardAction, { named }: Context): UiTransition {
-  const notice: Notice = { level: 'busy', text: commandText(action, named) };
-  return { state: { ...state, dialog: null, lastAction: action, notice }, effects: [{ type: 'act', action }] };
+function act(state: UiState, { action, typesInto }: Choice, context: Context): UiTransition {
+  const notice: Notice = { level: 'busy', text: commandText(action, context.named) };
+  const busy = { ...state, dialog: null, lastAction: action, notice };
+  const next = typesInto === undefined ? only(busy) : beginTyping(busy, typesInto, context);
+  return { ...next, effects: [{ type: 'act', action }, ...next.effects] };
+}
+
+/** Shows the result of an action. If the restart for a terminal has failed, typing ends. */
+export function withResult(state: UiState, notice: Notice, { processes }: Observation): UiState {
+  if (state.typing === null) return { ...state, notice };
+  if (notice.level !== 'failed') return state;
+  const isUnchanged = processes.some(({ name, pid, tty }) => name === state.typing && pid === state.typingPid && !tty);
+  return { ...state, notice, typing: isUnchanged ? null : state.typing };
 }
 
 function onMouse(state: UiState, event: MouseEvent, context: Context): UiTransition {

@@ -118,7 +118,7 @@ describe('clusterctl dashboard', () => {
     await startDetached('web: node client.cjs\n', 'services: { db: { env: DB_URL } }', '--links');
     const terminal = onTerminal('dashboard');
     await terminal.shows(/db +● service, up[\s\S]*connected/);
-    terminal.type('\x1b[Bk');
+    terminal.type('\x1b[BX');
     await terminal.shows(/db is a service outside the run/);
     terminal.type('x2');
     await terminal.shows(/db +! service, partition[\s\S]*ECONNREFUSED/);

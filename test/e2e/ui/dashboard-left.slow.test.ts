@@ -94,7 +94,9 @@ describe.skipIf(skipped !== null)(`a terminal that the dashboard had${skipped ==
   it('stays with the shell while the run goes on behind it, and then shows the dashboard in its new size', async () => {
     const terminal = await openPlain('', 'bg; echo behind; read answer; fg');
     await terminal.press('C-z');
-    await terminal.until('the shell', (screen) => /^behind/m.test(screen));
+    await terminal.until('the warning and the shell', (screen) =>
+      /processes will block.*\nType bg[\s\S]*^behind/m.test(screen),
+    );
     await terminal.resize(60, 15);
     expect(await terminal.facts(modes)).toBe('0 1 0 1');
     await terminal.press('Enter');

@@ -4,7 +4,8 @@
  *   follows.
  * - Terms become letters, in the order of the terms.
  * - Figures of which only the form is known become `#`.
- * - Lanes show what happened since the last fault, each sign once.
+ * - Lanes show only the present. Into which column an event falls, and when it scrolls out, depends on the clock; the
+ *   screens of recordings cover the past.
  *
  * Text without a known form stays as it is, so that the comparison finds it. Rows and columns keep their places.
  */
@@ -188,37 +189,26 @@ class Mask {
     return [...(count === 1 ? this.#strip(drawn[0] ?? '') : this.#lanes(drawn)), ...this.#events(rows.slice(count))];
   }
 
-  /** A small screen has one lane for all members, with the numbers of those who led. This keeps the last two. */
+  /** A small screen has one lane for all members, with the numbers of those who led. This keeps the last one. */
   #strip(row: string): readonly string[] {
-    const label = row.slice(0, 6);
-    const led = withoutRepeats(row.slice(6).replace(/[ ─]/g, '')).slice(-2);
-    const roles = [...led].map((digit) => this.#role(`etcd${digit}`).slice(-1)).join('');
-    return [label + roles.padStart(row.length - 7)];
-  }
-
-  #lanes(rows: readonly string[]): readonly string[] {
-    const marks = rows[this.#names.length] ?? '';
-    const since = Math.max(0, marks.lastIndexOf('!'));
-    const shown = (row: string) =>
-      withoutRepeats(
-        row
-          .slice(6, -1)
-          .slice(Math.max(0, since - 6))
-          .trimStart(),
-      );
-    const label = (name: string) => this.#role(name).padEnd(6);
-    const padded = (text: string) => text.padStart(marks.length - 7);
-    const lanes = new Map(rows.map((row) => [row.slice(0, 5), row]));
     return [
-      // What a lane shows before the fault can share the column of the fault, so it is left out, with the wait for the election.
-      ...this.#names.map((name) => label(name) + padded(shown(lanes.get(name) ?? '').replace(/^[─×░]+(?=.)/, ''))),
-      // These signs may share a column with others, and then only one is shown, so they are left out.
-      ' '.repeat(6) + padded(marks.slice(since).replace(/[ ★▲∘×↑]/g, '')),
-      ...rows.slice(this.#names.length + 1).map((row) => row.replace(/\d/g, '#')),
+      row.slice(0, 6) +
+        this.#role(`etcd${row.at(-2)}`)
+          .slice(-1)
+          .padStart(row.length - 7),
     ];
   }
 
-  /** The last event that changed something. How many others there are, and how they came about, differs in each run. */
+  #lanes(rows: readonly string[]): readonly string[] {
+    const lanes = this.#names.map((name) => {
+      const row = rows.find((candidate) => candidate.startsWith(name)) ?? '';
+      return this.#role(name).padEnd(row.length - 2) + row.at(-2);
+    });
+    const marksAndAxis = rows.slice(lanes.length).map((row) => row.replace(/[!+★▲∘×↑]/g, ' ').replace(/\d/g, '#'));
+    return [...lanes, ...marksAndAxis];
+  }
+
+  /** The last new leader or heal. The number and the order of the other events differ in each run. */
   #events(rows: readonly string[]): readonly string[] {
     const output = rows.map((row) =>
       this.#said(row)
@@ -226,7 +216,7 @@ class Mask {
         .replace(/^[\d:.]{12}(?= )/, '##:##:##.###'),
     );
     const kept = output
-      .filter((row) => /^\S+ [★!+×↑] /.test(row))
+      .filter((row) => /^\S+ [★+] /.test(row))
       .map((row) => row.replace(/(?<=leads in term \w, )[\d.]+m?s/, '#'));
     return [...kept.slice(0, 1), ...output.slice(1).map(() => '…')];
   }
@@ -269,8 +259,4 @@ function filled(row: string, variable: RegExp, fixed: string): string {
   const shorter = row.replace(variable, fixed);
   const rule = '─'.repeat(Math.max(0, row.length - shorter.length));
   return shorter.replace(/(?<=^── \w+ ─*)(?=─ )/, rule).slice(0, row.length);
-}
-
-function withoutRepeats(text: string): string {
-  return text.replace(/(.)\1+/gu, '$1');
 }

@@ -29,7 +29,7 @@ async function openRecorded(scene: 'tour' | 'election' | 'no-quorum'): Promise<T
 
 /** The line above the keys says what was done last, and not for long. */
 const recordedLook = (terminal: Tmux): Look => ({
-  settledMs: 700,
+  settledMs: 2_000,
   now: async ({ rows }) =>
     `${(await terminal.next())
       .split('\n')

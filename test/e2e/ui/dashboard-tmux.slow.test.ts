@@ -17,8 +17,6 @@ const skipped = whyNoTmux();
 
 /** The dashboard shows the last copied command only for a while, so it is copied again after this time. */
 const sayAgainMs = 5_000;
-/** How many elections may go wrong at first, because two members campaign at once or a busy machine delays the winner. */
-const triesMax = 6;
 /** How long the isolated side may take to refuse a write. */
 const refusalMs = 1_500;
 /** With the usual second, a machine that stands still for a moment causes an election that the screens do not expect. */
@@ -144,27 +142,16 @@ describe.skipIf(skipped !== null)(`the dashboard in tmux${skipped === null ? '' 
   });
 });
 
-/**
- * Acts on the leader until there is a clean change of leadership: one election, after which the screen shows nothing but what is wanted.
- * Returns the member that was affected, and the new leader.
- */
+/** Acts on the leader `hit`, and waits for a new leader and for the pattern that `act` returns. */
 async function withNewLeader(
   terminal: Tmux,
-  leader: string,
+  hit: string,
   act: () => Promise<RegExp>,
 ): Promise<{ readonly leads: string; readonly hit: string }> {
-  let hit = leader;
-  for (let attempt = 1; ; attempt++) {
-    const wanted = await act();
-    const after = await terminal.until(`a new leader, and ${wanted}`, (screen) => {
-      const [, leads, how] = /★ (etcd\d) leads in term \d+, [\d.]+m?s (\S+ \S+ ?\S*)/.exec(screen) ?? [];
-      const rows = membersOn(screen);
-      const isShown = leads !== undefined && leads !== hit && /^★ leader/.test(rows.get(leads)?.role ?? '');
-      // A supervisor that was kept waiting hears of the new leader before it hears that the old one has ended.
-      const isLatest = /^[\d:.]{12} ([★×]) /m.exec(screen)?.[1] === '★';
-      return wanted.test(screen) && isShown && { leads, isClean: isLatest && how?.trim() === `after ${hit}` };
-    });
-    if (after.isClean || attempt === triesMax) return { leads: after.leads, hit };
-    hit = await whole(terminal);
-  }
+  const wanted = await act();
+  return terminal.until(`a new leader with its campaign, and ${wanted}`, (screen) => {
+    const [, leads = hit, term] = /★ (etcd\d) leads in term (\d+)/.exec(screen) ?? [];
+    const isShown = leads !== hit && screen.includes(`▲ ${leads} campaigns in term ${term}`);
+    return wanted.test(screen) && isShown && { leads, hit };
+  });
 }

@@ -57,6 +57,7 @@ function running(of: ProcessSpec, pid = process.pid): ObservedProcess {
     pid,
     paused: false,
     state: { type: 'running' },
+    wish: null,
     status: () => ({
       name: of.name,
       entry: of.entry,
@@ -148,6 +149,7 @@ describe('Observer', () => {
       'leader-changed',
       'member-exited',
       'leader-lost',
+      'election',
       'leader-changed',
     ]);
     expect(events.at(-1)).toMatchObject({ from: 'a', to: 'b', term: 3 });
@@ -474,6 +476,7 @@ describe('Observer of a bundled member', () => {
       'member-started',
       ['leader-changed', 2],
       ['leader-lost', 2],
+      ['election', 3],
       ['leader-changed', 3],
     ]);
     expect(asked).toEqual([]);

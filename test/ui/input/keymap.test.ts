@@ -7,7 +7,7 @@ import { keymapWith } from '../keymap.ts';
 describe('the keymap', () => {
   it('has the defaults', () => {
     const { bindingOf, logBindingOf, keysOf } = keymapWith();
-    expect(bindingOf('k')).toBe('kill');
+    expect(bindingOf('X')).toBe('kill');
     expect(bindingOf('ctrl-p')).toBe('palette');
     expect(bindingOf('F')).toBeNull();
     expect(logBindingOf('/')).toBe('log-search');
@@ -28,16 +28,22 @@ describe('the keymap', () => {
     for (const name of namesOf(allBindings)) expect(keysOf(name)).toEqual(allBindings[name].keys);
   });
 
+  it('prefers configured keys to the defaults for moving, killing and showing output', () => {
+    const { bindingOf } = keymapWith({ kill: 'k', restart: 'j', stop: 'X', zoom: 'enter' });
+    expect(['k', 'j', 'X', 'enter', 'up'].map(bindingOf)).toEqual(['kill', 'restart', 'stop', 'zoom', 'up']);
+    expect(keymapWith({ stop: 'X' }).keysOf('kill')).toEqual(['f9']);
+  });
+
   it('removes a rebound key from its default action', () => {
     const { bindingOf, keysOf } = keymapWith({ kill: 'x', partition: ['ctrl-x'] });
     expect(bindingOf('x')).toBe('kill');
-    expect(bindingOf('k')).toBeNull();
+    expect(bindingOf('X')).toBeNull();
     expect(keysOf('partition')).toEqual(['ctrl-x']);
   });
 
   it('allows the same key in the log pane and in the rest of the screen', () => {
     const { bindingOf, logBindingOf } = keymapWith({ 'log-next': 'k', 'log-mark': 'x' });
-    expect([logBindingOf('k'), bindingOf('k')]).toEqual(['log-next', 'kill']);
+    expect([logBindingOf('k'), bindingOf('k')]).toEqual(['log-next', 'up']);
     expect([logBindingOf('n'), logBindingOf('x'), bindingOf('x')]).toEqual([null, 'log-mark', 'partition']);
   });
 

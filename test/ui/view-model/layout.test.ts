@@ -37,7 +37,7 @@ describe('the layout', () => {
   it('tells more of what happened where there is room for it', () => {
     const height = (rows: number) =>
       heightOf(layoutOf({ width: 200, height: rows }, 'overview', null, three), 'timeline');
-    expect(height(24)).toBe(8);
+    expect(height(24)).toBe(9);
     expect(height(60)).toBe(14);
     expect(height(200)).toBe(14);
   });

@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { namesIn } from '../../../src/supervisor/observe/process-names.ts';
+import { eventSpans } from '../../../src/ui/view-model/event-lines.ts';
 import { lanesOf } from '../../../src/ui/view-model/lanes.ts';
+import { layoutOf } from '../../../src/ui/view-model/layout.ts';
 import type { Line } from '../../../src/ui/view-model/line.ts';
-import { defaultZoom, eventSpans, timelineView, windowOf, zoomLevels } from '../../../src/ui/view-model/timeline.ts';
+import { defaultZoom, timelineView, windowOf, zoomLevels } from '../../../src/ui/view-model/timeline.ts';
 import { calm, healed, leaderCutOff, leaderKilled, startMs } from '../observations.ts';
 
 const live = { zoom: defaultZoom, endMs: null };
@@ -47,7 +49,7 @@ describe('lanes', () => {
 
 describe('the timeline', () => {
   it('has a lane for each member, marks, an axis, and what happened last', () => {
-    const lines = view(leaderKilled, live, 70, 7);
+    const lines = view(leaderKilled, live, 70, 9);
     expect(lines[0]).toMatch(/^etcd1 +─*█+▓?×+$/);
     expect(lines[1]).toMatch(/^etcd2 +─+█+$/);
     expect(lines[3]?.trim()).toMatch(/★.*!/);
@@ -94,22 +96,30 @@ describe('the timeline', () => {
   });
 
   it('in the past tells what had happened until then', () => {
-    const lines = view(healed, { zoom: 0, endMs: startMs + 46_000 }, 70, 8);
+    const lines = view(healed, { zoom: 0, endMs: startMs + 46_000 }, 70, 9);
     expect(lines[5]).toMatch(/^12:00:45.062 ★ etcd2 leads/);
     expect(lines[4]).toMatch(/└12:00:36 .*12:00:46┘/);
   });
 
-  it('where there is little room tells what changed, not how it came about', () => {
-    expect(view(leaderCutOff, live, 80, 7).slice(5)).toEqual([
-      '12:01:11.230 ★ etcd3 leads in term 4, 1.2s after etcd2',
-      '               it had heard no leader for 1.1s · etcd1 yes, etcd2 silent',
-    ]);
-    expect(view(leaderCutOff, live, 80, 9).slice(5)).toEqual([
-      '12:01:11.230 ★ etcd3 leads in term 4, 1.2s after etcd2',
-      '               it had heard no leader for 1.1s · etcd1 yes, etcd2 silent',
-      '12:01:11.180 ▲ etcd3 campaigns in term 4',
-      '12:01:11.100 ∘ etcd2 leads no more (term 3)',
-    ]);
+  it.each([3, 4, 7, 30])(
+    'shows the cause, the campaign, the votes and the leader on 80 by 24 with %i processes',
+    (processes) => {
+      const { sections } = layoutOf({ width: 80, height: 24 }, 'overview', null, { processes, members: 3 });
+      expect(sections.map(({ name }) => name)).toEqual(['members', 'timeline', 'logs']);
+      expect(view(leaderCutOff, live, 80, (sections[1]?.rect.height ?? 0) - 1).slice(-4)).toEqual([
+        '12:01:11.230 ★ etcd3 leads in term 4, 1.2s after etcd2',
+        '               it had heard no leader for 1.1s · etcd1 yes, etcd2 silent',
+        '12:01:11.180 ▲ etcd3 campaigns in term 4',
+        '12:01:10.000 ! f2 etcd2 is cut off from etcd1, etcd3',
+      ]);
+    },
+  );
+
+  it("shows the new leader in a single row if the old leader's exit was reported later", () => {
+    const events = leaderKilled.events.toSorted(
+      (a, b) => Number(a.type === 'member-exited') - Number(b.type === 'member-exited'),
+    );
+    expect(view({ ...leaderKilled, events }, live, 80, 2)[1]).toContain('★ etcd2 leads in term 3');
   });
 
   it('says that nobody leads, however little room there is', () => {

@@ -55,17 +55,32 @@ function commands(observation: Observation, ...keys: readonly string[]): string[
   );
 }
 
+describe('the table of processes', () => {
+  it('moves the selection with j and k, and acts on nothing', () => {
+    expect(press(calm, 'j', 'j', 'k').state).toMatchObject({ selected: 'etcd2', dialog: null });
+    expect(commands(calm, 'k', 'j', 'k')).toEqual([]);
+  });
+
+  it.each(['enter', 'escape'])('shows the output of the selected process on Enter, and returns on %s', (key) => {
+    expect(press(calm, 'enter')).toMatchObject({
+      state: { zoomed: true, focus: 'logs' },
+      effects: [{ type: 'show-logs', of: 'etcd1' }],
+    });
+    expect(press(calm, 'enter', key).state).toMatchObject({ zoomed: false, focus: 'members' });
+  });
+});
+
 describe('action keys', () => {
-  it('k asks before it kills a process that is not a member', () => {
+  it('X asks before it kills a process that is not a member', () => {
     const toWeb = ['down', 'down', 'down'];
-    expect(commands(calm, ...toWeb, 'k', 'k', 'k')).toEqual([]);
-    expect(commands(calm, ...toWeb, 'k', 'n')).toEqual([]);
-    expect(commands(calm, ...toWeb, 'k', 'y')).toEqual(['clusterctl fault kill web']);
+    expect(commands(calm, ...toWeb, 'X', 'X', 'X')).toEqual([]);
+    expect(commands(calm, ...toWeb, 'X', 'n')).toEqual([]);
+    expect(commands(calm, ...toWeb, 'X', 'y')).toEqual(['clusterctl fault kill web']);
   });
 
   it.each([
-    [['k'], 'clusterctl fault kill etcd1'],
-    [['down', 'k'], 'clusterctl fault kill etcd2'],
+    [['X'], 'clusterctl fault kill etcd1'],
+    [['down', 'X'], 'clusterctl fault kill etcd2'],
     [['K'], 'clusterctl fault kill leader'],
     [['p'], 'clusterctl fault pause etcd1'],
     [['x', 'enter'], 'clusterctl fault partition --isolate etcd1'],
@@ -99,11 +114,11 @@ describe('action keys', () => {
 
   it('explain why an action does not apply', () => {
     expect(press(calm, 'h').state.notice?.text).toBe('No fault is active.');
-    expect(press(leaderKilled, 'k').state.notice?.text).toBe('etcd1 is not running.');
+    expect(press(leaderKilled, 'X').state.notice?.text).toBe('etcd1 is not running.');
     expect(press(calm, 'end', 'down', 'down', 'down', 'd').state.notice?.text).toBe(
       'web has no data folder: set data in clusterctl.yaml.',
     );
-    expect(press(nothingRuns, 'k').state.notice?.text).toBe('There is no process.');
+    expect(press(nothingRuns, 'X').state.notice?.text).toBe('There is no process.');
   });
 
   it('shell-quote a link, whose direction sign is a metacharacter', () => {
@@ -130,8 +145,8 @@ describe('the key bar', () => {
   };
 
   it('offers the actions for the selected process', () => {
-    expect(bar('members', 0, calm)).toMatch(/^ k kill {2}p pause {2}x partition/);
-    expect(bar('members', 3, calm)).toMatch(/^ r restart {2}s stop\/start {2}o open {2}k kill {2}p pause/);
+    expect(bar('members', 0, calm)).toMatch(/^ X kill {2}p pause {2}x partition/);
+    expect(bar('members', 3, calm)).toMatch(/^ r restart {2}s stop\/start {2}o open {2}X kill {2}p pause/);
     expect(bar('members', 0, leaderKilled)).toMatch(/^ s stop\/start/);
   });
 
@@ -200,7 +215,11 @@ describe('typing into a process', () => {
   it('ends with the terminal', () => {
     const { state } = press(observation, 'a');
     expect(settle(state, observation, aroundOf(state, observation).layout).typing).toBe('web');
-    const ended = settle(state, calm, aroundOf(state, calm).layout);
+    const stopped = {
+      ...calm,
+      processes: calm.processes.map((process) => ({ ...process, state: 'stopped' as const })),
+    };
+    const ended = settle(state, stopped, aroundOf(state, calm).layout);
     expect(ended.typing).toBeNull();
     expect(ended.notice?.text).toBe('web has ended: keys control the dashboard again');
   });
@@ -328,7 +347,7 @@ describe('the screen', () => {
   it('asks once before q stops running processes', () => {
     expect(press(calm, 'q').effects).toEqual([]);
     for (const yes of ['q', 'y', 'enter']) expect(press(calm, 'q', yes).effects).toEqual([{ type: 'quit' }]);
-    for (const no of ['n', 'escape', 'k'])
+    for (const no of ['n', 'escape', 'X'])
       expect(press(calm, 'q', no)).toMatchObject({ state: { dialog: null }, effects: [] });
     expect(press(nothingRuns, 'q').effects).toEqual([{ type: 'quit' }]);
   });

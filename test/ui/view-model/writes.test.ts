@@ -29,7 +29,7 @@ const election = [
 
 describe('the load on the timeline', () => {
   it('has a row below the lanes, in the same slots of time', () => {
-    const [first = '', , , load = '', marks = ''] = rows(election);
+    const [first = '', , , load = '', marks = ''] = rows(election, 10);
     expect(load).toMatch(/^load +▁+×▁+$/);
     // The leader was killed when the write failed.
     expect(load.indexOf('×')).toBe(marks.indexOf('!') === -1 ? first.indexOf('×') : marks.indexOf('!'));

@@ -1,0 +1,152 @@
+/** The events of the timeline in words, and which of them a short screen shows. Pure. */
+
+import { displayWidth } from '../../base/display-width.ts';
+import { ballotsText, campaignIn, isFailed, reasonText } from '../../supervisor/observe/campaigns.ts';
+import { inTerm, rivalsText } from '../../supervisor/observe/event-text.ts';
+import { clockMsText, latencyText } from '../../supervisor/observe/format.ts';
+import type { Observation, RunEvent } from '../../supervisor/observe/model.ts';
+import { type NameOf, namesIn } from '../../supervisor/observe/process-names.ts';
+import type { StyleName } from '../theme.ts';
+import { type Line, printable, span } from './line.ts';
+
+/** The rows that explain an election: the new leader, its votes, its campaign, and the cause. */
+export const electionRows = 4;
+
+/** The signs for events. If several fall on the same column, the first one in this list is shown. */
+export const marks: readonly { readonly type: RunEvent['type']; readonly sign: string; readonly style: StyleName }[] = [
+  { type: 'two-leaders', sign: '‼', style: 'bad' },
+  { type: 'fault-injected', sign: '!', style: 'fault' },
+  { type: 'fault-healed', sign: '+', style: 'good' },
+  { type: 'leader-changed', sign: '★', style: 'leader' },
+  { type: 'leader-lost', sign: '∘', style: 'bad' },
+  { type: 'election', sign: '▲', style: 'warn' },
+  { type: 'member-exited', sign: '×', style: 'bad' },
+  { type: 'member-started', sign: '↑', style: 'good' },
+];
+
+/** Returns at most `count` lines about the last events up to `toMs`, the latest first. */
+export function eventLines(
+  observation: Observation,
+  toMs: number,
+  { count, width }: { readonly count: number; readonly width: number },
+  offsetMinutes: number,
+): Line[] {
+  const nameOf = namesIn(observation);
+  const events = observation.events.filter(({ atMs }) => atMs <= toMs).reverse();
+  const chosen = new Map<RunEvent, readonly Line[]>();
+  let free = count;
+  const add = (event: RunEvent) => {
+    if (free === 0 || chosen.has(event)) return;
+    const why = explanationOf(event, observation, nameOf, width - explanationIndent);
+    const lines = [[span(`${clockMsText(event.atMs, offsetMinutes)} `, 'dim'), ...eventSpans(event, nameOf)]];
+    if (why !== null && free > 1) lines.push([span(' '.repeat(explanationIndent)), span(why, 'dim')]);
+    chosen.set(event, lines);
+    free -= lines.length;
+  };
+  for (const event of lastElection(events, nameOf)) add(event);
+  const led = new Set<string>();
+  for (const event of events) {
+    if (free === 0) break;
+    const hasRoomForDetail = event.type === 'fault-effective' ? count > electionRows : count >= electionRows;
+    if (hasRoomForDetail || !isDetail(event, led)) add(event);
+    if (event.type === 'leader-changed') led.add(event.cluster);
+  }
+  return [...chosen].sort(([a], [b]) => events.indexOf(a) - events.indexOf(b)).flatMap(([, lines]) => lines);
+}
+
+/**
+ * Returns the last change of leader, its cause and the winner's campaign, the most important first. `events` has the
+ * latest first. The result is empty once something else has happened, such as another fault.
+ */
+function lastElection(events: readonly RunEvent[], nameOf: NameOf): readonly RunEvent[] {
+  const index = events.findIndex(({ type }) => type === 'leader-changed');
+  const change = events[index];
+  if (change?.type !== 'leader-changed') return [];
+  const deposed = nameOf(change.from ?? '');
+  // On a busy machine, the old leader's exit can be reported after the election.
+  const isExit = (event: RunEvent) => event.type === 'member-exited' && event.name === deposed;
+  if (!events.slice(0, index).every((event) => isExit(event) || isDetail(event, new Set()))) return [];
+  const previous = events.findIndex(
+    (event, at) => at > index && event.type === 'leader-changed' && event.cluster === change.cluster,
+  );
+  const since = previous < 0 ? events : events.slice(0, previous);
+  const cause =
+    since.find(
+      (event) => isExit(event) || (event.type === 'fault-injected' && event.fault.targets.includes(deposed)),
+    ) ?? since.find(({ type }) => type === 'fault-injected');
+  const campaign = since.find(
+    (event) => event.type === 'election' && event.term === change.term && nameOf(event.member) === nameOf(change.to),
+  );
+  return [change, cause, campaign].filter((event) => event !== undefined);
+}
+
+/** The width of the time and the sign before the text of an event. */
+const explanationIndent = 15;
+
+/**
+ * Says how a leader was elected, or why a campaign failed. Null if there is nothing to say, or nobody has reported the votes. If not all of it
+ * fits, the votes are left, because they decide.
+ */
+function explanationOf(event: RunEvent, observation: Observation, nameOf: NameOf, width: number): string | null {
+  if (event.type !== 'leader-changed' && event.type !== 'election') return null;
+  if (event.term === null) return null;
+  const member = nameOf(event.type === 'election' ? event.member : event.to);
+  const campaign = campaignIn(observation, member, event.term);
+  if (campaign === null || (event.type === 'election' && !isFailed(campaign))) return null;
+  const votes = printable(ballotsText(campaign));
+  if (votes === '') return reasonText(campaign);
+  const whole = `${reasonText(campaign)} · ${votes}`;
+  return displayWidth(whole) <= width ? whole : votes;
+}
+
+/** Whether an event only explains another. `led` are the clusters that are known to have had a leader afterwards. */
+function isDetail(event: RunEvent, led: ReadonlySet<string>): boolean {
+  switch (event.type) {
+    case 'election':
+    case 'fault-effective':
+      return true;
+    case 'leader-lost':
+      return led.has(event.cluster);
+    default:
+      return false;
+  }
+}
+
+/** Returns what happened as a sentence. */
+export function eventSpans(event: RunEvent, nameOf: NameOf): Line {
+  const mark = marks.find((one) => one.type === event.type);
+  const sign = span(`${mark?.sign ?? '·'} `, mark?.style ?? 'dim');
+  switch (event.type) {
+    case 'leader-changed': {
+      const { to, from, term, downtimeMs } = event;
+      const subject = [sign, span(printable(nameOf(to)), 'title'), span(` leads${inTerm(term)}`)];
+      if (downtimeMs === null) return subject;
+      const after =
+        from === null || nameOf(from) === nameOf(to) ? 'without a leader' : `after ${printable(nameOf(from))}`;
+      return [...subject, span(', '), span(latencyText(downtimeMs), 'leader'), span(` ${after}`)];
+    }
+    case 'leader-lost':
+      return [
+        sign,
+        span(`${printable(nameOf(event.from))} leads no more${event.term === null ? '' : ` (term ${event.term})`}`),
+      ];
+    case 'two-leaders':
+      return [sign, span(printable(rivalsText(event.members)), 'bad')];
+    case 'two-leaders-ended':
+      return [sign, span(`no longer two leaders, after ${latencyText(event.afterMs)}`)];
+    case 'election':
+      return [sign, span(`${printable(nameOf(event.member))} campaigns in term ${event.term}`)];
+    case 'fault-injected':
+      return [sign, span(`${event.fault.id} `, 'fault'), span(printable(event.fault.text))];
+    case 'fault-effective':
+      return [sign, span(`${event.id} `, 'fault'), span(`effective after ${latencyText(event.afterMs)}`)];
+    case 'fault-healed':
+      return [sign, span(`${event.id} `, 'fault'), span(`healed: ${printable(event.command)}`)];
+    case 'member-started':
+      return [sign, span(`${printable(event.name)} started as process ${event.pid}`)];
+    case 'member-exited': {
+      const how = event.signal === null ? `exited with code ${event.code}` : `terminated by ${event.signal}`;
+      return [sign, span(`${printable(event.name)} ${how}`)];
+    }
+  }
+}
