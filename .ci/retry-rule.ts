@@ -15,9 +15,15 @@ export interface Failure {
 const safetyFile =
   /^test\/(?:simulator|chaos\/check|server\/(?:raft|storage|mvcc))\/|\/(?:durability|safety|lease-partition|snapshot-crash|forced-commits|power-loss|fuzz|kv-random|raft-oracle)\.[^/]*$/;
 const safetyTitle = /acknowledged|\bloses? no|\bno .{0,20}\blost\b|\bstale\b|lineari[sz]ab|two holders|\bseeds? \d/i;
-/** What the checkers, the write load and fast-check report. */
-const violation =
-  /not lineari[sz]able|\blost (?:\d+ )?(?:acknowledged )?(?:write|event)|(?:write|event)s? .{0,40}\b(?:is|are|was|were) (?:lost|missing)|stale read|two holders|Property failed|^seed \d+|false (?:green|pass)/im;
+const violations = [
+  // A failed check of a history: in the output of a scenario, or first in an error of the library.
+  /(?:^|failed +|✗ +)(?:lost (?:writes|values|elements)|stale reads|one holder|(?:linear|serial)izability|watches|leases|locks|hashes)\b/m,
+  // Its FailureCode.
+  /^\+.*"(?:write-lost|(?:stale|wrong)-answer|not-linearizable|lock-shared|watch-missing-event)"/m,
+  // The tests' own clients, such as WriteLoad.
+  /was read, .* was (?:acknowledged|attempted)|acknowledged write .* lost|lost events|a stale read|not linearizable/,
+  /Property failed|^seed \d+|false (?:green|pass)/m,
+];
 const verdictFile = /chaos|verdict|explore|sweep|planted|workload|other-clusters|job-queue|\/action\./;
 /** An unexpected exit code 0 or outcome "passed": in the message, or among the received lines of the diff. */
 const unexpectedPass =
@@ -25,7 +31,7 @@ const unexpectedPass =
 
 /** Returns why a failure must not be retried, or null if it may be. */
 export function retryProblem({ file, name, message }: Failure): string | null {
-  if (violation.test(message)) return 'it reports a safety violation or a failed seed';
+  if (violations.some((pattern) => pattern.test(message))) return 'it reports a safety violation or a failed seed';
   if (verdictFile.test(file) && unexpectedPass.test(message)) return 'it may be a false pass';
   if (safetyFile.test(file) || safetyTitle.test(name)) return 'the test checks safety';
   return null;

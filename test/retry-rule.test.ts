@@ -6,7 +6,9 @@ const timeout = 'Test timed out in 120000ms.';
 
 it.each([
   [member, 'keeps every acknowledged write', "expected undefined to be 'x'"],
-  [member, 'restarts', 'the history is not linearizable'],
+  [member, 'restarts', 'linearizability: no order explains the responses'],
+  [member, 'restarts', '+   "key-1: 3 was read, 4 was acknowledged",'],
+  [chaos, 'passes', '  failed  lost writes: the key "a"\n: expected 1 to be +0'],
   [member, 'restarts', 'Property failed after 3 tests'],
   [member, 'restarts (seed 7)', 'expected 1 to be 2'],
   ['test/long/durability.test.ts', 'restarts', timeout],
@@ -21,7 +23,7 @@ it.each([
 it.each([
   [member, 'restarts', timeout],
   [member, 'restarts', 'listen EADDRINUSE'],
-  [chaos, 'passes', 'expected 3 to be +0'],
+  [chaos, 'passes', '  passed  lost writes\n  passed  stale reads\n: expected 3 to be +0'],
   [chaos, 'passes', '-   "outcome": "passed",\n+   "outcome": "inconclusive",'],
 ])('allows a retry of %s > %s after %j', (file, name, message) => {
   expect(retryProblem({ file, name, message })).toBeNull();

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # run.sh [--quick]: packs a fresh clone of the last commit, and installs the package into empty folders: with npm, pnpm, Yarn 1 and
 # Yarn 4, and with npm from the git URL. Runs a three-member cluster from each, and uses the first with other versions of Node, with Bun and
-# with Deno. Fails if any of this fails. All of them come from npm. --quick leaves out git, the examples, and all runtimes but one.
+# with Deno. Fails if any of this fails. All of them come from npm. --quick tries only npm and one other Node.
 set -uo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 work=$(mktemp -d)
@@ -88,13 +88,13 @@ echo "packed: $(du -k "$tarball" | cut -f1) KB ($SECONDS s)"
 try npm "npx --no" npm install --no-audit --no-fund "$tarball"
 # Node 22.0 lacks functions that 20.19 has.
 on_node 22.0.0
+[ "${1:-}" != --quick ] || exit $failed
 pnpm=$(manager pnpm pnpm) || exit
 try pnpm "$pnpm exec" "$pnpm" add "$tarball"
 yarn=$(manager yarn yarn) || exit
 try yarn1 "$yarn --silent" "$yarn" add "$tarball"
 yarn=$(manager yarn @yarnpkg/cli-dist) || exit
 try yarn4 "$yarn" "$yarn" add "$tarball"
-[ "${1:-}" != --quick ] || exit $failed
 examples
 for version in 20.19.0 22 24 26; do on_node "$version"; done
 under bun run
