@@ -11,7 +11,7 @@ import { loadavg, tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
-import type { Exploration } from '../src/chaos/explore/result.ts';
+import type { Exploration } from '../src/chaos/search/result.ts';
 import { median } from './support/member-load.ts';
 import { printSweepRows } from './support/sweep-rows.ts';
 

@@ -286,7 +286,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base/files',
     'src/base',
   ],
-  'src/chaos/explore': [
+  'src/chaos/search': [
     ...aboutMembers,
     'src/run',
     'src/chaos',

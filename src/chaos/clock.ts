@@ -1,4 +1,6 @@
 /** Translates between the clocks of a machine. None of those here ever goes back. */
+import { nodeClock } from '../base/node-ports.ts';
+import type { Clock } from '../base/ports.ts';
 
 /**
  * Returns what to add to a time of `process.hrtime` for the clock of recordings and loads (`clockMs`), in milliseconds. On Linux, `hrtime` is
@@ -21,3 +23,6 @@ export function runClock(startMs: number, originMs = hrtimeOriginMs()): (ms: num
 export function fromUnixMs(ms: number): number {
   return ms + performance.timeOrigin + performance.now() - Date.now();
 }
+
+/** Its monotonic time is that of histories, recordings and results. */
+export const historyClock: Clock = { ...nodeClock, monotonicMs: () => performance.timeOrigin + performance.now() };

@@ -5,8 +5,9 @@ import { warning } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import type { Redactor } from '../base/redactor.ts';
 import type { Outcome } from '../chaos/evidence/result.ts';
-import { detailLines, findingLine } from '../chaos/explore/report.ts';
-import type { ExploreListener, Finding } from '../chaos/explore/result.ts';
+import type { SearchListener } from '../chaos/run-search.ts';
+import { detailLines, findingLine } from '../chaos/search/report.ts';
+import type { Finding } from '../chaos/search/result.ts';
 import { formatMs } from '../faults/words.ts';
 import { complain } from './complain.ts';
 import { wantsColour } from './output.ts';
@@ -17,7 +18,7 @@ const redrawMs = 500;
 /** Where no line can be replaced, as in the log of a job, the progress is printed this often. */
 const logMs = 30_000;
 
-export class ExploreScreen implements ExploreListener {
+export class ExploreScreen implements SearchListener {
   readonly #redactor: Redactor;
   readonly #isQuiet: boolean;
   readonly #isLive: boolean;

@@ -94,14 +94,14 @@ function serviceGaps(service: Service, ends: readonly End[]): string[] {
 }
 
 /** The sockets of another user's server cannot be listed, so they are recognised by a port or protocol in the path. */
-function isSocketOf({ addresses }: Service): (socket: { readonly path: string }) => boolean {
+export function isSocketOf({ addresses }: Service): (socket: { readonly path: string }) => boolean {
   const owned = unixPathsOf(addresses.flatMap(({ port }) => system.portHolder(port)?.pid ?? []));
   const marks = addresses.flatMap(({ port }) => [String(port), ...(protocolAtPort(port)?.schemes ?? [])]);
   return ({ path }) => owned.has(path) || marks.some((mark) => basename(path).includes(mark));
 }
 
 /** Says how a process reaches a service over TCP. */
-function tcpAdvice({ addresses: [address], env }: Service): string {
+export function tcpAdvice({ addresses: [address], env }: Service): string {
   // MySQL's clients take `localhost` to mean the socket.
   const where = address && formatAddress(isLocalhost(address.host) ? { ...address, host: '127.0.0.1' } : address);
   return `use TCP, with ${where ?? 'a host and a port'} in ${env.join(' and ') || "the application's configuration"}`;

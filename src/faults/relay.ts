@@ -3,8 +3,9 @@
 import type { Address } from '../supervisor/participant.ts';
 import { localAddressesOf } from '../supervisor/services/network.ts';
 import type { Service } from '../supervisor/services/service.ts';
+import { type Bypass, tcpBypasses, unixBypasses } from './bypasses.ts';
 import { RelayCalls } from './calls/relay-calls.ts';
-import { directlyConnected } from './direct-connections.ts';
+import { directLinks } from './direct-connections.ts';
 import type { Link, LinkObservation, LinkRule } from './link-backend.ts';
 import { gapsOf } from './link-gaps.ts';
 import { endsOf, namesOf, othersThan } from './links.ts';
@@ -65,14 +66,19 @@ export class Relay {
 
   /** Says which connection on these links bypasses the relay now, and how to change that. Null if none does. */
   bypass(links: readonly Link[], processes: readonly ProcessHandle[]): string | null {
-    const direct = directlyConnected(links, processes, this.#services);
-    if (direct === null) return null;
-    const service = this.#serviceOn([direct]);
-    const advice =
-      service === undefined
-        ? 'take every address from CLUSTERCTL_ENDPOINTS or CLUSTERCTL_PORT_NAME, none from a configuration or the member list'
-        : variableAdvice(service);
-    return `${direct.from} and ${direct.to} have a connection that bypasses the relay: ${advice}`;
+    const [direct] = directLinks(links, processes, this.#services);
+    if (direct === undefined) return null;
+    return `${direct.from} and ${direct.to} have a connection that bypasses the relay: ${addressAdvice(this.#serviceOn([direct]))}`;
+  }
+
+  /** Resolves to the connections of these processes to each other and to services that the relay does not carry. */
+  async bypasses(processes: readonly Pick<ProcessHandle, 'name' | 'pids'>[]): Promise<readonly Bypass[]> {
+    const services = this.#services;
+    const direct = await tcpBypasses(processes, services, (server) =>
+      addressAdvice(services.find(({ name }) => name === server)),
+    );
+    const launchers = await this.#proxy.ask('launchers');
+    return [...direct, ...unixBypasses(processes, services, launchers.ok ? launchers.value : [])];
   }
 
   #serviceOn(links: readonly Link[]): Service | undefined {
@@ -170,4 +176,10 @@ function variableAdvice({ name, env }: Service): string {
   return env.length === 0
     ? `name the variable that holds its address in services.${name}.env, and restart the process`
     : `the process must take the address from ${env.join(' or ')}, and no file may override that`;
+}
+
+function addressAdvice(service: Service | undefined): string {
+  return service === undefined
+    ? 'take every address from CLUSTERCTL_ENDPOINTS or CLUSTERCTL_PORT_NAME, none from a configuration or the member list'
+    : variableAdvice(service);
 }

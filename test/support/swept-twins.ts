@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, onTestFinished } from 'vitest';
-import type { Exploration } from '../../src/chaos/explore/result.ts';
+import type { Exploration } from '../../src/chaos/search/result.ts';
 
 const bin = join(import.meta.dirname, '../../bin/clusterctl');
 

@@ -1,4 +1,5 @@
 /** Lists every fault that fits a run, from the table of faults. Pure. */
+
 import { shellWord } from '../../base/shell-word.ts';
 import { planFaults } from '../../faults/all-target.ts';
 import type { FaultKind, Harm, Sample } from '../../faults/kind.ts';
@@ -6,7 +7,7 @@ import { faultWords, parseFault } from '../../faults/parse.ts';
 import { isOnDisk } from '../../faults/plan.ts';
 import { faultKinds, type Injection, isInjection } from '../../faults/table.ts';
 import { hasDataFolder } from '../../supervisor/participant.ts';
-import type { ExplorePlan } from '../scenario/scenario.ts';
+import type { Terms } from '../search/selection.ts';
 import { groupsOf, type Topology } from '../topology.ts';
 import { healthyRunOf, type LinkAim, linkAims, type ProcessAim, processAims } from './aims.ts';
 
@@ -52,10 +53,14 @@ interface Filled {
   readonly aim: Aim | null;
 }
 
-/** The samples that the plan treats specially, because they break all connections to a server. */
+/** The samples that the plan treats specially. */
 export const samples = {
   restart: 'restart PROCESS',
   kill: 'kill PROCESS',
+  killAll: 'kill all',
+  isolate: 'partition --isolate MEMBER',
+  slowDisks: 'disk all --slow 1500ms',
+  cut: 'partition --link CALLER=SERVER',
   refuse: 'partition --link CALLER=SERVER --mode refuse',
 } as const;
 
@@ -143,15 +148,7 @@ function aimAtAll(groups: readonly string[]): Aim {
   return { process: group, server: null, group, neighbours: [], names: groups, isMain: true };
 }
 
-/** Whether `only` and `except` allow a fault. */
-export function isWanted(candidate: Candidate, { only, except }: ExplorePlan): boolean {
-  const isMeant = (pattern: string) => matches(candidate, pattern);
-  return (only.length === 0 || only.some(isMeant)) && !except.some(isMeant);
-}
-
-/** Whether each word of the pattern is a word of the fault, or names something that it is aimed at. */
-export function matches({ words, aim, standsFor }: Candidate, pattern: string): boolean {
-  const wordsOf = (text: string) => text.replaceAll("'", '').split(/\s+/);
-  const known = [...wordsOf(words), ...aim.names, standsFor];
-  return wordsOf(pattern).every((word) => known.includes(word));
+/** A pattern can use the words of a fault, and the names of what it is aimed at. */
+export function termsOf({ words, aim, standsFor = '' }: Candidate): Terms {
+  return [[words, ...aim.names, standsFor].join(' ')];
 }

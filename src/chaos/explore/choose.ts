@@ -1,24 +1,27 @@
 /** Chooses the faults that the subject allows. */
+
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import { faultVerbs } from '../../faults/table.ts';
 import { scenarioProblems } from '../runner/lint.ts';
 import { parseScenario } from '../scenario/parse.ts';
 import type { ExplorePlan } from '../scenario/scenario.ts';
-import { type Candidate, isWanted, matches } from './candidates.ts';
-import { holdOf } from './plan.ts';
-import { isAddress } from './reach.ts';
-import { type Subject, scenarioText } from './subject.ts';
+import { isAddress } from '../search/reach.ts';
+import { Selection } from '../search/selection.ts';
+import { type Subject, scenarioText } from '../search/subject.ts';
+import { holdOf } from '../search/timing.ts';
+import { type Candidate, termsOf } from './candidates.ts';
 import { stepsOf } from './trial.ts';
 
 /** Resolves to the reason for each fault that is left out. `spared` are the groups that must not be killed. */
 export async function exclusionsOf(
   subject: Subject,
+  selection: Selection,
   candidates: readonly Candidate[],
   spared: readonly string[],
 ): Promise<ReadonlyMap<Candidate, string>> {
   const reasons = new Map<Candidate, string>();
   for (const candidate of candidates) {
-    if (!isWanted(candidate, subject.scenario.explore)) reasons.set(candidate, 'left out by explore');
+    if (!selection.allows(termsOf(candidate))) reasons.set(candidate, 'left out by explore');
     else if (candidate.verb === 'kill' && candidate.aim.names.some((name) => spared.includes(name)))
       reasons.set(candidate, 'it could damage data outside the state folder');
   }
@@ -33,22 +36,17 @@ export function* patternComplaints(
   isOtherwiseValid = (_pattern: string) => false,
 ): Generator<Complaint> {
   const known = new Set([...candidates.map(({ verb }) => verb), ...candidates.flatMap(({ aim }) => aim.names)]);
-  for (const key of ['only', 'except'] as const)
-    for (const [at, pattern] of explore[key].entries()) {
-      if (
-        isOtherwiseValid(pattern) ||
-        candidates.some((candidate) => matches(candidate, pattern)) ||
-        (key === 'except' && (faultVerbs.includes(pattern) || isAddress(pattern)))
-      )
-        continue;
-      const message = `explore.${key}: no fault of this run matches ${pattern}`;
-      yield { path: ['explore', key, at], target: 'value', message, hint: `use words from: ${[...known].join(', ')}` };
-    }
-  if (
-    explore.except.length > 0 &&
-    !explore.only.some(isOtherwiseValid) &&
-    !candidates.some((candidate) => isWanted(candidate, explore))
-  )
+  const selection = new Selection(explore);
+  const allowed = candidates.filter((candidate) => selection.allows(termsOf(candidate)));
+  for (const { key, at, pattern } of selection.unmatched()) {
+    if (isOtherwiseValid(pattern) || (key === 'except' && (faultVerbs.includes(pattern) || isAddress(pattern))))
+      continue;
+    const nearest = selection.nearest(pattern);
+    const message = `explore.${key}: no fault of this run matches ${pattern}`;
+    const hint = nearest === null ? `use words from: ${[...known].join(', ')}` : `did you mean ${nearest}?`;
+    yield { path: ['explore', key, at], target: 'value', message, hint };
+  }
+  if (explore.except.length > 0 && !explore.only.some(isOtherwiseValid) && allowed.length === 0)
     yield {
       path: ['explore', 'except'],
       target: 'key',

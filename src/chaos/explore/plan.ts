@@ -1,7 +1,8 @@
 /** Puts the trials in order: single faults, then pairs, then sequences. The same seed gives the same order. Pure. */
-import { crc32 } from '../../base/crc32.ts';
+
 import type { Random } from '../../base/ports.ts';
 import type { Scenario } from '../scenario/scenario.ts';
+import { holdOf, judgesInTheEnd } from '../search/timing.ts';
 import type { Candidate } from './candidates.ts';
 import { type RankedTrial, type Roles, singlesOf } from './singles.ts';
 import type { Trial } from './trial.ts';
@@ -14,15 +15,6 @@ export interface Plan {
   readonly sharesClusters: boolean;
 }
 
-/** One of `count` parts of a plan. `index` counts from 1. */
-export interface Shard {
-  readonly index: number;
-  readonly count: number;
-}
-
-/** TCP retransmits after about 3, 6, 13 and 25 s, so connections resume soon after a cut of 6 s or a multiple. */
-const holdMinMs = 6_000;
-const marginMs = 500;
 /** Each further aim of the same fault counts as this much less likely, so that a large run sees many kinds early. */
 const rankPerAim = 0.2;
 const sequenceMax = 5;
@@ -66,33 +58,6 @@ export function planOf(scenario: Scenario, candidates: readonly Candidate[], rol
     pairs: [...declaredPairs, ...inOrder(pairs, random)],
     sharesClusters: !judgesInTheEnd(scenario),
   };
-}
-
-/** A trial's shard depends only on its faults, so machines agree on it even if their seeds or their plans differ. */
-export function shardOf(plan: Plan, { index, count }: Shard): Plan {
-  const isOwn = (trial: Trial) => crc32(trial.map(({ candidate }) => candidate.words).join()) % count === index - 1;
-  return { ...plan, singles: plan.singles.filter(isOwn), pairs: plan.pairs.filter(isOwn) };
-}
-
-/** Returns a time in which each limit of the scenario can be broken. */
-export function holdOf({ probes, expect, explore }: Scenario): number {
-  const ofProbes = probes.flatMap((probe) =>
-    probe.type === 'polled'
-      ? probe.everyMs + (probe.limits.outageMs ?? probe.limits.latency?.ms ?? probe.timeoutMs)
-      : [],
-  );
-  const longest = Math.max(expect.writeGapMs ?? 0, ...expect.leaderless.map(({ limitMs }) => limitMs), ...ofProbes);
-  return explore.holdMs ?? holdMinMs * 2 ** Math.max(0, Math.ceil(Math.log2((longest + marginMs) / holdMinMs)));
-}
-
-export function judgesInTheEnd({ probes, load, expect }: Scenario): boolean {
-  const hasShare = probes.some(
-    (probe) =>
-      probe.type === 'polled' && (probe.limits.goodPercent !== null || (probe.limits.latency?.percentile ?? 100) < 100),
-  );
-  const hasOwnLoad = load.type === 'plan' ? !load.isDefault : load.type !== 'none';
-  const { checks, leaderless, oneLeader, writeGapMs } = expect;
-  return hasShare || hasOwnLoad || checks.length + leaderless.length > 0 || (oneLeader ?? writeGapMs) !== null;
 }
 
 /** Whether the target of `outer` would miss this fault's change. During a cut, `used-by` may match no member. */

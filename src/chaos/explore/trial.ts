@@ -1,5 +1,7 @@
 /** A trial is a few faults in a row. This file turns it into the steps of a scenario, and into words. Pure. */
+
 import { formatMs } from '../../faults/words.ts';
+import { recovered, type WrittenStep } from '../search/lab.ts';
 import type { Candidate } from './candidates.ts';
 
 export type Trial = readonly TrialFault[];
@@ -14,20 +16,17 @@ export interface TrialFault {
   readonly idleMs?: number;
   /** How often the fault is injected, each time after a recovery. Default: once. */
   readonly times?: number;
+  /** The actions that run as soon as the fault has taken effect. */
+  readonly actions?: readonly string[];
 }
 
-export interface WrittenStep {
-  readonly [key: string]: string | readonly WrittenStep[];
-}
-
-export const recovered: WrittenStep = { wait: 'recovered' };
 /** A guess at how long a run takes to recover from a fault. */
 const recoveryMs = 2_000;
 
 /** Each trial ends with `recovered`. */
 export function stepsOf(trial: Trial): readonly WrittenStep[] {
   if (trial.length === 0) return [recovered];
-  return trial.flatMap(({ candidate: { words, timing, goesBackTo }, ms, idleMs, times }, at) => {
+  return trial.flatMap(({ candidate: { words, timing, goesBackTo }, ms, idleMs, times, actions = [] }, at) => {
     const steps: WrittenStep[] = [
       ...(goesBackTo === null ? [] : [{ fault: goesBackTo }, { wait: formatMs(2 * ms) }]),
       {
@@ -35,6 +34,7 @@ export function stepsOf(trial: Trial): readonly WrittenStep[] {
         ...(timing === 'held' && { for: formatMs(ms) }),
         ...(idleMs !== undefined && { idle: formatMs(idleMs) }),
       },
+      ...actions.map((action) => ({ action })),
       ...(timing === 'brief' ? [{ fault: 'heal --all' }] : []),
       hides(trial, at) ? { wait: formatMs(Math.round(ms / 2)) } : recovered,
     ];

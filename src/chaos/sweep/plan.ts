@@ -1,17 +1,30 @@
 /** Decides which faults the sweep tries at which calls, and in which order. Pure. */
-import { counted, listed } from '../../base/english.ts';
+
 import { groupBy } from '../../base/group-by.ts';
-import { type CallEffect, phaseOf } from '../../faults/calls/call.ts';
+import { type CallEffect, phaseOf, type TracedCall } from '../../faults/calls/call.ts';
 import type { CallCommand } from '../../faults/calls/call-words.ts';
 import { connectLabel } from '../../faults/calls/request-labeller.ts';
 import { faultWords, formatFault } from '../../faults/parse.ts';
-import { delayMaxMs, formatMs } from '../../faults/words.ts';
+import { delayMaxMs } from '../../faults/words.ts';
 import { isEtcd, type Participant } from '../../supervisor/participant.ts';
-import { type CallSite, callName, type Profile } from '../call-sites.ts';
-import type { ExplorePlan } from '../scenario/scenario.ts';
+import { type CallSite, callName, sitesOf } from '../call-sites.ts';
+import type { WrittenStep } from '../search/lab.ts';
+import type { Proposal } from '../search/phase.ts';
+import type { Terms } from '../search/selection.ts';
+import { leakRepetitions } from '../search/timing.ts';
+import { isRead } from './reads.ts';
 
-/** One fault, or a second one at a call that only the first brings about. */
-export type CallTrial = readonly AimedFault[];
+export type CallTrial = readonly CallMove[];
+
+/** A run of the action. */
+export interface CallMove {
+  /** One fault, and perhaps a second one at a call that only the first brings about. */
+  readonly faults: readonly AimedFault[];
+  /** How often the action runs under these faults. */
+  readonly times: number;
+  /** About how long each run waits because its call comes late. */
+  readonly waitMs: number;
+}
 
 interface AimedFault {
   readonly site: CallSite;
@@ -34,59 +47,84 @@ const order: readonly CallEffect['type'][] = [
   'before',
   'late',
 ];
+/** The losses at a read come after the statuses at all writes. */
+const readPenalty = 2.1;
 
 export class SweepPlan {
-  /** The trials that have not begun, in their order. */
-  pending: CallTrial[];
-  /** The number of trials before any follow-up. */
-  readonly planned: number;
   /** How many calls of loops are left out. */
-  readonly skipped: number;
+  skipped = 0;
   readonly #participants: readonly Participant[];
-  readonly #explore: ExplorePlan;
-  readonly #clean: ReadonlySet<string>;
+  readonly #lateMs: number;
+  readonly #spared: readonly string[];
+  /** The ids of the calls of a run without faults. */
+  readonly #clean = new Set<string>();
   readonly #followedUp = new Set<string>();
 
-  /** `isInShard` chooses among the single faults by their words. */
-  constructor(
-    { sites }: Pick<Profile, 'sites'>,
-    participants: readonly Participant[],
-    explore: ExplorePlan,
-    isInShard = (_key: string) => true,
-  ) {
+  /** `spared` are the groups that must not be killed. */
+  constructor(participants: readonly Participant[], holdMs: number | null, spared: readonly string[]) {
     this.#participants = participants;
-    this.#explore = explore;
-    this.#clean = new Set(sites.map(({ id }) => id));
-    const chosen = sampled(sites);
-    this.skipped = sites.length - chosen.length;
-    this.pending = chosen
-      .flatMap((site) => this.#faultsAt(site, this.#effectsAt(site)))
-      .filter(({ site, command }) => isInShard(`${callName(site.call)} ${command.nth} ${command.effect.type}`))
-      .map((fault) => [fault])
-      .sort((a, b) => rankOf(a) - rankOf(b));
-    this.planned = this.pending.length;
+    this.#lateMs = Math.min(holdMs ?? defaultLateMs, delayMaxMs);
+    this.#spared = spared;
   }
 
-  /** Adds trials for the calls that a survived single fault has brought about: retries and clean-ups. */
-  followUp([first, second]: CallTrial, sites: readonly CallSite[]): void {
-    if (first === undefined || second !== undefined || ['kill-caller', 'before'].includes(first.command.effect.type))
-      return;
+  /** Returns the trials at the calls that are new to the plan. */
+  propose(action: string, sites: readonly CallSite[], waitMs = 0): readonly Proposal<CallMove>[] {
+    const fresh = sites.filter(({ id }) => !this.#clean.has(id));
+    for (const { id } of fresh) this.#clean.add(id);
+    const chosen = sampled(fresh);
+    this.skipped += fresh.length - chosen.length;
+    return chosen.flatMap((site) => {
+      const { call, number } = site;
+      // The first is the loss of the response, or of the request if that gets no response.
+      const [loss, ...others] = this.#faultsAt(site, this.#effectsAt(site));
+      if (loss === undefined) return [];
+      const single = (fault: AimedFault, times = 1) => ({
+        ...proposalOf({ faults: [fault], times, waitMs }),
+        shardKey: `${callName(call)} ${fault.command.nth} ${fault.command.effect.type}`,
+      });
+      const essential = isRead(call.label)
+        ? undefined
+        : `a lost ${phaseOf(loss.command.effect)} at call ${number} of ${action} (${callName(call)})`;
+      const isFirstOfName = chosen.find((other) => callName(other.call) === callName(call)) === site;
+      return [
+        { ...single(loss), essential },
+        ...others.map((fault) => single(fault)),
+        ...(isFirstOfName && waitMs === 0 ? [single(loss, leakRepetitions)] : []),
+      ];
+    });
+  }
+
+  /** Returns trials for the calls that a survived single fault has brought about: retries and clean-ups. */
+  followUp(move: CallMove, sites: readonly CallSite[]): readonly Proposal<CallMove>[] {
+    const [first, second] = move.faults;
+    if (first === undefined || second !== undefined || move.times > 1 || victimOf(first) !== null) return [];
     const hitAt = sites.findIndex(({ call }) => call.effect !== undefined);
-    for (const site of sampled(sites.slice(hitAt + 1).filter(({ id }) => !this.#clean.has(id)))) {
+    return sampled(sites.slice(hitAt + 1).filter(({ id }) => !this.#clean.has(id))).flatMap((site) => {
       // A login is the same whichever call has broken the connection. A retry depends on whether the server has acted.
       const key =
         site.call.label === connectLabel ? site.id : `${site.id} ${first.site.id} ${phaseOf(first.command.effect)}`;
-      if (!this.#followedUp.has(key)) this.pending.push(...this.#faultsAt(site, losses).map((fault) => [first, fault]));
+      if (this.#followedUp.has(key)) return [];
       this.#followedUp.add(key);
-    }
-    this.pending.sort((a, b) => rankOf(a) - rankOf(b));
+      return this.#faultsAt(site, losses).map((fault) => proposalOf({ ...move, faults: [first, fault] }));
+    });
   }
 
-  /** Removes the pending trials that begin at this call, and returns them. */
-  dropCall({ id }: CallSite): readonly CallTrial[] {
-    const dropped = this.pending.filter(([first]) => first?.site.id === id);
-    this.pending = this.pending.filter((trial) => !dropped.includes(trial));
-    return dropped;
+  /** Returns the terms of each fault that a call on this link could get. */
+  termsOn({ caller, server }: Pick<TracedCall, 'caller' | 'server'>): readonly Terms[] {
+    const call = {
+      caller,
+      server,
+      label: '',
+      isHttp1: true,
+      previous: null,
+      requestBytes: 0,
+      responseBytes: 0,
+      atMs: 0,
+      wasPending: false,
+    } as const;
+    return sitesOf([call], []).flatMap((site) =>
+      this.#faultsAt(site, this.#effectsAt(site)).map((fault) => termsOf({ faults: [fault], times: 1, waitMs: 0 })),
+    );
   }
 
   #effectsAt({ call }: CallSite): readonly CallEffect[] {
@@ -98,7 +136,7 @@ export class SweepPlan {
       );
     if (this.#membersOf(call.server).length >= 3)
       effects.push({ type: 'before', fault: `kill leader:${call.server} --for 1s` });
-    return [...effects, { type: 'late', delayMs: Math.min(this.#explore.holdMs ?? defaultLateMs, delayMaxMs) }];
+    return [...effects, { type: 'late', delayMs: this.#lateMs }];
   }
 
   #faultsAt(site: CallSite, effects: readonly CallEffect[]): AimedFault[] {
@@ -113,7 +151,7 @@ export class SweepPlan {
           ? []
           : [{ site, command: { type: 'call', links, ...filter, effect, nth, times: 1, share: 1 } }];
       })
-      .filter((fault) => isWanted(fault, this.#explore));
+      .filter((fault) => !this.#spared.some((group) => group === victimOf(fault)));
   }
 
   #membersOf(group: string): readonly Participant[] {
@@ -127,24 +165,41 @@ export class SweepPlan {
   }
 }
 
-/** Pairs come after the kills, unless they begin with a slower fault. */
-function rankOf(trial: CallTrial): number {
-  const ranks = trial.map(({ command }) => order.indexOf(command.effect.type));
-  return Math.max(...ranks, trial.length > 1 ? order.indexOf('kill-caller') + 0.5 : 0);
+/** The call of a second fault, or of a later round, depends on pools and circuit breakers, so it need not come. */
+function proposalOf(move: CallMove): Proposal<CallMove> {
+  const isCompound = move.faults.length > 1 || move.times > 1;
+  const ranks = move.faults.map(({ command }) => order.indexOf(command.effect.type));
+  // These come after the kills, unless they begin with a slower fault.
+  const rank = Math.max(...ranks, isCompound ? order.indexOf('kill-caller') + (move.times > 1 ? 0.75 : 0.5) : 0);
+  const readsOnly = move.faults.every(({ site }) => isRead(site.call.label));
+  return { trial: [move], kind: 'call', rank: rank + (readsOnly ? readPenalty : 0), mayMiss: isCompound };
 }
 
-/** A pattern with `kill` also means the faults that kill at a call. */
-function isWanted({ site: { call }, command }: AimedFault, { only, except }: ExplorePlan): boolean {
-  const { type } = command.effect;
-  const words = [...faultWords(command).flatMap((word) => word.split(' ')), call.caller, call.server];
-  const kill =
-    type === 'kill-caller' ? ['kill', call.caller] : type === 'before' ? ['kill', 'leader', call.server] : [];
-  const matches = (pattern: string) =>
-    pattern
-      .replaceAll("'", '')
-      .split(/\s+/)
-      .every((word) => (pattern.startsWith('kill') ? kill : words).includes(word));
-  return (only.length === 0 || only.some(matches)) && !except.some(matches);
+/** Returns the group in which a fault kills a process, or null. */
+function victimOf({ site: { call }, command: { effect } }: AimedFault): string | null {
+  if (effect.type === 'kill-caller') return call.caller;
+  return effect.type === 'before' ? call.server : null;
+}
+
+/** Names the last fault, because an earlier one has been tried alone. `kill NAME` also means the kills at a call. */
+export function termsOf({ faults, times }: CallMove): Terms {
+  return faults.slice(-1).flatMap((fault) => {
+    const { caller, server } = fault.site.call;
+    const words = faultWords(fault.command).join(' ').replace('--before kill', '--before');
+    const victim = victimOf(fault);
+    const kill = fault.command.effect.type === 'before' ? `${words} kill leader ${victim}` : `call kill ${victim}`;
+    return [`${words} ${caller} ${server}${times === 1 ? '' : ` ${times} times`}`, ...(victim === null ? [] : [kill])];
+  });
+}
+
+export function stepOf(action: string, move: CallMove): WrittenStep {
+  const faults = faultsOf(move);
+  const step = { action, ...(faults.length > 0 && { under: faults.length === 1 ? faults.join() : faults }) };
+  return move.times === 1 ? step : { repeat: String(move.times), do: [step] };
+}
+
+export function faultsOf({ faults }: CallMove): readonly string[] {
+  return faults.map(({ command }) => formatFault(command));
 }
 
 /** Keeps the first, the last and a few other calls of each loop. Without labels, like calls are those of one size. */
@@ -162,46 +217,4 @@ function sampled(sites: readonly CallSite[]): readonly CallSite[] {
 function spread<T>(items: readonly T[], count: number): readonly T[] {
   const kept = new Set(Array.from({ length: count }, (_, at) => Math.round((at * (items.length - 1)) / (count - 1))));
   return items.filter((_, at) => kept.has(at));
-}
-
-export function trialFaults(trial: CallTrial): readonly string[] {
-  return trial.map(({ command }) => formatFault(command));
-}
-
-/**
- * Returns a clause such as `web loses the response to call 6 of order: db "commit"`. `hitNumbers` are the positions of
- * the calls in the failed run, which its diagram shows.
- */
-export function trialClause(action: string, trial: CallTrial, hitNumbers: readonly number[] = []): string {
-  const clauses = trial.map(
-    ({ site: { call, number }, command }, at) =>
-      `${effectClause(command.effect, call.caller)} call ${hitNumbers[at] ?? number} of ${action}: ${call.server} "${call.label}"`,
-  );
-  return clauses.join(', and then ');
-}
-
-function effectClause(effect: CallEffect, caller: string): string {
-  switch (effect.type) {
-    case 'lose-request':
-      return `${caller} loses the request of`;
-    case 'lose-response':
-      return `${caller} loses the response to`;
-    case 'kill-caller':
-      return `${caller} is killed before the response to`;
-    case 'late':
-      return `${caller} waits ${formatMs(effect.delayMs)} for the response to`;
-    case 'status':
-      return `${caller} gets status ${effect.status} for`;
-    case 'before':
-    case 'after':
-      return `\`${effect.fault}\` happens ${effect.type}`;
-  }
-}
-
-/** Returns a sentence such as "order makes 6 calls to db and 1 to payments". */
-export function profileText(action: string, sites: readonly CallSite[]): string {
-  const counts = [...groupBy(sites, ({ call }) => call.server)].map(
-    ([server, { length }], at) => `${at === 0 ? counted(length, 'call') : length} to ${server}`,
-  );
-  return `${action} makes ${listed(counts, 'and')}`;
 }

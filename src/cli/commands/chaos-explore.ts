@@ -8,21 +8,21 @@ import { dirname, join } from 'node:path';
 import { invariant } from '../../base/assert.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import { warning } from '../../base/notice.ts';
-import type { Redactor } from '../../base/redactor.ts';
+import type { Redacted, Redactor } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { createEvidenceFolder } from '../../chaos/evidence/folder.ts';
-import { type Explored, explore } from '../../chaos/explore/explore.ts';
-import type { Shard } from '../../chaos/explore/plan.ts';
-import { suitesOf } from '../../chaos/explore/result.ts';
-import { completed, type Subject } from '../../chaos/explore/subject.ts';
-import { totalsLines } from '../../chaos/explore/totals.ts';
-import { trialWords } from '../../chaos/explore/trial.ts';
-import { writeReport } from '../../chaos/explore/write.ts';
+import { runSearch } from '../../chaos/run-search.ts';
 import { scenarioProblems } from '../../chaos/runner/lint.ts';
 import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
 import { quietPlan, redactorOf } from '../../chaos/runner/secrets.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
+import { type Exploration, extentText, suitesOf } from '../../chaos/search/result.ts';
+import type { Shard } from '../../chaos/search/selection.ts';
+import { completed, type Subject } from '../../chaos/search/subject.ts';
+import { totalsLines } from '../../chaos/search/totals.ts';
+import { notReached } from '../../chaos/search/verdict.ts';
+import { writeReport } from '../../chaos/search/write.ts';
 import { defaultProcfile } from '../../run/options.ts';
 import { reportAll } from '../../run/report.ts';
 import { defineCommand } from '../command.ts';
@@ -101,7 +101,7 @@ async function search(subject: Subject, redactor: Redactor, folder: string, flag
   screen.note(
     `${file} with seed ${seed}; ${probes === '' ? 'no probes, so an outage goes unnoticed (add probes or ready checks)' : `probes: ${probes}`}`,
   );
-  const explored = await explore({
+  const explored = await runSearch({
     subject,
     redactor,
     seed,
@@ -115,33 +115,31 @@ async function search(subject: Subject, redactor: Redactor, folder: string, flag
     listener: screen,
     warn: (text) => screen.warn(text),
   }).finally(() => screen.close());
-  if (explored.ok && !(flags.plan && explored.value.result.scenarios[0]?.outcome === 'passed')) {
+  if (explored.ok && !(flags.plan && explored.value.scenarios[0]?.outcome === 'passed')) {
     conclude(explored.value, redactor, folder, screen, flags);
-    return interrupted.signal.aborted ? interruptedCode() : exitCodes[explored.value.result.outcome];
+    return interrupted.signal.aborted ? interruptedCode() : exitCodes[explored.value.outcome];
   }
   if (flags.report === null) rmSync(folder, { recursive: true });
   if (!explored.ok) return refuse(scenario.problemsOf(explored.error).map(formatProblem));
-  const { learned, trials } = explored.value.result;
-  const atCalls = trials.flatMap(({ phase, faults }) => (phase === 'call' ? { phase, faults } : []));
-  const others = explored.value.entries.flatMap(({ phase, trial, detail }) =>
-    detail === null ? { phase, faults: trialWords(trial) } : [],
-  );
-  const planned = [...atCalls, ...others];
-  return printResult(flags, { version: 1, seed, learned, trials: planned }, tableLines(planned.map(Object.values)));
+  const { learned, trials } = explored.value;
+  const planned = trials
+    .flatMap(({ phase, faults, essential, detail }) => (detail === notReached ? { phase, faults, essential } : []))
+    .sort((a, b) => Number(b.essential) - Number(a.essential));
+  const rows = planned.map(({ phase, faults, essential }) => [phase, essential ? `${faults}  (essential)` : faults]);
+  return printResult(flags, { version: 1, seed, learned, trials: planned }, tableLines(rows));
 }
 
 function conclude(
-  explored: Explored,
+  result: Redacted<Exploration>,
   redactor: Redactor,
   folder: string,
   screen: ExploreScreen,
   flags: OwnValues,
 ): void {
-  const result = redactor.redact(explored.result);
   const { outcome, summary, findings, trials } = result;
   const isKept = flags.report !== null || outcome !== 'passed';
   try {
-    if (isKept) writeReport(result, explored.entries, folder);
+    if (isKept) writeReport(result, folder);
     else rmSync(folder, { recursive: true });
   } catch (error) {
     complain(warning(`cannot write the report to ${folder}: ${messageOf(error)}`));
@@ -160,7 +158,11 @@ function conclude(
   for (const line of totalsLines(result)) screen.note(line);
   for (const gap of result.gaps) screen.note(gap);
   screen.note(summary);
-  screen.note(`${outcome}${isKept ? `; the report is ${join(folder, 'report.html')}` : ''}`, outcome);
+  const extent = result.extent.planned === 0 ? '' : `: ${extentText(result.extent)}`;
+  screen.note(
+    `${outcome}${outcome === 'failed' ? '' : extent}${isKept ? `; the report is ${join(folder, 'report.html')}` : ''}`,
+    outcome,
+  );
   printResult(flags, result, []);
 }
 

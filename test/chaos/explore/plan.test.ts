@@ -1,12 +1,15 @@
+import { Selection } from '../../../src/chaos/search/selection.ts';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
-import { candidatesOf, isWanted } from '../../../src/chaos/explore/candidates.ts';
-import { holdOf, planOf, sequenceOf, shardOf } from '../../../src/chaos/explore/plan.ts';
-import { scenarioText } from '../../../src/chaos/explore/subject.ts';
+import { termsOf, candidatesOf } from '../../../src/chaos/explore/candidates.ts';
+import { planOf, sequenceOf } from '../../../src/chaos/explore/plan.ts';
 import { stepsOf, trialWords } from '../../../src/chaos/explore/trial.ts';
+import { scenarioText } from '../../../src/chaos/search/subject.ts';
+import { holdOf } from '../../../src/chaos/search/timing.ts';
 import { faultKinds } from '../../../src/faults/table.ts';
+import { isWanted } from '../../../src/supervisor/process/process-status.ts';
 import { liveMember, liveProcess } from '../../support/participants.ts';
-import { call, roles, scenarioOf, shop } from './shop.ts';
+import { call, ledgerOf, roles, scenarioOf, shop } from './shop.ts';
 
 const candidates = candidatesOf(shop);
 const words = candidates.map((candidate) => candidate.words);
@@ -50,7 +53,7 @@ describe('candidate faults', () => {
 
   it('are narrowed by only and except', () => {
     const { explore } = scenarioOf('explore: { only: [kill, pause redis], except: [etcd, kill web] }');
-    const wanted = candidates.filter((candidate) => isWanted(candidate, explore));
+    const wanted = candidates.filter((candidate) => new Selection(explore).allows(termsOf(candidate)));
     expect(wanted.map((candidate) => candidate.words)).toEqual([
       'kill proxy',
       'kill redis',
@@ -67,7 +70,7 @@ describe('a plan', () => {
   });
 
   it('begins with short faults on dependencies, and ends with the probed process', () => {
-    const { singles } = plan(1);
+    const { singles } = planOf(scenarioOf('load: false'), candidates, { ...roles, etcds: [] }, seededRandom(1));
     for (const trial of singles.slice(0, 6))
       expect(trialWords(trial)).toMatch(/^(?:restart|cut-after|silence|kill .* 1s)/);
     const isOnProxy = singles.map(([fault]) => fault?.candidate.aim.group === 'proxy');
@@ -86,21 +89,35 @@ describe('a plan', () => {
     const db = { name: 'db', entry: 'db', addresses: [], isService: true } as const;
     const scenario = scenarioOf('probes: { a: { tcp: "localhost:1" } }\nexplore: { only: [restart db] }');
     const fitting = candidatesOf({ participants: [liveProcess('web'), db], tasks: [], calls: [call('web', 'db')] });
-    const wanted = fitting.filter((candidate) => isWanted(candidate, scenario.explore));
-    const { singles } = planOf(scenario, wanted, { dependencies: ['db'], probed: ['web'] }, seededRandom(1));
+    const wanted = fitting.filter((candidate) => new Selection(scenario.explore).allows(termsOf(candidate)));
+    const { singles } = planOf(scenario, wanted, { dependencies: ['db'], etcds: [], probed: ['web'] }, seededRandom(1));
     expect(singles.map(trialWords)).toEqual(
       ['1s', '1s, while idle', '6s', '24s'].map((time) => `partition --link web=db --mode refuse --for ${time}`),
     );
   });
 
-  it('has each trial in exactly one shard, whatever the seeds', () => {
-    const shards = [1, 2, 3, 4, 5].map((index) => shardOf(plan(index), { index, count: 5 }));
-    for (const phase of ['singles', 'pairs'] as const) {
-      expect(shards.flatMap((shard) => shard[phase].map(trialWords)).sort()).toEqual(
-        plan(9)[phase].map(trialWords).sort(),
-      );
-      for (const shard of shards) expect(shard[phase].length).toBeGreaterThan(plan(9)[phase].length / 12);
-    }
+  it("has the faults that break etcd's clients among its first trials, and runs the actions during a fail-over", () => {
+    const first = plan(1, 'actions: { save: { exec: ./save } }').singles.slice(0, 12);
+    expect(first.map(trialWords)).toEqual(
+      expect.arrayContaining(['kill leader --for 6s', 'kill all --for 1s', 'partition --isolate used-by:web --for 6s', 'disk all --slow 1500ms --for 6s']),
+    );
+    expect(first.map(stepsOf)).toContainEqual([{ fault: 'kill leader', for: '6s' }, { action: 'save' }, { wait: 'recovered' }]);
+  });
+
+  it('names the loss of each dependency as essential', async () => {
+    const { essentials } = await ledgerOf(1);
+    expect(Object.fromEntries(essentials.map(({ name, entries }) => [name, entries[0]?.shardKey]))).toEqual({
+      'the loss of etcd': 'kill all',
+      'the loss of redis': 'restart redis',
+      'the loss of web': 'restart web',
+    });
+  });
+
+  it('has each trial in exactly one shard, whatever the seeds', async () => {
+    const shards = await Promise.all([1, 2, 3, 4, 5].map((index) => ledgerOf(index, { index, count: 5 })));
+    const whole = (await ledgerOf(9)).entries.map(({ shardKey }) => shardKey);
+    expect(shards.flatMap(({ entries }) => entries.map(({ shardKey }) => shardKey)).sort()).toEqual(whole.sort());
+    for (const { entries } of shards) expect(entries.length).toBeGreaterThan(whole.length / 12);
   });
 
   it('changes something behind a cut, if the caller could miss it', () => {

@@ -1,4 +1,8 @@
 /** A made-up application for the tests of `chaos explore`. */
+import { seededRandom } from '../../../src/base/prng.ts';
+import { Selection, type Shard } from '../../../src/chaos/search/selection.ts';
+import { Ledger } from '../../../src/chaos/search/ledger.ts';
+import { FaultPhase } from '../../../src/chaos/explore/fault-phase.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import type { Scenario } from '../../../src/chaos/scenario/scenario.ts';
 import type { Topology } from '../../../src/chaos/topology.ts';
@@ -23,4 +27,17 @@ export function scenarioOf(text: string): Scenario {
   return parsed.value;
 }
 
-export const roles = { dependencies: ['web', 'etcd', 'redis'], probed: ['proxy'] };
+export const roles = { dependencies: ['web', 'etcd', 'redis'], etcds: ['etcd'], probed: ['proxy'] };
+
+export function faultPhaseOf(scenario: Scenario, seed = 1): FaultPhase {
+  return new FaultPhase({ scenario, probed: roles.probed, random: seededRandom(seed), exclusionsOf: async () => new Map() });
+}
+
+/** Resolves to the planned trials of the shop. */
+export async function ledgerOf(seed: number, shard?: Shard): Promise<Ledger> {
+  const scenario = scenarioOf('load: false');
+  const phase = faultPhaseOf(scenario, seed);
+  const ledger = new Ledger(phase, new Selection(scenario.explore, shard));
+  ledger.add(await phase.propose(shop));
+  return ledger;
+}

@@ -1,8 +1,9 @@
+import { Selection } from '../../../src/chaos/search/selection.ts';
 import { describe, expect, it } from 'vitest';
 import { regularSites, sitesOf, type Trace } from '../../../src/chaos/call-sites.ts';
 import { callDiagram, sequenceOf } from '../../../src/chaos/evidence/call-diagram.ts';
 import type { ExplorePlan } from '../../../src/chaos/scenario/scenario.ts';
-import { SweepPlan, trialFaults } from '../../../src/chaos/sweep/plan.ts';
+import { faultsOf, termsOf, SweepPlan } from '../../../src/chaos/sweep/plan.ts';
 import type { TracedCall } from '../../../src/faults/calls/call.ts';
 import { scenarioOf } from '../explore/shop.ts';
 
@@ -20,13 +21,16 @@ function call(label: string, fields: Partial<TracedCall> = {}): TracedCall {
   };
 }
 
-function planOf(trace: Trace, idle: Trace = [], explore: Partial<ExplorePlan> = { only: ['--lose-response'] }) {
-  return new SweepPlan({ sites: sitesOf(trace, idle) }, [], { ...scenarioOf('load: false').explore, ...explore });
+function planOf(trace: Trace, idle: Trace = [], explore: Partial<ExplorePlan> = {}) {
+  const plan = new SweepPlan([], null, []);
+  const selection = new Selection({ only: ['--lose-response'], except: ['times'], ...explore });
+  return { plan, selection, proposals: plan.propose('save', sitesOf(trace, idle)) };
 }
 
-function aimsOf({ pending }: SweepPlan): readonly string[] {
-  return pending.map((trial) =>
-    trialFaults(trial)
+function aimsOf({ proposals, selection }: ReturnType<typeof planOf>): readonly string[] {
+  const moves = proposals.flatMap(({ trial }) => trial).filter((move) => selection.allows(termsOf(move)));
+  return moves.map((move) =>
+    faultsOf(move)
       .join(' + ')
       .replace(/call --link 'web>db' --label | --lose-response/g, ''),
   );
@@ -72,18 +76,31 @@ describe('the plan', () => {
   it('takes the first, the last and a few other calls of a loop', () => {
     const plan = planOf([...Array.from({ length: 1_000 }, () => call('insert')), call('commit')]);
     expect(aimsOf(plan)).toEqual(['insert', ...[251, 501, 750, 1_000].map((nth) => `insert --nth ${nth}`), 'commit']);
-    expect(plan.skipped).toBe(995);
+    expect(plan.plan.skipped).toBe(995);
   });
 
   it('adds the calls that appear only in a retry or a clean-up', () => {
     const plan = planOf([call('insert')]);
     const trace = [call('insert', { effect: { type: 'lose-response' } }), call('delete'), call('insert')];
-    plan.followUp(plan.pending.shift() ?? [], sitesOf(trace, []));
-    expect(aimsOf(plan)).toEqual(['insert + delete', 'insert + insert --nth 2']);
+    const proposals = plan.proposals[0]?.trial.flatMap((move) => plan.plan.followUp(move, sitesOf(trace, []))) ?? [];
+    expect(aimsOf({ ...plan, proposals })).toEqual(['insert + delete', 'insert + insert --nth 2']);
+  });
+
+  it.each([
+    ...['insert into a', 'commit', 'select', 'POST /a', 'GET, SET', 'GET, TTL, HGET', 'KV/Txn', 'TLS', 'data'].map((label) => [label, 1] as const),
+    ...['select from a', 'begin', 'prepare insert into a', 'GET /a', 'GET, TTL', 'KV/Range'].map((label) => [label, 0] as const),
+  ])('gives the call "%s" %i essential trials', (label, count) => {
+    expect(planOf([call(label)]).proposals.filter(({ essential }) => essential)).toHaveLength(count);
+  });
+
+  it('finds the nearest name for a pattern that matches no trial', () => {
+    const plan = planOf([call('SET', { server: 'payments' })], [], { except: ['call paymnets'] });
+    aimsOf(plan);
+    expect(plan.selection.unmatched().map(({ pattern }) => plan.selection.nearest(pattern))).toEqual(['call payments']);
   });
 
   it('kills no caller if kill is left out', () => {
-    expect(aimsOf(planOf([call('SET')], [], { except: ['kill'] }))).toEqual([
+    expect(aimsOf(planOf([call('SET')], [], { only: [], except: ['kill', 'times'] }))).toEqual([
       'SET',
       'SET --lose-request',
       'SET --late 6s',

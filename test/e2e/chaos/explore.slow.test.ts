@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Exploration } from '../../../src/chaos/explore/result.ts';
+import type { Exploration } from '../../../src/chaos/search/result.ts';
 import { Run } from '../supervisor-harness.ts';
 
 const bin = join(import.meta.dirname, '../../../bin/clusterctl');

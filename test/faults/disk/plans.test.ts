@@ -58,7 +58,7 @@ describe('the search', () => {
     const { singles, pairs } = planOf(
       scenarioOf('load: false'),
       candidates,
-      { dependencies: [], probed: [] },
+      { dependencies: [], etcds: [], probed: [] },
       seededRandom(1),
     );
     const trials = [...singles, ...pairs].map((trial) => trialWords(trial).replaceAll(/ --for \w+/g, ''));

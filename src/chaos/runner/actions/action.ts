@@ -9,7 +9,7 @@ import { stillListens } from '../../../supervisor/ready/attempt.ts';
 import { type AttemptResult, defaultTiming } from '../../../supervisor/ready/check.ts';
 import { expandRequest } from '../../../supervisor/ready/request.ts';
 import { betweenGroups, type Trace } from '../../call-sites.ts';
-import type { CheckReport } from '../../evidence/result.ts';
+import type { CheckReport, Span } from '../../evidence/result.ts';
 import { clockMs } from '../../recording/recorder.ts';
 import { type ActionPlan, actionVariables, type ExpectedCheck, nothingExpected } from '../../scenario/scenario.ts';
 import { checkAnswers } from '../answers.ts';
@@ -26,6 +26,13 @@ export interface ActionResult {
   readonly hang: CheckReport | null;
 }
 
+export interface ActionRun extends Span {
+  readonly id: number;
+  readonly outcome: 'succeeded' | 'failed';
+  /** A fault has overlapped it. */
+  readonly isFaulted: boolean;
+}
+
 export class ScenarioAction {
   readonly plan: ActionPlan;
   readonly context: StepContext;
@@ -33,8 +40,10 @@ export class ScenarioAction {
   failures = 0;
   /** When the last successful run began. */
   succeededMs = Number.NEGATIVE_INFINITY;
-  /** The outcomes of the runs that a fault has overlapped, by id. */
-  readonly #faulted = new Map<number, 'succeeded' | 'failed'>();
+  /** How long the last attempt at `expect` took. */
+  checkMs = 0;
+  /** All its runs so far, in their order. */
+  readonly runs: ActionRun[] = [];
   readonly #expect: readonly ExpectedCheck[];
   /** Ids have nine digits: they fit an INTEGER column, and do not change the size of a request. */
   #lastId = randomInt(100_000_000, 900_000_000);
@@ -63,7 +72,8 @@ export class ScenarioAction {
     } else this.failures++;
     const outcome = result.type === 'passed' ? 'succeeded' : 'failed';
     this.#announce(id, outcome);
-    if (context.faults.periods.some(({ toMs }) => toMs >= askedMs)) this.#faulted.set(id, outcome);
+    const isFaulted = context.faults.periods.some(({ toMs }) => toMs > askedMs);
+    this.runs.push({ id, outcome, isFaulted, fromMs: askedMs, toMs: answeredMs });
     const isHanging = result.type !== 'passed' && result.code === 'timeout';
     const detail = `hangs: not done within ${durationText(timeoutMs)} (actions.${plan.name}.timeout sets the limit)`;
     return {
@@ -104,24 +114,18 @@ export class ScenarioAction {
     return hang ?? this.failure('not-recovered', detail, fromMs, timeoutMs);
   }
 
-  /** Repeats the checks of the scenario's `expect` until they hold, or `settleWithin` is over. */
-  checkExpectations(): Promise<readonly CheckReport[]> {
-    const endMs = clockMs() + this.plan.settleWithinMs;
+  /** Repeats the checks of the scenario's `expect` until they hold, or the time is over. */
+  checkExpectations(withinMs = this.plan.settleWithinMs): Promise<readonly CheckReport[]> {
+    const endMs = clockMs() + withinMs;
     return checkAnswers({ ...nothingExpected, checks: this.#expect }, this.context, endMs, endMs + expectTimeoutMs);
   }
 
-  async unmetExpectation(): Promise<CheckReport | null> {
-    return (await this.checkExpectations()).find(({ outcome }) => outcome !== 'passed') ?? null;
-  }
-
-  /** Checks `expect` again for each run under a fault, because a retry in the background does its damage later. */
-  async recheckFaultedRuns(): Promise<CheckReport | null> {
-    for (const [id, outcome] of this.#faulted) {
-      this.#announce(id, outcome);
-      const unmet = await this.unmetExpectation();
-      if (unmet !== null) return unmet;
-    }
-    return null;
+  /** Checks `expect` with the id and the outcome of this run, by default the last one. */
+  async unmetExpectation(run = this.runs.at(-1), withinMs?: number): Promise<CheckReport | null> {
+    if (run !== undefined) this.#announce(run.id, run.outcome);
+    const checks = await this.checkExpectations(withinMs);
+    this.checkMs = Math.max(0, ...checks.map(({ when }) => (when === undefined ? 0 : when.toMs - when.fromMs)));
+    return checks.find(({ outcome }) => outcome !== 'passed') ?? null;
   }
 
   /** Stalls make it inconclusive, unless the machine has run for more than `limitMs` since `fromMs`. */

@@ -2,8 +2,9 @@
 
 import { invariant } from '../../../base/assert.ts';
 import type { Redactor } from '../../../base/redactor.ts';
-import type { Result } from '../../../base/result.ts';
+import { ok, type Result } from '../../../base/result.ts';
 import { Turns } from '../../../base/turns.ts';
+import type { Bypass } from '../../../faults/bypasses.ts';
 import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
 import type { Profile } from '../../call-sites.ts';
@@ -16,7 +17,9 @@ import { judge } from '../judge.ts';
 import { credentialLengthMin } from '../secrets.ts';
 import type { StepContext } from '../step-context.ts';
 import { outcomeText, ScenarioAction } from './action.ts';
-import { learnProfile } from './learn.ts';
+import { bypassesOf } from './bypasses.ts';
+import { learnLateCalls, learnProfile } from './learn.ts';
+import { overwrittenNote, recheckFaultedRuns } from './recheck.ts';
 import { runTrial, type TrialReport } from './trial.ts';
 
 type StepVerdict = Pick<StepResult, 'outcome' | 'detail' | 'when'>;
@@ -24,11 +27,12 @@ type StepVerdict = Pick<StepResult, 'outcome' | 'detail' | 'when'>;
 export class Actions {
   /** The check that has ended the steps, if any. It makes the final checks needless. */
   violation: CheckReport | null = null;
-  /** The calls of the last trial. */
+  /** The calls of the last trial, or of an earlier one whose damage has shown late. */
   sequence: CallSequence | undefined;
   readonly #context: StepContext;
   readonly #actions: ReadonlyMap<string, ScenarioAction>;
   readonly #profiles = new Map<string, Result<Profile, string>>();
+  readonly #trials: { readonly fromMs: number; readonly sequence: CallSequence }[] = [];
   /** The relay keeps one trace, so trials cannot overlap. */
   readonly #turns = new Turns();
 
@@ -63,23 +67,42 @@ export class Actions {
   async profile(name: string): Promise<Result<Profile, string>> {
     const profile = this.#profiles.get(name) ?? (await learnProfile(this.#named(name)));
     this.#profiles.set(name, profile);
+    return this.#unlessBroken(name, profile);
+  }
+
+  /** Watches for all of `settleWithin`. Resolves to a profile that also has the calls which come that late. */
+  async lateProfile(name: string): Promise<Result<Profile, string>> {
+    const profile = await this.profile(name);
+    if (!profile.ok) return profile;
+    const action = this.#named(name);
+    const late = await learnLateCalls(action, profile.value);
+    // An earlier trial may have broken the action in the meantime.
+    if (!late.ok && this.#context.faults.periods.length > 0) this.#record(await action.runUntilSuccess());
+    return this.#unlessBroken(name, late);
+  }
+
+  #unlessBroken(subject: string, profile: Result<Profile, string>): Result<Profile, string> {
     if (!profile.ok)
-      this.#record({
-        kind: 'action',
-        subject: name,
-        outcome: 'inconclusive',
-        code: 'undecided',
-        detail: profile.error,
-      });
+      this.#record({ kind: 'action', subject, outcome: 'inconclusive', code: 'undecided', detail: profile.error });
     return profile;
   }
 
-  async trial(name: string, profile: Profile, faults: readonly CallCommand[]): Promise<TrialReport> {
+  /** Call this soon after a run of an action, while its connections are open. */
+  bypasses(): Promise<readonly Bypass[]> {
+    return bypassesOf(this.#context.run);
+  }
+
+  /** Fails if the action does not work even without faults. */
+  async trial(name: string, faults: readonly CallCommand[]): Promise<Result<TrialReport, string>> {
+    const profile = await this.profile(name);
+    if (!profile.ok) return profile;
     await this.#context.untilBaseline();
-    const report = await runTrial(this.#named(name), profile, faults);
+    const fromMs = clockMs();
+    const report = await runTrial(this.#named(name), profile.value, faults);
     this.sequence = sequenceOf(name, report.sites, report.reported);
+    this.#trials.push({ fromMs, sequence: this.sequence });
     this.#record(report.violation);
-    return report;
+    return ok(report);
   }
 
   /** Call this after the final `expect`, which is about the last step. Each action that has run must work again. */
@@ -90,13 +113,22 @@ export class Actions {
       if (action.successes + action.failures === 0 || healMs === 0) continue;
       const unrecovered =
         action.succeededMs >= healMs ? null : ((await action.runUntilSuccess()) ?? (await action.unmetExpectation()));
-      const failure = unrecovered ?? (await action.recheckFaultedRuns());
+      const rechecked = unrecovered ?? (await recheckFaultedRuns(action));
+      const failure = rechecked === 'overwritten' ? null : rechecked;
+      const failedMs = failure?.when?.fromMs ?? Number.NaN;
+      this.sequence = this.#trials.findLast(({ fromMs }) => fromMs <= failedMs)?.sequence ?? this.sequence;
       if (this.#context.interrupted.aborted) break;
       const coverage = [
         { what: 'successes', phase: 'run', required: 1, seen: action.successes, advice: 'run the action' },
       ] as const;
       reports.push(
-        failure ?? { kind: 'action', subject: action.plan.name, outcome: 'passed', detail: 'works again', coverage },
+        failure ?? {
+          kind: 'action',
+          subject: action.plan.name,
+          outcome: 'passed',
+          detail: rechecked === 'overwritten' ? `works again; ${overwrittenNote}` : 'works again',
+          coverage,
+        },
       );
     }
     return reports;
@@ -122,16 +154,19 @@ export class Actions {
   }
 
   async #trialStep(name: string, faults: readonly CallCommand[]): Promise<StepVerdict> {
-    const profile = await this.profile(name);
-    if (!profile.ok) return { outcome: 'inconclusive', detail: `not tried: ${profile.error}` };
-    const { reported, miss, violation } = await this.trial(name, profile.value, faults);
+    const report = await this.trial(name, faults);
+    if (!report.ok) return { outcome: 'inconclusive', detail: `not tried: ${report.error}` };
+    const { reported, miss, violation } = report.value;
     if (violation !== null) {
       const { outcome, when, name: check } = judge(violation);
       return { outcome, when, detail: `${name} ${reported}, and the check "${check}" did not pass` };
     }
     return miss === null
       ? { outcome: 'passed', detail: `${name} ${reported}, and works again` }
-      : { outcome: 'inconclusive', detail: `not tried: ${miss}` };
+      : {
+          outcome: 'inconclusive',
+          detail: `not tried: ${miss}. If the action has changed, aim the fault at one of its calls, or search again`,
+        };
   }
 
   /** An interrupted attempt is not evidence. */

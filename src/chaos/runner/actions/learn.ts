@@ -1,7 +1,7 @@
 /** Learns the calls of an action from a few runs without faults. */
 import { pause } from '../../../base/pause.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { type Profile, regularSites, sitesOf, type Trace } from '../../call-sites.ts';
+import { type CallSite, callName, type Profile, regularSites, sitesOf, type Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../evidence/result.ts';
 import { clockMs } from '../../recording/recorder.ts';
 import { judge } from '../judge.ts';
@@ -45,6 +45,43 @@ export async function learnProfile(action: ScenarioAction): Promise<Result<Profi
   if (unmetLater !== null) return brokenBaseline(unmetLater);
   const tailMs = Math.max(...runs.map((run) => tailOf(run, idle)));
   return ok({ ...regularSites(runs.map(({ trace }) => sitesOf(trace, idle))), idle, tailMs, windowMs: idleMs });
+}
+
+/**
+ * Looks for calls that come later than `learnProfile` has watched, but within `settleWithin`. That takes one such period
+ * if the run is quiet, and up to five more to tell a worker's call from a slow heartbeat or a retry of an earlier trial.
+ */
+export async function learnLateCalls(action: ScenarioAction, profile: Profile): Promise<Result<Profile, string>> {
+  const windowMs = action.plan.settleWithinMs;
+  if (windowMs <= longWindowMs) return ok(profile);
+  const first = await cleanRun(action, windowMs);
+  if (!first.ok) return first;
+  const known = new Set(profile.sites.map(({ id }) => id));
+  const unexplained = (run: CleanRun, idle: Trace): readonly CallSite[] => {
+    const idleNames = new Set(idle.map(callName));
+    return sitesOf(run.trace, []).filter(
+      ({ id, call }) => call.atMs > run.endMs && !known.has(id) && !idleNames.has(callName(call)),
+    );
+  };
+  let idle: Trace = [];
+  for (const idleMs of [longWindowMs, windowMs]) {
+    if (unexplained(first.value, idle).length === 0) return ok(profile);
+    idle = [...idle, ...(await idleCalls(action, idleMs))];
+  }
+  const runs = [first.value];
+  const isRegular = () => runs.every((run) => unexplained(run, idle).length > 0);
+  while (runs.length < cleanRuns && isRegular()) {
+    const run = await cleanRun(action, windowMs);
+    if (!run.ok) return run;
+    runs.push(run.value);
+  }
+  // A timer that has fired in two periods in a row also fires in the next two.
+  if (isRegular()) idle = [...idle, ...(await idleCalls(action, 2 * windowMs))];
+  if (!isRegular()) return ok(profile);
+  // The first run also has the late calls of earlier runs.
+  const quietRuns = runs.slice(1);
+  const tailMs = Math.max(...quietRuns.map((run) => tailOf(run, idle)));
+  return ok({ ...regularSites(quietRuns.map(({ trace }) => sitesOf(trace, idle))), idle, tailMs, windowMs });
 }
 
 async function cleanRun(action: ScenarioAction, windowMs: number): Promise<Result<CleanRun, string>> {

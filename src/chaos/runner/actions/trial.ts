@@ -1,10 +1,13 @@
 /** Runs an action under faults at its calls, heals them, and checks what must hold afterwards. */
+
 import { pause } from '../../../base/pause.ts';
 import { pollUntil } from '../../../base/poll-until.ts';
 import { err, ok } from '../../../base/result.ts';
+import { matchesCall } from '../../../faults/calls/call.ts';
 import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import { withNestedFaults } from '../../../faults/parse.ts';
 import { readinessNow } from '../../../run/ready.ts';
+import { type Participant, selectorsOf } from '../../../supervisor/participant.ts';
 import { type CallSite, callNames, type Profile, sitesOf, type Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../evidence/result.ts';
 import { clockMs } from '../../recording/recorder.ts';
@@ -25,6 +28,8 @@ export interface TrialReport {
   readonly miss: string | null;
   /** The first check that has not passed, or null. */
   readonly violation: CheckReport | null;
+  /** How long an attempt at `expect` has taken. */
+  readonly checkMs: number;
 }
 
 export async function runTrial(
@@ -35,6 +40,10 @@ export async function runTrial(
   const { context } = action;
   const controller = context.run.faults;
   const activeIds = () => controller.faults().map(({ id }) => id);
+  const { settleWithinMs } = action.plan;
+  const isLate = faults.slice(0, 1).some((fault) => !isInProfile(fault, profile, context.run.participants));
+  // The fault must not hit the late call of an earlier run.
+  if (isLate) await pause((action.runs.at(-1)?.toMs ?? 0) + settleWithinMs - clockMs(), context.interrupted);
   const older = activeIds();
   const read = await action.startTrace();
   const armed = await Promise.all(faults.map((fault) => controller.execute(fault)));
@@ -44,9 +53,10 @@ export async function runTrial(
     .reduce((sum, fault) => sum + (fault.type === 'call' ? lateMs([fault]) : (fault.forMs ?? 0)), 0);
 
   const { attempt, hang, tookMs } = await action.run(addedMs);
-  await untilHit(context, ids, read, profile.windowMs, lateMs(faults));
+  await untilHit(context, ids, read, profile.windowMs + (isLate ? settleWithinMs : 0), lateMs(faults));
   // A worker retries on its own schedule, and does not signal completion.
-  const hasHitWorker = profile.tailMs > 0 && (await read()).some(({ effect, atMs }) => effect && atMs > tookMs);
+  const hasHitWorker =
+    (isLate || profile.tailMs > 0) && (await read()).some(({ effect, atMs }) => effect && atMs > tookMs);
   await pause(hasHitWorker ? profile.windowMs : cleanUpMs, context.interrupted);
   await untilAllCalls(context, profile, read, Math.min(profile.windowMs, 2 * profile.tailMs));
   const trace = await read();
@@ -62,11 +72,24 @@ export async function runTrial(
     sites: sitesOf(trace, profile.idle),
     miss:
       refusal ??
-      (missed === undefined
-        ? null
-        : `no call was hit (${missed}); the calls were: ${callNames(trace) || 'none'}. If the action has changed, aim the fault at one of its calls, or search again`),
+      (missed === undefined ? null : `no call was hit (${missed}); the calls were: ${callNames(trace) || 'none'}`),
     violation: hang ?? (await checkAftermath(action, profile)),
+    checkMs: action.checkMs,
   };
+}
+
+/** Whether the runs without faults have shown the call that a fault is aimed at. Otherwise it may come late. */
+function isInProfile(fault: CallCommand, { sites }: Profile, participants: readonly Participant[]): boolean {
+  const named = (name: string) => participants.filter((participant) => selectorsOf(participant).includes(name));
+  // An end that names no participant is a role, such as `leader`.
+  const means = (end: string, name: string) =>
+    named(end).length === 0 || named(name).some((one) => named(end).includes(one));
+  const isOnLink = ({ caller, server }: CallSite['call']) =>
+    fault.links.some(
+      ({ from, to, bothWays }) =>
+        (means(from, caller) && means(to, server)) || (bothWays && means(to, caller) && means(from, server)),
+    );
+  return sites.filter(({ call }) => isOnLink(call) && matchesCall(fault, call)).length >= fault.nth;
 }
 
 /** `expect` is checked twice: the next run can repair the damage, or commit a transaction that was left open. */

@@ -1,0 +1,145 @@
+/** Runs the trials of a batch phase on several stacks at once. Pure: the `Lab` runs the stacks. */
+import type { ReportedTopology } from '../topology.ts';
+import { causeText, type Driver, type DriverOptions, type Tier, type Turn } from './driver.ts';
+import { Findings } from './findings.ts';
+import { hadNoFault, lacksEvidence, type Ran } from './lab.ts';
+import { Ledger } from './ledger.ts';
+import type { BatchPhase, Entry } from './phase.ts';
+import { passedCounts } from './totals.ts';
+
+/** A guess at how long a stack takes after its last trial. */
+const closingMs = 6_000;
+
+export class BatchDriver implements Driver {
+  readonly phase: BatchPhase;
+  readonly ledger: Ledger;
+  readonly isStackBroken = false;
+  isPlanned = false;
+  readonly #options: DriverOptions;
+  readonly #findings: Findings;
+  readonly #running = new Set<readonly Entry[]>();
+  readonly #tasks = new Set<Promise<unknown>>();
+  readonly #errors: unknown[] = [];
+
+  constructor(phase: BatchPhase, options: DriverOptions) {
+    const { lab, deadline, selection, listener } = options;
+    this.phase = phase;
+    this.#options = options;
+    this.ledger = new Ledger(phase, selection);
+    const repeat = (trial: readonly unknown[]) => lab.run(phase.scriptOf(trial), 'repetition');
+    this.#findings = new Findings(
+      { phase, repeat, hasTime: () => deadline.leftForStepsMs() > 0 },
+      this.ledger,
+      listener,
+    );
+  }
+
+  get problem(): string | null {
+    return this.#findings.problem;
+  }
+
+  async plan(topology: ReportedTopology): Promise<void> {
+    const added = this.ledger.add(await this.phase.propose(topology));
+    this.isPlanned = true;
+    this.#options.onPlan(this.phase.announce(added));
+  }
+
+  hasWork(tier: Tier): boolean {
+    const { ledger } = this;
+    if (tier === 'improvised' && ledger.entries.some(({ outcome }) => outcome === 'passed')) return true;
+    return (tier === 'essential' ? ledger.urgent : ledger.waiting).length > 0;
+  }
+
+  async work(turn: Turn): Promise<void> {
+    const { lab, deadline } = this.#options;
+    while (!turn.isOver() && deadline.leftForStepsMs() > 0 && this.#errors.length === 0 && this.problem === null) {
+      if (!(await lab.hasRoom())) continue;
+      const batch = this.#nextBatch(turn.tier);
+      if (batch.length > 0) this.#start(this.#try(batch));
+      else if (this.#tasks.size > 0) await Promise.race(this.#tasks);
+      else break;
+    }
+    while (this.#tasks.size > 0) await Promise.all(this.#tasks);
+    if (this.#errors.length > 0) throw this.#errors[0];
+  }
+
+  unfinished(): readonly string[] {
+    return [];
+  }
+
+  neededMs(): number {
+    const stackMs = this.#options.deadline.startupMs + closingMs;
+    return this.ledger.urgent.reduce((sum, { trial }) => sum + stackMs + this.phase.expectedMs(trial), 0);
+  }
+
+  status(): string {
+    const { confirming } = this.#findings;
+    return `${this.phase.progress(this.ledger.entries)}; ${this.#running.size} running${confirming === 0 ? '' : `, ${confirming} to confirm`}`;
+  }
+
+  #start(work: Promise<void>): void {
+    const task: Promise<unknown> = work
+      .catch((error: unknown) => this.#errors.push(error))
+      .finally(() => this.#tasks.delete(task));
+    this.#tasks.add(task);
+  }
+
+  #nextBatch(tier: Tier): readonly Entry[] {
+    const { phase, ledger } = this;
+    const leftMs = this.#options.deadline.leftForStepsMs();
+    const batchOf = (offered: readonly Entry[]) =>
+      phase.batchOf({ entries: ledger.entries, offered, running: [...this.#running] }, leftMs);
+    const urgent = batchOf(ledger.urgent);
+    if (urgent.length > 0 || tier === 'essential') return urgent;
+    const planned = batchOf(ledger.waiting);
+    if (planned.length > 0 || tier === 'planned') return planned;
+    const improvised = phase.improvise(ledger.entries, leftMs);
+    return improvised === null ? [] : batchOf(ledger.add([improvised]));
+  }
+
+  async #try(batch: readonly Entry[]): Promise<void> {
+    const { phase, ledger } = this;
+    for (const entry of batch) ledger.start(entry);
+    this.#running.add(batch);
+    const isLong = batch.some((entry) => entry.isRetried || phase.isLong(entry));
+    const script = phase.scriptOf(batch.flatMap(({ trial }) => trial));
+    const ran = await this.#options.lab
+      .run(script, isLong ? 'long-trial' : 'trial')
+      .finally(() => this.#running.delete(batch));
+    if (ran === null) ledger.putBack(batch);
+    else this.#record(batch, ran);
+  }
+
+  #record(batch: readonly Entry[], ran: Ran): void {
+    const { phase, ledger } = this;
+    const { result, evidence } = ran;
+    const [symptom] = ran.symptoms;
+    if (symptom !== undefined && hadNoFault(ran)) {
+      for (const entry of batch)
+        ledger.retry(entry, { outcome: 'inconclusive', detail: `before any fault: ${symptom.detail}` });
+      this.#start(this.#findings.followUp({ trial: [], history: [], symptom, ran, isDelayed: false }));
+      return;
+    }
+    const done = phase.completedIn(ran, batch);
+    const begun = batch.slice(0, done + 1);
+    const last = begun.at(-1);
+    ledger.putBack(batch.slice(begun.length));
+    // A check that is undecided, or that fails only in the end, may be about any trial.
+    const isClear =
+      symptom === undefined ? result.checks.every(({ outcome }) => outcome === 'passed') : done < batch.length;
+    const seen = { evidence, checks: passedCounts(result), detail: causeText(ran) };
+    const miss = result.steps.find(({ action, outcome }) => action === 'fault' && outcome === 'inconclusive');
+    for (const [at, entry] of begun.entries()) {
+      if (entry === last && symptom !== undefined) ledger.settle(entry, { ...seen, outcome: 'failed' });
+      else if (at < done && isClear) ledger.settle(entry, { ...seen, outcome: 'passed', detail: '' });
+      // A rare probe can miss a short fault, which a later trial holds for longer.
+      else if (lacksEvidence(ran) && phase.isShort(entry)) ledger.settle(entry, { ...seen, outcome: 'not-tried' });
+      else if (entry !== last || miss === undefined) ledger.retry(entry, { ...seen, outcome: 'inconclusive' });
+      else if (at === 0) ledger.settle(entry, { ...seen, outcome: 'not-tried', detail: miss.detail, hasMissed: true });
+      else ledger.retry(entry, { ...seen, outcome: 'not-tried', detail: miss.detail, hasMissed: true });
+    }
+    if (last === undefined || symptom === undefined) return;
+    const history = begun.flatMap(({ trial }) => trial);
+    this.#start(this.#findings.followUp({ trial: last.trial, history, symptom, ran, isDelayed: false }, last, begun));
+  }
+}

@@ -1,0 +1,85 @@
+/** Explains a failure: the response, and the log lines that the run without faults lacks. Pure. */
+
+import { abridged } from '../../base/shortened.ts';
+import { maskPasswords } from '../../base/shown-url.ts';
+import { isEtcd } from '../../supervisor/participant.ts';
+import type { ProcessOutput } from '../evidence/result.ts';
+import { crashErrorOf } from '../runner/crash-error.ts';
+import type { Ran } from './lab.ts';
+import type { Symptom } from './symptom.ts';
+
+export interface Explanation {
+  /** The status and the start of the body, or a command's output, of the attempt that failed. */
+  readonly response?: string | undefined;
+  /** The new log lines of each process, the likeliest cause first. */
+  readonly log?: readonly ProcessOutput[];
+}
+
+interface Failed {
+  readonly symptom: Symptom;
+  readonly ran: Ran;
+}
+
+const processesMax = 3;
+const linesMax = 4;
+const lineLengthMax = 300;
+const errorWord =
+  /error|exception|fatal|panic|fail|refused|reset|closed|lost|time.?out|timed out|unavailable|terminat/i;
+/** The frames and the boilerplate of stack traces. */
+const traceLine =
+  /^(?:\s*[^\p{L}]*$|\s+(?:at|from|File|raise|throw) |\s+[\w$[\]()]+: .*[,{[]$|\t|Traceback |Node\.js v|node:|goroutine |During handling |The above exception |\(Background on )/u;
+
+export function explain(failed: Failed, baseline: Ran): Explanation {
+  const { status, body = '' } = failed.symptom.failure ?? {};
+  const response = `${status ?? ''} ${body}`.replace(/\s+/g, ' ').trim();
+  return {
+    response: response === '' ? undefined : shown(response),
+    log: newLines(baseline.logs, logsByRelevance(failed), failed.symptom.process),
+  };
+}
+
+/** Order: the failed process, then callers, then servers. An etcd is quoted only if it crashed. */
+function logsByRelevance({ symptom, ran: { result, logs } }: Failed): readonly ProcessOutput[] {
+  const { participants = [], calls = [] } = result.topology ?? {};
+  const others = participants.filter((participant) => !isEtcd(participant)).map(({ name }) => name);
+  const probed = result.probes?.find(({ name }) => name === symptom.subject)?.processes ?? [];
+  const callers = others.filter((name) => calls.some(({ caller }) => caller === name));
+  const names = new Set([symptom.process, ...probed, ...callers, ...others]);
+  return [...names].flatMap((name) => logs.find((log) => log.name === name) ?? []);
+}
+
+/** Returns a few lines of each log that differ from the baseline, and from each other, in more than numbers and ids. */
+export function newLines(
+  baseline: readonly ProcessOutput[],
+  logs: readonly ProcessOutput[],
+  crashed?: string,
+): readonly ProcessOutput[] {
+  const known = new Set(baseline.flatMap(({ lines }) => lines.map(shapeOf)));
+  const outputs = logs.map(({ name, lines }) => {
+    const crash = name === crashed ? crashErrorOf(lines) : undefined;
+    const fresh: string[] = [];
+    for (const line of lines) {
+      if (!known.has(shapeOf(line)) && !traceLine.test(line) && !crash?.includes(line)) fresh.push(line);
+      known.add(shapeOf(line));
+    }
+    const unindented = fresh.filter((line) => !/^\s/.test(line));
+    const messages = unindented.length > 0 || crash !== undefined ? unindented : fresh;
+    const errors = messages.filter((line) => errorWord.test(line));
+    const chosen = messages.length > linesMax && errors.length > 0 ? errors : messages;
+    // The first lines tell how it began, and the last ones why it stayed so.
+    const ends = chosen.filter((_, at) => at < linesMax / 2 || at >= chosen.length - linesMax / 2);
+    return { name, lines: [...(crash === undefined ? [] : [crash]), ...ends].map(shown) };
+  });
+  return outputs.filter(({ lines }) => lines.length > 0).slice(0, processesMax);
+}
+
+function shapeOf(line: string): string {
+  return line
+    .replace(/clusterctl-[\w-]+/g, '')
+    .replace(/[\w-]+/g, (word) => (/\d|^\w{32,}$/.test(word) ? '0' : word))
+    .replace(/\s+/g, ' ');
+}
+
+function shown(text: string): string {
+  return abridged(maskPasswords(text.trim()), lineLengthMax);
+}

@@ -1,0 +1,134 @@
+/** Repeats a failure on fresh stacks, finds the moves that cause it, and measures its failure rate. Pure. */
+
+import { hadNoFault, type Ran } from './lab.ts';
+import type { Failure, Phase, Sighting } from './phase.ts';
+
+export interface Repeater {
+  readonly phase: Phase;
+  /** Runs a trial on a fresh stack. Resolves to null if there is no verdict. */
+  repeat(trial: Trial): Promise<Ran | null>;
+  hasTime(): boolean;
+  /** Gets the runs that fail in another way. */
+  onOther(sighting: Sighting): void;
+}
+
+type Trial = readonly unknown[];
+
+const runsWanted = 3;
+/** Removing one move at a time takes a stack for each move, so a longer history is only halved. */
+const removalMax = 8;
+
+export function unconfirmed({ symptom, ran, isDelayed }: Sighting, trial: Trial): Failure {
+  return { trial, symptom, ran, isDelayed, runs: 1, failures: 1, isRepeated: false };
+}
+
+/** A trial is blamed only if it fails by itself. Otherwise, and if the time runs out, the failure has the whole history. */
+export async function confirm(sighting: Sighting, repeater: Repeater): Promise<Failure> {
+  const { trial, history } = sighting;
+  const variants = new Variants(sighting, repeater);
+  if (history.length === trial.length)
+    return variants.shrunk(sighting.isDelayed ? await variants.halved(trial) : trial);
+  if (await variants.fails(trial)) {
+    variants.countSighting(trial);
+    return variants.shrunk(trial);
+  }
+  const amplified = repeater.phase.amplified?.(sighting) ?? null;
+  return variants.shrunk(
+    amplified !== null && (await variants.fails(amplified)) ? amplified : await variants.halved(history),
+  );
+}
+
+/** Runs variants of a failed trial, and remembers their results. */
+class Variants {
+  readonly #sighting: Sighting;
+  readonly #repeater: Repeater;
+  readonly #records = new Map<string, Failure>();
+
+  constructor(sighting: Sighting, repeater: Repeater) {
+    this.#sighting = sighting;
+    this.#repeater = repeater;
+    this.countSighting(sighting.history);
+  }
+
+  countSighting(trial: Trial): void {
+    const record = this.#recordOf(trial);
+    this.#records.set(this.#keyOf(trial), { ...record, runs: record.runs + 1, failures: record.failures + 1 });
+  }
+
+  /** Runs the trial unless its result is known. */
+  async fails(trial: Trial): Promise<boolean> {
+    if (this.#recordOf(trial).runs === 0) await this.#run(trial);
+    return this.#recordOf(trial).isRepeated;
+  }
+
+  async halved(trial: Trial): Promise<Trial> {
+    const middle = Math.floor(trial.length / 2);
+    for (const isLater of middle === 0 ? [] : [true, false]) {
+      const half = this.#subset(trial, (at) => at >= middle === isLater);
+      if (await this.#failsInTime(half)) return this.halved(half);
+    }
+    return trial;
+  }
+
+  async shrunk(trial: Trial): Promise<Failure> {
+    const failure = await this.#measured(trial);
+    // A plan has the mildest form of a single move first.
+    if (!failure.isRepeated || trial.length < 2) return failure;
+    const fewer = await this.#withFewerMoves(trial);
+    const milder = await this.#measured(await this.#withMilderMoves(fewer));
+    return milder.failures >= runsWanted ? milder : this.#measured(fewer);
+  }
+
+  async #withFewerMoves(trial: Trial): Promise<Trial> {
+    if (trial.length < 2 || trial.length > removalMax) return trial;
+    const smaller = trial.map((_, removed) => this.#subset(trial, (at) => at !== removed));
+    const failing = smaller[(await Promise.all(smaller.map((variant) => this.#failsInTime(variant)))).indexOf(true)];
+    return failing === undefined ? trial : this.#withFewerMoves(failing);
+  }
+
+  async #withMilderMoves(trial: Trial): Promise<Trial> {
+    let best = trial;
+    for (const [at, original] of trial.entries())
+      for (const { move, proof } of this.#repeater.phase.milder?.(original) ?? []) {
+        if (!(await this.#failsInTime(best.with(at, proof)))) break;
+        best = best.with(at, move);
+      }
+    return best;
+  }
+
+  async #measured(trial: Trial): Promise<Failure> {
+    await Promise.all(Array.from({ length: runsWanted - this.#recordOf(trial).runs }, () => this.#run(trial)));
+    return this.#recordOf(trial);
+  }
+
+  async #failsInTime(trial: Trial): Promise<boolean> {
+    return this.#repeater.hasTime() && (await this.fails(trial));
+  }
+
+  async #run(trial: Trial): Promise<void> {
+    const ran = await this.#repeater.repeat(trial);
+    if (ran === null || ran.result.outcome === 'inconclusive') return;
+    const same = ran.symptoms.find(({ key }) => key === this.#sighting.symptom.key);
+    const [other] = ran.symptoms;
+    const met = hadNoFault(ran) ? [] : trial;
+    const isDelayed =
+      this.#repeater.phase.type === 'live' && ran.result.steps.every(({ outcome }) => outcome === 'passed');
+    if (same === undefined && other !== undefined)
+      this.#repeater.onOther({ trial: met, history: met, symptom: other, ran, isDelayed });
+    const record = this.#recordOf(trial);
+    const failure = same && { symptom: same, ran, isDelayed, failures: record.failures + 1, isRepeated: true };
+    this.#records.set(this.#keyOf(trial), { ...record, runs: record.runs + 1, ...failure });
+  }
+
+  #subset(trial: Trial, keeps: (at: number) => boolean): Trial {
+    return this.#repeater.phase.subset?.(trial, keeps) ?? trial.filter((_, at) => keeps(at));
+  }
+
+  #recordOf(trial: Trial): Failure {
+    return this.#records.get(this.#keyOf(trial)) ?? { ...unconfirmed(this.#sighting, trial), runs: 0, failures: 0 };
+  }
+
+  #keyOf(trial: Trial): string {
+    return JSON.stringify(this.#repeater.phase.scriptOf(trial).steps);
+  }
+}

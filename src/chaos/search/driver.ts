@@ -1,0 +1,52 @@
+/** What the engine needs from the code that runs the trials of one phase. Pure. */
+import { causesOf } from '../evidence/causes.ts';
+import type { Deadline } from './deadline.ts';
+import type { FindingListener } from './findings.ts';
+import type { Lab, Ran } from './lab.ts';
+import type { Ledger } from './ledger.ts';
+import type { Phase } from './phase.ts';
+import type { Selection } from './selection.ts';
+
+/** Each tier includes those before it. */
+export const tiers = ['essential', 'planned', 'improvised'] as const;
+export type Tier = (typeof tiers)[number];
+
+export interface Turn {
+  readonly tier: Tier;
+  /** Whether the phase has used up its share of the time. Running trials may still finish. */
+  isOver(): boolean;
+}
+
+export interface DriverOptions {
+  readonly lab: Lab;
+  readonly deadline: Deadline;
+  readonly selection: Selection;
+  readonly listener: FindingListener;
+  /** Is called whenever the phase has planned trials, with the lines for the user. */
+  onPlan(lines: readonly string[]): void;
+}
+
+export interface Driver {
+  readonly phase: Phase;
+  readonly ledger: Ledger;
+  readonly isPlanned: boolean;
+  /** A fresh stack fails before any fault, so no further trial of any phase means anything. */
+  readonly isStackBroken: boolean;
+  /** Why the phase has stopped early, or null. */
+  readonly problem: string | null;
+  hasWork(tier: Tier): boolean;
+  /** Resolves, or rejects, when all its stacks have ended. */
+  work(turn: Turn): Promise<void>;
+  /** Names the essential work that is left, apart from trials. */
+  unfinished(): readonly string[];
+  /** Estimates the time for all essential work that is left. */
+  neededMs(): number;
+  status(): string;
+}
+
+/** Says why a run has not passed. The step of an action only points to a check. */
+export function causeText({ result }: Ran): string {
+  const steps = result.steps.filter(({ action }) => action !== 'action');
+  const [cause] = [...causesOf({ ...result, steps }), ...causesOf(result)];
+  return cause === undefined ? result.outcome : `${cause.name}: ${cause.detail}`;
+}

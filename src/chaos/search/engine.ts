@@ -1,0 +1,137 @@
+/** Shares the time of a search among its phases, and collects what all their runs show. Pure: the `Lab` runs the stacks. */
+import { messageOf } from '../../base/thrown.ts';
+import type { ReportedTopology } from '../topology.ts';
+import { BatchDriver } from './batch-driver.ts';
+import { type Driver, type DriverOptions, type Tier, tiers } from './driver.ts';
+import type { FindingListener } from './findings.ts';
+import type { Drive, Purpose, Ran, Script } from './lab.ts';
+import { LiveDriver } from './live-driver.ts';
+import type { Failure, Phase } from './phase.ts';
+import { withLaterRun } from './reach.ts';
+import type { Finding } from './result.ts';
+import { addRun, noTotals } from './totals.ts';
+import { type Verdict, verdictOf } from './verdict.ts';
+
+export interface EngineOptions extends Pick<DriverOptions, 'lab' | 'deadline' | 'selection'> {
+  /** In the order of their turns. */
+  readonly phases: readonly Phase[];
+  /** What the run without faults has shown. */
+  readonly topology: ReportedTopology;
+  readonly listener: EngineListener;
+}
+
+export interface EngineListener extends FindingListener {
+  note(text: string): void;
+  /** Each phase has proposed its first trials. */
+  planned(): void;
+  /** A run has shown another link or server. */
+  learned(topology: ReportedTopology): void;
+}
+
+export class Engine {
+  topology: ReportedTopology;
+  readonly #options: EngineOptions;
+  readonly #drivers: readonly (BatchDriver | LiveDriver)[];
+  readonly #found = new Map<Finding, Failure>();
+  readonly #errors: string[] = [];
+  #totals = noTotals;
+  #active: Driver | undefined;
+  #isPlanned = false;
+
+  constructor(options: EngineOptions) {
+    const { phases, topology, lab, listener } = options;
+    this.#options = options;
+    this.topology = topology;
+    const shared: DriverOptions = {
+      ...options,
+      lab: { hasRoom: () => lab.hasRoom(), run: (script, purpose, drive) => this.#run(script, purpose, drive) },
+      onPlan: (lines) => this.#onPlan(lines),
+      listener: {
+        sighted: (failure, phase, hasEarlierTrials) => listener.sighted(failure, phase, hasEarlierTrials),
+        found: (failure, phase) => {
+          const finding = listener.found(failure, phase);
+          this.#found.set(finding, failure);
+          return finding;
+        },
+      },
+    };
+    this.#drivers = phases.map((phase) =>
+      phase.type === 'batch' ? new BatchDriver(phase, shared) : new LiveDriver(phase, shared),
+    );
+  }
+
+  status(): string {
+    return this.#active?.status() ?? 'planning';
+  }
+
+  /** Lets each phase propose its trials, and runs none. */
+  async plan(): Promise<void> {
+    for (const driver of this.#drivers) await driver.plan(this.topology);
+  }
+
+  /** Resolves when the time is up or nothing is left to try. What was found before an error is still reported. */
+  async search(): Promise<void> {
+    try {
+      await this.#planBatches();
+      for (const tier of tiers) {
+        await this.#round(tier, true);
+        // A later phase may have left some of its share.
+        await this.#round(tier, false);
+      }
+    } catch (error) {
+      this.#errors.push(messageOf(error));
+    }
+  }
+
+  /** `doubts` are further reasons against a pass. */
+  verdict(doubts: readonly string[] = []): Verdict {
+    const { deadline, selection } = this.#options;
+    const stops = [...this.#errors, ...(deadline.isInterrupted ? ['interrupted'] : [])];
+    return verdictOf({
+      drivers: this.#drivers,
+      found: this.#found,
+      totals: this.#totals,
+      deadline,
+      shard: selection.shard,
+      stops,
+      doubts,
+    });
+  }
+
+  async #round(tier: Tier, isShared: boolean): Promise<void> {
+    const { deadline } = this.#options;
+    for (const [at, driver] of this.#drivers.entries()) {
+      if (deadline.leftMs() === 0 || this.#drivers.some(({ isStackBroken }) => isStackBroken)) return;
+      if (!driver.hasWork(tier)) continue;
+      const rivals = isShared ? this.#drivers.slice(at + 1).filter((other) => other.hasWork(tier)).length : 0;
+      const reservedMs = (deadline.leftMs() * rivals) / (rivals + 1);
+      // The end of a turn costs a stack, so a phase goes on if no other phase waits.
+      const isAlone = this.#drivers.every((other) => other === driver || !other.hasWork('planned'));
+      this.#active = driver;
+      await driver.work({ tier: isAlone ? 'improvised' : tier, isOver: () => deadline.leftMs() <= reservedMs });
+    }
+  }
+
+  async #planBatches(): Promise<void> {
+    for (const driver of this.#drivers) if (driver instanceof BatchDriver) await driver.plan(this.topology);
+  }
+
+  #onPlan(lines: readonly string[]): void {
+    const { listener } = this.#options;
+    for (const line of lines) listener.note(line);
+    if (this.#isPlanned || !this.#drivers.every(({ isPlanned }) => isPlanned)) return;
+    this.#isPlanned = true;
+    listener.planned();
+  }
+
+  async #run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
+    const ran = await this.#options.lab.run(script, purpose, drive);
+    if (ran === null) return null;
+    this.#totals = addRun(this.#totals, ran.result);
+    const known = this.topology;
+    this.topology = withLaterRun(known, ran.result.topology ?? known);
+    if (this.topology !== known) this.#options.listener.learned(this.topology);
+    if (this.topology.calls.length > known.calls.length) await this.#planBatches();
+    return ran;
+  }
+}

@@ -1,0 +1,150 @@
+/** Confirms the failures of one phase, and reports each cause once. Pure. */
+import { err, ok, type Result } from '../../base/result.ts';
+import { confirm, type Repeater, unconfirmed } from './confirm.ts';
+import type { Ledger } from './ledger.ts';
+import type { Entry, Failure, Phase, Sighting } from './phase.ts';
+import type { Finding } from './result.ts';
+
+export interface FindingListener {
+  /** A failure with a new cause is about to be repeated. Returns a function that is called after the repetitions. */
+  sighted(failure: Failure, phase: Phase, hasEarlierTrials: boolean): () => void;
+  found(failure: Failure, phase: Phase): Finding;
+}
+
+interface Reported {
+  readonly failure: Failure;
+  readonly finding: Finding;
+}
+
+/** A finding, and the moves of one sighting that are known or assumed to cause it. */
+interface Blame {
+  readonly finding: Finding;
+  /** Null if the repetitions have not singled out any. */
+  readonly moves: readonly unknown[] | null;
+}
+
+export class Findings {
+  /** Why the phase cannot go on, or null. */
+  problem: string | null = null;
+  readonly #repeater: Omit<Repeater, 'onOther'>;
+  readonly #ledger: Ledger;
+  readonly #listener: FindingListener;
+  readonly #byCause = new Map<string, Reported>();
+  readonly #confirming = new Map<string, Promise<unknown>>();
+
+  constructor(repeater: Omit<Repeater, 'onOther'>, ledger: Ledger, listener: FindingListener) {
+    this.#repeater = repeater;
+    this.#ledger = ledger;
+    this.#listener = listener;
+  }
+
+  get confirming(): number {
+    return this.#confirming.size;
+  }
+
+  /** Settles the trial that has caused the failure. `begun` are the trials of its stack, including the `suspect`. */
+  async followUp(sighting: Sighting, suspect?: Entry, begun: readonly Entry[] = []): Promise<void> {
+    const { symptom, ran } = sighting;
+    const verdict = { detail: `${symptom.check}: ${symptom.detail}`, evidence: ran.evidence, symptom };
+    if (suspect !== undefined) this.#ledger.settle(suspect, { ...verdict, outcome: 'failed' });
+    const blame = await this.#blame(sighting);
+    if (!blame.ok) this.problem = blame.error;
+    if (suspect === undefined) return;
+    if (!blame.ok) return this.#ledger.settle(suspect, { outcome: 'not-tried', detail: blame.error });
+    const { finding, moves } = blame.value;
+    if (moves === null && begun.length > 1) {
+      const detail = `one of the ${begun.length} trials of its stack has caused ${finding.file}`;
+      return this.#ledger.settle(suspect, { outcome: 'inconclusive', detail, finding });
+    }
+    const nameOf = (move: unknown) => JSON.stringify(this.#repeater.phase.termsOf(move));
+    const names = moves?.slice(-1).map(nameOf) ?? [];
+    const culprit =
+      begun.find(({ trial }) => trial.includes(moves?.at(-1))) ??
+      // Shrinking may have copied the move.
+      [suspect, ...begun].find(({ trial }) => trial.some((move) => names.includes(nameOf(move)))) ??
+      suspect;
+    this.#ledger.settle(culprit, { ...verdict, outcome: 'failed', finding });
+    if (culprit !== suspect)
+      this.#ledger.retry(suspect, { outcome: 'not-tried', detail: 'an earlier trial had damaged its stack' });
+  }
+
+  async #blame(sighting: Sighting): Promise<Result<Blame, string>> {
+    const [cause] = this.#repeater.phase.causesOf(sighting.symptom, sighting.trial);
+    while (this.#confirming.has(cause)) await this.#confirming.get(cause);
+    const known = this.#reportedLike(sighting);
+    if (known !== undefined && this.#explains(known.failure, sighting))
+      return ok({ finding: known.finding, moves: sighting.trial });
+    const others: Sighting[] = [];
+    const confirming = this.#confirm(sighting, cause, others).finally(() => this.#confirming.delete(cause));
+    this.#confirming.set(cause, confirming);
+    const blame = await confirming;
+    for (const other of blame.ok ? others : []) if (this.#reportedLike(other) === undefined) await this.followUp(other);
+    return blame;
+  }
+
+  /** Whether a sighting that looks like a known failure needs no repetition. */
+  #explains(known: Failure, { trial, history, symptom, isDelayed }: Sighting): boolean {
+    // Damage that is known to show late may come from any trial of the stack.
+    const isAmbiguous = isDelayed
+      ? trial.length > 1
+      : known.isDelayed && symptom.type === 'promise' && history.length > trial.length;
+    return !isAmbiguous && (known.isRepeated || !this.#repeater.hasTime());
+  }
+
+  async #confirm(sighting: Sighting, cause: string, others: Sighting[]): Promise<Result<Blame, string>> {
+    const { phase } = this.#repeater;
+    const { trial, history } = sighting;
+    const alike = this.#reportedLike(sighting);
+    const end = alike?.failure.isRepeated
+      ? undefined
+      : this.#listener.sighted(unconfirmed(sighting, trial), phase, history.length > trial.length);
+    const failure = await confirm(sighting, { ...this.#repeater, onOther: (other) => others.push(other) });
+    const control = phase.control?.(failure) ?? null;
+    const controlled = control && (await this.#repeater.repeat(control.trial));
+    end?.();
+    const failedStep = controlled?.result.steps.find(({ outcome }) => outcome === 'failed');
+    if (control !== null && failedStep !== undefined) return err(control.problem(failedStep.detail));
+    const reported = this.#report(failure, failure.isRepeated ? undefined : alike);
+    // The next failure that looks like a late comeback at first sight may be one that never ends.
+    if (!reported.failure.symptom.isLate) this.#byCause.set(cause, reported);
+    return ok({ finding: reported.finding, moves: failure.isRepeated ? failure.trial : null });
+  }
+
+  /** Shrinking may have shown that the cause of a failure is known. */
+  #report(failure: Failure, alike: Reported | undefined): Reported {
+    const { phase } = this.#repeater;
+    const known = this.#reportedLike(failure) ?? alike;
+    if (known !== undefined && (known.failure.isRepeated || !failure.isRepeated)) return known;
+    const reported = { failure, finding: this.#listener.found(failure, phase) };
+    this.#byCause.set(phase.causesOf(failure.symptom, failure.trial)[0], reported);
+    return reported;
+  }
+
+  #reportedLike({ symptom, trial }: Sighting | Failure): Reported | undefined {
+    const alike = this.#repeater.phase.causesOf(symptom, trial).map((cause) => this.#byCause.get(cause));
+    return alike.findLast((reported) => reported?.failure.isRepeated) ?? alike[0];
+  }
+}
+
+/** `fileOf` returns the path for a scenario with this name. */
+export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string) => string): Finding {
+  const { trial, symptom, ran, runs, failures, isRepeated } = failure;
+  const { check, detail, type, kind } = symptom;
+  const { name, ...text } = phase.explain(failure);
+  // A busy machine can make an application miss a time limit once. It does not explain a crash or wrong data.
+  const mayBeSlowness =
+    type === 'outage' || type === 'recovery' || kind === 'action' || symptom.failure?.code === 'timeout';
+  return {
+    ...text,
+    outcome: isRepeated || !mayBeSlowness ? 'failed' : 'inconclusive',
+    check,
+    detail,
+    faults: phase.describe(trial).faults,
+    runs,
+    failures,
+    repeated: isRepeated,
+    file: fileOf(name),
+    evidence: ran.evidence,
+    ...(ran.result.calls && { calls: ran.result.calls }),
+  };
+}

@@ -1,0 +1,55 @@
+/** The I/O that the engine depends on: something that runs steps on a fresh stack. Pure. */
+import type { ProcessOutput, ScenarioResult } from '../evidence/result.ts';
+import type { Actions } from '../runner/actions/actions.ts';
+import type { Symptom } from './symptom.ts';
+
+/**
+ * Why steps are run. A `trial` ends as soon as it has recovered, and a `long-trial` also waits for late harm. A
+ * `repetition` gets the next free slot, and waits to see whether a late probe comes back. A `baseline` has no deadline.
+ */
+export type Purpose = 'baseline' | 'trial' | 'long-trial' | 'repetition';
+
+export interface WrittenStep {
+  readonly [key: string]: string | readonly (WrittenStep | string)[];
+}
+
+export const recovered: WrittenStep = { wait: 'recovered' };
+
+/** What a trial adds to the user's file. */
+export interface Script {
+  readonly steps: readonly WrittenStep[];
+  /** Leaves out the load and the probes for outages, which make calls too. */
+  readonly isQuiet?: boolean;
+  /** Used unless the file has `settle`. */
+  readonly settleMs?: number | undefined;
+}
+
+export type LiveStack = Pick<Actions, 'participants' | 'hasEnded' | 'profile' | 'lateProfile' | 'trial' | 'bypasses'>;
+
+/** Replaces the steps of a script, and resolves to a script that repeats what it has done. */
+export type Drive = (stack: LiveStack) => Promise<Script>;
+
+export interface Lab {
+  /** Resolves to null if an interruption or the deadline ends the run before its verdict. */
+  run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null>;
+  /** Waits a moment, and resolves to whether another stack may start beside the running ones. */
+  hasRoom(): Promise<boolean>;
+}
+
+export interface Ran {
+  readonly result: ScenarioResult;
+  readonly symptoms: readonly Symptom[];
+  /** The end of each process's output. Empty for a trial that has not failed. */
+  readonly logs: readonly ProcessOutput[];
+  /** The folder with its evidence, or null if that is not kept. */
+  readonly evidence: string | null;
+}
+
+/** Whether a longer run might have passed. */
+export function lacksEvidence({ result: { outcome, checks } }: Ran): boolean {
+  return outcome === 'inconclusive' && checks.some(({ code }) => code === 'too-little-evidence');
+}
+
+export function hadNoFault({ result }: Ran): boolean {
+  return result.faults?.length === 0 && result.calls === undefined;
+}

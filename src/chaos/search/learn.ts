@@ -1,0 +1,111 @@
+/** What comes before the trials: a run without faults, and the decision whether trials may run side by side. */
+import { realpathSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { listed } from '../../base/english.ts';
+import { folderOf, runOptionsOf } from '../runner/run-options.ts';
+import { groupsOf, type ReportedTopology } from '../topology.ts';
+import { type DataFile, dataFilesOf, dataNames } from './data-files.ts';
+import { lacksEvidence, type Ran, recovered } from './lab.ts';
+import type { ProcessLab } from './process-lab.ts';
+import { sharedServers } from './reach.ts';
+import type { Subject } from './subject.ts';
+import { holdOf, judgesInTheEnd } from './timing.ts';
+
+type Note = (text: string) => void;
+
+const namesMax = 4;
+/** A load or an assertion needs some time to collect its evidence. */
+const evidenceMs = { min: 2_000, max: 12_000 };
+
+/** Runs the subject alone and without faults. Resolves to null if the user interrupts. */
+export async function learn(subject: Subject, lab: ProcessLab): Promise<Ran | null> {
+  lab.subject = { ...subject, awaitCalls: true };
+  const ms = Math.max(evidenceMs.min, Math.min(holdOf(subject.scenario), evidenceMs.max));
+  const short = judgesInTheEnd(subject.scenario) ? null : await lab.run({ steps: [recovered] }, 'baseline');
+  const isEnough = short !== null && !lacksEvidence(short);
+  const first = isEnough ? short : await lab.run({ steps: [{ wait: `${ms}ms` }, recovered] }, 'baseline');
+  const { processes = [], calls = [] } = first?.result.topology ?? {};
+  const awaitCalls = processes
+    .filter(({ type, hasReadyCheck }) => type !== 'task' && !hasReadyCheck)
+    .map(({ name }) => name)
+    .filter((name) => calls.some(({ caller, server }) => caller === name || server === name));
+  lab.subject = { ...subject, awaitCalls };
+  return first;
+}
+
+/** Gives the lab one job if the trials would share data. Returns the groups that must not be killed. */
+export function protectData(first: Ran, topology: ReportedTopology, lab: ProcessLab, note: Note): readonly string[] {
+  const { scenario, file } = lab.subject;
+  const files = sharedFiles(first, topology, lab.subject);
+  const names = dataNames(files, realpathSync(folderOf(scenario, file)));
+  runInTurn([...sharedServers(topology, scenario.explore), ...names], lab, note);
+  if (files.length === 0) return [];
+  note('trials change these files: keep data in $CLUSTERCTL_STATE_DIR, or list what is not data in explore.notData');
+  if (scenario.explore.only.some((pattern) => pattern.split(/\s+/).includes('kill'))) return [];
+  const owners = groupsOf(topology.participants.filter(({ name }) => files.some(({ process }) => process === name)));
+  if (owners.length > 0)
+    note(`to protect the files, kill spares ${listed(owners, 'and')} unless explore.only names kill`);
+  return owners;
+}
+
+/** Returns the groups that a kill at a call must spare. Any caller may open a data file just for the action. */
+export function sparedAtCalls(first: Ran, topology: ReportedTopology, subject: Subject, note: Note): readonly string[] {
+  const { actions, explore } = subject.scenario;
+  if (actions.length === 0 || explore.only.some((pattern) => /\bkill\b/.test(pattern))) return [];
+  const files = sharedFiles(first, topology, subject);
+  const owned = new Set(files.flatMap(({ process, path }) => (process ? path : [])));
+  if (files.every(({ path }) => owned.has(path))) return [];
+  note('to protect the files, nothing is killed at a call unless explore.only names kill or call --kill-caller');
+  return groupsOf(topology.participants);
+}
+
+/** Gives the lab one job if `shared` is not empty, and says why. */
+export function runInTurn(shared: readonly string[], lab: ProcessLab, note: Note): void {
+  if (shared.length === 0) return;
+  lab.slots.jobs = 1;
+  const more = shared.length > namesMax ? [`${shared.length - namesMax} more`] : [];
+  note(`one trial runs at a time, because they share ${listed([...shared.slice(0, namesMax), ...more], 'and')}`);
+}
+
+function sharedFiles(
+  { result }: Ran,
+  topology: ReportedTopology,
+  { scenario, file, flags }: Subject,
+): readonly DataFile[] {
+  const cwd = folderOf(scenario, file);
+  const { procfile } = runOptionsOf(scenario, file, flags);
+  const declared = topology.participants.flatMap(({ name, process }) =>
+    process?.data?.isInStateDir === false ? { process: name, path: process.data.realPath } : [],
+  );
+  const written = dataFilesOf({
+    roots: [
+      cwd,
+      ...(procfile == null ? [] : [dirname(procfile)]),
+      ...topology.processes.flatMap((process) => (process.type === 'etcd' ? [] : process.cwd)),
+    ],
+    excluded: [dirname(result.file), ...scenario.explore.notData.map((path) => resolve(cwd, path))],
+    sinceMs: Date.parse(result.startedAt),
+    openFiles: topology.openFiles ?? [],
+  });
+  return [...declared, ...written];
+}
+
+/** Runs two copies at once, which shows a fixed port or a lock. If they disturb each other, the lab gets one job. */
+export async function checkSideBySide(lab: ProcessLab, note: Note): Promise<void> {
+  if (lab.slots.jobs === 1) return;
+  const both = await Promise.all([1, 2].map(() => lab.run({ steps: [recovered] }, 'baseline')));
+  if (both.includes(null)) return;
+  const ports = both.flatMap((ran) => [...new Set(ran?.result.topology?.processes.flatMap(({ port }) => port ?? []))]);
+  // So short a run may leave a check with too little evidence, which is not the other copy's doing.
+  const disturbed = both.find(
+    (ran) =>
+      ran?.result.outcome === 'failed' ||
+      !ran?.result.steps.some(({ until, outcome }) => until === 'recovered' && outcome === 'passed'),
+  );
+  if (disturbed === undefined && new Set(ports).size === ports.length) return;
+  lab.slots.jobs = 1;
+  const evidence = disturbed?.evidence ? ` (${disturbed.evidence})` : '';
+  note(
+    `one trial runs at a time: two copies of the application did not work side by side${evidence}; to run several, replace fixed ports with $PORT`,
+  );
+}

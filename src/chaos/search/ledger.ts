@@ -1,0 +1,118 @@
+/** The trials of one phase: which wait, how the others have ended, and what a pass still requires. Pure. */
+import { groupBy } from '../../base/group-by.ts';
+import type { Entry, Phase, Proposal } from './phase.ts';
+import type { Selection } from './selection.ts';
+
+type Verdict = Pick<Entry, 'outcome' | 'detail'> &
+  Partial<Pick<Entry, 'evidence' | 'checks' | 'hasMissed' | 'symptom' | 'finding'>>;
+
+/** Something that a pass requires, with the trials of which one must be tried. */
+export interface Essential {
+  readonly name: string;
+  readonly entries: readonly Entry[];
+}
+
+export function isTried({ outcome }: Pick<Entry, 'outcome'>): boolean {
+  return outcome !== 'not-tried';
+}
+
+export class Ledger {
+  readonly #phase: Phase;
+  readonly #selection: Selection;
+  readonly #entries: Entry[] = [];
+
+  constructor(phase: Phase, selection: Selection) {
+    this.#phase = phase;
+    this.#selection = selection;
+  }
+
+  /** In the order of their ranks. */
+  get entries(): readonly Entry[] {
+    return this.#entries;
+  }
+
+  get waiting(): readonly Entry[] {
+    return this.#entries.filter(({ state }) => state === 'waiting');
+  }
+
+  /** A phase that names no essential trial still needs one trial of any kind. */
+  get essentials(): readonly Essential[] {
+    const planned = this.#entries.filter(({ exclusion }) => exclusion === undefined);
+    const named = [...groupBy(planned, ({ essential }) => essential)].flatMap(([name, entries]) =>
+      name === undefined ? [] : { name, entries },
+    );
+    return named.length > 0 || planned.length === 0
+      ? named
+      : [{ name: `a trial of ${this.#phase.name}`, entries: planned }];
+  }
+
+  /** The next trial for each essential that has no verdict and no running trial. */
+  get urgent(): readonly Entry[] {
+    const isCovering = (entry: Entry) => entry.state === 'running' || (entry.state === 'done' && isTried(entry));
+    return this.essentials
+      .filter(({ entries }) => !entries.some(isCovering))
+      .flatMap(({ entries }) => entries.find(({ state }) => state === 'waiting') ?? []);
+  }
+
+  /** Returns the entries of the proposals that `only`, `except` and the shard allow. */
+  add(proposals: readonly Proposal[]): readonly Entry[] {
+    const isSelected = ({ trial, shardKey }: Proposal) =>
+      trial.every((move) => this.#selection.allows(this.#phase.termsOf(move))) && this.#selection.isInShard(shardKey);
+    const added = proposals
+      .filter((proposal) => proposal.exclusion !== undefined || isSelected(proposal))
+      .map(
+        (proposal): Entry => ({
+          ...proposal,
+          state: proposal.exclusion === undefined ? 'waiting' : 'done',
+          outcome: 'not-tried',
+          detail: proposal.exclusion ?? null,
+          evidence: null,
+          checks: [],
+          isRetried: false,
+        }),
+      );
+    for (const entry of added) this.#entries.push(entry);
+    this.#entries.sort((a, b) => a.rank - b.rank);
+    this.#skipSuperseded(added);
+    return added.filter(({ exclusion }) => exclusion === undefined);
+  }
+
+  start(entry: Entry): void {
+    update(entry, { state: 'running' });
+  }
+
+  /** Queues trials again that their stack has not judged. */
+  putBack(entries: readonly Entry[]): void {
+    for (const entry of entries) update(entry, { state: 'waiting' });
+    this.#skipSuperseded(entries);
+  }
+
+  settle(entry: Entry, verdict: Verdict): void {
+    update(entry, { hasMissed: false, ...verdict, state: 'done' });
+    if (verdict.outcome !== 'passed') this.#skipSuperseded(this.#entries);
+  }
+
+  /** Queues a trial again, but only once. The verdict stands unless that run brings another. */
+  retry(entry: Entry, verdict: Verdict): void {
+    update(entry, { hasMissed: false, ...verdict, state: entry.isRetried ? 'done' : 'waiting', isRetried: true });
+    this.#skipSuperseded(this.#entries);
+  }
+
+  /** Also queues a skipped trial again if a repetition has cleared the trial that superseded it. */
+  #skipSuperseded(entries: readonly Entry[]): void {
+    const reasons = this.#entries.filter(
+      ({ state, outcome, exclusion }) => state === 'done' && outcome !== 'passed' && exclusion === undefined,
+    );
+    for (const entry of entries.filter(({ state }) => state === 'waiting' || state === 'skipped')) {
+      const [reason] = reasons.flatMap((done) => this.#phase.supersedes(done, entry.trial) ?? []);
+      if (reason !== undefined) update(entry, { state: 'skipped', detail: entry.detail ?? reason });
+      else if (entry.state === 'skipped')
+        update(entry, { state: 'waiting', detail: entry.isRetried ? entry.detail : null });
+    }
+  }
+}
+
+/** Entries are read-only outside this file. */
+function update(entry: Entry, change: Partial<Entry>): void {
+  Object.assign(entry, change);
+}

@@ -1,0 +1,152 @@
+/**
+ * The contract between the engine and a phase. A phase proposes trials and describes them. It never starts a stack,
+ * sets an outcome or writes a file.
+ *
+ * A trial is a list of `Move`s, a type that only its phase understands. The engine joins trials into the history of a
+ * stack, and removes moves to shrink a failure, so every list of moves must be a valid trial.
+ */
+import type { Outcome } from '../evidence/result.ts';
+import type { ReportedTopology } from '../topology.ts';
+import type { LiveStack, Ran, Script } from './lab.ts';
+import type { Finding, TrialResult } from './result.ts';
+import type { Terms } from './selection.ts';
+import type { Symptom } from './symptom.ts';
+import type { CheckCounts } from './totals.ts';
+
+export type Phase<Move = unknown> = BatchPhase<Move> | LivePhase<Move>;
+
+export interface Proposal<Move = unknown> {
+  readonly trial: readonly Move[];
+  readonly kind: TrialResult['phase'];
+  /** A lower rank is tried earlier. Equal ranks keep their order. */
+  readonly rank: number;
+  /** Decides its shard, and must be equal on all machines. A trial without a key runs in the shard that proposes it. */
+  readonly shardKey?: string;
+  /** What a pass requires, such as "the loss of db". One tried trial is enough for all with the same text. */
+  readonly essential?: string | undefined;
+  /** Its fault may have no effect, even twice, without preventing a pass. */
+  readonly mayMiss?: boolean;
+  /** Why it must not run. The report still lists it. */
+  readonly exclusion?: string;
+}
+
+/** A proposal and what has become of it. */
+export interface Entry<Move = unknown> extends Proposal<Move> {
+  /** `skipped`: the outcome of another trial has made it needless. */
+  readonly state: 'waiting' | 'running' | 'skipped' | 'done';
+  readonly outcome: Outcome | 'not-tried';
+  /** Null until the search has reached it. */
+  readonly detail: string | null;
+  readonly evidence: string | null;
+  /** What the checks that passed have observed in its run, which it may share with other trials. */
+  readonly checks: readonly CheckCounts[];
+  /** It has had a run without a verdict, and gets only one more. */
+  readonly isRetried: boolean;
+  /** Its fault had no effect in its last run. */
+  readonly hasMissed?: boolean;
+  readonly symptom?: Symptom;
+  readonly finding?: Finding | undefined;
+}
+
+export interface Failure<Move = unknown> {
+  readonly trial: readonly Move[];
+  readonly symptom: Symptom;
+  /** A run that has failed in this way. */
+  readonly ran: Ran;
+  /** How often this trial has run to a verdict, and how often it has failed in this way. */
+  readonly runs: number;
+  readonly failures: number;
+  readonly isRepeated: boolean;
+  /** The damage has shown only after the last trial of its stack had passed. */
+  readonly isDelayed: boolean;
+}
+
+/** A failure as it was first seen. `history` has all moves of its stack, and `trial` the suspected ones. */
+export interface Sighting<Move = unknown> extends Pick<Failure<Move>, 'trial' | 'symptom' | 'ran' | 'isDelayed'> {
+  readonly history: readonly Move[];
+}
+
+export interface FailureText extends Pick<Finding, 'title' | 'hint' | 'takesBackData'> {
+  /** The start of the name of its scenario file. */
+  readonly name: string;
+}
+
+/** The work of a failed trial without its faults. If that fails too, `problem` replaces the finding. */
+export interface Control<Move> {
+  readonly trial: readonly Move[];
+  problem(detail: string): string;
+}
+
+interface CommonPhase<Move> {
+  /** Completes "a trial of", as in "a single fault". */
+  readonly name: string;
+  termsOf(move: Move): Terms;
+  scriptOf(trial: readonly Move[]): Script;
+  /** Estimates its duration, without the start and the end of its stack. */
+  expectedMs(trial: readonly Move[]): number;
+  describe(trial: readonly Move[]): Pick<TrialResult, 'faults' | 'target' | 'description'>;
+  explain(failure: Failure<Move>): FailureText;
+  /** Returns a key that is equal for failures that probably have one cause, then the keys of more general causes. */
+  causesOf(symptom: Symptom, trial: readonly Move[]): readonly [string, ...string[]];
+  /** Returns why a trial that has not passed makes another one needless, or null. */
+  supersedes(done: Entry<Move>, trial: readonly Move[]): string | null;
+  /** Replaces `filter`, if a move refers to its neighbour. */
+  subset?(trial: readonly Move[], keeps: (at: number) => boolean): readonly Move[];
+  /** Returns milder forms of one move, each with the still milder form that must fail for it to be taken. */
+  milder?(move: Move): readonly { readonly move: Move; readonly proof: Move }[];
+  /** Returns a stronger form of a trial that has failed only after others, or null. */
+  amplified?(sighting: Sighting<Move>): readonly Move[] | null;
+  control?(failure: Failure<Move>): Control<Move> | null;
+  /** Returns the lines that introduce newly planned trials. */
+  announce(added: readonly Entry<Move>[]): readonly string[];
+  progress(entries: readonly Entry<Move>[]): string;
+  summary(entries: readonly Entry<Move>[]): string;
+}
+
+/** Its trials are known before their stack starts, so several stacks can run side by side. */
+export interface BatchPhase<Move = unknown> extends CommonPhase<Move> {
+  readonly type: 'batch';
+  /** Is called at the start, and whenever a run has shown another link. Resolves to the new trials. */
+  propose(topology: ReportedTopology): Promise<readonly Proposal<Move>[]>;
+  /** Returns a trial for the time that the planned ones leave, or null. */
+  improvise(entries: readonly Entry<Move>[], leftMs: number): Proposal<Move> | null;
+  /** Chooses the trials for one stack. */
+  batchOf(queue: Queue<Move>, leftMs: number): readonly Entry<Move>[];
+  /** Whether its stack should wait for late harm. */
+  isLong(entry: Entry<Move>): boolean;
+  /** Whether it may end before the probes have noticed it. */
+  isShort(entry: Entry<Move>): boolean;
+  /** Returns from how many of these trials the run has recovered. */
+  completedIn(ran: Ran, batch: readonly Entry<Move>[]): number;
+}
+
+export interface Queue<Move> {
+  readonly entries: readonly Entry<Move>[];
+  /** The waiting trials that may be chosen, in their order. */
+  readonly offered: readonly Entry<Move>[];
+  readonly running: readonly (readonly Entry<Move>[])[];
+}
+
+/** It learns its trials from a running stack, which serves trial after trial until a check fails. */
+export interface LivePhase<Move = unknown> extends CommonPhase<Move> {
+  readonly type: 'live';
+  /** Is called at the start of each stack. Resolves to the new trials. */
+  learn(stack: LiveStack): Promise<readonly Proposal<Move>[]>;
+  /** Looks for further trials, which takes `watchMs`. Is called once, after the essential trials. A pass requires it. */
+  watch(stack: LiveStack): Promise<readonly Proposal<Move>[]>;
+  readonly watchMs: number;
+  /** What `watch` looks for. */
+  readonly watchName: string;
+  perform(stack: LiveStack, trial: readonly Move[]): Promise<Performed<Move>>;
+  /** Estimates how long a stack takes after these moves, to watch and check for late damage. */
+  closingMs(history: readonly Move[]): number;
+  /** Returns what it cannot see or fail, each with the remedy. Any gap prevents a pass. */
+  gaps(): readonly string[];
+}
+
+export interface Performed<Move> {
+  /** The fault had no effect. `detail` says why, and what to change. */
+  readonly hasMissed: boolean;
+  readonly detail: string;
+  readonly followUps: readonly Proposal<Move>[];
+}

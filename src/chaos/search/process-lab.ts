@@ -1,0 +1,217 @@
+/**
+ * Runs trials, each as `clusterctl chaos run` in a child process. A found scenario therefore runs later exactly as it
+ * did here, and the checkers of one trial cannot delay the probes of another. Only a stack that a phase drives runs
+ * in this process.
+ */
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { text as readAll } from 'node:stream/consumers';
+import { invariant } from '../../base/assert.ts';
+import { parseObject } from '../../base/json-check.ts';
+import { noticeText } from '../../base/notice.ts';
+import { argumentsOfSelf } from '../../base/own-files.ts';
+import type { Redactor } from '../../base/redactor.ts';
+import { tryOr } from '../../base/try-or.ts';
+import { createEvidenceFolder } from '../evidence/folder.ts';
+import type { ProcessOutput, ScenarioResult } from '../evidence/result.ts';
+import { withoutPasswords } from '../evidence/scenario-copy.ts';
+import { writeEvidence } from '../evidence/write.ts';
+import { gistSourceLines, lastLinesOf } from '../runner/log-tail.ts';
+import { lingerMinMs } from '../runner/probe-tally.ts';
+import { flagWords } from '../runner/request.ts';
+import { folderOf } from '../runner/run-options.ts';
+import { runScenario } from '../runner/run-scenario.ts';
+import { parseScenario } from '../scenario/parse.ts';
+import type { Scenario } from '../scenario/scenario.ts';
+import type { Deadline } from './deadline.ts';
+import type { Drive, Lab, Purpose, Ran, Script } from './lab.ts';
+import { Slots } from './slots.ts';
+import { type Subject, scenarioText } from './subject.ts';
+import { symptomsOf } from './symptom.ts';
+import { judgesInTheEnd } from './timing.ts';
+
+export interface LabOptions {
+  readonly subject: Subject;
+  readonly redactor: Redactor;
+  readonly seed: number;
+  /** How many clusters run at once. Null: as many as leave the processors some idle time. */
+  readonly jobs: number | null;
+  /** Each run gets a folder in this one. */
+  readonly folder: string;
+  /** Whether the evidence of a run that has passed is kept, too. */
+  readonly keepsAll: boolean;
+  /** Gets each different warning of the runs once. */
+  readonly warn: (text: string) => void;
+}
+
+const program = `clusterctl ${process.env['CLUSTERCTL_VERSION'] ?? 'unbundled'}`;
+const lateHarmMs = 5_000;
+
+/** One run, and where its evidence goes. */
+interface Stack {
+  readonly folder: string;
+  readonly file: string;
+  readonly signal: AbortSignal;
+  textOf(script: Script): string;
+}
+
+export class ProcessLab implements Lab {
+  readonly slots: Slots;
+  subject: Subject;
+  readonly #options: LabOptions;
+  readonly #deadline: Deadline;
+  readonly #warnings = new Set<string>();
+  #runs = 0;
+
+  constructor(options: LabOptions, deadline: Deadline) {
+    this.#options = options;
+    this.#deadline = deadline;
+    this.subject = options.subject;
+    this.slots = new Slots(options.jobs, deadline.signalFor('repetition'));
+  }
+
+  hasRoom(): Promise<boolean> {
+    return this.slots.hasRoom();
+  }
+
+  run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
+    return this.slots.use(purpose === 'repetition', () => this.#run(script, purpose, drive));
+  }
+
+  async #run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
+    const { subject } = this;
+    const { seed, keepsAll, redactor } = this.#options;
+    const signal = this.#deadline.signalFor(purpose, drive !== undefined);
+    if (signal.aborted) return null;
+    const folder = join(this.#options.folder, `run-${++this.#runs}`);
+    createEvidenceFolder(folder);
+    const defaults = {
+      seed,
+      cwd: folderOf(subject.scenario, subject.file),
+      settleMs: settleMsOf(subject.scenario, purpose),
+    };
+    const textOf = (written: Script) => scenarioText(subject, { ...defaults, ...written });
+    const stack = { folder, file: join(folder, 'scenario.yaml'), signal, textOf };
+    const result = await (drive === undefined
+      ? this.#runInChild(stack, script, purpose)
+      : this.#runHere(stack, script, drive));
+    if (result === null || (signal.aborted && result.outcome === 'inconclusive')) return null;
+    const [firstStep] = result.steps;
+    if (firstStep !== undefined) this.#deadline.startupMs = firstStep.startMs - result.startMs;
+    const logs = purpose === 'baseline' || result.outcome === 'failed' ? redactor.redact(logsIn(folder, result)) : [];
+    const isKept = keepsAll || result.outcome !== 'passed';
+    if (!isKept) rmSync(folder, { recursive: true });
+    return { result, symptoms: symptomsOf(result), logs, evidence: isKept ? folder : null };
+  }
+
+  async #runHere(
+    { folder, file, signal, textOf }: Stack,
+    script: Script,
+    drive: Drive,
+  ): Promise<ScenarioResult | null> {
+    const { seed, redactor } = this.#options;
+    const parsed = parseScenario(file, textOf(script));
+    invariant(parsed.ok, 'a phase writes valid scenarios');
+    const notices: string[] = [];
+    let performed = script;
+    const ran = await runScenario({
+      scenario: parsed.value,
+      file,
+      seed,
+      flags: this.subject.flags,
+      failsFast: true,
+      discardsData: true,
+      async drive(actions) {
+        performed = await drive(actions);
+      },
+      folder,
+      isTemporary: false,
+      program,
+      redactor,
+      interrupted: signal,
+      progress: { begin() {}, end() {}, check() {} },
+      // The first run of the search has shown the warnings.
+      report: (notice) => void notices.push(noticeText(notice)),
+    });
+    writeFileSync(file, withoutPasswords(textOf(performed)));
+    if (!ran.ok && ran.error === 'interrupted') return null;
+    if (!ran.ok) throw new Error(`cannot start the application: ${notices.join('; ')}`);
+    await writeEvidence(ran.value, folder);
+    return ran.value;
+  }
+
+  #runInChild(
+    { folder, file, signal, textOf }: Stack,
+    script: Script,
+    purpose: Purpose,
+  ): Promise<ScenarioResult | null> {
+    const text = textOf(script);
+    writeFileSync(file, text);
+    const linger =
+      purpose === 'repetition' && this.#deadline.leftForStepsMs() > lingerMinMs ? [`--linger=${lingerMinMs}ms`] : [];
+    const flags = [
+      '--fail-fast',
+      ...linger,
+      '--discard-data',
+      '--json',
+      `--report=${folder}`,
+      ...unwrittenFlags(this.subject),
+    ];
+    // The run masks the passwords in its scenario, unless it is stopped before it has read the file.
+    return this.#play([...flags, '--', file], signal).finally(() => writeFileSync(file, withoutPasswords(text)));
+  }
+
+  async #play(words: readonly string[], interrupted: AbortSignal): Promise<ScenarioResult | null> {
+    const { warn } = this.#options;
+    // In our process group, a run would get Ctrl-C twice, and take that for an order to exit without cleaning up.
+    const child = spawn(process.execPath, argumentsOfSelf([], ['chaos', 'run', ...words]), {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      detached: true,
+    });
+    const stop = () => child.kill('SIGTERM');
+    interrupted.addEventListener('abort', stop);
+    const [output, errors] = await Promise.all([
+      readAll(child.stdout),
+      readAll(child.stderr),
+      once(child, 'close'),
+    ]).finally(() => interrupted.removeEventListener('abort', stop));
+    const [result] = (parseObject(output)?.['scenarios'] ?? []) as ScenarioResult[]; // this very program has printed it
+    for (const text of result?.warnings ?? []) {
+      if (!this.#warnings.has(text)) warn(text);
+      this.#warnings.add(text);
+    }
+    if (result !== undefined || interrupted.aborted) return result ?? null;
+    throw new Error(
+      `the process of a trial exited with ${child.signalCode ?? `code ${child.exitCode}`} and no result: ${errors.trim() || 'if memory ran out, lower --jobs'}`,
+    );
+  }
+}
+
+/** Returns the flags for which a scenario has no key. */
+export function unwrittenFlags({ flags: { formation } }: Subject): readonly string[] {
+  return flagWords({ etcd: null, members: null, procfile: null, formation });
+}
+
+/** Only a polled probe can show a recovery. Without one, the default of a scenario applies. */
+function settleMsOf(scenario: Scenario, purpose: Purpose): number | undefined {
+  if (judgesInTheEnd(scenario) || !scenario.probes.some(({ type }) => type === 'polled')) return undefined;
+  return purpose === 'trial' ? 0 : lateHarmMs;
+}
+
+function logsIn(folder: string, { topology, probes = [], logSizes }: ScenarioResult): readonly ProcessOutput[] {
+  // What the shutdown causes is not a cause of the failure. But a probed process may log an error after its response.
+  const endOf = (name: string) =>
+    logSizes === undefined || probes.some(({ processes }) => processes?.includes(name))
+      ? undefined
+      : (logSizes[name] ?? 0);
+  return (topology?.processes ?? []).map(({ name }) => ({
+    name,
+    lines: tryOr(
+      () => lastLinesOf(join(folder, 'logs', `${encodeURIComponent(name)}.log`), gistSourceLines, 0, endOf(name)),
+      [],
+    ),
+  }));
+}

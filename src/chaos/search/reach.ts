@@ -1,0 +1,98 @@
+/** Follows who calls whom in all runs of a search, and says what its faults do not reach. Pure. */
+import { listed } from '../../base/english.ts';
+import type { UndeclaredAddress } from '../../supervisor/observe/model.ts';
+import { groupOf } from '../../supervisor/participant.ts';
+import { isLocalhost } from '../../supervisor/services/connection-string.ts';
+import { undeclaredLines } from '../../supervisor/services/undeclared.ts';
+import type { ExplorePlan } from '../scenario/scenario.ts';
+import type { ReportedTopology } from '../topology.ts';
+
+/** Adds the calls and addresses that only a later run has shown. Returns `known` if there are none. */
+export function withLaterRun(known: ReportedTopology, later: ReportedTopology): ReportedTopology {
+  const groups = new Map(known.participants.map((participant) => [participant.name, groupOf(participant)]));
+  const linkOf = ({ caller, server }: { caller: string; server: string }) =>
+    `${groups.get(caller)}>${groups.get(server)}`;
+  const links = new Set(known.calls.map(linkOf));
+  const calls = later.calls.filter(
+    (call) => groups.has(call.caller) && groups.has(call.server) && !links.has(linkOf(call)),
+  );
+  const { undeclared = [] } = known;
+  const added = later.undeclared?.filter(({ address }) => !undeclared.some((old) => old.address === address)) ?? [];
+  if (calls.length + added.length === 0) return known;
+  return { ...known, calls: [...known.calls, ...calls], undeclared: [...undeclared, ...added] };
+}
+
+/** Whether an entry of `except` is an address, and not a pattern of faults. */
+export function isAddress(pattern: string): boolean {
+  return /^\S+:\d+$/.test(pattern);
+}
+
+function isLocal(address: string): boolean {
+  return isLocalhost(address.replace(/^\[|\]?:\d+$/g, ''));
+}
+
+function includesAddress(entries: readonly string[], address: string): boolean {
+  return entries.some((entry) => (isLocal(entry) ? entry.replace(/.*:/, 'localhost:') : entry) === address);
+}
+
+function undeclaredOf({ undeclared = [] }: ReportedTopology, { except }: ExplorePlan): readonly UndeclaredAddress[] {
+  return undeclared.filter(({ address }) => !includesAddress(except, address));
+}
+
+/** Returns the servers on this machine that were called, and are neither declared nor left out. */
+export function missedServers(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
+  return undeclaredOf(topology, explore)
+    .map(({ address }) => address)
+    .filter(isLocal);
+}
+
+/** Returns the declared services that were not seen to be called, and are not left out. */
+function uncalledServices(
+  { participants, calls }: ReportedTopology,
+  { except }: ExplorePlan,
+): readonly string[] {
+  const services = participants.flatMap(({ name, isService }) => (isService ? name : []));
+  return services.filter((name) => !except.includes(name) && !calls.some(({ server }) => server === name));
+}
+
+/** Returns the servers outside the run whose data all trials would share. */
+export function sharedServers(
+  { participants, undeclared = [] }: ReportedTopology,
+  { notData }: ExplorePlan,
+): readonly string[] {
+  return [
+    ...participants.flatMap(({ name, isService }) => (isService && !notData.includes(name) ? name : [])),
+    ...undeclared.flatMap(({ address }) => (isLocal(address) && !includesAddress(notData, address) ? address : [])),
+  ];
+}
+
+/** Returns a paragraph for each thing that limits what the search can find. */
+export function gapsOf(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
+  const { processes, calls, undeclared = [] } = topology;
+  const gaps: string[] = [];
+  if (calls.length + undeclared.length === 0 && processes.some(({ type }) => type === 'service'))
+    gaps.push(
+      'no call was seen: the probes do no real work, or its calls bypass the relay. Probe a request that uses a dependency',
+    );
+  for (const name of uncalledServices(topology, explore))
+    gaps.push(
+      `${name} gets no faults: no connection to it was seen. Add a probe or an action that uses it, and connect over TCP with the address in its variables`,
+    );
+  const lines = [...undeclaredLines(undeclaredOf(topology, explore))];
+  const missed = [...missedServers(topology, explore), ...uncalledServices(topology, explore)];
+  if (missed.length > 0)
+    lines.push(
+      `The search cannot pass without faults on ${listed(missed, 'and')}, unless the scenario says:`,
+      `explore: { except: [${[...explore.except, ...missed].map((entry) => JSON.stringify(entry)).join(', ')}] }`,
+    );
+  return lines.length === 0 ? gaps : [...gaps, lines.join('\n')];
+}
+
+/** Says in a clause which gaps prevent a pass. */
+export function reachDoubts(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
+  const missed = [
+    ...missedServers(topology, explore).map((address) => `${address} (undeclared)`),
+    ...uncalledServices(topology, explore).map((name) => `${name} (never called)`),
+  ];
+  return missed.length === 0 ? [] : [`no faults on ${listed(missed, 'and')}`];
+}

@@ -1,0 +1,130 @@
+/** The report of a search: one HTML page that begins with the findings, and a summary for the page of a job. Pure. */
+
+import { basename } from 'node:path';
+import { groupBy } from '../../base/group-by.ts';
+import { plainText } from '../../base/plain-text.ts';
+import { callDiagram } from '../evidence/call-diagram.ts';
+import { type Content, html, type Markup, trusted } from '../evidence/markup.ts';
+import { reportStyle } from '../evidence/report-style.ts';
+import { type Exploration, type Finding, rateText, type TrialResult } from './result.ts';
+import { countsLine, totalsLines } from './totals.ts';
+
+const marks = { passed: '✓', failed: '✗', inconclusive: '?', 'not-tried': '–' } as const;
+const meanings = {
+  passed: 'survived',
+  failed: 'failed',
+  inconclusive: 'inconclusive',
+  'not-tried': 'not tried',
+} as const;
+
+const style = `
+.not-tried{color:var(--soft)}
+.finding{margin:1.25rem 0;padding-left:1rem;border-left:3px solid var(--bad)}.finding h3{margin-top:0}
+.aims{columns:28rem;column-gap:2rem}.aims section{break-inside:avoid;padding-top:1rem}.aims h3{margin-top:0}
+.aims ul{margin:0;padding:0;list-style:none}.aims li{white-space:normal;font-weight:400}.aims a{text-decoration:none}
+.aims .failed{background:var(--gap)}.aims .passed code{color:var(--ink)}.aims b{display:inline-block;width:1.4em;text-align:center}
+`;
+
+/** The page links to the evidence of runs, whose folders are beside it. */
+export function explorationHtml(result: Exploration): string {
+  const { project, outcome, seed, learned, summary, gaps, findings, trials } = result;
+  const totals = totalsLines(result);
+  const listed = trials.filter((trial) => trial.outcome !== 'not-tried' || trial.evidence !== null);
+  return html`<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width,initial-scale=1">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
+<title>${project}: ${outcome}</title>
+<style>${trusted(reportStyle + style)}</style>
+</head>
+<body>
+<header>
+<h1>${project}</h1>
+<p class="verdict"><span class="${outcome}">${outcome}</span></p>
+<p class="facts">${summary}</p>
+<p class="facts">${learned} · seed ${seed}</p>
+</header>
+<main>
+${findings.length === 0 ? null : html`<h2>Findings</h2>${findings.map((finding, at) => findingSection(finding, at, trials))}`}
+${gaps.length === 0 ? null : html`<h2>Out of reach</h2>${gaps.map((gap) => html`<pre>${gap}</pre>`)}`}
+${result.actions?.map((sequence) => html`<h2>The calls of ${sequence.action}</h2>${callDiagram(sequence)}`) ?? null}
+${singlesSection(trials.filter(({ phase }) => phase === 'single'))}
+${totals.length === 0 ? null : html`<h2>Checks</h2><pre>${totals.join('\n')}</pre>`}
+${listed.length === 0 ? null : html`<h2>Trials</h2><table><thead><tr><th>Outcome</th><th>Faults</th></tr></thead><tbody>${listed.map(trialRow)}</tbody></table>`}
+</main>
+</body>
+</html>
+`.text;
+}
+
+function singlesSection(singles: readonly TrialResult[]): Markup | null {
+  if (singles.length === 0) return null;
+  const item = ({ faults, description, outcome, detail, evidence }: TrialResult) =>
+    html`<li class="${outcome}" title="${description}: ${detail || meanings[outcome]}">${linked(evidence, html`<b>${marks[outcome]}</b><code>${faults}</code>`)}</li>\n`;
+  const byWords = (a: TrialResult, b: TrialResult) => a.faults.localeCompare(b.faults, 'en', { numeric: true });
+  const sections = [...groupBy(singles, ({ target }) => target)].map(
+    ([aim, entries]) => html`<section><h3>${aim}</h3><ul>${entries.toSorted(byWords).map(item)}</ul></section>`,
+  );
+  return html`<h2>Single faults</h2>
+<p class="note">✓ survived · ✗ failed · ? inconclusive · – not tried</p>
+<div class="aims">${sections}</div>`;
+}
+
+function findingSection(finding: Finding, at: number, trials: readonly TrialResult[]): Markup {
+  const { title, detail, faults, file, evidence } = finding;
+  const alike = trials.flatMap((trial) => (trial.finding === file && trial.faults !== faults ? trial.faults : []));
+  const cause = causeLines(finding);
+  return html`<section class="finding"><h3 id="finding-${at}">${title}</h3>
+<p>${detail}</p>
+${cause.length === 0 ? null : html`<pre>${cause.join('\n')}</pre>`}
+${finding.calls === undefined ? null : callDiagram(finding.calls)}
+<p class="note"><code>${faults}</code> · failed runs: ${rateText(finding)} · <code>${file}</code> · ${linked(evidence, 'evidence')}</p>
+${alike.length === 0 ? null : html`<p class="note">Also seen with: ${alike.join('; ')}</p>`}</section>`;
+}
+
+/** Returns the response, the new log lines and the hint of a finding. */
+function causeLines({ detail, response, log = [], hint }: Finding): readonly string[] {
+  const width = Math.max(0, ...log.map(({ name }) => name.length));
+  return [
+    ...(response === undefined || detail.endsWith(`: ${response}`) ? [] : [`response: ${response}`]),
+    ...log.flatMap(({ name, lines }) => lines.map((line) => `${name.padEnd(width)} | ${line}`)),
+    ...(hint === undefined ? [] : [`hint: ${hint}`]),
+  ];
+}
+
+function trialRow({ outcome, faults, detail, evidence, checks }: TrialResult): Markup {
+  return html`<tr><td class="${outcome}">${linked(evidence, meanings[outcome])}</td><td><code>${faults}</code><p class="note">${detail || checks.map(countsLine).join(', ')}</p></td></tr>\n`;
+}
+
+function linked(evidence: string | null, content: Content): Content {
+  return evidence === null ? content : html`<a href="${basename(evidence)}/report.html">${content}</a>`;
+}
+
+/** The text is indented as code, in which nothing that a program has printed can become markup. */
+export function explorationMarkdown({
+  project,
+  gaps,
+  outcome,
+  learned,
+  summary,
+  findings,
+  checks,
+  probes,
+}: Exploration): string {
+  const found = findings.flatMap((finding) => [findingLine(finding), ...detailLines(finding)]);
+  const text = plainText(
+    [`${project}: ${learned}`, ...found, ...gaps, ...totalsLines({ checks, probes }), summary].join('\n'),
+  );
+  return `### chaos explore: ${outcome}\n\n${text.replace(/^/gm, '    ')}\n`;
+}
+
+export function findingLine(finding: Finding): string {
+  return `${marks[finding.outcome]} ${finding.title}  ${rateText(finding)}  ${finding.file}`;
+}
+
+/** Returns the indented lines below the title of a finding. */
+export function detailLines(finding: Finding): readonly string[] {
+  return [finding.detail, ...causeLines(finding)].map((line) => `  ${line}`);
+}

@@ -1,0 +1,123 @@
+/** The result of a search, as `--json` prints it, and its summary in words. Pure. */
+
+import { counted } from '../../base/english.ts';
+import type { CallSequence } from '../evidence/call-diagram.ts';
+import type { CheckResult, Outcome, ScenarioResult } from '../evidence/result.ts';
+import { wrongAnswerLines } from '../evidence/wrong-answers.ts';
+import { calledBy, type Topology } from '../topology.ts';
+import type { Explanation } from './cause.ts';
+import { type CheckCounts, countsLine, type Totals } from './totals.ts';
+
+export interface Exploration extends Totals {
+  readonly version: 1;
+  readonly name: string;
+  readonly project: string;
+  /** What limits the search, such as servers that its faults do not reach. Each may have several lines. */
+  readonly gaps: readonly string[];
+  readonly outcome: Outcome;
+  readonly seed: number;
+  /** Who calls whom, in words. */
+  readonly learned: string;
+  /** How far the search got, in words. */
+  readonly summary: string;
+  readonly extent: Extent;
+  /** A `--for` that should be enough for the essential trials. Present only if this one was not. */
+  readonly enoughMs?: number;
+  /** The run without faults, and a failed run for each finding. */
+  readonly scenarios: readonly ScenarioResult[];
+  readonly findings: readonly Finding[];
+  readonly trials: readonly TrialResult[];
+  /** The calls of each action without faults. */
+  readonly actions?: readonly CallSequence[];
+}
+
+export interface Finding extends Explanation {
+  readonly title: string;
+  readonly outcome: Outcome;
+  readonly check: string;
+  readonly detail: string;
+  readonly faults: string;
+  readonly hint?: string | undefined;
+  readonly runs: number;
+  readonly failures: number;
+  readonly repeated: boolean;
+  readonly takesBackData: boolean;
+  /** The calls of the action, if the faults were at its calls. */
+  readonly calls?: CallSequence;
+  /** The scenario that shows it. */
+  readonly file: string;
+  readonly evidence: string | null;
+}
+
+interface Extent {
+  readonly planned: number;
+  readonly tried: number;
+  readonly essential: number;
+  readonly essentialTried: number;
+}
+
+export interface TrialResult {
+  readonly faults: string;
+  /** The processes, links or action that the faults are aimed at. */
+  readonly target: string;
+  /** The faults as a clause for people. */
+  readonly description: string;
+  readonly phase: 'call' | 'single' | 'pair' | 'sequence';
+  readonly essential: boolean;
+  readonly outcome: Outcome | 'not-tried';
+  readonly detail: string;
+  readonly evidence: string | null;
+  readonly checks: readonly CheckCounts[];
+  /** The file of the finding that its failure belongs to. */
+  readonly finding: string | null;
+}
+
+export function rateText({ failures, runs, repeated }: Finding): string {
+  return `${failures} of ${runs}${repeated ? '' : runs > 1 ? ', did not repeat' : ', not confirmed'}`;
+}
+
+/** Says how much was tried, as in "40 of 122 trials tried, 5 of 5 essential". */
+export function extentText({ planned, tried, essential, essentialTried }: Extent): string {
+  return `${tried} of ${counted(planned, 'trial')} tried, ${essentialTried} of ${essential} essential`;
+}
+
+export function learnedText(topology: Topology): string {
+  const calls = topology.participants.flatMap(({ name }) => {
+    const servers = calledBy(topology, name).map((server) => server.name);
+    return servers.length === 0 ? [] : `${name} calls ${new Intl.ListFormat('en-GB').format(servers)}`;
+  });
+  return calls.length === 0 ? 'no process was seen to call another' : calls.join('; ');
+}
+
+/** Returns the suites for JUnit. The first has the search as a whole, and each planned trial that was survived. */
+export function suitesOf({
+  scenarios: [first, ...found],
+  trials,
+  outcome,
+  summary,
+  gaps,
+  probes,
+}: Exploration): readonly ScenarioResult[] {
+  if (first === undefined) return [];
+  const survived = trials.filter((trial) => trial.outcome === 'passed' && trial.phase !== 'sequence');
+  const shared = { subject: null, code: null, coverage: [], witness: [] };
+  const checks: CheckResult[] = [
+    {
+      ...shared,
+      name: 'search',
+      kind: 'search',
+      outcome,
+      detail: [summary, ...gaps, ...wrongAnswerLines(probes)].join('\n'),
+    },
+    ...survived.map(
+      ({ faults, checks }): CheckResult => ({
+        ...shared,
+        name: faults,
+        kind: 'trial',
+        outcome: 'passed',
+        detail: checks.map(countsLine).join(', '),
+      }),
+    ),
+  ];
+  return [{ ...first, checks: [...first.checks, ...checks] }, ...found];
+}

@@ -1,0 +1,139 @@
+/** What is explored: the user's file, completed by the command line. Each trial is this file with steps. */
+
+import { basename, dirname, relative, resolve } from 'node:path';
+import { type Document, isMap, parseDocument } from 'yaml';
+import { invariant } from '../../base/assert.ts';
+import { formatProblem } from '../../base/files/problem.ts';
+import { plainText } from '../../base/plain-text.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { recoveryIn } from '../../etcd/recovery.ts';
+import { formatMs } from '../../faults/words.ts';
+import type { RunPlan } from '../../run/plan.ts';
+import { processSettings } from '../../run/process-settings.ts';
+import { runsEtcdMember } from '../../supervisor/etcd/endpoint.ts';
+import { polledProcesses } from '../runner/ready-probes.ts';
+import { type ClusterFlags, folderOf, runOptionsOf } from '../runner/run-options.ts';
+import { guaranteeKeys } from '../scenario/load-schema.ts';
+import { parseScenario } from '../scenario/parse.ts';
+import { recoveredWithinMs } from '../scenario/parse-steps.ts';
+import type { Scenario } from '../scenario/scenario.ts';
+import type { ScenarioFile } from '../scenario-file.ts';
+import { recovered, type Script, type WrittenStep } from './lab.ts';
+import { holdOf, longFactor } from './timing.ts';
+
+export interface Subject extends ScenarioFile {
+  readonly flags: ClusterFlags;
+  /** Used unless the file has this key. */
+  readonly awaitCalls?: Scenario['awaitCalls'];
+}
+
+/** What a scenario has beside the subject. */
+export interface Additions extends Script {
+  readonly seed: number;
+  /** The folder of the subject's commands, as seen from the new file. */
+  readonly cwd: string;
+  readonly comment?: readonly string[];
+}
+
+/** The limit of a probe that is made from a ready check. It leaves time for an election and a few retries. */
+const readyOutage = '< 10s';
+const layout = { lineWidth: 0 } as const;
+
+/** Adds the flags to the scenario and, if it has no probes, one for each ready check. The error lists the problems. */
+export function completed(given: Subject, plan: RunPlan | null): Result<Subject, readonly string[]> {
+  const { file, scenario, flags } = given;
+  const document = documentOf(given.text);
+  const procfile = flags.procfile && relative(folderOf(scenario, file), resolve(flags.procfile));
+  const ofFlags = {
+    procfile,
+    members: flags.members,
+    etcd: flags.etcd,
+    etcdVersion: flags['etcd-version'],
+    recovery: flags.recovery ?? (plan && recoveryOf(scenario, plan)),
+  };
+  if ((flags.etcd ?? 'bundled') !== 'bundled' && document.has('cluster')) document.deleteIn(['cluster', 'etcdVersion']);
+  for (const [key, value] of Object.entries(ofFlags))
+    if (value != null) document.setIn(['cluster', key], String(value));
+  const { load, probes } = scenario;
+  if (plan !== null && probes.length === 0 && (load.type === 'none' || (load.type === 'plan' && load.isDefault)))
+    for (const [name, probe] of readyProbes(scenario, plan))
+      document.setIn(['probes', name], document.createNode(probe, { flow: true }));
+  const text = document.toString(layout);
+  const parsed = parseScenario(file, text);
+  return parsed.ok ? ok({ ...given, text, scenario: parsed.value }) : err(parsed.error.map(formatProblem));
+}
+
+/** An application must survive etcd's slower recovery, unless the user has chosen otherwise. Null changes nothing. */
+function recoveryOf({ load }: Scenario, { planned: { specs }, environment }: RunPlan): 'etcd' | null {
+  const members = specs.filter(({ cluster, command }) => cluster !== null || runsEtcdMember(command));
+  const hasApplication = specs.length > members.length || (load.type !== 'none' && load.type !== 'plan');
+  // A script may start the member.
+  const hasEtcd = members.length > 0 || specs.some(({ name }) => name.includes('etcd'));
+  const chosen = recoveryIn(environment);
+  return hasEtcd && hasApplication && chosen.ok && chosen.value !== 'fast' ? 'etcd' : null;
+}
+
+/** These probes only refer to the ready checks, so that no value of a process's environment gets into a scenario. */
+function readyProbes(scenario: Scenario, plan: RunPlan): ReadonlyMap<string, object> {
+  const probes = new Map<string, object>();
+  const { planned, config, options } = plan;
+  for (const spec of polledProcesses(scenario, plan)) {
+    const isStarted = spec === planned.application || processSettings(spec, config, options).all.autostart !== false;
+    if (isStarted && spec.cluster === null)
+      probes.set(spec.name.replace(/^[\W_]+|[^\w.-]/g, ''), { ready: spec.name, outage: readyOutage });
+  }
+  return probes;
+}
+
+/** Returns an ordinary scenario. */
+export function scenarioText(
+  { text, scenario, awaitCalls = [] }: Subject,
+  { steps, seed, cwd, settleMs, isQuiet = false, comment = [] }: Additions,
+): string {
+  const document = documentOf(text);
+  const { contents } = document;
+  invariant(isMap(contents), 'a scenario is a map');
+  contents.flow = false;
+  // Recovery must not time out before a probe does, which is allowed TCP's back-off after the longest cut.
+  const withinMs = (longFactor + 2) * holdOf(scenario);
+  const withTimeout = (step: WrittenStep | string): WrittenStep | string => {
+    if (typeof step === 'string') return step;
+    if (typeof step['do'] === 'object') return { ...step, do: step['do'].map(withTimeout) };
+    return step === recovered && withinMs > recoveredWithinMs ? { ...step, within: formatMs(withinMs) } : { ...step };
+  };
+  // An action that has run opens its connections, and must work again in the end.
+  const actions = isQuiet && steps.length > 0 ? [] : scenario.actions.map(({ name }) => ({ action: name }));
+  const nodes = [...actions, ...steps].map((step) => document.createNode(withTimeout(step), { flow: !isQuiet }));
+  if (isQuiet) removeTraffic(document, scenario);
+  if (settleMs !== undefined && !document.has('settle')) document.set('settle', `${settleMs}ms`);
+  if (!isQuiet && (awaitCalls === true || awaitCalls.length > 0) && !document.has('awaitCalls'))
+    document.set('awaitCalls', document.createNode(awaitCalls === true ? 'true' : awaitCalls, { flow: true }));
+  for (const key of ['name', 'explore', 'steps', 'passwordsFrom']) document.delete(key);
+  const added = { cwd, seed: String(seed), fair: 'true', steps: nodes };
+  for (const [key, value] of Object.entries(added)) document.set(key, document.createNode(value));
+  const heading = comment.flatMap((line) => plainText(line).split('\n')).map((line) => `# ${line}\n`);
+  // The first comment is about the user's file.
+  return heading.join('') + document.toString(layout).replace(/^(?:#.*\n|\n)+/, '');
+}
+
+function removeTraffic(document: Document, { probes, expect }: Scenario): void {
+  const dropped = probes.filter((probe) => probe.type === 'polled' && !probe.isInvariant);
+  for (const { name } of dropped) document.deleteIn(['probes', name]);
+  if (dropped.length === probes.length) document.delete('probes');
+  document.set('load', 'false');
+  if (document.has('expect'))
+    for (const key of [...expect.promises.keys(), 'writeGap', ...Object.keys(guaranteeKeys)])
+      document.deleteIn(['expect', key]);
+}
+
+/** Returns the `name` in the file, or else the name of the folder with the Procfile or the commands. */
+export function projectOf({ text, scenario, file, flags }: Subject): string {
+  if (documentOf(text).has('name')) return scenario.name;
+  const { procfile } = runOptionsOf(scenario, file, flags);
+  return basename(procfile == null ? folderOf(scenario, file) : dirname(procfile)) || scenario.name;
+}
+
+/** Reads all values as strings: VERSION: 1.10 must not become 1.1. */
+function documentOf(text: string): Document {
+  return parseDocument(text, { schema: 'failsafe' });
+}

@@ -1,0 +1,84 @@
+/** Says in which ways a run has failed, so that the failures of two runs can be compared. Pure. */
+import type { CheckResult, ScenarioResult } from '../evidence/result.ts';
+
+/** In the order in which one tends to cause the next. */
+const types = ['crash', 'promise', 'outage', 'recovery'] as const;
+/** How many leading words identify a forbidden line. Later words tend to be data. */
+const lineWords = 5;
+
+export interface Symptom extends Pick<CheckResult, 'kind' | 'code' | 'failure' | 'when'> {
+  readonly type: (typeof types)[number];
+  /** The name of the check that has failed. */
+  readonly check: string;
+  /** The process, the probe, or else the check. */
+  readonly subject: string;
+  /** The beginning of a sentence that ends with the faults: "page stays down after". */
+  readonly says: string;
+  /** Equal for two runs that fail in the same way. */
+  readonly key: string;
+  /** Tells bugs with the same key apart: the start of a forbidden line, or whether a probe timed out. */
+  readonly manner: string;
+  readonly detail: string;
+  /** The process that has crashed, if any. */
+  readonly process?: string;
+  /** The probe came back after the heal, but too late. */
+  readonly isLate?: true;
+}
+
+/** Returns the symptoms, the likeliest cause of the others first. */
+export function symptomsOf({ checks, steps, topology }: ScenarioResult): readonly Symptom[] {
+  const recovery = { name: 'recovery', kind: 'recovery', subject: null, code: 'not-recovered' } as const;
+  const waits = steps
+    .filter(({ until }) => until === 'recovered')
+    .map(({ outcome, detail }) => ({ ...recovery, outcome, detail }));
+  const names = new Set(topology?.processes.map(({ name }) => name));
+  return [...checks, ...waits]
+    .filter(({ outcome }) => outcome === 'failed')
+    .map((check) => symptomOf(check, names))
+    .sort((a, b) => types.indexOf(a.type) - types.indexOf(b.type));
+}
+
+function symptomOf(result: Omit<CheckResult, 'coverage' | 'witness'>, processes: ReadonlySet<string>): Symptom {
+  const { name: check, kind, code, detail, failure, when, line = '' } = result;
+  const name = result.subject ?? 'app';
+  const symptom = (type: Symptom['type'], subject: string, says: string, key = says) => ({
+    type,
+    check,
+    subject,
+    says,
+    key,
+    detail,
+    kind,
+    code,
+    when,
+    failure,
+    manner: '',
+  });
+  if (kind === 'process' || kind === 'application') {
+    // Instances of an entry have the same bugs, and which member has a role changes from run to run.
+    const entry = name.replace(/\.\d+$/, '');
+    const says = `${entry} ${code === 'crash-loop' ? 'keeps crashing after' : 'crashes when'}`;
+    return { ...symptom('crash', entry, says, entry.replace(/\d+$/, '')), process: name };
+  }
+  if (kind === 'recovery') return symptom('recovery', check, 'the processes do not recover after');
+  if (kind === 'action') return symptom('promise', check, `the check "${check}" fails when`, `${check} ${code}`);
+  if (kind !== 'probe') return symptom('promise', check, `the check "${check}" fails when`);
+  if (code === 'wrong-answer') return symptom('promise', name, `${name} gets a wrong answer when`);
+  if (code === 'forbidden-line') {
+    // One pattern, such as `panic`, can match the lines of different bugs.
+    const words = (line.match(/[\w.-]+/g) ?? []).filter((word) => !/\d/.test(word) && !processes.has(word));
+    return { ...symptom('promise', name, `${name} is violated when`), manner: words.slice(0, lineWords).join(' ') };
+  }
+  const manner = code === 'too-slow' || failure?.code === 'timeout' ? 'waits' : 'error';
+  if (code === 'not-recovered') {
+    const says = `${name} ${result.staysDown ? 'stays down' : 'is not back in time'} after`;
+    const down = { ...symptom('outage', name, says, `${name} ${code}`), manner };
+    return result.backAfterMs === undefined ? down : { ...down, says: `${name} is back too late after`, isLate: true };
+  }
+  return { ...symptom('outage', name, `${name} ${code === 'too-slow' ? 'is too slow' : 'fails'} when`, check), manner };
+}
+
+/** Describes a failure that has not been repeated yet. */
+export function sightingText({ type, subject, detail }: Symptom, faults: string): string {
+  return `${faults || 'before any fault'}: ${type === 'crash' ? '' : `${subject}: `}${detail}`;
+}

@@ -1,0 +1,110 @@
+/** Decides the outcome of a search. It passes only if every essential trial has passed, and nothing is in doubt. Pure. */
+import { basename } from 'node:path';
+import { counted } from '../../base/english.ts';
+import { formatMs } from '../../faults/words.ts';
+import { severest } from '../evidence/result.ts';
+import type { Deadline } from './deadline.ts';
+import type { Driver } from './driver.ts';
+import { type Essential, isTried } from './ledger.ts';
+import type { Failure } from './phase.ts';
+import type { Exploration, Finding, TrialResult } from './result.ts';
+import type { Shard } from './selection.ts';
+import type { Totals } from './totals.ts';
+
+export type Verdict = Totals &
+  Pick<Exploration, 'outcome' | 'summary' | 'extent' | 'gaps' | 'findings' | 'scenarios' | 'trials' | 'enoughMs'>;
+
+interface Searched {
+  readonly drivers: readonly Driver[];
+  readonly found: ReadonlyMap<Finding, Failure>;
+  readonly totals: Totals;
+  readonly deadline: Deadline;
+  readonly shard: Shard | undefined;
+  /** What has ended the search before its deadline. */
+  readonly stops: readonly string[];
+  readonly doubts: readonly string[];
+}
+
+/** The detail of a trial that the search has not reached. */
+export const notReached = 'the search ended first';
+const namesMax = 3;
+/** Allows for a busier machine, and for the stacks that a change of turn costs. */
+const safetyFactor = 2;
+
+export function verdictOf({ drivers, found, totals, deadline, shard, stops, doubts }: Searched): Verdict {
+  const findings = [...found.keys()];
+  const entries = drivers.flatMap(({ ledger }) => ledger.entries).filter(({ exclusion }) => exclusion === undefined);
+  const essentials = drivers.flatMap(({ ledger }) => ledger.essentials);
+  const untried = essentials.filter((essential) => !essential.entries.some(isTried));
+  const unreached = [
+    ...untried.filter(isWaiting).map(({ name }) => name),
+    ...drivers.flatMap((driver) => driver.unfinished()),
+  ];
+  const problems = [...stops, ...drivers.flatMap(({ problem }) => problem ?? [])];
+  const enoughMs = unreached.length > 0 && problems.length === 0 ? enoughMsOf(drivers, deadline) : undefined;
+  const gaps = drivers.flatMap(({ phase }) => (phase.type === 'live' ? phase.gaps() : []));
+  const objections = [
+    ...problems,
+    ...doubts,
+    ...(gaps.length === 0 ? [] : [`the sweep has ${counted(gaps.length, 'gap')}`]),
+    ...(unreached.length === 0 ? [] : [unreachedText(unreached, enoughMs)]),
+    ...(findings.length > 0 ? [] : untried.filter((essential) => !isWaiting(essential)).map(futileText)),
+  ];
+  const tried = entries.filter(isTried);
+  const hasPassed = objections.length === 0 && tried.length > 0 && tried.every(({ outcome }) => outcome === 'passed');
+  return {
+    ...totals,
+    outcome: severest([...findings.map(({ outcome }) => outcome), hasPassed ? 'passed' : 'inconclusive']),
+    summary: [
+      ...(shard ? [`shard ${shard.index}/${shard.count}`] : []),
+      ...drivers.map(({ phase, ledger }) => phase.summary(ledger.entries)),
+      ...objections,
+    ].join('; '),
+    extent: {
+      planned: entries.length,
+      tried: tried.length,
+      essential: essentials.length,
+      essentialTried: essentials.length - untried.length,
+    },
+    ...(enoughMs !== undefined && { enoughMs }),
+    gaps,
+    findings,
+    scenarios: [...found].map(([{ file }, { ran }]) => ({ ...ran.result, name: basename(file, '.yaml'), file })),
+    trials: drivers.flatMap(trialsOf),
+  };
+}
+
+function isWaiting({ entries }: Essential): boolean {
+  return entries.some(({ state }) => state === 'waiting' || state === 'running');
+}
+
+function enoughMsOf(drivers: readonly Driver[], deadline: Deadline): number {
+  const neededMs = drivers.reduce((sum, driver) => sum + driver.neededMs(), 0);
+  const ms = Math.max(deadline.elapsedMs(), deadline.forMs) + safetyFactor * neededMs;
+  const unitMs = ms > 60_000 ? 60_000 : 10_000;
+  return Math.ceil(ms / unitMs) * unitMs;
+}
+
+function unreachedText(names: readonly string[], enoughMs: number | undefined): string {
+  const more = names.length > namesMax ? `, and ${names.length - namesMax} more` : '';
+  const advice = enoughMs === undefined ? '' : `: --for ${formatMs(enoughMs)} should be enough`;
+  return `essential, but without a verdict: ${names.slice(0, namesMax).join(', ')}${more}${advice}`;
+}
+
+function futileText({ name, entries }: Essential): string {
+  return `${name} is essential, but does not count (${entries[0]?.detail}): make a probe or an action meet the fault, or leave it out with explore.except`;
+}
+
+function trialsOf({ phase, ledger }: Driver): readonly TrialResult[] {
+  const essential = new Set(ledger.essentials.flatMap(({ entries }) => entries.find(isTried) ?? entries[0] ?? []));
+  return [...new Set([...essential, ...ledger.entries])].map((entry) => ({
+    ...phase.describe(entry.trial),
+    phase: entry.kind,
+    essential: essential.has(entry),
+    outcome: entry.outcome,
+    detail: entry.detail ?? notReached,
+    evidence: entry.evidence,
+    checks: entry.checks,
+    finding: entry.finding?.file ?? null,
+  }));
+}

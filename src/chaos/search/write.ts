@@ -1,0 +1,73 @@
+/** Writes the scenarios that a search has found, and its report. The functions throw file system errors. */
+
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import type { Redacted, Redactor } from '../../base/redactor.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { folderName } from '../evidence/folder.ts';
+import { junitXml } from '../evidence/junit.ts';
+import { folderOf } from '../runner/run-options.ts';
+import { writeDerivedScenario } from '../scenario-file.ts';
+import { explain } from './cause.ts';
+import { findingOf } from './findings.ts';
+import type { Ran } from './lab.ts';
+import type { Failure, Phase } from './phase.ts';
+import { unwrittenFlags } from './process-lab.ts';
+import { explorationHtml, explorationMarkdown } from './report.ts';
+import { type Exploration, type Finding, rateText, suitesOf } from './result.ts';
+import { type Additions, type Subject, scenarioText } from './subject.ts';
+
+interface FindingOptions {
+  readonly subject: Subject;
+  readonly redactor: Redactor;
+  /** The folder for the scenarios that are found. */
+  readonly out: string;
+  /** The run without faults. */
+  readonly baseline: Ran;
+}
+
+export function writeFinding(
+  failure: Failure,
+  phase: Phase,
+  { subject, redactor, out, baseline }: FindingOptions,
+): Redacted<Finding> {
+  const finding = redactor.redact({
+    ...findingOf(failure, phase, (name) => freeScenarioPath(out, name)),
+    ...explain(failure, baseline),
+  });
+  const additions = { ...phase.scriptOf(failure.trial), seed: failure.ran.result.seed, ...headingOf(finding, subject) };
+  writeDerivedScenario(finding.file, scenarioText(subject, additions), subject);
+  return finding;
+}
+
+/** Creates the folder. The path has the first number that is free, so no scenario of an earlier search is lost. */
+function freeScenarioPath(out: string, name: string): string {
+  mkdirSync(out, { recursive: true });
+  const fileOf = (number: number) => join(out, `${folderName(name.replaceAll(' ', '-'), number)}.yaml`);
+  let number = 1;
+  while (existsSync(fileOf(number))) number++;
+  return fileOf(number);
+}
+
+function headingOf(finding: Redacted<Finding>, subject: Subject): Pick<Additions, 'cwd' | 'comment'> {
+  // Details and log lines may contain secrets, and this file is meant to be committed.
+  const comment = [
+    `${finding.title}.`,
+    `Failed check: ${finding.check}`,
+    ...(finding.hint === undefined ? [] : [`Hint: ${finding.hint}`]),
+    `Failed runs: ${rateText(finding)}. Evidence: ${finding.evidence}`,
+    `Run it again: clusterctl chaos run ${[finding.file, ...unwrittenFlags(subject)].map(shellWord).join(' ')}`,
+  ];
+  const cwd = relative(dirname(finding.file), folderOf(subject.scenario, subject.file)) || '.';
+  return { cwd, comment };
+}
+
+export function writeReport(result: Redacted<Exploration>, folder: string): void {
+  const files = {
+    'result.json': `${JSON.stringify(result, null, 2)}\n`,
+    'junit.xml': junitXml(suitesOf(result)),
+    'summary.md': explorationMarkdown(result),
+    'report.html': explorationHtml(result),
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+}

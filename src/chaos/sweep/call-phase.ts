@@ -1,0 +1,221 @@
+/** The phase of a search that fails each call of one action in turn. Pure. */
+import { counted } from '../../base/english.ts';
+import type { Clock } from '../../base/ports.ts';
+import type { Bypass } from '../../faults/bypasses.ts';
+import { formatMs } from '../../faults/words.ts';
+import { callNames, type Profile } from '../call-sites.ts';
+import { type CallSequence, sequenceOf } from '../evidence/call-diagram.ts';
+import { cleanRuns } from '../runner/actions/learn.ts';
+import type { ActionPlan, Scenario } from '../scenario/scenario.ts';
+import type { LiveStack, Script } from '../search/lab.ts';
+import type {
+  Control,
+  Entry,
+  Failure,
+  FailureText,
+  LivePhase,
+  Performed,
+  Proposal,
+  Sighting,
+} from '../search/phase.ts';
+import type { TrialResult } from '../search/result.ts';
+import type { Selection } from '../search/selection.ts';
+import type { Symptom } from '../search/symptom.ts';
+import { leakRepetitions } from '../search/timing.ts';
+import { type CallMove, type CallTrial, SweepPlan, stepOf, termsOf } from './plan.ts';
+import { failureTitle, missText, profileText, sweepSummary, trialClause, trialWords } from './words.ts';
+
+export interface CallPhaseOptions {
+  readonly scenario: Scenario;
+  /** The groups that must not be killed. */
+  readonly spared: readonly string[];
+  readonly selection: Selection;
+  readonly clock: Clock;
+}
+
+type CallEntry = Entry<CallMove>;
+
+/** A background retry may come as late as `settleWithin`, so the default `settle` of a sweep is this much longer. */
+const settleMarginMs = 5_000;
+/** A guess at the time of a trial before the first, and at the time that a kill adds. */
+const guessMs = 2_000;
+
+export class CallPhase implements LivePhase<CallMove> {
+  readonly type = 'live';
+  readonly name: string;
+  readonly watchName: string;
+  readonly watchMs: number;
+  readonly termsOf = termsOf;
+  /** The calls of a run without faults. Null until they are known. */
+  sequence: CallSequence | null = null;
+  readonly #action: string;
+  readonly #options: CallPhaseOptions;
+  readonly #bypasses = new Map<string, Bypass>();
+  #plan: SweepPlan | null = null;
+  #profile: Profile | null = null;
+  #hasWatched = false;
+  /** The time of the runs under faults so far, without `addedMs`, and of one check of `expect` in each. */
+  readonly #measured = { runs: 0, runsMs: 0, checksMs: 0 };
+
+  constructor({ name, settleWithinMs }: ActionPlan, options: CallPhaseOptions) {
+    this.#action = name;
+    this.#options = options;
+    this.name = `the calls of ${name}`;
+    this.watchName = `late calls of ${name} (settleWithin is ${formatMs(settleWithinMs)})`;
+    this.watchMs = settleWithinMs;
+  }
+
+  async learn(stack: LiveStack): Promise<readonly Proposal<CallMove>[]> {
+    const profile = await stack.profile(this.#action);
+    if (!profile.ok || stack.hasEnded || this.#plan !== null) return [];
+    this.#plan = new SweepPlan(stack.participants, this.#options.scenario.explore.holdMs, this.#options.spared);
+    return this.#propose(stack, profile.value, 0);
+  }
+
+  async watch(stack: LiveStack): Promise<readonly Proposal<CallMove>[]> {
+    const profile = await stack.lateProfile(this.#action);
+    if (!profile.ok || stack.hasEnded) return [];
+    this.#hasWatched = true;
+    return this.#propose(stack, profile.value, this.watchMs + profile.value.tailMs);
+  }
+
+  async #propose(stack: LiveStack, profile: Profile, waitMs: number): Promise<readonly Proposal<CallMove>[]> {
+    this.#profile = profile;
+    if (profile.sites.length > 0) this.sequence = sequenceOf(this.#action, profile.sites, 'succeeded');
+    for (const bypass of await stack.bypasses()) {
+      const isWanted = this.#plan?.termsOn(bypass).filter((terms) => this.#options.selection.allows(terms)).length;
+      if (isWanted) this.#bypasses.set(`${bypass.caller}>${bypass.server}`, bypass);
+    }
+    return this.#plan?.propose(this.#action, profile.sites, waitMs) ?? [];
+  }
+
+  async perform(stack: LiveStack, trial: CallTrial): Promise<Performed<CallMove>> {
+    const { clock } = this.#options;
+    const followUps: Proposal<CallMove>[] = [];
+    let detail = '';
+    for (const move of trial.flatMap((repeated) => Array.from({ length: repeated.times }, () => repeated))) {
+      const startMs = clock.monotonicMs();
+      const report = await stack.trial(
+        this.#action,
+        move.faults.map(({ command }) => command),
+      );
+      if (!report.ok || stack.hasEnded) break;
+      const { miss, reported, sites, checkMs } = report.value;
+      if (miss !== null) return { hasMissed: true, detail: missText(move, miss), followUps };
+      this.#measured.runs++;
+      this.#measured.runsMs += Math.max(0, clock.monotonicMs() - startMs - addedMs(move));
+      this.#measured.checksMs += checkMs;
+      followUps.push(...(this.#plan?.followUp(move, sites) ?? []));
+      detail = `${this.#action} ${reported}`;
+    }
+    return { hasMissed: false, detail, followUps };
+  }
+
+  expectedMs(trial: CallTrial): number {
+    const { runs, runsMs } = this.#measured;
+    return trial.reduce((sum, move) => sum + move.times * ((runs === 0 ? guessMs : runsMs / runs) + addedMs(move)), 0);
+  }
+
+  closingMs(history: CallTrial): number {
+    const { runs, checksMs } = this.#measured;
+    const settleMs = this.#options.scenario.settleMs ?? this.watchMs + settleMarginMs;
+    return settleMs + (runsOf(history) * checksMs) / Math.max(1, runs);
+  }
+
+  gaps(): readonly string[] {
+    const bypasses = [...this.#bypasses.values()].map(
+      ({ server, text }) =>
+        `${text}. The sweep cannot fail these calls, and passes only if explore.except has "call ${server}"`,
+    );
+    if (!this.#hasWatched || this.sequence !== null) return bypasses;
+    return [
+      ...bypasses,
+      `${this.#action} makes no call that can be failed: choose an action that makes a process of the run call another process or a declared service over TCP (the connections of a command itself do not count)`,
+    ];
+  }
+
+  scriptOf(trial: CallTrial): Script {
+    return {
+      steps: trial.map((move) => stepOf(this.#action, move)),
+      isQuiet: true,
+      settleMs: this.watchMs + settleMarginMs,
+    };
+  }
+
+  /** Violations of one check at calls to one server probably have one cause. */
+  causesOf({ key }: Symptom, trial: CallTrial): readonly [string] {
+    return [`${key} ${trial.at(-1)?.faults.at(-1)?.site.call.server}`];
+  }
+
+  /** Each further violation at the same call would cost a stack, and show the same bug. */
+  supersedes({ outcome, symptom, finding, trial: [done] }: CallEntry, [move]: CallTrial): string | null {
+    if (outcome !== 'failed' || finding === undefined || done?.faults.length !== 1 || move === undefined) return null;
+    const isSameCall = done.faults[0]?.site.id === move.faults[0]?.site.id;
+    const isNeedless = isSameCall && (symptom?.code === 'expectation-unmet' || move.times > 1);
+    return isNeedless ? `skipped: ${finding.file} is a finding at the same call` : null;
+  }
+
+  /** An action that stops working only after several trials may leak something in each. */
+  amplified({ symptom, trial: [move] }: Sighting<CallMove>): CallTrial | null {
+    return symptom.kind === 'action' && move?.times === 1 ? [{ ...move, times: leakRepetitions }] : null;
+  }
+
+  /** Or it may have run into a rate limit. */
+  control({ symptom, trial }: Failure<CallMove>): Control<CallMove> | null {
+    if (symptom.kind !== 'action' || runsOf(trial) < 2) return null;
+    // Beside the runs that learn the calls, each run under a fault is followed by one without.
+    const times = 2 * (1 + cleanRuns + runsOf(trial));
+    return {
+      trial: [{ faults: [], times, waitMs: 0 }],
+      problem: (detail) =>
+        `${this.#action} cannot be repeated ${times} times: it ${detail}: the failure is not a finding; lift rate limits and quotas for the search`,
+    };
+  }
+
+  describe(trial: CallTrial): Pick<TrialResult, 'faults' | 'target' | 'description'> {
+    const description = trial.map((move) => trialClause(this.#action, move)).join(', then ');
+    return { faults: trialWords(this.#action, trial), target: this.#action, description };
+  }
+
+  explain(failure: Failure<CallMove>): FailureText {
+    return { name: this.#action, title: failureTitle(this.#action, failure), takesBackData: false };
+  }
+
+  announce(added: readonly CallEntry[]): readonly string[] {
+    if (this.#profile === null || this.#plan === null) return [];
+    const { sites, idle, irregular } = this.#profile;
+    const { skipped } = this.#plan;
+    const calls = profileText(this.#action, sites);
+    if (this.#hasWatched) return [`with its late calls, ${calls}.  ${counted(added.length, 'more trial')} planned`];
+    return [
+      ...(sites.length === 0 ? [] : [`${calls}.  ${counted(added.length, 'trial')} planned`]),
+      ...(skipped === 0 ? [] : [`  left out: ${counted(skipped, 'call')} in the middle of loops`]),
+      ...(idle.length === 0 ? [] : [`  left out as heartbeats or polling: ${callNames(idle)}`]),
+      ...(irregular.length === 0
+        ? []
+        : [`  left out, because only one run made them: ${callNames(irregular.map(({ call }) => call))}`]),
+      ...this.gaps(),
+    ];
+  }
+
+  progress(entries: readonly CallEntry[]): string {
+    const begun = entries.filter(({ state }) => state !== 'waiting').length;
+    return `${this.#action}: ${this.#plan === null ? 'learning its calls' : `trial ${begun} of ${entries.length}`}`;
+  }
+
+  summary(entries: readonly CallEntry[]): string {
+    return `${this.#options.scenario.actions.length > 1 ? `${this.#action}: ` : ''}${sweepSummary(entries)}`;
+  }
+}
+
+function runsOf(trial: CallTrial): number {
+  return trial.reduce((sum, { times }) => sum + times, 0);
+}
+
+/** Returns how much longer than usual one run of this move takes. */
+function addedMs({ faults, waitMs }: CallMove): number {
+  return faults.reduce((sum, { command: { effect } }) => {
+    if (effect.type === 'late') return sum + effect.delayMs;
+    return sum + (effect.type === 'kill-caller' || effect.type === 'before' ? guessMs : 0);
+  }, waitMs);
+}

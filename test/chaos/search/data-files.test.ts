@@ -1,0 +1,37 @@
+import { closeSync, mkdirSync, mkdtempSync, openSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { system } from '../../../src/base/system/system.ts';
+import { dataFilesOf, dataNames } from '../../../src/chaos/search/data-files.ts';
+
+const folder = realpathSync(mkdtempSync(join(tmpdir(), 'clusterctl-test-')));
+const root = join(folder, 'build/shop');
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const data = ['orders.json', 'pgdata/base/1', 'pgdata/base/2', 'level/000003.log', 'dist/app.sqlite'];
+const others = ['web.log', 'log/today', '.next/page.js', 'dist/app.js', '__pycache__/a.pyc', 'thumbnails/1.png'];
+for (const name of [...data, ...others]) {
+  mkdirSync(dirname(join(root, name)), { recursive: true });
+  writeFileSync(join(root, name), '');
+}
+const scan = { roots: [root], excluded: [join(root, 'thumbnails')], sinceMs: 0, openFiles: [] };
+
+it('distinguishes data from caches and logs', () => {
+  expect(dataNames(dataFilesOf(scan), root).toSorted()).toEqual([
+    'dist/app.sqlite',
+    'level/000003.log',
+    'orders.json',
+    'pgdata/',
+  ]);
+});
+
+it('counts an unchanged file only if it is open for writing', () => {
+  const descriptors = [openSync(join(root, 'orders.json'), 'r+'), openSync(join(root, 'pgdata/base/1'), 'r')];
+  const paths = system.writableFiles([process.pid]).filter((path) => path.startsWith(root));
+  for (const descriptor of descriptors) closeSync(descriptor);
+  const openFiles = paths.map((path) => ({ process: 'web', path }));
+  expect(dataFilesOf({ ...scan, sinceMs: Number.POSITIVE_INFINITY, openFiles })).toEqual([
+    { process: 'web', path: join(root, 'orders.json') },
+  ]);
+});

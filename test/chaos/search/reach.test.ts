@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest';
+import { gapsOf, missedServers, sharedServers, withLaterRun } from '../../../src/chaos/search/reach.ts';
+import { call, scenarioOf, shop } from '../explore/shop.ts';
+
+const known = { ...shop, processes: [] };
+const undeclared = ['localhost:5432', '192.0.2.1:443'].map((address) => ({
+  address,
+  callers: ['web'],
+  declaration: `db: ${address}`,
+}));
+const topology = withLaterRun(known, { ...known, undeclared });
+const { explore } = scenarioOf('load: false');
+
+it('misses an undeclared server on this machine, and only lists other hosts', () => {
+  expect(missedServers(topology, explore)).toEqual(['localhost:5432']);
+  expect(gapsOf(topology, explore).join()).toContain('192.0.2.1:443');
+});
+
+it('prints a line that leaves the server out, although trials still share its data', () => {
+  const advised = scenarioOf(gapsOf(topology, explore).join().split('\n').at(-1) ?? '').explore;
+  expect([missedServers(topology, advised), sharedServers(topology, advised)]).toEqual([[], ['localhost:5432']]);
+  expect(sharedServers(topology, { ...explore, notData: ['127.0.0.1:5432'] })).toEqual([]);
+});
+
+it('learns a link from a later run, but not a fail-over to another member', () => {
+  const later = { ...known, calls: [call('web', 'etcd3'), call('mailer', 'redis')] };
+  expect(withLaterRun(known, later).calls).toEqual([...shop.calls, call('mailer', 'redis')]);
+});
