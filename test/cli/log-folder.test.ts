@@ -12,7 +12,7 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('the folder for logs', () => {
-  it.runIf(process.getuid?.() === 0)('belongs to the user whose jobs open their logs', () => {
+  it.runIf(process.getuid?.() === 0)('belongs to the user whose jobs open their logs (needs root)', () => {
     expect(makeLogFolder(join(folder, 'a/logs'), 'nobody')).toEqual(ok(undefined));
     expect(statSync(join(folder, 'a/logs')).uid).not.toBe(0);
     expect(statSync(join(folder, 'a')).uid).toBe(0);

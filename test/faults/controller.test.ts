@@ -335,7 +335,9 @@ describe('a fault', () => {
     expect(processes.calls).toEqual(['SIGCONT b']);
   });
 
-  it('that hits nothing is reported as not seen yet, and emits an event when it takes effect', async () => {
+  it('that hits nothing is reported as not seen yet, and emits an event when it takes effect', {
+    tags: 'slow',
+  }, async () => {
     const { faults, links, told } = setUp();
     links.hits = false;
     const output = text(faults, 'partition --link a>b');

@@ -33,7 +33,7 @@ async function resultsOf(seeds: readonly number[], jobs: number, isEnough = (_: 
   return results.sort((a, b) => a.seed - b.seed);
 }
 
-it('names a seed that never ends, and runs those after it', async () => {
+it('names a seed that never ends, and runs those after it', { tags: 'slow' }, async () => {
   expect(await resultsOf([1, 2, 6], 1)).toMatchObject([
     { seed: 1, check: null },
     { seed: 2, check: 'progress', message: 'the run has not ended after 1 s of processor time' },

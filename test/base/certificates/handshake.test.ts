@@ -134,7 +134,7 @@ describe('a hostile chain', () => {
     expect(reads).toBeLessThanOrEqual(4000);
   });
 
-  it('is refused without an exception, whichever byte of it is damaged', () => {
+  it('is refused without an exception, whichever byte of it is damaged', { tags: 'slow' }, () => {
     const titles = ['a permitted mailbox and URI', 'a mapped policy'];
     for (const { presented, trusted } of cases.client.filter(({ title }) => titles.includes(title))) {
       const trust = { trusted: parsed(trusted) };

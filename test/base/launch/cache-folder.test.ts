@@ -41,10 +41,13 @@ describe('the cache folder', () => {
     expect(() => readPrivateFile(folder, 'link')).toThrow('ELOOP');
   });
 
-  it.runIf(process.geteuid?.() === 0)('is neither read nor made if it is that of another user, as under sudo', () => {
-    chownSync(folder, 12345, 12345);
-    expect(() => readPrivateFile(folder, 'first')).toThrow(refusal);
-    expect(() => writePrivateFile(join(folder, '.cache/code'), 'first', code)).toThrow('belongs to another user');
-    expect(readdirSync(folder)).toEqual(['first']);
-  });
+  it.runIf(process.geteuid?.() === 0)(
+    'is neither read nor made if it is that of another user, as under sudo (needs root)',
+    () => {
+      chownSync(folder, 12345, 12345);
+      expect(() => readPrivateFile(folder, 'first')).toThrow(refusal);
+      expect(() => writePrivateFile(join(folder, '.cache/code'), 'first', code)).toThrow('belongs to another user');
+      expect(readdirSync(folder)).toEqual(['first']);
+    },
+  );
 });

@@ -208,7 +208,7 @@ describe('a broken promise', () => {
     );
   });
 
-  it('is found after a long history, too, with its lines', () => {
+  it('is found after a long history, too, with its lines', { tags: 'slow' }, () => {
     const before = correctHistory(1, 2000, { lostPercent: 0, hasRevisions: true });
     // Each checker has tables of its own, but not each promise.
     for (const [code, what, plant] of planted.filter((_, at) => at % 3 === 0)) {

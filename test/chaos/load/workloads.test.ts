@@ -106,11 +106,11 @@ describe.concurrent('a workload', { timeout: 60_000 }, () => {
     );
   };
 
-  it('waits for a node that catches up', async () => {
+  it('waits for a node that catches up', { tags: 'slow' }, async () => {
     expect(await perform(lagging(3), 30_000)).toEqual([]);
   });
 
-  it('tries again if a new client loses its first final read', async () => {
+  it('tries again if a new client loses its first final read', { tags: 'slow' }, async () => {
     let left = 2;
     const losing = except(({ op }, node, isLate) => isLate && op === 'read' && node === 'n2' && left-- > 0 && ' ');
     expect(await perform(losing, 30_000)).toEqual([]);

@@ -60,7 +60,7 @@ describe('the log pane in a terminal', () => {
     await screen.wrote(new RegExp(`\\]52;c;${Buffer.from('line 999 of many').toString('base64')}`));
   });
 
-  it('hands the terminal to the pager, whose interrupt does not stop the run', async () => {
+  it('hands the terminal to the pager, whose interrupt does not stop the run', { tags: 'slow' }, async () => {
     const pager = join(cwd, 'less');
     writeFileSync(
       pager,
@@ -83,7 +83,7 @@ describe('the log pane in a terminal', () => {
     await screen.shows(/line 1 of many/);
   });
 
-  it('lets people read on in the pager when the run has ended', async () => {
+  it('lets people read on in the pager when the run has ended', { tags: 'slow' }, async () => {
     const pager = join(cwd, 'less');
     writeFileSync(pager, '#!/bin/sh\necho "PAGER SAYS"; cat; read answer </dev/tty; echo "READ $answer"\n');
     chmodSync(pager, 0o755);
@@ -104,7 +104,7 @@ describe('the log pane in a terminal', () => {
     expect(await terminal.ended).toBe(0);
   });
 
-  it('takes keys from clusterctl.yaml, and shows them in help and bar', async () => {
+  it('takes keys from clusterctl.yaml, and shows them in help and bar', { tags: 'slow' }, async () => {
     const keys = 'log-search: ctrl-f, log-one: [tab, "."], focus-next: f6, text-enter: f2';
     writeFileSync(join(cwd, 'clusterctl.yaml'), `keys: { ${keys} }\n`);
     const screen = open();

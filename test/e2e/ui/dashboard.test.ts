@@ -95,7 +95,7 @@ describe('the dashboard', () => {
     await terminal.shows(/3\/3 up/);
   });
 
-  it('writes to the cluster while people want that, and draws what becomes of it', async () => {
+  it('writes to the cluster while people want that, and draws what becomes of it', { tags: 'slow' }, async () => {
     const terminal = open(cluster, small);
     await terminal.shows(/3\/3 up.*★ etcd\d/);
     terminal.type('w');
@@ -106,7 +106,7 @@ describe('the dashboard', () => {
     await terminal.shows(/^load +.*[▁▅]/m);
   });
 
-  it('cuts the leader off: the others elect another, and a heal brings it back', async () => {
+  it('cuts the leader off: the others elect another, and a heal brings it back', { tags: 'slow' }, async () => {
     const terminal = open(cluster, { columns: 120, rows: 40 });
     await terminal.shows(/3\/3 up.*★ etcd\d[\s\S]*★ leader/);
     const first = leaderOn(terminal.screen);
@@ -137,7 +137,7 @@ describe('the dashboard', () => {
     await expect.poll(running, { timeout: 5_000 }).toEqual([]);
   });
 
-  it('gives the terminal back when it is told to end from outside', async () => {
+  it('gives the terminal back when it is told to end from outside', { tags: 'slow' }, async () => {
     const terminal = open(['start', '--members', '1'], small);
     await terminal.shows(/1\/1 up/);
     terminal.kill('SIGTERM');
@@ -146,7 +146,7 @@ describe('the dashboard', () => {
     await expect.poll(running, { timeout: 5_000 }).toEqual([]);
   });
 
-  it('leaves nothing alive when its window is closed', async () => {
+  it('leaves nothing alive when its window is closed', { tags: 'slow' }, async () => {
     const terminal = shell();
     terminal.type('$BIN start --members 1\r');
     await terminal.shows(/1\/1 up/);
@@ -155,7 +155,7 @@ describe('the dashboard', () => {
     await expect.poll(running, { timeout: 10_000 }).toEqual([]);
   });
 
-  it('follows the size of its window, and shows members and logs in the smallest', async () => {
+  it('follows the size of its window, and shows members and logs in the smallest', { tags: 'slow' }, async () => {
     const terminal = open(cluster, small);
     await terminal.shows(/3\/3 up/);
     for (const [columns, rows] of [
@@ -175,7 +175,7 @@ describe('the dashboard', () => {
     }
   });
 
-  it('selects what is clicked on, and acts on it', async () => {
+  it('selects what is clicked on, and acts on it', { tags: 'slow' }, async () => {
     const terminal = open(cluster, small);
     await terminal.shows(/3\/3 up/);
     await terminal.shows(/▸ etcd1/);
@@ -188,7 +188,7 @@ describe('the dashboard', () => {
     await terminal.shows(/▸ etcd3 +[●★]/);
   });
 
-  it('takes keys and a theme from clusterctl.yaml, and refuses keys that are none', async () => {
+  it('takes keys and a theme from clusterctl.yaml, and refuses keys that are none', { tags: 'slow' }, async () => {
     writeFileSync(join(cwd, 'Procfile'), 'web: while :; do echo tick; sleep 0.2; done\n');
     writeFileSync(join(cwd, 'clusterctl.yaml'), 'theme: mono\nkeys: { help: f5, stop: ctrl-s }\n');
     const terminal = open(['start'], small);
@@ -208,7 +208,7 @@ describe('the dashboard', () => {
     expect(refused.bytes).toContain('clusterctl.yaml:4:14: keys: u is bound to both log-next and log-mark');
   });
 
-  it('goes to the shell and comes back', async () => {
+  it('goes to the shell and comes back', { tags: 'slow' }, async () => {
     writeFileSync(join(cwd, 'Procfile'), 'web: while :; do echo tick; sleep 0.2; done\n');
     const terminal = shell();
     terminal.type('set -m; $BIN start\r');
@@ -232,7 +232,9 @@ describe('without a dashboard', () => {
     expect(built('clusterctl.bundle.js')).not.toMatch(/react\.element|reconciler|yoga/i);
   });
 
-  it('prints lines in the background of a shell, which would stop whoever touches its terminal', async () => {
+  it('prints lines in the background of a shell, which would stop whoever touches its terminal', {
+    tags: 'slow',
+  }, async () => {
     writeFileSync(join(cwd, 'Procfile'), 'web: echo hello; exec sleep 60\n');
     const terminal = shell();
     terminal.type('set -m; $BIN start & wait; echo over\r');
@@ -243,7 +245,7 @@ describe('without a dashboard', () => {
     await terminal.ended;
   });
 
-  it('leaves the last lines only of what has failed', async () => {
+  it('leaves the last lines only of what has failed', { tags: 'slow' }, async () => {
     writeFileSync(join(cwd, 'Procfile'), 'web: echo hello; exec sleep 60\nbad: echo no database; exit 3\n');
     const terminal = open(['start'], small);
     await terminal.shows(/bad +✗ down, exit 3/);

@@ -137,7 +137,7 @@ describe('a watch', () => {
 });
 
 describe('a lease', () => {
-  it('is renewed on another connection when the first one is lost, until it is gone', async () => {
+  it('is renewed on another connection when the first one is lost, until it is gone', { tags: 'slow' }, async () => {
     let renewals = 0;
     const client = await clientBefore((stream, message) => {
       const { id } = leaseKeepAliveRequest.decode(message);

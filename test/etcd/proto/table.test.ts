@@ -40,7 +40,7 @@ function isZero(value: unknown): boolean {
 }
 
 describe('every message of the tables', () => {
-  it('has the bytes that protobufjs writes and reads back as it was', () => {
+  it('has the bytes that protobufjs writes and reads back as it was', { tags: 'slow' }, () => {
     for (const [table, type] of types) {
       fc.assert(
         fc.property(arbitraryMessage(table), (value) => {

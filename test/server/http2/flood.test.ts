@@ -28,7 +28,7 @@ describe('a flood is answered with ENHANCE_YOUR_CALM', () => {
     await until(() => failures.length === 1);
   });
 
-  it('of streams that are reset at once', async () => {
+  it('of streams that are reset at once', { tags: 'slow' }, async () => {
     const { port, held } = await startPort();
     const peer = await RawPeer.connect(port);
     for (let i = 0; i < 24_000; i++) {

@@ -283,7 +283,7 @@ describe('a slow reader', () => {
     unread.destroy();
   });
 
-  it('is not read from while its answers pile up in the socket', async () => {
+  it('is not read from while its answers pile up in the socket', { tags: 'slow' }, async () => {
     const { port, grpc } = await startPort();
     const peer = await RawPeer.connect(port);
     peer.send(settings([initialWindowSize, 2 ** 31 - 1]), frame(frameType.windowUpdate, 0, 0, word(2 ** 30)));
@@ -298,7 +298,7 @@ describe('a slow reader', () => {
     peer.destroy();
   });
 
-  it('whose windows are shut has new requests wait, not pile up answers', async () => {
+  it('whose windows are shut has new requests wait, not pile up answers', { tags: 'slow' }, async () => {
     const { port, grpc } = await startPort();
     const peer = await RawPeer.connect(port);
     peer.send(settings([initialWindowSize, 0]));

@@ -87,7 +87,7 @@ describe('the tree of keys', () => {
     );
   });
 
-  it('grows and shrinks over several levels', () => {
+  it('grows and shrinks over several levels', { tags: 'slow' }, () => {
     fc.assert(
       fc.property(fc.infiniteStream(fc.nat(40_000)), fc.boolean(), (numbers, isSequential) => {
         const tester = new Tester();
@@ -140,7 +140,7 @@ describe('the tree of keys', () => {
   });
 
   it.runIf(isFull)(
-    'holds many long keys that arrive in descending order',
+    'holds many long keys that arrive in descending order (needs TEST_SWEEPS=full)',
     () => {
       const tree = new PageTree();
       const key = Buffer.alloc(300, 'a');

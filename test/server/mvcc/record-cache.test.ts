@@ -33,7 +33,9 @@ describe('the cache of records', () => {
     expect([cache.get(1, 0)?.length, cache.get(2, 0)]).toEqual([16 * 1024, null]);
   });
 
-  it('holds 32 MiB and its table, forgets the oldest first, and leaves whole what it gave out', () => {
+  it('holds 32 MiB and its table, forgets the oldest first, and leaves whole what it gave out', {
+    tags: 'slow',
+  }, () => {
     const cache = new RecordCache();
     const size = 10_000;
     const fill = (main: number) => Buffer.alloc(size, main % 251);

@@ -495,7 +495,7 @@ describe('a compaction', () => {
     expect(store.finishedCompactRevision).toBe(store.revision);
   });
 
-  it('is carried on after a crash at any commit, and ends in the same database', () => {
+  it('is carried on after a crash at any commit, and ends in the same database', { tags: 'slow' }, () => {
     const filled = (): MemoryStore => {
       const memory = memoryStore();
       const keys = Array.from({ length: 3000 }, (_, i) => `${i % 700}`);

@@ -98,7 +98,7 @@ describe('a silent peer', () => {
     request.destroy();
   });
 
-  it('is not one that reads slowly what it has missed', async () => {
+  it('is not one that reads slowly what it has missed', { tags: 'slow' }, async () => {
     const clock = new ManualClock();
     const member = await startMember(0xan, { clock });
     member.transport.addPeer(0xbn, [nobody.url]);

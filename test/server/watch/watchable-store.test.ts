@@ -236,7 +236,7 @@ describe('a compaction', () => {
     expect(client.responses.slice(2)).toEqual(['0 -a@3 a@3 (3)']);
   });
 
-  it('ends the watchers of a client that does not read, once much waits for it', () => {
+  it('ends the watchers of a client that does not read, once much waits for it', { tags: 'slow' }, () => {
     const watched = new WatchedStore(many);
     const client = watched.connect(1);
     client.watch('a');

@@ -29,7 +29,7 @@ describe("a user's pattern", () => {
     expect(patternOf('x+y').test(`${'x'.repeat(1_000_000)} xy`)).toBe('match');
   });
 
-  it('gives up as soon on a machine so busy that each attempt takes seconds', () => {
+  it('gives up as soon on a machine so busy that each attempt takes seconds', { tags: 'slow' }, () => {
     let nowMs = 0;
     const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 2_000));
     onTestFinished(() => clock.mockRestore());
@@ -37,7 +37,7 @@ describe("a user's pattern", () => {
     expect(patternOf('^(a+)+$').testAll(lines).at(-1)).toBe('undecided');
   });
 
-  it('ends for a flood of hard lines, and calls none of them harmless', () => {
+  it('ends for a flood of hard lines, and calls none of them harmless', { tags: 'slow' }, () => {
     const found = patternOf('^(a+)+$').testAll(Array.from({ length: 100_000 }, () => hard));
     expect([found.length, new Set(found)]).toEqual([100_000, new Set(['undecided'])]);
   });

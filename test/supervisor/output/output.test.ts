@@ -40,7 +40,7 @@ function blocks(count: number): Buffer[] {
 }
 
 describe('the output', () => {
-  it('keeps what a sleeping reader does not take in a file, and asks nobody to wait', async () => {
+  it('keeps what a sleeping reader does not take in a file, and asks nobody to wait', { tags: 'slow' }, async () => {
     const reader = new Reader();
     const output = new Output(reader.send, new Spill(folder));
     let congested = false;

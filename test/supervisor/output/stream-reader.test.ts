@@ -20,7 +20,7 @@ async function linesOf(reader: StreamReader, from: Readable): Promise<string> {
 }
 
 describe('the reader of streams', () => {
-  it('keeps the lines of many children apart, though it has one memory for all', async () => {
+  it('keeps the lines of many children apart, though it has one memory for all', { tags: 'slow' }, async () => {
     const reader = new StreamReader();
     const script = (name: string) =>
       `for (let at = 0; at < 20000; at++) process.stdout.write('${name} ' + at + ' ' + 'x'.repeat(at % 150) + '\\n')`;

@@ -444,7 +444,7 @@ describe('the log pane', () => {
     });
   });
 
-  it('reads a long history incrementally, and reports completion', async () => {
+  it('reads a long history incrementally, and reports completion', { tags: 'slow' }, async () => {
     await withPane(async (driver) => {
       const block = `${'x'.repeat(99)}\n`.repeat(10_000);
       for (let at = 0; at < 30; at++) driver.append('etcd2', localTime(15, 0, at), block);
@@ -461,7 +461,7 @@ describe('the log pane', () => {
     });
   });
 
-  it('opens what is shown in the pager, at the line that is on top', async () => {
+  it('opens what is shown in the pager, at the line that is on top', { tags: 'slow' }, async () => {
     await withFolderAsync(async (folder) => {
       const pager = join(folder, 'less');
       const seen = join(folder, 'seen');

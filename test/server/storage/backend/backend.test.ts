@@ -216,7 +216,7 @@ describe('a backend', () => {
     await backend.close();
   });
 
-  it('gives a snapshot of its moment while writes go on', async () => {
+  it('gives a snapshot of its moment while writes go on', { tags: 'slow' }, async () => {
     const disk = await freshDisk();
     const { backend } = await openOn(disk, { pageSize: 1024 });
     for (let i = 0; i < 12_000; i++) put(backend, 'key', `k${i}`, `v${i}`.padEnd(100, '.'));
@@ -297,7 +297,7 @@ describe('a backend', () => {
     await backend.close();
   });
 
-  it('can be hashed at every moment of a defragmentation', async () => {
+  it('can be hashed at every moment of a defragmentation', { tags: 'slow' }, async () => {
     const disk = new SimDisk(seededRandom(3), { delay: () => Promise.resolve() });
     await disk.makeDirectory('/data');
     const { backend } = await openOn(disk, { pageSize: 1024 });

@@ -69,7 +69,7 @@ describe('a backend on a real disk', () => {
     await backend.close();
   });
 
-  it('gives snapshots, hashes and defragments while writes go on', async () => {
+  it('gives snapshots, hashes and defragments while writes go on', { tags: 'slow' }, async () => {
     const path = await freshPath();
     const backend = await opened(path);
     let index = 0;

@@ -283,7 +283,7 @@ describe('a database', () => {
     expect(await check(db)).toEqual([]);
   });
 
-  it('copies itself as it was when the copy began, while writes go on', async () => {
+  it('copies itself as it was when the copy began, while writes go on', { tags: 'slow' }, async () => {
     const random = seededRandom(4);
     const disk = await newDisk();
     const db = await BoltDb.open(disk, path, { pageSize: 1024 });
