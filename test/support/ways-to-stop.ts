@@ -123,6 +123,8 @@ export class StoppedRun {
   async quitDashboard(): Promise<void> {
     await this.until(() => this.#screen.includes('quit'));
     this.type('q');
+    await this.until(() => this.#screen.includes('and quit?'));
+    this.type('q');
   }
 
   closeTerminal(): void {
