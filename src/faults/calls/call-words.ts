@@ -16,7 +16,7 @@ import {
   shareOf,
   type Words,
 } from '../words.ts';
-import type { CallEffect, CallFault } from './call.ts';
+import { type CallEffect, type CallFault, needsHttp1 } from './call.ts';
 
 export interface CallCommand extends CallFault {
   readonly type: 'call';
@@ -24,7 +24,17 @@ export interface CallCommand extends CallFault {
 }
 
 const countMax = 1_000_000;
-const effects = ['lose-request', 'lose-response', 'late', 'kill-caller', 'status', 'before', 'after'] as const;
+const effects = [
+  'lose-request',
+  'lose-response',
+  'close',
+  'late',
+  'kill-caller',
+  'status',
+  'status-after',
+  'before',
+  'after',
+] as const;
 const sizePattern = /^\d+(?::\d+)?$/;
 
 export const callFlags = {
@@ -38,10 +48,12 @@ export const callFlags = {
   share: { takes: 'value', valueName: 'PERCENT', summary: 'Hit this share of the calls, as in 20%' },
   'lose-request': { summary: 'Reset the connection instead of sending the request' },
   'lose-response': { summary: 'Reset the connection instead of sending the response' },
+  close: { summary: 'Close the connection instead of sending the response' },
   late: { takes: 'value', valueName: 'TIME', summary: 'Hold the response for this time' },
   'kill-caller': { summary: 'Kill the caller before it gets the response' },
   status: { takes: 'value', valueName: 'CODE', summary: 'Respond with this HTTP status' },
   'retry-after': { takes: 'value', valueName: 'SECONDS', summary: 'With --status: the seconds in Retry-After' },
+  'status-after': { takes: 'value', valueName: 'CODE', summary: 'Replace the response with this HTTP status' },
   before: { takes: 'value', valueName: 'FAULT', summary: 'Inject this fault while the request is held' },
   after: { takes: 'value', valueName: 'FAULT', summary: 'Inject this fault while the response is held' },
 } as const satisfies Flags;
@@ -61,9 +73,11 @@ export const callFields: Fields<Omit<CallCommand, 'type'>> = {
   effect: variants<CallEffect>({
     'lose-request': {},
     'lose-response': {},
+    close: {},
     'kill-caller': {},
     late: { delayMs: numberFrom(1, delayMaxMs) },
     status: { status: integerFrom(400, 599), retryAfterSeconds: orNull(integerFrom(0, countMax)) },
+    'status-after': { status: integerFrom(400, 599) },
     before: { fault: faultField },
     after: { fault: faultField },
   }),
@@ -128,6 +142,10 @@ function parseEffect(words: Words): Result<CallEffect, string> {
     return seconds.ok ? ok({ type, status: status.value, retryAfterSeconds: seconds.value }) : seconds;
   }
   if (retryAfter !== null) return err('--retry-after needs --status');
+  if (type === 'status-after') {
+    const status = parseInteger(type, value, 400, 599);
+    return status.ok ? ok({ type, status: status.value }) : status;
+  }
   if (type === 'before' || type === 'after') return ok({ type, fault: value });
   if (type !== 'late') return ok({ type });
   const delayMs = milliseconds(value) ?? 0;
@@ -158,6 +176,7 @@ function effectFlags(effect: CallEffect): Readonly<Record<string, string | true 
   if (effect.type === 'late') return { late: formatMs(effect.delayMs) };
   if (effect.type === 'status')
     return { status: String(effect.status), 'retry-after': effect.retryAfterSeconds?.toString() ?? null };
+  if (effect.type === 'status-after') return { 'status-after': String(effect.status) };
   return { [effect.type]: 'fault' in effect ? effect.fault : true };
 }
 
@@ -166,7 +185,7 @@ export function callText({ label, match = label, nth, times, share, effect }: Ca
   const amount = times === null ? 'all calls' : times === 1 ? 'the next call' : `the next ${times} calls`;
   const skipped = nth > 1 ? ` after skipping ${nth - 1}` : '';
   const chance = share < 1 ? ` with a chance of ${formatShare(share)}` : '';
-  const protocol = effect.type === 'status' ? ', only in plain HTTP/1' : '';
+  const protocol = needsHttp1(effect) ? ', only in plain HTTP/1' : '';
   return `${effectText(effect)}${chance} for ${amount}${match === undefined ? '' : ` "${match}"`}${skipped}${protocol}`;
 }
 
@@ -176,6 +195,10 @@ export function effectText(effect: CallEffect): string {
       return 'request lost';
     case 'lose-response':
       return 'response lost';
+    case 'close':
+      return 'closed without a response';
+    case 'status-after':
+      return `response replaced by status ${effect.status}`;
     case 'kill-caller':
       return 'caller killed';
     case 'late':

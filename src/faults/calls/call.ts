@@ -10,6 +10,10 @@ export interface CallHead {
   /** The size of the first part of the request. It only serves to tell calls apart. */
   readonly requestBytes: number;
   readonly isHttp1?: true;
+  /** Commands that the label may omit, such as the `commit` of a batch. Later chunks of the request can add to them. */
+  readonly commands?: readonly string[];
+  /** A message within a turn. It has no response. Without `commands`, only a filter that names its label selects it. */
+  readonly isMessage?: true;
 }
 
 export interface CallRecord extends CallHead {
@@ -34,16 +38,18 @@ export interface TracedCall extends Readonly<CallRecord> {
 }
 
 export type CallEffect =
-  | { readonly type: 'lose-request' | 'lose-response' | 'kill-caller' }
+  | { readonly type: 'lose-request' | 'lose-response' | 'close' | 'kill-caller' }
   | { readonly type: 'late'; readonly delayMs: number }
   | { readonly type: 'status'; readonly status: number; readonly retryAfterSeconds: number | null }
+  /** Replaces the response, as a gateway does that has given up on the server. */
+  | { readonly type: 'status-after'; readonly status: number }
   /** Holds the request (`before`) or the response (`after`) until the fault with these words has taken effect. */
   | { readonly type: 'before' | 'after'; readonly fault: string };
 
 /** A call must meet all conditions that are present. Labels are compared without regard to case. */
 export interface CallFilter {
   readonly label?: string | undefined;
-  /** A substring of the label. */
+  /** A substring of the label, or of one of the call's `commands`. */
   readonly match?: string | undefined;
   /** The label of the previous call on the connection. */
   readonly follows?: string | undefined;
@@ -72,15 +78,26 @@ export function phaseOf({ type }: CallEffect): CallPhase {
   return type === 'lose-request' || type === 'status' || type === 'before' ? 'request' : 'response';
 }
 
-export function matchesCall({ label, match = '', follows, exceptSizes = [] }: CallFilter, call: CallRecord): boolean {
-  const own = call.label.toLowerCase();
-  return (
-    (label === undefined || own === label.toLowerCase()) &&
-    own.includes(match.toLowerCase()) &&
-    (follows === undefined || call.previous?.toLowerCase() === follows.toLowerCase()) &&
-    !exceptSizes.includes(String(call.requestBytes)) &&
-    !exceptSizes.includes(sizesOf(call))
-  );
+export function needsHttp1({ type }: CallEffect): boolean {
+  return type === 'status' || type === 'status-after';
+}
+
+export function matchesCall(filter: CallFilter, call: CallRecord): boolean {
+  return matchedBy(filter, call) !== null;
+}
+
+/** Returns the part of the call by which the filter selects it, or null if it does not. */
+export function matchedBy(
+  { label, match = '', follows, exceptSizes = [] }: CallFilter,
+  call: CallRecord,
+): 'label' | 'command' | null {
+  if (follows !== undefined && call.previous?.toLowerCase() !== follows.toLowerCase()) return null;
+  if (exceptSizes.includes(String(call.requestBytes)) || exceptSizes.includes(sizesOf(call))) return null;
+  const equals = (text: string, other: string) => text.toLowerCase() === other.toLowerCase();
+  const matches = (text: string) =>
+    (label === undefined || equals(text, label)) && text.toLowerCase().includes(match.toLowerCase());
+  if (matches(call.label) && (!call.isMessage || equals(call.label, label ?? match))) return 'label';
+  return (label === undefined || call.isMessage) && call.commands?.some(matches) ? 'command' : null;
 }
 
 export function sizesOf({ requestBytes, responseBytes }: CallRecord): string {

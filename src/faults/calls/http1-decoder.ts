@@ -79,6 +79,10 @@ export class Http1Decoder implements CallDecoder {
     return this.#read(this.#responses, chunk);
   }
 
+  get partialHeadBytes(): number {
+    return this.hasFailed ? 0 : this.#responses.partialHeadBytes;
+  }
+
   isNext(call: CallHead): boolean {
     return this.#pending[0] === call;
   }
@@ -97,6 +101,7 @@ class MessageReader {
   #messageStart = 0;
   #lineStart = 0;
   #parsedEnd = 0;
+  #isInBody = false;
 
   /** `onHead` returns whether the message may have a body. */
   constructor(type: 'REQUEST' | 'RESPONSE', onHead: (head: Head) => boolean, onEnd = () => {}) {
@@ -112,6 +117,7 @@ class MessageReader {
       const length = fields.find((_, at) => at % 2 === 1 && fields[at - 1]?.toLowerCase() === 'content-length');
       const bytes = this.#parsedEnd - this.#messageStart + Number(length ?? 0);
       earlyUrl = '';
+      this.#isInBody = true;
       return onHead({ offset: Math.max(0, this.#messageStart), method: methods[method] ?? '', url, status, bytes })
         ? 0
         : 1;
@@ -119,9 +125,14 @@ class MessageReader {
     parser[HTTPParser.kOnBody] = (body: Buffer) => (this.#parsedEnd = this.#lineStart + body.length);
     parser[HTTPParser.kOnMessageComplete] = () => {
       this.#messageStart = this.#parsedEnd;
+      this.#isInBody = false;
       onEnd();
     };
     this.#parser = parser;
+  }
+
+  get partialHeadBytes(): number {
+    return this.#isInBody ? 0 : -this.#messageStart;
   }
 
   /** Returns false if the chunk is not valid HTTP. */

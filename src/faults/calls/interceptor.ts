@@ -1,6 +1,7 @@
 /** Finds the calls on one connection of the relay, and carries out the effects of the rules that hit them. */
 import type { Direction } from '../proxy/link-policy.ts';
-import type { CallEffect, CallHead, CallRecord, CallRule } from './call.ts';
+import type { CallHead, CallRecord, CallRule } from './call.ts';
+import { type Command, type CommandReader, commandReaderFor } from './command-reader.ts';
 import type { CallDecoder, Mark } from './decoder.ts';
 import { Http1Decoder, isHttp1 } from './http1-decoder.ts';
 import { Http2Decoder, isHttp2 } from './http2-decoder.ts';
@@ -34,6 +35,11 @@ export class CallInterceptor {
   readonly #wire: Wire;
   readonly #hooks: CallHooks;
   #decoder: CallDecoder | null = null;
+  #commandReader: CommandReader | null = null;
+  /** The server's first chunk, until the caller has sent. */
+  #greeting: Buffer | null = null;
+  /** The start of a response head, which is withheld because a rule may replace the response. */
+  readonly #partialHead: Buffer[] = [];
   readonly #records = new WeakMap<CallHead, CallRecord>();
   #previous: string | null = null;
   #lastDirection: Direction | null = null;
@@ -54,21 +60,45 @@ export class CallInterceptor {
   push(direction: Direction, chunk: Buffer): void {
     if (this.#isDiscarding[direction]) return;
     this.#decoder = this.#decoderFor(direction, chunk);
+    const commands = this.#readCommands(direction, chunk);
     this.#lastDirection = direction;
     this.#hasCallerSent ||= direction === 'up';
     let start = 0;
     const isTicket = direction === 'down' && this.#awaitsTickets;
-    for (const mark of this.#decoder === null || isTicket ? [] : this.#decoder[direction](chunk)) {
+    for (const mark of this.#decoder === null || isTicket ? [] : this.#decoder[direction](chunk, commands)) {
       const rule = mark.type === 'handshake' ? null : this.#count(mark);
       if (rule === null && mark.type !== 'handshake') continue;
-      if (mark.offset > start) this.#wire.pass(direction, chunk.subarray(start, mark.offset));
+      if (mark.offset > start) this.#pass(direction, chunk.subarray(start, mark.offset));
       start = mark.offset;
       if (mark.type === 'handshake') this.#awaitTickets();
       else if (rule !== null) void this.#hit(rule, mark.call, direction);
       if (this.#isDiscarding[direction]) return;
     }
-    if (start < chunk.length) this.#wire.pass(direction, start === 0 ? chunk : chunk.subarray(start));
+    const end = Math.max(start, chunk.length - (direction === 'down' ? this.#withheldBytes() : 0));
+    if (start < end) this.#pass(direction, end - start === chunk.length ? chunk : chunk.subarray(start, end));
+    if (end < chunk.length) this.#partialHead.push(chunk.subarray(end));
     this.#respondIfNext();
+  }
+
+  #pass(direction: Direction, bytes: Buffer): void {
+    const hasHead = direction === 'down' && this.#partialHead.length > 0;
+    this.#wire.pass(direction, hasHead ? Buffer.concat([...this.#partialHead.splice(0), bytes]) : bytes);
+  }
+
+  #withheldBytes(): number {
+    const bytes = this.#decoder?.partialHeadBytes ?? 0;
+    return bytes > 0 && this.#hooks.ledger.replacesResponses(this.#ends.caller, this.#ends.server) ? bytes : 0;
+  }
+
+  #readCommands(direction: Direction, chunk: Buffer): readonly Command[] | undefined {
+    if (direction === 'down') {
+      if (this.#lastDirection === null) this.#greeting = chunk;
+      this.#commandReader?.down?.(chunk);
+      return undefined;
+    }
+    if (!this.#hasCallerSent) this.#commandReader = commandReaderFor(chunk, this.#greeting);
+    this.#greeting = null;
+    return this.#commandReader?.up(chunk, this.#decoder !== null);
   }
 
   /** Sends the late responses of one rule now, or those of all rules. */
@@ -84,7 +114,9 @@ export class CallInterceptor {
     if (!this.#isCounted()) return null;
     if (direction === 'down' || current instanceof Http1Decoder) return current;
     const isMidRequest = this.#lastDirection === 'up';
-    return !isMidRequest && isHttp1(chunk) ? new Http1Decoder() : (current ?? new TurnDecoder(isMidRequest));
+    return !isMidRequest && isHttp1(chunk)
+      ? new Http1Decoder()
+      : (current ?? new TurnDecoder(isMidRequest, () => this.#hooks.ledger.epoch));
   }
 
   #isCounted(): boolean {
@@ -103,7 +135,7 @@ export class CallInterceptor {
     };
     this.#records.set(call, record);
     if (type === 'response') record.responseBytes = mark.bytes;
-    else this.#previous = label;
+    else if (!call.isMessage) this.#previous = label;
     return this.#hooks.ledger.count(record, type);
   }
 
@@ -113,8 +145,13 @@ export class CallInterceptor {
     const release = this.#wire.block(effect.type === 'status' ? 'down' : direction);
     if (effect.type === 'status') {
       this.#isDiscarding.up = true;
-      this.#response = { call, bytes: statusResponse(effect) };
+      this.#response = { call, bytes: statusResponse(effect.status, effect.retryAfterSeconds) };
       this.#respondIfNext();
+    } else if (effect.type === 'close' || effect.type === 'status-after') {
+      this.#isDiscarding.up = true;
+      this.#isDiscarding.down = true;
+      if (effect.type === 'status-after') this.#wire.pass('down', statusResponse(effect.status, null));
+      this.#wire.end();
     } else if (effect.type === 'lose-request' || effect.type === 'lose-response' || effect.type === 'kill-caller') {
       this.#isDiscarding[direction] = true;
       this.#wire.reset(direction);
@@ -157,7 +194,7 @@ export class CallInterceptor {
 }
 
 /** The connection is closed afterwards, because the server may have received the start of the request. */
-function statusResponse({ status, retryAfterSeconds }: Extract<CallEffect, { type: 'status' }>): Buffer {
+function statusResponse(status: number, retryAfterSeconds: number | null): Buffer {
   const reason = process.getBuiltinModule('node:http').STATUS_CODES[status] ?? 'Error';
   const retryAfter = retryAfterSeconds === null ? '' : `Retry-After: ${retryAfterSeconds}\r\n`;
   return Buffer.from(`HTTP/1.1 ${status} ${reason}\r\n${retryAfter}Content-Length: 0\r\nConnection: close\r\n\r\n`);

@@ -32,3 +32,11 @@ export function sqlLabel(statement: string): string {
   const [, ...words] = sqlTable.exec(start) ?? [];
   return [verb, ...words.filter((word) => word !== undefined)].join(' ');
 }
+
+/** Strings, quoted names, dollar-quoted bodies and comments, also unterminated ones. */
+const sqlQuoted = /\be'(?:[^'\\]|\\.)*'?|'[^']*'?|"[^"]*"?|(\$[a-z_]*\$).*?(?:\1|$)|\/\*.*?(?:\*\/|$)|--[^\n]*/gis;
+
+/** Whether any of these statements, which semicolons separate, is a `commit`. */
+export function hasCommit(batch: string): boolean {
+  return /commit/i.test(batch) && /(?:^|;)\s*commit\b/i.test(batch.replace(sqlQuoted, ' '));
+}

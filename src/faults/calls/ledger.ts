@@ -1,6 +1,14 @@
 /** Counts the calls on all links, decides which of them a rule hits, and keeps a trace. Pure. */
 import type { Random } from '../../base/ports.ts';
-import { type CallPhase, type CallRecord, type CallRule, matchesCall, phaseOf, type TracedCall } from './call.ts';
+import {
+  type CallPhase,
+  type CallRecord,
+  type CallRule,
+  matchedBy,
+  needsHttp1,
+  phaseOf,
+  type TracedCall,
+} from './call.ts';
 
 /** A trace ignores further calls. */
 const tracedCallsMax = 20_000;
@@ -8,7 +16,7 @@ const shareSteps = 1_000_000;
 
 interface Counter {
   readonly rule: CallRule;
-  matched: number;
+  readonly matched: { label: number; command: number };
   hit: number;
   finished: number;
 }
@@ -21,14 +29,21 @@ export class CallLedger {
   readonly #counters = new Map<number, Counter>();
   #trace: Map<CallRecord, Omit<TracedCall, keyof CallRecord>> | null = null;
   #traceStartMs = 0;
+  #epoch = 0;
 
   constructor(random: Random, nowMs: () => number) {
     this.#random = random;
     this.#nowMs = nowMs;
   }
 
+  /** Changes whenever a trace or a rule begins to count. */
+  get epoch(): number {
+    return this.#epoch;
+  }
+
   add(rule: CallRule): void {
-    this.#counters.set(rule.id, { rule, matched: 0, hit: 0, finished: 0 });
+    this.#epoch++;
+    this.#counters.set(rule.id, { rule, matched: { label: 0, command: 0 }, hit: 0, finished: 0 });
   }
 
   remove(id: number): void {
@@ -41,14 +56,23 @@ export class CallLedger {
     return this.#counters.size > 0 && [...this.#counters.values()].some(({ rule }) => isOnLink(rule, caller, server));
   }
 
+  /** Whether a rule may replace a response on this link. */
+  replacesResponses(caller: string, server: string): boolean {
+    return [...this.#counters.values()].some(
+      ({ rule }) => rule.effect.type === 'status-after' && isOnLink(rule, caller, server),
+    );
+  }
+
   /** Discards the previous trace. From now on, all links are counted. */
   startTrace(): void {
+    this.#epoch++;
     this.#trace = new Map();
     this.#traceStartMs = this.#nowMs();
   }
 
+  /** The calls have no `commands`, because `credentials` are replaced only in labels. */
   trace(): readonly TracedCall[] {
-    return [...(this.#trace ?? [])].map(([call, entry]) => ({ ...call, ...entry }));
+    return [...(this.#trace ?? [])].map(([{ commands: _, ...call }, entry]) => ({ ...call, ...entry }));
   }
 
   /** Returns the rule that hits this request or response. Of several, the oldest wins, and the others stay armed. */
@@ -56,10 +80,13 @@ export class CallLedger {
     this.#record(call, phase);
     let winner: CallRule | null = null;
     for (const counter of this.#counters.values()) {
-      const { rule } = counter;
-      if (!appliesTo(rule, call, phase)) continue;
-      counter.matched++;
-      if (winner !== null || counter.matched < rule.nth || counter.hit === rule.times) continue;
+      const { rule, matched } = counter;
+      const part = appliesTo(rule, call, phase) ? matchedBy(rule, call) : null;
+      if (part === null) continue;
+      matched[part]++;
+      // Saved scenarios rely on `nth` counting labels, so commands count only until a label has matched.
+      const isDue = counter.hit > 0 || (matched.label || matched.command) >= rule.nth;
+      if (winner !== null || !isDue || counter.hit === rule.times) continue;
       if (this.#random.below(shareSteps) >= rule.share * shareSteps) continue;
       counter.hit++;
       call.effect = rule.effect;
@@ -83,8 +110,8 @@ export class CallLedger {
 }
 
 function appliesTo(rule: CallRule, call: CallRecord, phase: CallPhase): boolean {
-  if (phaseOf(rule.effect) !== phase || (rule.effect.type === 'status' && !call.isHttp1)) return false;
-  return isOnLink(rule, call.caller, call.server) && matchesCall(rule, call);
+  if (phaseOf(rule.effect) !== phase || (needsHttp1(rule.effect) && !call.isHttp1)) return false;
+  return isOnLink(rule, call.caller, call.server);
 }
 
 function isOnLink({ links }: CallRule, caller: string, server: string): boolean {

@@ -1,5 +1,9 @@
-/** The decoder for any protocol: a call begins when the caller sends after the server has. Pure. */
+/**
+ * The decoder for any protocol: a call begins when the caller sends after the server has. Messages within such a turn
+ * are further calls. Pure.
+ */
 import type { CallHead } from './call.ts';
+import type { Command } from './command-reader.ts';
 import type { CallDecoder, Mark } from './decoder.ts';
 import { RequestLabeller } from './request-labeller.ts';
 
@@ -11,18 +15,43 @@ const alertBytes = 19;
 
 export class TurnDecoder implements CallDecoder {
   readonly #labeller = new RequestLabeller();
-  #pending: CallHead | null = null;
+  readonly #epoch: () => number;
+  /** The epoch in which the caller last sent. */
+  #sentEpoch: number | null = null;
+  #pending: (CallHead & { readonly commands: string[] }) | null = null;
   #isCallersTurn: boolean;
   /** Whether the next encrypted record is the Finished message of TLS 1.3. */
   #awaitsFinished = false;
 
-  /** `isMidRequest`: the last bytes on the connection came from the caller. */
-  constructor(isMidRequest = false) {
+  /** `isMidRequest`: the last bytes on the connection came from the caller. `epoch` is that of the ledger. */
+  constructor(isMidRequest = false, epoch = () => 0) {
+    this.#epoch = epoch;
     this.#isCallersTurn = !isMidRequest;
   }
 
-  up(chunk: Buffer): readonly Mark[] {
-    if (!this.#isCallersTurn) return [];
+  up(chunk: Buffer, commands?: readonly Command[]): readonly Mark[] {
+    const beginsTurn = this.#isCallersTurn;
+    const marks = beginsTurn ? [...this.#readTurn(chunk)] : [];
+    // The boundaries of an unknown protocol's messages are invisible, but a new action does not continue an old message.
+    if (!beginsTurn && commands === undefined && this.#sentEpoch !== this.#epoch() && !isTlsControl(chunk))
+      marks.push({
+        type: 'request',
+        offset: 0,
+        call: { label: 'message', requestBytes: chunk.length, isMessage: true },
+      });
+    this.#sentEpoch = this.#epoch();
+    for (const { name, message } of commands ?? []) {
+      if (message !== undefined) {
+        const { label, offset, bytes } = message;
+        // A filter that selects the turn must not count its first message again.
+        const names = beginsTurn && offset === 0 ? [] : [name];
+        marks.push({ type: 'request', offset, call: { label, requestBytes: bytes, isMessage: true, commands: names } });
+      } else if (this.#pending?.commands.includes(name) === false) this.#pending.commands.push(name);
+    }
+    return marks;
+  }
+
+  #readTurn(chunk: Buffer): readonly Mark[] {
     if (isTlsRecord(chunk, 0)) return this.#readRecords(chunk);
     const label = this.#labeller.labelOf(chunk);
     return label === null ? [] : [this.#begin(0, { label, requestBytes: chunk.length })];
@@ -55,11 +84,16 @@ export class TurnDecoder implements CallDecoder {
     return marks;
   }
 
-  #begin(offset: number, call: CallHead): Mark {
+  #begin(offset: number, head: CallHead): Mark {
+    const call = { ...head, commands: [] };
     this.#pending = call;
     this.#isCallersTurn = false;
     return { type: 'request', offset, call };
   }
+}
+
+function isTlsControl(chunk: Buffer): boolean {
+  return isTlsRecord(chunk, 0) && (chunk[0] !== recordType.applicationData || chunk.readUInt16BE(3) === alertBytes);
 }
 
 function isTlsRecord(chunk: Buffer, offset: number): boolean {

@@ -88,6 +88,23 @@ it.each([
   expect(await dial()('d')).toBe('d');
 });
 
+it('--close ends the connection without a reset after the server has got the request', async () => {
+  const { port, arm, received } = await echoRelay();
+  arm('--close');
+  const socket = connect(port, host);
+  socket.write('a');
+  expect([await text(socket), received]).toEqual(['', ['a']]);
+});
+
+it('--status-after replaces a pipelined response after the server has got the request', async () => {
+  const { port, arm, received } = await httpRelay();
+  arm('--nth 2 --status-after 504');
+  const socket = connect(port, host);
+  socket.write(['a', 'b'].map((path) => `GET /${path} HTTP/1.1\r\nHost: db\r\n\r\n`).join(''));
+  expect((await text(socket)).match(/(?<=HTTP\/1.1 )\d+|done/g)).toEqual(['200', 'done', '504']);
+  expect(received).toEqual(['/a', '/b']);
+});
+
 it('holds a request until the nested fault has taken effect', async () => {
   const { call, arm, received, onHit } = await echoRelay();
   const effect = deferred();
