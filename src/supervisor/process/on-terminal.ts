@@ -108,10 +108,13 @@ export class TerminalLeader implements GroupLeader {
     return this;
   }
 
-  /** Types text, in which a return is the Enter key. */
-  type(text: string): void {
+  /** Types text, in which a return is the Enter key. Returns false if the process has exited. */
+  type(text: string): boolean {
+    // The library closes the descriptor before it reports the exit.
+    if (this.#hasEnded || !isAlive(this.pid)) return false;
     // The library would write a string in the encoding of the output.
-    if (!this.#hasEnded) this.#pty.write(Buffer.from(text));
+    this.#pty.write(Buffer.from(text));
+    return true;
   }
 
   /** Attaches a viewer until the process exits or the returned function is called. */

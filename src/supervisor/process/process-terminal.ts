@@ -35,8 +35,7 @@ export class ProcessTerminal {
 
   /** Types into it. Returns false if there is none. */
   type(text: string): boolean {
-    this.#open?.type(text);
-    return this.isOpen;
+    return this.#open?.type(text) ?? false;
   }
 
   /** Shows it to somebody, until the returned function is called. Returns null if there is none. */

@@ -11,7 +11,7 @@ beforeEach(() => {
   sizes = [];
   terminal = new ProcessTerminal();
   terminal.replace({
-    type: () => {},
+    type: () => true,
     watch: () => () => {},
     watchScreen: () => () => {},
     resize: (size) => sizes.push(size),
