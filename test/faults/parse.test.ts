@@ -198,7 +198,9 @@ it.each(verbs.map((verb) => [verb.type, verb] as const))(
     const more = fc.array(fc.constantFrom('', ...flags.flat()), { maxLength: 30, size: 'max' });
     const unused = new Set(Object.keys(flagsOf(verb)));
     // Random choices alone can miss a flag that excludes the others.
-    const examples = valid.filter((start) => start.length === (type === 'call' ? 3 : 2)).map((start): [string[], string[]] => [start, []]);
+    const examples = valid
+      .filter((start) => start.length === (type === 'call' ? 3 : 2))
+      .map((start): [string[], string[]] => [start, []]);
     fc.assert(
       fc.property(fc.constantFrom(...valid), more, (start, added) => {
         const grow = (all: string[], flag: string) =>

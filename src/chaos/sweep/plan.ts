@@ -42,13 +42,15 @@ const losses = [{ type: 'lose-response' }, { type: 'lose-request' }] as const;
 const order: readonly CallEffect['type'][] = [
   'lose-response',
   'lose-request',
+  'close',
+  'status-after',
   'status',
   'kill-caller',
   'before',
   'late',
 ];
 /** The losses at a read come after the statuses at all writes. */
-const readPenalty = 2.1;
+const readPenalty = 4.1;
 
 export class SweepPlan {
   /** How many calls of loops are left out. */
@@ -128,9 +130,11 @@ export class SweepPlan {
   }
 
   #effectsAt({ call }: CallSite): readonly CallEffect[] {
-    const effects: CallEffect[] = [...losses, { type: 'kill-caller' }];
+    const effects: CallEffect[] = [...losses, { type: 'close' }, { type: 'kill-caller' }];
     if (call.isHttp1)
       effects.push(
+        { type: 'status-after', status: 502 },
+        { type: 'status-after', status: 504 },
         { type: 'status', status: 503, retryAfterSeconds: null },
         { type: 'status', status: 429, retryAfterSeconds: 1 },
       );

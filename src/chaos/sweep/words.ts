@@ -60,6 +60,10 @@ function effectClause(effect: CallEffect, caller: string): string {
       return `${caller} loses the request of`;
     case 'lose-response':
       return `${caller} loses the response to`;
+    case 'close':
+      return `${caller} sees the connection closed before the response to`;
+    case 'status-after':
+      return `${caller} gets status ${effect.status} after the server has carried out`;
     case 'kill-caller':
       return `${caller} is killed before the response to`;
     case 'late':

@@ -1,9 +1,9 @@
-import { Selection } from '../../../src/chaos/search/selection.ts';
 import { describe, expect, it } from 'vitest';
 import { regularSites, sitesOf, type Trace } from '../../../src/chaos/call-sites.ts';
 import { callDiagram, sequenceOf } from '../../../src/chaos/evidence/call-diagram.ts';
 import type { ExplorePlan } from '../../../src/chaos/scenario/scenario.ts';
-import { faultsOf, termsOf, SweepPlan } from '../../../src/chaos/sweep/plan.ts';
+import { Selection } from '../../../src/chaos/search/selection.ts';
+import { faultsOf, SweepPlan, termsOf } from '../../../src/chaos/sweep/plan.ts';
 import type { TracedCall } from '../../../src/faults/calls/call.ts';
 import { scenarioOf } from '../explore/shop.ts';
 
@@ -87,8 +87,12 @@ describe('the plan', () => {
   });
 
   it.each([
-    ...['insert into a', 'commit', 'select', 'POST /a', 'GET, SET', 'GET, TTL, HGET', 'KV/Txn', 'TLS', 'data'].map((label) => [label, 1] as const),
-    ...['select from a', 'begin', 'prepare insert into a', 'GET /a', 'GET, TTL', 'KV/Range'].map((label) => [label, 0] as const),
+    ...['insert into a', 'commit', 'select', 'POST /a', 'GET, SET', 'GET, TTL, HGET', 'KV/Txn', 'TLS', 'data'].map(
+      (label) => [label, 1] as const,
+    ),
+    ...['select from a', 'begin', 'prepare insert into a', 'GET /a', 'GET, TTL', 'KV/Range'].map(
+      (label) => [label, 0] as const,
+    ),
   ])('gives the call "%s" %i essential trials', (label, count) => {
     expect(planOf([call(label)]).proposals.filter(({ essential }) => essential)).toHaveLength(count);
   });
@@ -103,6 +107,7 @@ describe('the plan', () => {
     expect(aimsOf(planOf([call('SET')], [], { only: [], except: ['kill', 'times'] }))).toEqual([
       'SET',
       'SET --lose-request',
+      'SET --close',
       'SET --late 6s',
     ]);
   });
