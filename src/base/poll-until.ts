@@ -1,5 +1,7 @@
 /** The loop of everybody who waits for a state that nothing announces. */
+
 import { pause as sleep } from './pause.ts';
+import { type Clock } from './ports.ts';
 
 export interface Polling {
   readonly timeoutMs: number;
@@ -7,7 +9,9 @@ export interface Polling {
   readonly signal?: AbortSignal;
   /** Resolves when it is time for the next poll. The default waits for `pollMs`. */
   readonly pause?: () => Promise<unknown>;
-  /** The clock of the timeout. The default is `performance.now`. */
+  /** Replaces Node's clock and timers. */
+  readonly clock?: Clock;
+  /** The time that the timeout is measured in. The default is that of the clock. */
   readonly nowMs?: () => number;
 }
 
@@ -19,8 +23,9 @@ export async function pollUntil<T extends boolean | { readonly ok: boolean }>(
   {
     timeoutMs,
     signal = new AbortController().signal,
-    pause = () => sleep(pollMs, signal),
-    nowMs = () => performance.now(),
+    clock,
+    pause = () => sleep(pollMs, signal, clock),
+    nowMs = () => clock?.monotonicMs() ?? performance.now(),
   }: Polling,
 ): Promise<T> {
   const endMs = nowMs() + timeoutMs;

@@ -1,4 +1,4 @@
-/** Translates between the clocks of a machine. None of those here ever goes back. */
+/** The clock of scenarios, and translations from the other clocks of a machine. */
 import { nodeClock } from '../base/node-ports.ts';
 import type { Clock } from '../base/ports.ts';
 
@@ -20,8 +20,8 @@ export function runClock(startMs: number, originMs = hrtimeOriginMs()): (ms: num
 }
 
 /** Puts a Unix time, as events have it, on the clock of the run. The two drift apart when the system sets its clock or sleeps. */
-export function fromUnixMs(ms: number): number {
-  return ms + performance.timeOrigin + performance.now() - Date.now();
+export function fromUnixMs(ms: number, clock = historyClock): number {
+  return ms + clock.monotonicMs() - clock.now();
 }
 
 /** Its monotonic time is that of histories, recordings and results. */

@@ -3,9 +3,9 @@
 import { setMaxListeners } from 'node:events';
 import { invariant } from '../../base/assert.ts';
 import { pause } from '../../base/pause.ts';
+import { type Clock } from '../../base/ports.ts';
 import { type AttemptFailure, type AttemptResult, type Check, targetOf } from '../../supervisor/ready/check.ts';
 import type { CheckReport } from '../evidence/result.ts';
-import { clockMs } from '../recording/recorder.ts';
 import type { ExpectedCheck, StepExpectations, WriteAnswer } from '../scenario/scenario.ts';
 import { sidesOf } from '../scenario/sides.ts';
 import { inconclusive } from './judge.ts';
@@ -29,9 +29,9 @@ const commandRetryMs = 500;
 /** Stalls of the machine explain wrong answers only if they last this long, and for most of the wait. */
 const harmfulStallMs = 1_000;
 
-type ExpectContext = Pick<
+export type ExpectContext = Pick<
   StepContext,
-  'interrupted' | 'members' | 'prefix' | 'expand' | 'variable' | 'poll' | 'start' | 'end' | 'stalls'
+  'clock' | 'interrupted' | 'members' | 'prefix' | 'expand' | 'variable' | 'poll' | 'start' | 'end' | 'stalls'
 >;
 
 /**
@@ -82,7 +82,7 @@ async function checkSide(
   interrupted.addEventListener('abort', stop);
   if (interrupted.aborted) stop();
   const agreeing = new Set<string>();
-  const failures = new Failures();
+  const failures = new Failures(context.clock);
   const problems = await Promise.all(
     names.map(async (name) => {
       const endpoint = members.get(name);
@@ -94,6 +94,7 @@ async function checkSide(
               endMs,
               signal: done.signal,
               failures,
+              clock: context.clock,
             });
       if (problem === null) agreeing.add(name);
       if (agreeing.size >= enough) stop();
@@ -123,12 +124,19 @@ type Problem = {
 class Failures {
   #count = 0;
   #first = '';
-  readonly #startMs = clockMs();
-  #lastMs = this.#startMs;
+  readonly #clock: Clock;
+  readonly #startMs: number;
+  #lastMs: number;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#startMs = clock.monotonicMs();
+    this.#lastMs = this.#startMs;
+  }
 
   add(reason: string): void {
     if (this.#count++ === 0) this.#first = reason;
-    this.#lastMs = clockMs();
+    this.#lastMs = this.#clock.monotonicMs();
   }
 
   /**
@@ -141,7 +149,7 @@ class Failures {
     seen = 1,
     required = 1,
   ): CheckReport {
-    const when = { fromMs: problem === null ? this.#lastMs : this.#startMs, toMs: clockMs() };
+    const when = { fromMs: problem === null ? this.#lastMs : this.#startMs, toMs: this.#clock.monotonicMs() };
     if (problem !== null) {
       const { outcome, text: detail, failure } = problem;
       return {
@@ -161,8 +169,8 @@ class Failures {
 
   /** Returns the result, which is inconclusive instead of failed if stalls explain it. */
   excuse(result: CheckReport, stalls: Stalls): CheckReport {
-    const stalledMs = stalls.within({ fromMs: this.#startMs, toMs: clockMs() });
-    const isBrief = stalledMs < Math.max(harmfulStallMs, (clockMs() - this.#startMs) / 2);
+    const stalledMs = stalls.within({ fromMs: this.#startMs, toMs: this.#clock.monotonicMs() });
+    const isBrief = stalledMs < Math.max(harmfulStallMs, (this.#clock.monotonicMs() - this.#startMs) / 2);
     return this.#count > 0 && isBrief ? result : stalls.excuse(result);
   }
 
@@ -183,6 +191,7 @@ async function untilAccepted(name: string, writes: MemberWrites, attempts: Attem
 }
 
 interface Attempts {
+  readonly clock: Clock;
   /** No try begins later. */
   readonly endMs: number;
   /** The deadline for responses. Default: `endMs`. */
@@ -200,19 +209,19 @@ interface Attempts {
  */
 async function untilMet(
   ask: (leftMs: number) => Promise<Problem>,
-  { endMs, lastMs = endMs, pauseMs = retryMs, signal, failures }: Attempts,
+  { endMs, lastMs = endMs, pauseMs = retryMs, signal, failures, clock }: Attempts,
 ): Promise<Problem> {
   let problem: Problem = { outcome: 'inconclusive', text: faultTooShort };
   for (;;) {
-    if (clockMs() >= endMs || signal.aborted) return problem;
-    const answer = await ask(lastMs - clockMs());
-    if (answer === null && clockMs() < lastMs) return null;
-    const isCutShort = signal.aborted || lastMs - clockMs() < cutShortMs;
+    if (clock.monotonicMs() >= endMs || signal.aborted) return problem;
+    const answer = await ask(lastMs - clock.monotonicMs());
+    if (answer === null && clock.monotonicMs() < lastMs) return null;
+    const isCutShort = signal.aborted || lastMs - clock.monotonicMs() < cutShortMs;
     if (problem.outcome === 'failed' && isCutShort) return problem;
     problem = answer ?? { outcome: 'failed', text: 'succeeded only after the deadline' };
     if (!isCutShort) failures.add(problem.text);
-    if (clockMs() + pauseMs >= endMs) return problem;
-    await pause(pauseMs, signal);
+    if (clock.monotonicMs() + pauseMs >= endMs) return problem;
+    await pause(pauseMs, signal, clock);
   }
 }
 
@@ -240,9 +249,16 @@ async function untilPassed(
     text = resultText(check, result);
     return result.type === 'passed' ? null : { outcome: 'failed', text, failure: result };
   };
-  const failures = new Failures();
+  const failures = new Failures(context.clock);
   const pauseMs = check.intervalMs ?? (isCommand ? commandRetryMs : retryMs);
-  const problem = await untilMet(ask, { endMs, lastMs: isCommand ? commandEndMs : endMs, pauseMs, signal, failures });
+  const problem = await untilMet(ask, {
+    endMs,
+    lastMs: isCommand ? commandEndMs : endMs,
+    pauseMs,
+    signal,
+    failures,
+    clock: context.clock,
+  });
   const title = { kind: check.type === 'exec' ? 'command' : check.type, subject: targetOf(check) } as const;
   return failures.excuse(failures.resultOf(title, problem, text), context.stalls);
 }

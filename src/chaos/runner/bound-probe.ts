@@ -9,7 +9,7 @@ import type { PolledProbe, ReadyReference } from '../scenario/scenario.ts';
 import type { StepContext } from './step-context.ts';
 import { type TimedAttempt, timedAttempt } from './timed-attempt.ts';
 
-export type ProbeContext = Pick<StepContext, 'expand' | 'variable' | 'startAppending' | 'end'>;
+export type ProbeContext = Pick<StepContext, 'clock' | 'expand' | 'variable' | 'startAppending' | 'end'>;
 
 export interface BoundProbe extends Omit<PolledProbe, 'check'> {
   readonly check: Check<string | number>;

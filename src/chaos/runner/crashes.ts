@@ -3,6 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import { groupBy } from '../../base/group-by.ts';
+import { type Clock } from '../../base/ports.ts';
 import { injectionOf } from '../../faults/check-command.ts';
 import { kindOf } from '../../faults/table.ts';
 import type { Run } from '../../run/run.ts';
@@ -10,9 +11,8 @@ import type { RunEvent } from '../../supervisor/observe/model.ts';
 import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { isDone } from '../../supervisor/process/process-status.ts';
-import { fromUnixMs } from '../clock.ts';
+import { fromUnixMs, historyClock } from '../clock.ts';
 import { type CheckReport, moment, type Span } from '../evidence/result.ts';
-import { clockMs } from '../recording/recorder.ts';
 import { watcherReportingCrash } from './crash-error.ts';
 import { crashGraceMs, isCrashLoop, lastHealMs, requiredUptimeMs } from './crash-loop.ts';
 import type { LogFiles } from './log-files.ts';
@@ -44,20 +44,29 @@ export interface Stability {
   readonly isLooping: boolean;
 }
 
+/** The part of a run in which crashes show. */
+export interface WatchedRun extends Pick<Run, 'application' | 'onExit' | 'listen'> {
+  readonly supervisor: Pick<Run['supervisor'], 'processes'>;
+  readonly observer: Pick<Run['observer'], 'observation'>;
+}
+
 export class Crashes {
-  readonly #run: Run;
-  readonly #logs: LogFiles;
+  readonly #run: WatchedRun;
+  readonly #logs: Pick<LogFiles, 'lastWords'>;
   /** Each resolves when the output of its process has been read. */
   readonly #crashes: Promise<Crash>[] = [];
   readonly #fatal = new AbortController();
   /** The processes that were running when the steps began, and are not declared as tasks. */
   #services: readonly SupervisedProcess[] = [];
   readonly #judged = new AbortController();
-  readonly #startMs = clockMs();
+  readonly #clock: Clock;
+  readonly #startMs: number;
   /** When `stability` was first called. */
   #stepsEndMs: number | undefined;
 
-  constructor(run: Run, logs: LogFiles) {
+  constructor(run: WatchedRun, logs: Pick<LogFiles, 'lastWords'>, clock: Clock) {
+    this.#clock = clock;
+    this.#startMs = clock.monotonicMs();
     this.#run = run;
     this.#logs = logs;
     run.onExit((process, exit) => {
@@ -93,7 +102,7 @@ export class Crashes {
     const watcher =
       process?.state.type === 'running' && process.settled ? watcherReportingCrash(block.toString()) : null;
     if (watcher === null) return;
-    const atMs = Date.now();
+    const atMs = this.#clock.now();
     const crash = {
       name,
       isMember: false,
@@ -110,12 +119,12 @@ export class Crashes {
   /** Resolves to a check for each process that has crashed so far. Later exits belong to the end of the run. */
   async checks(stability: readonly Stability[] = []): Promise<readonly CheckReport[]> {
     this.#judged.abort();
-    return crashChecks(await this.#unexplained(), stability);
+    return crashChecks(await this.#unexplained(), stability, this.#clock);
   }
 
   /** Resolves to the state of each process that its policy has restarted. Call it only after the last heal. */
   async stability(faults: readonly Span[]): Promise<readonly Stability[]> {
-    this.#stepsEndMs ??= clockMs();
+    this.#stepsEndMs ??= this.#clock.monotonicMs();
     const stepsEndMs = this.#stepsEndMs;
     const healMs = lastHealMs(faults, this.#startMs);
     const byName = groupBy(await this.#unexplained(), ({ name }) => name);
@@ -124,16 +133,19 @@ export class Crashes {
       const all = byName.get(name) ?? [];
       // A job that exits with 0 without any fault is restarted by design.
       const isPeriodic = all.some(
-        ({ exit, atMs }) => exit.code === 0 && faults.every(({ fromMs }) => fromUnixMs(atMs) < fromMs),
+        ({ exit, atMs }) => exit.code === 0 && faults.every(({ fromMs }) => fromUnixMs(atMs, this.#clock) < fromMs),
       );
       const crashes = all.filter(({ exit }) => !isPeriodic || exit.code !== 0);
       if (process.isDown || crashes.length === 0) return [];
-      const lives = crashes.map(({ startedMs, atMs }) => ({ fromMs: fromUnixMs(startedMs), toMs: fromUnixMs(atMs) }));
+      const lives = crashes.map(({ startedMs, atMs }) => ({
+        fromMs: fromUnixMs(startedMs, this.#clock),
+        toMs: fromUnixMs(atMs, this.#clock),
+      }));
       // Such a job has recovered when it has succeeded again.
       if (isPeriodic && all.at(-1)?.exit.code === 0) return [];
       return {
         name,
-        uptimeMs: Math.max(0, clockMs() - Math.max(healMs, upSinceMs(process))),
+        uptimeMs: Math.max(0, this.#clock.monotonicMs() - Math.max(healMs, upSinceMs(process, this.#clock))),
         requiredMs: requiredUptimeMs(lives, faults),
         isLooping: isCrashLoop(lives, healMs, stepsEndMs),
       };
@@ -148,7 +160,7 @@ export class Crashes {
 
   async #crashOf(process: SupervisedProcess, exit: Exit): Promise<Crash> {
     const { spec, starts, startedAt } = process;
-    const atMs = Date.now();
+    const atMs = this.#clock.now();
     let restarts = false;
     await process.until(() => {
       restarts = process.state.type === 'waiting' && process.state.for === 'delay';
@@ -176,9 +188,11 @@ export class Crashes {
 }
 
 /** Returns when the running instance started, or the current time if there is none. */
-export function upSinceMs({ state, settled, startedAt }: SupervisedProcess): number {
+export function upSinceMs({ state, settled, startedAt }: SupervisedProcess, clock: Clock): number {
   // The state is `running` before the spawn, while `startedAt` is still that of the previous instance.
-  return state.type === 'running' && settled && startedAt !== null ? fromUnixMs(startedAt.getTime()) : clockMs();
+  return state.type === 'running' && settled && startedAt !== null
+    ? fromUnixMs(startedAt.getTime(), clock)
+    : clock.monotonicMs();
 }
 
 /** Whether a fault explains the crash. */
@@ -197,7 +211,11 @@ export function isCausedByFault({ name, isMember, atMs }: Crash, events: readonl
 }
 
 /** Returns a check for each process. It passes if the restart policy has brought it back, and it has stayed up. */
-export function crashChecks(crashes: readonly Crash[], stability: readonly Stability[] = []): readonly CheckReport[] {
+export function crashChecks(
+  crashes: readonly Crash[],
+  stability: readonly Stability[] = [],
+  clock = historyClock,
+): readonly CheckReport[] {
   const lastOfEach = new Map(crashes.map((crash) => [crash.name, crash]));
   return [...lastOfEach].map(([name, last]) => {
     const own = crashes.filter((crash) => crash.name === name);
@@ -214,7 +232,7 @@ export function crashChecks(crashes: readonly Crash[], stability: readonly Stabi
         : `${count === 0 ? '' : `${restarted}, and then `}${ending} before the end${hint}`;
     const detail = `${application ?? name} ${what}${words === '' ? '' : `: ${words}`}`;
     const kind = application === undefined ? 'process' : 'application';
-    const report = { kind, subject: name, detail, when: moment(fromUnixMs(atMs)) } as const;
+    const report = { kind, subject: name, detail, when: moment(fromUnixMs(atMs, clock)) } as const;
     if (fatal !== undefined) return { ...report, outcome: 'failed', code: 'crashed' };
     const restarts = {
       what: 'restarts',

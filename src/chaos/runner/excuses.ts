@@ -3,12 +3,18 @@
 import type { Run } from '../../run/run.ts';
 import { type FaultFacts, isEtcd } from '../../supervisor/observe/model.ts';
 import { groupOf } from '../../supervisor/participant.ts';
-import { clockMs } from '../recording/recorder.ts';
 import type { ReportedTopology, Topology } from '../topology.ts';
 import type { BoundProbe } from './bound-probe.ts';
 import { backOffMs, Excuse, errorLatency, isExcused, steadyMs, withHarm } from './fairness.ts';
 import type { PollOptions } from './polled-probe.ts';
 import type { StepContext } from './step-context.ts';
+
+/** The part of a run that probes read. */
+export interface ObservedRun extends Pick<Run, 'participants'> {
+  readonly supervisor: Pick<Run['supervisor'], 'processes'>;
+  readonly observer: Pick<Run['observer'], 'observation' | 'follow' | 'subscribe'>;
+  readonly faults: Pick<Run['faults'], 'faults'>;
+}
 
 /** A healed fault counts until its processes are ready again, but no longer than this. */
 const restartMaxMs = 30_000;
@@ -16,7 +22,7 @@ const restartMaxMs = 30_000;
 /** Follows the faults until `signal` aborts. */
 export function followFaults(
   probe: BoundProbe,
-  { run, isFair }: StepContext,
+  { run, isFair, clock }: Pick<StepContext, 'isFair' | 'clock'> & { readonly run: ObservedRun },
   signal: AbortSignal,
 ): Pick<PollOptions, 'excuse' | 'isUnderCut'> {
   if (!isFair && probe.limits.latency === null) return {};
@@ -32,14 +38,14 @@ export function followFaults(
     for (const fault of run.faults.faults()) faults.set(fault.id, fault);
     for (const [id, atMs] of healedMs) {
       const fault = faults.get(id);
-      if (fault !== undefined && isStarting(fault, run) && clockMs() < atMs + restartMaxMs) continue;
+      if (fault !== undefined && isStarting(fault, run) && clock.monotonicMs() < atMs + restartMaxMs) continue;
       faults.delete(id);
       healedMs.delete(id);
     }
     const now = faults.size > 0 ? assess(topologyOf(run)) : null;
-    excused.set(now?.isExcused === true);
-    cut.set(now?.latency === 'required');
-    waived.set(now?.latency === 'waived');
+    excused.set(now?.isExcused === true, clock.monotonicMs());
+    cut.set(now?.latency === 'required', clock.monotonicMs());
+    waived.set(now?.latency === 'waived', clock.monotonicMs());
   }
 
   function assess(topology: Topology) {
@@ -56,10 +62,10 @@ export function followFaults(
   const leaveEvents = run.observer.follow((event) => {
     if (event.type === 'fault-injected') faults.set(event.fault.id, event.fault);
     if (event.type === 'fault-healed') {
-      healedMs.set(event.id, clockMs());
+      healedMs.set(event.id, clock.monotonicMs());
       const fault = faults.get(event.id);
       if (fault !== undefined && excused.isTrue)
-        excuse?.allowBackOff(clockMs() + backOffMs(fault, Date.now() - fault.injectedMs));
+        excuse?.allowBackOff(clock.monotonicMs() + backOffMs(fault, clock.now() - fault.injectedMs));
     }
     update();
   });
@@ -83,21 +89,21 @@ class Condition {
   lastMs = Number.NEGATIVE_INFINITY;
   isTrue = false;
 
-  set(isTrue: boolean): void {
-    if (isTrue || this.isTrue) this.lastMs = clockMs();
+  set(isTrue: boolean, nowMs: number): void {
+    if (isTrue || this.isTrue) this.lastMs = nowMs;
     this.isTrue = isTrue;
   }
 }
 
 /** Whether a process that the fault has ended is not ready yet, or an etcd that it has hit knows no leader. */
-function isStarting({ targets, injectedMs }: FaultFacts, { observer }: Run): boolean {
+function isStarting({ targets, injectedMs }: FaultFacts, { observer }: ObservedRun): boolean {
   const unready = observer.observation().processes.filter(({ name, ready }) => !ready && targets.includes(name));
   return unready.some(
     (process) => process.state !== 'running' || (process.startedMs ?? 0) >= injectedMs || isEtcd(process),
   );
 }
 
-export function topologyOf({ participants, supervisor, observer }: Run): ReportedTopology {
+export function topologyOf({ participants, supervisor, observer }: ObservedRun): ReportedTopology {
   const processes = supervisor.processes.map(({ spec, starts }) => {
     const { name, port, cwd, dependsOn } = spec;
     const { participant } = spec;

@@ -1,10 +1,10 @@
 /** Remembers which faults of a run have taken effect, and tells when each one does and when it is over. */
 
 import { type Deferred, deferred } from '../../base/deferred.ts';
+import { type Clock } from '../../base/ports.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
 import { fromUnixMs } from '../clock.ts';
 import type { FaultPeriod } from '../evidence/result.ts';
-import { clockMs } from '../recording/recorder.ts';
 
 interface Watched {
   /** How long it took until the effect was seen, or null if it has not been. */
@@ -17,9 +17,11 @@ export class FaultWatch {
   readonly #faults = new Map<string, Watched>();
   /** Those of active faults have no end yet. */
   readonly #periods = new Map<string, Omit<FaultPeriod, 'toMs'> & { toMs?: number }>();
+  readonly #clock: Clock;
   readonly #leave: () => void;
 
-  constructor(observer: { follow(onEvent: (event: RunEvent) => void): () => void }) {
+  constructor(observer: { follow(onEvent: (event: RunEvent) => void): () => void }, clock: Clock) {
+    this.#clock = clock;
     this.#leave = observer.follow((event) => {
       if (event.type === 'fault-effective') {
         const fault = this.#of(event.id);
@@ -28,11 +30,11 @@ export class FaultWatch {
       }
       if (event.type === 'fault-injected') {
         const { id, type, command, text, injectedMs } = event.fault;
-        this.#periods.set(id, { type, command, text, fromMs: fromUnixMs(injectedMs) });
+        this.#periods.set(id, { type, command, text, fromMs: fromUnixMs(injectedMs, this.#clock) });
       }
       if (event.type === 'fault-healed') {
         const period = this.#periods.get(event.id);
-        if (period !== undefined) period.toMs = clockMs();
+        if (period !== undefined) period.toMs = this.#clock.monotonicMs();
         this.#of(event.id).healed.resolve();
       }
     });
@@ -40,7 +42,7 @@ export class FaultWatch {
 
   /** All faults so far, also those that commands have injected. Active ones last until now. */
   get periods(): readonly FaultPeriod[] {
-    return [...this.#periods.values()].map((period) => ({ ...period, toMs: period.toMs ?? clockMs() }));
+    return [...this.#periods.values()].map((period) => ({ ...period, toMs: period.toMs ?? this.#clock.monotonicMs() }));
   }
 
   /** Resolves when the effect of a fault has been seen, to the milliseconds that it took. Null means that the fault is over without it. */

@@ -1,12 +1,17 @@
 /** Holds back the probes during a step with `idle`, so that they do not use up stale connections. */
+import { type Clock } from '../../base/ports.ts';
 import type { Span } from '../evidence/result.ts';
-import { clockMs } from '../recording/recorder.ts';
 
 export class IdleGate {
   /** The idle periods that have ended. */
   readonly periods: Span[] = [];
   readonly #attempts = new Set<Promise<unknown>>();
   readonly #steps = new Set<Promise<unknown>>();
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
 
   /** Runs an attempt as soon as no step is idle. */
   async attempt<T>(run: () => Promise<T>): Promise<T> {
@@ -16,10 +21,10 @@ export class IdleGate {
 
   /** Runs a step once the current attempts have ended. No attempt begins until it is done. */
   idle<T>(run: () => Promise<T>): Promise<T> {
-    const fromMs = clockMs();
+    const fromMs = this.#clock.monotonicMs();
     const step = Promise.allSettled(this.#attempts)
       .then(run)
-      .finally(() => this.periods.push({ fromMs, toMs: clockMs() }));
+      .finally(() => this.periods.push({ fromMs, toMs: this.#clock.monotonicMs() }));
     return tracked(this.#steps, step);
   }
 }

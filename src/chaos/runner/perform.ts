@@ -8,6 +8,7 @@ import type { Run } from '../../run/run.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
+import { historyClock } from '../clock.ts';
 import {
   type CheckReport,
   type CheckResult,
@@ -110,9 +111,10 @@ class ScenarioRun {
     this.#request = request;
     this.#logs = logs;
     this.#startMs = startMs;
-    this.#crashes = new Crashes(run, logs);
+    this.#crashes = new Crashes(run, logs, historyClock);
     this.#context = new StepContext({
       run,
+      clock: historyClock,
       stateDir,
       cwd: folderOf(request.scenario, request.file),
       logs: join(request.folder, 'logs'),

@@ -4,7 +4,6 @@ import { pause } from '../../base/pause.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { unavailableExitCode } from '../../supervisor/ready/check.ts';
 import type { Conclusion, FaultPeriod, ProbeResult } from '../evidence/result.ts';
-import { clockMs } from '../recording/recorder.ts';
 import type { PolledProbe } from '../scenario/scenario.ts';
 import type { BoundProbe } from './bound-probe.ts';
 import type { Excuse } from './fairness.ts';
@@ -12,6 +11,7 @@ import { IdleGate } from './idle-gate.ts';
 import { ProbeCoverage } from './probe-coverage.ts';
 import { type Attempt, ProbeTally } from './probe-tally.ts';
 import { blameMachine, type Stalls } from './stalls.ts';
+import { type StepContext } from './step-context.ts';
 
 /** How long an outage may last beyond the end of the run if `good` is the only limit on it. */
 const lastOutageMs = 10_000;
@@ -53,13 +53,13 @@ export interface ProbeReport {
 /** Polls until the run ends, then once more, then until an open outage ends or exceeds its limit. Never rejects. */
 export async function pollProbe(
   probe: BoundProbe,
-  stalls: Stalls,
+  { clock, stalls }: Pick<StepContext, 'clock' | 'stalls'>,
   {
     startMs,
     ending,
     interrupted,
     isSettling = () => false,
-    idleGate = new IdleGate(),
+    idleGate = new IdleGate(clock),
     lingerMs = 0,
     excuse,
     isUnderCut = () => false,
@@ -72,21 +72,21 @@ export async function pollProbe(
   // A failure counts only if it remains when the times in which the machine stood still are left out.
   const unstalled = new ProbeTally(probe, startMs);
   const observed = new ProbeCoverage(probe);
-  const fromMs = clockMs();
+  const fromMs = clock.monotonicMs();
   let lingerEndMs = 0;
   let successes = 0;
   let endMs: number | null = null;
   let cutShort: string | null = 'the run ended early';
   try {
     while (!interrupted.aborted) {
-      if (ending.aborted) endMs ??= clockMs();
+      if (ending.aborted) endMs ??= clock.monotonicMs();
       const timed = { isSettling: isSettling(), ...(await idleGate.attempt(() => probe.attempt(interrupted))) };
       if (interrupted.aborted) break;
       const attempt: Attempt = { ...timed, isUnderCut: isUnderCut(timed.askedMs) };
       observed.add(attempt);
       excuse?.expire(idleGate.periods.at(-1)?.toMs);
       const weighed = excuse === undefined ? attempt : excuse.weigh(attempt);
-      const maySkip = endMs === null || clockMs() < endMs + lastOutageMs;
+      const maySkip = endMs === null || clock.monotonicMs() < endMs + lastOutageMs;
       const counted = weighed !== null && maySkip && couldNotLook(probe, weighed) ? null : weighed;
       if (counted === null) {
         tally.excuse(attempt);
@@ -96,23 +96,25 @@ export async function pollProbe(
         // Under a limit on outages, the part of a time-out in which the machine ran still counts.
         if (limits.outageMs !== null || !isSpoiled(counted, stalls)) unstalled.add(withoutStalls(counted, stalls));
       }
-      if (counted?.isOverdue) lingerEndMs = clockMs() + lingerMs;
-      const isLingering = tally.downSinceMs !== null && clockMs() < lingerEndMs;
+      if (counted?.isOverdue) lingerEndMs = clock.monotonicMs() + lingerMs;
+      const isLingering = tally.downSinceMs !== null && clock.monotonicMs() < lingerEndMs;
       onAttempt?.(counted?.result.type === 'passed' ? counted.askedMs : null, unstalled.isViolated && !isLingering);
-      const isAwaited = counted === null && clockMs() < (endMs ?? 0) + excusedMaxMs + (limits.outageMs ?? 0);
+      const isAwaited = counted === null && clock.monotonicMs() < (endMs ?? 0) + excusedMaxMs + (limits.outageMs ?? 0);
       if (endMs !== null && !isAwaited && isDecided(limits, tally.downSinceMs, endMs, stalls)) {
         cutShort = null;
         break;
       }
       const isFirstSuccess = attempt.result.type === 'passed' && ++successes === 1;
       const minPauseMs = isFirstSuccess && probe.check.type === 'exec' ? Math.min(everyMs, firstStepMs) : 0;
-      const nextMs = Math.max(minPauseMs, attempt.askedMs + everyMs - clockMs());
-      await (endMs === null ? pause(nextMs, ending) : pause(Math.min(nextMs, lastEveryMaxMs), interrupted));
+      const nextMs = Math.max(minPauseMs, attempt.askedMs + everyMs - clock.monotonicMs());
+      await (endMs === null
+        ? pause(nextMs, ending, clock)
+        : pause(Math.min(nextMs, lastEveryMaxMs), interrupted, clock));
     }
   } catch (error) {
     cutShort = `cannot run the probe: ${messageOf(error)}`;
   }
-  const result = { name, fromMs, toMs: clockMs(), bad: tally.bad, excused: tally.excusedWrongAnswers };
+  const result = { name, fromMs, toMs: clock.monotonicMs(), bad: tally.bad, excused: tally.excusedWrongAnswers };
   const coverage = observed.coverage(faults(), fromMs, idleGate.periods);
   const verdict = tally.verdict(coverage);
   // An outage that was cut short might have ended in time.
@@ -150,7 +152,7 @@ function isDecided(
   endMs: number,
   stalls: Stalls,
 ): boolean {
-  const since = (ms: number) => stalls.runningMs(clockMs()) - stalls.runningMs(ms);
+  const since = (ms: number) => stalls.runningMs() - stalls.runningMs(ms);
   if (downSinceMs === null) return true;
   if (outageMs !== null) return since(downSinceMs) >= outageMs;
   return goodPercent === null || since(endMs) >= lastOutageMs;

@@ -2,17 +2,23 @@
 
 import { setMaxListeners } from 'node:events';
 import { pause } from '../../base/pause.ts';
+import { type Run } from '../../run/run.ts';
 import type { CheckReport, ProbeResult } from '../evidence/result.ts';
-import { clockMs } from '../recording/recorder.ts';
 import { isInstanceOf, type Probe } from '../scenario/scenario.ts';
-import { type BoundProbe, bindProbe } from './bound-probe.ts';
-import { followFaults } from './excuses.ts';
+import { type BoundProbe, bindProbe, type ProbeContext } from './bound-probe.ts';
+import { followFaults, type ObservedRun } from './excuses.ts';
 import { LogWatch } from './log-probe.ts';
 import { type ProbeReport, pollProbe } from './polled-probe.ts';
 import type { StepContext } from './step-context.ts';
 
+type ProbesContext = ProbeContext &
+  Pick<
+    StepContext,
+    'stalls' | 'faults' | 'idleGate' | 'interrupted' | 'isFair' | 'goodMs' | 'unprovenProbes' | 'noteViolation'
+  > & { readonly run: ObservedRun & Pick<Run, 'listen' | 'allUnfinished'> };
+
 export class Probes {
-  readonly #context: StepContext;
+  readonly #context: ProbesContext;
   readonly #startMs: number;
   readonly #polled: readonly BoundProbe[];
   readonly #watches: readonly LogWatch[];
@@ -27,7 +33,7 @@ export class Probes {
   #isSettling = false;
 
   /** Begins to read the output of the processes, so that a line counts even if it is printed during their start. */
-  constructor(probes: readonly Probe[], context: StepContext, startMs: number) {
+  constructor(probes: readonly Probe[], context: ProbesContext, startMs: number) {
     this.#context = context;
     this.#startMs = startMs;
     const specs = context.run.supervisor.processes.map(({ spec }) => spec);
@@ -95,7 +101,7 @@ export class Probes {
           if (isViolated) context.noteViolation();
           asked();
         };
-        this.#polls.push(pollProbe(probe, context.stalls, { ...options, ...fairness, onAttempt }).finally(asked));
+        this.#polls.push(pollProbe(probe, context, { ...options, ...fairness, onAttempt }).finally(asked));
       });
     await Promise.all(this.#polled.map(askOnce));
   }
@@ -103,7 +109,7 @@ export class Probes {
   /** Keeps polling for this long, without counting successes toward percentages. */
   async settle(ms: number): Promise<void> {
     this.#isSettling = true;
-    await pause(ms, this.#context.interrupted);
+    await pause(ms, this.#context.interrupted, this.#context.clock);
     this.#isSettling = false;
   }
 
@@ -119,7 +125,9 @@ export class Probes {
   judgeOutput(stopMs: number): readonly CheckReport[] {
     for (const { name, bytes } of this.#context.run.allUnfinished()) this.#onOutput(name, bytes);
     const started = this.#context.run.supervisor.processes.flatMap(({ spec, starts }) => (starts > 0 ? spec.name : []));
-    const checks = this.#checksOf(this.#watches.map((watch) => watch.report(started, clockMs(), stopMs)));
+    const checks = this.#checksOf(
+      this.#watches.map((watch) => watch.report(started, this.#context.clock.monotonicMs(), stopMs)),
+    );
     if (this.#hasStarted && !this.#interrupted.signal.aborted) return checks;
     return checks.map((check) =>
       check.outcome === 'passed'
@@ -142,7 +150,7 @@ export class Probes {
 
   #onOutput(name: string, output: Buffer): void {
     const text = output.toString();
-    for (const watch of this.#watches) watch.onOutput(name, text, clockMs());
+    for (const watch of this.#watches) watch.onOutput(name, text, this.#context.clock.monotonicMs());
     if (this.#watches.some(({ culprit }) => culprit !== null)) this.#context.noteViolation();
   }
 

@@ -1,30 +1,31 @@
 /** The step `wait: recovered`, after which the next fault meets a whole application. */
+
 import { readinessNow } from '../../run/ready.ts';
 import type { Run } from '../../run/run.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
-import { clockMs } from '../recording/recorder.ts';
+import { type StepContext } from './step-context.ts';
 
 /** Clients connect again in this time, and may fail only then. */
 const quietMs = 1_500;
 
 type ProblemOf = (now: Observation) => string | null;
 
-/**
- * Returns a function that says what has not recovered, or null. Use each for one wait. `goodMs` gives the start of each
- * probe's last attempt by name, if that attempt succeeded.
- */
-export function recoveredCheck(run: Run, caughtUp: ProblemOf, goodMs: ReadonlyMap<string, number | null>): ProblemOf {
+/** Returns a function that says what has not recovered, or null. Use each for one wait. */
+export function recoveredCheck(
+  { run, clock, goodMs }: Pick<StepContext, 'run' | 'clock' | 'goodMs'>,
+  caughtUp: ProblemOf,
+): ProblemOf {
   let wholeMs: number | null = null;
   return (now) => {
     if (wholeMs === null) {
       const problem = caughtUp(now) ?? readinessProblem(run);
       if (problem !== null) return problem;
-      wholeMs = clockMs();
+      wholeMs = clock.monotonicMs();
     }
     const dueMs = wholeMs + quietMs;
     const [name] = [...goodMs].find(([, atMs]) => atMs === null || atMs < dueMs) ?? [];
     if (name !== undefined) return `the probe ${name} has no good answer yet`;
-    return clockMs() < dueMs ? 'the processes became ready too recently: raise within' : null;
+    return clock.monotonicMs() < dueMs ? 'the processes became ready too recently: raise within' : null;
   };
 }
 

@@ -5,10 +5,9 @@ import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { CheckReport } from '../evidence/result.ts';
-import { clockMs } from '../recording/recorder.ts';
 import { settledAtMs } from '../scenario/ending.ts';
 import { lastHealMs, uptimeMinMs } from './crash-loop.ts';
-import { type Crashes, type Stability, upSinceMs } from './crashes.ts';
+import { type Crashes, type Stability, upSinceMs, type WatchedRun } from './crashes.ts';
 import { inconclusive } from './judge.ts';
 import type { Probes } from './probes.ts';
 import type { ScenarioRequest } from './request.ts';
@@ -20,16 +19,23 @@ const recoveryTimeoutMs = 30_000;
 const stabilityTimeoutMs = 120_000;
 const stabilityPollMs = 200;
 
+type RecoveryRequest = Pick<ScenarioRequest, 'scenario' | 'progress' | 'interrupted'>;
+
+interface RecoveryContext
+  extends Pick<StepContext, 'clock' | 'stalls' | 'faults' | 'interrupted' | 'until' | 'memberTrouble'> {
+  readonly run: Pick<WatchedRun, 'supervisor' | 'observer'>;
+}
+
 export interface Watchers {
   readonly crashes: Crashes;
-  readonly probes: Probes;
-  readonly steps: StepRunner;
+  readonly probes: Pick<Probes, 'settle'>;
+  readonly steps: Pick<StepRunner, 'hasStopped'>;
 }
 
 /** Waits until everything is ready, gives the application time to show late harm, and checks again. */
 export async function checkRecovery(
-  request: ScenarioRequest,
-  context: StepContext,
+  request: RecoveryRequest,
+  context: RecoveryContext,
   watchers: Watchers,
 ): Promise<CheckReport> {
   const report = await watchRecovery(request, context, watchers);
@@ -41,10 +47,14 @@ export async function checkRecovery(
     : report;
 }
 
-async function watchRecovery(request: ScenarioRequest, context: StepContext, watchers: Watchers): Promise<CheckReport> {
+async function watchRecovery(
+  request: RecoveryRequest,
+  context: RecoveryContext,
+  watchers: Watchers,
+): Promise<CheckReport> {
   const { crashes, probes, steps } = watchers;
   // The time that processes take to become ready is not part of `settle`.
-  const settleLeftMs = settledAtMs(context.faults.periods, request.scenario.settleMs) - clockMs();
+  const settleLeftMs = settledAtMs(context.faults.periods, request.scenario.settleMs) - context.clock.monotonicMs();
   const report = await untilRecovered(request, context, crashes);
   if (report.outcome !== 'passed' || steps.hasStopped) return report;
   const leftMs = request.scenario.settleMs === 0 ? 0 : Math.max(settleLeftMs, missingUptimeMs(context));
@@ -66,26 +76,27 @@ async function watchRecovery(request: ScenarioRequest, context: StepContext, wat
  * Returns how much longer to watch the processes that have a restart policy and have started since the first fault.
  * Such an instance may be the first of a crash loop, so it needs the same minimum uptime as one that follows a crash.
  */
-function missingUptimeMs(context: StepContext): number {
+function missingUptimeMs(context: RecoveryContext): number {
   const firstFaultMs = context.faults.periods[0]?.fromMs ?? Infinity;
   const startsMs = applicationProcesses(context)
     .filter(({ spec }) => spec.restart.when !== 'no')
-    .map(upSinceMs)
+    .map((process) => upSinceMs(process, context.clock))
     .filter((startMs) => startMs >= firstFaultMs);
-  return Math.max(0, ...startsMs.map((startMs) => startMs + uptimeMinMs - clockMs()));
+  return Math.max(0, ...startsMs.map((startMs) => startMs + uptimeMinMs - context.clock.monotonicMs()));
 }
 
 /** Waits until each restarted process has stayed up, or one is in a crash loop. Empty if the run has ended early. */
 export async function untilStable(
-  { progress }: ScenarioRequest,
-  context: StepContext,
+  { progress }: RecoveryRequest,
+  context: RecoveryContext,
   { crashes, probes, steps }: Watchers,
 ): Promise<readonly Stability[]> {
-  const endMs = clockMs() + stabilityTimeoutMs;
+  const endMs = context.clock.monotonicMs() + stabilityTimeoutMs;
   while (!context.interrupted.aborted && !steps.hasStopped) {
     const restarted = await crashes.stability(context.faults.periods);
     const unstable = restarted.find(({ uptimeMs, requiredMs }) => uptimeMs < requiredMs);
-    if (unstable === undefined || restarted.some(({ isLooping }) => isLooping) || clockMs() > endMs) return restarted;
+    if (unstable === undefined || restarted.some(({ isLooping }) => isLooping) || context.clock.monotonicMs() > endMs)
+      return restarted;
     progress.begin(`wait until ${unstable.name} stays up for ${durationText(unstable.requiredMs)}`, 0);
     await probes.settle(stabilityPollMs);
   }
@@ -94,8 +105,8 @@ export async function untilStable(
 
 /** Waits until all members have caught up and all other processes are ready, except those that have exited. */
 async function untilRecovered(
-  { progress, interrupted }: ScenarioRequest,
-  context: StepContext,
+  { progress, interrupted }: RecoveryRequest,
+  context: RecoveryContext,
   crashes: Crashes,
 ): Promise<CheckReport> {
   const { observer } = context.run;
@@ -106,10 +117,10 @@ async function untilRecovered(
     return (hasCluster(now) ? clusterProblem(now) : null) ?? (readiness.type === 'ready' ? null : readiness.reason);
   };
   progress.begin(`wait until ${goal}`, 0);
-  const fromMs = clockMs();
+  const fromMs = context.clock.monotonicMs();
   const recovered = await context.until(recoveryTimeoutMs, problemOf, interrupted);
   if (!recovered.ok) {
-    const when = { fromMs, toMs: clockMs() };
+    const when = { fromMs, toMs: context.clock.monotonicMs() };
     const detail = `not within ${recoveryTimeoutMs / 1_000} s: ${recovered.error}${await context.memberTrouble()}`;
     return context.stalls.excuse<CheckReport>({
       kind: 'recovery',
@@ -122,7 +133,7 @@ async function untilRecovered(
   const seen = observer.observation().processes.filter(({ ready }) => ready).length;
   // A crash has a check of its own.
   const required = crashes.fatal.aborted || context.faults.periods.length === 0 ? 0 : 1;
-  const watchedMs = clockMs() - lastHealMs(context.faults.periods, 0);
+  const watchedMs = context.clock.monotonicMs() - lastHealMs(context.faults.periods, 0);
   const watched = {
     what: 'seconds watched',
     phase: 'after',
@@ -147,6 +158,6 @@ async function untilRecovered(
   };
 }
 
-function applicationProcesses({ run }: StepContext): readonly SupervisedProcess[] {
+function applicationProcesses({ run }: RecoveryContext): readonly SupervisedProcess[] {
   return run.supervisor.processes.filter(({ spec, isDown }) => spec.endpoint === null && !isDown);
 }

@@ -2,9 +2,9 @@
  * Measures when the machine stood still, by how late a timer of this process fires. A time limit that was missed then says nothing about the
  * application.
  */
+import { type Clock, type Timer } from '../../base/ports.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { CheckReport, CheckResult, Span } from '../evidence/result.ts';
-import { clockMs } from '../recording/recorder.ts';
 
 const tickMs = 20;
 /** A timer may be this late on any machine. */
@@ -19,15 +19,20 @@ export class Stalls {
   #totalMs = 0;
   #tickedMs = 0;
   /** Null while nothing is measured. */
-  #timer: NodeJS.Timeout | null = null;
+  #timer: Timer | null = null;
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
 
   start(): void {
-    this.#tickedMs = clockMs();
-    this.#timer = setInterval(() => this.#tick(), tickMs).unref();
+    this.#tickedMs = this.#clock.monotonicMs();
+    this.#timer = this.#clock.every(tickMs, () => this.#tick());
   }
 
   close(): void {
-    clearInterval(this.#timer ?? undefined);
+    this.#timer?.cancel();
     this.#timer = null;
   }
 
@@ -42,8 +47,8 @@ export class Stalls {
     );
   }
 
-  /** Returns a past moment on a clock that stops during stalls. */
-  runningMs(atMs: number): number {
+  /** Returns a past moment, or the present one, on a clock that stops during stalls. */
+  runningMs(atMs = this.#clock.monotonicMs()): number {
     const laterMs = this.within({ fromMs: atMs, toMs: Number.POSITIVE_INFINITY });
     return atMs - (this.#totalMs - laterMs);
   }
@@ -63,7 +68,7 @@ export class Stalls {
 
   #tick(): void {
     if (this.#timer === null) return;
-    const [dueMs, nowMs] = [this.#tickedMs + tickMs, clockMs()];
+    const [dueMs, nowMs] = [this.#tickedMs + tickMs, this.#clock.monotonicMs()];
     this.#tickedMs = nowMs;
     if (nowMs - dueMs <= lateMs) return;
     this.#spans.push({ fromMs: dueMs, toMs: nowMs });

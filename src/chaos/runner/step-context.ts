@@ -5,6 +5,7 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { Scope } from '../../base/expand.ts';
 import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
+import { type Clock } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { ShellPlace } from '../../base/shell.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
@@ -30,6 +31,7 @@ const graceMs = 5_000;
 
 export interface StepContextOptions {
   readonly run: Run;
+  readonly clock: Clock;
   /** The folder of the run's clusters. */
   readonly stateDir: string;
   /** The folder in which programs of the user run: that of the scenario. */
@@ -45,9 +47,10 @@ export interface StepContextOptions {
 
 export class StepContext {
   readonly run: Run;
+  readonly clock: Clock;
   readonly faults: FaultWatch;
-  readonly stalls = new Stalls();
-  readonly idleGate = new IdleGate();
+  readonly stalls: Stalls;
+  readonly idleGate: IdleGate;
   readonly assertions: AssertionFiles;
   readonly interrupted: AbortSignal;
   readonly isFair: boolean;
@@ -65,9 +68,12 @@ export class StepContext {
 
   constructor(options: StepContextOptions) {
     this.run = options.run;
+    this.clock = options.clock;
+    this.stalls = new Stalls(this.clock);
+    this.idleGate = new IdleGate(this.clock);
     this.interrupted = AbortSignal.any([options.interrupted, this.#violated.signal]);
     this.isFair = options.scenario.isFair;
-    this.faults = new FaultWatch(options.run.observer);
+    this.faults = new FaultWatch(options.run.observer, this.clock);
     this.assertions = new AssertionFiles(options.logs, () => this.noteViolation());
     this.#options = options;
     this.stalls.start();
@@ -149,10 +155,10 @@ export class StepContext {
     const untilNews = () =>
       new Promise<void>((resolve) => {
         wake = resolve;
-        void pause(pollMs, signal).then(resolve);
+        void pause(pollMs, signal, this.clock).then(resolve);
       });
     try {
-      return await pollUntil(poll, { timeoutMs: withinMs, pause: untilNews, signal });
+      return await pollUntil(poll, { timeoutMs: withinMs, pause: untilNews, signal, clock: this.clock });
     } finally {
       leave();
     }

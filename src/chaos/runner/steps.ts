@@ -302,8 +302,7 @@ export class StepRunner {
 
   async #wait(until: Milestone, withinMs: number): Promise<Done> {
     const startMs = clockMs();
-    const { run, goodMs } = this.#context;
-    const problemOf = until === 'recovered' ? recoveredCheck(run, checkOf('caught-up'), goodMs) : checkOf(until);
+    const problemOf = until === 'recovered' ? recoveredCheck(this.#context, checkOf('caught-up')) : checkOf(until);
     const waited = await this.#context.until(withinMs, problemOf);
     const tookMs = Math.round(clockMs() - startMs);
     if (!waited.ok)

@@ -5,7 +5,6 @@ import { expand } from '../../base/expand.ts';
 import { type AttemptContext, attempt, defaultBodyBytesMax } from '../../supervisor/ready/attempt.ts';
 import type { AttemptResult, Check } from '../../supervisor/ready/check.ts';
 import type { CommandRunner } from '../../supervisor/ready/command.ts';
-import { clockMs } from '../recording/recorder.ts';
 import { lastWords, type Program } from './program.ts';
 import type { StepContext } from './step-context.ts';
 
@@ -26,19 +25,19 @@ interface AttemptOptions extends Pick<AttemptContext, 'acceptsStatus' | 'variabl
 /** Resolves when nothing of a command is alive any more. That cleanup is not part of the measured time. */
 export async function timedAttempt(
   written: Check<string | number>,
-  context: Pick<StepContext, 'expand' | 'end' | 'variable'>,
+  context: Pick<StepContext, 'clock' | 'expand' | 'end' | 'variable'>,
   { timeoutMs, signal, start, ...options }: AttemptOptions,
 ): Promise<TimedAttempt> {
   const check = expandCheck(written, context);
   const { variable } = context;
-  const askedMs = clockMs();
+  const askedMs = context.clock.monotonicMs();
   // This is outside of the attempt, so that a log file that cannot be opened is not blamed on the application.
   const program = check.type === 'exec' ? start(check.command) : null;
   let exitedMs: number | undefined;
   const run: CommandRunner = async () => {
     invariant(program !== null, 'only an exec check runs a command');
     const exit = await program.endedWithin(timeoutMs, signal);
-    exitedMs = clockMs();
+    exitedMs = context.clock.monotonicMs();
     await context.end(program);
     return { exit, output: lastWords(program) };
   };
@@ -50,7 +49,7 @@ export async function timedAttempt(
     run,
     bodyBytesMax: defaultBodyBytesMax,
   });
-  return { askedMs, answeredMs: exitedMs ?? clockMs(), result };
+  return { askedMs, answeredMs: exitedMs ?? context.clock.monotonicMs(), result };
 }
 
 function expandCheck(check: Check<string | number>, context: Pick<StepContext, 'expand'>): Check {

@@ -1,7 +1,5 @@
 /** Decides the outcome of a search. It passes only if every essential trial has passed, and nothing is in doubt. Pure. */
 import { basename } from 'node:path';
-import { counted } from '../../base/english.ts';
-import { formatMs } from '../../faults/words.ts';
 import { severest } from '../evidence/result.ts';
 import type { Deadline } from './deadline.ts';
 import type { Driver } from './driver.ts';
@@ -46,7 +44,7 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, doub
   const objections = [
     ...problems,
     ...doubts,
-    ...(gaps.length === 0 ? [] : [`the sweep has ${counted(gaps.length, 'gap')}`]),
+    ...(gaps.length === 0 ? [] : ['the sweep could not see or fail all calls']),
     ...(unreached.length === 0 ? [] : [unreachedText(unreached, enoughMs)]),
     ...(findings.length > 0 ? [] : untried.filter((essential) => !isWaiting(essential)).map(futileText)),
   ];
@@ -87,7 +85,10 @@ function enoughMsOf(drivers: readonly Driver[], deadline: Deadline): number {
 
 function unreachedText(names: readonly string[], enoughMs: number | undefined): string {
   const more = names.length > namesMax ? `, and ${names.length - namesMax} more` : '';
-  const advice = enoughMs === undefined ? '' : `: --for ${formatMs(enoughMs)} should be enough`;
+  const advice =
+    enoughMs === undefined
+      ? ''
+      : `: --for ${enoughMs < 60_000 ? `${enoughMs / 1_000}s` : `${enoughMs / 60_000}m`} should be enough`;
   return `essential, but without a verdict: ${names.slice(0, namesMax).join(', ')}${more}${advice}`;
 }
 

@@ -1,10 +1,7 @@
-import { batchOf, type FaultEntry, isLong } from '../../../src/chaos/explore/batches.ts';
 import { expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
-import { candidatesOf } from '../../../src/chaos/explore/candidates.ts';
-import { planOf } from '../../../src/chaos/explore/plan.ts';
+import { batchOf, type FaultEntry, isLong } from '../../../src/chaos/explore/batches.ts';
 import { expectedMs } from '../../../src/chaos/explore/trial.ts';
-import { ledgerOf, scenarioOf, shop } from './shop.ts';
+import { ledgerOf } from './shop.ts';
 
 const plan = { holdMs: 6_000, sharesClusters: true };
 

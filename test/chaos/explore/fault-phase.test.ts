@@ -1,28 +1,22 @@
 /** The search, with a lab in which a function stands for the application. */
 
-import { ManualClock } from '../../support/manual-clock.ts';
-import { Selection } from '../../../src/chaos/search/selection.ts';
-import { Deadline } from '../../../src/chaos/search/deadline.ts';
-import { Engine } from '../../../src/chaos/search/engine.ts';
 import { describe, expect, it } from 'vitest';
-import { seededRandom } from '../../../src/base/prng.ts';
 import {
   type CheckResult,
   type ScenarioResult,
   type StepResult,
   severest,
 } from '../../../src/chaos/evidence/result.ts';
-import { candidatesOf } from '../../../src/chaos/explore/candidates.ts';
-import { planOf } from '../../../src/chaos/explore/plan.ts';
-import { summaryText } from '../../../src/chaos/explore/summary.ts';
-import { trialWords } from '../../../src/chaos/explore/trial.ts';
-import { outcomeOf } from '../../../src/chaos/load/etcd/outcome.ts';
 import { judge } from '../../../src/chaos/runner/judge.ts';
+import { Deadline } from '../../../src/chaos/search/deadline.ts';
+import { Engine } from '../../../src/chaos/search/engine.ts';
 import { findingOf } from '../../../src/chaos/search/findings.ts';
 import type { Lab, WrittenStep } from '../../../src/chaos/search/lab.ts';
 import { explorationHtml } from '../../../src/chaos/search/report.ts';
-import { type Finding, rateText } from '../../../src/chaos/search/result.ts';
+import { rateText } from '../../../src/chaos/search/result.ts';
+import { Selection } from '../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../src/chaos/search/symptom.ts';
+import { ManualClock } from '../../support/manual-clock.ts';
 import { faultPhaseOf, scenarioOf, shop } from './shop.ts';
 
 const scenario = scenarioOf('probes: { page: { tcp: "localhost:1", outage: < 5s } }');
@@ -79,11 +73,11 @@ async function searched(application: Application, runsMax = 300, isInterrupted =
   let running = 0;
   const events: string[] = [];
   const deadline = new Deadline(new ManualClock(), 600_000, new AbortController().signal);
- deadline.leftMs = () => (runs >= runsMax ? 0 : 600_000);
+  deadline.leftMs = () => (runs >= runsMax ? 0 : 600_000);
   const lab: Lab = {
     hasRoom: async () => running < 3,
     async run({ steps }, purpose) {
-if (++runs > runsMax && isInterrupted) return null;
+      if (++runs > runsMax && isInterrupted) return null;
       running++;
       events.push(`start ${purpose}`);
       const result = await Promise.resolve(resultOf(steps, application));
@@ -232,24 +226,22 @@ describe('a search', () => {
 
   it('escapes program output in its report', async () => {
     const { entries, extent, findings, outcome } = await searched((steps) => /kill redis/.test(steps) && down, 60);
-    const page = explorationHtml(
-      {
-        version: 1,
-        name: 'explore',
-        project: 'shop',
-        gaps: [],
-        outcome,
-        seed: 1,
-        learned: '',
-        summary: '',
-        scenarios: [],
-        findings: findings.map((finding) => ({ ...finding, log: [{ name: 'web', lines: ['<script>'] }] })),
-        trials: entries,
- extent,
-        checks: [],
-        probes: [],
-      },
-    );
+    const page = explorationHtml({
+      version: 1,
+      name: 'explore',
+      project: 'shop',
+      gaps: [],
+      outcome,
+      seed: 1,
+      learned: '',
+      summary: '',
+      scenarios: [],
+      findings: findings.map((finding) => ({ ...finding, log: [{ name: 'web', lines: ['<script>'] }] })),
+      trials: entries,
+      extent,
+      checks: [],
+      probes: [],
+    });
     expect(page).toContain('class="failed" title="redis is killed: probe page: down: &lt;script&gt;"');
     expect(page).toContain('class="passed" title="web is killed: survived"');
     expect(page).toContain('class="not-tried"');

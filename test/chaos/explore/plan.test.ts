@@ -1,13 +1,12 @@
-import { Selection } from '../../../src/chaos/search/selection.ts';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
-import { termsOf, candidatesOf } from '../../../src/chaos/explore/candidates.ts';
+import { candidatesOf, termsOf } from '../../../src/chaos/explore/candidates.ts';
 import { planOf, sequenceOf } from '../../../src/chaos/explore/plan.ts';
 import { stepsOf, trialWords } from '../../../src/chaos/explore/trial.ts';
+import { Selection } from '../../../src/chaos/search/selection.ts';
 import { scenarioText } from '../../../src/chaos/search/subject.ts';
 import { holdOf } from '../../../src/chaos/search/timing.ts';
 import { faultKinds } from '../../../src/faults/table.ts';
-import { isWanted } from '../../../src/supervisor/process/process-status.ts';
 import { liveMember, liveProcess } from '../../support/participants.ts';
 import { call, ledgerOf, roles, scenarioOf, shop } from './shop.ts';
 
@@ -99,9 +98,18 @@ describe('a plan', () => {
   it("has the faults that break etcd's clients among its first trials, and runs the actions during a fail-over", () => {
     const first = plan(1, 'actions: { save: { exec: ./save } }').singles.slice(0, 12);
     expect(first.map(trialWords)).toEqual(
-      expect.arrayContaining(['kill leader --for 6s', 'kill all --for 1s', 'partition --isolate used-by:web --for 6s', 'disk all --slow 1500ms --for 6s']),
+      expect.arrayContaining([
+        'kill leader --for 6s',
+        'kill all --for 1s',
+        'partition --isolate used-by:web --for 6s',
+        'disk all --slow 1500ms --for 6s',
+      ]),
     );
-    expect(first.map(stepsOf)).toContainEqual([{ fault: 'kill leader', for: '6s' }, { action: 'save' }, { wait: 'recovered' }]);
+    expect(first.map(stepsOf)).toContainEqual([
+      { fault: 'kill leader', for: '6s' },
+      { action: 'save' },
+      { wait: 'recovered' },
+    ]);
   });
 
   it('names the loss of each dependency as essential', async () => {

@@ -9,6 +9,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { pause } from '../../../src/base/pause.ts';
+import { historyClock } from '../../../src/chaos/clock.ts';
 import { clockMs } from '../../../src/chaos/recording/recorder.ts';
 import { checkAnswers } from '../../../src/chaos/runner/answers.ts';
 import { Program } from '../../../src/chaos/runner/program.ts';
@@ -50,7 +51,8 @@ function stageWith(url: string, interrupted = never): Parameters<typeof checkAns
     prefix: '',
     interrupted,
     members: new Map([['etcd1', plainEndpoint(url)]]),
-    stalls: new Stalls(),
+    stalls: new Stalls(historyClock),
+    clock: historyClock,
     variable: () => undefined,
     expand: (address) => address,
     poll: async () => ({ ...calm, processes: [facts(0)] }),

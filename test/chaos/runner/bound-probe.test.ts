@@ -1,7 +1,9 @@
 /** What an HTTP probe takes for a good answer. */
+
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
+import { historyClock } from '../../../src/chaos/clock.ts';
 import { bindProbe, type ProbeContext } from '../../../src/chaos/runner/bound-probe.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 
@@ -16,6 +18,7 @@ async function verdictOn(answer: (response: ServerResponse) => void, keys = '', 
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
   const context: ProbeContext = {
+    clock: historyClock,
     variable: () => undefined,
     expand: () => url,
     startAppending: () => expect.unreachable(),

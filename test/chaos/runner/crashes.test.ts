@@ -1,13 +1,13 @@
 /** Which exits fail a scenario, and what its report says about them. */
 
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { isCrashLoop, requiredUptimeMs } from '../../../src/chaos/runner/crash-loop.ts';
 import { type Crash, Crashes, crashChecks, isCausedByFault } from '../../../src/chaos/runner/crashes.ts';
 import { judge } from '../../../src/chaos/runner/judge.ts';
-import type { LogFiles } from '../../../src/chaos/runner/log-files.ts';
 import { parseFault } from '../../../src/faults/parse.ts';
 import type { Run } from '../../../src/run/run.ts';
 import type { RunEvent } from '../../../src/supervisor/observe/model.ts';
+import { ManualClock } from '../../support/manual-clock.ts';
 
 const exit = { code: 1, signal: null };
 const crash: Crash = {
@@ -109,7 +109,7 @@ it('does not count the time since the previous start as uptime while a restart i
     spec: { name: 'worker', endpoint: null },
     state: { type: 'running' },
     settled: false,
-    startedAt: new Date(),
+    startedAt: new Date(0),
     until: async () => {},
   };
   const run = {
@@ -118,11 +118,8 @@ it('does not count the time since the previous start as uptime while a restart i
     observer: { observation: () => ({ events: [] }) },
     onExit: (listener: (...args: unknown[]) => void) => listener(worker, exit),
   };
-  const crashes = new Crashes(run as unknown as Run, { lastWords: () => '' } as unknown as LogFiles);
-  const laterMs = performance.now() + 60_000;
-  const clock = vi.spyOn(performance, 'now').mockReturnValue(laterMs);
-  onTestFinished(() => clock.mockRestore());
-  vi.setSystemTime(Date.now() + 60_000);
-  onTestFinished(() => void vi.useRealTimers());
+  const clock = new ManualClock();
+  const crashes = new Crashes(run as unknown as Run, { lastWords: () => '' }, clock);
+  await clock.advance(60_000);
   expect(await crashes.stability([])).toMatchObject([{ uptimeMs: 0 }]);
 });

@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { historyClock } from '../../../src/chaos/clock.ts';
 import { bindProbe, type ProbeContext } from '../../../src/chaos/runner/bound-probe.ts';
 import { LogWatch } from '../../../src/chaos/runner/log-probe.ts';
 import { pollProbe } from '../../../src/chaos/runner/polled-probe.ts';
@@ -124,6 +125,7 @@ describe('a probe that runs a command', () => {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   afterAll(() => rmSync(folder, { recursive: true }));
   const context: ProbeContext = {
+    clock: historyClock,
     variable: () => undefined,
     expand: (address) => address,
     startAppending: (command, name) =>
@@ -141,7 +143,11 @@ describe('a probe that runs a command', () => {
     const check = { type: 'exec', command } as const;
     const probe = { type: 'polled', name: 'a', check, everyMs: 10, timeoutMs, limits } as const;
     return (
-      await pollProbe(bindProbe(probe, context), new Stalls(), { startMs: 0, ending: AbortSignal.abort(), interrupted })
+      await pollProbe(
+        bindProbe(probe, context),
+        { clock: historyClock, stalls: new Stalls(historyClock) },
+        { startMs: 0, ending: AbortSignal.abort(), interrupted },
+      )
     ).verdict;
   }
 
@@ -158,11 +164,15 @@ describe('a probe that runs a command', () => {
       else ending.abort();
       return { askedMs: 0, answeredMs: 1_000, result: good };
     };
-    await pollProbe({ ...probe, attempt }, new Stalls(), {
-      startMs: 0,
-      ending: ending.signal,
-      interrupted: ending.signal,
-    });
+    await pollProbe(
+      { ...probe, attempt },
+      { clock: historyClock, stalls: new Stalls(historyClock) },
+      {
+        startMs: 0,
+        ending: ending.signal,
+        interrupted: ending.signal,
+      },
+    );
     expect(events).toEqual(['attempt', 'step', 'attempt']);
   });
 

@@ -1,6 +1,7 @@
 /** Which missed time limits are blamed on a machine that stood still. */
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { historyClock } from '../../../src/chaos/clock.ts';
 import { bindProbe, type ProbeContext } from '../../../src/chaos/runner/bound-probe.ts';
 import { pollProbe } from '../../../src/chaos/runner/polled-probe.ts';
 import type { Program } from '../../../src/chaos/runner/program.ts';
@@ -14,7 +15,7 @@ beforeEach(() => {
   nowMs = 0;
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
   vi.spyOn(performance, 'now').mockImplementation(() => nowMs - performance.timeOrigin);
-  stalls = new Stalls();
+  stalls = new Stalls(historyClock);
   stalls.start();
 });
 afterEach(() => {
@@ -86,6 +87,7 @@ it.each<[string, Partial<ProbeLimits>, readonly Scripted[], string]>([
   // A probe uses no more of a program than this.
   const program = { endedWithin, log: '/dev/null', logStart: 0 } as unknown as Program;
   const context: ProbeContext = {
+    clock: historyClock,
     variable: () => undefined,
     expand: String,
     startAppending: () => program,
@@ -95,5 +97,7 @@ it.each<[string, Partial<ProbeLimits>, readonly Scripted[], string]>([
   const check = { type: 'exec', command: '' } as const;
   const probe = { type: 'polled', name: 'a', check, everyMs: 10, timeoutMs: 2_000, limits } as const;
   const options = { startMs: 0, ending: ending.signal, interrupted: new AbortController().signal };
-  expect((await pollProbe(bindProbe(probe, context), stalls, options)).verdict.outcome).toBe(outcome);
+  expect((await pollProbe(bindProbe(probe, context), { clock: historyClock, stalls }, options)).verdict.outcome).toBe(
+    outcome,
+  );
 });

@@ -5,7 +5,6 @@ import type { ExplorePlan } from '../../../src/chaos/scenario/scenario.ts';
 import { Selection } from '../../../src/chaos/search/selection.ts';
 import { faultsOf, SweepPlan, termsOf } from '../../../src/chaos/sweep/plan.ts';
 import type { TracedCall } from '../../../src/faults/calls/call.ts';
-import { scenarioOf } from '../explore/shop.ts';
 
 function call(label: string, fields: Partial<TracedCall> = {}): TracedCall {
   return {

@@ -7,7 +7,11 @@ import { Run } from '../supervisor-harness.ts';
 
 const bin = join(import.meta.dirname, '../../../bin/clusterctl');
 
-export function chaosProject({ onTestFinished }: TestContext, files: Readonly<Record<string, string>>) {
+export function chaosProject(
+  { onTestFinished }: TestContext,
+  files: Readonly<Record<string, string>>,
+  env: Readonly<Record<string, string>> = {},
+) {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   const remove = () => rmSync(folder, { recursive: true, force: true });
   onTestFinished(remove);
@@ -19,7 +23,7 @@ export function chaosProject({ onTestFinished }: TestContext, files: Readonly<Re
     /** Asserts the exit code, and resolves to all output. */
     async chaos(words: string, expectedCode: number): Promise<string> {
       const args = ['chaos', ...words.split(' ')];
-      const run = new Run({ folder, bin, remove }, { cwd: folder, args, env: { TMPDIR: folder } });
+      const run = new Run({ folder, bin, remove }, { cwd: folder, args, env: { ...env, TMPDIR: folder } });
       const { code } = await run.ended;
       const output = `${run.stdout}${run.stderr}`;
       expect(code, output).toBe(expectedCode);

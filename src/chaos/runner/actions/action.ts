@@ -1,23 +1,38 @@
 /** Runs one action of a scenario, tells the checks its outcome, and traces its calls. */
+
 import { randomInt } from 'node:crypto';
 import { invariant } from '../../../base/assert.ts';
 import { pause } from '../../../base/pause.ts';
 import { pollUntil } from '../../../base/poll-until.ts';
 import { quoted } from '../../../base/shortened.ts';
+import { type Relay } from '../../../faults/relay.ts';
+import { type Run } from '../../../run/run.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { stillListens } from '../../../supervisor/ready/attempt.ts';
 import { type AttemptResult, defaultTiming } from '../../../supervisor/ready/check.ts';
 import { expandRequest } from '../../../supervisor/ready/request.ts';
 import { betweenGroups, type Trace } from '../../call-sites.ts';
 import type { CheckReport, Span } from '../../evidence/result.ts';
-import { clockMs } from '../../recording/recorder.ts';
 import { type ActionPlan, actionVariables, type ExpectedCheck, nothingExpected } from '../../scenario/scenario.ts';
-import { checkAnswers } from '../answers.ts';
+import { checkAnswers, type ExpectContext } from '../answers.ts';
 import type { StepContext } from '../step-context.ts';
 import { timedAttempt } from '../timed-attempt.ts';
 
 const retryMs = 100;
 const expectTimeoutMs = 60_000;
+
+/** What actions need from a scenario and its run. */
+export interface ActionContext
+  extends ExpectContext,
+    Pick<StepContext, 'faults' | 'actionVariables' | 'startAppending' | 'untilBaseline'> {
+  readonly run: Pick<Run, 'participants'> & {
+    readonly supervisor: Pick<Run['supervisor'], 'processes'>;
+    readonly faults: Pick<Run['faults'], 'faults' | 'execute'>;
+    readonly relay:
+      | (Pick<Relay, 'bypasses'> & { readonly calls: Pick<Relay['calls'], 'startTrace' | 'trace' | 'hideCredentials'> })
+      | null;
+  };
+}
 
 export interface ActionResult {
   readonly attempt: AttemptResult;
@@ -35,7 +50,7 @@ export interface ActionRun extends Span {
 
 export class ScenarioAction {
   readonly plan: ActionPlan;
-  readonly context: StepContext;
+  readonly context: ActionContext;
   successes = 0;
   failures = 0;
   /** When the last successful run began. */
@@ -48,7 +63,7 @@ export class ScenarioAction {
   /** Ids have nine digits: they fit an INTEGER column, and do not change the size of a request. */
   #lastId = randomInt(100_000_000, 900_000_000);
 
-  constructor(plan: ActionPlan, expect: readonly ExpectedCheck[], context: StepContext) {
+  constructor(plan: ActionPlan, expect: readonly ExpectedCheck[], context: ActionContext) {
     this.plan = plan;
     this.#expect = expect;
     this.context = context;
@@ -102,12 +117,12 @@ export class ScenarioAction {
    * null. Stalls of the machine do not count towards `settleWithin`.
    */
   async runUntilSuccess(): Promise<CheckReport | null> {
-    const fromMs = clockMs();
+    const fromMs = this.context.clock.monotonicMs();
     const { interrupted: signal, stalls } = this.context;
     const timeoutMs = this.plan.settleWithinMs;
     const { attempt, hang } = await pollUntil(
       () => this.run().then((result) => ({ ...result, ok: result.attempt.type === 'passed' || result.hang !== null })),
-      { timeoutMs, signal, pause: () => pause(retryMs, signal), nowMs: () => stalls.runningMs(clockMs()) },
+      { timeoutMs, signal, pause: () => pause(retryMs, signal, this.context.clock), nowMs: () => stalls.runningMs() },
     );
     if (attempt.type === 'passed') return null;
     const detail = `does not work again within ${durationText(timeoutMs)}: ${outcomeText(attempt)}`;
@@ -116,7 +131,7 @@ export class ScenarioAction {
 
   /** Repeats the checks of the scenario's `expect` until they hold, or the time is over. */
   checkExpectations(withinMs = this.plan.settleWithinMs): Promise<readonly CheckReport[]> {
-    const endMs = clockMs() + withinMs;
+    const endMs = this.context.clock.monotonicMs() + withinMs;
     return checkAnswers({ ...nothingExpected, checks: this.#expect }, this.context, endMs, endMs + expectTimeoutMs);
   }
 
@@ -130,7 +145,7 @@ export class ScenarioAction {
 
   /** Stalls make it inconclusive, unless the machine has run for more than `limitMs` since `fromMs`. */
   failure(code: 'hangs' | 'not-recovered', detail: string, fromMs: number, limitMs?: number): CheckReport {
-    const when = { fromMs, toMs: clockMs() };
+    const when = { fromMs, toMs: this.context.clock.monotonicMs() };
     const report: CheckReport = { kind: 'action', subject: this.plan.name, outcome: 'failed', code, detail, when };
     return this.context.stalls.excuse(report, limitMs);
   }

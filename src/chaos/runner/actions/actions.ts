@@ -10,13 +10,11 @@ import type { Participant } from '../../../supervisor/participant.ts';
 import type { Profile } from '../../call-sites.ts';
 import { type CallSequence, sequenceOf } from '../../evidence/call-diagram.ts';
 import type { CheckReport, StepResult } from '../../evidence/result.ts';
-import { clockMs } from '../../recording/recorder.ts';
 import { actionVariables, type Scenario } from '../../scenario/scenario.ts';
 import { lastHealMs } from '../crash-loop.ts';
 import { judge } from '../judge.ts';
 import { credentialLengthMin } from '../secrets.ts';
-import type { StepContext } from '../step-context.ts';
-import { outcomeText, ScenarioAction } from './action.ts';
+import { type ActionContext, outcomeText, ScenarioAction } from './action.ts';
 import { bypassesOf } from './bypasses.ts';
 import { learnLateCalls, learnProfile } from './learn.ts';
 import { overwrittenNote, recheckFaultedRuns } from './recheck.ts';
@@ -29,14 +27,14 @@ export class Actions {
   violation: CheckReport | null = null;
   /** The calls of the last trial, or of an earlier one whose damage has shown late. */
   sequence: CallSequence | undefined;
-  readonly #context: StepContext;
+  readonly #context: ActionContext;
   readonly #actions: ReadonlyMap<string, ScenarioAction>;
   readonly #profiles = new Map<string, Result<Profile, string>>();
   readonly #trials: { readonly fromMs: number; readonly sequence: CallSequence }[] = [];
   /** The relay keeps one trace, so trials cannot overlap. */
   readonly #turns = new Turns();
 
-  constructor({ actions, expect }: Pick<Scenario, 'actions' | 'expect'>, context: StepContext) {
+  constructor({ actions, expect }: Pick<Scenario, 'actions' | 'expect'>, context: ActionContext) {
     this.#context = context;
     this.#actions = new Map(actions.map((plan) => [plan.name, new ScenarioAction(plan, expect.checks, context)]));
     if (actions.length > 0) context.actionVariables = actionVariables();
@@ -97,7 +95,7 @@ export class Actions {
     const profile = await this.profile(name);
     if (!profile.ok) return profile;
     await this.#context.untilBaseline();
-    const fromMs = clockMs();
+    const fromMs = this.#context.clock.monotonicMs();
     const report = await runTrial(this.#named(name), profile.value, faults);
     this.sequence = sequenceOf(name, report.sites, report.reported);
     this.#trials.push({ fromMs, sequence: this.sequence });
@@ -118,8 +116,10 @@ export class Actions {
       const failedMs = failure?.when?.fromMs ?? Number.NaN;
       this.sequence = this.#trials.findLast(({ fromMs }) => fromMs <= failedMs)?.sequence ?? this.sequence;
       if (this.#context.interrupted.aborted) break;
+      const seen = rechecked === 'overwritten' ? 0 : action.runs.filter(({ isFaulted }) => isFaulted).length;
       const coverage = [
         { what: 'successes', phase: 'run', required: 1, seen: action.successes, advice: 'run the action' },
+        { what: 'runs checked for late damage', phase: 'run', required: 0, seen, advice: '' },
       ] as const;
       reports.push(
         failure ?? {
@@ -136,7 +136,7 @@ export class Actions {
 
   async #plainStep(name: string): Promise<StepVerdict> {
     const action = this.#named(name);
-    const startMs = clockMs();
+    const startMs = this.#context.clock.monotonicMs();
     const { attempt, hang } = await action.runWhenListening();
     const { periods } = this.#context.faults;
     const detail = outcomeText(attempt);

@@ -1,11 +1,15 @@
 /** Finds the links of a run on which the relay sees no calls. */
 import type { Bypass } from '../../../faults/bypasses.ts';
-import type { Run } from '../../../run/run.ts';
 import { groupOf } from '../../../supervisor/participant.ts';
 import { sharedTable } from '../../../supervisor/process/parts.ts';
+import type { ActionContext } from './action.ts';
 
 /** Names both ends by their entry or cluster, as calls are named. Leaves out the links within one. */
-export async function bypassesOf({ relay, supervisor, participants }: Run): Promise<readonly Bypass[]> {
+export async function bypassesOf({
+  relay,
+  supervisor,
+  participants,
+}: ActionContext['run']): Promise<readonly Bypass[]> {
   const table = sharedTable();
   const processes = supervisor.processes.map(({ spec: { name }, group, isDown }) => {
     const pids = isDown ? [] : (group?.findParts(table) ?? []);

@@ -3,7 +3,6 @@ import { pause } from '../../../base/pause.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { type CallSite, callName, type Profile, regularSites, sitesOf, type Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../evidence/result.ts';
-import { clockMs } from '../../recording/recorder.ts';
 import { judge } from '../judge.ts';
 import { outcomeText, type ScenarioAction } from './action.ts';
 
@@ -23,7 +22,7 @@ export async function learnProfile(action: ScenarioAction): Promise<Result<Profi
   // The first run opens connections and fills caches, so its calls are not typical.
   const first = await cleanRun(action, longWindowMs);
   if (!first.ok) return first;
-  const checkedMs = clockMs();
+  const checkedMs = action.context.clock.monotonicMs();
   const checks = await action.checkExpectations();
   const unmet = checks.find(({ outcome }) => outcome !== 'passed');
   if (unmet !== undefined) return brokenBaseline(unmet);
@@ -89,13 +88,13 @@ async function cleanRun(action: ScenarioAction, windowMs: number): Promise<Resul
   const { attempt, tookMs } = await action.runWhenListening();
   if (attempt.type !== 'passed') return err(`${action.plan.name} ${outcomeText(attempt)} without any fault`);
   const endMs = Math.max(tookMs, (await read()).at(-1)?.atMs ?? 0);
-  await pause(windowMs, action.context.interrupted);
+  await pause(windowMs, action.context.interrupted, action.context.clock);
   return ok({ trace: await read(), endMs });
 }
 
 async function idleCalls(action: ScenarioAction, windowMs: number): Promise<Trace> {
   const read = await action.startTrace();
-  await pause(windowMs, action.context.interrupted);
+  await pause(windowMs, action.context.interrupted, action.context.clock);
   return read();
 }
 

@@ -10,20 +10,19 @@ const attemptMs = 2_000;
 /** A failed check has the time of the run whose data is wrong. Resolves to `overwritten` if that is normal for old runs. */
 export async function recheckFaultedRuns(action: ScenarioAction): Promise<CheckReport | 'overwritten' | null> {
   for (const run of action.runs.filter(({ isFaulted }) => isFaulted)) {
+    if ((await unmetNow(action, run)) === null) continue;
+    if (await isOverwritten(action, run)) return 'overwritten';
     const unmet = await action.unmetExpectation(run);
-    if (unmet === null) continue;
-    return (await isOverwritten(action, run))
-      ? 'overwritten'
-      : { ...unmet, when: { fromMs: run.fromMs, toMs: run.toMs } };
+    if (unmet !== null) return { ...unmet, when: { fromMs: run.fromMs, toMs: run.toMs } };
   }
   return null;
 }
 
 /** Whether a new run, too, stops meeting `expect` when as many runs follow it as have followed this one, without any fault. */
 async function isOverwritten(action: ScenarioAction, run: ActionRun): Promise<boolean> {
-  const { runs, plan } = action;
+  const { runs } = action;
   const isGone = async (earlier: ActionRun | undefined) => {
-    const code = (await action.unmetExpectation(earlier, Math.min(attemptMs, plan.settleWithinMs)))?.failure?.code;
+    const code = (await unmetNow(action, earlier))?.failure?.code;
     return code !== undefined && code !== 'timeout' && code !== 'no-response';
   };
   const succeeds = async () => (await action.run()).attempt.type === 'passed';
@@ -40,4 +39,8 @@ async function isOverwritten(action: ScenarioAction, run: ActionRun): Promise<bo
     if (await isGone(control)) return true;
   }
   return false;
+}
+
+function unmetNow(action: ScenarioAction, run: ActionRun | undefined): Promise<CheckReport | null> {
+  return action.unmetExpectation(run, Math.min(attemptMs, action.plan.settleWithinMs));
 }

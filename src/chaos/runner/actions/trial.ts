@@ -10,9 +10,7 @@ import { readinessNow } from '../../../run/ready.ts';
 import { type Participant, selectorsOf } from '../../../supervisor/participant.ts';
 import { type CallSite, callNames, type Profile, sitesOf, type Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../evidence/result.ts';
-import { clockMs } from '../../recording/recorder.ts';
-import type { StepContext } from '../step-context.ts';
-import { briefOutcome, type ScenarioAction } from './action.ts';
+import { type ActionContext, briefOutcome, type ScenarioAction } from './action.ts';
 
 /** A clean-up may follow the response of the action by this much. */
 const cleanUpMs = 10;
@@ -43,7 +41,12 @@ export async function runTrial(
   const { settleWithinMs } = action.plan;
   const isLate = faults.slice(0, 1).some((fault) => !isInProfile(fault, profile, context.run.participants));
   // The fault must not hit the late call of an earlier run.
-  if (isLate) await pause((action.runs.at(-1)?.toMs ?? 0) + settleWithinMs - clockMs(), context.interrupted);
+  if (isLate)
+    await pause(
+      (action.runs.at(-1)?.toMs ?? 0) + settleWithinMs - context.clock.monotonicMs(),
+      context.interrupted,
+      context.clock,
+    );
   const older = activeIds();
   const read = await action.startTrace();
   const armed = await Promise.all(faults.map((fault) => controller.execute(fault)));
@@ -57,7 +60,7 @@ export async function runTrial(
   // A worker retries on its own schedule, and does not signal completion.
   const hasHitWorker =
     (isLate || profile.tailMs > 0) && (await read()).some(({ effect, atMs }) => effect && atMs > tookMs);
-  await pause(hasHitWorker ? profile.windowMs : cleanUpMs, context.interrupted);
+  await pause(hasHitWorker ? profile.windowMs : cleanUpMs, context.interrupted, context.clock);
   await untilAllCalls(context, profile, read, Math.min(profile.windowMs, 2 * profile.tailMs));
   const trace = await read();
   const unhit = controller.faults();
@@ -105,7 +108,7 @@ async function checkAftermath(action: ScenarioAction, profile: Profile): Promise
 }
 
 async function untilHit(
-  { run, interrupted: signal }: StepContext,
+  { run, interrupted: signal, clock }: ActionContext,
   ids: readonly string[],
   read: () => Promise<Trace>,
   windowMs: number,
@@ -113,16 +116,16 @@ async function untilHit(
 ): Promise<void> {
   const active = () => run.faults.faults().filter(({ id }) => ids.includes(id));
   const areEffective = () => active().every(({ effectiveMs }) => effectiveMs !== null);
-  if (!(await pollUntil(areEffective, { timeoutMs: windowMs, signal }))) {
+  if (!(await pollUntil(areEffective, { timeoutMs: windowMs, signal, clock }))) {
     const hits = (await read()).filter(({ effect }) => effect !== undefined);
     if (hits.length < ids.length) return;
-    await pollUntil(areEffective, { timeoutMs: nestedFaultTimeoutMs, signal });
+    await pollUntil(areEffective, { timeoutMs: nestedFaultTimeoutMs, signal, clock });
   }
-  await pollUntil(() => active().length === 0, { timeoutMs: delayMs, signal });
+  await pollUntil(() => active().length === 0, { timeoutMs: delayMs, signal, clock });
 }
 
 async function untilAllCalls(
-  { interrupted: signal }: StepContext,
+  { interrupted: signal, clock }: ActionContext,
   { sites, idle }: Profile,
   read: () => Promise<Trace>,
   timeoutMs: number,
@@ -131,12 +134,12 @@ async function untilAllCalls(
     const seen = new Map(sitesOf(await read(), idle).map(({ id, nth }) => [id, nth]));
     return sites.every(({ id, nth }) => (nth.response === null ? seen.has(id) : seen.get(id)?.response != null));
   };
-  await pollUntil(areComplete, { timeoutMs, signal });
+  await pollUntil(areComplete, { timeoutMs, signal, clock });
 }
 
 async function untilReady(action: ScenarioAction): Promise<CheckReport | null> {
-  const { run, interrupted: signal } = action.context;
-  const fromMs = clockMs();
+  const { run, interrupted: signal, clock } = action.context;
+  const fromMs = clock.monotonicMs();
   const poll = () => {
     const underFault = run.faults.faults().flatMap(({ targets }) => targets);
     const readiness = readinessNow(
@@ -144,7 +147,7 @@ async function untilReady(action: ScenarioAction): Promise<CheckReport | null> {
     );
     return readiness.type === 'ready' ? ok(undefined) : err(readiness.reason);
   };
-  const ready = await pollUntil(poll, { timeoutMs: readyTimeoutMs, signal });
+  const ready = await pollUntil(poll, { timeoutMs: readyTimeoutMs, signal, clock });
   return ready.ok ? null : action.failure('not-recovered', `cannot run again: ${ready.error}`, fromMs);
 }
 

@@ -1,0 +1,105 @@
+/** Whole searches on a virtual clock. A seed draws the defect, its call, `--for` and the stalls of the machine. */
+
+import { describe, expect, it } from 'vitest';
+import { sweep } from '../../support/sweep.ts';
+import { defaultForMs, drawSearch, type SearchDraw, simulateSearch } from './simulated-search.ts';
+import { defects, workerCall } from './simulated-shop.ts';
+
+const firstSeed = Number(process.env['VERDICT_FROM'] ?? 1);
+const draws = Number(process.env['VERDICT_DRAWS'] ?? sweep(200));
+
+it('drawn searches pass over no essential defect, and blame no correct application or call', {
+  timeout: 600_000,
+}, async () => {
+  const atDefault: string[] = [];
+  for (let seed = firstSeed; seed < firstSeed + draws; seed++) {
+    const draw = drawSearch(seed);
+    const { variant, forMs, culprit } = draw;
+    const { outcome, findings, summary, trials } = await simulateSearch(draw);
+    const about = `seed ${seed}, ${variant}: ${summary}`;
+    if (forMs === defaultForMs) atDefault.push(outcome === 'inconclusive' ? about : '');
+    if (!defects.some((defect) => defect === variant)) expect.soft(findings, about).toEqual([]);
+    else if (variant !== 'leak') expect.soft(outcome, about).not.toBe('passed');
+    const blamed = [...findings, ...trials.filter((trial) => trial.outcome === 'failed')];
+    const cause = variant === 'restart-crash' ? ' db' : `'${variant === 'late-worker' ? workerCall : culprit}'`;
+    for (const { faults } of blamed) expect.soft(faults, about).toContain(cause);
+  }
+  const inconclusive = atDefault.filter((about) => about !== '');
+
+  expect(inconclusive.length, inconclusive.join('\n')).toBeLessThanOrEqual(Math.ceil(0.05 * atDefault.length));
+});
+
+describe('a search of an action', () => {
+  const reads = Array.from({ length: 60 }, (_, at) => `select from t${at}`);
+  const search = (draw: Partial<SearchDraw>) =>
+    simulateSearch({
+      variant: 'none',
+      calls: ['begin', 'insert into a', 'insert into b', 'commit'],
+      culprit: 'insert into a',
+      callMs: 10,
+      lateMs: 2_500,
+      heartbeatMs: null,
+      settleWithinMs: 3_000,
+      forMs: defaultForMs,
+      startupMs: 1_000,
+      stalls: [],
+      explore: 'only: [call]',
+      ...draw,
+    });
+
+  it('fails the writes before the reads', async () => {
+    expect(await search({ variant: 'half-write', calls: [...reads, 'insert into a'], forMs: 15_000 })).toMatchObject({
+      outcome: 'failed',
+    });
+  });
+
+  it('keeps time for the loss of a dependency when the calls could use all of it', async () => {
+    const calls = reads.map((label) => label.replace('select', 'delete'));
+    const { findings } = await search({ variant: 'restart-crash', calls, forMs: 35_000, explore: '' });
+    expect(findings).toMatchObject([{ title: 'web crashes when db is restarted' }]);
+  });
+
+  it('ends soon after --for when settleWithin is longer, and names a --for that is enough', async () => {
+    const short = await search({ settleWithinMs: 120_000, forMs: 40_000 });
+    expect(short).toMatchObject({
+      outcome: 'inconclusive',
+      summary: expect.stringMatching(/--for \w+ should be enough/),
+    });
+    expect(short.tookMs).toBeLessThanOrEqual(50_000);
+    expect(await search({ settleWithinMs: 120_000, forMs: short.enoughMs ?? 0 })).toMatchObject({ outcome: 'passed' });
+  });
+
+  it('passes with untried reads, and has the evidence of its checks', async () => {
+    const { outcome, extent, checks } = await search({ calls: [...reads, 'commit'], forMs: 40_000 });
+    expect({ outcome, ...extent }).toMatchObject({ outcome: 'passed', essential: 1, essentialTried: 1 });
+    expect(extent.tried).toBeLessThan(extent.planned);
+    expect(checks.map(({ name }) => name)).toContain('command audit');
+  });
+
+  it.each([
+    ['leak', 'db "insert into a", 12 times'],
+    ['late-retry', 'db "insert into a"'],
+    ['late-shared-damage', 'db "insert into a"'],
+    ['wipe', 'db "insert into a"'],
+    ['late-worker', `db "${workerCall}"`],
+  ] as const)('finds the defect %s, and names its call', async (variant, call) => {
+    const { findings } = await search({ variant });
+    expect(findings).toMatchObject([{ title: expect.stringContaining(call), failures: 3, runs: 3 }]);
+  });
+
+  it.each(['overwrites', 'correct-worker'] as const)('passes the correct variant %s', async (variant) => {
+    expect(await search({ variant, heartbeatMs: 4_000 })).toMatchObject({ outcome: 'passed' });
+  });
+
+  it.each([
+    ['bypass', 'call pay'],
+    ['vanishing-call', 'call db insert into a'],
+  ] as const)('with a %s is inconclusive until except has "%s"', async (variant, pattern) => {
+    const { outcome, gaps, trials } = await search({ variant });
+    expect(outcome).toBe('inconclusive');
+    expect([...gaps, ...trials.map(({ detail }) => detail)].join()).toContain(`"${pattern}"`);
+    expect(await search({ variant, explore: `only: [call], except: [${pattern}]` })).toMatchObject({
+      outcome: 'passed',
+    });
+  });
+});
