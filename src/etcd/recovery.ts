@@ -34,13 +34,16 @@ export interface Shortcuts {
   readonly campaignsEarly: boolean;
   /** Queues proposals while the leader is unreachable or transfers its leadership. etcd loses or refuses them. */
   readonly keepsProposals: boolean;
-  /** Drops a proposal that a link fault has held until its client gave up. etcd's connections deliver it. */
+  /**
+   * Drops a forwarded proposal that a link fault has held until its client gave up, or whose receiver knows no leader.
+   * etcd delivers both late.
+   */
   readonly dropsLateProposals: boolean;
   /** Counts a peer behind a silent cut as disconnected. etcd notices only connections that break. */
   readonly noticesCuts: boolean;
   /** Keeps ticking and sending during a WAL sync. In etcd, the sync blocks the loop around Raft. */
   readonly runsDuringSyncs: boolean;
-  /** Applies entries and serves reads during a database commit. In etcd, the commit holds the locks of both. */
+  /** Applies entries and serves reads and renewals during a database commit. In etcd, the commit holds their locks. */
   readonly runsDuringCommits: boolean;
   /** Renews a known lease before committed entries are applied. etcd does so only with FastLeaseKeepAlive. */
   readonly renewsBeforeApplying: boolean;

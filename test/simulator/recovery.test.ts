@@ -1,11 +1,16 @@
 /** What clients experience with each `recovery`. All times are virtual, so they do not depend on the machine. */
+
 import { describe, expect, it } from 'vitest';
+import { putRequest } from '../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import type { MethodPath } from '../../src/etcd/proto/methods.ts';
+import { encodeInternalRequest, internalField } from '../../src/etcd/proto/raft-internal.ts';
+import { entryType, messageType, newMessage } from '../../src/etcd/proto/raftpb.ts';
 import { type Recovery, recoveries } from '../../src/etcd/recovery.ts';
 import { call, type Request } from './clients/channel.ts';
 import { Cluster } from './cluster.ts';
 import { addLatency, healthyScenario, whenServing } from './episodes/episode.ts';
 import { renewalFaults, renewDuring, slowSyncs } from './episodes/renewals.ts';
+import { link } from './trials/links.ts';
 import type { Machine } from './world/machine.ts';
 
 const key = Buffer.from('key');
@@ -66,6 +71,55 @@ describe.each(recoveries)('with recovery %s', { timeout: 60_000 }, (recovery) =>
     cluster.put(leader, 'key', 'value');
     await cluster.pass(afterMs);
     expect(await ask(follower, '/etcdserverpb.KV/Range', { key, serializable })).toMatch(atOnceOr(/^ok after [1-5] s/));
+  });
+
+  it('a write that is abandoned while it waits for a leader is never applied', async () => {
+    const { cluster, machines, leader, follower } = await start(recovery);
+    link(
+      cluster,
+      follower,
+      machines.filter((machine) => machine !== follower),
+      false,
+    );
+    await cluster.pass(3_000);
+    call(cluster, follower, '/etcdserverpb.KV/Put', { key }, { timeoutMs: 500 }, () => {});
+    await cluster.pass(1_000);
+    cluster.heal();
+    await cluster.pass(3_000);
+    expect([follower.member?.leaderId(), leader.member?.store.revision]).toEqual([leader.memberId, 1]);
+  });
+
+  it(`a renewal ${isFast ? 'does not wait' : 'waits'} for the database commit of a follower`, async () => {
+    const { cluster, leader, follower, ask } = await start(recovery);
+    slowSyncs(follower, 1_500);
+    await ask(leader, '/etcdserverpb.Lease/LeaseGrant', { id: 1n, ttl: 60 });
+    await cluster.pass(2_000);
+    expect(await ask(follower, '/etcdserverpb.Lease/LeaseKeepAlive', { id: 1n })).toMatch(
+      atOnceOr(/^ok after [1-5] s/),
+    );
+  });
+
+  it(`a forwarded write that reaches a leader after it stepped down is ${isFast ? 'dropped' : 'applied late'}`, async () => {
+    const { cluster, machines, leader, follower } = await start(recovery);
+    const data = encodeInternalRequest(1n, internalField.put, putRequest.encode(putRequest.create({ key })));
+    const entries = [{ type: entryType.normal, term: 0, index: 0, data }];
+    const held = newMessage(messageType.prop, follower.memberId, leader.memberId, { entries });
+    link(cluster, leader, machines.slice(1), false);
+    await cluster.pass(2_500);
+    leader.runMember((member) => member.step(held));
+    cluster.network.heal();
+    await cluster.pass(2_000);
+    expect(follower.member?.store.revision).toBe(isFast ? 1 : 2);
+  });
+
+  it(`a renewal at a leader whose log stalls ${isFast ? 'goes to its successor' : 'fails after the sync'}`, async () => {
+    const { cluster, leader, ask } = await start(recovery);
+    slowSyncs(leader, 5_000);
+    cluster.put(leader, 'key', 'value');
+    await cluster.pass(2_500);
+    expect(await ask(leader, '/etcdserverpb.Lease/LeaseKeepAlive', { id: 1n })).toMatch(
+      atOnceOr(/^not a primary lessor after 2 s/),
+    );
   });
 
   const survivable = Object.entries(renewalFaults).filter(([, fault]) => isFast || !('needsShortcuts' in fault));

@@ -247,6 +247,10 @@ export class FakeMember implements MemberApi {
     return null;
   }
 
+  missedTicks(): number {
+    return 0;
+  }
+
   isDeposed(): boolean {
     return this.leaderId() !== this.memberId;
   }

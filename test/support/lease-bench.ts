@@ -89,11 +89,12 @@ export class LeaseBench {
           committedIndex: () => this.committed,
           log: this.log,
           entriesFrom: (index) => this.#log.slice(index - 1),
+          missedTicks: () => 0,
           isDeposed: () => this.leader !== self,
           confirmLeader: (done) => this.#askQuorum(done),
           linearizableRead: (done) => this.#askQuorum(done),
         },
-        state: { appliedIndex: () => this.appliedIndex },
+        state: { appliedIndex: () => this.appliedIndex, blockingCommit: () => null },
         membership: { members: () => members },
         requests: { proposeAsLeader: (field, raw, done) => this.#propose(field, raw, done) },
         atLeader: {

@@ -314,6 +314,11 @@ export class Raft {
     return this.#propose(this.#state.id, [{ ...unplacedEntry(confChange.encode(change)), type: entryType.confChange }]);
   }
 
+  /** Proposes the entries of another node's MsgProp as this node's own, so that they can go back to that node if it leads by now. */
+  proposeEntries(entries: readonly Entry[]): boolean {
+    return this.#propose(this.#state.id, entries);
+  }
+
   #propose(from: bigint, entries: readonly Entry[]): boolean {
     const role = this.#role;
     if (role.name === 'leader') return role.propose(entries);

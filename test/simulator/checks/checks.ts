@@ -2,9 +2,11 @@
  * All checks of a run. They are told what members do and send, look at each member after every event in which it did something, and keep
  * the first violation.
  */
+
 import type { RpcError } from '../../../src/etcd/grpc/status.ts';
 import { type Entry, type HardState, type Message, messageType } from '../../../src/etcd/proto/raftpb.ts';
 import type { WalSnapshot } from '../../../src/etcd/proto/walpb.ts';
+import { shortcutsOf } from '../../../src/etcd/recovery.ts';
 import { releases } from '../../../src/etcd/releases.ts';
 import type { RaftView } from '../../../src/server/member/consensus/raft-view.ts';
 import type { LocalMember } from '../../../src/server/member/member.ts';
@@ -65,6 +67,8 @@ export class Checks implements MachineWatcher {
   readonly #hearing: HearingChecks;
   readonly #snapshots: SnapshotChecks;
   readonly #ports: ChecksPorts;
+  /** Whether a sync of the log holds up a member's ticks and messages. */
+  readonly #syncsBlock: boolean;
   /**
    * When members that know of their removal learned of it. A member that restarts may have to learn it again, because neither its database
    * nor the commit index in its log has to be durable when it applies an entry.
@@ -84,6 +88,7 @@ export class Checks implements MachineWatcher {
     const connectedSince = (one: bigint, other: bigint): number | null => reach.connectedSince(one, other);
     const appliedIndex = (id: bigint): number => machineOf(id)?.member?.appliedIndex() ?? 0;
     this.#ports = ports;
+    this.#syncsBlock = !shortcutsOf(scenario.recovery).runsDuringSyncs;
     this.model = new StateModel(releases[scenario.release]);
     this.clients = new ClientChecks(this.model, () => this.raft.committedIndex);
     this.leases = new LeaseChecks(world, elections.timeoutMs, scenario.hasSlowProcessors ? aheadMaxMs : 0);
@@ -235,7 +240,8 @@ export class Checks implements MachineWatcher {
 
   /** Checks what a member forwards for its own clients. What it passes on for another member may have lost its client on the way. */
   #checkForwarded({ memberId, name }: Machine, { from, entries }: Message): void {
-    if (from !== memberId) return;
+    // A client may give up while Raft has its request, and the message waits for a sync.
+    if (from !== memberId || this.#syncsBlock) return;
     for (const { data } of entries) {
       const number = data === null ? null : requestNumberOf(data);
       if (number !== null) this.clients.forwarding(number, name);
@@ -246,7 +252,9 @@ export class Checks implements MachineWatcher {
     const { member, memberId, name } = machine;
     if (member === null) return;
     // A stalled member stops its timers, like a paused one.
-    if (member.isLogStalled()) machine.steadySinceMs = this.#ports.world.nowMs;
+    const { nowMs } = this.#ports.world;
+    const isBlocked = this.#syncsBlock && (machine.slowIo.delaysLog || machine.strainedUntilMs >= nowMs);
+    if (isBlocked || member.isLogStalled()) machine.steadySinceMs = nowMs;
     const view = member.raftView();
     this.#ports.observed(machine, view);
     const appliedIndex = member.appliedIndex();

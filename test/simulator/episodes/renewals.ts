@@ -38,6 +38,12 @@ export const renewalFaults = {
       for (const machine of cluster.founders()) slowSyncs(machine, 400);
     },
   },
+  'all members sync slowly, and the client uses the leader': {
+    at: 'leader',
+    start: (cluster) => {
+      for (const machine of cluster.founders()) slowSyncs(machine, 300);
+    },
+  },
   'the disk of the leader hangs': {
     at: 'follower',
     start: (_, { leader }) => slowSyncs(leader, Number.POSITIVE_INFINITY),

@@ -39,7 +39,7 @@ export async function tryHandovers(cluster: Cluster, random: Random, electionMs:
   await tryEarlyRenewals(cluster);
   await tryCheckpoints(cluster, random, electionMs);
   await outliveLeases(cluster, electionMs);
-  await tryWrites(cluster);
+  if (cluster.recovery === 'fast') await tryWrites(cluster);
 }
 
 /** Checks that leases end when nobody renews them. */

@@ -35,6 +35,10 @@ export class SlowIo {
     return this.#delays.some(({ delayMs }) => !Number.isFinite(delayMs));
   }
 
+  get delaysLog(): boolean {
+    return this.#delayMs('sync', true) > 0;
+  }
+
   get syncsInBackground(): boolean {
     return this.#delays.some((delay) => delay.syncsInBackground);
   }

@@ -69,6 +69,8 @@ export interface ConsensusApi {
   confirmLeader(done: (error: RpcError | null) => void): void;
   /** Returns whether Raft has left the leader's role. `isLeader` says so only after the driver's next flush. */
   isDeposed(): boolean;
+  /** Returns how many ticks the current sync has held up. Always 0 with the shortcut `runsDuringSyncs`. */
+  missedTicks(): number;
   /** Tells Raft of a committed membership change. Returns the new configuration. */
   applyConfChange(change: ConfChange): ConfState;
   /** Tells Raft whether a follower received the database that was sent to it. */

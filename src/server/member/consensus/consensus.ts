@@ -309,6 +309,10 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
     this.#barrier.waitForQuorum(done);
   }
 
+  missedTicks(): number {
+    return this.driver.missedTicks;
+  }
+
   isDeposed(): boolean {
     return this.driver.raft.role !== 'leader';
   }

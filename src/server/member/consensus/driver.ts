@@ -10,6 +10,7 @@
 
 import { type Entry, type HardState, type Message, messageType, type Snapshot } from '../../../etcd/proto/raftpb.ts';
 import type { Shortcuts } from '../../../etcd/recovery.ts';
+import { flawOf } from '../../raft/malformed.ts';
 import { isFollowerTraffic, type Save } from '../../raft/outbox.ts';
 import { Raft } from '../../raft/raft.ts';
 import type { ConfirmedRead, RaftSettings, Stored } from '../../raft/state.ts';
@@ -18,6 +19,9 @@ import { QueuedProposals } from './queued-proposals.ts';
 
 /** etcd's limit for the committed entries that wait to be applied. */
 const unappliedMax = { usual: 5_000, urgent: 10_000 };
+
+/** etcd's limit for the MsgProps of a peer that wait for a leader. */
+const parkedMax = 4_096;
 
 /** What the driver reports and asks for. Callbacks run during a pass. They may call the driver, which then runs again. */
 export interface DriverPorts {
@@ -52,14 +56,14 @@ export interface LeaderChange {
 }
 
 export interface DriverSettings extends RaftSettings {
-  readonly shortcuts: Pick<Shortcuts, 'keepsProposals' | 'runsDuringSyncs'>;
+  readonly shortcuts: Pick<Shortcuts, 'keepsProposals' | 'dropsLateProposals' | 'runsDuringSyncs'>;
 }
 
 /** What waits for a sync that blocks the driver. */
 interface BlockingSync {
   readonly messages: readonly Message[];
-  /** Any number of missed ticks count as one. */
-  isTickDue: boolean;
+  /** Raft gets one tick for all of them. */
+  missedTicks: number;
 }
 
 export class RaftDriver {
@@ -72,6 +76,9 @@ export class RaftDriver {
   readonly #ports: DriverPorts;
   readonly #proposals: QueuedProposals;
   readonly #shortcuts: DriverSettings['shortcuts'];
+  readonly #localId: bigint;
+  /** Other members' MsgProps that wait until a leader is known. */
+  readonly #parked: Message[] = [];
   #blockingSync: BlockingSync | null = null;
   /** Whether committed entries wait for the database, or for an entry that takes long. */
   #isApplyHeld = false;
@@ -83,6 +90,7 @@ export class RaftDriver {
     this.raft = new Raft(settings, stored);
     this.raftTerm = this.raft.term;
     this.#ports = ports;
+    this.#localId = settings.id;
     this.#shortcuts = settings.shortcuts;
     this.#proposals = new QueuedProposals(settings.maxSizePerMsg);
   }
@@ -128,14 +136,25 @@ export class RaftDriver {
     if (addsEntries && message.entries.length > 0 && this.#ports.wal.isCongested()) return;
     // A snapshot of this member's own may be on its way to the disk. It counts only if the WAL says that its index is committed.
     if (message.type === messageType.snap) this.saveCommit();
-    this.raft.receive(message);
+    if (message.type === messageType.prop && !this.#shortcuts.dropsLateProposals && this.raft.role !== 'leader')
+      this.#park(message);
+    else this.raft.receive(message);
     this.wake();
+  }
+
+  #park(message: Message): void {
+    if (this.#parked.length < parkedMax && flawOf(message, this.#localId) === null) this.#parked.push(message);
+  }
+
+  /** The ticks that the current sync has held up. */
+  get missedTicks(): number {
+    return this.#blockingSync?.missedTicks ?? 0;
   }
 
   /** Advances Raft's time by one heartbeat interval. */
   tick(): void {
     if (this.#blockingSync !== null) {
-      this.#blockingSync.isTickDue = true;
+      this.#blockingSync.missedTicks++;
       return;
     }
     this.saveCommit();
@@ -183,6 +202,8 @@ export class RaftDriver {
   readonly runNow = (): void => {
     if (this.#stopped) return;
     this.#isInPass = true;
+    if (this.#parked.length > 0 && this.raft.leader !== 0n)
+      for (const { entries } of this.#parked.splice(0)) this.raft.proposeEntries(entries);
     this.#proposals.tidy();
     if (!this.#proposals.isEmpty && this.#reachesLeader()) this.#proposals.handTo(this.raft);
     if (this.#blockingSync === null) this.#flush();
@@ -201,7 +222,7 @@ export class RaftDriver {
     this.#reportChanges();
     const blocks = !this.#shortcuts.runsDuringSyncs && save !== null && save.snapshot === null;
     // A follower of etcd syncs before it sends. The promises among these messages have waited for their own sync.
-    if (blocks) this.#blockingSync = { messages: messages.filter(isFollowerTraffic), isTickDue: false };
+    if (blocks) this.#blockingSync = { messages: messages.filter(isFollowerTraffic), missedTicks: 0 };
     if (messages.length > 0)
       this.#ports.send(blocks ? messages.filter((message) => !isFollowerTraffic(message)) : messages);
     if (save !== null) this.#save(save);
@@ -234,10 +255,10 @@ export class RaftDriver {
     this.#ports.soon(this.runNow);
   };
 
-  #unblock({ messages, isTickDue }: BlockingSync): void {
+  #unblock({ messages, missedTicks }: BlockingSync): void {
     this.#blockingSync = null;
     if (messages.length > 0) this.#ports.send(messages);
-    if (isTickDue) this.raft.tick();
+    if (missedTicks > 0) this.raft.tick();
   }
 
   readonly #fail = (error: unknown): void => {

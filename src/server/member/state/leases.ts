@@ -13,7 +13,7 @@ import type { EtcdConfig } from '../../config/config.ts';
 import { gateEnabled } from '../../config/feature-gates.ts';
 import type { Lessor } from '../../lease/lessor.ts';
 import { checkpointIntervalMs } from '../../lease/primary.ts';
-import type { LeaseApi, LeaseLife, RenewalDone } from '../api.ts';
+import type { LeaseApi, LeaseLife, MemberApi, RenewalDone } from '../api.ts';
 import type { ConsensusApi } from '../consensus/api.ts';
 import { type ConfirmedConsensus, Leadership } from '../consensus/leadership.ts';
 import type { RequestIds } from '../consensus/request-id.ts';
@@ -33,6 +33,8 @@ import type { Slices } from './slices.ts';
 
 /** The pause between two attempts, and between two checks for a leader. */
 const pauseMs = 50;
+/** A leader of etcd that has missed more ticks makes a linearizable read before it renews a lease for its own client. */
+const missedTicksMax = 3;
 /** Ids that clients choose may be negative. Those chosen for them are positive. */
 const positiveIds = (1n << 63n) - 1n;
 
@@ -67,7 +69,8 @@ export function leaseSettings(config: EtcdConfig, requestTimeoutMs: number, inte
 export interface LeasePorts extends AppliedWaitPorts {
   readonly consensus: ConfirmedConsensus &
     LeaseKeeperPorts['consensus'] &
-    Pick<ConsensusApi, 'entriesFrom'> & { readonly requestIds: Pick<RequestIds, 'nextId'> };
+    Pick<ConsensusApi, 'entriesFrom' | 'missedTicks'> & { readonly requestIds: Pick<RequestIds, 'nextId'> };
+  readonly state: AppliedWaitPorts['state'] & Pick<MemberApi, 'blockingCommit'>;
   readonly requests: Pick<ClientRequests, 'proposeAsLeader'>;
   readonly membership: { members(): readonly MemberRecord[] };
   readonly atLeader: LeaderLeases;
@@ -165,6 +168,21 @@ export class Leases implements LeaseApi {
     const slowAtMs = deadlineMs - requestTimeoutMs + electionTimeoutMs;
     const done = (outcome: Result<number | null, RpcError>): void =>
       renewed(outcome, this.#environment.clock.monotonicMs() >= slowAtMs);
+    const commit = this.#ports.state.blockingCommit();
+    if (commit === null) this.#renew(id, isWanted, deadlineMs, done);
+    else
+      commit.then(
+        () => this.#renew(id, isWanted, this.#deadlineMs(), done),
+        () => done(err(rpcErrors.stopped)),
+      );
+  }
+
+  #renew(
+    id: bigint,
+    isWanted: () => boolean,
+    deadlineMs: number,
+    done: (outcome: Result<number | null, RpcError>) => void,
+  ): void {
     const elsewhere = (): void => {
       const here = (tell: (answer: LeaseAnswer<number>) => void): void => this.keeper.renew(id, tell);
       const there = (leader: MemberRecord, timeoutMs: number) => this.#ports.atLeader.renew(leader, id, timeoutMs);
@@ -174,10 +192,26 @@ export class Leases implements LeaseApi {
       elsewhere();
       return;
     }
-    this.keeper.renew(id, (answer) => {
-      // This member was only just elected, or no longer leads.
-      if (answer.type === 'notPrimary') elsewhere();
-      else done(outcomeOf(answer));
+    const renewHere = (): void =>
+      this.keeper.renew(id, (answer) => {
+        // This member was only just elected, or no longer leads.
+        if (answer.type === 'notPrimary') elsewhere();
+        else done(outcomeOf(answer));
+      });
+    if (this.#ports.consensus.missedTicks() <= missedTicksMax) renewHere();
+    else this.#readAsLeader((leads) => (leads ? renewHere() : done(err(notPrimary))));
+  }
+
+  /** Calls back once: with true if a linearizable read succeeds within the request timeout, and this member still leads. */
+  #readAsLeader(done: (leads: boolean) => void): void {
+    let isLate = false;
+    const timer = this.#environment.clock.after(this.#settings.requestTimeoutMs, () => {
+      isLate = true;
+      done(false);
+    });
+    this.#ports.consensus.linearizableRead((error) => {
+      timer.cancel();
+      if (!isLate) done(error === null && this.#isLeader());
     });
   }
 
@@ -233,7 +267,7 @@ export class Leases implements LeaseApi {
         if (answer.type === 'found') return ok(answer.value);
         if (answer.type === 'notFound') return ok(null);
       }
-      await this.#pause(isLed ? pauseMs : leaderPollMs);
+      await this.#pause(isLed ? pauseMs : Math.min(leaderPollMs, leftMs));
     }
     return err(this.#stopped ? rpcErrors.stopped : rpcErrors.canceled);
   }
