@@ -12,8 +12,8 @@ export interface System {
   program(pid: number): RunningProgram;
   /** Returns a snapshot of the process table. On macOS its first use blocks while `ps` runs. */
   processes(): ProcessTable;
-  /** Returns a snapshot of the process groups. This reads all processes, and on macOS blocks while `ps` runs. */
-  groups(): GroupTable;
+  /** Returns a snapshot of all processes with what they run. On macOS this blocks while `ps` runs. */
+  programs(): ProgramTable;
   /** Like `processes`, but with their environments, and without waiting for a program in the event loop. */
   environments(): Promise<EnvironmentTable>;
   /** The same for callers that cannot wait. On macOS this blocks while `ps` runs. */
@@ -83,10 +83,11 @@ export interface RunningProgram {
   ignores(signal: number): boolean | null;
 }
 
-/** Returns the processes of a group, without zombies. */
-export type GroupTable = (
-  groupId: number,
-) => readonly (RunningProgram & { readonly pid: number; readonly parentId: number })[];
+export interface ProgramTable {
+  /** All processes but zombies, by their pids. */
+  readonly all: ReadonlyMap<number, ProcessStatus>;
+  program(pid: number): RunningProgram;
+}
 
 /** Returns the target of a descriptor, or '' if it is unknown. Both ends of a pipe have the same name, `pipe:[ID]`. */
 export type OpenFiles = (pid: number, descriptor: number) => string;

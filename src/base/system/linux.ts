@@ -1,11 +1,10 @@
 /** Linux tells nearly everything through /proc, so this works in an image without `ps`. */
-import { groupBy } from '../group-by.ts';
 import type {
   Connection,
   EnvironmentTable,
-  GroupTable,
   PortHolder,
   ProcessTable,
+  ProgramTable,
   RunningProgram,
   System,
 } from './api.ts';
@@ -40,7 +39,7 @@ export const linux: System = {
   // In a container whose first process does not reap its children, every orphan stays as a zombie.
   isZombie: (pid) => /\) Z [^)]*$/.test(readProc(`${pid}/stat`) ?? '') && readStatus(pid) === null,
   program,
-  groups,
+  programs,
   processes: () => table,
   environments: async () => table,
   environmentsNow: () => table,
@@ -84,13 +83,12 @@ function program(pid: number): RunningProgram {
   };
 }
 
-function groups(): GroupTable {
+function programs(): ProgramTable {
   const all = table.ids().flatMap((pid) => {
     const status = readStatus(pid);
-    return status === null ? [] : { ...status, pid };
+    return status === null ? [] : [[pid, status] as const];
   });
-  const byGroup = groupBy(all, ({ groupId }) => groupId);
-  return (groupId) => (byGroup.get(groupId) ?? []).map(({ pid, parentId }) => ({ pid, parentId, ...program(pid) }));
+  return { all: new Map(all), program };
 }
 
 async function killTree(root: number): Promise<void> {

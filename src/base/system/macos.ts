@@ -9,11 +9,11 @@ import { errnoCode } from '../go/errno.ts';
 import type {
   Connection,
   EnvironmentTable,
-  GroupTable,
   ListenerTable,
   LockMode,
   PortHolder,
   ProcessTable,
+  ProgramTable,
   Release,
   System,
 } from './api.ts';
@@ -51,7 +51,7 @@ export const macos: System = {
   status: (pid) => parsePs(outputOf(ps, ['-p', String(pid), ...psColumns])).get(pid) ?? null,
   isZombie: () => false, // launchd reaps orphans at once
   program: (pid) => ({ command: outputOf(ps, ['-ww', '-p', String(pid), '-o', 'command=']), ...hiddenHandlers }),
-  groups,
+  programs,
   processes,
   environments: async () => environmentsIn(await laterOutputOf(ps, withEnvironments)),
   environmentsNow: () => environmentsIn(outputOf(ps, withEnvironments)),
@@ -89,10 +89,9 @@ function processes(): ProcessTable {
   };
 }
 
-function groups(): GroupTable {
-  const listed = [...parsePs(outputOf(ps, ['-axww', ...psColumns, '-o', 'command=']))];
-  return (groupId) =>
-    listed.flatMap(([pid, one]) => (one.groupId === groupId ? { ...one, pid, ...hiddenHandlers } : []));
+function programs(): ProgramTable {
+  const all = parsePs(outputOf(ps, ['-axww', ...psColumns, '-o', 'command=']));
+  return { all, program: (pid) => ({ command: all.get(pid)?.command ?? '', ...hiddenHandlers }) };
 }
 
 function environmentsIn(output: string): EnvironmentTable {

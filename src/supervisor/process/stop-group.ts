@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { constants } from 'node:os';
 import { pause } from '../../base/pause.ts';
-import type { EnvironmentTable, GroupTable } from '../../base/system/api.ts';
+import type { EnvironmentTable, ProgramTable } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { isAlive, trySignal } from './alive.ts';
@@ -27,7 +27,7 @@ export interface GroupStop {
 }
 
 /** Groups that stop together share the listings, each of which runs `ps` on macOS. */
-let groups: GroupTable | null = null;
+let snapshot: ProgramTable | null = null;
 let pendingTable: Promise<EnvironmentTable> | null = null;
 
 /**
@@ -35,23 +35,25 @@ let pendingTable: Promise<EnvironmentTable> | null = null;
  * signalled, or at once if the group has a single process or cannot be listed.
  */
 export async function stopGroup(groupId: number, { signal, killed, onTurn }: GroupStop): Promise<void> {
-  const steps = planStop(inspect(groupId, signal), signal);
+  const steps = planStop(inspect(groupId, signal), groupId, signal);
   const isOrdered = steps.some((step) => step.after.length > 0 || step.wraps.length > 0);
   const progress = new StopProgress(isOrdered ? steps : [], onTurn);
   if (!isOrdered) trySignal(-groupId, signal);
-  let programs = steps.filter((step) => step.isProgram).map((step) => step.pid);
+  let programs = steps.filter((step) => step.isProgram);
   for (let delayMs = pollMs.min; programs.length > 0; delayMs = Math.min(2 * delayMs, pollMs.max)) {
-    progress.advance(new Set(programs));
+    progress.advance(new Set(programs.map(({ pid }) => pid)));
     await pause(delayMs, killed);
-    programs = await stillRunning(programs, groupId);
+    programs = await stillRunning(programs);
     if (killed.aborted) return;
   }
   if (!isOrdered) return;
   for (const step of progress.unsignalled)
     if (!step.isProgram && step.signal !== signal) trySignal(step.pid, step.signal);
   // This reaches the other wrappers, and processes that were forked after the listing.
-  trySignal(-groupId, signal);
-  trySignal(-groupId, 'SIGCONT');
+  for (const id of new Set(steps.map((step) => step.groupId))) {
+    trySignal(-id, signal);
+    trySignal(-id, 'SIGCONT');
+  }
 }
 
 class StopProgress {
@@ -75,27 +77,30 @@ class StopProgress {
       this.#dueMs.set(step, dueMs);
       if (step.isProgram && step.after.length > 0) this.#onTurn();
       if (nowMs < dueMs) continue;
-      if (anyRuns(step.wraps)) trySignal(step.pid, 'SIGSTOP');
-      else {
+      if (!anyRuns(step.wraps)) {
         this.unsignalled.delete(step);
         trySignal(step.pid, step.signal);
         if (step.wraps.length > 0) trySignal(step.pid, 'SIGCONT');
-      }
+      } else if (!step.isRelay) trySignal(step.pid, 'SIGSTOP');
     }
   }
 }
 
-/** Returns the processes of a group, or none if there are too few for an order. */
+/** Returns the processes of a group and of the groups that its children lead, or none if there are too few for an order. */
 function inspect(groupId: number, signal: Signal): readonly GroupProcess[] {
-  if (groups === null) queueMicrotask(() => (groups = null));
-  groups ??= system.groups();
-  const members = groups(groupId);
+  if (snapshot === null) queueMicrotask(() => (snapshot = null));
+  snapshot ??= system.programs();
+  const { all, program } = snapshot;
+  const isRelated = (id: number) => id === groupId || all.get(all.get(id)?.parentId ?? 0)?.groupId === groupId;
+  const members = [...all].flatMap(([pid, status]) =>
+    isRelated(status.groupId) ? { pid, status, ...program(pid) } : [],
+  );
   if (members.length < 2) return [];
   const fileOf = system.openFiles(members.map(({ pid }) => pid));
-  return members.map(({ pid, parentId, command, catches, ignores }) => ({
+  return members.map(({ pid, status, command, catches, ignores }) => ({
     pid,
-    parentId,
-    isLeader: pid === groupId,
+    parentId: status.parentId,
+    groupId: status.groupId,
     command,
     script: scriptOf(command, (descriptor) => fileOf(pid, descriptor)),
     catches: catches(constants.signals[signal]),
@@ -116,11 +121,11 @@ function scriptOf(command: string, fileOf: (descriptor: number) => string): stri
 }
 
 /** This needs the process table: the child of a suspended wrapper stays a zombie, which `isAlive` misses on macOS. */
-async function stillRunning(pids: readonly number[], groupId: number): Promise<number[]> {
+async function stillRunning(steps: readonly StopStep[]): Promise<StopStep[]> {
   pendingTable ??= system.environments().finally(() => {
     pendingTable = null;
   });
   const table = await pendingTable;
   const hasFailed = table.status(process.pid) === null;
-  return pids.filter((pid) => (hasFailed ? isAlive(pid) : table.status(pid)?.groupId === groupId));
+  return steps.filter(({ pid, groupId }) => (hasFailed ? isAlive(pid) : table.status(pid)?.groupId === groupId));
 }

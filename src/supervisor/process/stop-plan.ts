@@ -9,7 +9,7 @@ import type { Signal } from './machine.ts';
 export interface GroupProcess {
   readonly pid: number;
   readonly parentId: number;
-  readonly isLeader: boolean;
+  readonly groupId: number;
   /** The arguments, joined by spaces. */
   readonly command: string;
   /** The command string or script of a shell. Null for other programs, and if the script cannot be read. */
@@ -25,6 +25,7 @@ export interface GroupProcess {
 
 export interface StopStep {
   readonly pid: number;
+  readonly groupId: number;
   readonly signal: Signal;
   /** The step begins when these processes have exited. */
   readonly after: readonly number[];
@@ -32,6 +33,8 @@ export interface StopStep {
   readonly isReader: boolean;
   /** It is suspended until these processes have exited, and is signalled only then. Empty unless it is a wrapper. */
   readonly wraps: readonly number[];
+  /** The wrapper is not suspended, because it relays the output of its children, as `pnpm --parallel` does. */
+  readonly isRelay: boolean;
   /** The stop lasts until it has exited. */
   readonly isProgram: boolean;
 }
@@ -51,9 +54,9 @@ interface TreeNode extends GroupProcess {
   readonly role: 'wrapper' | 'script' | 'other';
 }
 
-/** Returns a step for each process, parents before their children. */
-export function planStop(processes: readonly GroupProcess[], signal: Signal): readonly StopStep[] {
-  const nodes = treeOf(processes, signal);
+/** Returns a step for each process to signal, parents first. `processes` may include children outside the group. */
+export function planStop(processes: readonly GroupProcess[], groupId: number, signal: Signal): readonly StopStep[] {
+  const nodes = treeOf(processes, groupId, signal);
   // Background jobs ignore SIGINT, so they get SIGTERM last. Below a script, that is left to the trap.
   const jobs = nodes.filter((node) =>
     isBackgroundJob(withAncestors(node).find(({ role }) => role !== 'wrapper') ?? node, signal),
@@ -68,23 +71,41 @@ export function planStop(processes: readonly GroupProcess[], signal: Signal): re
     const isLast = programs.includes(node) && jobs.includes(node);
     return {
       pid: node.pid,
+      groupId: node.groupId,
       signal: jobs.includes(node) ? 'SIGTERM' : signal,
       after: ids(writers.length === 0 && isLast ? foreground : writers),
       isReader: writers.length > 0,
       wraps: node.role === 'wrapper' ? ids(programs.filter(({ ancestors }) => ancestors.includes(node))) : [],
+      isRelay:
+        !shellCommand.test(node.command) &&
+        nodes.some(
+          ({ parentId, stdout }) => parentId === node.pid && stdout !== node.stdout && !stdout.startsWith('/'),
+        ),
       isProgram: programs.includes(node),
     };
   });
 }
 
-function treeOf(processes: readonly GroupProcess[], signal: Signal): readonly TreeNode[] {
+function treeOf(processes: readonly GroupProcess[], groupId: number, signal: Signal): readonly TreeNode[] {
   const visit = (one: GroupProcess, ancestors: readonly TreeNode[]): readonly TreeNode[] => {
     const children = processes.filter(({ parentId }) => parentId === one.pid);
     const node: TreeNode = { ...one, ancestors, role: roleOf({ ...one, ancestors }, children, signal) };
-    return [node, ...children.flatMap((child) => visit(child, [...ancestors, node]))];
+    return [node, ...signalledChildren(node, children).flatMap((child) => visit(child, [...ancestors, node]))];
   };
   const pids = new Set(processes.map(({ pid }) => pid));
-  return processes.filter(({ parentId }) => !pids.has(parentId)).flatMap((root) => visit(root, []));
+  return processes
+    .filter((one) => one.groupId === groupId && !pids.has(one.parentId))
+    .flatMap((root) => visit(root, []));
+}
+
+/** Children outside the group are left alone, unless a wrapper's command has made a group of its own, as `timeout` does. */
+function signalledChildren(node: TreeNode, children: readonly GroupProcess[]): readonly GroupProcess[] {
+  const inGroup = children.filter(({ groupId }) => groupId === node.groupId);
+  if (withAncestors(node).some(({ role }) => role !== 'wrapper')) return inGroup;
+  // An interactive shell ignores the signal, and exits when its terminal hangs up.
+  const isCommand = ({ command }: GroupProcess) =>
+    inGroup.length === 0 ? !/^\S*sh(?: -\S+)* ?$/.test(command) : runnerCommand.test(command);
+  return children.filter((child) => inGroup.includes(child) || isCommand(child));
 }
 
 function roleOf(one: Omit<TreeNode, 'role'>, children: readonly GroupProcess[], signal: Signal): TreeNode['role'] {
@@ -92,9 +113,7 @@ function roleOf(one: Omit<TreeNode, 'role'>, children: readonly GroupProcess[], 
   if (children.length === 0 || one.ancestors.at(-1)?.role === 'other') return 'other';
   if (shellCommand.test(one.command))
     return hasTrap(one, isBackgroundJob(one, signal) ? 'SIGTERM' : signal) ? 'script' : 'wrapper';
-  // A runner that relays output, as `pnpm --parallel` does, has to keep reading.
-  const isRelay = children.some(({ stdout }) => stdout !== one.stdout && !stdout.startsWith('/'));
-  return runnerCommand.test(one.command) && !isRelay ? 'wrapper' : 'other';
+  return runnerCommand.test(one.command) ? 'wrapper' : 'other';
 }
 
 /** A handler alone does not prove a trap: shells always catch SIGINT, and bash catches all signals for an EXIT trap. */
@@ -105,20 +124,28 @@ function hasTrap({ script, catches, ignores }: GroupProcess, signal: Signal): bo
   // A sourced file may have set the trap.
   if (!/\btrap\s/.test(code)) return catches === true && signal !== 'SIGINT';
   const name = signal.slice('SIG'.length);
-  const others = code.replace(/\btrap (['"])(.*?)\1[\w ]*/g, (trap, _, action: string) =>
-    onlyForwards(action) ? '' : trap,
+  const definitions = code.matchAll(/\b(\w+) *\(\)\s*\{((?:\$\{\w+\}|[^{}])*)\}/g);
+  const functions = new Map([...definitions].map(([, called, body]) => [called, body]));
+  const others = code.replace(/\btrap (?:(['"])(.*?)\1|(\w+))[\w ]*/g, (trap, _, quoted?: string, word = quoted) =>
+    onlyForwards(functions.get(word) ?? quoted ?? '') ? '' : trap,
   );
   return new RegExp(`\\s["']?(?:SIG)?${name}\\b(?!=)|\\btrap\\s.*\\s${trapNumbers[signal] ?? name}\\b`, 'i').test(
     others,
   );
 }
 
-/** Whether the action of a trap only sends SIGTERM to the shell's children, and perhaps waits and exits. */
+/** Whether the action of a trap only sends SIGTERM to the shell's children, and perhaps prints, waits and exits. */
 function onlyForwards(action: string): boolean {
-  const commands = action.replace(/"| *2> *\/dev\/null/g, '').split(/ *(?:;|&&) */);
+  const commands = action
+    .replace(/"| *2> *\/dev\/null| *\|\| true/g, '')
+    .split(/;|&&|\n/)
+    .map((command) => command.trim());
   const kill = /^kill(?: -(?:s )?(?:SIG)?TERM)?(?: --)?(?: (?:0|-\$\$|\$!|\$\{?\w+\}?|\$\(jobs -p\)))+$/;
   const others = commands.filter((command) => !kill.test(command));
-  return others.length < commands.length && others.every((command) => /^(?:wait\b|exit\b|trap - |$)/.test(command));
+  return (
+    others.length < commands.length &&
+    others.every((command) => /^(?:echo [^>|]*$|wait\b|exit\b|trap - |$)/.test(command))
+  );
 }
 
 /** A shell starts a background job with SIGINT and SIGQUIT ignored, and with /dev/null as its input. */
@@ -133,7 +160,7 @@ function isBackgroundJob({ ancestors, ignores, stdin }: Omit<TreeNode, 'role'>, 
 function isAwaited(node: TreeNode, signal: Signal): boolean {
   const parent = node.ancestors.at(-1);
   if (parent !== undefined && parent.role !== 'other') return !isBackgroundJob(node, signal);
-  return node.isLeader || !(node.ignores ?? signal !== 'SIGTERM');
+  return node.pid === node.groupId || !(node.ignores ?? signal !== 'SIGTERM');
 }
 
 /** Whether the output of `writer` is piped into `reader`, or into the command that `reader` is a part of. */

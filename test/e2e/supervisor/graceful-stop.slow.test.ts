@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { setsid } from '../../support/processes.ts';
 import { expectGracefulStop, StoppedRun, ways } from '../../support/ways-to-stop.ts';
 import { pressedAgain, workplace } from '../supervisor-harness.ts';
 
@@ -29,6 +30,7 @@ it('closing the terminal after Ctrl-C does not kill a process that is stopping',
 describe('a stop', () => {
   const files = {
     'worker.sh': `for s in TERM USR1; do trap "echo $s >> got; sleep 0.4; echo saving; echo saved >> got; exit" $s; done; ${idle}`,
+    'stubborn.sh': `trap '' TERM; ${idle}`,
     'spawn.js': `require('child_process').spawn('sh', ['worker.sh'], { stdio: 'inherit' });`,
   };
   async function stop(command: string, settings: string, signal: NodeJS.Signals = 'SIGTERM'): Promise<string[]> {
@@ -46,6 +48,7 @@ describe('a stop', () => {
     ['with a stop signal that kills its shell', 'sh worker.sh; true', 'stopSignal: USR1', 'SIGTERM', 'USR1'],
     ['in the background, after Ctrl-C', 'sh worker.sh & wait', 'tty: true', 'SIGINT', 'TERM'],
     ['below a script that forwards the signal', `trap 'kill $!' TERM; sh worker.sh & wait`, '', 'SIGTERM', 'TERM'],
+    ['that has left the group of its shell', `${setsid} sh worker.sh; true`, 'tty: true', 'SIGTERM', 'TERM'],
     ['at the end of a pipeline', 'sleep 100 | sh worker.sh', '', 'SIGTERM', 'TERM'],
     ['that is piped into a loop', 'sh worker.sh | while read l; do echo $l; done', '', 'SIGTERM', 'TERM'],
     [
@@ -65,8 +68,18 @@ describe('a stop', () => {
     expect(existsSync(join(here.cwd, 'rest'))).toBe(false);
   });
 
+  it('leaves no suspended wrapper if the supervisor is killed', async () => {
+    writeFileSync(join(here.cwd, 'Procfile'), `a: sh -c "trap 'echo stopping' TERM; ${idle}"; true`);
+    const run = here.run(['start', '--grace', '5m']);
+    await run.seen(/a \| up/);
+    run.child.kill('SIGTERM');
+    await run.seen(/a \| stopping/);
+    await run.endBy('SIGKILL');
+    await expect.poll(() => run.survivors()).toEqual([]);
+  });
+
   it('kills a program, its wrapper and its reader after the grace period', async () => {
-    const lines = await stop(`sh -c "trap '' TERM; ${idle}" | cat`, 'grace: 200ms');
+    const lines = await stop('sh stubborn.sh | cat', 'grace: 200ms');
     expect(lines.at(-1)).toBe('a | terminated by SIGKILL');
   });
 });

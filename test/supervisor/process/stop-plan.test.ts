@@ -6,7 +6,8 @@ import { type GroupProcess, planStop } from '../../../src/supervisor/process/sto
 function plan(signal: Signal, ...processes: Partial<GroupProcess>[]) {
   const defaults = { command: 'worker', script: null, catches: null, ignores: null, stdin: '', stdout: '', stderr: '' };
   return planStop(
-    processes.map((one, at) => ({ ...defaults, pid: at + 1, parentId: Math.min(at, 1), isLeader: at === 0, ...one })),
+    processes.map((one, at) => ({ ...defaults, pid: at + 1, parentId: Math.min(at, 1), groupId: 1, ...one })),
+    1,
     signal,
   );
 }
@@ -20,7 +21,6 @@ it.each<[Partial<GroupProcess>, boolean]>([
   [{ command: 'uv run rq worker' }, true],
   [{ command: 'node make-thumbnails.js' }, false],
   [{ command: 'node timeout.js' }, false],
-  [{ command: 'pnpm --parallel dev', stdout: 'socket:[1]' }, false],
   [shell('source .venv/bin/activate\n# trap stop TERM\nworker'), true],
   [{ ...shell("trap 'kill 0' EXIT\nexport TERM=dumb\nworker"), catches: true }, true],
   [{ ...shell("trap 'kill 0' SIGINT SIGTERM EXIT\nworker & wait"), catches: true }, true],
@@ -31,6 +31,8 @@ it.each<[Partial<GroupProcess>, boolean]>([
   [shell('trap stop SIGINT SIGTERM\nworker'), false],
   [shell('trap stop 2 15\nworker'), false],
   [{ ...shell('. ./traps.sh\nworker'), catches: true }, false],
+  [shell('stop() {\n  echo bye\n  kill -TERM "$pid"\n}\ntrap stop TERM\nworker & pid=$!'), true],
+  [shell('stop() {\n  drain\n  kill "$pid"\n}\ntrap stop TERM\nworker & pid=$!'), false],
   [shell(null), false],
 ])('%j is suspended until its child has exited: %s', (leader, isWrapper) => {
   expect(plan('SIGTERM', leader, {})).toMatchObject([
@@ -72,4 +74,21 @@ it.each([{ ignores: true }, { stdin: '/dev/null' }])(
 
 it("a program's child that ignores the signal does not prolong the stop", () => {
   expect(plan('SIGINT', {}, { ignores: true }).map(({ isProgram }) => isProgram)).toEqual([true, false]);
+});
+
+it('a wrapper that relays output keeps running until its child has exited', () => {
+  expect(plan('SIGTERM', { command: 'pnpm --parallel dev' }, { stdout: 'socket:[1]' })[0]).toMatchObject({
+    wraps: [2],
+    isRelay: true,
+  });
+});
+
+it.each<[string, Partial<GroupProcess>[], number[]]>([
+  ["a program's job", [{}, { groupId: 2 }], [1]],
+  ["a script's job", [shell('trap finish TERM'), { groupId: 2 }], [1]],
+  ['a daemon beside the program', [shell(''), { groupId: 2 }, {}], [1, 3]],
+  ['an interactive shell', [shell(''), { groupId: 2, command: 'zsh -i ' }], [1]],
+  ["a wrapper's only command", [shell(''), { groupId: 2 }, { groupId: 2, parentId: 2 }], [1, 2, 3]],
+])('a child in another group is signalled only if it is the program: %s', (_, processes, pids) => {
+  expect(plan('SIGTERM', ...processes).map(({ pid }) => pid)).toEqual(pids);
 });
