@@ -1,15 +1,19 @@
 /** What to draw: an observation and the UI state. It tracks whether the last frame is out of date. */
 import type { Observation } from '../supervisor/observe/model.ts';
+import { sameFields } from '../supervisor/observe/observation.ts';
 import type { FrameInput } from './frame.tsx';
 import { RecentPast } from './past.ts';
 import type { DashboardSource } from './source.ts';
 import type { Layout, Size } from './view-model/layout.ts';
 import { agreedMoment } from './view-model/moment.ts';
+import { hasCluster } from './view-model/offers.ts';
 import { type ProcessScreen, processOnScreen } from './view-model/process-screen.ts';
 import { type Notice, settle, type UiState } from './view-model/ui-state.ts';
 
 /** The shortest interval between two updates of figures: every second tick. Events and states appear at once. */
 const figuresIntervalMs = 400;
+/** The interval if only the uptimes have changed, and no timeline moves: every third notification of the observer. */
+const uptimesIntervalMs = 2_500;
 /** How long a notice stays if nothing replaces it. */
 const noticeMs = 10_000;
 
@@ -55,7 +59,9 @@ export class Scene {
       newest.processes.some(
         ({ state, pid }, index) => state !== processes[index]?.state || pid !== processes[index].pid,
       );
-    if (hasStateChanged || performance.now() - this.#polledMs >= figuresIntervalMs) this.poll(newest);
+    const isIdle = !hasCluster(newest) && sameFields({ ...newest, atMs: this.#observation.atMs }, this.#observation);
+    const intervalMs = isIdle ? uptimesIntervalMs : figuresIntervalMs;
+    if (hasStateChanged || performance.now() - this.#polledMs >= intervalMs) this.poll(newest);
     this.#expireNotice();
     return hasStateChanged;
   }
