@@ -423,7 +423,7 @@ const pureFolders = [
     'summary',
     'time-scale',
   ].map((file) => `src/chaos/evidence/${file}.ts`),
-  'src/chaos/runner/probe-tally.ts',
+  'src/chaos/runner/probes/probe-tally.ts',
   ...['changes', 'replay'].map((file) => `src/chaos/recording/${file}.ts`),
   ...['api', 'choice', 'keys', 'outcome', 'pace', 'parts', 'plan', 'values'].map(
     (file) => `src/chaos/load/etcd/${file}.ts`,
@@ -545,6 +545,11 @@ describe('the source tree', () => {
       }
     }
     expect(violations).toEqual([]);
+  });
+
+  it('has a search engine that imports no phase, and phases that do not import each other', () => {
+    const files = sources.filter((file) => /^src\/chaos\/(?:search|explore|sweep)\//.test(file));
+    expect(files.filter((file) => importsOf(file).some((path) => /\/(?:explore|sweep)\//.test(path)))).toEqual([]);
   });
 
   it('has no import cycles', () => {

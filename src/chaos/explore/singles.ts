@@ -1,7 +1,7 @@
 /** Lists the trials of one fault with their ranks: short, held, long, repeated, and while the probes are idle. Pure. */
 
 import { isEtcd } from '../../supervisor/participant.ts';
-import { comebackMs } from '../runner/probe-tally.ts';
+import { comebackMs } from '../runner/probes/probe-tally.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { leakRepetitions, longFactor } from '../search/timing.ts';
 import { calledBy, groupsOf, peersIn, type Topology } from '../topology.ts';
@@ -29,7 +29,13 @@ const shortMs = 1_000;
 const ranks = { first: 0, etcd: 0.1, short: 0.3, idle: 0.6, afterShort: 1.5, long: 1.8, probed: 100 };
 
 /** `all` are the faults that the search may inject. */
-export function singlesOf(candidate: Candidate, all: readonly Candidate[], scenario: Scenario, holdMs: number, roles: Roles): readonly RankedTrial[] {
+export function singlesOf(
+  candidate: Candidate,
+  all: readonly Candidate[],
+  scenario: Scenario,
+  holdMs: number,
+  roles: Roles,
+): readonly RankedTrial[] {
   const usual = variantsOf(candidate, all, scenario, holdMs, roles);
   if (!breaksEtcdClients(candidate, roles)) return usual;
   const { sample } = candidate;
@@ -105,11 +111,11 @@ function idleMsOf({ probes, explore }: Scenario): number | null {
 export function rolesOf(probed: readonly string[], topology: Topology): Roles {
   const { participants, tasks } = topology;
   const dependencies = participants
-      .filter(({ name }) => !tasks.includes(name))
-      .flatMap((caller) => groupsOf([caller, ...calledBy(topology, caller.name)]).slice(1));
- return {
- dependencies,
- etcds: groupsOf(participants.filter(isEtcd)).filter((group) => dependencies.includes(group)),
+    .filter(({ name }) => !tasks.includes(name))
+    .flatMap((caller) => groupsOf([caller, ...calledBy(topology, caller.name)]).slice(1));
+  return {
+    dependencies,
+    etcds: groupsOf(participants.filter(isEtcd)).filter((group) => dependencies.includes(group)),
     probed: groupsOf(participants.filter(({ name }) => probed.includes(name))),
   };
 }

@@ -28,7 +28,7 @@ import { referenceComplaints, referenceWarnings, type Scope } from '../scenario/
 import { remoteComplaints, targetsIn } from '../scenario/remote.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { awaitCallsComplaints } from './await-calls.ts';
-import { readyProbeComplaints } from './ready-probes.ts';
+import { readyProbeComplaints } from './probes/ready-probes.ts';
 import { flagWords } from './request.ts';
 import { requestVariableProblems } from './request-variables.ts';
 import { type ClusterFlags, folderOf, runOptionsOf } from './run-options.ts';

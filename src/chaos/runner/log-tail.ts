@@ -3,7 +3,7 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import { abridged } from '../../base/shortened.ts';
-import { crashErrorOf } from './crash-error.ts';
+import { crashErrorOf } from './recovery/crash-error.ts';
 
 /** The most that is read from the end of a log, regardless of its size. */
 const tailBytesMax = 256 * 1024;

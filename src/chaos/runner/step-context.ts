@@ -16,7 +16,7 @@ import { etcdHealth } from '../../supervisor/ready/attempt.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { AssertionFiles } from './assertion-files.ts';
 import { FaultWatch } from './fault-watch.ts';
-import { IdleGate } from './idle-gate.ts';
+import { IdleGate } from './probes/idle-gate.ts';
 import { Program } from './program.ts';
 import { Stalls } from './stalls.ts';
 

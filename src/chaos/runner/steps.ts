@@ -34,7 +34,7 @@ import { judge } from './judge.ts';
 import type { AroundFault } from './loads/load.ts';
 import { lastWords } from './program.ts';
 import { Rechecks } from './rechecks.ts';
-import { readinessProblem, recoveredCheck } from './recovered.ts';
+import { readinessProblem, recoveredCheck } from './recovery/recovered.ts';
 import type { ProgressListener } from './request.ts';
 import type { StepContext } from './step-context.ts';
 

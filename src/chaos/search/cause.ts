@@ -4,7 +4,7 @@ import { abridged } from '../../base/shortened.ts';
 import { maskPasswords } from '../../base/shown-url.ts';
 import { isEtcd } from '../../supervisor/participant.ts';
 import type { ProcessOutput } from '../evidence/result.ts';
-import { crashErrorOf } from '../runner/crash-error.ts';
+import { crashErrorOf } from '../runner/recovery/crash-error.ts';
 import type { Ran } from './lab.ts';
 import type { Symptom } from './symptom.ts';
 

@@ -20,7 +20,7 @@ import type { ProcessOutput, ScenarioResult } from '../evidence/result.ts';
 import { withoutPasswords } from '../evidence/scenario-copy.ts';
 import { writeEvidence } from '../evidence/write.ts';
 import { gistSourceLines, lastLinesOf } from '../runner/log-tail.ts';
-import { lingerMinMs } from '../runner/probe-tally.ts';
+import { lingerMinMs } from '../runner/probes/probe-tally.ts';
 import { flagWords } from '../runner/request.ts';
 import { folderOf } from '../runner/run-options.ts';
 import { runScenario } from '../runner/run-scenario.ts';

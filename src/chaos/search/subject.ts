@@ -11,7 +11,7 @@ import { formatMs } from '../../faults/words.ts';
 import type { RunPlan } from '../../run/plan.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { runsEtcdMember } from '../../supervisor/etcd/endpoint.ts';
-import { polledProcesses } from '../runner/ready-probes.ts';
+import { polledProcesses } from '../runner/probes/ready-probes.ts';
 import { type ClusterFlags, folderOf, runOptionsOf } from '../runner/run-options.ts';
 import { guaranteeKeys } from '../scenario/load-schema.ts';
 import { parseScenario } from '../scenario/parse.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { healthyRunOf } from '../../../src/chaos/explore/aims.ts';
-import { backOffMs, Excuse, errorLatency, isExcused, withHarm } from '../../../src/chaos/runner/fairness.ts';
-import { ProbeTally } from '../../../src/chaos/runner/probe-tally.ts';
+import { backOffMs, Excuse, errorLatency, isExcused, withHarm } from '../../../src/chaos/runner/probes/fairness.ts';
+import { ProbeTally } from '../../../src/chaos/runner/probes/probe-tally.ts';
 import { parseFault } from '../../../src/faults/parse.ts';
 import { planFault } from '../../../src/faults/plan.ts';
 import { isInjection } from '../../../src/faults/table.ts';

@@ -4,7 +4,7 @@ import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { historyClock } from '../../../src/chaos/clock.ts';
-import { bindProbe, type ProbeContext } from '../../../src/chaos/runner/bound-probe.ts';
+import { bindProbe, type ProbeContext } from '../../../src/chaos/runner/probes/bound-probe.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 
 /** Resolves to `good`, or to what is wrong with the answer or with these keys of the probe. */

@@ -1,9 +1,9 @@
 /** Which exits fail a scenario, and what its report says about them. */
 
 import { describe, expect, it } from 'vitest';
-import { isCrashLoop, requiredUptimeMs } from '../../../src/chaos/runner/crash-loop.ts';
-import { type Crash, Crashes, crashChecks, isCausedByFault } from '../../../src/chaos/runner/crashes.ts';
 import { judge } from '../../../src/chaos/runner/judge.ts';
+import { isCrashLoop, requiredUptimeMs } from '../../../src/chaos/runner/recovery/crash-loop.ts';
+import { type Crash, Crashes, crashChecks, isCausedByFault } from '../../../src/chaos/runner/recovery/crashes.ts';
 import { parseFault } from '../../../src/faults/parse.ts';
 import type { Run } from '../../../src/run/run.ts';
 import type { RunEvent } from '../../../src/supervisor/observe/model.ts';

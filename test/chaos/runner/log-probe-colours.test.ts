@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { LogWatch } from '../../../src/chaos/runner/log-probe.ts';
+import { LogWatch } from '../../../src/chaos/runner/probes/log-probe.ts';
 
 it.each([
   ['\x1b[31mERROR\x1b[0m: lost', 'failed'],

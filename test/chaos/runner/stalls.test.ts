@@ -2,8 +2,8 @@
 
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { historyClock } from '../../../src/chaos/clock.ts';
-import { bindProbe, type ProbeContext } from '../../../src/chaos/runner/bound-probe.ts';
-import { pollProbe } from '../../../src/chaos/runner/polled-probe.ts';
+import { bindProbe, type ProbeContext } from '../../../src/chaos/runner/probes/bound-probe.ts';
+import { pollProbe } from '../../../src/chaos/runner/probes/polled-probe.ts';
 import type { Program } from '../../../src/chaos/runner/program.ts';
 import { excuseWriteGap, Stalls } from '../../../src/chaos/runner/stalls.ts';
 import type { ProbeLimits } from '../../../src/chaos/scenario/scenario.ts';

@@ -1,10 +1,10 @@
 /** Counts what a probe has observed before, during and after the faults. Pure. */
-import { bisect } from '../../base/bisect.ts';
-import { groupBy } from '../../base/group-by.ts';
-import type { Coverage, Requirement } from '../check/coverage.ts';
-import type { FaultPeriod, Span } from '../evidence/result.ts';
+import { bisect } from '../../../base/bisect.ts';
+import { groupBy } from '../../../base/group-by.ts';
+import type { Coverage, Requirement } from '../../check/coverage.ts';
+import type { FaultPeriod, Span } from '../../evidence/result.ts';
+import type { TimedAttempt } from '../timed-attempt.ts';
 import type { BoundProbe } from './bound-probe.ts';
-import type { TimedAttempt } from './timed-attempt.ts';
 
 /** A shorter fault can fall between two attempts at the default interval. */
 const visibleFaultMs = { http: 400, port: 400, exec: 900 };

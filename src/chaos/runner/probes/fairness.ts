@@ -1,13 +1,13 @@
 /** Decides when no application could keep the limits of a probe, for scenarios with `fair: true`. Pure. */
 
-import { quorumOf } from '../../base/quorum.ts';
-import { injectionOf } from '../../faults/check-command.ts';
-import type { Harm } from '../../faults/kind.ts';
-import { kindOf } from '../../faults/table.ts';
-import type { FaultFacts } from '../../supervisor/observe/model.ts';
-import { groupOf, isInCluster, type Participant, selectorsOf } from '../../supervisor/participant.ts';
-import type { PolledProbe, ProbeLimits } from '../scenario/scenario.ts';
-import { calledBy, groupsOf, peersIn, type Topology } from '../topology.ts';
+import { quorumOf } from '../../../base/quorum.ts';
+import { injectionOf } from '../../../faults/check-command.ts';
+import type { Harm } from '../../../faults/kind.ts';
+import { kindOf } from '../../../faults/table.ts';
+import type { FaultFacts } from '../../../supervisor/observe/model.ts';
+import { groupOf, isInCluster, type Participant, selectorsOf } from '../../../supervisor/participant.ts';
+import type { PolledProbe, ProbeLimits } from '../../scenario/scenario.ts';
+import { calledBy, groupsOf, peersIn, type Topology } from '../../topology.ts';
 import type { BoundProbe } from './bound-probe.ts';
 import { type Attempt, comebackMs, lateAnswer } from './probe-tally.ts';
 

@@ -1,9 +1,9 @@
 /** The step `wait: recovered`, after which the next fault meets a whole application. */
 
-import { readinessNow } from '../../run/ready.ts';
-import type { Run } from '../../run/run.ts';
-import type { Observation } from '../../supervisor/observe/model.ts';
-import { type StepContext } from './step-context.ts';
+import { readinessNow } from '../../../run/ready.ts';
+import type { Run } from '../../../run/run.ts';
+import type { Observation } from '../../../supervisor/observe/model.ts';
+import { type StepContext } from '../step-context.ts';
 
 /** Clients connect again in this time, and may fail only then. */
 const quietMs = 1_500;

@@ -1,11 +1,11 @@
 /** Finds the processes that a probe `ready: NAME` can refer to. */
-import type { Complaint } from '../../base/files/checked-yaml.ts';
-import type { RunPlan } from '../../run/plan.ts';
-import { processSettings } from '../../run/process-settings.ts';
-import { runsEtcdMember } from '../../supervisor/etcd/endpoint.ts';
-import type { Spec } from '../../supervisor/plan.ts';
-import { isEventCheck } from '../../supervisor/ready/check.ts';
-import type { Scenario } from '../scenario/scenario.ts';
+import type { Complaint } from '../../../base/files/checked-yaml.ts';
+import type { RunPlan } from '../../../run/plan.ts';
+import { processSettings } from '../../../run/process-settings.ts';
+import { runsEtcdMember } from '../../../supervisor/etcd/endpoint.ts';
+import type { Spec } from '../../../supervisor/plan.ts';
+import { isEventCheck } from '../../../supervisor/ready/check.ts';
+import type { Scenario } from '../../scenario/scenario.ts';
 
 /** Returns the processes whose ready check is by port, URL or command. `defaults.ready` does not apply to an etcd. */
 export function polledProcesses({ app }: Scenario, { planned, config, options }: RunPlan): readonly Spec[] {

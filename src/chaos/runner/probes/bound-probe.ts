@@ -1,13 +1,13 @@
 /** Binds a probe to a run: resolves `ready: NAME`, and finds the ports that the probe checks. */
 
-import { invariant } from '../../base/assert.ts';
-import type { ProcessSpec } from '../../supervisor/process/spec.ts';
-import { type Check, isEventCheck, targetOf } from '../../supervisor/ready/check.ts';
-import { expandRequest } from '../../supervisor/ready/request.ts';
-import { commandTiming } from '../scenario/parse-probes.ts';
-import type { PolledProbe, ReadyReference } from '../scenario/scenario.ts';
-import type { StepContext } from './step-context.ts';
-import { type TimedAttempt, timedAttempt } from './timed-attempt.ts';
+import { invariant } from '../../../base/assert.ts';
+import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
+import { type Check, isEventCheck, targetOf } from '../../../supervisor/ready/check.ts';
+import { expandRequest } from '../../../supervisor/ready/request.ts';
+import { commandTiming } from '../../scenario/parse-probes.ts';
+import type { PolledProbe, ReadyReference } from '../../scenario/scenario.ts';
+import type { StepContext } from '../step-context.ts';
+import { type TimedAttempt, timedAttempt } from '../timed-attempt.ts';
 
 export type ProbeContext = Pick<StepContext, 'clock' | 'expand' | 'variable' | 'startAppending' | 'end'>;
 

@@ -1,15 +1,15 @@
 /** Runs the probes of a scenario beside its steps. */
 
 import { setMaxListeners } from 'node:events';
-import { pause } from '../../base/pause.ts';
-import { type Run } from '../../run/run.ts';
-import type { CheckReport, ProbeResult } from '../evidence/result.ts';
-import { isInstanceOf, type Probe } from '../scenario/scenario.ts';
+import { pause } from '../../../base/pause.ts';
+import { type Run } from '../../../run/run.ts';
+import type { CheckReport, ProbeResult } from '../../evidence/result.ts';
+import { isInstanceOf, type Probe } from '../../scenario/scenario.ts';
+import type { StepContext } from '../step-context.ts';
 import { type BoundProbe, bindProbe, type ProbeContext } from './bound-probe.ts';
 import { followFaults, type ObservedRun } from './excuses.ts';
 import { LogWatch } from './log-probe.ts';
 import { type ProbeReport, pollProbe } from './polled-probe.ts';
-import type { StepContext } from './step-context.ts';
 
 type ProbesContext = ProbeContext &
   Pick<

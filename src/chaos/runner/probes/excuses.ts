@@ -1,13 +1,13 @@
 /** Follows the faults of a run, to tell what they mean for each probe. */
 
-import type { Run } from '../../run/run.ts';
-import { type FaultFacts, isEtcd } from '../../supervisor/observe/model.ts';
-import { groupOf } from '../../supervisor/participant.ts';
-import type { ReportedTopology, Topology } from '../topology.ts';
+import type { Run } from '../../../run/run.ts';
+import { type FaultFacts, isEtcd } from '../../../supervisor/observe/model.ts';
+import { groupOf } from '../../../supervisor/participant.ts';
+import type { ReportedTopology, Topology } from '../../topology.ts';
+import type { StepContext } from '../step-context.ts';
 import type { BoundProbe } from './bound-probe.ts';
 import { backOffMs, Excuse, errorLatency, isExcused, steadyMs, withHarm } from './fairness.ts';
 import type { PollOptions } from './polled-probe.ts';
-import type { StepContext } from './step-context.ts';
 
 /** The part of a run that probes read. */
 export interface ObservedRun extends Pick<Run, 'participants'> {

@@ -1,5 +1,5 @@
 /** Decides when a process that has crashed and was restarted counts as recovered, and when as looping. Pure. */
-import type { Span } from '../evidence/result.ts';
+import type { Span } from '../../evidence/result.ts';
 
 /** A process may crash for this long after the last heal, as while it waits for a lock to expire. */
 export const crashGraceMs = 30_000;

@@ -1,6 +1,6 @@
 /** Holds back the probes during a step with `idle`, so that they do not use up stale connections. */
-import { type Clock } from '../../base/ports.ts';
-import type { Span } from '../evidence/result.ts';
+import { type Clock } from '../../../base/ports.ts';
+import type { Span } from '../../evidence/result.ts';
 
 export class IdleGate {
   /** The idle periods that have ended. */

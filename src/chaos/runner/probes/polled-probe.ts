@@ -1,17 +1,17 @@
 /** Polls one probe while a scenario runs. */
 
-import { pause } from '../../base/pause.ts';
-import { messageOf } from '../../base/thrown.ts';
-import { unavailableExitCode } from '../../supervisor/ready/check.ts';
-import type { Conclusion, FaultPeriod, ProbeResult } from '../evidence/result.ts';
-import type { PolledProbe } from '../scenario/scenario.ts';
+import { pause } from '../../../base/pause.ts';
+import { messageOf } from '../../../base/thrown.ts';
+import { unavailableExitCode } from '../../../supervisor/ready/check.ts';
+import type { Conclusion, FaultPeriod, ProbeResult } from '../../evidence/result.ts';
+import type { PolledProbe } from '../../scenario/scenario.ts';
+import { blameMachine, type Stalls } from '../stalls.ts';
+import { type StepContext } from '../step-context.ts';
 import type { BoundProbe } from './bound-probe.ts';
 import type { Excuse } from './fairness.ts';
 import { IdleGate } from './idle-gate.ts';
 import { ProbeCoverage } from './probe-coverage.ts';
 import { type Attempt, ProbeTally } from './probe-tally.ts';
-import { blameMachine, type Stalls } from './stalls.ts';
-import { type StepContext } from './step-context.ts';
 
 /** How long an outage may last beyond the end of the run if `good` is the only limit on it. */
 const lastOutageMs = 10_000;

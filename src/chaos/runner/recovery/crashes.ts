@@ -2,20 +2,20 @@
 
 import { setMaxListeners } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
-import { groupBy } from '../../base/group-by.ts';
-import { type Clock } from '../../base/ports.ts';
-import { injectionOf } from '../../faults/check-command.ts';
-import { kindOf } from '../../faults/table.ts';
-import type { Run } from '../../run/run.ts';
-import type { RunEvent } from '../../supervisor/observe/model.ts';
-import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
-import type { SupervisedProcess } from '../../supervisor/process/process.ts';
-import { isDone } from '../../supervisor/process/process-status.ts';
-import { fromUnixMs, historyClock } from '../clock.ts';
-import { type CheckReport, moment, type Span } from '../evidence/result.ts';
+import { groupBy } from '../../../base/group-by.ts';
+import { type Clock } from '../../../base/ports.ts';
+import { injectionOf } from '../../../faults/check-command.ts';
+import { kindOf } from '../../../faults/table.ts';
+import type { Run } from '../../../run/run.ts';
+import type { RunEvent } from '../../../supervisor/observe/model.ts';
+import { describeExit, type Exit } from '../../../supervisor/process/machine.ts';
+import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
+import { isDone } from '../../../supervisor/process/process-status.ts';
+import { fromUnixMs, historyClock } from '../../clock.ts';
+import { type CheckReport, moment, type Span } from '../../evidence/result.ts';
+import type { LogFiles } from '../log-files.ts';
 import { watcherReportingCrash } from './crash-error.ts';
 import { crashGraceMs, isCrashLoop, lastHealMs, requiredUptimeMs } from './crash-loop.ts';
-import type { LogFiles } from './log-files.ts';
 
 /** An exit that the supervisor did not request. */
 export interface Crash {

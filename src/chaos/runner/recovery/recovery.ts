@@ -1,18 +1,18 @@
 /** Checks that the cluster and the application come back after the last heal. */
 
-import { readinessNow } from '../../run/ready.ts';
-import { durationText } from '../../supervisor/observe/event-text.ts';
-import type { Observation } from '../../supervisor/observe/model.ts';
-import type { SupervisedProcess } from '../../supervisor/process/process.ts';
-import type { CheckReport } from '../evidence/result.ts';
-import { settledAtMs } from '../scenario/ending.ts';
+import { readinessNow } from '../../../run/ready.ts';
+import { durationText } from '../../../supervisor/observe/event-text.ts';
+import type { Observation } from '../../../supervisor/observe/model.ts';
+import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
+import type { CheckReport } from '../../evidence/result.ts';
+import { settledAtMs } from '../../scenario/ending.ts';
+import { inconclusive } from '../judge.ts';
+import type { Probes } from '../probes/probes.ts';
+import type { ScenarioRequest } from '../request.ts';
+import type { StepContext } from '../step-context.ts';
+import { checkOf, hasCluster, type StepRunner } from '../steps.ts';
 import { lastHealMs, uptimeMinMs } from './crash-loop.ts';
 import { type Crashes, type Stability, upSinceMs, type WatchedRun } from './crashes.ts';
-import { inconclusive } from './judge.ts';
-import type { Probes } from './probes.ts';
-import type { ScenarioRequest } from './request.ts';
-import type { StepContext } from './step-context.ts';
-import { checkOf, hasCluster, type StepRunner } from './steps.ts';
 
 const recoveryTimeoutMs = 30_000;
 /** Enough for three crashes, each after the longest uptime that is required. */
