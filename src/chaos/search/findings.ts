@@ -52,10 +52,6 @@ export class Findings {
     if (suspect === undefined) return;
     if (!blame.ok) return this.#ledger.settle(suspect, { outcome: 'not-tried', detail: blame.error });
     const { finding, moves } = blame.value;
-    if (moves === null && begun.length > 1) {
-      const detail = `one of the ${begun.length} trials of its stack has caused ${finding.file}`;
-      return this.#ledger.settle(suspect, { outcome: 'inconclusive', detail, finding });
-    }
     const nameOf = (move: unknown) => JSON.stringify(this.#repeater.phase.termsOf(move));
     const names = moves?.slice(-1).map(nameOf) ?? [];
     const culprit =
@@ -63,6 +59,10 @@ export class Findings {
       // Shrinking may have copied the move.
       [suspect, ...begun].find(({ trial }) => trial.some((move) => names.includes(nameOf(move)))) ??
       suspect;
+    if ((moves === null || moves.length > culprit.trial.length) && begun.length > 1) {
+      const detail = `one or more of the ${begun.length} trials of its stack have caused ${finding.file}`;
+      return this.#ledger.settle(suspect, { outcome: 'inconclusive', detail, finding });
+    }
     this.#ledger.settle(culprit, { ...verdict, outcome: 'failed', finding });
     if (culprit !== suspect)
       this.#ledger.retry(suspect, { outcome: 'not-tried', detail: 'an earlier trial had damaged its stack' });

@@ -31,8 +31,10 @@ export class Ledger {
     return this.#entries;
   }
 
+  /** The trials that have passed once come last. */
   get waiting(): readonly Entry[] {
-    return this.#entries.filter(({ state }) => state === 'waiting');
+    const hasPassed = ({ outcome }: Entry) => Number(outcome === 'passed');
+    return this.#entries.filter(({ state }) => state === 'waiting').sort((a, b) => hasPassed(a) - hasPassed(b));
   }
 
   /** A phase that names no essential trial still needs one trial of any kind. */
@@ -48,7 +50,8 @@ export class Ledger {
 
   /** The next trial for each essential that has no verdict and no running trial. */
   get urgent(): readonly Entry[] {
-    const isCovering = (entry: Entry) => entry.state === 'running' || (entry.state === 'done' && isTried(entry));
+    const isCovering = (entry: Entry) =>
+      entry.state === 'running' || entry.outcome === 'passed' || (entry.state === 'done' && isTried(entry));
     return this.essentials
       .filter(({ entries }) => !entries.some(isCovering))
       .flatMap(({ entries }) => entries.find(({ state }) => state === 'waiting') ?? []);
@@ -107,7 +110,7 @@ export class Ledger {
       const [reason] = reasons.flatMap((done) => this.#phase.supersedes(done, entry.trial) ?? []);
       if (reason !== undefined) update(entry, { state: 'skipped', detail: entry.detail ?? reason });
       else if (entry.state === 'skipped')
-        update(entry, { state: 'waiting', detail: entry.isRetried ? entry.detail : null });
+        update(entry, { state: 'waiting', detail: entry.isRetried || isTried(entry) ? entry.detail : null });
     }
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Runs the trials of a live phase, one stack at a time. A trial passes only when its stack has also passed the checks for
+ * Runs the trials of a live phase, one stack at a time. A search passes only when each stack has also passed the checks for
  * late damage, so the trials stop early enough for those. Pure: the `Lab` runs the stacks.
  */
 import { Turns } from '../../base/turns.ts';
@@ -199,7 +199,8 @@ export class LiveDriver implements Driver {
     const suspect = current ?? survived[damagedAt]?.entry;
     const cleared = current === null ? Math.max(0, damagedAt) : survived.length;
     this.#pass(survived.slice(0, cleared), ran);
-    this.ledger.putBack(begun.slice(cleared));
+    // A violation ends a stack before the checks for late damage, so it could hide a second bug in the earlier trials.
+    this.ledger.putBack(current === null ? begun.slice(cleared) : begun);
     this.#activity = 'repeating a failure on a fresh stack';
     const sighting = { trial: suspect?.trial ?? history, history, symptom, ran, isDelayed: current === null };
     await this.#findings.followUp(sighting, suspect ?? begun.at(-1), begun);

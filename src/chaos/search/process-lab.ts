@@ -65,6 +65,7 @@ export class ProcessLab implements Lab {
   readonly #deadline: Deadline;
   readonly #warnings = new Set<string>();
   #runs = 0;
+  #sweeps = 0;
 
   constructor(options: LabOptions, deadline: Deadline) {
     this.#options = options;
@@ -86,7 +87,7 @@ export class ProcessLab implements Lab {
     const { seed, keepsAll, redactor } = this.#options;
     const signal = this.#deadline.signalFor(purpose, drive !== undefined);
     if (signal.aborted) return null;
-    const folder = join(this.#options.folder, `run-${++this.#runs}`);
+    const folder = join(this.#options.folder, script.isQuiet ? `sweep-${++this.#sweeps}` : `run-${++this.#runs}`);
     createEvidenceFolder(folder);
     const defaults = {
       seed,

@@ -199,7 +199,7 @@ export class CallPhase implements LivePhase<CallMove> {
   }
 
   progress(entries: readonly CallEntry[]): string {
-    const begun = entries.filter(({ state }) => state !== 'waiting').length;
+    const begun = entries.filter(({ state, outcome }) => state !== 'waiting' || outcome === 'passed').length;
     return `${this.#action}: ${this.#plan === null ? 'learning its calls' : `trial ${begun} of ${entries.length}`}`;
   }
 

@@ -175,7 +175,8 @@ function proposalOf(move: CallMove): Proposal<CallMove> {
   const ranks = move.faults.map(({ command }) => order.indexOf(command.effect.type));
   // These come after the kills, unless they begin with a slower fault.
   const rank = Math.max(...ranks, isCompound ? order.indexOf('kill-caller') + (move.times > 1 ? 0.75 : 0.5) : 0);
-  const readsOnly = move.faults.every(({ site }) => isRead(site.call.label));
+  // The first call takes the connection from the pool, so that is where a leak is likeliest.
+  const readsOnly = move.faults.every(({ site }) => isRead(site.call.label) && (move.times === 1 || site.number > 1));
   return { trial: [move], kind: 'call', rank: rank + (readsOnly ? readPenalty : 0), mayMiss: isCompound };
 }
 

@@ -87,6 +87,17 @@ describe('a search of an action', () => {
     expect(findings).toMatchObject([{ title: expect.stringContaining(call), failures: 3, runs: 3 }]);
   });
 
+  it('finds late damage from a stack that another bug has ended', async () => {
+    const calls = ['begin', 'insert into a'];
+    const { findings } = await search({
+      variant: 'late-retry',
+      calls,
+      leaksAt: 'begin',
+      explore: 'only: [call], except: [call insert times]',
+    });
+    expect(findings.map(({ check }) => check)).toEqual(['action order', 'command audit']);
+  });
+
   it.each(['overwrites', 'correct-worker'] as const)('passes the correct variant %s', async (variant) => {
     expect(await search({ variant, heartbeatMs: 4_000 })).toMatchObject({ outcome: 'passed' });
   });

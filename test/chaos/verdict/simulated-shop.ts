@@ -31,6 +31,8 @@ export interface Shop {
   readonly calls: readonly string[];
   /** The label of the call that has the defect. */
   readonly culprit: string;
+  /** A second defect: a lost response at this call leaks a connection. */
+  readonly leaksAt?: string;
   readonly callMs: number;
   /** When a retry or a worker's call comes. */
   readonly lateMs: number;
@@ -127,6 +129,7 @@ export class SimulatedShop {
       const effect = this.#call(label);
       if (effect?.type === 'late') await pause(effect.delayMs, this.context.interrupted, this.#clock);
       if (effect === undefined || effect.type === 'late') continue;
+      if (effect.type === 'lose-response' && label === this.#shop.leaksAt) this.#leaked++;
       if (effect.type === 'kill-caller') this.#leaked = 0;
       if (effect.type === 'lose-response' && label === culprit) this.#misbehave(id);
       return false;
