@@ -56,6 +56,7 @@ expect:
   watches: true
   leaderless: < 20s
   command: curl --fail --silent http://127.0.0.1:$(cat port)
+cluster: { recovery: fast }
 `,
     );
     const run = chaos('run', file, '--seed', '7', '--report', 'report', '--junit', 'out.xml');

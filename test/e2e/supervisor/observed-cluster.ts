@@ -44,7 +44,7 @@ export class ObservedCluster {
   readonly place = builtIn(mkdtempSync(join(tmpdir(), 'clusterctl-observed-')));
   readonly run = new Run(this.place, {
     cwd: this.place.folder,
-    args: ['start', '--members', '3', '--output', 'ndjson', '--tui=false'],
+    args: ['start', '--members', '3', '--recovery=fast', '--output', 'ndjson', '--tui=false'],
   });
   readonly events = new ToldEvents(this.run);
 
