@@ -1,0 +1,4 @@
+import { deepRows } from './recovery/rows.ts';
+import { compareRows } from './recovery/table.ts';
+
+compareRows(deepRows);

@@ -1,0 +1,4 @@
+import { quickRows } from './recovery/rows.ts';
+import { compareRows } from './recovery/table.ts';
+
+compareRows(quickRows);
