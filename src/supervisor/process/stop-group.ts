@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs';
 import { constants } from 'node:os';
 import { pause } from '../../base/pause.ts';
+import { pollUntil } from '../../base/poll-until.ts';
 import type { EnvironmentTable, ProgramTable } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
 import { tryOr } from '../../base/try-or.ts';
@@ -11,7 +12,9 @@ import type { Signal } from './machine.ts';
 import { type GroupProcess, planStop, type StopStep, shellCommand } from './stop-plan.ts';
 
 /** How long the reader of a pipeline may take to exit at end of file, before it is signalled. */
-const drainMs = 500;
+const drainMs = 2_000;
+/** How long a wrapper may outlive another stop signal, before it gets SIGTERM. */
+const wrapperExitMs = 500;
 /** The polling interval doubles from the first value to the second. */
 const pollMs = { min: 2, max: 50 };
 /** Where bash, dash and zsh keep their script open. */
@@ -39,7 +42,7 @@ export async function stopGroup(groupId: number, { signal, killed, onTurn }: Gro
   const isOrdered = steps.some((step) => step.after.length > 0 || step.wraps.length > 0);
   const progress = new StopProgress(isOrdered ? steps : [], onTurn);
   if (!isOrdered) trySignal(-groupId, signal);
-  let programs = steps.filter((step) => step.isProgram);
+  let programs = steps.filter((step) => step.isAwaited);
   for (let delayMs = pollMs.min; programs.length > 0; delayMs = Math.min(2 * delayMs, pollMs.max)) {
     progress.advance(new Set(programs.map(({ pid }) => pid)));
     await pause(delayMs, killed);
@@ -48,12 +51,19 @@ export async function stopGroup(groupId: number, { signal, killed, onTurn }: Gro
   }
   if (!isOrdered) return;
   for (const step of progress.unsignalled)
-    if (!step.isProgram && step.signal !== signal) trySignal(step.pid, step.signal);
+    if (!step.isAwaited && step.signal !== signal) trySignal(step.pid, step.signal);
   // This reaches the other wrappers, and processes that were forked after the listing.
-  for (const id of new Set(steps.map((step) => step.groupId))) {
+  const groups = new Set(steps.map((step) => step.groupId));
+  for (const id of groups) {
     trySignal(-id, signal);
     trySignal(-id, 'SIGCONT');
   }
+  if (signal === 'SIGTERM') return;
+  // bash discards SIGINT if its child has exited normally, and continues with the next command.
+  const wrappers = steps.filter((step) => step.wraps.length > 0);
+  const haveExited = async () => (await stillRunning(wrappers)).length === 0;
+  if (!(await pollUntil(haveExited, { timeoutMs: wrapperExitMs, signal: killed })))
+    for (const id of groups) trySignal(-id, 'SIGTERM');
 }
 
 class StopProgress {
@@ -72,10 +82,10 @@ class StopProgress {
     const nowMs = performance.now();
     const anyRuns = (pids: readonly number[]) => pids.some((pid) => programs.has(pid));
     for (const step of this.unsignalled) {
-      if (anyRuns(step.after) || (step.isProgram && !programs.has(step.pid))) continue;
+      if (anyRuns(step.after) || (step.isAwaited && !programs.has(step.pid))) continue;
       const dueMs = this.#dueMs.get(step) ?? nowMs + (step.isReader ? drainMs : 0);
       this.#dueMs.set(step, dueMs);
-      if (step.isProgram && step.after.length > 0) this.#onTurn();
+      if (step.isAwaited && step.after.length > 0) this.#onTurn();
       if (nowMs < dueMs) continue;
       if (!anyRuns(step.wraps)) {
         this.unsignalled.delete(step);
@@ -86,14 +96,17 @@ class StopProgress {
   }
 }
 
-/** Returns the processes of a group and of the groups that its children lead, or none if there are too few for an order. */
+/** Returns the processes of a group and of the groups that its descendants lead, or none if there are too few for an order. */
 function inspect(groupId: number, signal: Signal): readonly GroupProcess[] {
   if (snapshot === null) queueMicrotask(() => (snapshot = null));
   snapshot ??= system.programs();
   const { all, program } = snapshot;
-  const isRelated = (id: number) => id === groupId || all.get(all.get(id)?.parentId ?? 0)?.groupId === groupId;
+  const groups = new Set([groupId]);
+  for (const id of groups)
+    for (const [pid, status] of all)
+      if (status.groupId === pid && all.get(status.parentId)?.groupId === id) groups.add(pid);
   const members = [...all].flatMap(([pid, status]) =>
-    isRelated(status.groupId) ? { pid, status, ...program(pid) } : [],
+    groups.has(status.groupId) ? { pid, status, ...program(pid) } : [],
   );
   if (members.length < 2) return [];
   const fileOf = system.openFiles(members.map(({ pid }) => pid));

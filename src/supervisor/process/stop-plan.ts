@@ -5,6 +5,7 @@
  * time, or exits and hangs up the terminal. The reader of a pipeline exits and breaks the program's output.
  */
 import type { Signal } from './machine.ts';
+import { trapKind } from './shell-traps.ts';
 
 export interface GroupProcess {
   readonly pid: number;
@@ -36,16 +37,14 @@ export interface StopStep {
   /** The wrapper is not suspended, because it relays the output of its children, as `pnpm --parallel` does. */
   readonly isRelay: boolean;
   /** The stop lasts until it has exited. */
-  readonly isProgram: boolean;
+  readonly isAwaited: boolean;
 }
 
 /** Matches the command of a shell. The group is present if a command string follows. */
-export const shellCommand = /^(?:\S*\/)?(?:a|ba|da|k|z)?sh (-\w*c )?/;
+export const shellCommand = /^(?:\S*\/)?(?:a|ba|da|k|z)?sh ((?:-\S+ (?:pipefail )?)*?-\w*c )?/;
 /** Programs that only run a command, and forward signals to it. */
 const runnerCommand =
-  /^(?:\S*node )?(?:\S*\/)?(?:(?:p?np[mx]|yarn|cross-env|dotenv)(?:(?:-[\d.]+|-cli)?\.[cm]?js)?|g?make|g?timeout|uv run|node --run)(?: |$)/;
-/** The numbers that `trap` accepts on every system. */
-const trapNumbers: Partial<Record<Signal, number>> = { SIGHUP: 1, SIGINT: 2, SIGQUIT: 3, SIGTERM: 15 };
+  /^(?:\S*node )?(?:\S*\/)?(?:(?:p?np[mx]|yarn|cross-env|dotenv)(?:(?:-[\d.]+|-cli)?\.[cm]?js)?|g?make|g?timeout|setsid|uv run|node --run)(?: |$)/;
 
 interface TreeNode extends GroupProcess {
   /** From the top of the group down to the parent. */
@@ -61,10 +60,13 @@ export function planStop(processes: readonly GroupProcess[], groupId: number, si
   const jobs = nodes.filter((node) =>
     isBackgroundJob(withAncestors(node).find(({ role }) => role !== 'wrapper') ?? node, signal),
   );
-  const programs = nodes.filter((node) => node.role !== 'wrapper' && (jobs.includes(node) || isAwaited(node, signal)));
+  const programs = nodes.filter((node) => node.role !== 'wrapper' && (jobs.includes(node) || isProgram(node, signal)));
   const writersOf = (node: TreeNode) =>
     programs.filter((program) => feeds(program, node, nodes) && !feeds(node, program, nodes));
   const foreground = programs.filter((node) => !jobs.includes(node) && writersOf(node).length === 0);
+  const trapOf = ({ role, script }: TreeNode) => (role === 'wrapper' ? trapKind(script ?? '', signal) : 'none');
+  // The trap of a wrapper may clean up, so it is awaited too.
+  const awaited = nodes.filter((node) => programs.includes(node) || trapOf(node) !== 'none');
   const ids = (some: readonly TreeNode[]) => some.map(({ pid }) => pid);
   return nodes.map((node) => {
     const writers = writersOf(node);
@@ -72,16 +74,17 @@ export function planStop(processes: readonly GroupProcess[], groupId: number, si
     return {
       pid: node.pid,
       groupId: node.groupId,
-      signal: jobs.includes(node) ? 'SIGTERM' : signal,
+      // bash discards SIGINT if its child has exited normally.
+      signal: jobs.includes(node) || (signal === 'SIGINT' && trapOf(node) === 'other') ? 'SIGTERM' : signal,
       after: ids(writers.length === 0 && isLast ? foreground : writers),
       isReader: writers.length > 0,
-      wraps: node.role === 'wrapper' ? ids(programs.filter(({ ancestors }) => ancestors.includes(node))) : [],
+      wraps: node.role === 'wrapper' ? ids(awaited.filter(({ ancestors }) => ancestors.includes(node))) : [],
       isRelay:
         !shellCommand.test(node.command) &&
         nodes.some(
           ({ parentId, stdout }) => parentId === node.pid && stdout !== node.stdout && !stdout.startsWith('/'),
         ),
-      isProgram: programs.includes(node),
+      isAwaited: awaited.includes(node),
     };
   });
 }
@@ -117,35 +120,13 @@ function roleOf(one: Omit<TreeNode, 'role'>, children: readonly GroupProcess[], 
 }
 
 /** A handler alone does not prove a trap: shells always catch SIGINT, and bash catches all signals for an EXIT trap. */
-function hasTrap({ script, catches, ignores }: GroupProcess, signal: Signal): boolean {
+function hasTrap({ command, script, catches, ignores }: GroupProcess, signal: Signal): boolean {
   if (catches === false && ignores === false) return false;
   if (script === null) return true;
-  const code = script.replace(/^\s*#.*/gm, '');
+  const kind = trapKind(script, signal);
+  const isInteractive = /^\S+(?: -\S+)* -[a-z]*i/.test(command);
   // A sourced file may have set the trap.
-  if (!/\btrap\s/.test(code)) return catches === true && signal !== 'SIGINT';
-  const name = signal.slice('SIG'.length);
-  const definitions = code.matchAll(/\b(\w+) *\(\)\s*\{((?:\$\{\w+\}|[^{}])*)\}/g);
-  const functions = new Map([...definitions].map(([, called, body]) => [called, body]));
-  const others = code.replace(/\btrap (?:(['"])(.*?)\1|(\w+))[\w ]*/g, (trap, _, quoted?: string, word = quoted) =>
-    onlyForwards(functions.get(word) ?? quoted ?? '') ? '' : trap,
-  );
-  return new RegExp(`\\s["']?(?:SIG)?${name}\\b(?!=)|\\btrap\\s.*\\s${trapNumbers[signal] ?? name}\\b`, 'i').test(
-    others,
-  );
-}
-
-/** Whether the action of a trap only sends SIGTERM to the shell's children, and perhaps prints, waits and exits. */
-function onlyForwards(action: string): boolean {
-  const commands = action
-    .replace(/"| *2> *\/dev\/null| *\|\| true/g, '')
-    .split(/;|&&|\n/)
-    .map((command) => command.trim());
-  const kill = /^kill(?: -(?:s )?(?:SIG)?TERM)?(?: --)?(?: (?:0|-\$\$|\$!|\$\{?\w+\}?|\$\(jobs -p\)))+$/;
-  const others = commands.filter((command) => !kill.test(command));
-  return (
-    others.length < commands.length &&
-    others.every((command) => /^(?:echo [^>|]*$|wait\b|exit\b|trap - |$)/.test(command))
-  );
+  return kind === 'none' ? catches === true && signal !== 'SIGINT' && !isInteractive : kind === 'own';
 }
 
 /** A shell starts a background job with SIGINT and SIGQUIT ignored, and with /dev/null as its input. */
@@ -157,7 +138,7 @@ function isBackgroundJob({ ancestors, ignores, stdin }: Omit<TreeNode, 'role'>, 
 }
 
 /** A program's child counts too, because its parent may be an unknown wrapper, unless the child ignores the signal. */
-function isAwaited(node: TreeNode, signal: Signal): boolean {
+function isProgram(node: TreeNode, signal: Signal): boolean {
   const parent = node.ancestors.at(-1);
   if (parent !== undefined && parent.role !== 'other') return !isBackgroundJob(node, signal);
   return node.pid === node.groupId || !(node.ignores ?? signal !== 'SIGTERM');

@@ -31,6 +31,7 @@ describe('a stop', () => {
   const files = {
     'worker.sh': `for s in TERM USR1; do trap "echo $s >> got; sleep 0.4; echo saving; echo saved >> got; exit" $s; done; ${idle}`,
     'stubborn.sh': `trap '' TERM; ${idle}`,
+    'cleanup.sh': `trap 'kill $!; wait; sleep 0.5; echo clean >> got' TERM; sh worker.sh & wait`,
     'spawn.js': `require('child_process').spawn('sh', ['worker.sh'], { stdio: 'inherit' });`,
   };
   async function stop(command: string, settings: string, signal: NodeJS.Signals = 'SIGTERM'): Promise<string[]> {
@@ -61,6 +62,11 @@ describe('a stop', () => {
   ] as const)('waits for a program %s', async (_, command, settings, signal, got) => {
     const lines = await stop(command, `grace: 5m, ${settings}`, signal);
     expect([read('got'), lines.includes('a | saving')]).toEqual([`${got}\nsaved\n`, true]);
+  });
+
+  it('lets the trap of a wrapper clean up on a terminal', async () => {
+    await stop('sh cleanup.sh', 'grace: 5m, tty: true');
+    expect(read('got')).toBe('TERM\nsaved\nclean\n');
   });
 
   it('does not run the rest of a command line', async () => {

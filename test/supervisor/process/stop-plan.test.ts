@@ -31,14 +31,15 @@ it.each<[Partial<GroupProcess>, boolean]>([
   [shell('trap stop SIGINT SIGTERM\nworker'), false],
   [shell('trap stop 2 15\nworker'), false],
   [{ ...shell('. ./traps.sh\nworker'), catches: true }, false],
-  [shell('stop() {\n  echo bye\n  kill -TERM "$pid"\n}\ntrap stop TERM\nworker & pid=$!'), true],
+  [shell('stop() {\n  echo got SIGTERM\n  kill -TERM "$pid"\n}\ntrap stop TERM\nworker & pid=$!'), true],
   [shell('stop() {\n  drain\n  kill "$pid"\n}\ntrap stop TERM\nworker & pid=$!'), false],
+  [shell('trap "exit" INT TERM\ntrap "kill 0" EXIT\nworker & wait'), true],
+  [shell("trap 'kill $p; wait $p; rm pid' TERM"), true],
+  [shell("trap '' TERM"), false],
+  [{ command: 'bash --norc -ic worker', script: 'worker', catches: true }, true],
   [shell(null), false],
 ])('%j is suspended until its child has exited: %s', (leader, isWrapper) => {
-  expect(plan('SIGTERM', leader, {})).toMatchObject([
-    { wraps: isWrapper ? [2] : [], isProgram: !isWrapper },
-    { after: [], isProgram: true },
-  ]);
+  expect(plan('SIGTERM', leader, {})).toMatchObject([{ wraps: isWrapper ? [2] : [] }, { after: [], isAwaited: true }]);
 });
 
 it('a reader waits for all writers before it in the pipeline', () => {
@@ -73,7 +74,7 @@ it.each([{ ignores: true }, { stdin: '/dev/null' }])(
 );
 
 it("a program's child that ignores the signal does not prolong the stop", () => {
-  expect(plan('SIGINT', {}, { ignores: true }).map(({ isProgram }) => isProgram)).toEqual([true, false]);
+  expect(plan('SIGINT', {}, { ignores: true }).map(({ isAwaited }) => isAwaited)).toEqual([true, false]);
 });
 
 it('a wrapper that relays output keeps running until its child has exited', () => {
