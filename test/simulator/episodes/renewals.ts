@@ -8,8 +8,8 @@ import { Violation } from '../violation.ts';
 import type { Machine } from '../world/machine.ts';
 import { addLatency, type Episode, pick } from './episode.ts';
 
-const leaseCount = 20;
-const stepMs = 100;
+const leaseCount = 40;
+const stepMs = 50;
 /** Each lease is renewed every 2 s. A renewal that waits for the request timeout therefore ends its session. */
 const ttlSeconds = 8;
 const faultMs = 14_000;
@@ -108,7 +108,7 @@ export async function renewDuring(
     if (step === leaseCount) fault.start(cluster, roles);
     stream ??= open();
     stream?.send(() => leaseKeepAliveRequest.encode({ id: ids[step % leaseCount] ?? 0n }));
-    cluster.put(other, 'key', 'value');
+    if (step % 4 === 0) cluster.put(other, 'key', 'value');
     await cluster.pass(stepMs);
     if (Math.min(...deadlinesMs.values()) < world.nowMs)
       throw new Violation('renewals during faults', `a session at the ${fault.at} ends while ${situation}`);
