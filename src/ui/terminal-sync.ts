@@ -38,7 +38,7 @@ export class TerminalSync {
     if (rect !== undefined && columns !== undefined)
       this.#resize({ columns: Math.max(sizeMin.columns, columns), rows: Math.max(sizeMin.rows, rect.height - 1) });
     if (process?.pid !== this.#watched?.pid) this.#watch(process);
-    if (state.typing === null) this.#typeAhead = '';
+    if (state.typing === null || state.discardsInput) this.#typeAhead = '';
     else if (this.#typeAhead !== '') this.type(state.typing, '');
   }
 

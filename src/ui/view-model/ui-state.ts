@@ -51,6 +51,8 @@ export interface UiState {
   readonly typing: string | null;
   /** The pid of that process when typing began. If it had no terminal, the input waits for its next instance. */
   readonly typingPid: number | null;
+  /** True while that process is down. The user may not have noticed, so the keys still must not act on the run. */
+  readonly discardsInput: boolean;
   readonly theme: ThemeName;
   readonly notice: Notice | null;
   /** The last action, which can be copied. */
@@ -113,6 +115,7 @@ export function initialState(theme: ThemeName): UiState {
     dialog: null,
     typing: null,
     typingPid: null,
+    discardsInput: false,
     theme,
     notice: null,
     lastAction: null,
@@ -127,12 +130,12 @@ export function settle(state: UiState, observation: Observation, layout: Layout)
   const selected = names.find((name) => name === state.selected) ?? names[0] ?? null;
   const shown = layout.sections.map((section) => section.name);
   const focus = shown.includes(state.focus) ? state.focus : (shown[0] ?? 'members');
-  const typing = processes.some((process) => receivesKeys(process, state)) ? state.typing : null;
-  const isSettled = selected === state.selected && focus === state.focus && typing === state.typing;
-  if (isSettled) return state;
-  // A user who is still typing must know that keys act on the run again.
-  const settled = typing === state.typing ? state : withNotice(state, `${state.typing} has ended: ${typingEnded}`);
-  return { ...settled, selected, focus, typing };
+  const { typing } = state;
+  const discardsInput = typing !== null && !processes.some((process) => receivesKeys(process, state));
+  if (selected === state.selected && focus === state.focus && discardsInput === state.discardsInput) return state;
+  const settled = { ...state, selected, focus, discardsInput };
+  if (typing === null || discardsInput === state.discardsInput) return settled;
+  return withNotice(settled, discardsInput ? `${typing} has ended: keys are ignored` : `You type into ${typing} again`);
 }
 
 /** Typing outlasts a restart, because keys that are meant for a debugger must not act on the run. */
@@ -148,12 +151,14 @@ export function update(state: UiState, event: InputEvent, context: Context): UiT
       const isElsewhere = sectionAt(context.layout, event.row, event.column) !== 'logs';
       return only(
         event.action === 'press' && isElsewhere
-          ? withNotice({ ...state, typing: null }, `You have left ${typing}: ${typingEnded}`)
+          ? withNotice({ ...state, typing: null }, `You have left ${typing}: keys control the dashboard again`)
           : state,
       );
     }
     if (event.type === 'key' && context.keymap.typingBindingOf(event.key) === 'type-end')
       return only({ ...state, typing: null, notice: null });
+    if (state.discardsInput)
+      return only(event.type === 'key' && event.key === 'ctrl-c' ? { ...state, typing: null, notice: null } : state);
     return { state, effects: [{ type: 'type', into: typing, text: typedText(event, context.inputModes) }] };
   }
   switch (event.type) {
@@ -170,8 +175,6 @@ export function update(state: UiState, event: InputEvent, context: Context): UiT
       return unreachable(event);
   }
 }
-
-const typingEnded = 'keys control the dashboard again';
 
 /** Whether a key does the same in this dialog as elsewhere. */
 function isEverywhere({ key }: KeyEvent, dialog: Dialog, { keymap }: Context): boolean {

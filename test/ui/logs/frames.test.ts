@@ -90,7 +90,7 @@ const scenes: readonly (readonly [string, readonly string[]])[] = [
   ['a selection', ['escape', 'v', 'up', 'up']],
   ['a mark, and columns further to the right', ['escape', 'G', 'm', 'right', 'right']],
   ['choosing processes', ['left', 'left', 'b', '2', 'right']],
-  ['as it was written', ['enter', 'j', 'g']],
+  ['as it was written', ['enter', 'J', 'g']],
 ];
 
 async function frames(

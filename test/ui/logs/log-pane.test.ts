@@ -488,7 +488,7 @@ describe('the log pane', () => {
 
   it('ignores unbound keys', async () => {
     await withPane(async (driver) => {
-      for (const key of ['z', 'k', 'x', 'tab', 'q', 'escape']) expect(driver.key(key)).toBe(false);
+      for (const key of ['z', 'X', 'x', 'tab', 'q', 'escape']) expect(driver.key(key)).toBe(false);
     });
   });
 
@@ -571,7 +571,7 @@ describe('repeated lines', () => {
       expect(await texts(driver)).toEqual(['retry']);
     }));
 
-  it.each(['j', '/retry', '&retry'])('are all shown after %s', (keys) =>
+  it.each(['J', '/retry', '&retry'])('are all shown after %s', (keys) =>
     withPane(async (driver) => {
       driver.append('web', startMs, 'retry\nretry\n');
       expect(await texts(driver)).toEqual(['×2 retry']);

@@ -212,7 +212,7 @@ describe('typing into a process', () => {
     });
   });
 
-  it('ends with the terminal', () => {
+  it('ignores keys while the process is down, until the user leaves it', () => {
     const { state } = press(observation, 'a');
     expect(settle(state, observation, aroundOf(state, observation).layout).typing).toBe('web');
     const stopped = {
@@ -220,8 +220,11 @@ describe('typing into a process', () => {
       processes: calm.processes.map((process) => ({ ...process, state: 'stopped' as const })),
     };
     const ended = settle(state, stopped, aroundOf(state, calm).layout);
-    expect(ended.typing).toBeNull();
-    expect(ended.notice?.text).toBe('web has ended: keys control the dashboard again');
+    const after = (key: string) => update(ended, { type: 'key', key, text: '' }, aroundOf(ended, stopped));
+    expect(after('s')).toEqual({ state: ended, effects: [] });
+    for (const key of ['ctrl-]', 'ctrl-c']) expect(after(key)).toMatchObject({ state: { typing: null }, effects: [] });
+    expect(settle(ended, observation, aroundOf(ended, observation).layout).discardsInput).toBe(false);
+    expect(ended.notice?.text).toBe('web has ended: keys are ignored');
   });
 });
 
