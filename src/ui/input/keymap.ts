@@ -127,11 +127,17 @@ function givenKeys(settings: KeySettings): Result<Keys, readonly KeyProblem[]> {
 function give(keys: Keys, given: Keys): void {
   for (const [binding, own] of keys) {
     const left = own.filter(
-      (key) => ![...given].some(([other, wanted]) => wanted.includes(key) && shareScope(other, binding)),
+      (key) => ![...given].some(([other, wanted]) => wanted.includes(key) && takesKey(other, binding, key)),
     );
     keys.set(binding, left);
   }
   for (const [binding, wanted] of given) keys.set(binding, wanted);
+}
+
+/** The log pane's keys shadow those of the screen. Its defaults k and J yield, because 0.3.0 left them to the screen. */
+function takesKey(taker: AnyBinding, owner: AnyBinding, key: string): boolean {
+  const yields = (owner === 'log-up' && key === 'k' && taker !== 'up') || (owner === 'log-raw' && key === 'J');
+  return shareScope(taker, owner) || (yields && taker in screenBindings);
 }
 
 function missingKeys(keys: Keys, settings: KeySettings): KeyProblem[] {

@@ -34,6 +34,12 @@ describe('the keymap', () => {
     expect(keymapWith({ stop: 'X' }).keysOf('kill')).toEqual(['f9']);
   });
 
+  it('keeps a configured k or J working while the log pane has the focus', () => {
+    expect(['k', 'J', 'up'].map(keymapWith({ kill: 'k', stop: 'J' }).logBindingOf)).toEqual([null, null, 'log-up']);
+    expect(keymapWith({ up: 'k' }).logBindingOf('k')).toBe('log-up');
+    expect(keymapWith({ kill: 'k', 'log-mark': 'k' }).logBindingOf('k')).toBe('log-mark');
+  });
+
   it('removes a rebound key from its default action', () => {
     const { bindingOf, keysOf } = keymapWith({ kill: 'x', partition: ['ctrl-x'] });
     expect(bindingOf('x')).toBe('kill');
