@@ -30,6 +30,12 @@ tools() {
   go mod download github.com/anishathalye/porcupine@v1.0.3
 }
 
+# Installs ruff and mypy into a virtual environment.
+python_tools() {
+  python3 -m venv --without-pip "$programs/python" &&
+    python3 -m pip --python "$programs/python/bin/python" install --quiet --no-compile --requirement sdk/python/requirements-dev.txt
+}
+
 # conda NAME PACKAGE…: installs programs from conda-forge into $programs/NAME, once.
 conda() {
   local folder=$programs/$1

@@ -47,7 +47,7 @@ it.skipIf(realEtcd === null)('a gRPC proxy looks like real members to clientv3 (
   compareProxies('clientv3 for Go', 'grpc-proxy', skip),
 );
 
-/** The guide to Python needs the wheel, so test/long/without-node.test.ts runs it. */
+/** The guide to Python needs the wheel, so test/long/without-node.deep.test.ts runs it. */
 it.for([
   // vet would analyse all of gRPC first.
   ['go', 'clientv3 for Go', ['go/go.mod', 'go/go.sum'], { GOFLAGS: '-vet=off', CLONE: `${import.meta.dirname}/../..` }],

@@ -1,4 +1,4 @@
-"""Tests the installed wheel. test/long/without-node.test.ts builds it, and runs these."""
+"""Tests the installed wheel. test/long/without-node.deep.test.ts builds it, and runs these."""
 
 import json
 from pathlib import Path

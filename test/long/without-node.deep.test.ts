@@ -123,11 +123,9 @@ END
   });
 
   describe('Go', () => {
-    it('passes gofmt, vet and its tests, with the race detector', async () => {
+    it('passes its tests, with the race detector', async () => {
       const output = await shell(`
         cd "$CLONE/sdk/go"
-        gofmt -d .
-        go vet -race
         PATH=$ARCHIVE:$PATH go test -race -parallel 8`);
       expect(output).toMatch(/^PASS\n/);
     });
@@ -155,11 +153,6 @@ END
       const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
       expect(await shell('"$VENV/bin/clusterctl" --version')).toContain(version);
       expect(await shell('ls "$VENV"/lib/*/site-packages')).toContain(`clusterctl-${version.split('-')[0]}`);
-    });
-
-    it('passes ruff and mypy', async () => {
-      const output = await shell('cp -r "$CLONE"/sdk/python/* .; PATH=$VENV/bin; ruff format --diff; ruff check; mypy');
-      expect(output).toContain('Success: no issues');
     });
 
     it('passes its tests, eight in parallel', async () => {
