@@ -54,6 +54,8 @@ const backEndManifests = [
   'Program.cs',
   'main.py',
   'app.py',
+  'src/manage.py',
+  'app/main.py',
 ];
 const backEndFolder = /(?:^|[-_])(?:back-?end|server|api)$/i;
 const auxiliaryFolder = /^(?:node_modules|vendor|dist|build|docs?|examples?|tests?|e2e|src-tauri)$/;

@@ -24,7 +24,9 @@ export function fromComposer(json: string, scripts: Scripts, manager: string): S
     return {
       text,
       processes: [{ name: 'dev', command: 'composer run-script --timeout=0 dev', settings: {} }],
-      notes: [],
+      notes: text.includes('concurrently')
+        ? ['dev stays one entry, because it has further commands, unknown options, or a script that package.json lacks']
+        : [],
     };
   const processes = split.parts.map((part) => {
     const process = toProcess(part, scripts, manager);

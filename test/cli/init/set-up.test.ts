@@ -149,6 +149,13 @@ describe('a project without a Procfile', () => {
     ['a Node back end', { 'server/package.json': dev('node .') }, [web, 'server: npm run dev'], /^$/],
     ['an unknown back end', { 'backend/pyproject.toml': '' }, [web], /^backend.pyproject.toml: left out/],
     ['an invalid back end', { 'api/package.json': '{' }, [web], /^api.package.json: left out/],
+    ['a nested back end', { 'backend/src/manage.py': '' }, [web], /^backend.src.manage.py: left out/],
+    [
+      'a Composer script that cannot be split',
+      { 'composer.json': laravel, 'package.json': '{}' },
+      ['dev: composer run-script --timeout=0 dev'],
+      /dev stays one entry/,
+    ],
     ['a tool', { 'seed/main.go': '' }, [web], /add `seed: cd seed && go run .`/],
     ['an example', { 'example/manage.py': '' }, [web], /^$/],
     [
