@@ -61,16 +61,41 @@ function formsOf(secret: string): readonly string[] {
   const bytes = Buffer.from(secret);
   const lines = secret.split(/\r?\n/).filter(({ length }) => length >= lineLengthMin);
   // Decoding replaces lone surrogates, on which `encodeURI` throws.
-  return [secret, ...lines, ...urlForms(bytes.toString()), ...jsonForms(secret), ...base64Forms(bytes)];
+  return [
+    secret,
+    ...lines,
+    ...urlForms(bytes.toString()),
+    ...jsonForms(secret),
+    ...base64Forms(bytes),
+    ...htmlForms(secret),
+    bytesLiteral(bytes),
+  ];
 }
 
-/** Encoders differ in the characters that they keep, in how they write a space, and in the case of hex digits. */
+/** Template engines differ in how they write quotes. */
+function htmlForms(secret: string): readonly string[] {
+  const text = secret.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+  return ['"', '&quot;', '&#34;'].flatMap((double) =>
+    ["'", '&#39;', '&#039;', '&#x27;', '&apos;'].map((single) => text.replaceAll('"', double).replaceAll("'", single)),
+  );
+}
+
+/** As Python prints bytes. It escapes a single quote only beside a double one. */
+function bytesLiteral(bytes: Buffer): string {
+  return bytes
+    .toString('latin1')
+    .replace(bytes.includes('"') ? /['\\]/g : /\\/g, '\\$&')
+    .replace(/[^ -~]/g, (character) => `\\x${hexOf(character).padStart(2, '0')}`);
+}
+
+/** Encoders differ in the characters that they keep, in how they write a space, and in the case of hex digits. URLs also nest. */
 function urlForms(secret: string): readonly string[] {
   const component = encodeURIComponent(secret);
   const strict = component.replace(/[!'()*]/g, (character) => `%${hexOf(character).toUpperCase()}`);
   const form = new URLSearchParams({ '': secret }).toString().slice(1);
   return [encodeURI(secret), component, component.replaceAll("'", '%27'), strict, strict.replaceAll('%2F', '/'), form]
     .flatMap((text) => [text, text.replaceAll('%20', '+')])
+    .flatMap((text) => [text, text.replaceAll('%', '%25'), encodeURIComponent(text)])
     .flatMap((text) => [text, text.replace(/%../g, (code) => code.toLowerCase())]);
 }
 

@@ -24,6 +24,8 @@ export interface Profile {
   readonly sites: readonly CallSite[];
   /** The calls that only one run has made. */
   readonly irregular: readonly CallSite[];
+  /** The calls that the action makes too, but that no filter can tell from idle ones. */
+  readonly disguised?: Trace;
   /** How long after its end the action has caused calls, as through a worker. 0 if it has not. */
   readonly tailMs: number;
   /** How long to wait for a call that may still come. */

@@ -9,6 +9,9 @@ describe('the redactor', () => {
   it.each([
     secret,
     encodeURIComponent(secret),
+    encodeURIComponent(encodeURIComponent(secret)),
+    'pa&quot;ss/wörd &lt;1&gt;+(2)',
+    'pa"ss/w\\xc3\\xb6rd <1>+(2)',
     'pa%22ss%2Fw%C3%B6rd+%3C1%3E%2B%282%29',
     String.raw`pa\"ss/wörd <1>+(2)`,
     String.raw`pa\\\"ss/wörd <1>+(2)`,

@@ -1,8 +1,10 @@
 /** Collects the secrets of a scenario from the plan of its run. */
+
 import { unescape as decodePercents } from 'node:querystring';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { Redactor } from '../../base/redactor.ts';
 import { passwordsIn } from '../../base/shown-url.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { headlessOptions } from '../../run/headless.ts';
 import { planRun, type RunPlan } from '../../run/plan.ts';
 import { processSettings, settingsEnv } from '../../run/process-settings.ts';
@@ -51,12 +53,20 @@ function environmentsOf({ planned, config, options, environment }: RunPlan): rea
   return [environment, ...own];
 }
 
-/** Returns the values of variables that are named like credentials, and the passwords in all values. */
+/** Returns the values of variables that are named like credentials, also each of a list, and the passwords in all values. */
 function credentialsIn(env: EnvironmentVariables): readonly string[] {
   return Object.entries(env).flatMap(([name, value = '']) => [
-    ...(credentialName.test(name) ? [value, value.replace(/^(?:Bearer|Basic) /, '')] : []),
+    ...(credentialName.test(name) ? [value, ...value.split(/[,;\s]+/)] : []),
+    ...credentialFieldsIn(value),
     ...passwordsIn(`${name}=${value}`).flatMap((password) => [password, decodePercents(password)]),
   ]);
+}
+
+/** Returns the strings of a JSON document whose keys are named like credentials. */
+function credentialFieldsIn(json: string): readonly string[] {
+  return [...json.matchAll(/"([\w-]+)":\s*("(?:[^"\\]|\\.)*")/g)].flatMap(([, key = '', literal = '']) =>
+    credentialName.test(key) ? tryOr(() => String(JSON.parse(literal)), '') : [],
+  );
 }
 
 function assignmentsIn(command: string): EnvironmentVariables {

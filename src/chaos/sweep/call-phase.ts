@@ -1,4 +1,5 @@
 /** The phase of a search that fails each call of one action in turn. Pure. */
+
 import { counted } from '../../base/english.ts';
 import type { Clock } from '../../base/ports.ts';
 import type { Bypass } from '../../faults/bypasses.ts';
@@ -23,6 +24,7 @@ import type { Selection } from '../search/selection.ts';
 import type { Symptom } from '../search/symptom.ts';
 import { leakRepetitions } from '../search/timing.ts';
 import { type CallMove, type CallTrial, SweepPlan, stepOf, termsOf } from './plan.ts';
+import { isKnownWrite } from './reads.ts';
 import { failureTitle, missText, profileText, sweepSummary, trialClause, trialWords } from './words.ts';
 
 export interface CallPhaseOptions {
@@ -50,7 +52,7 @@ export class CallPhase implements LivePhase<CallMove> {
   sequence: CallSequence | null = null;
   readonly #action: string;
   readonly #options: CallPhaseOptions;
-  readonly #bypasses = new Map<string, Bypass>();
+  readonly #unseen = new Map<string, string>();
   #plan: SweepPlan | null = null;
   #profile: Profile | null = null;
   #hasWatched = false;
@@ -82,11 +84,27 @@ export class CallPhase implements LivePhase<CallMove> {
   async #propose(stack: LiveStack, profile: Profile, waitMs: number): Promise<readonly Proposal<CallMove>[]> {
     this.#profile = profile;
     if (profile.sites.length > 0) this.sequence = sequenceOf(this.#action, profile.sites, 'succeeded');
-    for (const bypass of await stack.bypasses()) {
-      const isWanted = this.#plan?.termsOn(bypass).filter((terms) => this.#options.selection.allows(terms)).length;
-      if (isWanted) this.#bypasses.set(`${bypass.caller}>${bypass.server}`, bypass);
+    for (const bypass of await stack.bypasses()) this.#addGap(bypass, '');
+    // A worker that the action wakes also polls sooner, so only the process that handles the action counts.
+    for (const call of profile.disguised ?? []) {
+      if (!isKnownWrite(call.label) || call.caller !== profile.sites[0]?.call.caller) continue;
+      const text = `${this.#action} makes the call ${callNames([call])}, which looks like one of the background: turn that work off for the search`;
+      this.#addGap({ ...call, text }, call.label);
     }
     return this.#plan?.propose(this.#action, profile.sites, waitMs) ?? [];
+  }
+
+  /** Notes calls that no fault can reach, unless `only` or `except` leave them out. */
+  #addGap({ caller, server, text }: Bypass, label: string): void {
+    const wanted = this.#plan
+      ?.termsOn({ caller, server }, label)
+      .filter((terms) => this.#options.selection.allows(terms));
+    const pattern = `call ${server} ${label}`.trim();
+    if (wanted?.length)
+      this.#unseen.set(
+        `${caller} ${pattern}`,
+        `${text}. The sweep cannot fail these calls, and passes only if explore.except has "${pattern}"`,
+      );
   }
 
   async perform(stack: LiveStack, trial: CallTrial): Promise<Performed<CallMove>> {
@@ -123,13 +141,10 @@ export class CallPhase implements LivePhase<CallMove> {
   }
 
   gaps(): readonly string[] {
-    const bypasses = [...this.#bypasses.values()].map(
-      ({ server, text }) =>
-        `${text}. The sweep cannot fail these calls, and passes only if explore.except has "call ${server}"`,
-    );
-    if (!this.#hasWatched || this.sequence !== null) return bypasses;
+    const unseen = [...this.#unseen.values()];
+    if (!this.#hasWatched || this.sequence !== null) return unseen;
     return [
-      ...bypasses,
+      ...unseen,
       `${this.#action} makes no call that can be failed: choose an action that makes a process of the run call another process or a declared service over TCP (the connections of a command itself do not count)`,
     ];
   }

@@ -112,11 +112,11 @@ export class SweepPlan {
   }
 
   /** Returns the terms of each fault that a call on this link could get. */
-  termsOn({ caller, server }: Pick<TracedCall, 'caller' | 'server'>): readonly Terms[] {
+  termsOn({ caller, server }: Pick<TracedCall, 'caller' | 'server'>, label = ''): readonly Terms[] {
     const call = {
       caller,
       server,
-      label: '',
+      label,
       isHttp1: true,
       previous: null,
       requestBytes: 0,

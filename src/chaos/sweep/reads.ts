@@ -19,3 +19,13 @@ export function isRead(label: string): boolean {
     commands.every((command) => readPatterns.some((pattern) => pattern.test(command)))
   );
 }
+
+/** Unlike `!isRead`, this is false for unlabelled calls, the upkeep of a session, and waits for a job. */
+export function isKnownWrite(label: string): boolean {
+  return (
+    !isRead(label) &&
+    !/^(?:TLS|data|message|execute|query|select|set|reset|discard|rollback|commit|reserve|B[LRZ]\w+|XREAD\w*)$/.test(
+      label,
+    )
+  );
+}

@@ -104,6 +104,7 @@ describe('a search of an action', () => {
 
   it.each([
     ['bypass', 'call pay'],
+    ['disguised-write', 'call db insert into a'],
     ['vanishing-call', 'call db insert into a'],
   ] as const)('with a %s is inconclusive until except has "%s"', async (variant, pattern) => {
     const { outcome, gaps, trials } = await search({ variant });

@@ -26,7 +26,12 @@ export const defects = [
 export const correctVariants = ['none', 'overwrites', 'correct-worker'] as const;
 
 export interface Shop {
-  readonly variant: (typeof defects)[number] | (typeof correctVariants)[number] | 'bypass' | 'vanishing-call';
+  readonly variant:
+    | (typeof defects)[number]
+    | (typeof correctVariants)[number]
+    | 'bypass'
+    | 'disguised-write'
+    | 'vanishing-call';
   /** The labels of the action's calls to db. */
   readonly calls: readonly string[];
   /** The label of the call that has the defect. */
@@ -100,6 +105,7 @@ export class SimulatedShop {
       },
     };
     this.context.stalls.start();
+    if (shop.variant === 'disguised-write') this.#timers.push(clock.every(300, () => this.#call(shop.culprit)));
     if (shop.heartbeatMs !== null) this.#timers.push(clock.every(shop.heartbeatMs, () => this.#call('ping')));
   }
 

@@ -1,4 +1,5 @@
 /** Learns the calls of an action from a few runs without faults. */
+import { groupBy } from '../../../base/group-by.ts';
 import { pause } from '../../../base/pause.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { type CallSite, callName, type Profile, regularSites, sitesOf, type Trace } from '../../call-sites.ts';
@@ -10,6 +11,8 @@ export const cleanRuns = 3;
 /** Long enough to see a poll or a heartbeat that comes once a second. */
 const longWindowMs = 1_100;
 const shortWindowMs = 50;
+/** A timer exceeds its rate by this factor in at most a quarter of all runs, and so rarely in three of three. */
+const excessFactor = 4;
 
 interface CleanRun {
   readonly trace: Trace;
@@ -43,7 +46,27 @@ export async function learnProfile(action: ScenarioAction): Promise<Result<Profi
   const unmetLater = await action.unmetExpectation();
   if (unmetLater !== null) return brokenBaseline(unmetLater);
   const tailMs = Math.max(...runs.map((run) => tailOf(run, idle)));
-  return ok({ ...regularSites(runs.map(({ trace }) => sitesOf(trace, idle))), idle, tailMs, windowMs: idleMs });
+  return ok({
+    ...regularSites(runs.map(({ trace }) => sitesOf(trace, idle))),
+    idle,
+    tailMs,
+    windowMs: idleMs,
+    disguised: disguisedCalls(runs, idle, idleMs),
+  });
+}
+
+/** Returns the idle calls that came far more often during each run than their idle rate explains. */
+function disguisedCalls(runs: readonly CleanRun[], idle: Trace, idleMs: number): Trace {
+  const leftOut = runs.map(({ trace, endMs }) => {
+    const during = trace.filter(({ atMs, wasPending }) => atMs <= endMs && !wasPending);
+    const [all, own] = [groupBy(during, callName), groupBy(sitesOf(during, idle), ({ call }) => callName(call))];
+    return { endMs, countOf: (name: string) => (all.get(name)?.length ?? 0) - (own.get(name)?.length ?? 0) };
+  });
+  return [...groupBy(idle, callName)].flatMap(([name, calls]) =>
+    leftOut.every(({ endMs, countOf }) => countOf(name) > (excessFactor * calls.length * endMs) / idleMs)
+      ? calls.slice(0, 1)
+      : [],
+  );
 }
 
 /**
@@ -80,7 +103,13 @@ export async function learnLateCalls(action: ScenarioAction, profile: Profile): 
   // The first run also has the late calls of earlier runs.
   const quietRuns = runs.slice(1);
   const tailMs = Math.max(...quietRuns.map((run) => tailOf(run, idle)));
-  return ok({ ...regularSites(quietRuns.map(({ trace }) => sitesOf(trace, idle))), idle, tailMs, windowMs });
+  return ok({
+    ...profile,
+    ...regularSites(quietRuns.map(({ trace }) => sitesOf(trace, idle))),
+    idle,
+    tailMs,
+    windowMs,
+  });
 }
 
 async function cleanRun(action: ScenarioAction, windowMs: number): Promise<Result<CleanRun, string>> {
