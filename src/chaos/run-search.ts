@@ -9,6 +9,7 @@ import { causesOf } from './evidence/causes.ts';
 import { candidatesOf } from './explore/candidates.ts';
 import { exclusionsOf, patternComplaints } from './explore/choose.ts';
 import { FaultPhase } from './explore/fault-phase.ts';
+import { overwrittenNote, recheckedRuns } from './runner/actions/recheck.ts';
 import type { Scenario } from './scenario/scenario.ts';
 import { Deadline } from './search/deadline.ts';
 import { Engine, type EngineListener } from './search/engine.ts';
@@ -99,10 +100,19 @@ async function runEngine(search: Search): Promise<Exploration> {
     ...verdict,
     learned: learnedText(topology),
     summary: verdict.summary + (sweeps.length === phases.length ? '; not tried: all other faults' : ''),
-    gaps: [...gapsOf(topology, explore), ...verdict.gaps],
+    gaps: [...gapsOf(topology, explore), ...verdict.gaps, ...overwriteGaps(verdict.trials)],
     scenarios: [...start.scenarios, ...verdict.scenarios],
     ...(sweeps.length > 0 && { actions: sweeps.flatMap(({ sequence }) => sequence ?? []) }),
   };
+}
+
+/** These do not prevent a pass, because an update is meant to overwrite. */
+function overwriteGaps(trials: Exploration['trials']): readonly string[] {
+  const checks = trials.flatMap((trial) => (trial.phase === 'call' ? trial.checks : []));
+  const gaps = checks
+    .filter(({ coverage }) => coverage.some(({ what, seen }) => what === recheckedRuns && seen === 0))
+    .map(({ name }) => `${name}: ${overwrittenNote}. To notice late retries, let each run write data of its own`);
+  return [...new Set(gaps)];
 }
 
 /** Returns the phases in the order of their turns. */

@@ -36,7 +36,9 @@ const defaultLateMs = 6_000;
 /** More calls with one label are a loop. */
 const loopMin = 12;
 const loopSamples = 5;
-const unlabelledSamplesMax = 40;
+/** A label describes only this much of a request, so a write may follow. */
+const labelledBytesMax = 8_192;
+const writeSamplesMax = 40;
 const losses = [{ type: 'lose-response' }, { type: 'lose-request' }] as const;
 /** The cheapest first: a kill takes a restart, and a late response its whole delay. */
 const order: readonly CallEffect['type'][] = [
@@ -84,7 +86,8 @@ export class SweepPlan {
         ...proposalOf({ faults: [fault], times, waitMs }),
         shardKey: `${callName(call)} ${fault.command.nth} ${fault.command.effect.type}`,
       });
-      const essential = isRead(call.label)
+      const isKnownRead = isRead(call.label) && call.requestBytes <= labelledBytesMax;
+      const essential = isKnownRead
         ? undefined
         : `a lost ${phaseOf(loss.command.effect)} at call ${number} of ${action} (${callName(call)})`;
       const isFirstOfName = chosen.find((other) => callName(other.call) === callName(call)) === site;
@@ -207,14 +210,14 @@ export function faultsOf({ faults }: CallMove): readonly string[] {
   return faults.map(({ command }) => formatFault(command));
 }
 
-/** Keeps the first, the last and a few other calls of each loop. Without labels, like calls are those of one size. */
+/** Keeps the first, the last and a few other calls of each loop. Writes are alike only if they have one size. */
 function sampled(sites: readonly CallSite[]): readonly CallSite[] {
   const sampleLoop = (group: readonly CallSite[]) => (group.length > loopMin ? spread(group, loopSamples) : group);
   const byNumber = (a: CallSite, b: CallSite) => a.number - b.number;
   const chosen = [...groupBy(sites, ({ call }) => callName(call)).values()].flatMap((group) => {
-    if (!['TLS', 'data', 'execute'].includes(group[0]?.call.label ?? '')) return sampleLoop(group);
+    if (isRead(group[0]?.call.label ?? '')) return sampleLoop(group);
     const bySize = [...groupBy(group, ({ call }) => call.requestBytes).values()];
-    return spread(bySize.flatMap(sampleLoop).sort(byNumber), unlabelledSamplesMax);
+    return spread(bySize.flatMap(sampleLoop).sort(byNumber), writeSamplesMax);
   });
   return chosen.sort(byNumber);
 }

@@ -78,6 +78,11 @@ describe('the plan', () => {
     expect(plan.plan.skipped).toBe(995);
   });
 
+  it('keeps a write of another size in the middle of a loop', () => {
+    const trace = Array.from({ length: 14 }, (_, at) => call('insert', { requestBytes: at === 4 ? 99 : 10 }));
+    expect(aimsOf(planOf(trace))).toContain('insert --nth 5');
+  });
+
   it('adds the calls that appear only in a retry or a clean-up', () => {
     const plan = planOf([call('insert')]);
     const trace = [call('insert', { effect: { type: 'lose-response' } }), call('delete'), call('insert')];

@@ -17,7 +17,7 @@ import { credentialLengthMin } from '../secrets.ts';
 import { type ActionContext, outcomeText, ScenarioAction } from './action.ts';
 import { bypassesOf } from './bypasses.ts';
 import { learnLateCalls, learnProfile } from './learn.ts';
-import { overwrittenNote, recheckFaultedRuns } from './recheck.ts';
+import { overwrittenNote, recheckedRuns, recheckFaultedRuns } from './recheck.ts';
 import { runTrial, type TrialReport } from './trial.ts';
 
 type StepVerdict = Pick<StepResult, 'outcome' | 'detail' | 'when'>;
@@ -119,7 +119,7 @@ export class Actions {
       const seen = rechecked === 'overwritten' ? 0 : action.runs.filter(({ isFaulted }) => isFaulted).length;
       const coverage = [
         { what: 'successes', phase: 'run', required: 1, seen: action.successes, advice: 'run the action' },
-        { what: 'runs checked for late damage', phase: 'run', required: 0, seen, advice: '' },
+        { what: recheckedRuns, phase: 'run', required: 0, seen, advice: '' },
       ] as const;
       reports.push(
         failure ?? {

@@ -2,6 +2,8 @@
 import type { CheckReport } from '../../evidence/result.ts';
 import type { ActionRun, ScenarioAction } from './action.ts';
 
+/** The name of the count in the check of an action. */
+export const recheckedRuns = 'runs checked for late damage';
 export const overwrittenNote = 'expect was not checked again for earlier runs, because later runs overwrite their data';
 
 /** Data that has settled needs no more time than one attempt at a check. */
