@@ -1,7 +1,7 @@
 /** The loop of everybody who waits for a state that nothing announces. */
 
 import { pause as sleep } from './pause.ts';
-import { type Clock } from './ports.ts';
+import type { Clock } from './ports.ts';
 
 export interface Polling {
   readonly timeoutMs: number;

@@ -37,11 +37,13 @@ export async function tcpBypasses(
     [...processes, ...services].flatMap(({ name: to }) => (from === to ? [] : { from, to })),
   );
   const ports = new Set(listeners?.all.map(({ port }) => port));
-  return directLinks(links, processes, services, ({ remotePort }) => listeners === null || ports.has(remotePort)).map(({ from, to }) => ({
-    caller: from,
-    server: to,
-    text: `${from} has a connection to ${to} that bypasses the relay: ${adviceFor(to)}`,
-  }));
+  return directLinks(links, processes, services, ({ remotePort }) => listeners === null || ports.has(remotePort)).map(
+    ({ from, to }) => ({
+      caller: from,
+      server: to,
+      text: `${from} has a connection to ${to} that bypasses the relay: ${adviceFor(to)}`,
+    }),
+  );
 }
 
 /** Returns the unix sockets of other processes, services and known databases to which a tapped process has connected. */

@@ -44,7 +44,10 @@ export async function surviveLeaderLoss(cluster: Cluster): Promise<void> {
       for (const { kv } of value.response.events) seen.push(kv?.modRevision ?? 0);
     }
     expect(seen).toEqual([...new Set(seen)].sort((a, b) => a - b));
-    expect(written.filter((revision) => !seen.includes(revision)), 'lost events').toEqual([]);
+    expect(
+      written.filter((revision) => !seen.includes(revision)),
+      'lost events',
+    ).toEqual([]);
     const life = await client.call('/etcdserverpb.Lease/LeaseTimeToLive', { id });
     expect({ isLost, isAlive: life.ok && life.value.ttl > 0 }).toEqual({ isLost: false, isAlive: true });
     keeper.close();

@@ -3,7 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import { invariant } from '../../base/assert.ts';
 import { pause } from '../../base/pause.ts';
-import { type Clock } from '../../base/ports.ts';
+import type { Clock } from '../../base/ports.ts';
 import { type AttemptFailure, type AttemptResult, type Check, targetOf } from '../../supervisor/ready/check.ts';
 import type { CheckReport } from '../evidence/result.ts';
 import type { ExpectedCheck, StepExpectations, WriteAnswer } from '../scenario/scenario.ts';

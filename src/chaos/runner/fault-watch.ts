@@ -1,7 +1,7 @@
 /** Remembers which faults of a run have taken effect, and tells when each one does and when it is over. */
 
 import { type Deferred, deferred } from '../../base/deferred.ts';
-import { type Clock } from '../../base/ports.ts';
+import type { Clock } from '../../base/ports.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
 import { fromUnixMs } from '../clock.ts';
 import type { FaultPeriod } from '../evidence/result.ts';

@@ -2,7 +2,7 @@
  * Measures when the machine stood still, by how late a timer of this process fires. A time limit that was missed then says nothing about the
  * application.
  */
-import { type Clock, type Timer } from '../../base/ports.ts';
+import type { Clock, Timer } from '../../base/ports.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { CheckReport, CheckResult, Span } from '../evidence/result.ts';
 

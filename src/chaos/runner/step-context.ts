@@ -5,7 +5,7 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { Scope } from '../../base/expand.ts';
 import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
-import { type Clock } from '../../base/ports.ts';
+import type { Clock } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { ShellPlace } from '../../base/shell.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';

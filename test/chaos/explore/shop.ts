@@ -1,10 +1,10 @@
 /** A made-up application for the tests of `chaos explore`. */
 import { seededRandom } from '../../../src/base/prng.ts';
-import { Selection, type Shard } from '../../../src/chaos/search/selection.ts';
-import { Ledger } from '../../../src/chaos/search/ledger.ts';
 import { FaultPhase } from '../../../src/chaos/explore/fault-phase.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import type { Scenario } from '../../../src/chaos/scenario/scenario.ts';
+import { Ledger } from '../../../src/chaos/search/ledger.ts';
+import { Selection, type Shard } from '../../../src/chaos/search/selection.ts';
 import type { Topology } from '../../../src/chaos/topology.ts';
 import { liveMember, liveProcess } from '../../support/participants.ts';
 
@@ -30,7 +30,12 @@ export function scenarioOf(text: string): Scenario {
 export const roles = { dependencies: ['web', 'etcd', 'redis'], etcds: ['etcd'], probed: ['proxy'] };
 
 export function faultPhaseOf(scenario: Scenario, seed = 1): FaultPhase {
-  return new FaultPhase({ scenario, probed: roles.probed, random: seededRandom(seed), exclusionsOf: async () => new Map() });
+  return new FaultPhase({
+    scenario,
+    probed: roles.probed,
+    random: seededRandom(seed),
+    exclusionsOf: async () => new Map(),
+  });
 }
 
 /** Resolves to the planned trials of the shop. */

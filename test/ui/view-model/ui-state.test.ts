@@ -220,9 +220,10 @@ describe('typing into a process', () => {
       processes: calm.processes.map((process) => ({ ...process, state: 'stopped' as const })),
     };
     const ended = settle(state, stopped, aroundOf(state, calm).layout);
-    const after = (key: string) => update(ended, { type: 'key', key, text: '' }, aroundOf(ended, stopped));
-    expect(after('s')).toEqual({ state: ended, effects: [] });
-    for (const key of ['ctrl-]', 'ctrl-c']) expect(after(key)).toMatchObject({ state: { typing: null }, effects: [] });
+    const pressing = (key: string) => update(ended, { type: 'key', key, text: '' }, aroundOf(ended, stopped));
+    expect(pressing('s')).toEqual({ state: ended, effects: [] });
+    for (const key of ['ctrl-]', 'ctrl-c'])
+      expect(pressing(key)).toMatchObject({ state: { typing: null }, effects: [] });
     expect(settle(ended, observation, aroundOf(ended, observation).layout).discardsInput).toBe(false);
     expect(ended.notice?.text).toBe('web has ended: keys are ignored');
   });

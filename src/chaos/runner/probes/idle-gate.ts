@@ -1,5 +1,5 @@
 /** Holds back the probes during a step with `idle`, so that they do not use up stale connections. */
-import { type Clock } from '../../../base/ports.ts';
+import type { Clock } from '../../../base/ports.ts';
 import type { Span } from '../../evidence/result.ts';
 
 export class IdleGate {

@@ -6,7 +6,7 @@ import { unavailableExitCode } from '../../../supervisor/ready/check.ts';
 import type { Conclusion, FaultPeriod, ProbeResult } from '../../evidence/result.ts';
 import type { PolledProbe } from '../../scenario/scenario.ts';
 import { blameMachine, type Stalls } from '../stalls.ts';
-import { type StepContext } from '../step-context.ts';
+import type { StepContext } from '../step-context.ts';
 import type { BoundProbe } from './bound-probe.ts';
 import type { Excuse } from './fairness.ts';
 import { IdleGate } from './idle-gate.ts';

@@ -2,7 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import { pause } from '../../../base/pause.ts';
-import { type Run } from '../../../run/run.ts';
+import type { Run } from '../../../run/run.ts';
 import type { CheckReport, ProbeResult } from '../../evidence/result.ts';
 import { isInstanceOf, type Probe } from '../../scenario/scenario.ts';
 import type { StepContext } from '../step-context.ts';

@@ -3,7 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import { groupBy } from '../../../base/group-by.ts';
-import { type Clock } from '../../../base/ports.ts';
+import type { Clock } from '../../../base/ports.ts';
 import { injectionOf } from '../../../faults/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';
 import type { Run } from '../../../run/run.ts';

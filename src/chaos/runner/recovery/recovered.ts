@@ -3,7 +3,7 @@
 import { readinessNow } from '../../../run/ready.ts';
 import type { Run } from '../../../run/run.ts';
 import type { Observation } from '../../../supervisor/observe/model.ts';
-import { type StepContext } from '../step-context.ts';
+import type { StepContext } from '../step-context.ts';
 
 /** Clients connect again in this time, and may fail only then. */
 const quietMs = 1_500;
