@@ -102,6 +102,12 @@ describe('a search of an action', () => {
     expect(await search({ variant, heartbeatMs: 4_000 })).toMatchObject({ outcome: 'passed' });
   });
 
+  it('does not pass over late damage when later runs also overwrite data', async () => {
+    const { outcome, trials } = await search({ variant: 'overwrites-and-late-retry' });
+    expect(outcome).toBe('inconclusive');
+    expect(trials.map(({ detail }) => detail).join()).toContain('fails differently (exited with code 2)');
+  });
+
   it.each([
     ['bypass', 'call pay'],
     ['disguised-write', 'call db insert into a'],

@@ -30,6 +30,7 @@ export interface Shop {
     | (typeof defects)[number]
     | (typeof correctVariants)[number]
     | 'bypass'
+    | 'overwrites-and-late-retry'
     | 'disguised-write'
     | 'vanishing-call';
   /** The labels of the action's calls to db. */
@@ -118,8 +119,8 @@ export class SimulatedShop {
     const id = this.context.actionVariables['CLUSTERCTL_ACTION_ID'] ?? '';
     const endedWithin = async (timeoutMs: number) => {
       const endMs = this.#clock.monotonicMs() + timeoutMs;
-      const isGood = await (command === 'order' ? this.#order(id) : this.#audit(id));
-      return this.#clock.monotonicMs() > endMs ? null : { code: isGood ? 0 : 1, signal: null };
+      const code = command === 'order' ? Number(!(await this.#order(id))) : await this.#audit(id);
+      return this.#clock.monotonicMs() > endMs ? null : { code, signal: null };
     };
     // An attempt uses no more of a program than this.
     return { endedWithin, log: '/dev/null', logStart: 0 } as unknown as Program;
@@ -151,16 +152,18 @@ export class SimulatedShop {
     const { variant } = this.#shop;
     const earlier = [...this.#ids];
     if (variant === 'half-write') this.#damaged.add(id);
-    if (variant === 'late-retry') this.#later(() => this.#damaged.add(id));
+    if (variant.endsWith('late-retry')) this.#later(() => this.#damaged.add(id));
     if (variant === 'late-shared-damage') this.#later(() => this.#damaged.add('all'));
     if (variant === 'wipe') this.#later(() => earlier.map((old) => this.#damaged.add(old)));
     if (variant === 'leak') this.#leaked++;
   }
 
-  async #audit(id: string): Promise<boolean> {
+  /** Resolves to the exit code: 1 for damaged data, and 2 for overwritten data. */
+  async #audit(id: string): Promise<number> {
     await pause(20, this.context.interrupted, this.#clock);
-    if (this.#shop.variant === 'overwrites') return this.#ids.slice(-this.#shop.calls.length).includes(id);
-    return !this.#damaged.has(id) && !this.#damaged.has('all');
+    if (this.#damaged.has(id) || this.#damaged.has('all')) return 1;
+    const { variant, calls } = this.#shop;
+    return variant.startsWith('overwrites') && !this.#ids.slice(-calls.length).includes(id) ? 2 : 0;
   }
 
   #later(work: () => void): void {

@@ -1,48 +1,73 @@
 /** Checks `expect` again for each run under a fault, because a retry in the background does its damage later. */
+
+import type { AttemptFailure } from '../../../supervisor/ready/check.ts';
 import type { CheckReport } from '../../evidence/result.ts';
+import { inconclusive } from '../judge.ts';
 import type { ActionRun, ScenarioAction } from './action.ts';
 
 /** The name of the count in the check of an action. */
 export const recheckedRuns = 'runs checked for late damage';
-export const overwrittenNote = 'expect was not checked again for earlier runs, because later runs overwrite their data';
+export const overwrittenNote = 'later runs overwrite the data of earlier runs, which can hide late damage from expect';
 
 /** Data that has settled needs no more time than one attempt at a check. */
 const attemptMs = 2_000;
+/** Overwritten data fails every attempt, and each run would wait for the whole time. */
+const overwrittenAttemptMs = 100;
 
-/** A failed check has the time of the run whose data is wrong. Resolves to `overwritten` if that is normal for old runs. */
+/**
+ * A failed check has the time of the run whose data is wrong. Resolves to `overwritten` if old runs without a fault fail
+ * in the same way. If they fail in another way, the check is inconclusive.
+ */
 export async function recheckFaultedRuns(action: ScenarioAction): Promise<CheckReport | 'overwritten' | null> {
+  let control: AttemptFailure | null = null;
   for (const run of action.runs.filter(({ isFaulted }) => isFaulted)) {
-    if ((await unmetNow(action, run)) === null) continue;
-    if (await isOverwritten(action, run)) return 'overwritten';
+    const first = await unmetNow(action, run, control === null ? attemptMs : overwrittenAttemptMs);
+    if (first === null) continue;
+    control ??= await overwriteFailure(action, run);
+    if (isAlike(first.failure, control)) continue;
     const unmet = await action.unmetExpectation(run);
-    if (unmet !== null) return { ...unmet, when: { fromMs: run.fromMs, toMs: run.toMs } };
+    if (unmet === null || isAlike(unmet.failure, control)) continue;
+    const when = { fromMs: run.fromMs, toMs: run.toMs };
+    if (control === null) return { ...unmet, when };
+    const detail =
+      `an earlier run under a fault no longer meets expect (${unmet.detail}). Later runs overwrite its data, but that ` +
+      `fails differently (${control.message}). Let each run write data of its own, or remove the overwritten data from expect`;
+    return { ...inconclusive('action', detail), subject: action.plan.name, when };
   }
-  return null;
+  return control === null ? null : 'overwritten';
 }
 
-/** Whether a new run, too, stops meeting `expect` when as many runs follow it as have followed this one, without any fault. */
-async function isOverwritten(action: ScenarioAction, run: ActionRun): Promise<boolean> {
+/** Resolves to how a new run without a fault fails `expect`, once as many runs have followed it as `run`. Null if it does not. */
+async function overwriteFailure(action: ScenarioAction, run: ActionRun): Promise<AttemptFailure | null> {
   const { runs } = action;
-  const isGone = async (earlier: ActionRun | undefined) => {
-    const code = (await unmetNow(action, earlier))?.failure?.code;
-    return code !== undefined && code !== 'timeout' && code !== 'no-response';
+  const failureOf = async (earlier: ActionRun | undefined): Promise<AttemptFailure | null> => {
+    const failure = (await unmetNow(action, earlier, attemptMs))?.failure;
+    return failure === undefined || failure.code === 'timeout' || failure.code === 'no-response' ? null : failure;
   };
-  const succeeds = async () => (await action.run()).attempt.type === 'passed';
+  const succeeds = async (): Promise<boolean> =>
+    (await action.run()).attempt.type === 'passed' && (await action.unmetExpectation()) === null;
   const laterRuns = runs.length - 1 - runs.indexOf(run);
   const older = runs
     .slice(0, runs.indexOf(run))
     .find(({ outcome, isFaulted }) => outcome === 'succeeded' && !isFaulted);
-  if (older !== undefined && !(await isGone(older))) return false;
+  if (older !== undefined && (await failureOf(older)) === null) return null;
   // A fault may also have destroyed the data of all earlier runs, so only an experiment can tell.
-  if (!(await succeeds()) || (await action.unmetExpectation()) !== null) return false;
+  if (!(await succeeds())) return null;
   const control = runs.at(-1);
-  for (let count = 0; count < laterRuns; count++) {
-    if (!(await succeeds()) || (await action.unmetExpectation()) !== null) return false;
-    if (await isGone(control)) return true;
+  for (let count = 0; count < laterRuns && (await succeeds()); count++) {
+    const failure = await failureOf(control);
+    if (failure !== null) return failure;
   }
-  return false;
+  return null;
 }
 
-function unmetNow(action: ScenarioAction, run: ActionRun | undefined): Promise<CheckReport | null> {
-  return action.unmetExpectation(run, Math.min(attemptMs, action.plan.settleWithinMs));
+/** Ignores the words with a digit, such as ids and times. */
+function isAlike(failure: AttemptFailure | undefined, control: AttemptFailure | null): boolean {
+  const keyOf = ({ code, status, exitCode, body = '' }: AttemptFailure): string =>
+    [code, status, exitCode, ...body.split(/[^\p{L}\d-]+/u).filter((word) => !/\d/.test(word))].join();
+  return failure !== undefined && control !== null && keyOf(failure) === keyOf(control);
+}
+
+function unmetNow(action: ScenarioAction, run: ActionRun | undefined, withinMs: number): Promise<CheckReport | null> {
+  return action.unmetExpectation(run, Math.min(withinMs, action.plan.settleWithinMs));
 }
