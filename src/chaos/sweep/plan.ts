@@ -12,7 +12,7 @@ import type { WrittenStep } from '../search/lab.ts';
 import type { Proposal } from '../search/phase.ts';
 import type { Terms } from '../search/selection.ts';
 import { leakRepetitions } from '../search/timing.ts';
-import { isRead } from './reads.ts';
+import { isKnownRead } from './reads.ts';
 
 export type CallTrial = readonly CallMove[];
 
@@ -36,8 +36,6 @@ const defaultLateMs = 6_000;
 /** More calls with one label are a loop. */
 const loopMin = 12;
 const loopSamples = 5;
-/** A label describes only this much of a request, so a write may follow. */
-const labelledBytesMax = 8_192;
 const writeSamplesMax = 40;
 const losses = [{ type: 'lose-response' }, { type: 'lose-request' }] as const;
 /** The cheapest first: a kill takes a restart, and a late response its whole delay. */
@@ -86,8 +84,7 @@ export class SweepPlan {
         ...proposalOf({ faults: [fault], times, waitMs }),
         shardKey: `${callName(call)} ${fault.command.nth} ${fault.command.effect.type}`,
       });
-      const isKnownRead = isRead(call.label) && call.requestBytes <= labelledBytesMax;
-      const essential = isKnownRead
+      const essential = isKnownRead(call)
         ? undefined
         : `a lost ${phaseOf(loss.command.effect)} at call ${number} of ${action} (${callName(call)})`;
       const isFirstOfName = chosen.find((other) => callName(other.call) === callName(call)) === site;
@@ -179,7 +176,7 @@ function proposalOf(move: CallMove): Proposal<CallMove> {
   // These come after the kills, unless they begin with a slower fault.
   const rank = Math.max(...ranks, isCompound ? order.indexOf('kill-caller') + (move.times > 1 ? 0.75 : 0.5) : 0);
   // The first call takes the connection from the pool, so that is where a leak is likeliest.
-  const readsOnly = move.faults.every(({ site }) => isRead(site.call.label) && (move.times === 1 || site.number > 1));
+  const readsOnly = move.faults.every(({ site }) => isKnownRead(site.call) && (move.times === 1 || site.number > 1));
   return { trial: [move], kind: 'call', rank: rank + (readsOnly ? readPenalty : 0), mayMiss: isCompound };
 }
 
@@ -215,7 +212,7 @@ function sampled(sites: readonly CallSite[]): readonly CallSite[] {
   const sampleLoop = (group: readonly CallSite[]) => (group.length > loopMin ? spread(group, loopSamples) : group);
   const byNumber = (a: CallSite, b: CallSite) => a.number - b.number;
   const chosen = [...groupBy(sites, ({ call }) => callName(call)).values()].flatMap((group) => {
-    if (isRead(group[0]?.call.label ?? '')) return sampleLoop(group);
+    if (group.every(({ call }) => isKnownRead(call))) return sampleLoop(group);
     const bySize = [...groupBy(group, ({ call }) => call.requestBytes).values()];
     return spread(bySize.flatMap(sampleLoop).sort(byNumber), writeSamplesMax);
   });

@@ -1,4 +1,5 @@
-/** Tells from its label whether a call only reads. A call that is not known to be a read may change something. Pure. */
+/** Tells whether a call only reads. A call that is not known to be a read may change something. Pure. */
+import type { CallHead } from '../../faults/calls/call.ts';
 
 const readPatterns = [
   /^(?:GET|HEAD|OPTIONS) \//,
@@ -11,8 +12,14 @@ const readPatterns = [
 ];
 /** The label of a pipeline ends after this many commands, so a write may follow them. */
 const labelledCommandsMax = 3;
+/** A label describes only this much of a request, so a write may follow. */
+const labelledBytesMax = 8_192;
 
-export function isRead(label: string): boolean {
+export function isKnownRead({ label, requestBytes, hidesWrite }: CallHead): boolean {
+  return isRead(label) && requestBytes <= labelledBytesMax && hidesWrite !== true;
+}
+
+function isRead(label: string): boolean {
   const commands = label.split(', ');
   return (
     commands.length < labelledCommandsMax &&

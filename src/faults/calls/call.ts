@@ -12,6 +12,8 @@ export interface CallHead {
   readonly isHttp1?: true;
   /** Commands that the label may omit, such as the `commit` of a batch. Later chunks of the request can add to them. */
   readonly commands?: readonly string[];
+  /** The label looks like a read, but the request calls an unknown function or has a further statement. */
+  readonly hidesWrite?: true;
   /** A message within a turn. It has no response. Without `commands`, only a filter that names its label selects it. */
   readonly isMessage?: true;
 }

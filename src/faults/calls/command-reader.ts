@@ -3,11 +3,13 @@
  * messages without a response. A reader follows its connection from the first byte, even while no call is counted. Pure.
  */
 import { FrameReader } from './frame-reader.ts';
-import { hasCommit, sqlLabel } from './labels.ts';
+import { hasCommit, mayHideWrite, sqlLabel } from './labels.ts';
 
 export interface Command {
-  /** Such as `commit` or `PUB`. Like a label, it contains no payload. */
-  readonly name: string;
+  /** Such as `commit` or `PUB`. Like a label, it contains no payload. Absent if no filter selects the command. */
+  readonly name?: string;
+  /** Its label looks like a read, but it may write. */
+  readonly hidesWrite?: true;
   /** Present if the command is a call of its own, because the server need not respond. */
   readonly message?: { readonly label: string; readonly offset: number; readonly bytes: number };
 }
@@ -35,7 +37,7 @@ export function commandReaderFor(chunk: Buffer, greeting: Buffer | null): Comman
 }
 
 function postgresReader(): CommandReader {
-  const prepared = new Map<string, string>();
+  const prepared = new Map<string, readonly Command[]>();
   const headBytes: Readonly<Record<string, number>> = { P: headBytesMax, B: 256, Q: batchBytesMax };
   const frames = new FrameReader((bytes, start) => {
     if (bytes.length - start < 5) return 'incomplete';
@@ -55,10 +57,12 @@ function postgresReader(): CommandReader {
           return [];
         }
         const [first = '', second = ''] = head.toString('latin1', 5).split('\0', 2);
-        if (type === 'Q') return commitIn(first);
-        if (type === 'B') return named(prepared.get(second));
-        remember(prepared, first, sqlLabel(second));
-        return [];
+        if (type === 'Q') return batchCommands(first);
+        if (type === 'B') return prepared.get(second) ?? [];
+        const commands = statementCommands(second);
+        remember(prepared, first, commands);
+        // The Bind may come in a later chunk, when the call has been recorded.
+        return commands.filter(({ hidesWrite }) => hidesWrite);
       }),
   };
 }
@@ -75,9 +79,9 @@ const mysql = {
 } as const;
 
 function mysqlReader(): CommandReader {
-  const prepared = new Map<number, string>();
-  /** The label of the statement whose id the next response has. */
-  let preparing: string | null = null;
+  const prepared = new Map<number, readonly Command[]>();
+  /** The statement whose id the next response has. */
+  let preparing: readonly Command[] | null = null;
   const frames = new FrameReader((bytes, start) => {
     if (bytes.length - start < mysql.headerBytes) return 'incomplete';
     const [size, sequence] = [mysql.headerBytes + bytes.readUIntLE(start, 3), bytes[start + 3]];
@@ -91,12 +95,12 @@ function mysqlReader(): CommandReader {
         const command = head[mysql.headerBytes];
         const id = head.length < mysql.idEnd ? 0 : head.readUInt32LE(mysql.idOffset);
         if (command === mysql.prepare)
-          preparing = sqlLabel(head.toString('latin1', mysql.headerBytes + 1, headBytesMax));
+          preparing = statementCommands(head.toString('latin1', mysql.headerBytes + 1, headBytesMax));
         if (command === mysql.close) prepared.delete(id);
-        if (command === mysql.execute) return named(prepared.get(id));
+        if (command === mysql.execute) return prepared.get(id) ?? [];
         if (command !== mysql.query || !isCounted) return [];
         // In MySQL, a backslash escapes a quote in every string.
-        return commitIn(head.toString('latin1', mysql.headerBytes + 1).replace(/\\./gs, ''));
+        return batchCommands(head.toString('latin1', mysql.headerBytes + 1).replace(/\\./gs, ''));
       }),
     down(chunk) {
       const isOk = chunk.length >= mysql.idEnd && chunk[mysql.headerBytes] === 0;
@@ -108,7 +112,7 @@ function mysqlReader(): CommandReader {
 
 const redisReader: CommandReader = {
   up: (chunk, isCounted) =>
-    isCounted && /(?:^|\n)\*1\r\n\$4\r\nexec\r\n/i.test(chunk.toString('latin1')) ? named('EXEC') : [],
+    isCounted && /(?:^|\n)\*1\r\n\$4\r\nexec\r\n/i.test(chunk.toString('latin1')) ? [{ name: 'EXEC' }] : [],
 };
 
 function natsReader(): CommandReader {
@@ -159,16 +163,20 @@ function amqpReader(): CommandReader {
   };
 }
 
-function named(name: string | undefined): readonly Command[] {
-  return name === undefined ? [] : [{ name }];
+function statementCommands(statement: string): readonly Command[] {
+  return [{ name: sqlLabel(statement) }, ...hiddenWriteIn(statement)];
 }
 
-function commitIn(batch: string): readonly Command[] {
-  return hasCommit(batch) ? named('commit') : [];
+function batchCommands(batch: string): readonly Command[] {
+  return [...(hasCommit(batch) ? [{ name: 'commit' }] : []), ...hiddenWriteIn(batch)];
+}
+
+function hiddenWriteIn(batch: string): readonly Command[] {
+  return mayHideWrite(batch) ? [{ hidesWrite: true }] : [];
 }
 
 /** Forgets the oldest statement when there are too many. */
-function remember<Id>(prepared: Map<Id, string>, id: Id, label: string): void {
-  const [oldest] = prepared.set(id, label).keys();
+function remember<Id>(prepared: Map<Id, readonly Command[]>, id: Id, commands: readonly Command[]): void {
+  const [oldest] = prepared.set(id, commands).keys();
   if (prepared.size > preparedMax && oldest !== undefined) prepared.delete(oldest);
 }

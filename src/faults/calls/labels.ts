@@ -40,3 +40,24 @@ const sqlQuoted = /\be'(?:[^'\\]|\\.)*'?|'[^']*'?|"[^"]*"?|(\$[a-z_]*\$).*?(?:\1
 export function hasCommit(batch: string): boolean {
   return /commit/i.test(batch) && /(?:^|;)\s*commit\b/i.test(batch.replace(sqlQuoted, ' '));
 }
+
+/** How far the verb is sought behind leading comments. */
+const verbCharsMax = 8_192;
+/** Keywords, types and built-in functions that may precede a parenthesis in a statement that only reads. */
+const readOnlyNames = new Set(
+  `abs all and any array array_agg as avg between by case cast char coalesce concat count date date_trunc decimal distinct
+  else except exists extract filter from greatest group_concat having if ifnull ilike in intersect join json_agg
+  json_build_array json_build_object jsonb_agg jsonb_build_object lateral least length like limit lower max min not now
+  nullif numeric offset on or over rank round row row_number select string_agg substring sum then trim union unnest
+  upper using values varchar when where`.split(/\s+/),
+);
+
+/** Whether these statements may write although the first one looks like a read: in a function, or in a later statement. */
+export function mayHideWrite(batch: string): boolean {
+  if (!/^(?:select|begin|start|savepoint|release|show|use|explain)\b/.test(sqlLabel(batch.slice(0, verbCharsMax))))
+    return false;
+  const text = batch.replace(sqlQuoted, (quoted) => (quoted.startsWith('"') ? 'quoted' : ' ')).toLowerCase();
+  if (/;\s*(?!select\b)[^\s;]|\b(?:into|analyze)\b/.test(text)) return true;
+  for (const [, name = ''] of text.matchAll(/\b(\w+)`?\s*\(/g)) if (!readOnlyNames.has(name)) return true;
+  return false;
+}

@@ -18,7 +18,7 @@ export class TurnDecoder implements CallDecoder {
   readonly #epoch: () => number;
   /** The epoch in which the caller last sent. */
   #sentEpoch: number | null = null;
-  #pending: (CallHead & { readonly commands: string[] }) | null = null;
+  #pending: (CallHead & { readonly commands: string[]; hidesWrite?: true }) | null = null;
   #isCallersTurn: boolean;
   /** Whether the next encrypted record is the Finished message of TLS 1.3. */
   #awaitsFinished = false;
@@ -40,7 +40,9 @@ export class TurnDecoder implements CallDecoder {
         call: { label: 'message', requestBytes: chunk.length, isMessage: true },
       });
     this.#sentEpoch = this.#epoch();
-    for (const { name, message } of commands ?? []) {
+    for (const { name, message, hidesWrite } of commands ?? []) {
+      if (hidesWrite && this.#pending !== null) this.#pending.hidesWrite = true;
+      if (name === undefined) continue;
       if (message !== undefined) {
         const { label, offset, bytes } = message;
         // A filter that selects the turn must not count its first message again.

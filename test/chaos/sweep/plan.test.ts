@@ -101,6 +101,11 @@ describe('the plan', () => {
     expect(planOf([call(label)]).proposals.filter(({ essential }) => essential)).toHaveLength(count);
   });
 
+  it('gives a select that may hide a write an essential trial', () => {
+    const { proposals } = planOf([call('select from a', { hidesWrite: true })]);
+    expect(proposals.filter(({ essential }) => essential)).toHaveLength(1);
+  });
+
   it('finds the nearest name for a pattern that matches no trial', () => {
     const plan = planOf([call('SET', { server: 'payments' })], [], { except: ['call paymnets'] });
     aimsOf(plan);
