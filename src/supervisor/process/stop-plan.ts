@@ -44,7 +44,7 @@ export interface StopStep {
 export const shellCommand = /^(?:\S*\/)?(?:a|ba|da|k|z)?sh ((?:-\S+ (?:pipefail )?)*?-\w*c )?/;
 /** Programs that only run a command, and forward signals to it. */
 const runnerCommand =
-  /^(?:\S*node )?(?:\S*\/)?(?:(?:p?np[mx]|yarn|cross-env|dotenv)(?:(?:-[\d.]+|-cli)?\.[cm]?js)?|g?make|g?timeout|setsid|uv run|node --run)(?: |$)/;
+  /^(?:\S*node )?(?:\S*\/)?(?:(?:p?np[mx]|yarn|corepack|cross-env|dotenv)(?:(?:-[\d.]+|-cli)?\.[cm]?js)?|g?make|g?timeout|setsid|uvx?|node(?: -\S+)*? --run)(?: |$)/;
 
 interface TreeNode extends GroupProcess {
   /** From the top of the group down to the parent. */
@@ -81,9 +81,7 @@ export function planStop(processes: readonly GroupProcess[], groupId: number, si
       wraps: node.role === 'wrapper' ? ids(awaited.filter(({ ancestors }) => ancestors.includes(node))) : [],
       isRelay:
         !shellCommand.test(node.command) &&
-        nodes.some(
-          ({ parentId, stdout }) => parentId === node.pid && stdout !== node.stdout && !stdout.startsWith('/'),
-        ),
+        nodes.some(({ parentId, stdout }) => parentId === node.pid && isRelayed(stdout, node.stdout)),
       isAwaited: awaited.includes(node),
     };
   });
@@ -146,6 +144,7 @@ function isProgram(node: TreeNode, signal: Signal): boolean {
 
 /** Whether the output of `writer` is piped into `reader`, or into the command that `reader` is a part of. */
 function feeds(writer: TreeNode, reader: TreeNode, nodes: readonly TreeNode[]): boolean {
+  if (isRelayedPipeline(writer, reader)) return true;
   const pipes = new Set([writer.stdout, writer.stderr]);
   for (const pipe of pipes) {
     if (!pipe.startsWith('pipe:')) continue;
@@ -153,6 +152,20 @@ function feeds(writer: TreeNode, reader: TreeNode, nodes: readonly TreeNode[]): 
     for (const { stdin, stdout } of nodes) if (stdin === pipe) pipes.add(stdout);
   }
   return false;
+}
+
+/** The shell of Yarn 4 copies between the commands of a pipeline, so they share no pipe. */
+function isRelayedPipeline(writer: TreeNode, reader: TreeNode): boolean {
+  const runner = reader.ancestors.findLast((ancestor) => writer.ancestors.includes(ancestor));
+  if (runner?.role !== 'wrapper' || shellCommand.test(runner.command)) return false;
+  const [source, target] = [writer, reader].map((node) => withAncestors(node)[runner.ancestors.length + 1]);
+  if (source === undefined || target === undefined || source === target) return false;
+  return isRelayed(source.stdout, runner.stdout) && isRelayed(target.stdin, runner.stdin);
+}
+
+/** Whether a child's stream leads to its parent: it is not inherited, and is not a file. */
+function isRelayed(stream: string, parentStream: string): boolean {
+  return stream !== parentStream && !stream.startsWith('/');
 }
 
 function withAncestors(node: TreeNode): readonly TreeNode[] {

@@ -19,6 +19,11 @@ it.each<[Partial<GroupProcess>, boolean]>([
   [{ command: 'node /usr/lib/pnpm.cjs dev' }, true],
   [{ command: 'node .yarn/releases/yarn-4.1.0.cjs dev' }, true],
   [{ command: 'uv run rq worker' }, true],
+  [{ command: 'uv --directory . run rq worker' }, true],
+  [{ command: '/bin/uv tool uvx rq worker' }, true],
+  [{ command: 'node --no-warnings --run dev' }, true],
+  [{ command: 'node /usr/bin/corepack pnpm dev' }, true],
+  [{ command: 'uvicorn app:app' }, false],
   [{ command: 'node make-thumbnails.js' }, false],
   [{ command: 'node timeout.js' }, false],
   [shell('source .venv/bin/activate\n# trap stop TERM\nworker'), true],
@@ -51,6 +56,19 @@ it('a reader waits for all writers before it in the pipeline', () => {
     { stdin: 'pipe:[2]' },
   );
   expect(steps.map(({ after }) => after)).toEqual([[], [], [2], [2, 3]]);
+});
+
+it.each([
+  ['a pipeline of Yarn 4', { stdout: 'socket:[1]' }, { stdin: 'socket:[2]' }, [2]],
+  [
+    'parallel scripts',
+    { stdin: 'socket:[1]', stdout: 'socket:[2]' },
+    { stdin: 'socket:[3]', stdout: 'socket:[4]' },
+    [],
+  ],
+])('only a reader waits when a runner relays the streams of %s', (_, first, second, writers) => {
+  const steps = plan('SIGTERM', { command: 'node yarn.js dev' }, first, second);
+  expect(steps.map(({ after }) => after)).toEqual([[], [], writers]);
 });
 
 it('processes that read from each other do not wait for each other', () => {
