@@ -1,4 +1,4 @@
-/** Executes dashboard actions as the command line would: `run stop web`, `fault kill leader`. */
+/** Executes dashboard actions as the command line would: `run restart web`, `fault kill leader`. */
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/controller.ts';
 import type { Run } from '../run/run.ts';
@@ -31,9 +31,11 @@ export function resultOf([warning]: readonly ControlWarning[]): Result<string, s
   return warning === undefined ? ok('done') : err(warning.message.replaceAll('\n', '; '));
 }
 
-/** Parses the words of an action that is not a fault, such as `run stop web`. */
+/** Parses the words of an action that is not a fault, such as `run restart web`. */
 export function requestOf(words: readonly string[]): Result<ControlRequest, string> {
   const [verb = '', word = '', ...args] = words;
+  // Unlike `run stop`, this keeps the run after its last process, so that the user can start it again.
+  if (verb === 'stop') return ok({ command: 'stop', names: words.slice(1), keepRun: true });
   const command = args.includes('--rolling') ? 'rolling-restart' : controlCommands.find((name) => name === word);
   if (verb !== 'run' || command === undefined) return err(`unknown command ${words.join(' ')}`);
   const names = args.filter((arg) => !arg.startsWith('--'));

@@ -26,7 +26,7 @@ async function orders(line: string, fault?: FaultCommand) {
 
 describe('an action of the dashboard', () => {
   it.each([
-    ['run stop web', { command: 'stop', names: ['web'] }],
+    ['stop web', { command: 'stop', names: ['web'], keepRun: true }],
     ['run restart --tty web', { command: 'restart', names: ['web'], tty: true }],
     ['run start web', { command: 'start', names: ['web'] }],
     ['run restart etcd1', { command: 'restart', names: ['etcd1'] }],

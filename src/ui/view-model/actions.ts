@@ -103,7 +103,7 @@ export function intentOf(binding: ActionBinding, process: ProcessFacts | null, o
       return at(
         process.state === 'stopped'
           ? choice(`Start ${name}`, 'run', 'start', name)
-          : choice(`Stop ${name}`, 'run', 'stop', name),
+          : choice(`Stop ${name}`, 'stop', name),
       );
     case 'restart':
       return at(choice(`Restart ${name}`, 'run', 'restart', name));
@@ -157,7 +157,7 @@ export function allChoices(observation: Observation): readonly Choice[] {
       state === 'stopped'
         ? [choice(`Start ${name}`, 'run', 'start', name)]
         : [
-            choice(`Stop ${name}`, 'run', 'stop', name),
+            choice(`Stop ${name}`, 'stop', name),
             choice(`Restart ${name}`, 'run', 'restart', name),
             ...(pid === null ? [] : [kill(`Kill ${name}`, name)]),
             state === 'paused'

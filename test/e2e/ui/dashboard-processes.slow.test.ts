@@ -38,6 +38,15 @@ describe.skipIf(skipped !== null)(
       await shows(/1\/2 up, 1 stopped[\s\S]*a +○ stopped.*\n.*b +✗ down, SIGKILL/);
     });
 
+    it('keeps the run when its last process is stopped, and starts the process again', async () => {
+      const { terminal, shows } = await start('web: echo >> starts; echo start $(wc -l < starts); exec sleep 1000\n');
+      await shows(/start 1/);
+      await terminal.type('s');
+      await shows(/web +○ stopped/);
+      await terminal.type('s');
+      await shows(/start 2/);
+    });
+
     it('logs a line when a service goes down and when it returns', async () => {
       const [port] = await freePorts(1);
       const server = createServer((socket) => socket.on('error', () => {}).resume());

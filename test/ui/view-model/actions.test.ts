@@ -47,6 +47,7 @@ describe('whatever can be done', () => {
     for (const { action } of everything()) {
       const [verb, ...rest] = action.words;
       if (verb === 'fault') expect(parseFault(rest)).toEqual({ ok: true, value: action.fault });
+      else if (verb === 'stop') expect(rest).toHaveLength(1);
       else {
         expect(verb).toBe('run');
         expect(remoteWords).toContain(rest[0]);

@@ -90,7 +90,7 @@ describe('action keys', () => {
     [['d', '2'], 'clusterctl fault disk --slow 500ms etcd1'],
     [['m', '2'], 'clusterctl fault move-leader etcd3'],
     [['H'], 'clusterctl fault heal --all'],
-    [['s'], 'clusterctl run stop etcd1'],
+    [['s'], 'clusterctl stop etcd1'],
     [['r'], 'clusterctl run restart etcd1'],
   ])('%j: %s', (keys, command) => {
     expect(commands(calm, ...keys)).toEqual([command]);
