@@ -10,6 +10,8 @@ import type { Reporter, SerializedError, TestCase, TestModule, TestSpecification
 import { retryProblem } from './retry-rule.ts';
 
 const shownLines = 12;
+/** Causes can form a cycle. */
+const causesMax = 5;
 
 export default class ResultsReporter implements Reporter {
   readonly #writtenIds = new Set<string>();
@@ -39,7 +41,7 @@ export default class ResultsReporter implements Reporter {
     for (const test of module.children.allTests()) this.onTestCaseResult(test);
     for (const suite of [module, ...module.children.allSuites()]) {
       const name = `${suite.type === 'suite' ? suite.fullName : ''} (load or hooks)`;
-      if (suite.errors().length > 0) appendFailure(file, name, suite.errors());
+      if (suite.errors().length > 0) appendFailure(file, name, suite.errors(), titlesIn(suite));
     }
     append({
       state: 'finished',
@@ -49,20 +51,30 @@ export default class ResultsReporter implements Reporter {
     });
   }
 
-  onTestRunEnd(_: readonly TestModule[], unhandledErrors: readonly SerializedError[]): void {
+  onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly SerializedError[]): void {
     for (const error of unhandledErrors) {
-      const path = error['VITEST_TEST_PATH'];
-      appendFailure(typeof path === 'string' ? relative('.', path) : '', 'unhandled error', [error]);
+      const module = modules.find(({ moduleId }) => moduleId === error['VITEST_TEST_PATH']);
+      appendFailure(module?.relativeModuleId ?? '', 'unhandled error', [error], module && titlesIn(module));
     }
   }
 }
 
-function appendFailure(file: string, name: string, errors: readonly SerializedError[]): void {
+function titlesIn({ children }: Pick<TestModule, 'children'>): string {
+  return [...children.allTests()].map(({ fullName }) => fullName).join('\n');
+}
+
+function withCauses(error: SerializedError, depth = causesMax): readonly SerializedError[] {
+  return error.cause && depth > 0 ? [error, ...withCauses(error.cause, depth - 1)] : [error];
+}
+
+/** `titles` are those of all tests that the failure may belong to. */
+function appendFailure(file: string, name: string, errors: readonly SerializedError[], titles = name): void {
   // An assertion message abbreviates objects, so the diff is included.
   const texts = errors
+    .flatMap((error) => withCauses(error))
     .flatMap(({ message, diff }) => (typeof diff === 'string' ? [message, diff] : [message]))
     .map((text) => stripVTControlCharacters(String(text)));
-  const problem = retryProblem({ file, name, message: texts.join('\n') });
+  const problem = retryProblem({ file, name: titles, message: texts.join('\n') });
   append({ state: 'failed', file, name, message: texts.map(inBrief).join('\n'), retryProblem: problem });
 }
 

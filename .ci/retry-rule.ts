@@ -13,21 +13,22 @@ export interface Failure {
 
 /** Tests whose subject is safety. A lost write can look like any error there, including a timeout. */
 const safetyFile =
-  /^test\/(?:simulator|chaos\/check|server\/(?:raft|storage|mvcc))\/|\/(?:durability|safety|lease-partition|snapshot-crash|forced-commits|power-loss|fuzz|kv-random|raft-oracle)\.[^/]*$/;
-const safetyTitle = /acknowledged|\bloses? no|\bno .{0,20}\blost\b|\bstale\b|lineari[sz]ab|two holders|\bseeds? \d/i;
+  /^test\/(?:simulator|chaos\/check|server\/(?:raft|member|apply|storage|mvcc|watch|lease|concurrency))\/|\/(?:durability|safety|lease-partition|snapshot-crash|forced-commits|power-loss|fuzz|kv-random|raft-oracle)\.[^/]*$/;
+const safetyTitle =
+  /acknowledge|durable|\bloses? no|never loses|\bno .{0,20}\blost\b|\bstale\b|lineari[sz]ab|two holders|\bseeds? \d/i;
 const violations = [
   // A failed check of a history: in the output of a scenario, or first in an error of the library.
   /(?:^|failed +|✗ +)(?:lost (?:writes|values|elements)|stale reads|one holder|(?:linear|serial)izability|watches|leases|locks|hashes)\b/m,
   // Its FailureCode.
   /^\+.*"(?:write-lost|(?:stale|wrong)-answer|not-linearizable|lock-shared|watch-missing-event)"/m,
   // The tests' own clients, such as WriteLoad.
-  /was read, .* was (?:acknowledged|attempted)|acknowledged write .* lost|lost events|a stale read|not linearizable/,
-  /Property failed|^seed \d+|false (?:green|pass)/m,
+  /was read, .* was (?:acknowledged|attempted)|acknowledged write .* lost|lost events|\b(?:stale read|lost write)\b|not linearizable/,
+  /Property failed|failed seed|^seed \d+|false (?:green|pass)/m,
 ];
 const verdictFile = /chaos|verdict|explore|sweep|planted|workload|other-clusters|job-queue|\/action\./;
 /** An unexpected exit code 0 or outcome "passed": in the message, or among the received lines of the diff. */
 const unexpectedPass =
-  /^expected (?:\[ )?(?:\+0|'passed')|^\+.*(?:(?:code|status)": 0\b|"passed",?$)|^\+\s+0,?$|: expected (?:\+0|'passed')/im;
+  /instead of rejecting|^expected (?:\[ )?(?:\+0|'passed')|^\+.*(?:(?:code|status)": 0\b|(?:"passed"|"ok": true),?$)|^\+\s+0,?$|: expected (?:\+0|'passed')/im;
 
 /** Returns why a failure must not be retried, or null if it may be. */
 export function retryProblem({ file, name, message }: Failure): string | null {

@@ -24,6 +24,8 @@ main() {
   # Bash handles a signal at once only during `wait`.
   timed total run_selected < /dev/null {lock}>&- &
   wait
+  # A selected step that never started is a failure too.
+  printf '%s\n' "${selected[@]}" >> "$reports/steps"
   echo "== summary (logs: ${reports#"$PWD"/}; to repeat failures: $0 --failed)"
   node .ci/tally.mjs summary "$reports" "$failed"
 }
@@ -37,8 +39,13 @@ select_steps() {
     -h | --help) echo "$usage" && exit ;;
     --failed)
       [ -d "$failed" ] || { echo "$0: --failed needs an earlier run in this checkout" >&2 && exit 2; }
-      mode=failed
-      mapfile -t selected < <(ls "$failed")
+      mode=failed selected=()
+      for name in install tools "${steps[@]}"; do
+        [ -e "$failed/$name" ] || continue
+        selected+=("$name")
+        # If a failed file has been renamed, its whole step runs.
+        grep '\.test\.' "$failed/$name" | xargs -r ls > /dev/null 2>&1 || : > "$failed/$name"
+      done
       [ ${#selected[@]} -gt 0 ] || { echo "$0: no step has failed" && exit; }
       ;;
     *)

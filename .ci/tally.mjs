@@ -23,7 +23,7 @@ function listRetries(results) {
 }
 
 function summarize(reports, failedFolder) {
-  const steps = linesOf(join(reports, 'steps')).map((name) => readStep(reports, name));
+  const steps = [...new Set(linesOf(join(reports, 'steps')))].map((name) => readStep(reports, name));
   const files = steps.flatMap((step) => step.files);
   const slowest = files.filter(({ seconds }) => seconds >= 0).sort((a, b) => b.seconds - a.seconds);
   showTimes('step', [...steps, ...['retries', 'total'].flatMap((name) => readTime(reports, name) ?? [])]);
@@ -83,7 +83,17 @@ function testFilesIn(path) {
     } else if (state === 'finished') Object.assign(known, { results: known.results.slice(1), seconds, cpuSeconds });
     else known.results.push(line);
   }
-  return [...files.values()];
+  return [...files.values()].map((file) => ({ ...file, results: [...file.results, ...standingFailures(file)] }));
+}
+
+/** Returns the failures of the first try that a second try without failures does not lift. */
+function standingFailures({ results, earlier }) {
+  if (results.some(isFailure)) return [];
+  const isTest = (name) => !/\(load or hooks\)$|^unhandled error$/.test(name);
+  const hasPassed = (name) => results.some((result) => result.name === name && result.state === 'passed');
+  return earlier
+    .filter(isFailure)
+    .filter(({ name, retryProblem }) => retryProblem || (isTest(name) && !hasPassed(name)));
 }
 
 function showTimes(title, rows) {

@@ -7,6 +7,7 @@ PATH=$programs/nats/bin:$PATH:$programs/valkey/bin
 
 # Builds real etcd 3.6.5 and 3.5.23 from their Go modules, and installs Debian's 3.4.23 and the other programs that tests need.
 tools() {
+  [ $EUID = 0 ] || { echo "$0: this step needs root, for packages and network namespaces. npm test does not." && return 1; }
   test/interop/real-etcd/build.sh "$REAL_ETCD_DIR" > "$reports/real-etcd.log" 2>&1 || {
     tail -20 "$reports/real-etcd.log"
     return 1

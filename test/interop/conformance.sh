@@ -46,7 +46,7 @@ run_entry() {
   # A name that matches no sub-test passes at once, so this checks that the sub-test itself has run.
   if grep -aqE -- "^ *--- PASS: $entry[ /]" "$log" && grep -aE -- "^--- PASS: $test " "$log"; then
     echo "$entry" >> "$work/passed"
-    record passed "$entry"
+    record passed "$entry" ",\"name\":\"$test\""
   else
     failure=$(grep -aE -- '(--- FAIL|Error:|Error Trace|panic:)' "$log" | head -20)
     printf '%s\n' "--- FAIL: $entry" "$failure"

@@ -1,5 +1,5 @@
 /** The steps of .ci, with real vitest on small suites in a folder of their own. */
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -74,6 +74,39 @@ it('fails for a file that fails twice, and repeats only the failed files and gat
   expect((await script('--failed')).stdout).toMatch(/\n2 passed, 0 failed, 0 skipped$/);
   expect(runs().slice(before)).toEqual(['broken']);
   expect((await script('--failed')).stdout).toBe('.ci/script: no step has failed');
+});
+
+it.each([
+  [
+    'a hook of a safety test',
+    `beforeAll(() => { if (isFirst) throw new Error('x'); }); it('loses no write', () => {});`,
+  ],
+  [
+    'an unhandled error of a safety test',
+    `it('loses no write', async () => { if (isFirst) Promise.reject(new Error('x')); await new Promise(setImmediate); });`,
+  ],
+  [
+    'a violation in a cause',
+    `it('a', () => { if (isFirst) throw new Error('x', { cause: new Error('stale read') }); });`,
+  ],
+  ['a test that its retry omits', `it('a', () => {}); if (isFirst) it('b', () => { throw new Error('x'); });`],
+])('stays red after a single failure of %s', async (_, test) => {
+  const prelude = `import fs from 'node:fs'; const isFirst = !fs.existsSync('ran'); fs.writeFileSync('ran', '');`;
+  const { exitCode, lines } = await run(`suite 5 '' ${vitest}`, { 'a.test.js': prelude + test });
+  expect([exitCode, lines]).toEqual([1, expect.arrayContaining(['    x'])]);
+});
+
+it('fails for a selected step that never starts', async () => {
+  writeScript({ one: 'gate a true', two: 'gate b true' });
+  const path = join(folder, '.ci/script');
+  writeFileSync(path, readFileSync(path, 'utf8').replace('run one two', 'run one'));
+  expect((await script()).stdout).toMatch(/FAILED: step two did not finish\n1 passed, 1 failed/);
+});
+
+it('repeats the whole step with --failed if a failed file has been renamed', async () => {
+  await run(`suite 5 '' ${vitest}`, { 'a.test.js': recording('a', 2), 'b.test.js': recording('b', 9) });
+  renameSync(join(folder, 'b.test.js'), join(folder, 'c.test.js'));
+  expect((await script('--failed')).stdout).toContain('FAILED twice: c.test.js');
 });
 
 it('lists the steps, runs only the named ones, and prints their times', async () => {
