@@ -83,32 +83,28 @@ describe.skipIf(realEtcd === '')(`a data directory${skipped}`, () => {
     ['3.6.5', realEtcd],
     ['3.5.23', realProgram('etcd-last-release')],
     ['3.4.23', debianEtcd()],
-  ] as const)(
-    'of real %s, killed in the middle, serves the bundled member',
-    { timeout: 60_000 },
-    async ([, binary], { skip }) => {
-      if (binary === null) return skip('it is not installed');
-      await using member = await TestMember.create({ binary });
-      await member.start().ready;
-      await work(member, 'old');
-      await call(member, 'Lease/LeaseGrant', { TTL: 600, ID: 4242 });
-      await call(member, 'KV/Put', { key: bytes('leased'), value: bytes('v'), lease: 4242 });
-      const members = await membersOf(member);
-      const before = await contentsOf(member);
-      await restartAs(member, bundledEtcd, 'SIGKILL');
-      expect(await contentsOf(member)).toEqual(before);
-      expect(await membersOf(member)).toEqual(members);
-      await work(member, 'new');
-      const after = { hash: await hashOf(member), contents: await contentsOf(member) };
-      // The bundled member starts again, now from a database that it has written to, and then real etcd, which still knows the lease.
-      await restartAs(member, bundledEtcd, 'SIGKILL');
-      expect({ hash: await hashOf(member), contents: await contentsOf(member) }).toEqual(after);
-      await restartAs(member, realEtcd, 'SIGTERM');
-      expect({ hash: await hashOf(member), contents: await contentsOf(member) }).toEqual(after);
-      const lease = await call(member, 'Lease/LeaseTimeToLive', { ID: 4242, keys: true });
-      expect(lease).toMatchObject({ grantedTTL: '600', keys: [bytes('leased')] });
-    },
-  );
+  ] as const)('of real %s, killed in the middle, serves the bundled member', async ([, binary], { skip }) => {
+    if (binary === null) return skip('it is not installed');
+    await using member = await TestMember.create({ binary });
+    await member.start().ready;
+    await work(member, 'old');
+    await call(member, 'Lease/LeaseGrant', { TTL: 600, ID: 4242 });
+    await call(member, 'KV/Put', { key: bytes('leased'), value: bytes('v'), lease: 4242 });
+    const members = await membersOf(member);
+    const before = await contentsOf(member);
+    await restartAs(member, bundledEtcd, 'SIGKILL');
+    expect(await contentsOf(member)).toEqual(before);
+    expect(await membersOf(member)).toEqual(members);
+    await work(member, 'new');
+    const after = { hash: await hashOf(member), contents: await contentsOf(member) };
+    // The bundled member starts again, now from a database that it has written to, and then real etcd, which still knows the lease.
+    await restartAs(member, bundledEtcd, 'SIGKILL');
+    expect({ hash: await hashOf(member), contents: await contentsOf(member) }).toEqual(after);
+    await restartAs(member, realEtcd, 'SIGTERM');
+    expect({ hash: await hashOf(member), contents: await contentsOf(member) }).toEqual(after);
+    const lease = await call(member, 'Lease/LeaseTimeToLive', { ID: 4242, keys: true });
+    expect(lease).toMatchObject({ grantedTTL: '600', keys: [bytes('leased')] });
+  });
 
   it('is left alone while real etcd runs on it', async () => {
     await using member = await TestMember.create({ binary: realEtcd });

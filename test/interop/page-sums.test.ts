@@ -83,7 +83,7 @@ describe.skipIf(realEtcd === '')(`page checksums${skipped}`, () => {
     expect(fatals(member, from)[0]?.error).toContain(`page ${leaf.id}: the leaf at byte ${leaf.id * 4096}`);
   });
 
-  it('go with a directory that is copied, and are not missed', { timeout: 60_000 }, async () => {
+  it('go with a directory that is copied, and are not missed', async () => {
     await using member = await TestMember.create();
     await runAs(member, bundledEtcd, 'SIGTERM', 'one');
     const { dataDir } = member.options;
@@ -96,7 +96,7 @@ describe.skipIf(realEtcd === '')(`page checksums${skipped}`, () => {
     expect(existsSync(sumsPath(member))).toBe(true);
   });
 
-  it.skipIf(debianEtcd() === null)('are nothing to real etcd 3.4', { timeout: 60_000 }, async () => {
+  it.skipIf(debianEtcd() === null)('are nothing to real etcd 3.4', async () => {
     await using member = await TestMember.create();
     await runAs(member, debianEtcd() ?? '', 'SIGTERM', 'old');
     await using other = await TestMember.create();

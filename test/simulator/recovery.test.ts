@@ -34,7 +34,7 @@ async function start(recovery: Recovery) {
   return { cluster, machines, leader, follower, ask };
 }
 
-describe.each(recoveries)('with recovery %s', { timeout: 60_000 }, (recovery) => {
+describe.each(recoveries)('with recovery %s', (recovery) => {
   const isFast = recovery === 'fast';
   const atOnceOr = (onEtcd: RegExp) => (isFast ? /^ok after 0 s/ : onEtcd);
 
@@ -130,7 +130,7 @@ describe.each(recoveries)('with recovery %s', { timeout: 60_000 }, (recovery) =>
   });
 });
 
-it('a session at a follower ends with recovery etcd when the leader is isolated', { timeout: 60_000 }, async () => {
+it('a session at a follower ends with recovery etcd when the leader is isolated', async () => {
   const { cluster, machines } = await start('etcd');
   const situation = 'the leader is isolated';
   await expect(renewDuring(cluster, machines, situation, renewalFaults[situation])).rejects.toThrow(

@@ -12,7 +12,7 @@ describe('a simulated cluster', () => {
   beforeAll(async () => {
     // The first and the third have a lock, and the last has users.
     for (const seed of [3, 57, 12, 4, 35]) outcomes.push(await runScenario(mainPartOf(seed)));
-  }, 60_000);
+  });
 
   it('keeps its promises under faults, and goes on when they are over', () => {
     expect(outcomes.map(({ violation }) => violation)).toEqual([null, null, null, null, null]);

@@ -20,7 +20,7 @@ async function startMember(acceptsPuts: () => boolean): Promise<string> {
   return server.url;
 }
 
-it('reports a member that rejects writes while another one accepts them', { timeout: 60_000 }, async () => {
+it('reports a member that rejects writes while another one accepts them', async () => {
   let isBroken = false;
   const endpoints = [await startMember(() => true), await startMember(() => !isBroken)];
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));

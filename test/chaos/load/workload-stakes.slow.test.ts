@@ -73,7 +73,7 @@ async function start(
 
 const notPrimary: Reply = { type: 'error', reason: 'not primary' };
 
-describe.concurrent('a workload', { timeout: 60_000 }, () => {
+describe.concurrent('a workload', () => {
   it.for(['register', 'queue', 'lock'] as const)(
     'passes a %s whose follower rejects writes, across a failover',
     async (workload, test) => {

@@ -69,7 +69,7 @@ function except(change: (...given: Parameters<Program>) => string | false): Prog
   return (...given) => change(...given) || program(...given);
 }
 
-describe.concurrent('a workload', { timeout: 60_000 }, () => {
+describe.concurrent('a workload', () => {
   const oneKey = correct();
   it.for<[string, Program]>([
     ['not "connected": write other output to stderr', () => 'connected\n'],

@@ -224,7 +224,7 @@ describe('a member that requires a login', () => {
     return report?.outcome;
   }
 
-  it('accepts writes even if every login is slow', { timeout: 30_000 }, async () => {
+  it('accepts writes even if every login is slow', async () => {
     expect(await Promise.all([check('accepts', 'slow'), check('refuses', 'slow')])).toEqual(['passed', 'failed']);
   });
 

@@ -21,7 +21,7 @@ async function ask(client: TestClient, method: string, request: object = {}) {
 
 const noInterval = '--backend-batch-interval=1h';
 
-describe('the database of a member', { timeout: 60_000 }, () => {
+describe('the database of a member', () => {
   it('has the first keys after the usual interval', async () => {
     const { member, client } = await started([]);
     await client.put('k', 'v');

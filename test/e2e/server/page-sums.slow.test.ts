@@ -40,7 +40,7 @@ function contentOf(member: TestMember): string {
 const tail = 'Remove the member from the cluster and add it again with an empty data directory, or restore a snapshot';
 
 describe('a flipped bit in the database', () => {
-  it('makes the start fail with the place and what to do, and changes nothing', { timeout: 60_000 }, async () => {
+  it('makes the start fail with the place and what to do, and changes nothing', async () => {
     const member = await stoppedMember();
     const { leaves, branches } = await pagesOf(member);
     const leaf = leaves.find(({ span, count }) => span === 1 && count > 2);
@@ -80,7 +80,7 @@ describe('a flipped bit in the database', () => {
     expect(Buffer.from(kvs[0]?.value ?? []).toString()).toBe(bodyOf(100));
   });
 
-  it('ends a running member at the read that meets it', { timeout: 60_000 }, async () => {
+  it('ends a running member at the read that meets it', async () => {
     const member = await stoppedMember();
     const { leaves } = await pagesOf(member);
     // The page is in the middle, where nothing has been read since the start.

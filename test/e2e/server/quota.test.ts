@@ -16,7 +16,7 @@ describe('a member at its quota', () => {
   it.for([
     ['the bundled member', 'bundled'],
     ['real etcd', realProgram('etcd')],
-  ] as const)('%s', { timeout: 30_000 }, async ([, etcd], { skip }) => {
+  ] as const)('%s', async ([, etcd], { skip }) => {
     if (etcd === null) return skip('REAL_ETCD_DIR names no folder with etcd');
     const cluster = await startCluster({ members: 1, etcd, flags: { 'quota-backend-bytes': 300_000 } });
     closers.push(() => cluster.close());

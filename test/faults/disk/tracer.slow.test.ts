@@ -10,7 +10,7 @@ import { buildTracer, responseOf, TracedFolder } from './traced-folder.ts';
 const healthy = { slowMs: 0, error: null, isFull: false };
 const untraced = { isTraced: false };
 
-describe.skipIf(whyNoTap !== null)(`the disk tracer${whyNoTap ?? ''}`, { timeout: 60_000 }, () => {
+describe.skipIf(whyNoTap !== null)(`the disk tracer${whyNoTap ?? ''}`, () => {
   let program: string;
   let folder: TracedFolder;
   beforeAll(async () => {

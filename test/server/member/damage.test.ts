@@ -112,7 +112,7 @@ describe('a flipped bit', () => {
     expect(await startWith(database, 2, 0)).toBe('sound');
   });
 
-  it('in the WAL is named with file and offset, or was in what is not used yet', { timeout: 30_000 }, async () => {
+  it('in the WAL is named with file and offset, or was in what is not used yet', async () => {
     let named = 0;
     for (const path of pathsOf('.wal')) {
       for (const { at, bit } of samples(sizeOf(path), 40, 3)) {
@@ -125,7 +125,7 @@ describe('a flipped bit', () => {
     expect(named).toBeGreaterThan(60);
   });
 
-  it('in a .snap file makes the start go on from an older one, or is named', { timeout: 30_000 }, async () => {
+  it('in a .snap file makes the start go on from an older one, or is named', async () => {
     const newest = pathsOf('.snap').at(-1) ?? '';
     const outcomes = new Set<string>();
     for (const { at, bit } of samples(sizeOf(newest), 40, 4)) {
@@ -137,7 +137,7 @@ describe('a flipped bit', () => {
     expect(outcomes).not.toContain('other content');
   });
 
-  it('in the database is named, with the page', { timeout: 30_000 }, async () => {
+  it('in the database is named, with the page', async () => {
     const pages = await pagesInUse();
     for (const { at: place, bit } of samples(pages.length * pageSize, 150, 6)) {
       const at = (pages[Math.floor(place / pageSize)] ?? 0) * pageSize + (place % pageSize);
@@ -148,12 +148,12 @@ describe('a flipped bit', () => {
     }
   });
 
-  it('in the checksums of the pages is no reason not to start', { timeout: 30_000 }, async () => {
+  it('in the checksums of the pages is no reason not to start', async () => {
     const path = '/data/member/db.sums';
     for (const { at, bit } of samples(sizeOf(path), 60, 7)) expect(await startWith(path, at, bit)).toBe('sound');
   });
 
-  it('in a key or value goes unseen where there are no checksums, as in etcd', { timeout: 30_000 }, async () => {
+  it('in a key or value goes unseen where there are no checksums, as in etcd', async () => {
     const bytes = files.get(database)?.bytes ?? Buffer.alloc(0);
     const sums = files.get('/data/member/db.sums');
     files = new Map([...files].filter(([path]) => !path.endsWith('.sums')));
@@ -170,7 +170,7 @@ describe('a flipped bit', () => {
     if (sums !== undefined) files = new Map([...files, ['/data/member/db.sums', sums]]);
   });
 
-  it('in the structure of the database’s pages is named, wherever it is', { timeout: 30_000 }, async () => {
+  it('in the structure of the database’s pages is named, wherever it is', async () => {
     const bytes = files.get(database)?.bytes ?? Buffer.alloc(0);
     let named = 0;
     for (const id of await pagesInUse()) {

@@ -27,15 +27,15 @@ async function faults(type: Trouble['type'], seed: number): Promise<string[]> {
 }
 
 describe('a follower that takes and installs snapshots', () => {
-  it('keeps what it acknowledged when power fails', { timeout: 30_000 }, async () => {
+  it('keeps what it acknowledged when power fails', async () => {
     expect(await faults('crash', 1)).toEqual([]);
   });
 
-  it('keeps what it acknowledged when the disk fails', { timeout: 30_000 }, async () => {
+  it('keeps what it acknowledged when the disk fails', async () => {
     expect(await faults('error', 2)).toEqual([]);
   });
 
-  it('would be caught if it did not sync', { timeout: 30_000 }, async () => {
+  it('would be caught if it did not sync', async () => {
     let caught = 0;
     for (let operation = 40; operation < 180; operation += 20) {
       const life = await live(world, 1, { type: 'crash', operation }, { ignoresSync: true });

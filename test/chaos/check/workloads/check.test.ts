@@ -22,36 +22,31 @@ it.for<[Workload, Partial<Guarantees>]>([
   ['queue', { allow: ['lost', 'repeated'] }],
   ['lock', {}],
   ['lock', { allow: ['expired'] }],
-])(
-  'a %s with %j fails exactly when no order on its model explains a changed history',
-  { timeout: 60_000 },
-  ([workload, guarantees]) => {
-    const verdicts = new Set<boolean>();
-    for (const seed of seeds(24)) {
-      const { below } = seededRandom(seed);
-      let operations = correctOperations(workload, seed, 7);
-      // Each round goes on from a change that has kept the promise, so the histories get ever odder.
-      for (let round = 0; round < 4; round++) {
-        const kept = [operations, ...changesOf(operations)].filter((changed) => {
-          const history = historyOf(workload, changed, guarantees);
-          const isKept = keepsPromise(history);
-          const objections = objectionsTo(history);
-          if (objections.some((one) => one.startsWith('failed')) === isKept)
-            expect.fail([`seed ${seed}`, ...objections, ...changed.map((one) => JSON.stringify(one))].join('\n'));
-          verdicts.add(isKept);
-          return isKept;
-        });
-        expect(kept[0]).toBe(operations);
-        operations = kept[below(kept.length)] ?? [];
-      }
+])('a %s with %j fails exactly when no order on its model explains a changed history', ([workload, guarantees]) => {
+  const verdicts = new Set<boolean>();
+  for (const seed of seeds(24)) {
+    const { below } = seededRandom(seed);
+    let operations = correctOperations(workload, seed, 7);
+    // Each round goes on from a change that has kept the promise, so the histories get ever odder.
+    for (let round = 0; round < 4; round++) {
+      const kept = [operations, ...changesOf(operations)].filter((changed) => {
+        const history = historyOf(workload, changed, guarantees);
+        const isKept = keepsPromise(history);
+        const objections = objectionsTo(history);
+        if (objections.some((one) => one.startsWith('failed')) === isKept)
+          expect.fail([`seed ${seed}`, ...objections, ...changed.map((one) => JSON.stringify(one))].join('\n'));
+        verdicts.add(isKept);
+        return isKept;
+      });
+      expect(kept[0]).toBe(operations);
+      operations = kept[below(kept.length)] ?? [];
     }
-    expect(verdicts.size).toBe(2);
-  },
-);
+  }
+  expect(verdicts.size).toBe(2);
+});
 
 it.for(['set', 'counter', 'queue', 'lock', 'register'] as const)(
   'passes a long history of a correct %s',
-  { timeout: 60_000 },
   (workload) => {
     expect(objectionsTo(historyOf(workload, correctOperations(workload, 2, sweep(16_000))))).toEqual([]);
   },

@@ -6,7 +6,7 @@ import { changesOf, correctOperations, historyOf, objectionsTo, parsed } from '.
 
 const fails = (history: WorkloadHistory) => objectionsTo(history).some((objection) => objection.startsWith('failed'));
 
-it.for(workloads)('a %s gets the same verdict after it was written as EDN or JSON', { timeout: 60_000 }, (workload) => {
+it.for(workloads)('a %s gets the same verdict after it was written as EDN or JSON', (workload) => {
   for (const seed of seeds(3))
     for (const changed of changesOf(correctOperations(workload, seed, 6))) {
       // Jepsen's format does not tell a refused cas from one that has failed.
