@@ -199,7 +199,9 @@ describe('the dashboard', () => {
     terminal.type('\x1b');
     await terminal.shows(/━━ Processes/);
     terminal.type('\x13');
-    expect(await terminal.ended).toBe(0); // no process runs any more
+    await terminal.shows(/web +○ stopped/);
+    terminal.type('qq');
+    expect(await terminal.ended).toBe(0);
 
     writeFileSync(join(cwd, 'clusterctl.yaml'), 'keys:\n  stopp: x\n  log-next: u\n  log-mark: [u]\n');
     const refused = open(['start'], small);
