@@ -1,5 +1,6 @@
 /** A call through the relay, and the rules that fail calls. Pure. */
 import type { Link } from '../link-backend.ts';
+import type { CallWrites } from '../writes/write.ts';
 
 export type CallPhase = 'request' | 'response';
 
@@ -30,7 +31,7 @@ export interface CallRecord extends CallHead {
 }
 
 /** A call in a trace. */
-export interface TracedCall extends Readonly<CallRecord> {
+export interface TracedCall extends Readonly<CallRecord>, CallWrites {
   /** The time since the start of the trace. */
   readonly atMs: number;
   /** When its response began, on the same clock. */

@@ -1,0 +1,55 @@
+/** What calls have changed on their servers, as the relay reads it from requests and responses. Pure. */
+
+/** A hash under a random key that only the relay's memory has. Equal within one run of the relay. Never store it. */
+export type Digest = string;
+
+/** One change that a server has confirmed. A statement that changes nothing is not a write. It contains no value. */
+export interface Write {
+  readonly store: 'sql' | 'etcd' | 'redis' | 'mail' | 'http';
+  /** A table, a key pattern such as `/orders/:id`, `mail`, or a request such as `POST /charge`. */
+  readonly target: string;
+  /**
+   * - `insert` adds rows, list items or set members, or creates a key on the condition that it is absent.
+   * - `put` creates or overwrites: an upsert, a put, `SET`, `PUT`.
+   * - `send` cannot be undone: a mail, `POST`, `PATCH`, `PUBLISH`.
+   */
+  readonly verb: 'insert' | 'update' | 'put' | 'delete' | 'send';
+  /** Rows, keys, items or requests. At least 1. */
+  readonly count: number;
+  /** Identifies what is written: the key, the URL, the recipients, or the `where` clause with its values. */
+  readonly key?: Digest;
+  /** Identifies what is stored or sent. In SQL, timestamps are left out. */
+  readonly value?: Digest;
+  /** The new value depends on the old one, as in `x = x - 1` or `INCR`, so a repetition changes it again. */
+  readonly isRelative?: true;
+  /** The columns that an SQL `update` or upsert assigns, sorted. */
+  readonly columns?: readonly string[];
+  /** It sets nothing but timestamps or an expiry, like an update of "last seen". */
+  readonly isTouch?: true;
+  /** The key has a TTL or a lease, like a cache entry, a session or a lock. */
+  readonly expires?: true;
+}
+
+/** Something that may have changed data in a way that the relay cannot read. */
+export interface Unchecked {
+  /** `outcome`: the server has received a write or a commit, but its response is missing or says nothing certain. */
+  readonly reason: 'tls' | 'procedure' | 'statement' | 'protocol' | 'sqlite' | 'outcome';
+  /** Such as `TLS` or `the procedure place_order`. */
+  readonly what: string;
+  readonly remedy?: string;
+}
+
+/** The fields that a traced call has while the relay records writes. */
+export interface CallWrites {
+  /** What the call's own statements have changed, even if that was rolled back later. */
+  readonly executed?: readonly Write[];
+  /** What has taken effect with this call, even if its response was lost. A `commit` has all writes of its transaction. */
+  readonly committed?: readonly Write[];
+  /** Equal for the calls of one explicit transaction, from `begin` or `MULTI` to its end. Unique in the relay. */
+  readonly transaction?: number;
+  /** The call has ended its transaction without a commit, or the comparison of its etcd transaction has failed. */
+  readonly isRolledBack?: true;
+  readonly unchecked?: readonly Unchecked[];
+  /** The server offers TLS, and the relay has declined it for this connection. */
+  readonly isTlsDeclined?: true;
+}
