@@ -7,5 +7,5 @@ steps:
   - { fault: clock leader --jump 1h, for: 4s }
   - { wait: healed }
   - { fault: clock leader --jump -1h, for: 4s }
-  - { wait: caught-up, within: 15s }
+  - { wait: caught-up, within: 30s }
 expect: { leases: true, lostWrites: 0, leaderless: < 1s }

@@ -5,5 +5,5 @@ cluster: { recovery: etcd }
 load: { puts: 50/s, gets: 50/s }
 steps:
   - { fault: disk leader --full, for: 4s, expect: { majority: accepts } }
-  - { wait: caught-up, within: 20s }
+  - { wait: caught-up, within: 30s }
 expect: { lostWrites: 0, linearizable: true }

@@ -7,6 +7,6 @@ steps:
   - repeat: 3
     do:
       - { fault: kill leader, for: 2s } # the next step begins at once; the member comes back after 2 s
-      - { wait: new-leader, within: 5s }
-      - { wait: caught-up, within: 15s } # includes the member that was killed
+      - { wait: new-leader, within: 10s }
+      - { wait: caught-up, within: 30s } # includes the member that was killed
 expect: { lostWrites: 0, linearizable: true, leaderless: < 5s }

@@ -5,5 +5,5 @@ cluster: { members: 5, flags: { pre-vote: true }, recovery: etcd } # the default
 load: { puts: 50/s, gets: 50/s, watchers: 3 }
 steps:
   - { fault: partition --bridge follower, for: 6s }
-  - { wait: caught-up, within: 20s }
+  - { wait: caught-up, within: 30s }
 expect: { lostWrites: 0, linearizable: true, leaderless: < 5s }

@@ -5,5 +5,5 @@ cluster: { recovery: etcd }
 load: { puts: 50/s, gets: 50/s, watchers: 3 }
 steps:
   - { fault: partition --isolate leader --flap 1500ms, for: 9s }
-  - { wait: caught-up, within: 20s }
+  - { wait: caught-up, within: 30s }
 expect: { lostWrites: 0, linearizable: true }

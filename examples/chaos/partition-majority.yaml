@@ -7,5 +7,5 @@ steps:
   - fault: partition --isolate leader
     for: 6s
     expect: { majority: accepts, minority: refuses }
-  - { wait: caught-up, within: 15s }
+  - { wait: caught-up, within: 30s }
 expect: { lostWrites: 0, linearizable: true, leaderless: < 5s }

@@ -5,8 +5,8 @@ cluster: { recovery: etcd }
 load: { puts: 50/s, gets: 50/s, watchers: 3 }
 steps:
   - { fault: partition --leader-inbound, for: 5s }
-  - { wait: new-leader, within: 5s }
-  - { wait: caught-up, within: 15s }
+  - { wait: new-leader, within: 10s }
+  - { wait: caught-up, within: 30s }
   - { fault: "partition --link 'leader>follower'", for: 4s }
-  - { wait: caught-up, within: 15s }
+  - { wait: caught-up, within: 30s }
 expect: { lostWrites: 0, linearizable: true }

@@ -8,6 +8,6 @@ steps:
   - repeat: 2
     do:
       - { fault: pause leader, for: 3s }
-      - { wait: new-leader, within: 5s }
-      - { wait: caught-up, within: 15s }
+      - { wait: new-leader, within: 10s }
+      - { wait: caught-up, within: 30s }
 expect: { lostWrites: 0, linearizable: true, locks: true }

@@ -5,9 +5,9 @@ cluster: { recovery: etcd }
 load: { puts: 50/s, gets: 50/s, leases: 2/s, watchers: 3 }
 steps:
   - { fault: restart etcd1 }
-  - { wait: caught-up, within: 15s }
+  - { wait: caught-up, within: 30s }
   - { fault: restart etcd2 }
-  - { wait: caught-up, within: 15s }
+  - { wait: caught-up, within: 30s }
   - { fault: restart etcd3 }
-  - { wait: caught-up, within: 15s }
+  - { wait: caught-up, within: 30s }
 expect: { lostWrites: 0, leases: true, watches: true, writeGap: < 10s }

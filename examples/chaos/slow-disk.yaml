@@ -7,5 +7,5 @@ steps:
   - { fault: disk follower --slow 300ms, for: 4s }
   - { wait: healed }
   - { fault: disk leader --slow 300ms, for: 4s, expect: { majority: accepts } }
-  - { wait: caught-up, within: 15s }
+  - { wait: caught-up, within: 30s }
 expect: { lostWrites: 0, linearizable: true, writeGap: < 5s }

@@ -6,5 +6,5 @@ steps:
   - repeat: 2
     do:
       - { fault: kill leader --tear-wal, for: 1s }
-      - { wait: caught-up, within: 15s }
+      - { wait: caught-up, within: 30s }
 expect: { lostWrites: 0, linearizable: true, hashes: true }

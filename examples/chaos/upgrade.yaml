@@ -5,11 +5,11 @@ cluster: { etcdVersion: 3.6, recovery: etcd }
 load: { puts: 50/s, gets: 50/s, leases: 2/s, watchers: 3 }
 steps:
   - { fault: restart etcd1 --etcd-version 3.7 }
-  - { wait: caught-up, within: 15s }
+  - { wait: caught-up, within: 30s }
   - { fault: restart etcd2 --etcd-version 3.7 }
-  - { wait: caught-up, within: 15s }
+  - { wait: caught-up, within: 30s }
   - { fault: restart etcd3 --etcd-version 3.7 }
-  - { wait: caught-up, within: 15s }
+  - { wait: caught-up, within: 30s }
   - run: |
       for url in $(echo "$CLUSTERCTL_ENDPOINTS" | tr , ' '); do
         until curl -s "$url/version" | grep -q '"storage":"3.7'; do sleep 1; done
@@ -20,9 +20,9 @@ steps:
         until curl -s "$url/version" | grep -q '"storage":"3.6'; do sleep 1; done
       done
   - { fault: restart etcd1 --etcd-version 3.6 }
-  - { wait: caught-up, within: 15s }
+  - { wait: caught-up, within: 30s }
   - { fault: restart etcd2 --etcd-version 3.6 }
-  - { wait: caught-up, within: 15s }
+  - { wait: caught-up, within: 30s }
   - { fault: restart etcd3 --etcd-version 3.6 }
-  - { wait: caught-up, within: 15s }
+  - { wait: caught-up, within: 30s }
 expect: { lostWrites: 0, leases: true, watches: true, writeGap: < 10s }

@@ -55,7 +55,7 @@ describe.skipIf(realEtcd === '')(`a data directory${skipped}`, () => {
     }
     expect(Object.keys(contents[0]?.key ?? {}).length).toBeGreaterThan(15);
     expect(contents[1]).toEqual(contents[0]);
-  }, 60_000);
+  });
 
   it('of a bundled member that was killed serves real etcd, and comes back', async () => {
     await using member = await TestMember.create();
@@ -77,7 +77,7 @@ describe.skipIf(realEtcd === '')(`a data directory${skipped}`, () => {
     expect(JSON.parse(status.stdout)).toMatchObject({ revision: Number(hash_revision), version: '3.6.0' });
     const hashed = await run(etcdutl, ['hashkv', databasePath(member), '-w', 'json']);
     expect(JSON.parse(hashed.stdout)).toMatchObject({ hash, hashRevision: Number(hash_revision) });
-  }, 60_000);
+  });
 
   it.for([
     ['3.6.5', realEtcd],
@@ -126,7 +126,7 @@ describe.skipIf(realEtcd === '')(`a data directory${skipped}`, () => {
     const before = await contentsOf(member);
     await restartAs(member, realEtcd, 'SIGKILL');
     expect(await contentsOf(member)).toEqual(before);
-  }, 60_000);
+  });
 
   it('gets the same pairs from the same log on bundled and on real members', async () => {
     await using cluster = await startCluster({ etcd: [realEtcd, 'bundled', realEtcd] });
@@ -138,6 +138,8 @@ describe.skipIf(realEtcd === '')(`a data directory${skipped}`, () => {
     await call(real, 'Lease/LeaseRevoke', { ID: 6 });
     await call(bundled, 'Maintenance/Alarm', { action: 'ACTIVATE', memberID: '9', alarm: 'NOSPACE' });
     await untilStorageVersion(cluster.members, '3.6.0');
+    // Otherwise the short lease could expire between the stops of two members.
+    await expect.poll(() => call(real, 'Lease/LeaseTimeToLive', { ID: 5 })).toMatchObject({ TTL: '-1' });
     // Members that answer the same linearizable read have applied the same entries. Without a quorum, nothing more is applied.
     for (const member of cluster.members) await call(member, 'KV/Range', { key: bytes('leased') });
     for (const { name } of cluster.members) await cluster.stop(name);
@@ -146,5 +148,5 @@ describe.skipIf(realEtcd === '')(`a data directory${skipped}`, () => {
     // Each member finishes its compactions by itself, and by now all of them have.
     expect(contents[1]).toEqual(contents[0]);
     expect(contents[2]).toEqual(contents[0]);
-  }, 60_000);
+  });
 });

@@ -105,7 +105,8 @@ async function watch(
   expected: string,
   act: () => Promise<void>,
 ): Promise<Run> {
-  const watchersBefore = await watchersAt(endpoint);
+  // The member may not have noticed yet that the previous etcdctl has exited.
+  await expect.poll(() => watchersAt(endpoint)).toBe(0);
   const child = spawn(program, args, { env: { PATH: process.env['PATH'], ...env } });
   const printed = { stdout: '', stderr: '' };
   child.stdout.on('data', (chunk) => {
@@ -118,7 +119,7 @@ async function watch(
   if (input !== null) child.stdin.write(input);
   const lines = input?.split('\n') ?? ['watch'];
   const count = lines.filter((line) => line.startsWith('watch')).length;
-  await expect.poll(() => watchersAt(endpoint)).toBe(watchersBefore + count);
+  await expect.poll(() => watchersAt(endpoint)).toBe(count);
   // Each watcher prints the progress.
   const told = lines.includes('progress') ? count : 0;
   await expect.poll(() => printed.stdout.split('progress notify').length - 1).toBe(told);

@@ -19,7 +19,7 @@ expect: { http: { ${url}: 200 } }`,
   });
   await chaos('run a.yaml', 0);
   expect(await chaos('lint typo.yaml', 2)).toMatch(/typo.yaml:2:23: wbe is not a single process.*there are web/);
-}, 60_000);
+});
 
 it.concurrent('the search runs a ready command in the environment of its process', async (test) => {
   const { chaos } = chaosProject(test, {
@@ -29,4 +29,4 @@ it.concurrent('the search runs a ready command in the environment of its process
     'a.yaml': 'cluster: { procfile: Procfile }\nexplore: { only: [kill web], hold: 100ms }',
   });
   expect(await chaos('explore a.yaml --plan', 0)).toMatch(/probes: web\n.*kill web --for 100ms/s);
-}, 60_000);
+});

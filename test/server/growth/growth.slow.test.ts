@@ -14,7 +14,7 @@ beforeAll(async () => {
   loaded = meter.load(join(import.meta.dirname, 'client-side.ts')) as typeof loaded;
   // The first requests make tables, which would count as their work.
   for (const input of Object.values(whole)) await workFor(input(2000, seededRandom(1)));
-}, 60_000);
+});
 
 /** A socket passes on this much at once. */
 const chunkBytes = 65_536;
