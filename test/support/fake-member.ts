@@ -255,6 +255,10 @@ export class FakeMember implements MemberApi {
     return this.leaderId() !== this.memberId;
   }
 
+  probeQuorum(confirmed: () => void): void {
+    this.linearizableRead((error) => error === null && confirmed());
+  }
+
   confirmLeader(done: (error: RpcError | null) => void): void {
     this.linearizableRead(done);
   }

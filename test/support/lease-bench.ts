@@ -91,6 +91,7 @@ export class LeaseBench {
           entriesFrom: (index) => this.#log.slice(index - 1),
           missedTicks: () => 0,
           isDeposed: () => this.leader !== self,
+          probeQuorum: (confirmed) => this.#askQuorum((error) => error === null && confirmed()),
           confirmLeader: (done) => this.#askQuorum(done),
           linearizableRead: (done) => this.#askQuorum(done),
         },

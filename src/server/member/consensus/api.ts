@@ -67,6 +67,8 @@ export interface ConsensusApi {
   linearizableRead(done: (error: RpcError | null) => void): void;
   /** Like `linearizableRead`, but calls back as soon as the quorum has responded, whatever this member has applied. */
   confirmLeader(done: (error: RpcError | null) => void): void;
+  /** Like `confirmLeader`, but does not wait for a running round and is not retried. Never calls back on a failure. */
+  probeQuorum(confirmed: () => void): void;
   /** Returns whether Raft has left the leader's role. `isLeader` says so only after the driver's next flush. */
   isDeposed(): boolean;
   /** Returns how many ticks the current sync has held up. Always 0 with the shortcut `runsDuringSyncs`. */

@@ -309,6 +309,10 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
     this.#barrier.waitForQuorum(done);
   }
 
+  probeQuorum(confirmed: () => void): void {
+    this.#barrier.probe(confirmed);
+  }
+
   missedTicks(): number {
     return this.driver.missedTicks;
   }

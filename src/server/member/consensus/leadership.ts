@@ -15,6 +15,8 @@ import { electionTicks } from './raft-config.ts';
 
 /** A confirmation that is in use is renewed this many ticks before it expires, so that nobody has to wait for the next one. */
 const ticksAhead = 3;
+/** Confirmations are renewed for this many election timeouts after their last use. A longer lease can afford a round trip. */
+const inUseTimeouts = 3;
 
 /**
  * leads: a quorum has confirmed this member. follows: this member knows that it does not lead, or that it was elected anew. unheard: no
@@ -32,9 +34,18 @@ export interface LeadershipSettings {
  * The part of consensus that is needed here. A linearizable read is answered when a quorum has confirmed the leader in a round that began
  * after the call.
  */
-export type ConfirmedConsensus = Pick<ConsensusApi, 'memberId' | 'leaderId' | 'isDeposed' | QuorumRound>;
+export type ConfirmedConsensus = Pick<
+  ConsensusApi,
+  'memberId' | 'leaderId' | 'isDeposed' | 'probeQuorum' | QuorumRound
+>;
 
 type QuorumRound = 'confirmLeader' | 'linearizableRead';
+
+interface Waiter {
+  /** A probe that began at this time or later ends the wait too. */
+  readonly acceptsFromMs: number;
+  readonly done: (check: LeaderCheck) => void;
+}
 
 export class Leadership {
   /**
@@ -48,10 +59,12 @@ export class Leadership {
   readonly #consensus: ConfirmedConsensus;
   /** The start of the last confirmed round. No later leader was elected before this time. */
   #confirmedMs = Number.NEGATIVE_INFINITY;
-  /** Whether anybody has relied on the confirmation since the last question. */
-  #isInUse = false;
+  /** How long the last confirmed round took. */
+  #roundMs = 0;
+  /** The time of the last call of `confirm`. */
+  #usedMs = Number.NEGATIVE_INFINITY;
   /** The callbacks that wait for a round. */
-  readonly #waiting = new Set<{ readonly done: (check: LeaderCheck) => void }>();
+  readonly #waiting = new Set<Waiter>();
 
   constructor(
     environment: Pick<Environment, 'clock' | 'logger'>,
@@ -70,12 +83,21 @@ export class Leadership {
     return Math.max(0, this.#ageMs() - this.#goodForMs);
   }
 
-  /** Renews the confirmation if it is in use and due. Called at each tick of Raft's clock. */
+  /** Renews the confirmation if it is in use and due. Called at each tick of Raft's clock, so probes overlap on slow links. */
   ticked(): void {
     if (this.#waiting.size > 0 && this.#consensus.isDeposed()) this.deposed();
-    if (!this.#isInUse || this.#ageMs() < this.#replacedAtMs) return;
-    this.#isInUse = false;
-    if (this.#isBelieved()) this.#ask(() => {});
+    const isInUse = this.#nowMs() - this.#usedMs < inUseTimeouts * this.#goodForMs;
+    if (isInUse && this.#ageMs() + this.#roundMs >= this.#replacedAtMs && this.#isBelieved()) this.#probe();
+  }
+
+  #probe(): void {
+    const askedMs = this.#nowMs();
+    this.#consensus.probeQuorum(() => {
+      if (!this.#isBelieved()) return;
+      this.#confirmed(askedMs);
+      for (const waiter of [...this.#waiting])
+        if (askedMs >= waiter.acceptsFromMs && this.#waiting.delete(waiter)) waiter.done('leads');
+    });
   }
 
   /** Ends all waits. Their rounds would go to the next leader, which this member may be unable to reach. */
@@ -86,16 +108,15 @@ export class Leadership {
   }
 
   /**
-   * Calls back once: immediately if the last confirmation is valid, else after a round. That round may have taken longer than a
-   * confirmation is valid.
+   * Calls back once: immediately if the last confirmation is valid, else after the first round that is valid for the time of
+   * this call. The confirmation may be overdue by then.
    */
   confirm(done: (check: LeaderCheck) => void): void {
+    this.#usedMs = this.#nowMs();
+    const acceptsFromMs = this.#usedMs - this.#goodForMs;
     if (!this.#isBelieved()) done('follows');
-    else if (this.overdueMs > 0) this.#ask(done);
-    else {
-      this.#isInUse = true;
-      done('leads');
-    }
+    else if (this.#confirmedMs < acceptsFromMs) this.#ask('confirmLeader', { acceptsFromMs, done });
+    else done('leads');
   }
 
   /**
@@ -103,14 +124,14 @@ export class Leadership {
    * the call.
    */
   confirmAnew(done: (check: LeaderCheck) => void): void {
-    this.#ask(done, 'linearizableRead');
+    this.#ask('linearizableRead', { acceptsFromMs: Number.POSITIVE_INFINITY, done });
   }
 
-  #ask(done: (check: LeaderCheck) => void, round: QuorumRound = 'confirmLeader'): void {
+  #ask(round: QuorumRound, waiter: Waiter): void {
     const consensus = this.#consensus;
-    const { clock, logger } = this.#environment;
-    const askedMs = clock.monotonicMs();
-    const waiter = { done };
+    const { logger } = this.#environment;
+    const askedMs = this.#nowMs();
+    const { done } = waiter;
     this.#waiting.add(waiter);
     consensus[round]((error) => {
       if (!this.#waiting.delete(waiter)) return;
@@ -124,10 +145,15 @@ export class Leadership {
         });
         done('follows');
       } else {
-        this.#confirmedMs = Math.max(this.#confirmedMs, askedMs);
+        this.#confirmed(askedMs);
         done('leads');
       }
     });
+  }
+
+  #confirmed(askedMs: number): void {
+    this.#confirmedMs = Math.max(this.#confirmedMs, askedMs);
+    this.#roundMs = this.#ageMs();
   }
 
   #isBelieved(): boolean {
@@ -135,6 +161,10 @@ export class Leadership {
   }
 
   #ageMs(): number {
-    return this.#environment.clock.monotonicMs() - this.#confirmedMs;
+    return this.#nowMs() - this.#confirmedMs;
+  }
+
+  #nowMs(): number {
+    return this.#environment.clock.monotonicMs();
   }
 }

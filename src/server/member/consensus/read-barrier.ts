@@ -19,6 +19,8 @@ export interface ReadBarrierPorts {
 
 /** A round without an answer is repeated after this time. The request may have been lost, or sent to a leader that is gone. */
 const retryIntervalMs = 500;
+/** Beyond this many pending probes, the oldest counts as lost. */
+const probesMax = 64;
 
 interface Round {
   /** The contexts of all its questions. An answer to any of them releases all its reads. */
@@ -36,6 +38,7 @@ export class ReadBarrier {
   /** The waiters that do not need their round's index to be applied. */
   readonly #quorumOnly = new WeakSet<Done>();
   #round: Round | null = null;
+  #probes: { readonly context: Buffer; readonly confirmed: () => void }[] = [];
   /** Rounds that are confirmed, but whose index is not applied here yet. Their indexes never decrease. */
   #confirmedRounds: { readonly index: number; readonly waiters: readonly Done[] }[] = [];
   #scheduled = false;
@@ -70,10 +73,26 @@ export class ReadBarrier {
     this.wait(done);
   }
 
+  /** See `ConsensusApi.probeQuorum`. */
+  probe(confirmed: () => void): void {
+    if (this.#stopped) return;
+    const context = this.#newContext();
+    if (this.#probes.push({ context, confirmed }) > probesMax) this.#probes.shift();
+    this.#ports.requestReadIndex(context);
+  }
+
+  /** Returns whether the context belongs to a probe. Older probes are obsolete then. */
+  #confirmProbe(context: Uint8Array): boolean {
+    const at = this.#probes.findIndex((probe) => probe.context.equals(context));
+    if (at < 0) return false;
+    this.#probes.splice(0, at + 1)[at]?.confirmed();
+    return true;
+  }
+
   /** Handles a read index that Raft confirmed. Answers to rounds that are over only count as slow, if the next round has begun. */
   confirmed(context: Uint8Array | null, index: number): void {
     const round = this.#round;
-    if (round === null || context === null) return;
+    if (context === null || this.#confirmProbe(context) || round === null) return;
     if (!round.contexts.some((one) => one.equals(context))) {
       this.#environment.metrics.slowReadIndexes.inc();
       return;
@@ -103,12 +122,14 @@ export class ReadBarrier {
 
   /** Fails the current round when a new leader was elected, because the old one may have answered it. As with etcd, clients ask again. */
   leaderChanged(): void {
+    this.#probes = [];
     if (this.#round !== null) this.#environment.metrics.readIndexesFailed.inc();
     this.#failRound(rpcErrors.leaderChanged);
   }
 
   stop(): void {
     this.#stopped = true;
+    this.#probes = [];
     const round = this.#round;
     this.#round = null;
     round?.timer.cancel();
@@ -142,10 +163,15 @@ export class ReadBarrier {
    * earlier question for answers to this one, and to all questions before it, including those of other members (etcd-io/raft#392).
    */
   #ask({ contexts }: Round): void {
-    const context = Buffer.allocUnsafe(8);
-    context.writeBigUInt64BE(this.#ports.requestIds.nextId());
+    const context = this.#newContext();
     contexts.push(context);
     this.#ports.requestReadIndex(context);
+  }
+
+  #newContext(): Buffer {
+    const context = Buffer.allocUnsafe(8);
+    context.writeBigUInt64BE(this.#ports.requestIds.nextId());
+    return context;
   }
 
   #retry(): void {

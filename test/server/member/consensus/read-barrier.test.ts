@@ -65,6 +65,21 @@ describe('the read barrier', () => {
     expect(results).toEqual([null, null]);
   });
 
+  it('sends probes beside a round, releases no read for them, and drops them when the leader changes', () => {
+    const { asked, read, turn, barrier, results } = bench();
+    const confirmed: number[] = [];
+    barrier.probe(() => confirmed.push(0));
+    read();
+    turn();
+    barrier.probe(() => confirmed.push(2));
+    expect(asked).toHaveLength(3);
+    barrier.confirmed(asked[0] ?? null, 0);
+    expect([confirmed, results]).toEqual([[0], []]);
+    barrier.leaderChanged();
+    barrier.confirmed(asked[2] ?? null, 0);
+    expect(confirmed).toEqual([0]);
+  });
+
   it('never lets a read join a round that began before it', () => {
     const { asked, read, turn, barrier, results } = bench();
     read();

@@ -292,6 +292,33 @@ describe('a renewal that a quorum has to confirm', () => {
     }
   });
 
+  it.each([
+    { roundMs: 600, waitMs: 0, ttl: '5' },
+    { roundMs: 1_200, waitMs: 300, ttl: '4' },
+  ])('of a lone session waits $waitMs ms if a round takes $roundMs ms', async ({ roundMs, waitMs, ttl }) => {
+    const bench = benchWith(5);
+    bench.roundMs = roundMs;
+    bench.renew(1n);
+    for (let i = 0; i < 5; i++) {
+      await bench.clock.advance(2_000);
+      const renewal = bench.renew(1n);
+      await bench.clock.advance(waitMs);
+      expect(renewal.outcome).toBe(ttl);
+    }
+  });
+
+  it('is not released by a probe from before a pause of the process', async () => {
+    const bench = benchWith(60);
+    bench.renew(1n);
+    await settle();
+    bench.roundMs = 5_000;
+    await bench.clock.advance(800);
+    await bench.freeze(4_000);
+    const [known, unknown] = [bench.renew(1n), bench.renew(2n)];
+    await bench.clock.advance(2_000);
+    expect([known.outcome, unknown.outcome]).toEqual(['waits', 'waits']);
+  });
+
   it('keeps the lease from ending meanwhile, and tells what is surely left if that took long', async () => {
     const bench = benchWith(2);
     await bench.clock.advance(1_900);
