@@ -17,6 +17,8 @@ export class Viewport {
   #top: Top | null = null;
   /** Where the lines of each process ended when the screen stopped following. */
   #seen: ReadonlyMap<LogProcess, number> = new Map();
+  /** Whether `home` was the last move, and a running scan may still find an older line. */
+  #isHomePending = false;
   #height = 1;
   #rows: readonly Row[] = [];
 
@@ -48,6 +50,7 @@ export class Viewport {
   /** Fills a frame of this height with rows, as far as there are any, and returns them. */
   fill(height: number): readonly Row[] {
     this.#height = height;
+    if (this.#isHomePending) this.home();
     const merged = this.#lines.shown();
     this.#rows = this.#top === null ? this.#rowsBefore(merged.atEnd(), height) : this.#rowsFrom(merged, this.#top);
     const first = this.#rows[0];
@@ -113,6 +116,7 @@ export class Viewport {
   }
 
   follow(): void {
+    this.#isHomePending = false;
     this.#top = null;
     this.#onFollow();
   }
@@ -125,6 +129,7 @@ export class Viewport {
   }
 
   #stand(top: Top): void {
+    this.#isHomePending = false;
     if (this.#top === null) {
       this.#seen = new Map(this.#lines.processes.map((process) => [process, process.history.end]));
     }
@@ -138,6 +143,7 @@ export class Viewport {
 
   /** Scrolls by rows, down if positive. Beyond the last row it follows the end. */
   scroll(rows: number): void {
+    this.#isHomePending = false;
     if (rows === 0 || (this.#top === null && rows > 0)) return;
     this.pause();
     const top = this.#top;
@@ -199,6 +205,7 @@ export class Viewport {
   /** Goes to the oldest line. */
   home(): void {
     this.#standAfter(this.#lines.shown().atStart());
+    this.#isHomePending = this.#lines.isBehind;
   }
 
   /** Goes to the first line of this time or later. Returns false if there is none. */

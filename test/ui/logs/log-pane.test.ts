@@ -152,6 +152,21 @@ describe('the log pane', () => {
     });
   });
 
+  it.each([
+    { keys: ['home'], last: 'error 4' },
+    { keys: ['home', 'end'], last: 'error 49' },
+  ])('obeys $keys while a filter has not scanned the lines yet', async ({ keys, last }) => {
+    await withPane(async (driver) => {
+      for (let at = 0; at < 50; at++) driver.append('web', localTime(15, 0, 0) + at, `error ${at}\n`);
+      await driver.rows(5);
+      driver.type('&error');
+      const stall = vi.spyOn(performance, 'now').mockReturnValue(Number.POSITIVE_INFINITY);
+      driver.keys('enter', ...keys);
+      stall.mockRestore();
+      expect((await driver.rows(5)).at(-1)).toBe(`15:00:00 web     ${last}`);
+    });
+  });
+
   it('shows what all processes print after the clock was set back by an hour', async () => {
     await withPane(async (driver) => {
       const print = (hour: number) => {
