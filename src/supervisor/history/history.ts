@@ -22,7 +22,8 @@ export class HistoryWriter {
   #descriptor: number;
   #output: Output;
   #bytes: number;
-  readonly #closing = new Set<Promise<void>>();
+  /** Resolves to true when all earlier files are closed, or to false if `close` has given up on one. */
+  #retired = Promise.resolve(true);
   readonly #congested = new Set<Output>();
   #ending = false;
   /** Called when the disk does not keep up (true), and when it has caught up (false). */
@@ -91,8 +92,7 @@ export class HistoryWriter {
   /** Resolves when everything is written, or when the disk has taken nothing for a second. */
   async close(): Promise<void> {
     this.#ending = true;
-    void this.#retire();
-    await Promise.all(this.#closing);
+    await this.#retire();
   }
 
   /** Starts a new file. If that fails, because the folder is gone, for example, the run continues without a history. */
@@ -149,15 +149,17 @@ export class HistoryWriter {
     if (now !== before && !this.#failed) this.onCongestion(now);
   }
 
-  #retire(): Promise<void> {
-    const closed = this.#finish(this.#output, this.#descriptor).finally(() => this.#closing.delete(closed));
-    this.#closing.add(closed);
-    return closed;
+  /** The timeout of a file begins after its predecessor is complete, because nothing is written to it before. */
+  async #retire(): Promise<void> {
+    const [output, descriptor] = [this.#output, this.#descriptor];
+    this.#retired = this.#retired.then((isClosed) => isClosed && this.#finish(output, descriptor));
+    await this.#retired;
   }
 
   /** Writes the rest and closes the file. It waits for a disk that stalls, but not at the end of the run. */
-  async #finish(output: Output, descriptor: number): Promise<void> {
-    while (!(await output.flush(flushTimeoutMs))) if (this.#ending) return; // a write is still under way: it stays open
+  async #finish(output: Output, descriptor: number): Promise<boolean> {
+    while (!(await output.flush(flushTimeoutMs))) if (this.#ending) return false; // a write is still under way: it stays open
     closeSync(descriptor);
+    return true;
   }
 }
