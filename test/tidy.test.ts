@@ -215,14 +215,15 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base/files',
     'src/base',
   ],
-  // Faults that change a cluster tell etcd's errors apart.
+  // Faults that change a cluster tell etcd's errors apart, and the relay reads etcd's writes.
   'src/faults': [
     ...aboutMembers,
     ...['frame', 'hpack-decoder'].map((file) => `src/server/http2/${file}.ts`),
     'src/server/restore/restore.ts',
     'src/supervisor',
     'src/etcd/client',
-    'src/etcd/grpc/status.ts',
+    'src/etcd/grpc',
+    'src/etcd/proto',
     'src/base/files',
     'src/base',
   ],

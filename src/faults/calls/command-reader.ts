@@ -4,6 +4,7 @@
  */
 import { FrameReader } from './frame-reader.ts';
 import { hasCommit, mayHideWrite, sqlLabel } from './labels.ts';
+import { remember } from './remember.ts';
 
 export interface Command {
   /** Such as `commit` or `PUB`. Like a label, it contains no payload. Absent if no filter selects the command. */
@@ -22,18 +23,25 @@ export interface CommandReader {
 
 const headBytesMax = 8_192;
 const batchBytesMax = 1024 * 1024;
-const preparedMax = 10_000;
 
 /** Recognizes the protocol by the first chunk from the caller, and the server's greeting before it, if any. */
 export function commandReaderFor(chunk: Buffer, greeting: Buffer | null): CommandReader | null {
   const start = chunk.toString('latin1', 0, 16);
-  if (greeting?.toString('latin1', 1, 5) === '\0\0\0\n') return mysqlReader();
-  // A StartupMessage of version 3, an SSLRequest, or a query.
-  if ((start.startsWith('\0\0') && ['\0\x03', '\x04\xd2'].includes(start.slice(4, 6))) || /^[PQ]\0\0/.test(start))
-    return postgresReader();
+  if (greeting !== null && isMysql(greeting)) return mysqlReader();
+  if (isPostgres(chunk)) return postgresReader();
   if (/^\*\d+\r\n/.test(start)) return redisReader;
   if (/^(?:connect\s+\{|h?pub\s|sub\s)/i.test(start)) return natsReader();
   return start.startsWith('AMQP\0\0\x09') ? amqpReader() : null;
+}
+
+export function isMysql(greeting: Buffer): boolean {
+  return greeting.toString('latin1', 1, 5) === '\0\0\0\n';
+}
+
+/** Whether the chunk begins with a StartupMessage of version 3, an SSLRequest, or a query. */
+export function isPostgres(chunk: Buffer): boolean {
+  const start = chunk.toString('latin1', 0, 6);
+  return (start.startsWith('\0\0') && ['\0\x03', '\x04\xd2'].includes(start.slice(4))) || /^[PQ]\0\0/.test(start);
 }
 
 function postgresReader(): CommandReader {
@@ -173,10 +181,4 @@ function batchCommands(batch: string): readonly Command[] {
 
 function hiddenWriteIn(batch: string): readonly Command[] {
   return mayHideWrite(batch) ? [{ hidesWrite: true }] : [];
-}
-
-/** Forgets the oldest statement when there are too many. */
-function remember<Id>(prepared: Map<Id, readonly Command[]>, id: Id, commands: readonly Command[]): void {
-  const [oldest] = prepared.set(id, commands).keys();
-  if (prepared.size > preparedMax && oldest !== undefined) prepared.delete(oldest);
 }

@@ -1,9 +1,12 @@
 /** Finds the calls on one connection of the relay, and carries out the effects of the rules that hit them. */
 import type { Direction } from '../proxy/link-policy.ts';
+import { sslRefusal } from '../writes/optional-tls.ts';
+import type { WriteRecorder } from '../writes/recorder.ts';
 import type { CallHead, CallRecord, CallRule } from './call.ts';
 import { type Command, type CommandReader, commandReaderFor } from './command-reader.ts';
 import type { CallDecoder, Mark } from './decoder.ts';
-import { Http1Decoder, isHttp1 } from './http1-decoder.ts';
+import { Http1Decoder } from './http1-decoder.ts';
+import { isHttp1 } from './http1-messages.ts';
 import { Http2Decoder, isHttp2 } from './http2-decoder.ts';
 import type { CallLedger } from './ledger.ts';
 import { TurnDecoder } from './turn-decoder.ts';
@@ -34,6 +37,7 @@ export class CallInterceptor {
   readonly #ends: Pick<CallRecord, 'caller' | 'server'>;
   readonly #wire: Wire;
   readonly #hooks: CallHooks;
+  readonly #recorder: WriteRecorder | undefined;
   #decoder: CallDecoder | null = null;
   #commandReader: CommandReader | null = null;
   /** The server's first chunk, until the caller has sent. */
@@ -51,21 +55,33 @@ export class CallInterceptor {
   /** The functions that end each delay, with the id of its rule. */
   readonly #delays = new Map<() => void, number>();
 
-  constructor({ caller, server }: Pick<CallRecord, 'caller' | 'server'>, wire: Wire, hooks: CallHooks) {
+  constructor(
+    { caller, server }: Pick<CallRecord, 'caller' | 'server'>,
+    wire: Wire,
+    hooks: CallHooks,
+    recorder?: WriteRecorder,
+  ) {
     this.#ends = { caller, server };
     this.#wire = wire;
     this.#hooks = hooks;
+    this.#recorder = recorder;
   }
 
   push(direction: Direction, chunk: Buffer): void {
+    if (direction === 'down') this.#recorder?.down(chunk);
     if (this.#isDiscarding[direction]) return;
     this.#decoder = this.#decoderFor(direction, chunk);
     const commands = this.#readCommands(direction, chunk);
     this.#lastDirection = direction;
     this.#hasCallerSent ||= direction === 'up';
     let start = 0;
+    let recorded = 0;
     const isTicket = direction === 'down' && this.#awaitsTickets;
     for (const mark of this.#decoder === null || isTicket ? [] : this.#decoder[direction](chunk, commands)) {
+      if (mark.type === 'request') {
+        this.#recorder?.up(chunk.subarray(recorded, mark.offset));
+        recorded = mark.offset;
+      }
       const rule = mark.type === 'handshake' ? null : this.#count(mark);
       if (rule === null && mark.type !== 'handshake') continue;
       if (mark.offset > start) this.#pass(direction, chunk.subarray(start, mark.offset));
@@ -74,13 +90,26 @@ export class CallInterceptor {
       else if (rule !== null) void this.#hit(rule, mark.call, direction);
       if (this.#isDiscarding[direction]) return;
     }
+    if (direction === 'up') this.#recorder?.up(chunk.subarray(recorded));
     const end = Math.max(start, chunk.length - (direction === 'down' ? this.#withheldBytes() : 0));
     if (start < end) this.#pass(direction, end - start === chunk.length ? chunk : chunk.subarray(start, end));
     if (end < chunk.length) this.#partialHead.push(chunk.subarray(end));
     this.#respondIfNext();
   }
 
+  /** Call this when the caller has closed or reset the connection. */
+  callerClosed(): void {
+    this.endDelays();
+    if (!this.#isDiscarding.down) this.#recorder?.tls.callerClosed();
+  }
+
   #pass(direction: Direction, bytes: Buffer): void {
+    const declinesTls = direction === 'up' ? this.#recorder?.tls.up(bytes) : null;
+    if (declinesTls) {
+      // The caller sends nothing until it has the response, so no bytes can overtake these.
+      void declinesTls.then((declines) => (declines ? this.push('down', sslRefusal) : this.#wire.pass('up', bytes)));
+      return;
+    }
     const hasHead = direction === 'down' && this.#partialHead.length > 0;
     this.#wire.pass(direction, hasHead ? Buffer.concat([...this.#partialHead.splice(0), bytes]) : bytes);
   }
@@ -125,7 +154,7 @@ export class CallInterceptor {
 
   #count(mark: Exclude<Mark, { type: 'handshake' }>): CallRule | null {
     const { call, type } = mark;
-    const label = this.#hooks.ledger.credentials.reduce((text, value) => text.replaceAll(value, ':id'), call.label);
+    const label = this.#hooks.ledger.hideCredentials(call.label);
     const record = this.#records.get(call) ?? {
       ...call,
       ...this.#ends,
@@ -136,13 +165,16 @@ export class CallInterceptor {
     this.#records.set(call, record);
     if (type === 'response') record.responseBytes = mark.bytes;
     else if (!call.isMessage) this.#previous = label;
-    return this.#hooks.ledger.count(record, type);
+    const rule = this.#hooks.ledger.count(record, type);
+    if (type === 'request') this.#recorder?.begin(record);
+    return rule;
   }
 
   /** Acts on the connection before its first `await`, so no byte of the message has passed. */
   async #hit(rule: CallRule, call: CallHead, direction: Direction): Promise<void> {
     const { effect } = rule;
     const release = this.#wire.block(effect.type === 'status' ? 'down' : direction);
+    let closing: Promise<void> | undefined;
     if (effect.type === 'status') {
       this.#isDiscarding.up = true;
       this.#response = { call, bytes: statusResponse(effect.status, effect.retryAfterSeconds) };
@@ -151,15 +183,25 @@ export class CallInterceptor {
       this.#isDiscarding.up = true;
       this.#isDiscarding.down = true;
       if (effect.type === 'status-after') this.#wire.pass('down', statusResponse(effect.status, null));
-      this.#wire.end();
+      closing = this.#afterOutcome(() => this.#wire.end());
     } else if (effect.type === 'lose-request' || effect.type === 'lose-response' || effect.type === 'kill-caller') {
       this.#isDiscarding[direction] = true;
-      this.#wire.reset(direction);
+      closing = this.#afterOutcome(() => this.#wire.reset(direction));
     }
     const delay = effect.type === 'late' ? this.#delay(rule.id, effect.delayMs) : null;
-    await Promise.all([this.#hooks.onHit(rule, this.#ends.caller), delay]);
+    await Promise.all([this.#hooks.onHit(rule, this.#ends.caller), delay, closing]);
     release();
     if (this.#hooks.ledger.finish(rule)) this.#hooks.onSpent(rule);
+  }
+
+  /** Calls `close` synchronously, unless the recorder needs more of a response to tell whether a write took effect. */
+  async #afterOutcome(close: () => void): Promise<void> {
+    const settled = this.#recorder?.untilSettled();
+    if (settled) {
+      this.#isDiscarding.up = true;
+      await settled;
+    }
+    close();
   }
 
   #delay(ruleId: number, delayMs: number): Promise<void> {

@@ -1,3 +1,5 @@
+/** Labels for HTTP requests, keys and SQL statements. They end up in shared files, so they leave out values. Pure. */
+
 /** Words in lower case or camel case, or a version such as `v2`. Anything else may be an id or a token. */
 const plainSegment = /^(?:v\d{1,2}|[A-Z]?[a-z_.-]{0,24}(?:[A-Z][a-z]{2,12}){0,3})$/;
 const segmentsMax = 6;
@@ -7,6 +9,16 @@ export function httpLabel(method: string, target: string): string {
   const path = target.replace(/^\w+:\/\/[^/]*/, '').replace(/[?#;].*/s, '');
   const segments = path.split('/', segmentsMax + 1).map((segment) => (plainSegment.test(segment) ? segment : ':id'));
   return `${method} ${segments.join('/') || '/'}`;
+}
+
+/** A word before a number or a UUID, as in `order-17`. The word must not be hexadecimal itself. */
+const idPrefix = /^(?=[a-z]*[g-z])[a-z_.-]{2,24}[_.-](?=\d+$|[\da-f]{8}[\da-f-]*$)/;
+
+/** Returns a pattern such as `/orders/:id` or `cart:id:items` for a key of etcd or Redis. */
+export function keyPattern(key: string): string {
+  return key
+    .replace(/[^/:{}|]+/g, (segment) => (plainSegment.test(segment) ? segment : `${idPrefix.exec(segment) ?? ''}:id`))
+    .replaceAll('::id', ':id');
 }
 
 const sqlVerbs = new Set(
@@ -44,7 +56,7 @@ export function hasCommit(batch: string): boolean {
 /** How far the verb is sought behind leading comments. */
 const verbCharsMax = 8_192;
 /** Keywords, types and built-in functions that may precede a parenthesis in a statement that only reads. */
-const readOnlyNames = new Set(
+export const readOnlyNames = new Set(
   `abs all and any array array_agg as avg between by case cast char coalesce concat count date date_trunc decimal distinct
   else except exists extract filter from greatest group_concat having if ifnull ilike in intersect join json_agg
   json_build_array json_build_object jsonb_agg jsonb_build_object lateral least length like limit lower max min not now

@@ -1,5 +1,7 @@
 /** Counts the calls on all links, decides which of them a rule hits, and keeps a trace. Pure. */
 import type { Random } from '../../base/ports.ts';
+import type { CallLog } from '../writes/reader.ts';
+import { TracedWrites, traceOverflow } from '../writes/traced-writes.ts';
 import {
   type CallPhase,
   type CallRecord,
@@ -11,7 +13,8 @@ import {
 } from './call.ts';
 
 /** A trace ignores further calls. */
-const tracedCallsMax = 20_000;
+export const tracedCallsMax = 20_000;
+const tracedWritesMax = 100_000;
 const shareSteps = 1_000_000;
 
 interface Counter {
@@ -21,13 +24,20 @@ interface Counter {
   finished: number;
 }
 
+interface TraceEntry extends Pick<TracedCall, 'atMs' | 'wasPending'> {
+  respondedMs?: number;
+  writes?: TracedWrites;
+}
+
 export class CallLedger {
   /** Values that are replaced in labels, although they look like words. */
   credentials: readonly string[] = [];
   readonly #random: Random;
   readonly #nowMs: () => number;
   readonly #counters = new Map<number, Counter>();
-  #trace: Map<CallRecord, Omit<TracedCall, keyof CallRecord>> | null = null;
+  #trace: Map<CallRecord, TraceEntry> | null = null;
+  #lastEntry: TraceEntry | null = null;
+  readonly #writeBudget = { remaining: 0 };
   #traceStartMs = 0;
   #epoch = 0;
 
@@ -39,6 +49,10 @@ export class CallLedger {
   /** Changes whenever a trace or a rule begins to count. */
   get epoch(): number {
     return this.#epoch;
+  }
+
+  hideCredentials(text: string): string {
+    return this.credentials.reduce((rest, value) => rest.replaceAll(value, ':id'), text);
   }
 
   add(rule: CallRule): void {
@@ -63,16 +77,34 @@ export class CallLedger {
     );
   }
 
-  /** Discards the previous trace. From now on, all links are counted. */
-  startTrace(): void {
+  /** Returns the previous trace. From now on, all links are counted. */
+  startTrace(): readonly TracedCall[] {
+    const previous = this.trace();
     this.#epoch++;
     this.#trace = new Map();
     this.#traceStartMs = this.#nowMs();
+    this.#writeBudget.remaining = tracedWritesMax;
+    return previous;
   }
 
   /** The calls have no `commands`, because `credentials` are replaced only in labels. */
   trace(): readonly TracedCall[] {
-    return [...(this.#trace ?? [])].map(([{ commands: _, ...call }, entry]) => ({ ...call, ...entry }));
+    return [...(this.#trace ?? [])].map(([{ commands: _, ...call }, { writes, ...entry }]) => ({
+      ...call,
+      ...entry,
+      ...writes?.snapshot(),
+    }));
+  }
+
+  /** Returns where the writes of a call go in the current trace. Null if there is no trace, or if it is full. */
+  writesOf(call: CallRecord): CallLog | null {
+    const entry = this.#trace?.get(call) ?? this.#addEntry(call, true);
+    const holder = entry ?? this.#lastEntry;
+    if (holder === null) return null;
+    holder.writes ??= new TracedWrites(this.#writeBudget);
+    if (entry !== null) return holder.writes;
+    holder.writes.add({ unchecked: [traceOverflow] });
+    return null;
   }
 
   /** Returns the rule that hits this request or response. Of several, the oldest wins, and the others stay armed. */
@@ -102,10 +134,16 @@ export class CallLedger {
   }
 
   #record(call: CallRecord, phase: CallPhase): void {
-    if (this.#trace === null) return;
-    const [entry, atMs] = [this.#trace.get(call), this.#nowMs() - this.#traceStartMs];
-    if (entry !== undefined) this.#trace.set(call, { ...entry, respondedMs: atMs });
-    else if (this.#trace.size < tracedCallsMax) this.#trace.set(call, { atMs, wasPending: phase === 'response' });
+    const entry = this.#trace?.get(call);
+    if (entry === undefined) this.#addEntry(call, phase === 'response');
+    else entry.respondedMs = this.#nowMs() - this.#traceStartMs;
+  }
+
+  #addEntry(call: CallRecord, wasPending: boolean): TraceEntry | null {
+    if (this.#trace === null || this.#trace.size >= tracedCallsMax) return null;
+    this.#lastEntry = { atMs: this.#nowMs() - this.#traceStartMs, wasPending };
+    this.#trace.set(call, this.#lastEntry);
+    return this.#lastEntry;
   }
 }
 

@@ -3,6 +3,7 @@ import type { Result } from '../../base/result.ts';
 import type { Link } from '../link-backend.ts';
 import type { ProxyThread } from '../proxy/thread.ts';
 import type { Steps } from '../tools.ts';
+import type { TlsFallback } from '../writes/recording.ts';
 import type { CallFault, TracedCall } from './call.ts';
 
 export class RelayCalls {
@@ -31,9 +32,22 @@ export class RelayCalls {
     valueOrThrow(await this.#proxy.ask('hideCredentials', [...new Set(values)]));
   }
 
-  /** Discards the previous trace. Rejects if the relay has failed. */
-  async startTrace(): Promise<void> {
-    valueOrThrow(await this.#proxy.ask('startTrace'));
+  /**
+   * Adds `CallWrites` to the traced calls of all later connections, and declines PostgreSQL's optional TLS on loopback,
+   * except for `tlsCallers`. The ids of actions count up from `firstActionId`. Rejects if the relay has failed.
+   */
+  async recordWrites(firstActionId: number, tlsCallers: readonly string[] = []): Promise<void> {
+    valueOrThrow(await this.#proxy.ask('recordWrites', firstActionId, tlsCallers));
+  }
+
+  /** Rejects if the relay has failed. */
+  async tlsFallbacks(): Promise<readonly TlsFallback[]> {
+    return valueOrThrow(await this.#proxy.ask('tlsFallbacks'));
+  }
+
+  /** Resolves to the previous trace. Rejects if the relay has failed. */
+  async startTrace(): Promise<readonly TracedCall[]> {
+    return valueOrThrow(await this.#proxy.ask('startTrace'));
   }
 
   /** Resolves to the calls since `startTrace`. Rejects if the relay has failed. */

@@ -98,7 +98,7 @@ function isTlsControl(chunk: Buffer): boolean {
   return isTlsRecord(chunk, 0) && (chunk[0] !== recordType.applicationData || chunk.readUInt16BE(3) === alertBytes);
 }
 
-function isTlsRecord(chunk: Buffer, offset: number): boolean {
+export function isTlsRecord(chunk: Buffer, offset: number): boolean {
   if (offset + recordHeaderBytes > chunk.length) return false;
   const [type, version] = [chunk.readUInt8(offset), chunk.readUInt16BE(offset + 1)];
   const isKnownType = type >= recordType.changeCipherSpec && type <= recordType.applicationData;

@@ -5,6 +5,7 @@ import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
 import type { CallRule, TracedCall } from '../calls/call.ts';
 import type { Link, LinkObservation, LinkRule } from '../link-backend.ts';
 import type { LauncherFacts } from '../tap/launchers.ts';
+import type { TlsFallback } from '../writes/recording.ts';
 import type { Call, LinkProxy } from './proxy.ts';
 import type { FabricMember } from './socks.ts';
 
@@ -17,7 +18,9 @@ export interface ProxyCommands {
   addCallRule(rule: CallRule): void;
   removeCallRule(id: number): void;
   hideCredentials(values: readonly string[]): void;
-  startTrace(): void;
+  recordWrites(firstActionId: number, tlsCallers: readonly string[]): Promise<void>;
+  tlsFallbacks(): readonly TlsFallback[];
+  startTrace(): readonly TracedCall[];
   trace(): readonly TracedCall[];
   openCalls(): readonly Call[];
   /** Adds members to the fabric, and resolves to the port and the password of its SOCKS server. */

@@ -181,7 +181,7 @@ export class Connection {
       const incomplete = (direction === 'up' ? this.#requests : this.#response)?.end();
       if (direction === 'up') {
         this.#hasCallerEnded = true;
-        this.interceptor?.endDelays();
+        this.interceptor?.callerClosed();
       } else this.#response = null;
       if (incomplete !== undefined && incomplete.length > 0) lane.push([incomplete]);
       lane.end();

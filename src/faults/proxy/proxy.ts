@@ -13,6 +13,7 @@ import type { CallFacts } from '../../supervisor/observe/model.ts';
 import type { Participant } from '../../supervisor/participant.ts';
 import { type CallHooks, CallInterceptor } from '../calls/interceptor.ts';
 import type { Link, LinkObservation, LinkRule } from '../link-backend.ts';
+import type { WriteRecording } from '../writes/recording.ts';
 import { Connection, type FarEnd } from './connection.ts';
 import type { Firewall, Gate } from './firewall.ts';
 import { type ConnectionRules, type Direction, directions, drops, isDropping, wholeLink } from './link-policy.ts';
@@ -69,6 +70,8 @@ export class LinkProxy {
   dropping: Dropping | null = null;
   /** While this is null, the calls on new connections cannot be counted. */
   callHooks: CallHooks | null = null;
+  /** Null unless the writes on new connections are recorded. */
+  recording: WriteRecording | null = null;
   /** The declared services, each with those of its addresses that are on this machine, as IP addresses. */
   services: readonly Pick<Participant, 'name' | 'addresses'>[] = [];
 
@@ -171,7 +174,10 @@ export class LinkProxy {
       random: this.#random,
       rules: () => route.rules,
       count: (direction, fate, amount) => (counters[direction][fate] += amount),
-      intercept: hooks === null ? undefined : (wire) => new CallInterceptor(call, wire, hooks),
+      intercept:
+        hooks === null
+          ? undefined
+          : (wire) => new CallInterceptor(call, wire, hooks, this.recording?.recorderFor(call, server)),
       onClosed: () => connections.delete(connection) && this.#report(route),
     });
     connections.add(connection);

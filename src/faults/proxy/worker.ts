@@ -74,6 +74,11 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     hideCredentials(values) {
       ledger.credentials = values;
     },
+    async recordWrites(firstActionId, tlsCallers) {
+      const { WriteRecording } = await import('../writes/recording.ts');
+      proxy.recording = new WriteRecording(ledger, firstActionId, tlsCallers);
+    },
+    tlsFallbacks: () => proxy.recording?.tlsFallbacks ?? [],
     startTrace: () => ledger.startTrace(),
     trace: () => ledger.trace(),
     openCalls: () => proxy.openCalls(),

@@ -28,6 +28,8 @@ export interface Write {
   readonly isTouch?: true;
   /** The key has a TTL or a lease, like a cache entry, a session or a lock. */
   readonly expires?: true;
+  /** The values of `CLUSTERCTL_ACTION_ID` that occur in its key or its values. */
+  readonly actionIds?: readonly number[];
 }
 
 /** Something that may have changed data in a way that the relay cannot read. */
