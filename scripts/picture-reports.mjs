@@ -15,7 +15,8 @@ try {
   run(clusterctl, ['chaos', 'run', 'leader-loss.yaml', '--seed', '1', '--report', 'scenario']);
   screenshot('scenario');
   run(clusterctl, ['chaos', 'init', '--from', 'double-charge']);
-  run(clusterctl, ['chaos', 'explore', 'explore.yaml', '--seed', '1', '--report', '../search'], 'double-charge', 1);
+  const action = 'curl -f -X POST localhost:$CLUSTERCTL_PORT_WEB/orders/$CLUSTERCTL_ACTION_ID';
+  run(clusterctl, ['chaos', 'explore', '--action', action, '--seed', '1', '--report', '../search'], 'double-charge', 1);
   screenshot('search');
 } finally {
   rmSync(work, { recursive: true, force: true });

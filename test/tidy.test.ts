@@ -410,6 +410,7 @@ const pureFolders = [
     'upgrade',
     'zap',
   ].map((file) => `src/supervisor/observe/${file}.ts`),
+  'src/chaos/atomic',
   'src/chaos/check',
   ...[
     'causes',

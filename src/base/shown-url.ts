@@ -12,6 +12,7 @@ const variable = /^"?\$\{?\w+\}?"?$/;
 const passwordPatterns = [
   /(:\/\/[^\s:/?#"]*:)([^\s/?#"]+)(?=@)/g,
   /(\bAuthorization: *(?:Bearer|Basic) +)([\w.~+/=-]+)/gi,
+  /((?:\s-H|--header) *["']?[\w-]*(?:(?<!idempotency-)key|token|secret|cookie|authorization): *(?:[a-z]+ +(?=[^\s-]))?)((?![a-z]+ +[^\s-])[^\s"'$]+)(?=[\s"']|$)/gi,
   /("password": *")((?:[^"\\\n]|\\.)+)/gi,
   new RegExp(`((?:password|passwd)=|--(?:new-user-)?password +)${value}`, 'gi'),
   new RegExp(
@@ -20,7 +21,7 @@ const passwordPatterns = [
   ),
 ];
 
-/** Masks the passwords in URLs, `password=…`, JSON, Authorization headers and login flags. Variables are kept. */
+/** Masks the passwords in URLs, `password=…`, JSON, Authorization headers, the headers of curl, and login flags. Variables are kept. */
 export function maskPasswords(text: string): string {
   const mask = (match: string, prefix: string, password: string) => (variable.test(password) ? match : `${prefix}***`);
   return passwordPatterns.reduce((masked, pattern) => masked.replace(pattern, mask), text);

@@ -1,7 +1,17 @@
 /** Separates an action's calls from heartbeats and polling, and gives each a name that is stable across runs. Pure. */
+
 import { groupBy } from '../base/group-by.ts';
-import { type CallFilter, type CallPhase, matchesCall, sizesOf, type TracedCall } from '../faults/calls/call.ts';
-import { groupOf, type Participant } from '../supervisor/participant.ts';
+import {
+  type CallEffect,
+  type CallFilter,
+  type CallPhase,
+  matchesCall,
+  phaseOf,
+  sizesOf,
+  type TracedCall,
+} from '../faults/calls/call.ts';
+import type { CallCommand } from '../faults/calls/call-words.ts';
+import { groupOf, isEtcd, type Participant } from '../supervisor/participant.ts';
 
 export type Trace = readonly TracedCall[];
 
@@ -18,6 +28,8 @@ export interface CallSite {
 
 /** What runs without faults have shown about an action. */
 export interface Profile {
+  /** The ids of the runs that show its calls. */
+  readonly runIds: readonly number[];
   /** The calls that the processes make by themselves. */
   readonly idle: Trace;
   /** The calls that most runs have made. */
@@ -111,6 +123,27 @@ export function regularSites(runs: readonly (readonly CallSite[])[]): Pick<Profi
     sites: regular.map((site, at) => ({ ...site, number: at + 1 })),
     irregular: groups.filter((group) => group.length === 1).flat(),
   };
+}
+
+/** Returns the fault that hits this call, or null if it has no request or no response to hit. */
+export function faultAt(
+  { call, filter, nth: positions }: CallSite,
+  effect: CallEffect,
+  participants: readonly Participant[],
+): CallCommand | null {
+  // The name of a declared cluster is not an end of a link.
+  const endsOf = (group: string): readonly string[] => {
+    const members = participants.filter(({ cluster }) => cluster === group);
+    return members.every(isEtcd) ? [group] : [...new Set(members.map(({ entry }) => entry))];
+  };
+  const links = endsOf(call.caller).flatMap((from) => endsOf(call.server).map((to) => ({ from, to, bothWays: false })));
+  const nth = positions[phaseOf(effect)];
+  return nth === null ? null : { type: 'call', links, ...filter, effect, nth, times: 1, share: 1 };
+}
+
+/** Whether writes take effect with this call. That is known only in a scenario with an atomic action. */
+export function isCommit({ call }: CallSite): boolean {
+  return (call.committed ?? []).length > 0;
 }
 
 /** Returns a text such as `web>db "commit"`. */

@@ -17,7 +17,7 @@ import type { Lab, Ran } from './search/lab.ts';
 import { checkSideBySide, learn, protectData, runInTurn, sparedAtCalls } from './search/learn.ts';
 import type { Failure, Phase } from './search/phase.ts';
 import { type LabOptions, ProcessLab } from './search/process-lab.ts';
-import { gapsOf, reachDoubts, sharedServers } from './search/reach.ts';
+import { gapsOf, reachDoubts, sharedServers, uncalledServices } from './search/reach.ts';
 import { detailLines } from './search/report.ts';
 import { type Exploration, type Finding, learnedText } from './search/result.ts';
 import { Selection, type Shard } from './search/selection.ts';
@@ -64,13 +64,15 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
   const deadline = new Deadline(historyClock, request.forMs, request.interrupted);
   try {
     const lab = new ProcessLab(request, deadline);
+    if (scenario.actions.some(({ atomic }) => atomic !== null))
+      note('each action runs many times, and will leave test rows in the database, some of them half done');
     listener.watch(() => 'a run without faults');
     const baseline = await learn(subject, lab);
     const topology = baseline?.result.topology;
     if (baseline?.result.outcome !== 'passed' || topology === undefined)
       return ok(redactor.redact(startOf(baseline, request)));
 
-    for (const gap of gapsOf(topology, scenario.explore)) note(gap);
+    for (const gap of gapsOf(topology, reachOf(scenario, topology))) note(gap);
     const isOtherwiseValid = (pattern: string) =>
       isCallPattern(pattern, scenario) ||
       topology.participants.some(({ name, isService }) => isService && name === pattern);
@@ -85,7 +87,6 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
 
 async function runEngine(search: Search): Promise<Exploration> {
   const { request, baseline } = search;
-  const { explore } = request.subject.scenario;
   const phases = phasesOf(search);
   const engine = new Engine({ ...search, phases, lab: cautiousLab(search), listener: listenerOf(search) });
   request.listener.watch(() => engine.status());
@@ -93,6 +94,7 @@ async function runEngine(search: Search): Promise<Exploration> {
 
   const { topology } = engine;
   const start = startOf(baseline, request);
+  const explore = reachOf(request.subject.scenario, topology);
   const verdict = engine.verdict(reachDoubts(topology, explore));
   const sweeps = phases.filter((phase) => phase instanceof CallPhase);
   return {
@@ -101,9 +103,25 @@ async function runEngine(search: Search): Promise<Exploration> {
     learned: learnedText(topology),
     summary: verdict.summary + (sweeps.length === phases.length ? '; not tried: all other faults' : ''),
     gaps: [...gapsOf(topology, explore), ...verdict.gaps, ...overwriteGaps(verdict.trials)],
+    caveats: [
+      ...verdict.caveats,
+      ...unusedServices(request.subject.scenario, topology).map(
+        (name) => `unchecked: ${name}, because no connection to it was seen`,
+      ),
+    ],
     scenarios: [...start.scenarios, ...verdict.scenarios],
     ...(sweeps.length > 0 && { actions: sweeps.flatMap(({ sequence }) => sequence ?? []) }),
   };
+}
+
+/** A search of nothing but the calls of atomic actions can pass although they do not use every service. */
+function unusedServices(scenario: Scenario, topology: ReportedTopology): readonly string[] {
+  const isAtomic = triesOnlyCalls(scenario) && scenario.actions.every(({ atomic }) => atomic !== null);
+  return isAtomic && topology.calls.length > 0 ? uncalledServices(topology, scenario.explore) : [];
+}
+
+function reachOf(scenario: Scenario, topology: ReportedTopology): Scenario['explore'] {
+  return { ...scenario.explore, except: [...scenario.explore.except, ...unusedServices(scenario, topology)] };
 }
 
 /** These do not prevent a pass, because an update is meant to overwrite. */
@@ -129,16 +147,17 @@ function callPhases(
   const { actions, explore, expect, probes } = scenario;
   if (actions.length === 0 || explore.except.includes('call')) return [];
   const spared = [...owners, ...sparedAtCalls(baseline, topology, subject, note)];
-  if (expect.checks.length === 0 && !probes.some((probe) => probe.type === 'polled' && probe.isInvariant))
-    note('without expect, wrong data after a failed call goes unnoticed: add expect: { exec: … }');
+  const isChecked = expect.checks.length > 0 || probes.some((probe) => probe.type === 'polled' && probe.isInvariant);
+  if (!isChecked && actions.some(({ atomic }) => atomic === null))
+    note(
+      'without expect, wrong data after a failed call goes unnoticed: add atomic: true to the action, or expect: { exec: … }',
+    );
   return actions.map((action) => new CallPhase(action, { scenario, spared, selection, clock: deadline.clock }));
 }
 
 function faultPhases({ request, lab, baseline, selection }: Search, spared: readonly string[]): readonly Phase[] {
   const { scenario } = request.subject;
-  const { only, except } = scenario.explore;
-  if (only.length > 0 && only.every((pattern) => isCallPattern(pattern, scenario)) && !except.includes('call'))
-    return [];
+  if (triesOnlyCalls(scenario)) return [];
   const phase = new FaultPhase({
     scenario,
     probed: baseline.result.probes?.flatMap(({ processes = [] }) => processes) ?? [],
@@ -147,6 +166,11 @@ function faultPhases({ request, lab, baseline, selection }: Search, spared: read
     exclusionsOf: (candidates) => exclusionsOf(lab.subject, selection, candidates, spared),
   });
   return [phase];
+}
+
+function triesOnlyCalls(scenario: Scenario): boolean {
+  const { only, except } = scenario.explore;
+  return only.length > 0 && only.every((pattern) => isCallPattern(pattern, scenario)) && !except.includes('call');
 }
 
 /** Whether a pattern of `only` or `except` is about calls, which are not known before the sweep. */
@@ -184,15 +208,14 @@ function listenerOf({ request, lab, baseline, selection, note }: Search): Engine
     learned(topology) {
       if (lab.slots.jobs !== 1) runInTurn(sharedServers(topology, scenario.explore), lab, note);
     },
-    sighted(failure, phase, hasEarlierTrials) {
+    sighted(failure, phase) {
       if (phase.type === 'batch') {
         note(`! seen once, repeating: ${sightingText(failure.symptom, phase.describe(failure.trial).faults)}`);
         return () => {};
       }
       // These repetitions run one after the other, so the user gets the cause and a draft of the scenario first.
       const draft = write(failure, phase);
-      const caveat = hasEarlierTrials && draft.log?.length ? ['  (log lines may be from earlier trials)'] : [];
-      note([`! seen once, repeating: ${draft.title}  ${draft.file}`, ...detailLines(draft), ...caveat].join('\n'));
+      note([`! seen once, repeating: ${draft.title}  ${draft.file}`, ...detailLines(draft)].join('\n'));
       return () => rmSync(draft.file, { force: true });
     },
     found(failure, phase) {
@@ -213,6 +236,7 @@ function startOf(first: Ran | null, { subject, seed }: SearchRequest): Explorati
     seed,
     extent: { planned: 0, tried: 0, essential: 0, essentialTried: 0 },
     gaps: [],
+    caveats: [],
     findings: [],
     trials: [],
     ...noTotals,

@@ -64,7 +64,8 @@ export async function parseArguments(
     else {
       const text = found.text ?? rest.shift();
       if (text === undefined) return err(`flag ${dashed} needs a value`);
-      const parsed = found.flag.parse(text, found.flag.default);
+      const earlier = found.flag.isRepeatable ? given.get(found.name) : undefined;
+      const parsed = found.flag.parse(text, earlier ?? found.flag.default);
       if (!parsed.ok) return err(`invalid value ${JSON.stringify(text)} for flag ${dashed}: ${parsed.error}`);
       given.set(found.name, parsed.value);
       typed.set(found.name, dashed);

@@ -33,6 +33,8 @@ export interface Flag<T> extends GoFlag<T> {
   readonly spelling?: string;
   /** True if the flag works, but help and completion leave it out. */
   readonly isUnlisted?: boolean;
+  /** True if `parse` gets the value so far, and not the default. */
+  readonly isRepeatable?: boolean;
 }
 
 /** Flags, keyed by their long names. */
@@ -92,6 +94,13 @@ export function valueFlag<T>(
 
 export function textFlag(summary: string, value = anything): Flag<string | null> {
   return valueFlag(summary, ok, value);
+}
+
+/** A flag that can be repeated, and collects its values. */
+export function listFlag(summary: string, valueName: string): Flag<readonly string[]> {
+  const parse = (text: string, earlier: readonly string[]) =>
+    text.trim() === '' ? err(`expected a ${valueName.toLowerCase()}`) : ok([...earlier, text]);
+  return { summary, valueName, value: anything, default: [], standsAlone: false, isRepeatable: true, parse };
 }
 
 export function switchFlag(summary: string, initial = false): Flag<boolean> {

@@ -63,6 +63,11 @@ export function portVariables(specs: readonly Pick<Addressed, 'name' | 'entry' |
   return variables;
 }
 
+/** Returns the names of the variables for the main port of a process. */
+export function portVariablesOf({ name, entry }: Pick<Addressed, 'name' | 'entry'>): readonly string[] {
+  return Object.keys(portVariables([{ name, entry, port: 0 }]));
+}
+
 /** Returns the variables in `ports` that the user has not set for a process. Inherited values do not count. */
 export function unlessSet(ports: Variables, env: EnvironmentVariables): Variables {
   return Object.fromEntries(

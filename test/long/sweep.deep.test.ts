@@ -13,6 +13,7 @@ const canRun = [installations, '/usr/bin/redis-server', ...packages].every((path
 const rounds = Number(process.env['APPLICATION_ROUNDS'] ?? 10);
 const data = join(import.meta.dirname, '../testdata/sweep');
 const shop = `/usr/bin/python3 ${data}/shop.py`;
+const doubleCharge = join(data, '../../../examples/chaos/double-charge/explore.yaml');
 const web = 'http://localhost:$CLUSTERCTL_PORT_WEB';
 
 describe.skipIf(!canRun)('the sweep (needs PostgreSQL, Redis and their Python clients)', { timeout: 900_000 }, () => {
@@ -81,7 +82,22 @@ expect: { http: ${web}/audit, contains: correct }`,
       ));
 
     it('finds a double charge through an HTTP service', () =>
-      sweepTwins(join(data, '../../../examples/chaos/double-charge/explore.yaml'), /"POST \/charges"$/, env(), rounds));
+      sweepTwins(doubleCharge, /"POST \/charges"$/, env(), rounds));
+
+    it.each([
+      ['order', /^half done .* commit 1: db "update stock"$/, () => shopProject('order', ['web'])],
+      ['signup', /^half done .* commit 1: db "commit"$/, () => shopProject('signup', ['web', 'worker'])],
+      ['orders/$CLUSTERCTL_ACTION_ID', /^done twice .* "POST \/charges"$/, () => doubleCharge],
+      [
+        'count/$CLUSTERCTL_ACTION_ID',
+        /^done twice .* "KV\/Txn"$/,
+        () => project(`web: node ${data}/counter.mjs`, '', ''),
+      ],
+    ])('finds the bug of POST /%s with --action alone', async (path, title, fileOf) => {
+      await execa(`${shop} reset`, { shell: true, env: env() });
+      const flags = ['-f', join(fileOf(), '../Procfile'), ...(path.startsWith('count') ? ['--members=1'] : [])];
+      await sweepTwins([...flags, '--action', `curl -f -X POST ${web}/${path}`], title, env('prefer'), 1);
+    });
 
     it('finds an increment that a gRPC client repeats on etcd', () => {
       const scenario = `cluster: { procfile: Procfile, members: ${tap === 'on' ? 3 : 1} }

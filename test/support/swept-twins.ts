@@ -8,9 +8,12 @@ import type { Exploration } from '../../src/chaos/search/result.ts';
 
 const bin = join(import.meta.dirname, '../../bin/clusterctl');
 
-/** Asserts the first finding, that its scenario fails in each of `rounds` runs, and that the mended twin passes. */
+/**
+ * Asserts the first finding, that its scenario fails in each of `rounds` runs, and that the mended twin passes. `subject`
+ * is a file or flags.
+ */
 export async function sweepTwins(
-  file: string,
+  subject: string | readonly string[],
   title: RegExp,
   env: Readonly<Record<string, string>>,
   rounds: number,
@@ -28,7 +31,7 @@ export async function sweepTwins(
   }
   const read = (name: string) => readFileSync(join(cwd, name), 'utf8');
 
-  await chaos('buggy', ['explore', file], 1);
+  await chaos('buggy', ['explore', subject].flat(), 1);
   const {
     findings: [finding],
   }: Exploration = JSON.parse(read('report/result.json'));
@@ -38,5 +41,5 @@ export async function sweepTwins(
   expect(shared.filter((name) => read(name).includes('s3cret'))).toEqual([]);
 
   for (let round = 0; round < rounds; round++) await chaos('buggy', ['run', finding?.file ?? ''], 1);
-  await chaos('fixed', ['explore', file], 0);
+  await chaos('fixed', ['explore', subject].flat(), 0);
 }

@@ -1,73 +1,106 @@
 /** Draws the calls of an action as a sequence diagram. Pure. */
 import { counted } from '../../base/english.ts';
-import { type CallPhase, phaseOf } from '../../faults/calls/call.ts';
-import { effectText } from '../../faults/calls/call-words.ts';
-import type { CallSite } from '../call-sites.ts';
+import { groupBy } from '../../base/group-by.ts';
+import { abridged } from '../../base/shortened.ts';
+import type { CallPhase } from '../../faults/calls/call.ts';
+import type { CallSequence, SequenceCall } from './call-sequence.ts';
 import { html, type Markup } from './markup.ts';
+import { type WriteComparison, writesText } from './write-comparison.ts';
 
-export interface CallSequence {
-  readonly action: string;
-  /** What the action has reported, such as `succeeded`. */
-  readonly reported: string;
-  /** Of a long sequence, only the ends and the calls around a fault. */
-  readonly calls: readonly SequenceCall[];
+interface Row extends Pick<SequenceCall, 'caller' | 'server'> {
+  readonly type: 'call' | 'folded' | 'committed' | 'missing' | 'doubled';
+  readonly text: string;
+  /** The tooltip, if it says more than the text. */
+  readonly title?: string;
+  readonly transaction?: number | undefined;
+  readonly call?: SequenceCall;
 }
 
-interface SequenceCall {
-  readonly number: number;
-  readonly caller: string;
-  readonly server: string;
-  readonly label: string;
-  readonly hasResponse: boolean;
-  readonly fault?: { readonly phase: CallPhase; readonly text: string };
-}
-
-const callsAtEachEnd = 15;
-const faultsMax = 10;
 /** In pixels. */
-const size = { row: 46, head: 34, character: 7.4, columnMin: 150 } as const;
+const size = { head: 34, character: 7.4, columnMin: 150, box: 10 } as const;
+const heights = { call: 46, folded: 24, committed: 26, missing: 36, doubled: 24 } as const;
+const textCharsMax = 90;
 
-export function sequenceOf(action: string, sites: readonly CallSite[], reported: string): CallSequence {
-  const hits = sites.filter(({ call }) => call.effect !== undefined).slice(0, faultsMax);
-  const isShown = ({ number }: CallSite) =>
-    number <= callsAtEachEnd ||
-    number > sites.length - callsAtEachEnd ||
-    hits.some((hit) => Math.abs(hit.number - number) <= 2);
-  const calls = sites.filter(isShown).map(({ number, call: { caller, server, label, responseBytes, effect } }) => ({
-    number,
-    caller,
-    server,
-    label,
-    hasResponse: responseBytes !== null,
-    ...(effect && { fault: { phase: phaseOf(effect), text: effectText(effect) } }),
-  }));
-  return { action, reported, calls };
-}
-
-export function callDiagram({ action, reported, calls }: CallSequence): Markup {
-  const names = [...new Set(calls.flatMap(({ caller, server }) => [caller, server]))];
-  const widest = (texts: readonly string[]) =>
-    Math.ceil(size.character * Math.max(0, ...texts.map(({ length }) => length + 4)));
-  const margin = widest(names) / 2;
-  const column = Math.max(size.columnMin, widest([...names, ...calls.map(titleOf)]));
-  const xOf = (name: string) => margin + column * names.indexOf(name);
-  const rows = calls.flatMap((call, at) => {
-    const skipped = call.number - (calls[at - 1]?.number ?? 0) - 1;
-    const gap = html`<text x="${margin + 10}" y="24" class="gap">… ${counted(skipped, 'more call')}</text>`;
-    return [...(skipped > 0 ? [gap] : []), callRow(call, xOf(call.caller), xOf(call.server))];
+export function callDiagram({ action, reported, calls, writes }: CallSequence): Markup {
+  const rows = [...callRows(calls), ...(writes === undefined ? [] : differenceRows(writes))];
+  const names = [...new Set(rows.flatMap(({ caller, server }) => [caller, server]))];
+  const widthOf = ({ length }: string) => Math.ceil(size.character * (Math.min(length, textCharsMax) + 4));
+  const margin = Math.max(0, ...names.map(widthOf)) / 2;
+  const leftOf = ({ caller, server }: Row) => Math.min(names.indexOf(caller), names.indexOf(server));
+  const columns = names.map((_, at) =>
+    Math.max(size.columnMin, 2 * margin, ...rows.filter((row) => leftOf(row) === at).map(({ text }) => widthOf(text))),
+  );
+  const xOf = (name = '') => columns.slice(0, names.indexOf(name)).reduce((x, column) => x + column, margin);
+  const yOf = (at: number) => rows.slice(0, at).reduce<number>((y, { type }) => y + heights[type], size.head);
+  const boxes = [...groupBy(rows, ({ transaction }) => transaction)].flatMap(([transaction, [first, ...rest]]) => {
+    if (transaction === undefined || first === undefined) return [];
+    const [top, bottom] = [yOf(rows.indexOf(first)), yOf(rows.indexOf(rest.at(-1) ?? first) + 1)];
+    const width = Math.abs(xOf(first.server) - xOf(first.caller)) + 2 * size.box;
+    return html`<rect x="${xOf(names[leftOf(first)]) - size.box}" y="${top - 3}" width="${width}" height="${bottom - top - 4}" rx="5"/>`;
   });
-  const [width, height] = [2 * margin + column * Math.max(0, names.length - 1), size.head + size.row * rows.length];
-  const description = calls.map((call) => `${call.caller} to ${call.server}: ${titleOf(call)}`).join('; ');
-  return html`<figure class="calls" tabindex="0"><svg role="img" aria-label="${description}" width="${width}" height="${height}">
-${names.map((name) => html`<text class="name" x="${xOf(name)}" y="16">${name}</text><path class="life" d="M${xOf(name)} 24V${height}"/>`)}
-${rows.map((row, at) => html`<g transform="translate(0 ${size.head + size.row * at})">${row}</g>\n`)}</svg>
-<figcaption class="note">${action} ${reported}. Solid arrows are requests, and dashed ones are responses.</figcaption></figure>`;
+  const height = yOf(rows.length);
+  const description = rows.map(({ caller, server, text }) => `${caller} to ${server}: ${text}`).join('; ');
+  return html`<figure class="calls" tabindex="0"><svg role="img" aria-label="${description}" width="${xOf(names.at(-1)) + margin}" height="${height}">
+${boxes}${names.map((name) => html`<text class="name" x="${xOf(name)}" y="16">${name}</text><path class="life" d="M${xOf(name)} 24V${height}"/>`)}
+${rows.map((row, at) => html`<g class="${row.type}" transform="translate(0 ${yOf(at)})">${drawRow(row, xOf(row.caller), xOf(row.server))}</g>\n`)}</svg>
+<figcaption class="note">${action} ${reported}. Solid arrows are requests, and dashed ones are responses.${boxes.length === 0 ? '' : ' Boxes are transactions.'}</figcaption></figure>`;
 }
 
-function callRow(call: SequenceCall, callerX: number, serverX: number): Markup {
-  const { fault, hasResponse } = call;
-  return html`<text x="${Math.min(callerX, serverX) + 10}" y="12" class="${fault ? 'hit' : ''}">${titleOf(call)}</text>
-${arrow('request', callerX, serverX, fault?.phase === 'request')}${hasResponse ? arrow('response', serverX, callerX, fault?.phase === 'response') : null}`;
+/** Folds consecutive reads into one row, and likewise the repetitions of a statement with the reads between them. */
+function callRows(calls: readonly SequenceCall[]): readonly Row[] {
+  const groups: [SequenceCall, ...SequenceCall[]][] = [];
+  for (const [at, call] of calls.entries()) {
+    const group = groups.at(-1);
+    const nextWrite = calls.slice(at).find(({ isRead }) => !isRead) ?? call;
+    const isAdjacent = calls[at - 1]?.number === call.number - 1;
+    if (group && isAdjacent && isFoldable(group[0], call, nextWrite)) group.push(call);
+    else groups.push([call]);
+  }
+  return groups.flatMap((group, at) => {
+    const [call] = group;
+    const { caller, server, transaction, number, committed } = call;
+    const place = { caller, server, transaction };
+    const skipped = number - (groups[at - 1]?.at(-1)?.number ?? 0) - 1;
+    const title = group.map(titleOf).join('\n');
+    const rows: Row[] = [];
+    if (skipped > 0) rows.push({ caller, server, type: 'folded', text: `… ${counted(skipped, 'more call')}` });
+    if (call.isRead && !call.fault) rows.push({ ...place, type: 'folded', text: groupText(group), title });
+    else rows.push({ ...place, type: 'call', text: groupText(group), title, call });
+    if (committed !== undefined) rows.push({ ...place, type: 'committed', text: `✓ ${committed}` });
+    return rows;
+  });
+}
+
+function isFoldable(first: SequenceCall, call: SequenceCall, nextWrite: SequenceCall): boolean {
+  const isPlain = (other: SequenceCall): boolean =>
+    other.fault === undefined &&
+    other.committed === undefined &&
+    (['caller', 'server', 'transaction'] as const).every((key) => other[key] === first[key]);
+  if (!isPlain(first) || !isPlain(call)) return false;
+  return first.isRead ? call.isRead === true : isPlain(nextWrite) && nextWrite.label === first.label;
+}
+
+function groupText(group: readonly [SequenceCall, ...SequenceCall[]]): string {
+  const [first] = group;
+  if (group.length === 1) return titleOf(first);
+  const reads = group.filter(({ isRead }) => isRead).length;
+  const parts = [
+    ...(first.isRead ? [] : [`${first.label} × ${group.length - reads}`]),
+    ...(reads === 0 ? [] : [counted(reads, 'read')]),
+  ];
+  return `${first.number}–${first.number + group.length - 1}. ${parts.join(', ')}`;
+}
+
+function differenceRows(writes: WriteComparison): readonly Row[] {
+  return (['missing', 'doubled'] as const).flatMap((type) =>
+    writes[type].map((write) => ({ ...write, type, text: `✗ ${type}: ${writesText([write])}` })),
+  );
+}
+
+function drawRow({ type, text, title = text, call }: Row, callerX: number, serverX: number): Markup {
+  const phase = call?.fault?.phase;
+  return html`<title>${title}</title><text x="${Math.min(callerX, serverX) + 10}" y="12" class="${phase ? 'hit' : ''}">${abridged(text, textCharsMax)}</text>
+${call || type === 'missing' ? arrow('request', callerX, serverX, phase === 'request') : null}${call?.hasResponse ? arrow('response', serverX, callerX, phase === 'response') : null}`;
 }
 
 /** An arrow that a fault has hit ends in a cross, short of its target. */

@@ -22,7 +22,9 @@ pre{margin:.5rem 0;padding:.75rem 1rem;background:var(--panel);border-radius:.4r
 .passed{color:var(--good)}.failed{color:var(--bad)}.inconclusive{color:var(--warn)}
 figure{margin:1rem 0 0}
 .calls{overflow-x:auto}.calls text{fill:var(--ink);font:12px ui-monospace,Menlo,Consolas,monospace}
-.calls .name{font-weight:700;text-anchor:middle}.calls .gap{fill:var(--soft)}.calls text.hit{fill:var(--bad);font-weight:700}
+.calls .name{font-weight:700;text-anchor:middle}.calls .folded text{fill:var(--soft)}.calls text.hit{fill:var(--bad);font-weight:700}
+.calls rect{fill:var(--panel);stroke:var(--calm)}.calls .committed text{fill:var(--good)}
+.calls .missing text,.calls .doubled text{fill:var(--bad);font-weight:700}.calls .missing path{stroke:var(--bad);stroke-dasharray:2 3}
 .calls path{fill:none;stroke:var(--ink)}.calls .life{stroke:var(--line);stroke-width:2}.calls .response path{stroke:var(--soft)}
 .calls .response path:first-child{stroke-dasharray:4 3}.calls .hit path{stroke:var(--bad);stroke-width:2}
 .run{position:relative;padding:0}

@@ -5,7 +5,8 @@ import { type Count, type Coverage, countsText } from '../check/coverage.ts';
 import type { FailureCode, WitnessEntry } from '../check/verdict.ts';
 import type { Milestone } from '../scenario/scenario.ts';
 import type { ReportedTopology } from '../topology.ts';
-import type { CallSequence } from './call-diagram.ts';
+import type { CallSequence } from './call-sequence.ts';
+import type { AtomicCode, WriteComparison } from './write-comparison.ts';
 import type { WrongAnswers } from './wrong-answers.ts';
 
 export type Outcome =
@@ -43,6 +44,8 @@ export interface ScenarioResult {
   readonly output?: readonly ProcessOutput[];
   /** After a failure: the size of each process's log at the verdict, in bytes. The rest is from the shutdown. */
   readonly logSizes?: Readonly<Record<string, number>>;
+  /** After a failure: the size of each process's log when the trial of `calls` began. */
+  readonly logStarts?: Readonly<Record<string, number>>;
   /** The given command-line arguments that select the cluster. */
   readonly flags?: readonly string[];
   /** The calls of the last action that ran `under` faults. */
@@ -121,6 +124,7 @@ export type CheckKind =
   // What is watched throughout a run.
   | 'probe'
   | 'action'
+  | 'atomic'
   | 'process'
   | 'application'
   | 'assertion'
@@ -144,6 +148,7 @@ export type CheckCode =
   | 'ended-early'
   // Failed.
   | FailureCode
+  | AtomicCode
   | 'crashed'
   | 'hangs'
   | 'crash-loop'
@@ -163,6 +168,8 @@ interface CheckDetails {
   readonly witness?: readonly WitnessEntry[];
   /** The attempt that has made a probe or an expectation fail. */
   readonly failure?: AttemptFailure | undefined;
+  /** What an atomic action has written and left out. */
+  readonly writes?: WriteComparison | undefined;
   /** How long after the heal a probe was back, if it was back too late. */
   readonly backAfterMs?: number;
   /** Set if a probe was watched well past its limit, and did not come back. */

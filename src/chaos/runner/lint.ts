@@ -16,7 +16,7 @@ import { plannedParticipants } from '../../run/inventory.ts';
 import type { RunOptions } from '../../run/options.ts';
 import { planRun, type RunPlan } from '../../run/plan.ts';
 import { processSettings } from '../../run/process-settings.ts';
-import { portVariables, runVariable, variablesIn } from '../../run/variables.ts';
+import { portVariables, portVariablesOf, runVariable, variablesIn } from '../../run/variables.ts';
 import { hasFlag, parseEtcdFlags } from '../../server/config/flags.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
 import { findOnPath } from '../../supervisor/etcd/binary.ts';
@@ -27,10 +27,11 @@ import { unsetServiceMessages } from '../../supervisor/services/service.ts';
 import { referenceComplaints, referenceWarnings, type Scope } from '../scenario/references.ts';
 import { remoteComplaints, targetsIn } from '../scenario/remote.ts';
 import type { Scenario } from '../scenario/scenario.ts';
+import { atomicComplaints } from './actions/lint.ts';
 import { awaitCallsComplaints } from './await-calls.ts';
 import { readyProbeComplaints } from './probes/ready-probes.ts';
 import { flagWords } from './request.ts';
-import { requestVariableProblems } from './request-variables.ts';
+import { plannedEnvironment, requestVariableProblems } from './request-variables.ts';
 import { type ClusterFlags, folderOf, runOptionsOf } from './run-options.ts';
 
 const noFlags = { etcd: null, members: null, procfile: null, formation: null };
@@ -84,11 +85,13 @@ export async function errorsAndWarnings(
   if (!etcds.ok) return ofKey('etcd', etcds.error);
   const participants = plannedParticipants(plan.value, etcds.value);
   etcds.value.close();
-  const contents = { participants, variables: variablesOf(plan.value, participants), variablesIn };
+  const chosenPorts = plan.value.planned.specs.filter(({ cluster }) => cluster === null).flatMap(portVariablesOf);
+  const contents = { participants, variables: variablesOf(plan.value, participants), chosenPorts, variablesIn };
   const { remote } = plan.value;
   const ofProbes = [...readyProbeComplaints(scenario, plan.value), ...awaitCallsComplaints(scenario, plan.value)];
   const withReferences = (complaints: readonly Complaint[], scope: Scope): readonly Problem[] => [
     ...scenario.problemsOf([...ofProbes, ...complaints, ...referenceComplaints(scenario, scope)]),
+    ...scenario.problemsOf([...atomicComplaints(scenario, scope, plannedEnvironment(plan.value))]),
     ...requestVariableProblems(scenario, plan.value),
     ...scenario
       .problemsOf(referenceWarnings(scenario, scope))

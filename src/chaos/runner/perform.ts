@@ -125,7 +125,7 @@ class ScenarioRun {
     this.#load = new ScenarioLoad(request, this.#context);
     this.#untilStarted = callWaiter(request.scenario.awaitCalls, this.#context);
     this.#stateDir = stateDir;
-    this.#actions = new Actions(request.scenario, this.#context);
+    this.#actions = new Actions(request.scenario, this.#context, () => logs.sizes());
     this.#steps = new StepRunner(
       this.#context,
       request.progress,
@@ -207,7 +207,8 @@ class ScenarioRun {
     this.#crashes.start();
     // A process may make its first call only for an action.
     if (scenario.steps[0]?.action.type !== 'action') await this.#untilStarted();
-    await (this.#request.drive?.(this.#actions) ?? this.#carryOut(scenario.steps));
+    await (this.#request.drive?.(this.#actions, (violation) => this.#resultWith(violation)) ??
+      this.#carryOut(scenario.steps));
     await this.#holdLastFault();
     progress.begin('heal', 0);
     const healed = await this.#steps.heal(interrupted);
@@ -258,12 +259,18 @@ class ScenarioRun {
     return severest([...this.#steps.results, ...this.#checks].map(({ outcome }) => outcome));
   }
 
-  result(): ScenarioResult {
+  #resultWith(violation: CheckReport | null): Redacted<ScenarioResult> {
+    const result = this.result(violation === null ? [] : [judge(violation)]);
+    return this.#request.redactor.redact({ ...result, topology: topologyOf(this.#run) });
+  }
+
+  result(checks: readonly CheckResult[] = this.#checks): ScenarioResult {
+    const { shownTrial } = this.#actions;
     const { scenario, file, seed, flags } = this.#request;
     const { results: steps } = this.#steps;
     const { processes } = this.#run.observer.observation();
     const version = processes.find(({ member }) => member?.version != null)?.member?.version ?? 'unknown';
-    const outcome = this.#outcome;
+    const outcome = severest([...steps, ...checks].map((result) => result.outcome));
     return {
       version: 1,
       name: scenario.name,
@@ -276,13 +283,14 @@ class ScenarioRun {
       etcd: { program: programOf(this.#request), version },
       members: [...this.#context.members.keys()],
       steps,
-      checks: this.#checks,
+      checks,
       probes: this.#probes.results,
       faults: this.#context.faults.periods,
       output: outcome === 'passed' ? [] : this.#output(),
       ...(outcome === 'failed' && { logSizes: this.#logs.sizes() }),
       flags: flagWords(flags),
-      ...(this.#actions.sequence && { calls: this.#actions.sequence }),
+      ...(shownTrial && { calls: shownTrial.calls }),
+      ...(shownTrial && outcome === 'failed' && { logStarts: shownTrial.logStarts }),
       ...(this.#topology !== null && { topology: this.#topology }),
     };
   }
@@ -340,6 +348,7 @@ class ScenarioRun {
       const nowMs = clockMs();
       const answers = await checkAnswers(expect, this.#context, nowMs + answerMs, nowMs + commandMs);
       for (const answer of answers) this.#check(answer);
+      for (const check of await this.#actions.checkAtomicity(this.#request.drive === undefined)) this.#check(check);
       if (answers.every(({ outcome }) => outcome === 'passed'))
         for (const check of await this.#actions.checkRecovery()) this.#check(check);
     }

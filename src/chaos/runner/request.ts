@@ -1,8 +1,8 @@
 /** Everything that a scenario needs to run. */
 
-import type { Redactor } from '../../base/redactor.ts';
+import type { Redacted, Redactor } from '../../base/redactor.ts';
 import type { Report } from '../../run/report.ts';
-import type { CheckResult, StepResult } from '../evidence/result.ts';
+import type { CheckReport, CheckResult, ScenarioResult, StepResult } from '../evidence/result.ts';
 import { remoteProgram } from '../evidence/result.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { Actions } from './actions/actions.ts';
@@ -21,7 +21,7 @@ export interface ScenarioRequest {
   /** Whether the state folder of a run that has not passed is left out of the evidence. */
   readonly discardsData?: boolean;
   /** Replaces the steps, for a search that chooses each trial from the results of the earlier ones. */
-  readonly drive?: ((actions: Actions) => Promise<void>) | undefined;
+  readonly drive?: ((actions: Actions, resultWith: InterimResult) => Promise<void>) | undefined;
   /** The existing folder that gets the evidence. */
   readonly folder: string;
   /** Whether the evidence is removed with everything else if this process is killed. */
@@ -81,3 +81,6 @@ export interface ProgressListener {
   end(result: StepResult): void;
   check(result: CheckResult): void;
 }
+
+/** Returns the result that a run would have if it ended now, with this violation or with none. */
+export type InterimResult = (violation: CheckReport | null) => Redacted<ScenarioResult>;

@@ -44,7 +44,7 @@ export function runOptionsOf(scenario: Scenario, file: string, flags: ClusterFla
     etcdFlags: cluster.flags,
     tls: cluster.tls,
     fsync: cluster.fsync,
-    links: scenario.isFair,
+    links: scenario.isFair || scenario.actions.some(({ atomic }) => atomic !== null),
     plannedFaults: faultsIn([...setup, ...steps]),
     application: app === null ? null : { ...app, cwd },
   };

@@ -16,6 +16,7 @@ import { etcdHealth } from '../../supervisor/ready/attempt.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { AssertionFiles } from './assertion-files.ts';
 import { FaultWatch } from './fault-watch.ts';
+import { ListeningPorts } from './listening-ports.ts';
 import { IdleGate } from './probes/idle-gate.ts';
 import { Program } from './program.ts';
 import { Stalls } from './stalls.ts';
@@ -51,6 +52,7 @@ export class StepContext {
   readonly faults: FaultWatch;
   readonly stalls: Stalls;
   readonly idleGate: IdleGate;
+  readonly ports: ListeningPorts;
   readonly assertions: AssertionFiles;
   readonly interrupted: AbortSignal;
   readonly isFair: boolean;
@@ -72,6 +74,7 @@ export class StepContext {
     this.stalls = new Stalls(this.clock);
     this.idleGate = new IdleGate(this.clock);
     this.interrupted = AbortSignal.any([options.interrupted, this.#violated.signal]);
+    this.ports = new ListeningPorts(options.run, options.scenario.cluster.readyWithinMs, this.interrupted);
     this.isFair = options.scenario.isFair;
     this.faults = new FaultWatch(options.run.observer, this.clock);
     this.assertions = new AssertionFiles(options.logs, () => this.noteViolation());
@@ -112,6 +115,7 @@ export class StepContext {
     const port = this.run.application?.spec.port ?? null;
     return {
       ...besideRunEnv(specs, stateDir),
+      ...this.ports.variables,
       CLUSTERCTL_STATE_DIR: stateDir,
       ...this.actionVariables,
       // The login of the run wins over one in `.env`, whose user the setup may have yet to add.

@@ -215,6 +215,7 @@ export class StepRunner {
       case 'fault':
         await this.#context.untilBaseline();
         await this.#untilStarted();
+        await this.#actions?.beforeFault();
         return task.idleMs === undefined ? this.#inject(task) : this.#injectWhileIdle(task, task.idleMs);
       case 'action':
         invariant(this.#actions !== undefined, 'a scenario with actions passes them to its steps');

@@ -9,6 +9,18 @@ const { headers, contains, json } = checkKeys('PORT');
 const positiveDuration = (description: string) =>
   duration(description).refine((text) => durationMs(text) >= 100, { error: 'expected a duration of at least 100ms' });
 
+const atomicError = 'expected true, false, or lists of tables and keys, as in { accept: [audit], require: [sessions] }';
+const targets = (description: string) =>
+  z
+    .array(z.string({ error: atomicError }), { error: atomicError })
+    .optional()
+    .describe(description);
+
+export const atomicSchema = z.strictObject({
+  accept: targets('Tables, keys and requests that may be missing or doubled'),
+  require: targets('Tables, keys and requests to compare even if they look like bookkeeping'),
+});
+
 export const actionSchema = z
   .strictObject(
     {
@@ -24,9 +36,12 @@ export const actionSchema = z
       contains,
       json,
       ...commandKeys('A command, such as a test. It reports success by exiting with 0'),
+      atomic: z
+        .union([z.boolean(), atomicSchema], { error: atomicError })
+        .describe('After a fault, all its writes are there once, or it has failed and none remains'),
       timeout: positiveDuration('An action that takes longer hangs (default 10s, or 1m for a command)'),
       settleWithin: positiveDuration(
-        'How soon after a fault expect must hold, and the action work again (default 10s)',
+        'How soon after a fault atomic and expect must hold, and the action work again (default 10s)',
       ),
     },
     { error: 'expected an action, as in { http: POST http://localhost:$PORT/order } or { exec: ./order.sh }' },

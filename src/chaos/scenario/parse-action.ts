@@ -3,7 +3,7 @@ import { invariant } from '../../base/assert.ts';
 import { durationMs } from '../../supervisor/config/value-schemas.ts';
 import type { RawAction } from './action-schema.ts';
 import { scenarioChecks } from './parse-probes.ts';
-import type { ActionPlan } from './scenario.ts';
+import type { ActionPlan, AtomicPlan } from './scenario.ts';
 
 export function actionOf(name: string, raw: RawAction): ActionPlan {
   const { http, headers, body = '', status, timeout = http === undefined ? '1m' : '10s', settleWithin = '10s' } = raw;
@@ -23,5 +23,12 @@ export function actionOf(name: string, raw: RawAction): ActionPlan {
     hasStatus: status !== undefined,
     timeoutMs: durationMs(timeout),
     settleWithinMs: durationMs(settleWithin),
+    atomic: atomicOf(raw.atomic),
   };
+}
+
+function atomicOf(raw: RawAction['atomic'] = false): AtomicPlan | null {
+  if (raw === false) return null;
+  const { accept = [], require = [] } = raw === true ? {} : raw;
+  return { accept, require };
 }

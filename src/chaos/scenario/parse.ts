@@ -89,6 +89,7 @@ function keysAt(path: YamlPath): readonly string[] {
   if (path.join('.') === 'explore') return knownKeys.explore;
   if (path.length === 2 && path[0] === 'probes') return knownKeys.probe;
   if (path.length === 2 && path[0] === 'actions') return knownKeys.action;
+  if (path.length === 3 && path[0] === 'actions' && last === 'atomic') return knownKeys.atomic;
   if (path.length === 3 && path[0] === 'load') return knownKeys.request;
   if (path.join('.') === 'run.ready') return knownKeys.ready;
   if (path.join('.') === 'cluster.auth') return knownKeys.auth;

@@ -28,6 +28,8 @@ export interface Scope {
   readonly participants: readonly Participant[];
   /** The names of the variables that have a value. */
   readonly variables: readonly string[];
+  /** The variables that only actions get: the ports that processes choose themselves. */
+  readonly chosenPorts?: readonly string[];
   /** Returns the names of the variables that are to be replaced in a text. */
   variablesIn(text: string): readonly string[];
 }
@@ -114,9 +116,10 @@ function probeReferences(probe: Probe, run: Scope): readonly Complaint[] {
 }
 
 function* actionComplaints({ actions, setup, steps }: Scenario, run: Scope): Generator<Complaint> {
+  const scope = { ...run, variables: [...new Set([...run.variables, ...(run.chosenPorts ?? [])])] };
   for (const { name, check } of actions)
     if (check.type === 'http')
-      yield* unknownVariables(`${check.url} ${check.request?.body}`, ['actions', name, 'http'], run);
+      yield* unknownVariables(`${check.url} ${check.request?.body}`, ['actions', name, 'http'], scope);
   const names = actions.map(({ name }) => name);
   const hint = names.length === 0 ? 'define it under actions' : `there are ${names.join(', ')}`;
   for (const { action, path } of leavesOf([...setup, ...steps])) {
@@ -236,7 +239,7 @@ function* restoreComplaints({ setup, steps, load }: Scenario, { participants }: 
 }
 
 /** Returns the steps that have no others within them, in the order of the file. */
-function leavesOf(steps: readonly Step[]): readonly Step[] {
+export function leavesOf(steps: readonly Step[]): readonly Step[] {
   return steps.flatMap((step) => ('steps' in step.action ? leavesOf(step.action.steps) : [step]));
 }
 

@@ -112,6 +112,15 @@ export interface ActionPlan {
   readonly hasStatus: boolean;
   readonly timeoutMs: number;
   readonly settleWithinMs: number;
+  readonly atomic: AtomicPlan | null;
+}
+
+/** Both lists have the targets of writes, such as tables. */
+export interface AtomicPlan {
+  /** These may be missing or doubled. */
+  readonly accept: readonly string[];
+  /** These are compared even if they look like bookkeeping. */
+  readonly require: readonly string[];
 }
 
 /** Returns the variables that describe an action's last run to checks. The default applies before the first run. */

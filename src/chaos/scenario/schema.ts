@@ -17,7 +17,7 @@ import {
   urlSchema,
 } from '../../supervisor/ready/check-schema.ts';
 import { readyCheckSchema } from '../../supervisor/ready/setting-schema.ts';
-import { actionSchema } from './action-schema.ts';
+import { actionSchema, atomicSchema } from './action-schema.ts';
 import { guaranteeKeys, loadSchema, requestSchema } from './load-schema.ts';
 import { addressees, milestones } from './scenario.ts';
 import { durationPattern, text, timingMinMs, whole, words } from './value-schemas.ts';
@@ -433,6 +433,7 @@ export const knownKeys = {
   run: ['command', 'env', 'ready', 'readyWithin'],
   ready: Object.keys(appReadySchema.shape),
   action: Object.keys(actionSchema.shape),
+  atomic: Object.keys(atomicSchema.shape),
   probe: Object.keys(probeSchema.shape),
   step: Object.keys(stepSchema.shape),
   stepExpect: Object.keys(stepExpectations),

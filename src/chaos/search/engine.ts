@@ -47,7 +47,7 @@ export class Engine {
       lab: { hasRoom: () => lab.hasRoom(), run: (script, purpose, drive) => this.#run(script, purpose, drive) },
       onPlan: (lines) => this.#onPlan(lines),
       listener: {
-        sighted: (failure, phase, hasEarlierTrials) => listener.sighted(failure, phase, hasEarlierTrials),
+        sighted: (failure, phase) => listener.sighted(failure, phase),
         found: (failure, phase) => {
           const finding = listener.found(failure, phase);
           this.#found.set(finding, failure);

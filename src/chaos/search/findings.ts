@@ -1,5 +1,7 @@
 /** Confirms the failures of one phase, and reports each cause once. Pure. */
+
 import { err, ok, type Result } from '../../base/result.ts';
+import { acceptingLine } from '../evidence/write-comparison.ts';
 import { confirm, type Repeater, unconfirmed } from './confirm.ts';
 import type { Ledger } from './ledger.ts';
 import type { Entry, Failure, Phase, Sighting } from './phase.ts';
@@ -7,7 +9,7 @@ import type { Finding } from './result.ts';
 
 export interface FindingListener {
   /** A failure with a new cause is about to be repeated. Returns a function that is called after the repetitions. */
-  sighted(failure: Failure, phase: Phase, hasEarlierTrials: boolean): () => void;
+  sighted(failure: Failure, phase: Phase): () => void;
   found(failure: Failure, phase: Phase): Finding;
 }
 
@@ -93,11 +95,10 @@ export class Findings {
 
   async #confirm(sighting: Sighting, cause: string, others: Sighting[]): Promise<Result<Blame, string>> {
     const { phase } = this.#repeater;
-    const { trial, history } = sighting;
     const alike = this.#reportedLike(sighting);
     const end = alike?.failure.isRepeated
       ? undefined
-      : this.#listener.sighted(unconfirmed(sighting, trial), phase, history.length > trial.length);
+      : this.#listener.sighted(unconfirmed(sighting, sighting.trial), phase);
     const failure = await confirm(sighting, { ...this.#repeater, onOther: (other) => others.push(other) });
     const control = phase.control?.(failure) ?? null;
     const controlled = control && (await this.#repeater.repeat(control.trial));
@@ -129,11 +130,15 @@ export class Findings {
 /** `fileOf` returns the path for a scenario with this name. */
 export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string) => string): Finding {
   const { trial, symptom, ran, runs, failures, isRepeated } = failure;
-  const { check, detail, type, kind } = symptom;
+  const { check, detail, type, kind, writes } = symptom;
   const { name, ...text } = phase.explain(failure);
   // A busy machine can make an application miss a time limit once. It does not explain a crash or wrong data.
   const mayBeSlowness =
-    type === 'outage' || type === 'recovery' || kind === 'action' || symptom.failure?.code === 'timeout';
+    type === 'outage' ||
+    type === 'recovery' ||
+    kind === 'action' ||
+    kind === 'atomic' ||
+    symptom.failure?.code === 'timeout';
   return {
     ...text,
     outcome: isRepeated || !mayBeSlowness ? 'failed' : 'inconclusive',
@@ -145,6 +150,7 @@ export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string)
     repeated: isRepeated,
     file: fileOf(name),
     evidence: ran.evidence,
+    ...(writes && { writes, accept: acceptingLine(writes) }),
     ...(ran.result.calls && { calls: ran.result.calls }),
   };
 }

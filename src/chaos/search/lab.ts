@@ -1,5 +1,5 @@
 /** The I/O that the engine depends on: something that runs steps on a fresh stack. Pure. */
-import type { ProcessOutput, ScenarioResult } from '../evidence/result.ts';
+import type { CheckReport, ProcessOutput, ScenarioResult } from '../evidence/result.ts';
 import type { Actions } from '../runner/actions/actions.ts';
 import type { Symptom } from './symptom.ts';
 
@@ -24,10 +24,16 @@ export interface Script {
   readonly settleMs?: number | undefined;
 }
 
-export type LiveStack = Pick<Actions, 'participants' | 'hasEnded' | 'profile' | 'lateProfile' | 'trial' | 'bypasses'>;
+export type LiveStack = Pick<
+  Actions,
+  'participants' | 'hasEnded' | 'profile' | 'lateProfile' | 'trial' | 'bypasses' | 'atomicScope'
+>;
+
+/** Returns the last trial of a running stack as a run of its own, with this violation or with none. */
+export type Snapshot = (violation: CheckReport | null) => Ran;
 
 /** Replaces the steps of a script, and resolves to a script that repeats what it has done. */
-export type Drive = (stack: LiveStack) => Promise<Script>;
+export type Drive = (stack: LiveStack, snapshot: Snapshot) => Promise<Script>;
 
 export interface Lab {
   /** Resolves to null if an interruption or the deadline ends the run before its verdict. */

@@ -2,11 +2,12 @@
  * Runs the trials of a live phase, one stack at a time. A search passes only when each stack has also passed the checks for
  * late damage, so the trials stop early enough for those. Pure: the `Lab` runs the stacks.
  */
+import { invariant } from '../../base/assert.ts';
 import { Turns } from '../../base/turns.ts';
 import type { Span } from '../evidence/result.ts';
 import { causeText, type Driver, type DriverOptions, type Tier, type Turn } from './driver.ts';
 import { Findings } from './findings.ts';
-import { hadNoFault, type LiveStack, type Purpose, type Ran } from './lab.ts';
+import { hadNoFault, type LiveStack, type Purpose, type Ran, type Snapshot } from './lab.ts';
 import { isTried, Ledger } from './ledger.ts';
 import type { Entry, LivePhase } from './phase.ts';
 import type { Symptom } from './symptom.ts';
@@ -19,6 +20,8 @@ const unplannedMs = 30_000;
 
 /** What has happened on one stack. */
 interface Journal {
+  /** How many trials have ended, in any way. */
+  performed: number;
   readonly survived: (Span & { readonly entry: Entry; readonly detail: string })[];
   /** These get their second try on another stack. */
   readonly missed: Set<Entry>;
@@ -39,6 +42,8 @@ export class LiveDriver implements Driver {
   /** How long the last stack took until it could run a trial. */
   #openingMs = 0;
   #activity = '';
+  /** Is set while a failure is repeated on the stack that has shown it. */
+  #repeatInPlace: ((trial: readonly unknown[]) => Promise<Ran | null>) | null = null;
 
   constructor(phase: LivePhase, options: DriverOptions) {
     const { lab, deadline, selection, listener } = options;
@@ -49,6 +54,7 @@ export class LiveDriver implements Driver {
     const turns = new Turns();
     const repeat = (trial: readonly unknown[]) =>
       turns.take(async () => {
+        if (this.#repeatInPlace !== null) return this.#repeatInPlace(trial);
         const ran = this.problem === null ? await lab.run(phase.scriptOf(trial), 'repetition') : null;
         return ran?.result.outcome === 'inconclusive' && !this.#hasStarted(ran) ? null : ran;
       });
@@ -104,13 +110,13 @@ export class LiveDriver implements Driver {
   async #runStack(turn: Turn | null, purpose: Purpose): Promise<void> {
     const { phase, ledger } = this;
     const { lab, deadline } = this.#options;
-    const journal: Journal = { survived: [], missed: new Set(), current: null };
+    const journal: Journal = { performed: 0, survived: [], missed: new Set(), current: null };
     const startMs = deadline.elapsedMs();
     this.#activity = 'starting a stack';
-    const ran = await lab.run(phase.scriptOf([]), purpose, async (stack) => {
+    const ran = await lab.run(phase.scriptOf([]), purpose, async (stack, snapshot) => {
       await this.#learn(stack);
       this.#openingMs = deadline.elapsedMs() - startMs;
-      if (turn !== null) await this.#drive(stack, turn, journal);
+      if (turn !== null) await this.#drive(stack, snapshot, turn, journal);
       this.#activity = 'watching for late damage';
       return phase.scriptOf(historyOf(journal));
     });
@@ -132,7 +138,7 @@ export class LiveDriver implements Driver {
     this.#options.onPlan(this.phase.announce(added));
   }
 
-  async #drive(stack: LiveStack, turn: Turn, journal: Journal): Promise<void> {
+  async #drive(stack: LiveStack, snapshot: Snapshot, turn: Turn, journal: Journal): Promise<void> {
     const { deadline } = this.#options;
     const { watchMs } = this.phase;
     const startMs = deadline.elapsedMs();
@@ -143,7 +149,7 @@ export class LiveDriver implements Driver {
         entry === undefined || deadline.elapsedMs() - startMs > watchMs || deadline.leftMs() < 3 * watchMs;
       if (!this.#hasWatched && isWatchDue && this.ledger.urgent.length === 0) await this.#watch(stack);
       else if (entry === undefined) return;
-      else await this.#perform(stack, entry, journal);
+      else await this.#perform(stack, snapshot, entry, journal);
     }
   }
 
@@ -153,7 +159,7 @@ export class LiveDriver implements Driver {
     const offered = urgent.length > 0 || turn.tier === 'essential' ? urgent : ledger.waiting;
     const entry = offered.find((other) => !journal.missed.has(other));
     // The start of a stack is not to be wasted.
-    if (entry === undefined || journal.survived.length + journal.missed.size === 0) return entry;
+    if (entry === undefined || journal.performed === 0) return entry;
     const leftMs = this.#options.deadline.leftMs();
     const closingMs = phase.closingMs([...historyOf(journal), ...entry.trial]);
     const fits = urgent.length > 0 || phase.expectedMs(entry.trial) + closingMs <= leftMs;
@@ -167,21 +173,43 @@ export class LiveDriver implements Driver {
     if (added.length > 0) this.#options.onPlan(this.phase.announce(added));
   }
 
-  async #perform(stack: LiveStack, entry: Entry, journal: Journal): Promise<void> {
+  async #perform(stack: LiveStack, snapshot: Snapshot, entry: Entry, journal: Journal): Promise<void> {
     const { ledger } = this;
     const { clock } = this.#options.deadline;
     this.#activity = '';
     ledger.start(entry);
     journal.current = entry;
     const fromMs = clock.monotonicMs();
-    const { hasMissed, detail, followUps } = await this.phase.perform(stack, entry.trial);
+    const { hasMissed, detail, followUps, violation } = await this.phase.perform(stack, entry.trial);
+    if (violation !== undefined && !stack.hasEnded)
+      await this.#confirmInPlace(stack, snapshot, entry, snapshot(violation));
     if (stack.hasEnded) return;
     journal.current = null;
+    journal.performed++;
+    if (violation !== undefined) return;
     ledger.add(followUps);
     if (!hasMissed) return void journal.survived.push({ entry, detail, fromMs, toMs: clock.monotonicMs() });
     journal.missed.add(entry);
     if (entry.mayMiss) ledger.settle(entry, { outcome: 'not-tried', detail, hasMissed });
     else ledger.retry(entry, { outcome: entry.isRetried ? 'inconclusive' : 'not-tried', detail, hasMissed });
+  }
+
+  async #confirmInPlace(stack: LiveStack, snapshot: Snapshot, entry: Entry, ran: Ran): Promise<void> {
+    const [symptom] = ran.symptoms;
+    invariant(symptom !== undefined, 'a violation is a failed check');
+    this.#activity = 'repeating a failure';
+    this.#repeatInPlace = async (trial) => {
+      const performed = stack.hasEnded ? null : await this.phase.perform(stack, trial);
+      return performed === null || performed.hasMissed || stack.hasEnded ? null : snapshot(performed.violation ?? null);
+    };
+    try {
+      await this.#findings.followUp(
+        { trial: entry.trial, history: entry.trial, symptom, ran, isDelayed: false },
+        entry,
+      );
+    } finally {
+      this.#repeatInPlace = null;
+    }
   }
 
   #pass(survived: Journal['survived'], { result, evidence }: Ran): void {

@@ -5,7 +5,7 @@
  * A trial is a list of `Move`s, a type that only its phase understands. The engine joins trials into the history of a
  * stack, and removes moves to shrink a failure, so every list of moves must be a valid trial.
  */
-import type { Outcome } from '../evidence/result.ts';
+import type { CheckReport, Outcome } from '../evidence/result.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { LiveStack, Ran, Script } from './lab.ts';
 import type { Finding, TrialResult } from './result.ts';
@@ -142,11 +142,15 @@ export interface LivePhase<Move = unknown> extends CommonPhase<Move> {
   closingMs(history: readonly Move[]): number;
   /** Returns what it cannot see or fail, each with the remedy. Any gap prevents a pass. */
   gaps(): readonly string[];
+  /** Returns what it has left out or cannot decide. A caveat does not prevent a pass. */
+  caveats?(): readonly string[];
 }
 
 export interface Performed<Move> {
   /** The fault had no effect. `detail` says why, and what to change. */
   readonly hasMissed: boolean;
   readonly detail: string;
+  /** A violation that leaves the stack usable, so that the trial is repeated there. */
+  readonly violation?: CheckReport;
   readonly followUps: readonly Proposal<Move>[];
 }

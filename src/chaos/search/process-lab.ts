@@ -55,6 +55,8 @@ interface Stack {
   readonly folder: string;
   readonly file: string;
   readonly signal: AbortSignal;
+  /** The results of the trials that have failed without ending it. */
+  readonly failures: ScenarioResult[];
   textOf(script: Script): string;
 }
 
@@ -95,7 +97,7 @@ export class ProcessLab implements Lab {
       settleMs: settleMsOf(subject.scenario, purpose),
     };
     const textOf = (written: Script) => scenarioText(subject, { ...defaults, ...written });
-    const stack = { folder, file: join(folder, 'scenario.yaml'), signal, textOf };
+    const stack: Stack = { failures: [], folder, file: join(folder, 'scenario.yaml'), signal, textOf };
     const result = await (drive === undefined
       ? this.#runInChild(stack, script, purpose)
       : this.#runHere(stack, script, drive));
@@ -103,13 +105,13 @@ export class ProcessLab implements Lab {
     const [firstStep] = result.steps;
     if (firstStep !== undefined) this.#deadline.startupMs = firstStep.startMs - result.startMs;
     const logs = purpose === 'baseline' || result.outcome === 'failed' ? redactor.redact(logsIn(folder, result)) : [];
-    const isKept = keepsAll || result.outcome !== 'passed';
+    const isKept = keepsAll || result.outcome !== 'passed' || stack.failures.length > 0;
     if (!isKept) rmSync(folder, { recursive: true });
     return { result, symptoms: symptomsOf(result), logs, evidence: isKept ? folder : null };
   }
 
   async #runHere(
-    { folder, file, signal, textOf }: Stack,
+    { folder, file, signal, failures, textOf }: Stack,
     script: Script,
     drive: Drive,
   ): Promise<ScenarioResult | null> {
@@ -125,8 +127,18 @@ export class ProcessLab implements Lab {
       flags: this.subject.flags,
       failsFast: true,
       discardsData: true,
-      async drive(actions) {
-        performed = await drive(actions);
+      async drive(actions, resultWith) {
+        performed = await drive(actions, (violation) => {
+          const result = resultWith(violation);
+          if (violation !== null && !failures.some(({ checks }) => checks[0]?.detail === result.checks[0]?.detail))
+            failures.push(result);
+          return {
+            result,
+            symptoms: symptomsOf(result),
+            logs: redactor.redact(logsIn(folder, result)),
+            evidence: folder,
+          };
+        });
       },
       folder,
       isTemporary: false,
@@ -138,9 +150,10 @@ export class ProcessLab implements Lab {
       report: (notice) => void notices.push(noticeText(notice)),
     });
     writeFileSync(file, withoutPasswords(textOf(performed)));
+    const last = ran.ok ? ran.value : failures.pop();
+    if (last !== undefined) await writeEvidence(redactor.redact(withFailures(last, failures)), folder);
     if (!ran.ok && ran.error === 'interrupted') return null;
     if (!ran.ok) throw new Error(`cannot start the application: ${notices.join('; ')}`);
-    await writeEvidence(ran.value, folder);
     return ran.value;
   }
 
@@ -191,6 +204,17 @@ export class ProcessLab implements Lab {
   }
 }
 
+function withFailures(result: ScenarioResult, failures: readonly ScenarioResult[]): ScenarioResult {
+  const calls = failures[0]?.calls;
+  if (calls === undefined) return result;
+  return {
+    ...result,
+    outcome: 'failed',
+    calls,
+    checks: [...failures.flatMap(({ checks }) => checks), ...result.checks],
+  };
+}
+
 /** Returns the flags for which a scenario has no key. */
 export function unwrittenFlags({ flags: { formation } }: Subject): readonly string[] {
   return flagWords({ etcd: null, members: null, procfile: null, formation });
@@ -202,7 +226,10 @@ function settleMsOf(scenario: Scenario, purpose: Purpose): number | undefined {
   return purpose === 'trial' ? 0 : lateHarmMs;
 }
 
-function logsIn(folder: string, { topology, probes = [], logSizes }: ScenarioResult): readonly ProcessOutput[] {
+function logsIn(
+  folder: string,
+  { topology, probes = [], logSizes, logStarts }: ScenarioResult,
+): readonly ProcessOutput[] {
   // What the shutdown causes is not a cause of the failure. But a probed process may log an error after its response.
   const endOf = (name: string) =>
     logSizes === undefined || probes.some(({ processes }) => processes?.includes(name))
@@ -211,7 +238,13 @@ function logsIn(folder: string, { topology, probes = [], logSizes }: ScenarioRes
   return (topology?.processes ?? []).map(({ name }) => ({
     name,
     lines: tryOr(
-      () => lastLinesOf(join(folder, 'logs', `${encodeURIComponent(name)}.log`), gistSourceLines, 0, endOf(name)),
+      () =>
+        lastLinesOf(
+          join(folder, 'logs', `${encodeURIComponent(name)}.log`),
+          gistSourceLines,
+          logStarts?.[name],
+          endOf(name),
+        ),
       [],
     ),
   }));

@@ -6,6 +6,7 @@ import { plainText } from '../../base/plain-text.ts';
 import { callDiagram } from '../evidence/call-diagram.ts';
 import { type Content, html, type Markup, trusted } from '../evidence/markup.ts';
 import { reportStyle } from '../evidence/report-style.ts';
+import { comparisonLines } from '../evidence/write-comparison.ts';
 import { type Exploration, type Finding, rateText, type TrialResult } from './result.ts';
 import { countsLine, totalsLines } from './totals.ts';
 
@@ -27,7 +28,7 @@ const style = `
 
 /** The page links to the evidence of runs, whose folders are beside it. */
 export function explorationHtml(result: Exploration): string {
-  const { project, outcome, seed, learned, summary, gaps, findings, trials } = result;
+  const { project, outcome, seed, learned, summary, gaps, caveats, findings, trials } = result;
   const totals = totalsLines(result);
   const listed = trials.filter((trial) => trial.outcome !== 'not-tried' || trial.evidence !== null);
   return html`<!doctype html>
@@ -49,6 +50,7 @@ export function explorationHtml(result: Exploration): string {
 <main>
 ${findings.length === 0 ? null : html`<h2>Findings</h2>${findings.map((finding, at) => findingSection(finding, at, trials))}`}
 ${gaps.length === 0 ? null : html`<h2>Out of reach</h2>${gaps.map((gap) => html`<pre>${gap}</pre>`)}`}
+${caveats.length === 0 ? null : html`<h2>Caveats</h2>${caveats.map((note) => html`<p>${note}</p>`)}`}
 ${result.actions?.map((sequence) => html`<h2>The calls of ${sequence.action}</h2>${callDiagram(sequence)}`) ?? null}
 ${singlesSection(trials.filter(({ phase }) => phase === 'single'))}
 ${totals.length === 0 ? null : html`<h2>Checks</h2><pre>${totals.join('\n')}</pre>`}
@@ -77,17 +79,27 @@ function findingSection(finding: Finding, at: number, trials: readonly TrialResu
   const alike = trials.flatMap((trial) => (trial.finding === file && trial.faults !== faults ? trial.faults : []));
   const cause = causeLines(finding);
   return html`<section class="finding"><h3 id="finding-${at}">${title}</h3>
-<p>${detail}</p>
+${finding.writes === undefined ? html`<p>${detail}</p>` : null}
 ${cause.length === 0 ? null : html`<pre>${cause.join('\n')}</pre>`}
 ${finding.calls === undefined ? null : callDiagram(finding.calls)}
 <p class="note"><code>${faults}</code> · failed runs: ${rateText(finding)} · <code>${file}</code> · ${linked(evidence, 'evidence')}</p>
 ${alike.length === 0 ? null : html`<p class="note">Also seen with: ${alike.join('; ')}</p>`}</section>`;
 }
 
-/** Returns the response, the new log lines and the hint of a finding. */
-function causeLines({ detail, response, log = [], hint }: Finding): readonly string[] {
+/** Returns the writes, the response, the new log lines and the hint of a finding. */
+function causeLines({
+  detail,
+  response,
+  log = [],
+  hint,
+  calls,
+  writes = calls?.writes,
+  accept,
+}: Finding): readonly string[] {
   const width = Math.max(0, ...log.map(({ name }) => name.length));
   return [
+    ...(writes === undefined ? [] : comparisonLines(writes)),
+    ...(accept === undefined ? [] : [`if that is intended: ${accept}`]),
     ...(response === undefined || detail.endsWith(`: ${response}`) ? [] : [`response: ${response}`]),
     ...log.flatMap(({ name, lines }) => lines.map((line) => `${name.padEnd(width)} | ${line}`)),
     ...(hint === undefined ? [] : [`hint: ${hint}`]),
@@ -106,6 +118,7 @@ function linked(evidence: string | null, content: Content): Content {
 export function explorationMarkdown({
   project,
   gaps,
+  caveats,
   outcome,
   learned,
   summary,
@@ -115,7 +128,7 @@ export function explorationMarkdown({
 }: Exploration): string {
   const found = findings.flatMap((finding) => [findingLine(finding), ...detailLines(finding)]);
   const text = plainText(
-    [`${project}: ${learned}`, ...found, ...gaps, ...totalsLines({ checks, probes }), summary].join('\n'),
+    [`${project}: ${learned}`, ...found, ...gaps, ...caveats, ...totalsLines({ checks, probes }), summary].join('\n'),
   );
   return `### chaos explore: ${outcome}\n\n${text.replace(/^/gm, '    ')}\n`;
 }
@@ -126,5 +139,5 @@ export function findingLine(finding: Finding): string {
 
 /** Returns the indented lines below the title of a finding. */
 export function detailLines(finding: Finding): readonly string[] {
-  return [finding.detail, ...causeLines(finding)].map((line) => `  ${line}`);
+  return [...(finding.writes === undefined ? [finding.detail] : []), ...causeLines(finding)].map((line) => `  ${line}`);
 }

@@ -1,8 +1,9 @@
 /** The result of a search, as `--json` prints it, and its summary in words. Pure. */
 
 import { counted } from '../../base/english.ts';
-import type { CallSequence } from '../evidence/call-diagram.ts';
+import type { CallSequence } from '../evidence/call-sequence.ts';
 import type { CheckResult, Outcome, ScenarioResult } from '../evidence/result.ts';
+import type { WriteComparison } from '../evidence/write-comparison.ts';
 import { wrongAnswerLines } from '../evidence/wrong-answers.ts';
 import { calledBy, type Topology } from '../topology.ts';
 import type { Explanation } from './cause.ts';
@@ -14,6 +15,8 @@ export interface Exploration extends Totals {
   readonly project: string;
   /** What limits the search, such as servers that its faults do not reach. Each may have several lines. */
   readonly gaps: readonly string[];
+  /** What the check `atomic` has left out, and the differences that may be harmless. */
+  readonly caveats: readonly string[];
   readonly outcome: Outcome;
   readonly seed: number;
   /** Who calls whom, in words. */
@@ -44,6 +47,9 @@ export interface Finding extends Explanation {
   readonly takesBackData: boolean;
   /** The calls of the action, if the faults were at its calls. */
   readonly calls?: CallSequence;
+  readonly writes?: WriteComparison;
+  /** The key or the flags with which `writes` would pass. */
+  readonly accept?: string;
   /** The scenario that shows it. */
   readonly file: string;
   readonly evidence: string | null;
@@ -96,6 +102,7 @@ export function suitesOf({
   outcome,
   summary,
   gaps,
+  caveats,
   probes,
 }: Exploration): readonly ScenarioResult[] {
   if (first === undefined) return [];
@@ -107,7 +114,7 @@ export function suitesOf({
       name: 'search',
       kind: 'search',
       outcome,
-      detail: [summary, ...gaps, ...wrongAnswerLines(probes)].join('\n'),
+      detail: [summary, ...gaps, ...caveats, ...wrongAnswerLines(probes)].join('\n'),
     },
     ...survived.map(
       ({ faults, checks }): CheckResult => ({

@@ -23,6 +23,8 @@ import { holdOf, longFactor } from './timing.ts';
 
 export interface Subject extends ScenarioFile {
   readonly flags: ClusterFlags;
+  /** It comes from `--action`, so its file does not exist. */
+  readonly isFromFlags?: boolean;
   /** Used unless the file has this key. */
   readonly awaitCalls?: Scenario['awaitCalls'];
 }
@@ -105,6 +107,10 @@ export function scenarioText(
   const actions = isQuiet && steps.length > 0 ? [] : scenario.actions.map(({ name }) => ({ action: name }));
   const nodes = [...actions, ...steps].map((step) => document.createNode(withTimeout(step), { flow: !isQuiet }));
   if (isQuiet) removeTraffic(document, scenario);
+  // The actions of other trials run before and after the faults, so there is nothing to compare.
+  else
+    for (const { name, atomic } of scenario.actions)
+      if (atomic !== null) document.deleteIn(['actions', name, 'atomic']);
   if (settleMs !== undefined && !document.has('settle')) document.set('settle', `${settleMs}ms`);
   if (!isQuiet && (awaitCalls === true || awaitCalls.length > 0) && !document.has('awaitCalls'))
     document.set('awaitCalls', document.createNode(awaitCalls === true ? 'true' : awaitCalls, { flow: true }));

@@ -1,12 +1,14 @@
 /** Says in which ways a run has failed, so that the failures of two runs can be compared. Pure. */
+
 import type { CheckResult, ScenarioResult } from '../evidence/result.ts';
+import { comparisonKey } from '../evidence/write-comparison.ts';
 
 /** In the order in which one tends to cause the next. */
 const types = ['crash', 'promise', 'outage', 'recovery'] as const;
 /** How many leading words identify a forbidden line. Later words tend to be data. */
 const lineWords = 5;
 
-export interface Symptom extends Pick<CheckResult, 'kind' | 'code' | 'failure' | 'when'> {
+export interface Symptom extends Pick<CheckResult, 'kind' | 'code' | 'failure' | 'when' | 'writes'> {
   readonly type: (typeof types)[number];
   /** The name of the check that has failed. */
   readonly check: string;
@@ -39,7 +41,7 @@ export function symptomsOf({ checks, steps, topology }: ScenarioResult): readonl
 }
 
 function symptomOf(result: Omit<CheckResult, 'coverage' | 'witness'>, processes: ReadonlySet<string>): Symptom {
-  const { name: check, kind, code, detail, failure, when, line = '' } = result;
+  const { name: check, kind, code, detail, failure, when, writes, line = '' } = result;
   const name = result.subject ?? 'app';
   const symptom = (type: Symptom['type'], subject: string, says: string, key = says) => ({
     type,
@@ -60,6 +62,8 @@ function symptomOf(result: Omit<CheckResult, 'coverage' | 'witness'>, processes:
     const says = `${entry} ${code === 'crash-loop' ? 'keeps crashing after' : 'crashes when'}`;
     return { ...symptom('crash', entry, says, entry.replace(/\d+$/, '')), process: name };
   }
+  if (writes !== undefined)
+    return { ...symptom('promise', check, `${writes.title} when`, `${check} ${comparisonKey(writes)}`), writes };
   if (kind === 'recovery') return symptom('recovery', check, 'the processes do not recover after');
   if (kind === 'action') return symptom('promise', check, `the check "${check}" fails when`, `${check} ${code}`);
   if (kind !== 'probe') return symptom('promise', check, `the check "${check}" fails when`);

@@ -10,7 +10,10 @@ import type { Shard } from './selection.ts';
 import type { Totals } from './totals.ts';
 
 export type Verdict = Totals &
-  Pick<Exploration, 'outcome' | 'summary' | 'extent' | 'gaps' | 'findings' | 'scenarios' | 'trials' | 'enoughMs'>;
+  Pick<
+    Exploration,
+    'outcome' | 'summary' | 'extent' | 'gaps' | 'caveats' | 'findings' | 'scenarios' | 'trials' | 'enoughMs'
+  >;
 
 interface Searched {
   readonly drivers: readonly Driver[];
@@ -66,6 +69,7 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, doub
     },
     ...(enoughMs !== undefined && { enoughMs }),
     gaps,
+    caveats: drivers.flatMap(({ phase }) => (phase.type === 'live' ? (phase.caveats?.() ?? []) : [])),
     findings,
     scenarios: [...found].map(([{ file }, { ran }]) => ({ ...ran.result, name: basename(file, '.yaml'), file })),
     trials: drivers.flatMap(trialsOf),

@@ -6,6 +6,7 @@ import type { Redacted, Redactor } from '../../base/redactor.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { folderName } from '../evidence/folder.ts';
 import { junitXml } from '../evidence/junit.ts';
+import { acceptingLine, comparisonLines } from '../evidence/write-comparison.ts';
 import { folderOf } from '../runner/run-options.ts';
 import { writeDerivedScenario } from '../scenario-file.ts';
 import { explain } from './cause.ts';
@@ -31,9 +32,12 @@ export function writeFinding(
   phase: Phase,
   { subject, redactor, out, baseline }: FindingOptions,
 ): Redacted<Finding> {
+  const { writes } = failure.symptom;
   const finding = redactor.redact({
     ...findingOf(failure, phase, (name) => freeScenarioPath(out, name)),
     ...explain(failure, baseline),
+    ...(subject.isFromFlags &&
+      writes && { accept: writes.accept.map((name) => `--accept ${shellWord(name)}`).join(' ') }),
   });
   const additions = { ...phase.scriptOf(failure.trial), seed: failure.ran.result.seed, ...headingOf(finding, subject) };
   writeDerivedScenario(finding.file, scenarioText(subject, additions), subject);
@@ -54,6 +58,9 @@ function headingOf(finding: Redacted<Finding>, subject: Subject): Pick<Additions
   const comment = [
     `${finding.title}.`,
     `Failed check: ${finding.check}`,
+    ...(finding.writes === undefined
+      ? []
+      : [...comparisonLines(finding.writes), `If that is intended: ${acceptingLine(finding.writes)}`]),
     ...(finding.hint === undefined ? [] : [`Hint: ${finding.hint}`]),
     `Failed runs: ${rateText(finding)}. Evidence: ${finding.evidence}`,
     `Run it again: clusterctl chaos run ${[finding.file, ...unwrittenFlags(subject)].map(shellWord).join(' ')}`,

@@ -3,10 +3,14 @@
 import { counted } from '../../base/english.ts';
 import type { Clock } from '../../base/ports.ts';
 import type { Bypass } from '../../faults/bypasses.ts';
+import { phaseOf } from '../../faults/calls/call.ts';
 import { formatMs } from '../../faults/words.ts';
 import { callNames, type Profile } from '../call-sites.ts';
-import { type CallSequence, sequenceOf } from '../evidence/call-diagram.ts';
+import { type CallSequence, sequenceOf } from '../evidence/call-sequence.ts';
+import { isKnownRead, isKnownWrite } from '../reads.ts';
+import type { AtomicScope } from '../runner/actions/atomic-check.ts';
 import { cleanRuns } from '../runner/actions/learn.ts';
+import { failureWords } from '../runner/actions/recheck.ts';
 import type { ActionPlan, Scenario } from '../scenario/scenario.ts';
 import type { LiveStack, Script } from '../search/lab.ts';
 import type {
@@ -23,9 +27,8 @@ import type { TrialResult } from '../search/result.ts';
 import type { Selection } from '../search/selection.ts';
 import type { Symptom } from '../search/symptom.ts';
 import { leakRepetitions } from '../search/timing.ts';
-import { type CallMove, type CallTrial, SweepPlan, stepOf, termsOf } from './plan.ts';
-import { isKnownWrite } from './reads.ts';
-import { failureTitle, missText, profileText, sweepSummary, trialClause, trialWords } from './words.ts';
+import { type CallMove, type CallTrial, type DataChecks, SweepPlan, stepOf, termsOf } from './plan.ts';
+import { actionPhrase, failureTitle, missText, profileText, sweepSummary, trialClause, trialWords } from './words.ts';
 
 export interface CallPhaseOptions {
   readonly scenario: Scenario;
@@ -56,6 +59,12 @@ export class CallPhase implements LivePhase<CallMove> {
   #plan: SweepPlan | null = null;
   #profile: Profile | null = null;
   #hasWatched = false;
+  #scope: AtomicScope | undefined;
+  /** Only the watch shows all writes, so each stack needs it. */
+  #hasLateWrites = false;
+  #essentials: readonly Proposal<CallMove>[] = [];
+  /** The first trial with each difference that may be harmless. */
+  readonly #doubts = new Map<string, CallMove>();
   /** The time of the runs under faults so far, without `addedMs`, and of one check of `expect` in each. */
   readonly #measured = { runs: 0, runsMs: 0, checksMs: 0 };
 
@@ -68,21 +77,29 @@ export class CallPhase implements LivePhase<CallMove> {
   }
 
   async learn(stack: LiveStack): Promise<readonly Proposal<CallMove>[]> {
-    const profile = await stack.profile(this.#action);
+    const profile = await (this.#hasLateWrites ? stack.lateProfile(this.#action) : stack.profile(this.#action));
     if (!profile.ok || stack.hasEnded || this.#plan !== null) return [];
     this.#plan = new SweepPlan(stack.participants, this.#options.scenario.explore.holdMs, this.#options.spared);
-    return this.#propose(stack, profile.value, 0);
+    const proposals = await this.#propose(stack, profile.value, 0);
+    this.#essentials = proposals.filter(({ essential }) => essential !== undefined);
+    return proposals;
   }
 
   async watch(stack: LiveStack): Promise<readonly Proposal<CallMove>[]> {
     const profile = await stack.lateProfile(this.#action);
     if (!profile.ok || stack.hasEnded) return [];
     this.#hasWatched = true;
-    return this.#propose(stack, profile.value, this.watchMs + profile.value.tailMs);
+    this.#hasLateWrites = stack.atomicScope(this.#action)?.required !== this.#scope?.required;
+    const again = (this.#hasLateWrites ? this.#essentials : []).map((proposal) => ({
+      ...proposal,
+      essential: `${proposal.essential}, compared with the late writes`,
+    }));
+    return [...again, ...(await this.#propose(stack, profile.value, this.watchMs + profile.value.tailMs))];
   }
 
   async #propose(stack: LiveStack, profile: Profile, waitMs: number): Promise<readonly Proposal<CallMove>[]> {
     this.#profile = profile;
+    this.#scope = stack.atomicScope(this.#action);
     if (profile.sites.length > 0) this.sequence = sequenceOf(this.#action, profile.sites, 'succeeded');
     for (const bypass of await stack.bypasses()) this.#addGap(bypass, '');
     // A worker that the action wakes also polls sooner, so only the process that handles the action counts.
@@ -91,7 +108,12 @@ export class CallPhase implements LivePhase<CallMove> {
       const text = `${this.#action} makes the call ${callNames([call])}, which looks like one of the background: turn that work off for the search`;
       this.#addGap({ ...call, text }, call.label);
     }
-    return this.#plan?.propose(this.#action, profile.sites, waitMs) ?? [];
+    return this.#plan?.propose(this.#action, profile.sites, waitMs, this.#dataChecks) ?? [];
+  }
+
+  get #dataChecks(): DataChecks {
+    if (this.#scope?.problem !== null) return 'expect';
+    return this.#options.scenario.expect.checks.length === 0 ? 'atomic' : 'both';
   }
 
   /** Notes calls that no fault can reach, unless `only` or `except` leave them out. */
@@ -118,8 +140,10 @@ export class CallPhase implements LivePhase<CallMove> {
         move.faults.map(({ command }) => command),
       );
       if (!report.ok || stack.hasEnded) break;
-      const { miss, reported, sites, checkMs } = report.value;
+      const { miss, reported, sites, checkMs, atomic } = report.value;
       if (miss !== null) return { hasMissed: true, detail: missText(move, miss), followUps };
+      if (atomic?.violation) return { hasMissed: false, detail, followUps, violation: atomic.violation };
+      if (atomic?.note && !this.#doubts.has(atomic.note)) this.#doubts.set(atomic.note, move);
       this.#measured.runs++;
       this.#measured.runsMs += Math.max(0, clock.monotonicMs() - startMs - addedMs(move));
       this.#measured.checksMs += checkMs;
@@ -142,10 +166,19 @@ export class CallPhase implements LivePhase<CallMove> {
 
   gaps(): readonly string[] {
     const unseen = [...this.#unseen.values()];
+    if (this.#scope?.problem) unseen.push(`atomic cannot judge ${actionPhrase(this.#action)}: ${this.#scope.problem}`);
     if (!this.#hasWatched || this.sequence !== null) return unseen;
     return [
       ...unseen,
       `${this.#action} makes no call that can be failed: choose an action that makes a process of the run call another process or a declared service over TCP (the connections of a command itself do not count)`,
+    ];
+  }
+
+  caveats(): readonly string[] {
+    const prefix = this.#options.scenario.actions.length > 1 ? `${this.#action}: ` : '';
+    return [
+      ...(this.#scope?.limits ?? []).map((limit) => prefix + limit),
+      ...[...this.#doubts].map(([note, move]) => `note: when ${trialClause(this.#action, move)}: ${note}`),
     ];
   }
 
@@ -157,17 +190,30 @@ export class CallPhase implements LivePhase<CallMove> {
     };
   }
 
-  /** Violations of one check at calls to one server probably have one cause. */
-  causesOf({ key }: Symptom, trial: CallTrial): readonly [string] {
-    return [`${key} ${trial.at(-1)?.faults.at(-1)?.site.call.server}`];
+  /** The missing or doubled writes tell bugs apart, or else the words of the user's check, or else the server. */
+  causesOf({ key, writes, code, failure }: Symptom, trial: CallTrial): readonly [string] {
+    if (writes !== undefined) return [key];
+    const words = code === 'expectation-unmet' && failure !== undefined ? failureWords(failure) : [];
+    const telling = new Set(words.filter((word) => !['', 'succeeded', 'failed'].includes(word)));
+    return [`${key} ${[...telling].join(' ') || trial.at(-1)?.faults.at(-1)?.site.call.server}`];
   }
 
-  /** Each further violation at the same call would cost a stack, and show the same bug. */
+  /** A further violation at the same call, or at a read between the same writes, would show the same bug. */
   supersedes({ outcome, symptom, finding, trial: [done] }: CallEntry, [move]: CallTrial): string | null {
     if (outcome !== 'failed' || finding === undefined || done?.faults.length !== 1 || move === undefined) return null;
-    const isSameCall = done.faults[0]?.site.id === move.faults[0]?.site.id;
-    const isNeedless = isSameCall && (symptom?.code === 'expectation-unmet' || move.times > 1);
-    return isNeedless ? `skipped: ${finding.file} is a finding at the same call` : null;
+    const [[failed], [next]] = [done.faults, move.faults];
+    if (failed === undefined || next === undefined) return null;
+    const [isUnmet, isAtomic] = [symptom?.code === 'expectation-unmet', symptom?.kind === 'atomic'];
+    const isSameKill = next.command.effect.type === 'kill-caller' && phaseOf(failed.command.effect) === 'response';
+    if (failed.site.id === next.site.id && (isUnmet || move.times > 1 || (symptom?.code === 'half-done' && isSameKill)))
+      return `skipped: ${finding.file} is a finding at the same call`;
+    const isInStretch = ({ place, faults }: CallMove): boolean =>
+      place?.role !== 'write' &&
+      place?.stretch === done.place?.stretch &&
+      (isAtomic || faults.every(({ site }) => isKnownRead(site.call)));
+    return (isUnmet || isAtomic) && done.times === 1 && isInStretch(done) && isInStretch(move)
+      ? `skipped: ${finding.file} is a finding between the same writes`
+      : null;
   }
 
   /** An action that stops working only after several trials may leak something in each. */
@@ -193,7 +239,14 @@ export class CallPhase implements LivePhase<CallMove> {
   }
 
   explain(failure: Failure<CallMove>): FailureText {
-    return { name: this.#action, title: failureTitle(this.#action, failure), takesBackData: false };
+    const { code, writes } = failure.symptom;
+    const hint = 'if the response reports the error in its body, let the action fail on that, as with grep';
+    return {
+      name: this.#action,
+      title: failureTitle(this.#action, failure),
+      takesBackData: false,
+      ...(code === 'not-done' && writes?.written.length === 0 && { hint }),
+    };
   }
 
   announce(added: readonly CallEntry[]): readonly string[] {
@@ -204,6 +257,7 @@ export class CallPhase implements LivePhase<CallMove> {
     if (this.#hasWatched) return [`with its late calls, ${calls}.  ${counted(added.length, 'more trial')} planned`];
     return [
       ...(sites.length === 0 ? [] : [`${calls}.  ${counted(added.length, 'trial')} planned`]),
+      ...(this.#scope?.required ? [`  all or nothing: ${this.#scope.required}`] : []),
       ...(skipped === 0 ? [] : [`  left out: ${counted(skipped, 'call')} in the middle of loops`]),
       ...(idle.length === 0 ? [] : [`  left out as heartbeats or polling: ${callNames(idle)}`]),
       ...(irregular.length === 0

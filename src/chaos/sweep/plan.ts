@@ -6,13 +6,14 @@ import type { CallCommand } from '../../faults/calls/call-words.ts';
 import { connectLabel } from '../../faults/calls/request-labeller.ts';
 import { faultWords, formatFault } from '../../faults/parse.ts';
 import { delayMaxMs } from '../../faults/words.ts';
-import { isEtcd, type Participant } from '../../supervisor/participant.ts';
-import { type CallSite, callName, sitesOf } from '../call-sites.ts';
+import type { Participant } from '../../supervisor/participant.ts';
+import { type CallSite, callName, faultAt, sitesOf } from '../call-sites.ts';
+import { isKnownRead } from '../reads.ts';
 import type { WrittenStep } from '../search/lab.ts';
 import type { Proposal } from '../search/phase.ts';
 import type { Terms } from '../search/selection.ts';
 import { leakRepetitions } from '../search/timing.ts';
-import { isKnownRead } from './reads.ts';
+import { type Place, placesOf } from './places.ts';
 
 export type CallTrial = readonly CallMove[];
 
@@ -24,7 +25,12 @@ export interface CallMove {
   readonly times: number;
   /** About how long each run waits because its call comes late. */
   readonly waitMs: number;
+  /** Where the call of the first fault is. */
+  readonly place?: Place | undefined;
 }
+
+/** What notices wrong data. `atomic` counts only if it has writes to compare. */
+export type DataChecks = 'expect' | 'atomic' | 'both';
 
 interface AimedFault {
   readonly site: CallSite;
@@ -51,6 +57,7 @@ const order: readonly CallEffect['type'][] = [
 ];
 /** The losses at a read come after the statuses at all writes. */
 const readPenalty = 4.1;
+const slowEffects = order.slice(order.indexOf('kill-caller'));
 
 export class SweepPlan {
   /** How many calls of loops are left out. */
@@ -70,28 +77,44 @@ export class SweepPlan {
   }
 
   /** Returns the trials at the calls that are new to the plan. */
-  propose(action: string, sites: readonly CallSite[], waitMs = 0): readonly Proposal<CallMove>[] {
+  propose(
+    action: string,
+    sites: readonly CallSite[],
+    waitMs = 0,
+    checks: DataChecks = 'expect',
+  ): readonly Proposal<CallMove>[] {
     const fresh = sites.filter(({ id }) => !this.#clean.has(id));
     for (const { id } of fresh) this.#clean.add(id);
     const chosen = sampled(fresh);
     this.skipped += fresh.length - chosen.length;
+    const places = placesOf(sites, checks !== 'expect');
     return chosen.flatMap((site) => {
       const { call, number } = site;
+      const place = places.get(site.id);
+      // Within a stretch, the same writes have taken effect, so one call is enough for the faults that take seconds.
+      const isBrief = checks === 'atomic' && place?.role === 'rest';
+      const effects = this.#effectsAt(site).filter(({ type }) => !isBrief || !slowEffects.includes(type));
       // The first is the loss of the response, or of the request if that gets no response.
-      const [loss, ...others] = this.#faultsAt(site, this.#effectsAt(site));
-      if (loss === undefined) return [];
-      const single = (fault: AimedFault, times = 1) => ({
-        ...proposalOf({ faults: [fault], times, waitMs }),
-        shardKey: `${callName(call)} ${fault.command.nth} ${fault.command.effect.type}`,
-      });
-      const essential = isKnownRead(call)
-        ? undefined
-        : `a lost ${phaseOf(loss.command.effect)} at call ${number} of ${action} (${callName(call)})`;
+      const faults = this.#faultsAt(site, effects);
+      const [loss] = faults;
+      const isEssential = (fault: AimedFault): boolean => {
+        if (checks !== 'expect' && place?.role === 'write') return isLoss(fault);
+        return checks !== 'atomic' && fault === loss && !isKnownRead(call);
+      };
+      const single = (fault: AimedFault, times = 1): Proposal<CallMove> => {
+        const proposal = proposalOf({ faults: [fault], times, waitMs, place });
+        const name = `a lost ${phaseOf(fault.command.effect)} at call ${number} of ${action} (${callName(call)})`;
+        return {
+          ...proposal,
+          ...(checks !== 'expect' && place && { rank: atomicRank(fault, times, place) }),
+          ...(times === 1 && isEssential(fault) && { essential: name }),
+          shardKey: `${callName(call)} ${fault.command.nth} ${fault.command.effect.type}`,
+        };
+      };
       const isFirstOfName = chosen.find((other) => callName(other.call) === callName(call)) === site;
       return [
-        { ...single(loss), essential },
-        ...others.map((fault) => single(fault)),
-        ...(isFirstOfName && waitMs === 0 ? [single(loss, leakRepetitions)] : []),
+        ...faults.map((fault) => single(fault)),
+        ...(loss && isFirstOfName && waitMs === 0 && !isBrief ? [single(loss, leakRepetitions)] : []),
       ];
     });
   }
@@ -138,34 +161,16 @@ export class SweepPlan {
         { type: 'status', status: 503, retryAfterSeconds: null },
         { type: 'status', status: 429, retryAfterSeconds: 1 },
       );
-    if (this.#membersOf(call.server).length >= 3)
+    if (this.#participants.filter(({ cluster }) => cluster === call.server).length >= 3)
       effects.push({ type: 'before', fault: `kill leader:${call.server} --for 1s` });
     return [...effects, { type: 'late', delayMs: this.#lateMs }];
   }
 
   #faultsAt(site: CallSite, effects: readonly CallEffect[]): AimedFault[] {
-    const { call, filter } = site;
-    const links = this.#endsOf(call.caller).flatMap((from) =>
-      this.#endsOf(call.server).map((to) => ({ from, to, bothWays: false })),
-    );
     return effects
-      .flatMap((effect): AimedFault[] => {
-        const nth = site.nth[phaseOf(effect)];
-        return nth === null
-          ? []
-          : [{ site, command: { type: 'call', links, ...filter, effect, nth, times: 1, share: 1 } }];
-      })
+      .flatMap((effect) => faultAt(site, effect, this.#participants) ?? [])
+      .map((command) => ({ site, command }))
       .filter((fault) => !this.#spared.some((group) => group === victimOf(fault)));
-  }
-
-  #membersOf(group: string): readonly Participant[] {
-    return this.#participants.filter(({ cluster }) => cluster === group);
-  }
-
-  /** The name of a declared cluster is not an end of a link. */
-  #endsOf(group: string): readonly string[] {
-    const members = this.#membersOf(group);
-    return members.every(isEtcd) ? [group] : [...new Set(members.map(({ entry }) => entry))];
   }
 }
 
@@ -178,6 +183,17 @@ function proposalOf(move: CallMove): Proposal<CallMove> {
   // The first call takes the connection from the pool, so that is where a leak is likeliest.
   const readsOnly = move.faults.every(({ site }) => isKnownRead(site.call) && (move.times === 1 || site.number > 1));
   return { trial: [move], kind: 'call', rank: rank + (readsOnly ? readPenalty : 0), mayMiss: isCompound };
+}
+
+/** The losses at the writes, then those at one call of each stretch, then the other faults there, then the rest. */
+function atomicRank(fault: AimedFault, times: number, { role }: Place): number {
+  const rank = times > 1 ? order.length : order.indexOf(fault.command.effect.type);
+  if (role === 'rest') return rank + order.length + 1;
+  return rank + (role === 'write' ? 0 : isLoss(fault) && times === 1 ? 1.5 - rank : readPenalty);
+}
+
+function isLoss({ command }: AimedFault): boolean {
+  return losses.some(({ type }) => type === command.effect.type);
 }
 
 /** Returns the group in which a fault kills a process, or null. */

@@ -1,10 +1,12 @@
 /** Puts the trials and the failures of the sweep into words. Pure. */
+
 import { counted, listed } from '../../base/english.ts';
 import { groupBy } from '../../base/group-by.ts';
 import { abridged } from '../../base/shortened.ts';
 import type { CallEffect } from '../../faults/calls/call.ts';
 import { formatMs } from '../../faults/words.ts';
-import type { CallSite } from '../call-sites.ts';
+import { type CallSite, isCommit } from '../call-sites.ts';
+import { soleActionName } from '../scenario/from-commands.ts';
 import { actionText } from '../scenario/schedule.ts';
 import { isTried } from '../search/ledger.ts';
 import type { Entry, Failure } from '../search/phase.ts';
@@ -21,13 +23,14 @@ function timesText({ times }: CallMove): string {
 }
 
 export function failureTitle(action: string, failure: Failure<CallMove>): string {
-  const { type, kind, code, check } = failure.symptom;
+  const { type, kind, code, check, writes } = failure.symptom;
   const checked = failure.ran.result.checks.find(({ name }) => name === check)?.subject ?? check;
   const subject = abridged(
     checked.replace(/^\.\/|^https?:\/\/[^/]+(\/[^?$]+).*/, '$1').replace(/\s+/g, ' '),
     subjectCharsMax,
   );
   const cause = causeClause(action, failure);
+  if (writes !== undefined) return `${writes.title} ${cause}`;
   if (type === 'crash') return `${subject} crashes ${cause}`;
   if (kind === 'action') return `${subject} ${code === 'hangs' ? 'hangs' : 'stops working'} ${cause}`;
   return `${subject} fails ${cause}`;
@@ -47,10 +50,12 @@ function causeClause(action: string, { trial, ran, isDelayed }: Failure<CallMove
  * the calls in the failed run, which its diagram shows.
  */
 export function trialClause(action: string, move: CallMove, hitNumbers: readonly number[] = []): string {
-  const clauses = move.faults.map(
-    ({ site: { call, number }, command }, at) =>
-      `${effectClause(command.effect, call.caller)} call ${hitNumbers[at] ?? number} of ${action}: ${call.server} "${call.label}"`,
-  );
+  const clauses = move.faults.map(({ site: { call, number }, command }, at) => {
+    const commit = at === 0 ? (move.place?.commit ?? null) : null;
+    const position = commit === null ? `call ${hitNumbers[at] ?? number}` : `commit ${commit}`;
+    const owner = action === soleActionName ? '' : ` of ${action}`;
+    return `${effectClause(command.effect, call.caller)} ${position}${owner}: ${call.server} "${call.label}"`;
+  });
   return clauses.join(', and then ') + timesText(move);
 }
 
@@ -81,7 +86,12 @@ export function profileText(action: string, sites: readonly CallSite[]): string 
   const counts = [...groupBy(sites, ({ call }) => call.server)].map(
     ([server, { length }], at) => `${at === 0 ? counted(length, 'call') : length} to ${server}`,
   );
-  return `${action} makes ${listed(counts, 'and')}`;
+  const commits = sites.filter(isCommit).length;
+  return `${actionPhrase(action)} makes ${listed(counts, 'and')}${commits === 0 ? '' : `, with ${counted(commits, 'commit')}`}`;
+}
+
+export function actionPhrase(action: string): string {
+  return action === soleActionName ? 'the action' : action;
 }
 
 export function missText({ faults }: CallMove, miss: string): string {
@@ -101,7 +111,7 @@ export function sweepSummary(entries: readonly Entry<CallMove>[]): string {
     unlessZero(added, 'added for retries and clean-ups'),
     `: ${entries.length - untried.length} tried`,
     unlessZero(entries.filter(({ outcome }) => outcome === 'inconclusive').length, 'of them inconclusive'),
-    unlessZero(skipped, 'skipped after a finding at the same call'),
+    unlessZero(skipped, 'skipped after a finding'),
     unlessZero(missed, 'not tried because the call did not come'),
     unlessZero(untried.length - skipped - missed, 'not tried because the search ended'),
   ].join('');

@@ -5,17 +5,18 @@ import { setMaxListeners } from 'node:events';
 import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { invariant } from '../../base/assert.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import { warning } from '../../base/notice.ts';
 import type { Redacted, Redactor } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { createEvidenceFolder } from '../../chaos/evidence/folder.ts';
+import { hasPasswords } from '../../chaos/evidence/scenario-copy.ts';
 import { runSearch } from '../../chaos/run-search.ts';
 import { scenarioProblems } from '../../chaos/runner/lint.ts';
 import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
 import { quietPlan, redactorOf } from '../../chaos/runner/secrets.ts';
+import { actionsFile, scenarioOfCommands } from '../../chaos/scenario/from-commands.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import { type Exploration, extentText, suitesOf } from '../../chaos/search/result.ts';
 import type { Shard } from '../../chaos/search/selection.ts';
@@ -25,6 +26,7 @@ import { notReached } from '../../chaos/search/verdict.ts';
 import { writeReport } from '../../chaos/search/write.ts';
 import { defaultProcfile } from '../../run/options.ts';
 import { reportAll } from '../../run/report.ts';
+import { acceptWithoutAction, actionFlags } from '../action-flags.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
@@ -44,8 +46,10 @@ const outDefault = 'found';
 const alikeMax = 4;
 const remoteRefusal =
   'chaos explore does not run on a remote cluster, because it kills members and rolls back data: remove';
+const passwordWarning = `--action contains a credential, which found scenarios mask: to run them, use a variable for it, or write ${actionsFile} with chaos init --action`;
 
 const ownFlags = {
+  ...actionFlags,
   for: durationFlag('End the search after this time (default 10m)'),
   out: textFlag(`Write scenarios into this folder (default ${outDefault})`, { type: 'folders' }),
   jobs: numberFlag('Run so many trials at once (default: by CPU use)', 1, 64),
@@ -70,12 +74,15 @@ export const command = defineCommand({
   flags: ownFlags,
   async run({ words: [file, another], flags }) {
     if (another !== undefined) return misused(`unexpected argument ${another}: chaos explore takes one scenario file`);
+    if (file !== undefined && flags.action.length > 0)
+      return misused(`unexpected argument ${file}: --action takes one quoted command, and replaces the scenario file`);
+    if (flags.accept.length > 0 && flags.action.length === 0) return misused(acceptWithoutAction);
     if (flags.for === 0)
       return misused('invalid --for 0: expected a duration such as 10m; to only print the trials, use --plan');
     if (flags.plan && (flags.report ?? flags.junit) !== null)
       return misused('--plan runs no trials, so it cannot write a report: remove --report and --junit');
     const procfile = flags.procfile ?? (file === undefined ? flags.fileDefaults.procfile : null) ?? null;
-    const given = await readSubject(file, clusterFlags({ ...flags, procfile }));
+    const given = await readSubject(file, clusterFlags({ ...flags, procfile }), flags);
     if (!given.ok) return refuse(given.error);
     const plan = await quietPlan(given.value, given.value.flags);
     const subject = completed(given.value, plan);
@@ -98,9 +105,10 @@ async function search(subject: Subject, redactor: Redactor, folder: string, flag
   const seed = flags.seed ?? scenario.seed ?? randomInt(seedMax);
   const screen = new ExploreScreen(flags.color, wantsJson(flags), redactor);
   const probes = scenario.probes.map(({ name }) => name).join(', ');
-  screen.note(
-    `${file} with seed ${seed}; ${probes === '' ? 'no probes, so an outage goes unnoticed (add probes or ready checks)' : `probes: ${probes}`}`,
-  );
+  if (!subject.isFromFlags)
+    screen.note(
+      `${file} with seed ${seed}; ${probes === '' ? 'no probes, so an outage goes unnoticed (add probes or ready checks)' : `probes: ${probes}`}`,
+    );
   const explored = await runSearch({
     subject,
     redactor,
@@ -156,7 +164,7 @@ function conclude(
   }
   for (const trial of trials) if (trial.outcome === 'inconclusive') screen.note(`? ${trial.faults}: ${trial.detail}`);
   for (const line of totalsLines(result)) screen.note(line);
-  for (const gap of result.gaps) screen.note(gap);
+  for (const line of [...result.caveats, ...result.gaps]) screen.note(line);
   screen.note(summary);
   const extent = result.extent.planned === 0 ? '' : `: ${extentText(result.extent)}`;
   screen.note(
@@ -167,9 +175,13 @@ function conclude(
 }
 
 /** The error lists the problems that have not been reported yet. */
-async function readSubject(file: string | undefined, flags: ClusterFlags): Promise<Result<Subject, readonly string[]>> {
+async function readSubject(
+  file: string | undefined,
+  flags: ClusterFlags,
+  own: OwnValues,
+): Promise<Result<Subject, readonly string[]>> {
   if (flags.remote?.endpoints.length) return err([`${remoteRefusal} --endpoints`]);
-  if (file === undefined) return procfileSubject({ ...flags, procfile: flags.procfile ?? defaultProcfile });
+  if (file === undefined) return procfileSubject({ ...flags, procfile: flags.procfile ?? defaultProcfile }, own);
   const read = await readScenarios([file], flags);
   const [given] = read.ok ? read.value : [];
   if (given === undefined) return err([]);
@@ -184,17 +196,22 @@ async function readSubject(file: string | undefined, flags: ClusterFlags): Promi
 
 async function procfileSubject(
   flags: ClusterFlags & { readonly procfile: string },
+  { action: commands, accept }: OwnValues,
 ): Promise<Result<Subject, readonly string[]>> {
-  const { procfile: file } = flags;
-  if (!existsSync(file)) return err([`${file} not found: pass a scenario file, or a Procfile with -f`]);
-  const text = 'cluster: {}\n';
+  const { procfile } = flags;
+  const isFromFlags = commands.length > 0;
+  const advice = isFromFlags ? 'run clusterctl init, or pass' : 'pass a scenario file, or';
+  if (!existsSync(procfile)) return err([`${procfile} not found: ${advice} a Procfile with -f`]);
+  const file = isFromFlags ? actionsFile : procfile;
+  const text = isFromFlags ? scenarioOfCommands(commands, accept, { procfile }) : 'cluster: {}\n';
   const parsed = parseScenario(file, text);
-  invariant(parsed.ok, 'a cluster alone can be explored');
+  if (!parsed.ok) return err(parsed.error.map(({ message }) => `--action: ${message}`));
+  if (hasPasswords(text)) complain(warning(passwordWarning));
   const mistakes = await scenarioProblems(parsed.value, file, flags);
   // Their places are in the text above, not in the Procfile.
   if (mistakes.length > 0)
     return err(mistakes.map(({ message, hint }) => (hint === undefined ? message : `${message} (${hint})`)));
-  return ok({ file, text, scenario: parsed.value, flags });
+  return ok({ file, text, scenario: parsed.value, flags, isFromFlags });
 }
 
 /** Returns the folder for the evidence. Checks all output paths up front, because a search takes long. */

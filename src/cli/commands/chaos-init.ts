@@ -1,17 +1,21 @@
 /** `clusterctl chaos init` copies an example scenario, with its application if any, and writes the JSON Schema. */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { invariant } from '../../base/assert.ts';
 import { errnoCode, errnoText } from '../../base/go/errno.ts';
 import { ownFilesBelow, readOwnFile } from '../../base/own-files.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { actionsFile, scenarioOfCommands } from '../../chaos/scenario/from-commands.ts';
 import { scenarioJsonSchema } from '../../chaos/scenario/parse.ts';
+import { defaultProcfile } from '../../run/options.ts';
 import { programsFolder } from '../../run/programs.ts';
+import { acceptWithoutAction, actionFlags } from '../action-flags.ts';
 import { defineCommand } from '../command.ts';
 import { failed, misused } from '../complain.ts';
-import { textFlag } from '../flags.ts';
+import { textFlag, type Values } from '../flags.ts';
 import { printResult } from '../output.ts';
-import { outputFlags } from '../shared-flags.ts';
+import { outputFlags, scenarioFlags } from '../shared-flags.ts';
 
 const examplesFolder = join(programsFolder, '..', 'examples', 'chaos');
 const defaultExample = 'leader-loss';
@@ -23,25 +27,37 @@ export const command = defineCommand({
   usage: '[FILE]',
   example: 'clusterctl chaos init',
   operands: [{ type: 'files' }],
-  flags: { from: textFlag('Which example to copy'), ...outputFlags },
+  flags: {
+    from: textFlag('Which example to copy'),
+    ...actionFlags,
+    procfile: { ...scenarioFlags.procfile, summary: 'With --action: the Procfile of the application' },
+    ...outputFlags,
+  },
   run({ words, flags }) {
+    const hasActions = flags.action.length > 0;
+    if (hasActions && flags.from !== null) return misused('--action and --from each write a scenario: pass only one');
+    if (!hasActions && flags.accept.length > 0) return misused(acceptWithoutAction);
     const name = flags.from ?? defaultExample;
     const files = ownFilesBelow(examplesFolder);
     const scenarios = files.flatMap((file) => /^([^/]+)\.yaml$/.exec(file)?.[1] ?? []);
     const applications = [...new Set(files.flatMap((file) => /^([^/]+)\//.exec(file)?.[1] ?? []))];
     const isApplication = applications.includes(name);
-    const [path = isApplication ? name : `${name}.yaml`, ...others] = words;
+    const [path = hasActions ? actionsFile : isApplication ? name : `${name}.yaml`, ...others] = words;
     if (others.length > 0) return misused('chaos init writes one file: pass at most one file name');
     if (!isApplication && !scenarios.includes(name))
       return misused(
         `unknown example ${name}: choose one of ${scenarios.join(', ')}, or with an application: ${applications.join(', ')}`,
       );
     try {
-      const file = isApplication ? copyApplication(name, path) : copyScenario(name, path);
+      const file = isApplication ? copyApplication(name, path) : path;
+      if (!isApplication)
+        writeFileSync(file, hasActions ? actionsText(file, flags) : readOwnFile(join(examplesFolder, `${name}.yaml`)), {
+          flag: 'wx',
+        });
       const schema = join(dirname(file), schemaFile);
       writeFileSync(schema, `${JSON.stringify(scenarioJsonSchema(), null, 2)}\n`);
       return printResult(flags, { version: 1, file, schema }, [
-        `${path} is written; clusterctl chaos run ${shellWord(file)} runs it`,
+        `${path} is written; clusterctl chaos ${hasActions ? 'explore' : 'run'} ${shellWord(file)} runs it`,
       ]);
     } catch (error) {
       return failed(
@@ -53,10 +69,10 @@ export const command = defineCommand({
   },
 });
 
-/** Returns the path of the scenario. Throws if the file exists. */
-function copyScenario(name: string, file: string): string {
-  writeFileSync(file, readOwnFile(join(examplesFolder, `${name}.yaml`)), { flag: 'wx' });
-  return file;
+function actionsText(file: string, flags: Values<typeof actionFlags> & { readonly procfile: string | null }): string {
+  const procfile = flags.procfile ?? flags.fileDefaults.procfile ?? defaultProcfile;
+  const text = scenarioOfCommands(flags.action, flags.accept, { procfile, cwd: relative(dirname(file), '.') });
+  return `# yaml-language-server: $schema=./${schemaFile}\n${text}`;
 }
 
 /** Returns the path of the application's scenario. Throws if the folder exists. */

@@ -230,6 +230,7 @@ describe('a search', () => {
       version: 1,
       name: 'explore',
       project: 'shop',
+      caveats: [],
       gaps: [],
       outcome,
       seed: 1,

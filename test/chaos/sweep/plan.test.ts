@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { regularSites, sitesOf, type Trace } from '../../../src/chaos/call-sites.ts';
-import { callDiagram, sequenceOf } from '../../../src/chaos/evidence/call-diagram.ts';
+import { callDiagram } from '../../../src/chaos/evidence/call-diagram.ts';
+import { sequenceOf } from '../../../src/chaos/evidence/call-sequence.ts';
 import type { ExplorePlan } from '../../../src/chaos/scenario/scenario.ts';
 import { Selection } from '../../../src/chaos/search/selection.ts';
 import { faultsOf, SweepPlan, termsOf } from '../../../src/chaos/sweep/plan.ts';
@@ -128,5 +129,39 @@ it('the diagram of a long loop keeps the failed call, and escapes its label', ()
   );
   const { text } = callDiagram(sequenceOf('import', sitesOf(trace, []), 'succeeded'));
   expect(text).toContain('class="hit">500. &lt;b&gt; (request lost)<');
-  expect(text).toContain('… 482 more calls');
+  expect(text).toContain('… 397 more calls');
+});
+
+describe('an action with a transaction', () => {
+  const row = { store: 'sql', verb: 'insert', target: 'orders', count: 1 } as const;
+  const sites = sitesOf(
+    [
+      call('select from users'),
+      call('select from roles'),
+      call('begin', { transaction: 7 }),
+      call('insert into orders', { transaction: 7, executed: [row] }),
+      call('commit', { transaction: 7, committed: [row] }),
+      call('select from prices'),
+    ],
+    [],
+  );
+
+  it('is failed at its commit, then once in each stretch, and then at the rest, if it is atomic', () => {
+    const proposals = new SweepPlan([], null, [])
+      .propose('save', sites, 0, 'atomic')
+      .toSorted((a, b) => a.rank - b.rank);
+    expect([...new Set(proposals.map(({ trial }) => trial[0]?.faults[0]?.site.number))]).toEqual([5, 1, 6, 2, 3, 4]);
+    expect(proposals.flatMap(({ essential }) => essential ?? [])).toEqual([
+      'a lost response at call 5 of save (web>db "commit")',
+      'a lost request at call 5 of save (web>db "commit")',
+    ]);
+  });
+
+  it('is drawn with one box and folded reads', () => {
+    const sequence = sequenceOf('save', sites, 'succeeded');
+    expect(sequence.calls.map(({ transaction = 0 }) => transaction)).toEqual([0, 0, 3, 3, 3, 0]);
+    const { text } = callDiagram(sequence);
+    expect(text.match(/<rect/g)).toHaveLength(1);
+    expect(text).toContain('>1–2. 2 reads<');
+  });
 });

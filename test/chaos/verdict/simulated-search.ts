@@ -70,16 +70,18 @@ export function drawSearch(seed: number): SearchDraw {
 }
 
 export async function simulateSearch(draw: SearchDraw) {
-  const scenario = scenarioOf(`actions: { order: { exec: order, timeout: 10s, settleWithin: ${draw.settleWithinMs}ms } }
-expect: { exec: audit }
+  const scenario =
+    scenarioOf(`actions: { order: { exec: order, timeout: 10s, settleWithin: ${draw.settleWithinMs}ms, atomic: ${'commits' in draw} } }
+${'commits' in draw ? '' : 'expect: { exec: audit }'}
 explore: { ${draw.explore} }`);
   const clock = new VirtualClock(draw.stalls);
   const deadline = new Deadline(clock, draw.forMs, new AbortController().signal);
   const selection = new Selection(scenario.explore);
+  const lab = new SimulatedLab(draw, scenario, deadline);
   const engine = new Engine({
     deadline,
     selection,
-    lab: new SimulatedLab(draw, scenario, deadline),
+    lab,
     topology: { participants, tasks: [], calls: [call('web', 'db')], processes: [] },
     phases: [
       ...scenario.actions.map((action) => new CallPhase(action, { scenario, spared: [], selection, clock })),
@@ -94,7 +96,7 @@ explore: { ${draw.explore} }`);
     },
   });
   await clock.run(engine.search());
-  return { ...engine.verdict(), tookMs: deadline.elapsedMs() };
+  return { ...engine.verdict(), tookMs: deadline.elapsedMs(), stacks: lab.stacks };
 }
 
 type Observed = Pick<ScenarioResult, 'steps' | 'faults' | 'calls'> & { readonly reports: readonly CheckReport[] };
@@ -113,6 +115,7 @@ const anyResult = {
 } as const;
 
 class SimulatedLab implements Lab {
+  stacks = 0;
   readonly #draw: SearchDraw;
   readonly #scenario: Scenario;
   readonly #deadline: Deadline;
@@ -132,23 +135,15 @@ class SimulatedLab implements Lab {
   run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
     const ran = this.#run(script, this.#deadline.signalFor(purpose, drive !== undefined), drive);
     this.#last = ran;
+    this.stacks++;
     return ran;
   }
 
   async #run(script: Script, signal: AbortSignal, drive?: Drive): Promise<Ran | null> {
     await pause(this.#draw.startupMs, signal, this.#deadline.clock);
     if (signal.aborted) return null;
-    const { reports, ...observed } = await (script.isQuiet
-      ? this.#sweep(script, signal, drive)
-      : this.#inject(script, signal));
-    const checks = reports.map(judge);
-    const result = {
-      ...anyResult,
-      ...observed,
-      checks,
-      outcome: severest([...checks, ...observed.steps].map(({ outcome }) => outcome)),
-    };
-    return signal.aborted ? null : { result, symptoms: symptomsOf(result), logs: [], evidence: null };
+    const observed = await (script.isQuiet ? this.#sweep(script, signal, drive) : this.#inject(script, signal));
+    return signal.aborted ? null : ranOf(observed);
   }
 
   async #sweep(script: Script, signal: AbortSignal, drive?: Drive): Promise<Observed> {
@@ -157,7 +152,9 @@ class SimulatedLab implements Lab {
     const { context } = shop;
     const actions = new Actions(this.#scenario, context);
     const steps: StepResult[] = [];
-    await drive?.(actions);
+    await drive?.(actions, (violation) =>
+      ranOf({ steps, reports: violation === null ? [] : [violation], faults: context.faults.periods }),
+    );
     const written = drive
       ? []
       : scenarioOf(JSON.stringify({ actions: { order: { exec: 'order' } }, steps: unrolled(script.steps) })).steps;
@@ -170,10 +167,16 @@ class SimulatedLab implements Lab {
       reports.push(
         ...(await checkAnswers(this.#scenario.expect, context, clock.monotonicMs() + 10_000, Number.MAX_SAFE_INTEGER)),
       );
+      reports.push(...(await actions.checkAtomicity(drive === undefined)));
       if (reports.every(({ outcome }) => outcome === 'passed')) reports.push(...(await actions.checkRecovery()));
     }
     shop.close();
-    return { steps, reports, faults: context.faults.periods, ...(actions.sequence && { calls: actions.sequence }) };
+    return {
+      steps,
+      reports,
+      faults: context.faults.periods,
+      ...(actions.shownTrial && { calls: actions.shownTrial.calls }),
+    };
   }
 
   async #inject(script: Script, signal: AbortSignal): Promise<Observed> {
@@ -189,6 +192,13 @@ class SimulatedLab implements Lab {
     }
     return { steps, reports: [] };
   }
+}
+
+function ranOf({ reports, ...observed }: Observed): Ran {
+  const checks = reports.map(judge);
+  const outcome = severest([...checks, ...observed.steps].map((result) => result.outcome));
+  const result = { ...anyResult, ...observed, checks, outcome };
+  return { result, symptoms: symptomsOf(result), logs: [], evidence: null };
 }
 
 function unrolled(steps: readonly (WrittenStep | string)[]): readonly WrittenStep[] {

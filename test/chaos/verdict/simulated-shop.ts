@@ -39,6 +39,10 @@ export interface Shop {
   readonly culprit: string;
   /** A second defect: a lost response at this call leaks a connection. */
   readonly leaksAt?: string;
+  /** The calls that commit a row. With these, the action is atomic and has no `expect`. */
+  readonly commits?: readonly string[];
+  /** Whether the rows contain the id of their run. */
+  readonly storesIds?: boolean;
   readonly callMs: number;
   /** When a retry or a worker's call comes. */
   readonly lateMs: number;
@@ -79,6 +83,7 @@ export class SimulatedShop {
       faults: new FaultWatch({ follow }, clock),
       actionVariables: {},
       members: new Map(),
+      ports: { until: async () => ok(undefined) },
       prefix: '',
       expand: String,
       variable: () => undefined,
@@ -101,6 +106,7 @@ export class SimulatedShop {
             startTrace: async () => ledger.startTrace(),
             trace: async () => ledger.trace(),
             hideCredentials: async () => {},
+            recordWrites: async () => {},
           },
         },
       },
@@ -133,7 +139,7 @@ export class SimulatedShop {
     if (this.#leaked >= poolSize) return false;
     for (const label of calls) {
       if (variant === 'vanishing-call' && label === culprit && this.#faults > 0) continue;
-      const effect = this.#call(label);
+      const effect = this.#call(label, id);
       if (effect?.type === 'late') await pause(effect.delayMs, this.context.interrupted, this.#clock);
       if (effect === undefined || effect.type === 'late') continue;
       if (effect.type === 'lose-response' && label === this.#shop.leaksAt) this.#leaked++;
@@ -143,7 +149,8 @@ export class SimulatedShop {
     }
     if (variant.endsWith('worker'))
       this.#later(
-        () => this.#call(workerCall)?.type === 'lose-response' && variant === 'late-worker' && this.#damaged.add(id),
+        () =>
+          this.#call(workerCall, id)?.type === 'lose-response' && variant === 'late-worker' && this.#damaged.add(id),
       );
     return true;
   }
@@ -153,6 +160,7 @@ export class SimulatedShop {
     const earlier = [...this.#ids];
     if (variant === 'half-write') this.#damaged.add(id);
     if (variant.endsWith('late-retry')) this.#later(() => this.#damaged.add(id));
+    if (variant === 'late-retry' && this.#shop.commits) this.#later(() => this.#call(this.#shop.culprit, id));
     if (variant === 'late-shared-damage') this.#later(() => this.#damaged.add('all'));
     if (variant === 'wipe') this.#later(() => earlier.map((old) => this.#damaged.add(old)));
     if (variant === 'leak') this.#leaked++;
@@ -170,7 +178,7 @@ export class SimulatedShop {
     this.#timers.push(this.#clock.after(this.#shop.lateMs, work));
   }
 
-  #call(label: string): CallEffect | undefined {
+  #call(label: string, id = ''): CallEffect | undefined {
     const call: CallRecord = {
       caller: 'web',
       server: 'db',
@@ -179,8 +187,12 @@ export class SimulatedShop {
       requestBytes: 9,
       responseBytes: null,
     };
+    const { commits = [], storesIds } = this.#shop;
+    const row = { store: 'sql', verb: 'insert', target: label.replace(/.* /, ''), count: 1, value: id } as const;
+    const committed = commits.includes(label) ? [{ ...row, actionIds: storesIds ? [Number(id)] : [] }] : [];
     const rule =
-      this.#ledger.count(call, 'request') ?? this.#ledger.count(Object.assign(call, { responseBytes: 9 }), 'response');
+      this.#ledger.count(call, 'request') ??
+      this.#ledger.count(Object.assign(call, { responseBytes: 9, committed }), 'response');
     if (rule === null) return undefined;
     this.#emit({ type: 'fault-effective', id: String(rule.id), afterMs: 0 } as RunEvent);
     this.#heal(String(rule.id));

@@ -1,22 +1,21 @@
 /** Runs one action of a scenario, tells the checks its outcome, and traces its calls. */
 
-import { randomInt } from 'node:crypto';
-import { invariant } from '../../../base/assert.ts';
 import { pause } from '../../../base/pause.ts';
 import { pollUntil } from '../../../base/poll-until.ts';
+import type { Result } from '../../../base/result.ts';
 import { quoted } from '../../../base/shortened.ts';
-import type { Relay } from '../../../faults/relay.ts';
 import type { Run } from '../../../run/run.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { stillListens } from '../../../supervisor/ready/attempt.ts';
-import { type AttemptResult, defaultTiming } from '../../../supervisor/ready/check.ts';
+import { type AttemptResult, defaultTiming, targetOf } from '../../../supervisor/ready/check.ts';
 import { expandRequest } from '../../../supervisor/ready/request.ts';
-import { betweenGroups, type Trace } from '../../call-sites.ts';
+import type { Trace } from '../../call-sites.ts';
 import type { CheckReport, Span } from '../../evidence/result.ts';
 import { type ActionPlan, actionVariables, type ExpectedCheck, nothingExpected } from '../../scenario/scenario.ts';
 import { checkAnswers, type ExpectContext } from '../answers.ts';
 import type { StepContext } from '../step-context.ts';
 import { timedAttempt } from '../timed-attempt.ts';
+import type { CallTracer, TracedRun } from './tracer.ts';
 
 const retryMs = 100;
 const expectTimeoutMs = 60_000;
@@ -25,16 +24,15 @@ const expectTimeoutMs = 60_000;
 export interface ActionContext
   extends ExpectContext,
     Pick<StepContext, 'faults' | 'actionVariables' | 'startAppending' | 'untilBaseline'> {
-  readonly run: Pick<Run, 'participants'> & {
+  readonly ports: Pick<StepContext['ports'], 'until'>;
+  readonly run: TracedRun & {
     readonly supervisor: Pick<Run['supervisor'], 'processes'>;
     readonly faults: Pick<Run['faults'], 'faults' | 'execute'>;
-    readonly relay:
-      | (Pick<Relay, 'bypasses'> & { readonly calls: Pick<Relay['calls'], 'startTrace' | 'trace' | 'hideCredentials'> })
-      | null;
   };
 }
 
 export interface ActionResult {
+  readonly run: ActionRun;
   readonly attempt: AttemptResult;
   readonly tookMs: number;
   /** The failed check if the action has timed out, or null. */
@@ -51,6 +49,7 @@ export interface ActionRun extends Span {
 export class ScenarioAction {
   readonly plan: ActionPlan;
   readonly context: ActionContext;
+  readonly tracer: CallTracer;
   successes = 0;
   failures = 0;
   /** When the last successful run began. */
@@ -60,19 +59,21 @@ export class ScenarioAction {
   /** All its runs so far, in their order. */
   readonly runs: ActionRun[] = [];
   readonly #expect: readonly ExpectedCheck[];
-  /** Ids have nine digits: they fit an INTEGER column, and do not change the size of a request. */
-  #lastId = randomInt(100_000_000, 900_000_000);
 
-  constructor(plan: ActionPlan, expect: readonly ExpectedCheck[], context: ActionContext) {
+  constructor(plan: ActionPlan, expect: readonly ExpectedCheck[], context: ActionContext, tracer: CallTracer) {
+    this.tracer = tracer;
     this.plan = plan;
     this.#expect = expect;
     this.context = context;
   }
 
   /** Runs the action once. `extraMs` is added to its timeout. */
-  async run(extraMs = 0): Promise<ActionResult> {
+  run(extraMs = 0): Promise<ActionResult> {
+    return this.tracer.withRunId((id) => this.#attempt(id, extraMs));
+  }
+
+  async #attempt(id: number, extraMs: number): Promise<ActionResult> {
     const { context, plan } = this;
-    const id = ++this.#lastId;
     this.#announce(id, 'none');
     const timeoutMs = plan.timeoutMs + extraMs;
     const { askedMs, answeredMs, result } = await timedAttempt(plan.check, context, {
@@ -88,10 +89,12 @@ export class ScenarioAction {
     const outcome = result.type === 'passed' ? 'succeeded' : 'failed';
     this.#announce(id, outcome);
     const isFaulted = context.faults.periods.some(({ toMs }) => toMs > askedMs);
-    this.runs.push({ id, outcome, isFaulted, fromMs: askedMs, toMs: answeredMs });
+    const run = { id, outcome, isFaulted, fromMs: askedMs, toMs: answeredMs } as const;
+    this.runs.push(run);
     const isHanging = result.type !== 'passed' && result.code === 'timeout';
     const detail = `hangs: not done within ${durationText(timeoutMs)} (actions.${plan.name}.timeout sets the limit)`;
     return {
+      run,
       attempt: result,
       tookMs: answeredMs - askedMs,
       hang: isHanging ? this.failure('hangs', detail, askedMs) : null,
@@ -104,12 +107,19 @@ export class ScenarioAction {
   async runWhenListening(): Promise<ActionResult> {
     const { context, plan } = this;
     const isFirst = this.successes + this.failures === 0 && context.faults.periods.length === 0;
-    if (isFirst && plan.check.type === 'http') {
+    const ports = context.run.faults.faults().length === 0 ? await this.untilListening() : null;
+    if (ports?.ok !== false && isFirst && plan.check.type === 'http') {
       const check = { ...plan.check, ...defaultTiming, url: expandRequest(plan.check, context.variable).url };
       const signal = context.interrupted;
       await pollUntil(() => stillListens(check, signal), { timeoutMs: plan.timeoutMs, signal });
     }
-    return this.run();
+    const result = await this.run();
+    if (ports?.ok !== false || result.attempt.type === 'passed') return result;
+    return { ...result, attempt: { ...result.attempt, message: ports.error } };
+  }
+
+  untilListening(): Promise<Result<void, string>> {
+    return this.context.ports.until(targetOf(this.plan.check));
   }
 
   /**
@@ -117,6 +127,7 @@ export class ScenarioAction {
    * null. Stalls of the machine do not count towards `settleWithin`.
    */
   async runUntilSuccess(): Promise<CheckReport | null> {
+    await this.untilListening();
     const fromMs = this.context.clock.monotonicMs();
     const { interrupted: signal, stalls } = this.context;
     const timeoutMs = this.plan.settleWithinMs;
@@ -152,10 +163,8 @@ export class ScenarioAction {
 
   /** Resolves to a function that reads the calls on all links from now on, until the next trace starts. */
   async startTrace(): Promise<() => Promise<Trace>> {
-    const { relay, participants } = this.context.run;
-    invariant(relay !== null, 'a scenario with faults at calls has the relay');
-    await relay.calls.startTrace();
-    return async () => betweenGroups(await relay.calls.trace(), participants);
+    await this.tracer.start();
+    return () => this.tracer.read();
   }
 
   #announce(id: number, outcome: 'none' | 'succeeded' | 'failed'): void {

@@ -7,36 +7,68 @@ import { Turns } from '../../../base/turns.ts';
 import type { Bypass } from '../../../faults/bypasses.ts';
 import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
-import type { Profile } from '../../call-sites.ts';
-import { type CallSequence, sequenceOf } from '../../evidence/call-diagram.ts';
+import { faultAt, type Profile } from '../../call-sites.ts';
+import { type CallSequence, sequenceOf } from '../../evidence/call-sequence.ts';
 import type { CheckReport, StepResult } from '../../evidence/result.ts';
+import { leavesOf } from '../../scenario/references.ts';
 import { actionVariables, type Scenario } from '../../scenario/scenario.ts';
-import { judge } from '../judge.ts';
+import { inconclusive, judge } from '../judge.ts';
 import { lastHealMs } from '../recovery/crash-loop.ts';
 import { credentialLengthMin } from '../secrets.ts';
 import { type ActionContext, outcomeText, ScenarioAction } from './action.ts';
-import { bypassesOf } from './bypasses.ts';
+import { AtomicCheck, type AtomicScope, type AtomicVerdict } from './atomic-check.ts';
+import { bypassesOf, databaseFilesOf } from './bypasses.ts';
 import { learnLateCalls, learnProfile } from './learn.ts';
 import { overwrittenNote, recheckedRuns, recheckFaultedRuns } from './recheck.ts';
+import { CallTracer } from './tracer.ts';
 import { runTrial, type TrialReport } from './trial.ts';
 
 type StepVerdict = Pick<StepResult, 'outcome' | 'detail' | 'when'>;
 
+type LogSizes = Readonly<Record<string, number>>;
+
+export interface JudgedTrial extends TrialReport {
+  /** This check compares differences, so the stack can go on after its violation. */
+  readonly atomic: AtomicVerdict | undefined;
+}
+
+interface TrialRecord {
+  readonly fromMs: number;
+  readonly calls: CallSequence;
+  readonly logStarts: LogSizes;
+}
+
 export class Actions {
   /** The check that has ended the steps, if any. It makes the final checks needless. */
   violation: CheckReport | null = null;
-  /** The calls of the last trial, or of an earlier one whose damage has shown late. */
-  sequence: CallSequence | undefined;
+  /** The last trial, or an earlier one whose damage has shown late. */
+  shownTrial: TrialRecord | undefined;
+  readonly #tracer: CallTracer;
+  readonly #logSizes: () => LogSizes;
+  readonly #atomicChecks = new Map<string, AtomicCheck>();
+  /** The atomic actions that steps run, until their writes are learned. */
+  readonly #unlearned: Set<string>;
   readonly #context: ActionContext;
   readonly #actions: ReadonlyMap<string, ScenarioAction>;
   readonly #profiles = new Map<string, Result<Profile, string>>();
-  readonly #trials: { readonly fromMs: number; readonly sequence: CallSequence }[] = [];
+  readonly #trials: TrialRecord[] = [];
   /** The relay keeps one trace, so trials cannot overlap. */
   readonly #turns = new Turns();
 
-  constructor({ actions, expect }: Pick<Scenario, 'actions' | 'expect'>, context: ActionContext) {
+  constructor(
+    { actions, expect, steps }: Pick<Scenario, 'actions' | 'expect' | 'steps'>,
+    context: ActionContext,
+    logSizes: () => LogSizes = () => ({}),
+  ) {
+    const atomic = actions.flatMap((plan) => (plan.atomic === null ? [] : plan.name));
+    const inSteps = leavesOf(steps).flatMap(({ action }) => (action.type === 'action' ? action.name : []));
     this.#context = context;
-    this.#actions = new Map(actions.map((plan) => [plan.name, new ScenarioAction(plan, expect.checks, context)]));
+    this.#logSizes = logSizes;
+    this.#tracer = new CallTracer(context.run, atomic.length > 0);
+    this.#unlearned = new Set(inSteps.filter((name) => atomic.includes(name)));
+    this.#actions = new Map(
+      actions.map((plan) => [plan.name, new ScenarioAction(plan, expect.checks, context, this.#tracer)]),
+    );
     if (actions.length > 0) context.actionVariables = actionVariables();
   }
 
@@ -49,23 +81,47 @@ export class Actions {
     return this.violation !== null || this.#context.interrupted.aborted;
   }
 
-  /** Call this before any process starts, so that the relay sees each statement being prepared. */
+  /** Call this before any process starts. */
   async prepare({ forms }: Redactor): Promise<void> {
-    const { relay } = this.#context.run;
-    if (this.#actions.size === 0 || relay === null) return;
-    await relay.calls.hideCredentials(forms.filter(({ length }) => length >= credentialLengthMin));
-    await relay.calls.startTrace();
+    if (this.#actions.size > 0) await this.#tracer.prepare(forms.filter(({ length }) => length >= credentialLengthMin));
   }
 
   step(name: string, faults: readonly CallCommand[]): Promise<StepVerdict> {
-    return faults.length === 0 ? this.#plainStep(name) : this.#turns.take(() => this.#trialStep(name, faults));
+    if (faults.length > 0) return this.#turns.take(() => this.#trialStep(name, faults));
+    // The writes of overlapping runs could not be told apart.
+    return this.#tracer.recordsWrites ? this.#turns.take(() => this.#plainStep(name)) : this.#plainStep(name);
+  }
+
+  /** Learns the writes of the atomic actions while no fault disturbs them. */
+  async beforeFault(): Promise<void> {
+    if (this.#unlearned.size > 0) await this.#turns.take(() => this.#learnWrites([...this.#unlearned]));
+  }
+
+  async #learnWrites(names: readonly string[]): Promise<void> {
+    for (const name of names.filter((other) => this.#unlearned.has(other))) {
+      await this.lateProfile(name);
+      this.#unlearned.delete(name);
+    }
   }
 
   /** Learns the calls of an action, once in a run. */
   async profile(name: string): Promise<Result<Profile, string>> {
     const profile = this.#profiles.get(name) ?? (await learnProfile(this.#named(name)));
-    this.#profiles.set(name, profile);
+    if (!this.#profiles.has(name)) await this.#adopt(name, profile);
     return this.#unlessBroken(name, profile);
+  }
+
+  async #adopt(name: string, profile: Result<Profile, string>): Promise<void> {
+    this.#profiles.set(name, profile);
+    const action = this.#named(name);
+    if (!profile.ok || action.plan.atomic === null) return;
+    const files = await databaseFilesOf(this.#context.run);
+    this.#atomicChecks.set(name, new AtomicCheck(action, action.plan.atomic, profile.value, files));
+  }
+
+  /** Is undefined unless the action is atomic, and its profile is known. */
+  atomicScope(name: string): AtomicScope | undefined {
+    return this.#atomicChecks.get(name)?.scope;
   }
 
   /** Watches for all of `settleWithin`. Resolves to a profile that also has the calls which come that late. */
@@ -76,6 +132,7 @@ export class Actions {
     const late = await learnLateCalls(action, profile.value);
     // An earlier trial may have broken the action in the meantime.
     if (!late.ok && this.#context.faults.periods.length > 0) this.#record(await action.runUntilSuccess());
+    if (late.ok && late.value !== profile.value && action.plan.atomic !== null) await this.#adopt(name, late);
     return this.#unlessBroken(name, late);
   }
 
@@ -91,16 +148,40 @@ export class Actions {
   }
 
   /** Fails if the action does not work even without faults. */
-  async trial(name: string, faults: readonly CallCommand[]): Promise<Result<TrialReport, string>> {
+  async trial(name: string, faults: readonly CallCommand[]): Promise<Result<JudgedTrial, string>> {
     const profile = await this.profile(name);
     if (!profile.ok) return profile;
     await this.#context.untilBaseline();
     const fromMs = this.#context.clock.monotonicMs();
-    const report = await runTrial(this.#named(name), profile.value, faults);
-    this.sequence = sequenceOf(name, report.sites, report.reported);
-    this.#trials.push({ fromMs, sequence: this.sequence });
+    const logStarts = this.#logSizes();
+    const check = this.#atomicChecks.get(name);
+    const report = await runTrial(this.#named(name), profile.value, faults, check);
     this.#record(report.violation);
-    return ok(report);
+    for (const site of check?.takeUntestedSites(report.run) ?? []) {
+      const loss = faultAt(site, { type: 'lose-request' }, this.participants);
+      if (loss !== null && !this.hasEnded) await this.trial(name, [loss]);
+    }
+    const atomic = check?.verdictOf(report.run);
+    const calls = sequenceOf(name, report.sites, report.reported, atomic?.violation?.writes);
+    this.shownTrial = { fromMs, logStarts, calls };
+    this.#trials.push(this.shownTrial);
+    return ok({ ...report, atomic });
+  }
+
+  /** Call this after the settling time. A search judges the evidence of all its stacks together, so it is not `isAlone`. */
+  async checkAtomicity(isAlone: boolean): Promise<readonly CheckReport[]> {
+    const reports: CheckReport[] = [];
+    for (const check of this.#atomicChecks.values()) reports.push(await check.conclude());
+    this.#show(reports.find(({ outcome }) => outcome === 'failed') ?? null);
+    const detail = 'no run has met a fault: run the action with under, or while a fault is active';
+    for (const subject of this.#unlearned) reports.push({ ...inconclusive('atomic', detail), subject });
+    if (this.#context.interrupted.aborted) return [];
+    return reports.filter((report) => isAlone || judge(report).outcome !== 'inconclusive');
+  }
+
+  #show(failure: CheckReport | null): void {
+    const failedMs = failure?.when?.fromMs ?? Number.NaN;
+    this.shownTrial = this.#trials.findLast(({ fromMs }) => fromMs <= failedMs) ?? this.shownTrial;
   }
 
   /** Call this after the final `expect`, which is about the last step. Each action that has run must work again. */
@@ -113,8 +194,7 @@ export class Actions {
         action.succeededMs >= healMs ? null : ((await action.runUntilSuccess()) ?? (await action.unmetExpectation()));
       const rechecked = unrecovered ?? (await recheckFaultedRuns(action));
       const failure = rechecked === 'overwritten' ? null : rechecked;
-      const failedMs = failure?.when?.fromMs ?? Number.NaN;
-      this.sequence = this.#trials.findLast(({ fromMs }) => fromMs <= failedMs)?.sequence ?? this.sequence;
+      this.#show(failure);
       if (this.#context.interrupted.aborted) break;
       const seen = rechecked === 'overwritten' ? 0 : action.runs.filter(({ isFaulted }) => isFaulted).length;
       const coverage = [
@@ -154,15 +234,21 @@ export class Actions {
   }
 
   async #trialStep(name: string, faults: readonly CallCommand[]): Promise<StepVerdict> {
+    await this.#learnWrites([name]);
     const report = await this.trial(name, faults);
     if (!report.ok) return { outcome: 'inconclusive', detail: `not tried: ${report.error}` };
-    const { reported, miss, violation } = report.value;
+    const { reported, miss, atomic } = report.value;
+    const violation = report.value.violation ?? atomic?.violation ?? null;
+    this.#record(violation);
     if (violation !== null) {
       const { outcome, when, name: check } = judge(violation);
       return { outcome, when, detail: `${name} ${reported}, and the check "${check}" did not pass` };
     }
     return miss === null
-      ? { outcome: 'passed', detail: `${name} ${reported}, and works again` }
+      ? {
+          outcome: 'passed',
+          detail: `${name} ${reported}, and works again${atomic?.note ? `; note: ${atomic.note}` : ''}`,
+        }
       : {
           outcome: 'inconclusive',
           detail: `not tried: ${miss}. If the action has changed, aim the fault at one of its calls, or search again`,

@@ -1,5 +1,7 @@
 /** Finds the links of a run on which the relay sees no calls. */
+
 import type { Bypass } from '../../../faults/bypasses.ts';
+import { sqliteFiles } from '../../../faults/writes/sqlite-files.ts';
 import { groupOf } from '../../../supervisor/participant.ts';
 import { sharedTable } from '../../../supervisor/process/parts.ts';
 import type { ActionContext } from './action.ts';
@@ -10,17 +12,27 @@ export async function bypassesOf({
   supervisor,
   participants,
 }: ActionContext['run']): Promise<readonly Bypass[]> {
-  const table = sharedTable();
-  const processes = supervisor.processes.map(({ spec: { name }, group, isDown }) => {
-    const pids = isDown ? [] : (group?.findParts(table) ?? []);
-    return { name, pids: () => pids };
-  });
   const groups = new Map(participants.map((participant) => [participant.name, groupOf(participant)]));
-  return ((await relay?.bypasses(processes)) ?? [])
+  return ((await relay?.bypasses(processesOf(supervisor))) ?? [])
     .map(({ caller, server, text }) => ({
       caller: groups.get(caller) ?? caller,
       server: groups.get(server) ?? server,
       text,
     }))
     .filter(({ caller, server }) => caller !== server);
+}
+
+export type DatabaseFiles = Awaited<ReturnType<typeof sqliteFiles>>;
+
+/** Resolves to the databases that processes write without any call. */
+export function databaseFilesOf({ supervisor }: ActionContext['run']): Promise<DatabaseFiles> {
+  return sqliteFiles(processesOf(supervisor));
+}
+
+function processesOf({ processes }: ActionContext['run']['supervisor']) {
+  const table = sharedTable();
+  return processes.map(({ spec: { name }, group, isDown }) => {
+    const pids = isDown ? [] : (group?.findParts(table) ?? []);
+    return { name, pids: () => pids };
+  });
 }

@@ -14,7 +14,11 @@ const shortWindowMs = 50;
 /** A timer exceeds its rate by this factor in at most a quarter of all runs, and so rarely in three of three. */
 const excessFactor = 4;
 
+const repeatAdvice =
+  'it must be repeatable: put $CLUSTERCTL_ACTION_ID, which is unique to each run, into names that must be unique';
+
 interface CleanRun {
+  readonly id: number;
   readonly trace: Trace;
   /** When the action ended, on the clock of the trace. */
   readonly endMs: number;
@@ -24,7 +28,7 @@ interface CleanRun {
 export async function learnProfile(action: ScenarioAction): Promise<Result<Profile, string>> {
   // The first run opens connections and fills caches, so its calls are not typical.
   const first = await cleanRun(action, longWindowMs);
-  if (!first.ok) return first;
+  if (!first.ok) return err(`${first.error}; ${repeatAdvice}`);
   const checkedMs = action.context.clock.monotonicMs();
   const checks = await action.checkExpectations();
   const unmet = checks.find(({ outcome }) => outcome !== 'passed');
@@ -40,7 +44,7 @@ export async function learnProfile(action: ScenarioAction): Promise<Result<Profi
   const runs: CleanRun[] = [];
   while (runs.length < cleanRuns) {
     const run = await cleanRun(action, windowMs);
-    if (!run.ok) return err(`${run.error}; it must be repeatable, and $CLUSTERCTL_ACTION_ID is unique to each run`);
+    if (!run.ok) return err(`${run.error}; ${repeatAdvice}`);
     runs.push(run.value);
   }
   const unmetLater = await action.unmetExpectation();
@@ -51,6 +55,7 @@ export async function learnProfile(action: ScenarioAction): Promise<Result<Profi
     idle,
     tailMs,
     windowMs: idleMs,
+    runIds: runs.map(({ id }) => id),
     disguised: disguisedCalls(runs, idle, idleMs),
   });
 }
@@ -109,16 +114,17 @@ export async function learnLateCalls(action: ScenarioAction, profile: Profile): 
     idle,
     tailMs,
     windowMs,
+    runIds: quietRuns.map(({ id }) => id),
   });
 }
 
 async function cleanRun(action: ScenarioAction, windowMs: number): Promise<Result<CleanRun, string>> {
   const read = await action.startTrace();
-  const { attempt, tookMs } = await action.runWhenListening();
+  const { run, attempt, tookMs } = await action.runWhenListening();
   if (attempt.type !== 'passed') return err(`${action.plan.name} ${outcomeText(attempt)} without any fault`);
   const endMs = Math.max(tookMs, (await read()).at(-1)?.atMs ?? 0);
   await pause(windowMs, action.context.interrupted, action.context.clock);
-  return ok({ trace: await read(), endMs });
+  return ok({ id: run.id, trace: await read(), endMs });
 }
 
 async function idleCalls(action: ScenarioAction, windowMs: number): Promise<Trace> {

@@ -61,10 +61,13 @@ async function overwriteFailure(action: ScenarioAction, run: ActionRun): Promise
   return null;
 }
 
-/** Ignores the words with a digit, such as ids and times. */
+/** Returns the words of a check's output, without those that have a digit, such as ids and times. */
+export function failureWords({ body = '' }: AttemptFailure): readonly string[] {
+  return body.split(/[^\p{L}\d-]+/u).filter((word) => !/\d/.test(word));
+}
+
 function isAlike(failure: AttemptFailure | undefined, control: AttemptFailure | null): boolean {
-  const keyOf = ({ code, status, exitCode, body = '' }: AttemptFailure): string =>
-    [code, status, exitCode, ...body.split(/[^\p{L}\d-]+/u).filter((word) => !/\d/.test(word))].join();
+  const keyOf = (one: AttemptFailure): string => [one.code, one.status, one.exitCode, ...failureWords(one)].join();
   return failure !== undefined && control !== null && keyOf(failure) === keyOf(control);
 }
 

@@ -10,7 +10,8 @@ import { readinessNow } from '../../../run/ready.ts';
 import { type Participant, selectorsOf } from '../../../supervisor/participant.ts';
 import { type CallSite, callNames, type Profile, sitesOf, type Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../evidence/result.ts';
-import { type ActionContext, briefOutcome, type ScenarioAction } from './action.ts';
+import { type ActionContext, type ActionRun, briefOutcome, type ScenarioAction } from './action.ts';
+import type { AtomicCheck } from './atomic-check.ts';
 
 /** A clean-up may follow the response of the action by this much. */
 const cleanUpMs = 10;
@@ -18,13 +19,14 @@ const nestedFaultTimeoutMs = 10_000;
 const readyTimeoutMs = 60_000;
 
 export interface TrialReport {
+  readonly run: ActionRun;
   /** What the action has reported under the faults, such as `succeeded`. */
   readonly reported: string;
   /** The calls that it has made under them. */
   readonly sites: readonly CallSite[];
   /** Why a fault has had no effect, or null if all have. */
   readonly miss: string | null;
-  /** The first check that has not passed, or null. */
+  /** The first check that has not passed, or null. The stack cannot serve another trial after it. */
   readonly violation: CheckReport | null;
   /** How long an attempt at `expect` has taken. */
   readonly checkMs: number;
@@ -34,6 +36,7 @@ export async function runTrial(
   action: ScenarioAction,
   profile: Profile,
   faults: readonly CallCommand[],
+  atomic: AtomicCheck | undefined,
 ): Promise<TrialReport> {
   const { context } = action;
   const controller = context.run.faults;
@@ -55,7 +58,7 @@ export async function runTrial(
     .flatMap(withNestedFaults)
     .reduce((sum, fault) => sum + (fault.type === 'call' ? lateMs([fault]) : (fault.forMs ?? 0)), 0);
 
-  const { attempt, hang, tookMs } = await action.run(addedMs);
+  const { run, attempt, hang, tookMs } = await action.run(addedMs);
   await untilHit(context, ids, read, profile.windowMs + (isLate ? settleWithinMs : 0), lateMs(faults));
   // A worker retries on its own schedule, and does not signal completion.
   const hasHitWorker =
@@ -71,12 +74,13 @@ export async function runTrial(
   const missed = unhit.find(({ id }) => id === missedId)?.text ?? missedId;
   const refusal = [...armed, healed].find((result) => !result.ok)?.error;
   return {
+    run,
     reported: briefOutcome(attempt),
     sites: sitesOf(trace, profile.idle),
     miss:
       refusal ??
       (missed === undefined ? null : `no call was hit (${missed}); the calls were: ${callNames(trace) || 'none'}`),
-    violation: hang ?? (await checkAftermath(action, profile)),
+    violation: hang ?? (await checkAftermath(action, profile, run, atomic)),
     checkMs: action.checkMs,
   };
 }
@@ -96,15 +100,23 @@ function isInProfile(fault: CallCommand, { sites }: Profile, participants: reado
 }
 
 /** `expect` is checked twice: the next run can repair the damage, or commit a transaction that was left open. */
-async function checkAftermath(action: ScenarioAction, profile: Profile): Promise<CheckReport | null> {
-  const violation = (await untilReady(action)) ?? (await action.unmetExpectation());
+async function checkAftermath(
+  action: ScenarioAction,
+  profile: Profile,
+  run: ActionRun,
+  atomic: AtomicCheck | undefined,
+): Promise<CheckReport | null> {
+  const unready = await untilReady(action);
+  if (unready !== null) return unready;
+  await action.untilListening();
+  const [violation] = await Promise.all([action.unmetExpectation(), atomic?.settle(run)]);
   if (violation !== null) return violation;
   const read = await action.startTrace();
   const failure = await action.runUntilSuccess();
   if (failure !== null) return failure;
   // The calls of a worker must not reach into the next trial.
   await untilAllCalls(action.context, profile, read, profile.tailMs > 0 ? profile.windowMs : cleanUpMs);
-  return action.unmetExpectation();
+  return (await atomic?.checkNextRun()) ?? action.unmetExpectation();
 }
 
 async function untilHit(

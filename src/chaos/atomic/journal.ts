@@ -1,0 +1,82 @@
+/** Assigns each write on a stack to a run of an action: by the id that it contains, or else by its time. Pure. */
+import { tracedCallsMax } from '../../faults/calls/ledger.ts';
+import type { Trace } from '../call-sites.ts';
+import { type RunWrite, writesIn } from './run-writes.ts';
+
+/** What one trace has shown. At most one run begins in a trace. */
+interface Page {
+  /** The latest run that has begun. */
+  runId: number | null;
+  hasRun: boolean;
+  endMs: number;
+  writes: readonly RunWrite[];
+  unchecked: Trace;
+  isTruncated: boolean;
+}
+
+export interface RunRecord {
+  readonly writes: readonly RunWrite[];
+  /** The calls that may have written more. */
+  readonly unchecked: Trace;
+  /** A trace was full, so writes may be missing. */
+  readonly isTruncated: boolean;
+}
+
+export class WriteJournal {
+  #page = emptyPage(null);
+  readonly #pages = [this.#page];
+  readonly #runIds = new Set<number>();
+
+  /** Whether the next run needs a new trace. */
+  get hasRun(): boolean {
+    return this.#page.hasRun;
+  }
+
+  beginRun(runId: number): void {
+    this.#runIds.add(runId);
+    Object.assign(this.#page, { runId, hasRun: true, endMs: Number.POSITIVE_INFINITY });
+  }
+
+  /** `trace` is the current trace at the end of the run. */
+  endRun(trace: Trace): void {
+    this.#page.endMs = trace.reduce((last, { atMs, respondedMs = atMs }) => Math.max(last, respondedMs), 0);
+    this.update(trace);
+  }
+
+  /** Replaces what is known of the current trace. `length` includes the calls that were filtered out of it. */
+  update(trace: Trace, length = trace.length): void {
+    this.#page.writes = writesIn(trace, this.#page.endMs);
+    this.#page.unchecked = trace.filter(({ unchecked = [] }) => unchecked.length > 0);
+    this.#page.isTruncated ||= length >= tracedCallsMax;
+  }
+
+  /** Call this when a new trace has started. */
+  turnPage(): void {
+    this.#page = emptyPage(this.#page.runId);
+    this.#pages.push(this.#page);
+  }
+
+  recordOf(id: number): RunRecord {
+    const pages = this.#pages.slice(this.#pages.findIndex(({ runId }) => runId === id));
+    const own = pages.filter(({ runId }) => runId === id);
+    const writes = pages.flatMap(({ runId, writes }) =>
+      writes
+        .filter((write) => (this.#latestIdIn(write) ?? runId) === id)
+        .map((write) => (runId === id ? write : { ...write, isLate: true })),
+    );
+    return {
+      writes,
+      unchecked: own.flatMap(({ unchecked }) => unchecked),
+      isTruncated: own.some(({ isTruncated }) => isTruncated),
+    };
+  }
+
+  #latestIdIn({ actionIds = [] }: RunWrite): number | undefined {
+    const ids = actionIds.filter((id) => this.#runIds.has(id));
+    return ids.length === 0 ? undefined : Math.max(...ids);
+  }
+}
+
+function emptyPage(runId: number | null): Page {
+  return { runId, hasRun: false, endMs: 0, writes: [], unchecked: [], isTruncated: false };
+}

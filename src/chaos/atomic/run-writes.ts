@@ -1,0 +1,91 @@
+/** The writes of one run of an action, and how they are counted. Pure. */
+import type { Write } from '../../faults/writes/write.ts';
+import type { Trace } from '../call-sites.ts';
+
+export interface RunWrite extends Write {
+  readonly caller: string;
+  readonly server: string;
+  /** Equal for the corresponding writes of two runs. */
+  readonly kind: string;
+  /** It contains the id of a run. */
+  readonly hasId: boolean;
+  /** It was committed after the action had ended. */
+  readonly isLate: boolean;
+}
+
+export function kindOf(server: string, { verb, target, columns = [] }: Write): string {
+  return `${server} ${verb} ${target} ${columns.join()}`;
+}
+
+/** Returns the committed writes in the order of their responses. `endMs` is the end of the action in the trace. */
+export function writesIn(trace: Trace, endMs = 0): readonly RunWrite[] {
+  return trace
+    .toSorted((a, b) => (a.respondedMs ?? a.atMs) - (b.respondedMs ?? b.atMs))
+    .flatMap(({ caller, server, atMs, respondedMs = atMs, committed = [] }) =>
+      committed.map((write) => ({
+        ...write,
+        caller,
+        server,
+        kind: kindOf(server, write),
+        hasId: (write.actionIds ?? []).length > 0,
+        isLate: respondedMs > endMs,
+      })),
+    );
+}
+
+export function isSameTarget(a: RunWrite, b: RunWrite): boolean {
+  return a.server === b.server && a.target === b.target;
+}
+
+/** Whether a repetition with the same key and value changes nothing. */
+export function isOverwrite({ verb, isRelative }: Write): boolean {
+  return (verb === 'update' || verb === 'put') && isRelative !== true;
+}
+
+export function contentOf({ key, value }: Write): string {
+  return `${key} ${value}`;
+}
+
+/** Counts writes of one kind. The rows that an update or a delete matches depend on older data, so statements count. */
+export function amountOf(writes: readonly RunWrite[], kind: string): number {
+  const alike = writes.filter((write) => write.kind === kind);
+  const isIdempotent = (write: Write): boolean =>
+    isOverwrite(write) || (write.verb === 'delete' && write.store !== 'redis');
+  return alike
+    .filter((write) => !isIdempotent(write))
+    .reduce(
+      (sum, { verb, count }) => sum + (verb === 'insert' || verb === 'send' ? count : 1),
+      new Set(alike.filter(isIdempotent).map(contentOf)).size,
+    );
+}
+
+/** Removes what the run has created and then deleted, together with its updates and that delete. */
+export function remainingOf(writes: readonly RunWrite[]): readonly RunWrite[] {
+  let remaining: RunWrite[] = [];
+  for (const write of writes) {
+    if (write.verb === 'delete') remaining = afterDelete(remaining, write);
+    else remaining.push(write);
+  }
+  return remaining;
+}
+
+function afterDelete(earlier: readonly RunWrite[], deletion: RunWrite): RunWrite[] {
+  // An SQL insert has no key, so only the numbers of rows can be compared.
+  const isAffected = (write: RunWrite): boolean =>
+    isSameTarget(write, deletion) && (write.store === 'sql' || write.key === deletion.key);
+  const isCreation = (write: RunWrite): boolean => isAffected(write) && ['insert', 'put'].includes(write.verb);
+  let left = deletion.count;
+  const kept = earlier.flatMap((write) => {
+    if (!isCreation(write)) return write;
+    const undone = Math.min(left, write.count);
+    left -= undone;
+    return undone === write.count || (write.verb === 'put' && write.store !== 'sql')
+      ? []
+      : { ...write, count: write.count - undone };
+  });
+  const isGone = left < deletion.count && !kept.some(isCreation);
+  return [
+    ...kept.filter((write) => !(isGone && isAffected(write) && write.verb === 'update')),
+    ...(left > 0 ? [{ ...deletion, count: left }] : []),
+  ];
+}

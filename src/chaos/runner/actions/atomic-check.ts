@@ -1,0 +1,218 @@
+/** The check `atomic` of one action on one stack: waits for the writes of its runs, and reports how they differ. */
+import { pause } from '../../../base/pause.ts';
+import { pollUntil } from '../../../base/poll-until.ts';
+import { type Baseline, baselineOf, requiredOf, withOptional } from '../../atomic/baseline.ts';
+import { compare, type Difference, optionalDoubt } from '../../atomic/compare.ts';
+import { reassignLateWrites, type StackRun } from '../../atomic/late-writes.ts';
+import { kindOf } from '../../atomic/run-writes.ts';
+import { comparisonOf, emptinessOf, limitLines, noteText, requiredText } from '../../atomic/words.ts';
+import type { CallSite, Profile } from '../../call-sites.ts';
+import type { CheckReport } from '../../evidence/result.ts';
+import { acceptingLine, comparisonKey, comparisonLines } from '../../evidence/write-comparison.ts';
+import type { AtomicPlan } from '../../scenario/scenario.ts';
+import { inconclusive } from '../judge.ts';
+import type { ActionRun, ScenarioAction } from './action.ts';
+import type { DatabaseFiles } from './bypasses.ts';
+
+/** What the runs without faults allow the check to do. */
+export interface AtomicScope {
+  /** The writes that it compares, in words. */
+  readonly required: string;
+  /** What it leaves out. */
+  readonly limits: readonly string[];
+  /** Why it is inconclusive, or null. */
+  readonly problem: string | null;
+}
+
+export interface AtomicVerdict {
+  readonly violation: CheckReport | null;
+  /** A difference that may be harmless, or null. */
+  readonly note: string | null;
+}
+
+const pollMs = 50;
+/** A difference that has outlasted `settleWithin` this often is not waited for again. */
+const fullWaitsMax = 2;
+
+export class AtomicCheck {
+  readonly scope: AtomicScope;
+  readonly #action: ScenarioAction;
+  readonly #plan: AtomicPlan;
+  readonly #profile: Profile;
+  /** Earlier runs were not watched for as long as this baseline requires. */
+  readonly #firstRunAt: number;
+  readonly #fullWaits = new Map<string, number>();
+  readonly #trials = new Set<ActionRun>();
+  /** The runs whose difference is already reported or explained. */
+  readonly #closed = new Set<ActionRun>();
+  readonly #reportedKeys = new Set<string>();
+  readonly #testedKinds = new Set<string>();
+  #baseline: Baseline;
+
+  constructor(action: ScenarioAction, plan: AtomicPlan, profile: Profile, files: DatabaseFiles) {
+    this.#action = action;
+    this.#plan = plan;
+    this.#profile = profile;
+    this.#firstRunAt = action.runs.length;
+    const records = profile.runIds.map((id) => action.tracer.journal.recordOf(id));
+    this.#baseline = baselineOf(records, profile.idle, plan);
+    const declined = new Set(profile.sites.flatMap(({ call }) => (call.isTlsDeclined ? call.server : [])));
+    this.scope = {
+      required: requiredText(this.#baseline),
+      limits: [
+        ...limitLines(this.#baseline, plan, files),
+        ...[...declined].map((server) => `the relay declines optional TLS to ${server}, in order to read the writes`),
+      ],
+      problem: emptinessOf(this.#baseline),
+    };
+  }
+
+  /** Waits until the writes of a run are atomic, at most for `settleWithin`. Resolves to the difference, or null. */
+  async settle(run: ActionRun): Promise<Difference | null> {
+    const { stalls } = this.#action.context;
+    const { tailMs, windowMs } = this.#profile;
+    const shortEndMs = stalls.runningMs() + (tailMs > 0 ? 2 * windowMs : pollMs);
+    const current = (): Difference | null => compare(this.#baseline, this.#stackRun(run));
+    const waitsFor = (difference: Difference): number => this.#fullWaits.get(this.#keyOf(difference)) ?? 0;
+    await this.#poll(() => {
+      const difference = current();
+      return difference === null || (waitsFor(difference) >= fullWaitsMax && stalls.runningMs() >= shortEndMs);
+    });
+    const difference = current();
+    if (difference !== null) this.#fullWaits.set(this.#keyOf(difference), waitsFor(difference) + 1);
+    return difference;
+  }
+
+  /**
+   * Checks that the action still makes its writes after a trial. The first run may only complete what the trial has
+   * left, so a second run decides.
+   */
+  async checkNextRun(isDecisive = false): Promise<CheckReport | null> {
+    const run = this.#action.runs.at(-1);
+    if (run === undefined) return null;
+    await this.#action.tracer.read();
+    if (compare(this.#baseline, this.#stackRun(run))?.code !== 'not-done') return null;
+    const difference = await this.settle(run);
+    if (difference?.code !== 'not-done' || difference.doubt !== null) return null;
+    if (isDecisive || difference.written.length === 0) return this.#violationOf(difference, run);
+    this.#closed.add(run);
+    return (await this.#action.runUntilSuccess()) ?? this.checkNextRun(true);
+  }
+
+  /**
+   * Returns the calls to fail in order to learn whether the action needs what a half-done run has written. Each is
+   * returned only once.
+   */
+  takeUntestedSites(run: ActionRun): readonly CallSite[] {
+    const difference = this.#differenceOf(run);
+    if (difference?.code !== 'half-done' || difference.doubt !== null) return [];
+    if (!difference.written.every(({ write }) => write.mayBeOptional)) return [];
+    const kinds = difference.written.map(({ write }) => write.kind).filter((kind) => !this.#testedKinds.has(kind));
+    for (const kind of kinds) this.#testedKinds.add(kind);
+    return this.#profile.sites.filter(({ call }) =>
+      call.committed?.some((write) => kinds.includes(kindOf(call.server, write))),
+    );
+  }
+
+  /** Call this when a trial has settled. A write without which the action has succeeded is optional from now on. */
+  verdictOf(run: ActionRun): AtomicVerdict {
+    const difference = this.#differenceOf(run);
+    if (difference === null) return { violation: null, note: null };
+    if (difference.doubt === optionalDoubt) {
+      const kinds = difference.missing.flatMap(({ write }) => (write.mayBeOptional ? write.kind : []));
+      this.#baseline = withOptional(this.#baseline, kinds);
+    }
+    if (difference.doubt !== null) return { violation: null, note: noteText(difference) };
+    this.#closed.add(run);
+    this.#reportedKeys.add(this.#keyOf(difference));
+    return { violation: this.#violationOf(difference, run), note: null };
+  }
+
+  /** Compares all runs once more, because a retry in the background writes later. */
+  async conclude(): Promise<CheckReport> {
+    const { problem, limits, required } = this.scope;
+    const subject = this.#action.plan.name;
+    if (problem !== null) return { ...inconclusive('atomic', [problem, ...limits].join('; ')), subject };
+    const runs = this.#action.runs.slice(this.#firstRunAt);
+    const open = (): readonly (readonly [ActionRun, Difference])[] =>
+      [...this.#differencesOf(runs)].filter(
+        ([run, difference]) => !this.#closed.has(run) && !this.#reportedKeys.has(this.#keyOf(difference)),
+      );
+    await this.#poll(() => open().every(([, { doubt }]) => doubt !== null));
+    const differences = open();
+    for (const [run, difference] of differences)
+      if (difference.doubt === null) return this.#violationOf(difference, run);
+    const notes = new Set(differences.map(([, difference]) => `note: ${noteText(difference)}`));
+    const seen = this.#action.runs.filter(({ isFaulted }) => isFaulted).length;
+    const advice = 'run the action with under, or while a fault is active';
+    return {
+      kind: 'atomic',
+      subject,
+      outcome: 'passed',
+      detail: [`all or nothing of: ${required || 'no write'}`, ...notes, ...limits].join('; '),
+      coverage: [
+        { what: 'runs under a fault', phase: 'run', required: 1, seen, advice },
+        { what: 'kinds of writes', phase: 'run', required: 0, seen: requiredOf(this.#baseline).length, advice },
+      ],
+    };
+  }
+
+  /** The runs after a trial may have completed its writes, and the retries of earlier runs may have added to them. */
+  #differenceOf(trial: ActionRun): Difference | null {
+    const { runs } = this.#action;
+    this.#trials.add(trial);
+    const isDoubled = compare(this.#baseline, this.#stackRun(trial))?.code === 'done-twice';
+    return this.#differencesOf(runs.slice(isDoubled ? this.#firstRunAt : runs.indexOf(trial))).get(trial) ?? null;
+  }
+
+  #differencesOf(runs: readonly ActionRun[]): ReadonlyMap<ActionRun, Difference> {
+    const recorded = runs.map((run) => ({ ...this.#stackRun(run), run }));
+    return new Map(
+      reassignLateWrites(this.#baseline, recorded).flatMap((record) => {
+        const difference = compare(this.#baseline, record);
+        return difference === null ? [] : [[record.run, difference]];
+      }),
+    );
+  }
+
+  #stackRun(run: ActionRun): StackRun {
+    return {
+      ...this.#action.tracer.journal.recordOf(run.id),
+      hasSucceeded: run.outcome === 'succeeded',
+      isFaulted: run.isFaulted,
+      isTrial: this.#trials.has(run),
+    };
+  }
+
+  /** Stalls of the machine do not count towards `settleWithin`. */
+  async #poll(isDone: () => boolean): Promise<void> {
+    const { tracer, plan, context } = this.#action;
+    const { interrupted: signal, stalls, clock } = context;
+    await pollUntil(() => tracer.read().then(isDone), {
+      timeoutMs: plan.settleWithinMs,
+      signal,
+      pause: () => pause(pollMs, signal, clock),
+      nowMs: () => stalls.runningMs(),
+    });
+  }
+
+  #keyOf(difference: Difference): string {
+    return `${comparisonKey(comparisonOf(difference, this.#plan))} ${difference.doubt}`;
+  }
+
+  #violationOf(difference: Difference, { fromMs, toMs, isFaulted }: ActionRun): CheckReport {
+    const comparison = comparisonOf(difference, this.#plan);
+    const isLaterRun = !isFaulted && difference.code !== 'done-twice';
+    const writes = isLaterRun ? { ...comparison, title: `a later run is ${comparison.title}` } : comparison;
+    const counts = comparisonLines(writes).join('; ').replaceAll('  ', ' ');
+    return {
+      kind: 'atomic',
+      subject: this.#action.plan.name,
+      outcome: 'failed',
+      code: difference.code,
+      detail: `${writes.title}: ${counts}. If that is intended, set ${acceptingLine(writes)}`,
+      writes,
+      when: { fromMs, toMs },
+    };
+  }
+}

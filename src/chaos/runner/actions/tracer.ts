@@ -1,0 +1,70 @@
+/** The relay's trace, which all actions of a run share, and the ids of their runs. */
+import { randomInt } from 'node:crypto';
+import { invariant } from '../../../base/assert.ts';
+import type { Relay } from '../../../faults/relay.ts';
+import type { Run } from '../../../run/run.ts';
+import { WriteJournal } from '../../atomic/journal.ts';
+import { betweenGroups, type Trace } from '../../call-sites.ts';
+
+type TracedCalls = Pick<Relay['calls'], 'startTrace' | 'trace' | 'hideCredentials' | 'recordWrites'>;
+
+export interface TracedRun extends Pick<Run, 'participants'> {
+  readonly relay: (Pick<Relay, 'bypasses'> & { readonly calls: TracedCalls }) | null;
+}
+
+export class CallTracer {
+  /** Stays empty unless `recordsWrites` is set. */
+  readonly journal = new WriteJournal();
+  readonly recordsWrites: boolean;
+  readonly #run: TracedRun;
+  /** Ids have nine digits: they fit an INTEGER column, and do not change the size of a request. */
+  #lastId = randomInt(100_000_000, 900_000_000);
+
+  constructor(run: TracedRun, recordsWrites: boolean) {
+    this.#run = run;
+    this.recordsWrites = recordsWrites;
+  }
+
+  /** Call this before any process starts, so that the relay sees each statement being prepared. */
+  async prepare(credentials: readonly string[]): Promise<void> {
+    if (this.#run.relay === null) return;
+    await this.#calls.hideCredentials(credentials);
+    if (this.recordsWrites) await this.#calls.recordWrites(this.#lastId);
+    await this.start();
+  }
+
+  /** Ends the current trace, and starts another. */
+  async start(): Promise<void> {
+    const ended = await this.#calls.startTrace();
+    if (!this.recordsWrites) return;
+    this.#record(ended);
+    this.journal.turnPage();
+  }
+
+  /** Resolves to the calls on all links since `start`, and updates the journal. */
+  async read(): Promise<Trace> {
+    return this.#record(await this.#calls.trace());
+  }
+
+  /** Calls `run` with a new id, and assigns the writes from now on to that id. */
+  async withRunId<T>(run: (id: number) => Promise<T>): Promise<T> {
+    const id = ++this.#lastId;
+    if (!this.recordsWrites) return run(id);
+    if (this.journal.hasRun) await this.start();
+    this.journal.beginRun(id);
+    const result = await run(id);
+    this.journal.endRun(await this.read());
+    return result;
+  }
+
+  #record(all: Trace): Trace {
+    const trace = betweenGroups(all, this.#run.participants);
+    if (this.recordsWrites) this.journal.update(trace, all.length);
+    return trace;
+  }
+
+  get #calls(): TracedCalls {
+    invariant(this.#run.relay !== null, 'a scenario with faults at calls or with an atomic action has the relay');
+    return this.#run.relay.calls;
+  }
+}

@@ -1,0 +1,190 @@
+import { describe, expect, it } from 'vitest';
+import { baselineOf } from '../../../src/chaos/atomic/baseline.ts';
+import { compare } from '../../../src/chaos/atomic/compare.ts';
+import { WriteJournal } from '../../../src/chaos/atomic/journal.ts';
+import { reassignLateWrites } from '../../../src/chaos/atomic/late-writes.ts';
+import { writesIn } from '../../../src/chaos/atomic/run-writes.ts';
+import { comparisonOf, emptinessOf, limitLines } from '../../../src/chaos/atomic/words.ts';
+import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
+import type { TracedCall } from '../../../src/faults/calls/call.ts';
+import type { Write } from '../../../src/faults/writes/write.ts';
+
+/** A call of the run with this id. */
+type Call = (id: number) => TracedCall;
+
+const anyCall = { previous: null, requestBytes: 1, responseBytes: 1, atMs: 0, wasPending: false };
+const noLists: AtomicPlan = { accept: [], require: [] };
+
+function write(verb: Write['verb'], target: string, fields: Partial<Write> = {}, caller = 'web'): Call {
+  return (id) => {
+    const committed: Write = { store: 'sql', verb, target, count: 1, key: `k${id}`, value: `v${id}`, ...fields };
+    return { ...anyCall, caller, server: committed.store, label: `${verb} ${target}`, committed: [committed] };
+  };
+}
+
+function recordOf(calls: readonly Call[], id: number) {
+  const trace = calls.map((call) => call(id));
+  return { writes: writesIn(trace), unchecked: trace.filter(({ unchecked }) => unchecked), isTruncated: false };
+}
+
+function learned(clean: readonly Call[], idle: readonly Call[] = [], plan = noLists) {
+  const records = [1, 2, 3].map((id) => recordOf(clean, id));
+  return baselineOf(
+    records,
+    idle.map((call) => call(0)),
+    plan,
+  );
+}
+
+function verdictOf(baseline: ReturnType<typeof learned>, calls: readonly Call[], hasSucceeded: boolean): string {
+  const difference = compare(baseline, { ...recordOf(calls, 9), hasSucceeded });
+  return difference === null ? 'atomic' : difference.doubt === null ? difference.code : 'note';
+}
+
+const order = write('insert', 'orders');
+const markedOrder: Call = (id) => write('insert', 'orders', { actionIds: [id] })(id);
+const item = write('insert', 'items');
+const unorder = write('delete', 'orders');
+const take = write('update', 'stock', { isRelative: true, key: 'book', value: '-1' });
+const putBack = write('update', 'stock', { isRelative: true, key: 'book', value: '+1' });
+const setStock = write('update', 'stock', { key: 'book' });
+const recent = write('update', 'preferences', { key: 'me' });
+const paid = write('update', 'orders', { columns: ['paid'], value: 'true' });
+const touch = write('update', 'users', { isTouch: true });
+const lastSeen = write('update', 'users', { columns: ['lastSeen', 'updated_at'] });
+const customer = write('put', 'customers', { key: 'a', value: 'a' });
+const cached = write('put', 'order::id', { store: 'redis' });
+const expiring = write('put', 'price', { store: 'redis', expires: true });
+const [session, log] = [write('insert', 'django_session'), write('insert', 'audit_logs')];
+const booking = write('insert', 'session_bookings');
+const counter = write('put', 'counter', { store: 'etcd', key: 'c' });
+const nextCounter = write('put', 'counter', { store: 'etcd', key: 'c', value: 'next' });
+const charge = write('send', 'POST /charges', { store: 'http' });
+const refund = write('send', 'POST /refunds', { store: 'http' });
+const stored = write('insert', 'charges', {}, 'http');
+const mail = write('send', 'mail', { store: 'mail' }, 'worker');
+const [outbox, sent] = [write('insert', 'outbox'), write('update', 'outbox', {}, 'worker')];
+const push = write('insert', 'welcome', { store: 'redis' });
+const pop = write('delete', 'welcome', { store: 'redis' }, 'worker');
+const [untag, tag] = [write('delete', 'tags'), write('insert', 'tags')];
+const unanswered: Call = (id) => ({ ...item(id), committed: [], unchecked: [{ reason: 'outcome', what: 'it' }] });
+
+describe('compare', () => {
+  it.each<[string, string, Call[], Call[]]>([
+    ['atomic', 'nothing is written', [order, item], []],
+    ['atomic', 'everything is written', [order, item], [order, item]],
+    ['half-done', 'a table is missing', [order, item], [order]],
+    ['half-done', 'a row is missing', [item, item], [item]],
+    ['half-done', 'stock is taken without an order', [take, order], [take]],
+    ['half-done', 'stock is overwritten without an order', [setStock, order], [setStock]],
+    ['half-done', 'rows are deleted and not replaced', [untag, tag], [untag]],
+    ['half-done', 'a table only begins with a word of bookkeeping', [booking, item], [booking]],
+    ['half-done', 'the order is deleted and the stock stays taken', [take, order, item], [take, order, unorder]],
+    ['half-done', 'the job is not queued', [order, push, pop], [order]],
+    ['half-done', 'an outbox row does not cover the missing write', [outbox, order, mail, sent], [outbox]],
+    ['atomic', 'only "last seen" is written', [touch, lastSeen, order], [touch, lastSeen]],
+    ['atomic', 'only sessions, logs and caches are written', [session, log, expiring, order], [session, log, expiring]],
+    ['atomic', 'only an unchanged row is written', [customer, order], [customer]],
+    ['atomic', 'a delete undoes the insert', [order, paid, item], [order, paid, unorder]],
+    ['atomic', 'a poll does the work of the lost job', [order, push, pop, mail], [order, mail]],
+    ['half-done', 'the stock is not overwritten', [order, setStock], [order]],
+    ['note', 'only a shared row and a cache entry are missing', [order, recent, cached], [order]],
+    ['note', 'the delete may cascade', [order, item, charge], [order, item, unorder]],
+    ['note', 'the stock is put back', [take, order], [take, putBack]],
+    ['note', 'the charge is refunded', [charge, order], [charge, refund]],
+    ['note', 'the outcome of the missing write is unknown', [order, item], [order, unanswered]],
+  ])('says %s of a failed run when %s', (verdict, _, clean, trial) => {
+    expect(verdictOf(learned(clean), trial, false)).toBe(verdict);
+  });
+
+  it.each<[string, string, Call[], Call[]]>([
+    ['not-done', 'nothing is written', [order], []],
+    ['not-done', 'its only overwrite is lost', [customer], []],
+    ['not-done', 'the stock is not taken', [take, order], [order]],
+    ['not-done', 'the update of its own row is lost', [order, paid], [order]],
+    ['not-done', 'the outbox row is lost', [order, outbox, mail, sent], [order]],
+    ['not-done', 'the outbox row is marked without a mail', [outbox, sent, mail], [outbox, sent]],
+    ['not-done', 'the job is taken and dropped', [order, push, pop, mail], [order, push, pop]],
+    ['done-twice', 'an insert is repeated', [order], [order, order]],
+    ['done-twice', 'a relative update is repeated', [take], [take, take]],
+    ['done-twice', 'a put is repeated with another value', [counter], [counter, nextCounter]],
+    ['done-twice', 'a POST is repeated', [charge], [charge, charge]],
+    ['atomic', 'the server of a repeated POST writes once', [stored, charge], [stored, charge, charge]],
+    ['atomic', 'idempotent writes are repeated', [counter, paid], [counter, counter, paid, paid]],
+    ['atomic', 'rows are replaced twice', [untag, tag], [untag, tag, untag, tag]],
+    ['atomic', 'a second row lacks the id of the run', [markedOrder], [markedOrder, order]],
+    ['note', 'a cache entry is lost', [order, cached], [order]],
+    ['note', 'the outbox row waits', [order, outbox, mail, sent], [order, outbox]],
+    ['note', 'the job waits in its queue', [order, push, pop, mail], [order, push]],
+    ['note', 'the failed request is put into an outbox', [order, charge], [order, outbox]],
+  ])('says %s of a successful run when %s', (verdict, _, clean, trial) => {
+    expect(verdictOf(learned(clean), trial, true)).toBe(verdict);
+  });
+
+  it('leaves out background work, unless a write has the id of the run', () => {
+    expect(verdictOf(learned([order, item], [order]), [order], false)).toBe('atomic');
+    expect(verdictOf(learned([markedOrder, item], [order]), [markedOrder], false)).toBe('half-done');
+  });
+
+  it.each<[Call[], boolean]>([
+    [[take], false],
+    [[take, order], true],
+    [[take, take, order], true],
+  ])('passes violation %# with the list that its finding proposes', (trial, hasSucceeded) => {
+    const clean = [take, order, item];
+    const difference = compare(learned(clean), { ...recordOf(trial, 9), hasSucceeded }) ?? expect.unreachable();
+    const { accept } = comparisonOf(difference, noLists);
+    expect(verdictOf(learned(clean, [], { accept, require: [] }), trial, hasSucceeded)).toBe('atomic');
+  });
+
+  it('compares bookkeeping that is listed in require', () => {
+    const baseline = learned([order, log], [], { accept: [], require: ['audit_logs'] });
+    expect(verdictOf(baseline, [order], true)).toBe('not-done');
+  });
+});
+
+describe('the baseline', () => {
+  it('has nothing to compare without a write, or with nothing but bookkeeping', () => {
+    expect(emptinessOf(learned([]))).toContain('can read no write');
+    expect(emptinessOf(learned([touch]))).toContain('bookkeeping');
+    expect(emptinessOf(learned([order]))).toBeNull();
+  });
+
+  it('lists what it leaves out, and a name that matches nothing', () => {
+    expect(limitLines(learned([touch, order], [item]), { accept: ['oders'], require: [] }, [])).toEqual([
+      'not compared: users (sets only timestamps); items (background work)',
+      'no write matches oders: the action writes to users, orders',
+    ]);
+  });
+});
+
+describe('a late write', () => {
+  const run = (calls: Call[], id: number, isTrial: boolean, hasSucceeded = true) => ({
+    ...recordOf(calls, id),
+    hasSucceeded,
+    isTrial,
+    isFaulted: isTrial,
+  });
+  const counts = (runs: ReturnType<typeof run>[]) =>
+    reassignLateWrites(learned([order]), runs).map(({ writes }) => writes.length);
+
+  it('belongs to the run whose id it has', () => {
+    const journal = new WriteJournal();
+    journal.beginRun(1);
+    journal.endRun([]);
+    journal.turnPage();
+    journal.beginRun(2);
+    journal.endRun([markedOrder(1), item(2)]);
+    expect(journal.recordOf(1).writes).toMatchObject([{ target: 'orders', isLate: true }]);
+    expect(journal.recordOf(2).writes).toMatchObject([{ target: 'items', isLate: false }]);
+  });
+
+  it('completes an earlier run that lacks it', () => {
+    expect(counts([run([], 5, true), run([order, () => order(5)], 6, false)])).toEqual([1, 1]);
+  });
+
+  it('doubles the earlier run that has the same value, although another run lacks the write', () => {
+    const runs = [run([order], 4, true), run([], 5, true, false), run([order, () => order(4)], 6, false)];
+    expect(counts(runs)).toEqual([2, 0, 1]);
+  });
+});

@@ -1,0 +1,56 @@
+/** Whole searches of an atomic action, on virtual time. */
+import { describe, expect, it } from 'vitest';
+import { defaultForMs, drawSearch, type SearchDraw, simulateSearch } from './simulated-search.ts';
+import { workerCall } from './simulated-shop.ts';
+
+const [orders, items, notes] = ['insert into orders', 'insert into items', 'insert into notes'];
+const reads = Array.from({ length: 8 }, (_, at) => `select from t${at}`);
+
+function search(seed: number, fields: Partial<SearchDraw>) {
+  const shop = { variant: 'none', calls: ['select from users', orders], culprit: orders } as const;
+  return simulateSearch({ ...drawSearch(seed), ...shop, forMs: defaultForMs, explore: 'only: [call]', ...fields });
+}
+
+describe.each([1, 2, 3, 4])('a search of an atomic action with seed %i', (seed) => {
+  const storesIds = seed % 2 === 0;
+
+  it('passes if the action has one commit', async () => {
+    expect(await search(seed, { storesIds, commits: [orders] })).toMatchObject({ outcome: 'passed' });
+  });
+
+  it('reports each set of missing writes once, on one stack', async () => {
+    const commits = [orders, items, notes];
+    const calls = [orders, ...reads, items, notes];
+    const { findings, stacks } = await search(seed, { storesIds, commits, calls, stalls: [] });
+    const missing = findings.map(({ writes, failures }) => [failures, writes?.missing.map(({ target }) => target)]);
+    expect(missing).toEqual([
+      [3, ['items', 'notes']],
+      [3, ['notes']],
+    ]);
+    expect(stacks).toBe(1);
+  });
+
+  it('blames a late retry on the lost response', async () => {
+    const { findings } = await search(seed, { storesIds, commits: [orders], variant: 'late-retry' });
+    expect(findings.map(({ title }) => title)).toEqual([
+      expect.stringMatching(/^done twice when web loses the response/),
+    ]);
+  });
+
+  it('notices that a late worker has not written', async () => {
+    const { findings } = await search(seed, { storesIds, commits: [orders, workerCall], variant: 'correct-worker' });
+    expect(findings).toMatchObject([{ outcome: 'failed', writes: { missing: [{ target: 'mails' }] } }]);
+  });
+});
+
+it('a search skips the reads between two writes once expect has failed at one of them', async () => {
+  const { trials } = await search(1, {
+    variant: 'half-write',
+    calls: [orders, ...reads, items],
+    culprit: 'select from t0',
+  });
+  const atLastRead = trials.filter(({ faults }) => faults.includes('from t7'));
+  expect([...new Set(atLastRead.map(({ detail }) => detail))]).toEqual([
+    expect.stringContaining('between the same writes'),
+  ]);
+});

@@ -1,0 +1,94 @@
+/** The check `atomic` on a shop whose store speaks HTTP. test/long/sweep.deep.test.ts has real databases. */
+
+import { describe, expect, it, type TestContext } from 'vitest';
+import type { Exploration } from '../../../src/chaos/search/result.ts';
+import { freePorts } from '../../support/ports.ts';
+import { chaosProject } from './project.ts';
+
+const [storePort] = await freePorts(1);
+const store = `require('http').createServer((q, r) => q.resume().on('end', () => r.end())).listen(process.env.PORT);`;
+
+/** It has no ready check, and chooses its own port. */
+const web = `const call = (path, body, method = 'POST') =>
+  fetch('http://127.0.0.1:' + process.env.CLUSTERCTL_PORT_STORE + path, { method, body });
+const actions = {
+  order: async (id) => { await call('/orders', id); await call('/items', id); },
+  visit: async (id) => { await call('/users/me', id, 'PUT').catch(() => {}); await call('/orders', id); },
+  retry: (id) => call('/orders', id).catch(() => void setTimeout(() => call('/orders', id), 300)),
+  read: () => call('/prices', undefined, 'GET'),
+};
+require('fs').appendFileSync('starts.log', 'x');
+console.log('an error of the start', 'x'.repeat(require('fs').statSync('starts.log').size));
+require('http').createServer(({ url }, response) => {
+  const [, name, id] = url.split('/');
+  actions[name](id).then(() => response.end(), () => { console.log('the store is gone'); response.writeHead(500).end(); });
+}).listen(0, '127.0.0.1');`;
+
+function shop(context: TestContext, action: string, rest: string) {
+  return chaosProject(context, {
+    Procfile: 'store: node store.cjs\nweb: node web.cjs\n',
+    'clusterctl.yaml': `basePort: none\nprocesses: { store: { port: ${storePort}, ready: port } }`,
+    'store.cjs': store,
+    'web.cjs': web,
+    'shop.yaml': `cluster: { procfile: Procfile }
+actions:
+  ${action}: { http: 'POST http://127.0.0.1:$CLUSTERCTL_PORT_WEB/${action}/$CLUSTERCTL_ACTION_ID', atomic: true, settleWithin: 1s }
+${rest}`,
+  });
+}
+
+const loss = (what: string) => `call --link web>store --match orders --lose-${what}`;
+const trial = (action: string, what: string) => `steps: [{ action: ${action}, under: ${loss(what)} }]`;
+
+describe('an atomic action', () => {
+  it('gets one finding on one stack, with the log of its trial, when two writes lack a transaction', async (context) => {
+    const only = 'explore: { only: [call --lose-response, call --lose-request] }';
+    const { chaos, read } = shop(context, 'order', `settle: 0s\n${only}`);
+    expect(await chaos('explore shop.yaml --report report', 1)).toContain('will leave test rows');
+    const { findings }: Exploration = JSON.parse(read('report/result.json'));
+    expect(findings).toMatchObject([
+      {
+        title: 'half done when web loses the response to commit 1 of order: store "POST /orders"',
+        failures: 3,
+        accept: 'atomic: { accept: ["POST /items"] }',
+        log: [{ name: 'web', lines: ['the store is gone'] }],
+      },
+    ]);
+    expect(read('starts.log')).toBe('xx');
+    expect(read('report/report.html')).toContain('missing: POST /items 1');
+    expect(await chaos('run found/order-1.yaml', 1)).toContain('half done');
+  });
+
+  it('passes when only a write remains without which it succeeds', async (context) => {
+    await shop(context, 'visit', `settle: 0s\n${trial('visit', 'request')}`).chaos('run shop.yaml', 0);
+  });
+
+  it('is done twice when a retry follows its response', async (context) => {
+    const { chaos } = shop(context, 'retry', trial('retry', 'response'));
+    expect(await chaos('run shop.yaml', 1)).toContain('done twice');
+  });
+
+  it('is judged under a fault of another step', async (context) => {
+    const { chaos } = shop(context, 'order', `settle: 0s\nsteps: [{ fault: ${loss('response')} }, { action: order }]`);
+    expect(await chaos('run shop.yaml', 1)).toContain('half done');
+  });
+
+  it('is inconclusive when it writes nothing', async (context) => {
+    const { chaos } = shop(context, 'read', 'settle: 0s\nexplore: { only: [call --lose-response] }');
+    expect(await chaos('explore shop.yaml', 3)).toContain('can read no write');
+  });
+});
+
+describe('--action', () => {
+  it('is refused when its command has an unset variable', async (context) => {
+    const { chaos } = shop(context, 'order', '');
+    expect(await chaos('explore --action ./a$CLUSTERCTL_PORT_API', 2)).toContain('$CLUSTERCTL_PORT_API is not set');
+  });
+
+  it('becomes a valid file with chaos init, also when it is repeated', async (context) => {
+    const { chaos, read } = shop(context, 'order', '');
+    await chaos('init run/two.yaml --action ./a --action ./b --accept audit', 0);
+    expect(read('run/two.yaml')).toMatch(/exec: .\/a\n.*accept: \[ audit \].*exec: .\/b\n/s);
+    await chaos('lint run/two.yaml', 0);
+  });
+});
