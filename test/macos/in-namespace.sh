@@ -5,7 +5,8 @@ set -euo pipefail
 shift
 # The listener is not a child of the command, and exits after it.
 airplay="
-  for (const port of [5000, 7000]) net.createServer((one) => one.destroy()).listen(port, '0.0.0.0', () => port > 5000 && console.log());
+  const listen = (port, host) => events.once(net.createServer((one) => one.destroy()).listen({ port, host, ipv6Only: host === '::' }), 'listening');
+  Promise.allSettled([5000, 7000].flatMap((port) => [listen(port, '0.0.0.0'), listen(port, '::')])).then(() => console.log());
   setInterval(() => fs.existsSync('/proc/$$') || process.exit(), 200);"
 # Descriptor 3 is the IPC channel of a Vitest worker.
 read -r < <(unset NODE_CHANNEL_FD && exec -a /System/ControlCenter node -e "$airplay" 3<&- 2> /dev/null &)

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <execinfo.h>
 #include <fcntl.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -156,6 +157,14 @@ int kill(pid_t pid, int signal) {
 }
 
 /* Sockets */
+
+/* `localhost` is ::1 and then 127.0.0.1, whatever /etc/hosts says. glibc gives these two for a missing name. */
+int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints, struct addrinfo **found) {
+  if (name == NULL || strcmp(name, "localhost") != 0) return REAL(getaddrinfo)(name, service, hints, found);
+  struct addrinfo loopback = hints != NULL ? *hints : (struct addrinfo){0};
+  loopback.ai_flags &= ~(AI_PASSIVE | AI_ADDRCONFIG | AI_CANONNAME);
+  return REAL(getaddrinfo)(NULL, service != NULL ? service : "0", &loopback, found);
+}
 
 static int listens_everywhere(int port) {
   char wanted[64], line[256];

@@ -1,8 +1,9 @@
 /** Asks the kernel whether an address is in use. Only the kernel knows which addresses exclude each other. */
 import { connect, createServer } from 'node:net';
 import { errnoCode } from '../go/errno.ts';
+import { tcpListeners } from './proc.ts';
 
-/** A local connection that is still pending after this time has reached a server with a full backlog. */
+/** A local connection that is still pending after this time has met a full backlog, or in WSL a closed port. */
 const connectMs = 1_000;
 
 /** Listens for a moment. Resolves to the code of the error, or to null if there is none. */
@@ -25,6 +26,10 @@ export function answers(host: string, port: number): Promise<boolean> {
     };
     socket.on('connect', () => end(true)).on('error', () => end(false));
     // After an event loop stall, the timer fires before a result that is already pending.
-    socket.on('timeout', () => setImmediate(end, true));
+    socket.on('timeout', () => setImmediate(() => void mayListen(port).then(end)));
   });
+}
+
+async function mayListen(port: number): Promise<boolean> {
+  return (await tcpListeners())?.some((listener) => listener.port === port) ?? true;
 }

@@ -1,8 +1,7 @@
 /** Limits concurrent runs to a fixed number, or else by idle CPU time. */
-import { readFileSync } from 'node:fs';
-import { availableParallelism, cpus, totalmem } from 'node:os';
+import { totalmem } from 'node:os';
 import { pause } from '../../base/pause.ts';
-import { tryOr } from '../../base/try-or.ts';
+import { idleShare, sampleCpu } from '../../base/system/cpu.ts';
 
 /** At most one run starts in this time, so that the next sample includes its start. */
 const sampleMs = 250;
@@ -17,7 +16,6 @@ export class Slots {
   /** Null leaves the limit to idle CPU time. */
   jobs: number | null;
   readonly #signal: AbortSignal;
-  readonly #cores = usableCores();
   readonly #running = new Set<{ readonly isUrgent: boolean }>();
   #lastUrgent = Promise.resolve();
   #waiting = 0;
@@ -61,24 +59,10 @@ export class Slots {
 
   /** Resolves to whether idle CPU time allows another run. */
   async #sample(): Promise<boolean> {
-    const before = cpuTimes();
+    const before = sampleCpu();
     await pause(sampleMs, this.#signal);
-    const after = cpuTimes();
-    const busyCores = after.count * (1 - (after.idle - before.idle) / (after.all - before.all));
     const memory = Math.min(totalmem(), process.constrainedMemory() || totalmem());
     const hasMemory = this.running < Math.min(jobsMax, memory / bytesPerJob);
-    return this.jobs === null && hasMemory && busyCores <= (1 - idleShareMin) * this.#cores;
+    return this.jobs === null && hasMemory && idleShare(before, sampleCpu()) >= idleShareMin;
   }
-}
-
-/** A container sees all cores of its host, but may use only its quota. */
-function usableCores(): number {
-  const [quota, period] = tryOr(() => readFileSync('/sys/fs/cgroup/cpu.max', 'utf8'), '').split(' ');
-  return Math.min(availableParallelism(), Number(quota) / Number(period) || Number.POSITIVE_INFINITY);
-}
-
-function cpuTimes(): { readonly count: number; readonly idle: number; readonly all: number } {
-  const sum = (values: readonly number[]) => values.reduce((a, b) => a + b, 0);
-  const times = cpus().map((cpu) => cpu.times);
-  return { count: times.length, idle: sum(times.map(({ idle }) => idle)), all: sum(times.flatMap(Object.values)) };
 }

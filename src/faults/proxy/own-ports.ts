@@ -4,8 +4,10 @@
  */
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { connect, createServer, type Server } from 'node:net';
+import { connect, createServer, type Server, type TcpNetConnectOpts } from 'node:net';
+import { onLoopback } from '../../base/system/loopback.ts';
 import { tcpSockets } from '../../base/system/proc.ts';
+import { system } from '../../base/system/system.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { Turns } from '../../base/turns.ts';
 import type { Address } from '../../supervisor/participant.ts';
@@ -30,6 +32,8 @@ export class OwnPorts {
   readonly #listeners = new Map<string, Listener>();
   /** The servers that run. */
   readonly #up = new Set<string>();
+  /** Whether another program had a port on 127.0.0.1 before its server started. */
+  readonly #isTaken = new Map<number, boolean>();
   /** Ports are opened and closed one change at a time. */
   readonly #turns = new Turns();
   #isClosed = false;
@@ -81,8 +85,9 @@ export class OwnPorts {
   }
 
   async #newListener(call: Call, address: Address): Promise<Listener> {
+    const target = await this.#targetOf(call, address);
     const server = createServer(socketOptions, (socket) =>
-      this.#proxy.carry(call, socket, connect({ ...address, ...socketOptions, autoSelectFamily: true })),
+      this.#proxy.carry(call, socket, connect({ ...target(), ...socketOptions })),
     );
     const port = await listenOnFreePort(server);
     server.on('error', (error) =>
@@ -91,8 +96,30 @@ export class OwnPorts {
     return { call, port, server };
   }
 
+  /** Returns a function that gives the options for the next connection to the server. */
+  async #targetOf({ server }: Call, { host, port }: Address): Promise<() => TcpNetConnectOpts> {
+    if (host !== 'localhost' || this.#isService(server)) return () => ({ host, port, autoSelectFamily: true });
+    if (!this.#isTaken.has(port) && !this.#up.has(server))
+      this.#isTaken.set(port, (await system.listenError('127.0.0.1', port)) === 'EADDRINUSE');
+    if (!this.#isTaken.get(port)) return () => onLoopback(port);
+    // macOS lets a server bind either loopback address beside a wildcard socket, such as AirPlay's.
+    let bound: string | undefined;
+    const isOnIpv6 = async () => {
+      if (bound === undefined) {
+        const hosts = (await system.listeners())?.all.flatMap((socket) => (socket.port === port ? socket.host : []));
+        bound = ['::1', '127.0.0.1'].find((candidate) => hosts?.includes(candidate));
+      }
+      return bound === '::1';
+    };
+    return () => onLoopback(port, isOnIpv6());
+  }
+
+  #isService(server: string): boolean {
+    return this.#proxy.services.some(({ name }) => name === server);
+  }
+
   async #reconcile({ call, port, server }: Listener): Promise<void> {
-    const isUp = this.#up.has(call.server) || this.#proxy.services.some(({ name }) => name === call.server);
+    const isUp = this.#up.has(call.server) || this.#isService(call.server);
     const isWanted = !this.#isClosed && !isRefused(this.#proxy.rulesOf(call), isUp);
     if (isWanted && (server.listening || (await listen(server, port)))) this.#proxy.guard(call, server);
     else if (server.listening) this.#proxy.closePort(server);

@@ -1,7 +1,7 @@
 /** Decides where the supervisors of this user listen: in one private folder, at one socket for each Procfile or generated cluster. */
 
 import { createHash } from 'node:crypto';
-import { lstatSync, realpathSync } from 'node:fs';
+import { accessSync, constants, lstatSync, realpathSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -23,20 +23,27 @@ const folderBytesMax = 80;
 
 /** Returns the folder, and creates it if it is missing. No other user may look into it. The error says what is wrong with it. */
 export function controlFolder(): Result<string, string> {
-  const runtime = process.env['XDG_RUNTIME_DIR'];
-  const user = process.getuid?.() ?? 0;
   const shared = tmpdir().length <= folderBytesMax - 20 ? tmpdir() : '/tmp';
-  const folder =
-    runtime !== undefined && runtime !== '' && runtime.length <= folderBytesMax - 20
-      ? join(runtime, 'clusterctl')
-      : join(shared, `clusterctl-${user}`);
+  return runtimeFolder() ?? makePrivateFolder(join(shared, `clusterctl-${process.getuid?.() ?? 0}`));
+}
+
+/** Returns null if XDG_RUNTIME_DIR is unset or unusable. Some CI runners, WSL and `su` name a missing or foreign folder. */
+function runtimeFolder(): Result<string, string> | null {
+  const runtime = process.env['XDG_RUNTIME_DIR'] ?? '';
+  if (runtime === '' || runtime.length > folderBytesMax - 20) return null;
+  const folder = makePrivateFolder(join(runtime, 'clusterctl'));
+  return folder.ok ? folder : null;
+}
+
+function makePrivateFolder(folder: string): Result<string, string> {
   try {
     makeFolder(folder, 0o700);
+    if (isPrivate(folder)) accessSync(folder, constants.W_OK);
     return isPrivate(folder)
       ? ok(folder)
       : err(`${folder} is not a private folder of this user: name one with XDG_RUNTIME_DIR`);
   } catch (error) {
-    return err(messageOf(error));
+    return err(`${messageOf(error)}: set XDG_RUNTIME_DIR or TMPDIR to a writable folder`);
   }
 }
 
@@ -47,7 +54,7 @@ export function controlFolder(): Result<string, string> {
 export function searchedFolders(): string[] {
   const own = controlFolder();
   const list = publishedList();
-  const others = list === null || process.env['XDG_RUNTIME_DIR'] ? [] : listedFolders(list, isPrivate);
+  const others = list === null || runtimeFolder() !== null ? [] : listedFolders(list, isPrivate);
   return [...new Set([...(own.ok ? [own.value] : []), ...others])];
 }
 

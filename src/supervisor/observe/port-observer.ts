@@ -78,7 +78,7 @@ export class PortObserver {
     const entries = running.map((process) => {
       const delegated = delegatedPorts(process);
       const outside = listeners.all.filter(({ id, port }) => delegated.includes(port) && !ownedIds.has(id));
-      const addresses = rankedAddresses([...(owned.get(process.pid) ?? []), ...outside], process.spec);
+      const addresses = rankedAddresses([...(owned.get(process.pid) ?? []), ...outside], listeners.all, process.spec);
       const previous = this.of(process.pid) ?? addresses;
       return [process.pid, isDeepStrictEqual(previous, addresses) ? previous : addresses] as const;
     });
@@ -115,12 +115,19 @@ function delegatedPorts({ spec, ready }: RunningProcess): readonly number[] {
 }
 
 /** Returns one address for each port: PORT first, then the checked port, then the others in ascending order. */
-function rankedAddresses(listeners: readonly Listener[], spec: ProcessSpec): readonly Address[] {
+function rankedAddresses(
+  listeners: readonly Listener[],
+  all: readonly Listener[],
+  spec: ProcessSpec,
+): readonly Address[] {
   const checked = checkedAddresses(spec).map(({ port }) => port);
   const rank = (port: number) => (port === spec.port ? -2 : checked.includes(port) ? -1 : port);
   const addresses = [...groupBy(listeners, ({ port }) => port)].map(([port, sockets]) => {
     const isLocal = sockets.some(({ host }) => ['*', '127.0.0.1', '::1'].includes(host));
-    const host = (isLocal ? undefined : sockets[0]?.host) ?? 'localhost';
+    // `localhost` could lead to another program that has the same port at another address.
+    const isAmbiguous = all.some((other) => other.port === port && sockets.every(({ host }) => host !== other.host));
+    const specific = sockets.find(({ host }) => host !== '*')?.host;
+    const host = (isLocal && !isAmbiguous ? undefined : specific) ?? 'localhost';
     return { host: host.includes(':') ? `[${host}]` : host, port };
   });
   return addresses.sort((a, b) => rank(a.port) - rank(b.port));

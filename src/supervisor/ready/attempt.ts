@@ -8,6 +8,7 @@ import { connectUnverified, httpGet } from '../../base/http-get.ts';
 import { Redactor } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { abridged } from '../../base/shortened.ts';
+import { onLoopback } from '../../base/system/loopback.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { durationText } from '../observe/event-text.ts';
@@ -132,7 +133,7 @@ async function accepts(url: URL, signal: AbortSignal): Promise<Result<void, stri
 
 function connects(port: number, signal: AbortSignal): Promise<Result<void, string>> {
   return new Promise((resolve) => {
-    const socket = createConnection({ port, host: 'localhost', signal });
+    const socket = createConnection({ ...onLoopback(port), signal });
     socket.once('connect', () => {
       resolve(ok(undefined));
       socket.destroy();

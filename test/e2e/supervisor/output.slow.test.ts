@@ -32,7 +32,7 @@ describe('clusterctl start', () => {
 
   it('runs without a history and a control where no folders can be made', async () => {
     procfile('web: echo up\n');
-    const run = runIn({ XDG_STATE_HOME: '/proc/none', XDG_RUNTIME_DIR: '/proc/none' }, 'start');
+    const run = runIn({ XDG_STATE_HOME: '/proc/none', XDG_RUNTIME_DIR: '/proc/none', TMPDIR: '/proc/none' }, 'start');
     expect(await run.ended).toEqual({ code: 0, signal: null });
     expect(run.stderr).toMatch(/no log history: \S+: no such file or directory/);
     expect(run.stderr).toMatch(/no remote control: \S+: no such file or directory/);
