@@ -2,16 +2,10 @@
 import { chmodSync, copyFileSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join, relative } from 'node:path';
 import { build } from 'esbuild';
+import { compileHelpers } from '../helpers.mjs';
 import { fetched, root, run } from './tools.mjs';
 
 const programs = ['clusterctl', 'host', 'member-host', 'etcd', 'etcdctl', 'etcdutl'];
-/** The output, sources and flags of each, as in src/run/c-program.ts. */
-const cPrograms = [
-  ['tap', 'tap.c', 'tap-cuts.c'],
-  ['tap-drop', 'tap-drop.c'],
-  ['tap-retry.so', 'tap-retry.c', '-shared', '-fPIC', '-nostdlib', '-fno-stack-protector'],
-  ['disk-tracer', 'disk-calls.c', 'disk-files.c', 'disk-filter.c', 'disk-main.c', 'disk-threads.c', 'disk-undo.c'],
-];
 /** The main script is no asset. The library and the scripts that start Node are of no use in the executable. */
 const leftOut = /^dist\/(?:main\.js|index\.|shims\/|path-first\/|\.built|THIRD-PARTY)/;
 /** How long a trial of the new executable may take. */
@@ -28,8 +22,7 @@ export async function buildPrograms(node, work) {
   run(node, [join(root, 'scripts', 'build.mjs'), dist], { env: { ...env, NODE_OPTIONS: '' } });
   const cold = programs.find((program) => !existsSync(join(dist, `${program}.cache`)));
   if (cold !== undefined) throw new Error(`${cold} could not be run during the build: npm run build says why`);
-  if (process.platform === 'linux')
-    for (const words of cPrograms) run('cc', ['-O2', '-s', '-o', ...words], { cwd: dist });
+  if (process.platform === 'linux') compileHelpers(dist, process.arch, () => ['cc']);
   const starters = join(root, 'src', 'base', 'launch', 'executable');
   await build({
     entryPoints: [join(starters, 'main.ts'), join(starters, 'thread.ts')],

@@ -47,7 +47,7 @@ export function gapsOf(
 function datagramGaps(rules: readonly LinkRule[], ends: readonly End[]): string[] {
   const isOpen = ({ from, to, cut }: LinkRule) => {
     const both = ends.filter(({ name }) => name === from || name === to);
-    return both.length === 2 && !(cut && both.every(({ launchers }) => isComplete(launchers)));
+    return both.length === 2 && !(cut && both.every(({ launchers }) => isComplete(launchers, 'udp')));
   };
   const open = new Set(rules.filter(isOpen).map(({ to }) => to));
   const exposed = ends.filter(({ name }) => open.has(name));
@@ -109,5 +109,8 @@ export function tcpAdvice({ addresses: [address], env }: Service): string {
 
 function hiddenGaps({ name, pids, launchers }: End): string[] {
   const hidden = launchers.length === 0 ? undefined : pids.find(isHidden);
-  return hidden === undefined ? [] : [`the tap cannot see process ${hidden} of ${name}, and may miss its connections`];
+  if (hidden === undefined) return [];
+  const seesTcp = launchers.every(({ sharesSockets }) => sharesSockets);
+  if (seesTcp && udpSockets().length === 0) return [];
+  return [`the tap cannot see process ${hidden} of ${name}, and may miss its ${seesTcp ? 'datagrams' : 'connections'}`];
 }

@@ -1,5 +1,6 @@
 /** The supervisor's side of the relay (`--links`): how processes enter the proxy, and which servers they call. */
 
+import { isHidden } from '../base/system/proc.ts';
 import type { Address } from '../supervisor/participant.ts';
 import { localAddressesOf } from '../supervisor/services/network.ts';
 import type { Service } from '../supervisor/services/service.ts';
@@ -14,6 +15,8 @@ import type { ProcessHandle } from './processes.ts';
 import { drops } from './proxy/link-policy.ts';
 import type { Call } from './proxy/proxy.ts';
 import type { ProxyThread } from './proxy/thread.ts';
+
+const tapAdvice = 'add CAP_SYS_PTRACE (docker run --cap-add SYS_PTRACE), or set CLUSTERCTL_TAP=off';
 
 export class Relay {
   readonly calls: RelayCalls;
@@ -67,8 +70,15 @@ export class Relay {
   /** Says which connection on these links bypasses the relay now, and how to change that. Null if none does. */
   bypass(links: readonly Link[], processes: readonly ProcessHandle[]): string | null {
     const [direct] = directLinks(links, processes, this.#services);
-    if (direct === undefined) return null;
+    const missed = this.missedAmong(endsOf(links));
+    if (missed !== null || direct === undefined) return missed;
     return `${direct.from} and ${direct.to} have a connection that bypasses the relay: ${addressAdvice(this.#serviceOn([direct]))}`;
+  }
+
+  /** Says of which of these processes the tap has ever missed a connection, and how to change that. Null if of none. */
+  missedAmong(names: readonly string[]): string | null {
+    const caller = names.find((name) => this.#proxy.missedCallers.has(name));
+    return caller === undefined ? null : `the tap has missed a connection of ${caller}: ${tapAdvice}`;
   }
 
   /** Resolves to the connections of these processes to each other and to services that the relay does not carry. */
@@ -97,9 +107,14 @@ export class Relay {
   }
 
   /** See `LinkBackend.whyUnused`. `tapped` has the names of the processes that run under the tap. */
-  whyUnused(links: readonly Link[], tapped: readonly string[]): string | null {
+  whyUnused(links: readonly Link[], tapped: readonly string[], processes: readonly ProcessHandle[]): string | null {
     if (links.some(({ from, to }) => this.#hasCalled(from, to) || this.#hasCalled(to, from))) return null;
     const isTapped = tapped.some((name) => endsOf(links).includes(name));
+    const hidden = processes.find(
+      ({ name, pids }) => isTapped && endsOf(links).includes(name) && pids().some(isHidden),
+    );
+    if (hidden !== undefined)
+      return `no connection on these links has passed the relay, and the tap cannot inspect ${hidden.name}: if it has connections on them, ${tapAdvice}`;
     const service = this.#serviceOn(links);
     if (service !== undefined) {
       const advice = isTapped ? '' : `; ${variableAdvice(service)}`;

@@ -104,7 +104,7 @@ export function newRunFaults({
       fabric,
       proxy,
       bypass: (links) => relay?.bypass(links, processes.all()) ?? null,
-      whyUnused: (links) => relay?.whyUnused(links, tapped()) ?? null,
+      whyUnused: (links) => relay?.whyUnused(links, tapped(), processes.all()) ?? null,
       gaps: async (rules) => relay?.gaps(rules, processes.all()) ?? [],
     }),
     ...(relay !== null && { relay }),

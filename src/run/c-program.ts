@@ -4,10 +4,11 @@ import { chmodSync, closeSync, mkdtempSync, openSync, readFileSync, rmSync, writ
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { cacheFolder, readPrivateFile, writePrivateFile } from '../base/launch/cache-folder.ts';
-import { hasOwnFile, readOwnFile } from '../base/own-files.ts';
+import { hasOwnFile, ownFilesBelow, readOwnFile } from '../base/own-files.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import { tryOr } from '../base/try-or.ts';
+import recipes from './c-programs.json' with { type: 'json' };
 
 export interface CProgram {
   /** It stays valid until `close`, whatever happens to the cache. */
@@ -17,24 +18,7 @@ export interface CProgram {
   close(): void;
 }
 
-/** scripts/downloads/executable.mjs compiles them in the same way. */
-const recipes = {
-  tap: { sources: ['tap.c', 'tap-cuts.c', 'tap-cuts.h'], flags: [] },
-  'tap-drop': { sources: ['tap-drop.c'], flags: [] },
-  'tap-retry.so': { sources: ['tap-retry.c'], flags: ['-shared', '-fPIC', '-nostdlib', '-fno-stack-protector'] },
-  'disk-tracer': {
-    sources: [
-      'disk.h',
-      'disk-calls.c',
-      'disk-files.c',
-      'disk-filter.c',
-      'disk-main.c',
-      'disk-threads.c',
-      'disk-undo.c',
-    ],
-    flags: [],
-  },
-} as const;
+/** A recipe has a pattern for its source files, and compiler flags. scripts/helpers.mjs reads them too. */
 type Name = keyof typeof recipes;
 
 /** A compiler or a test that takes longer than this is killed. */
@@ -51,18 +35,23 @@ export async function openCProgram(folder: string, name: Name): Promise<Result<C
 
 /** An installed or cached binary may be corrupt, or built for another C library. Throws on I/O errors. */
 async function openFirstThatRuns(folder: string, name: Name): Promise<Result<CProgram, string>> {
-  const sources = new Map(recipes[name].sources.map((source) => [source, readOwnFile(join(folder, source))]));
+  const files = ownFilesBelow(folder).filter((file) => new RegExp(recipes[name].sources).test(file));
+  const sources = new Map(files.map((source) => [source, readOwnFile(join(folder, source))]));
   const hash = createHash('sha256').update(Buffer.concat([...sources.values()]));
   const cacheName = `${name.replace('tap-', '')}-${process.arch}-${hash.digest('hex').slice(0, 16)}`;
-  const given = hasOwnFile(join(folder, name)) ? readOwnFile(join(folder, name)) : null;
+  const prebuilt = join(folder, `linux-${process.arch}`, name);
+  const given = hasOwnFile(prebuilt) ? readOwnFile(prebuilt) : null;
+  let failure: Result<CProgram, string> | null = null;
   for (const copy of [given, tryOr(() => readPrivateFile(cacheFolder(), cacheName), null)]) {
     // An empty file would run as a shell script, and succeed.
     if (copy === null || copy.toString('latin1', 1, 4) !== 'ELF') continue;
     const opened = await openChecked(name, copy);
     if (opened.ok || errorPrefix.test(opened.error)) return opened;
+    failure ??= opened;
   }
   const compiled = await compile(name, sources);
-  if (!compiled.ok) return compiled;
+  // A compiler would not help with a cause such as noexec.
+  if (!compiled.ok) return given === null ? compiled : (failure ?? compiled);
   // Without a cache, each run compiles the programs again.
   tryOr(() => writePrivateFile(cacheFolder(), cacheName, () => compiled.value), null);
   return openChecked(name, compiled.value);

@@ -2,28 +2,29 @@
 
 import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import type { Feature } from '../base/system/platform.ts';
 import type { ProxyThread } from '../faults/proxy/thread.ts';
 import { Relay } from '../faults/relay.ts';
-import { openCProgram } from './c-program.ts';
+import { type CProgram, openCProgram } from './c-program.ts';
+import { droppedPackets, linkFaults, missedWithoutTap } from './features.ts';
 import { programsFolder } from './programs.ts';
 import type { Report } from './report.ts';
 
 export interface OpenRelay {
   readonly relay: Relay;
+  readonly features: readonly Feature[];
   close(): void;
 }
 
 const tapVariable = 'CLUSTERCTL_TAP';
-const missed =
-  'faults hit only connections to the addresses in CLUSTERCTL_ENDPOINTS, CLUSTERCTL_PORT_NAME and the variables of services, and miss those from command lines, files and gossip';
 
 export async function openRelay(proxy: ProxyThread, report: Report): Promise<Result<OpenRelay, string>> {
-  const choice = process.env[tapVariable] || 'auto';
-  if (!['auto', 'on', 'off'].includes(choice)) return err(`${tapVariable} must be auto, on or off, not ${choice}`);
-  const off = err(`${tapVariable} is off`);
+  const problem = tapChoiceProblem();
+  if (problem !== null) return err(problem);
+  const choice = tapChoice();
   const programs = await Promise.all([
-    choice === 'off' ? off : openCProgram(programsFolder, 'tap'),
-    choice === 'off' ? off : openCProgram(programsFolder, 'tap-retry.so'),
+    openTapProgram('tap'),
+    openTapProgram('tap-retry.so'),
     openCProgram(programsFolder, 'tap-drop'),
   ]);
   const [launcher, library, dropper] = programs;
@@ -38,17 +39,29 @@ export async function openRelay(proxy: ProxyThread, report: Report): Promise<Res
     return fail(`${tapVariable} is on, but the tap cannot be used: ${launcher.error}`);
   const firewall = dropper.ok ? await proxy.ask('openFirewall', dropper.value.path) : dropper;
   const whyNoDrop = firewall.ok ? null : firewall.error;
+  const features = [linkFaults(launcher), droppedPackets(firewall)];
   if (!launcher.ok) {
-    const text = `links: no tap (${launcher.error}): ${missed}`;
+    const text = `links: no tap (${launcher.error}): ${missedWithoutTap}`;
     report(choice === 'off' ? text : warning(text));
-    return ok({ relay: new Relay(proxy, null, whyNoDrop), close });
+    return ok({ relay: new Relay(proxy, null, whyNoDrop), features, close });
   }
   const socket = await proxy.ask('openTap');
   if (!socket.ok) return fail(`cannot open the tap: ${socket.error}`);
-  const loss =
-    launcher.value.output === 'replaces' ? '; without pidfd_getfd, they lose options set before connect()' : '';
-  report(`links: the tap sends TCP connections between the processes through the relay${loss}`);
+  report('links: the tap sends TCP connections between the processes through the relay');
   if (!library.ok) report(warning(`links: signals can interrupt connect() under the tap: ${library.error}`));
   const tap = [launcher.value.path, socket.value, library.ok ? library.value.path : ''];
-  return ok({ relay: new Relay(proxy, tap, whyNoDrop), close });
+  return ok({ relay: new Relay(proxy, tap, whyNoDrop), features, close });
+}
+
+export function tapChoiceProblem(): string | null {
+  const choice = tapChoice();
+  return ['auto', 'on', 'off'].includes(choice) ? null : `${tapVariable} must be auto, on or off, not ${choice}`;
+}
+
+export async function openTapProgram(name: 'tap' | 'tap-retry.so'): Promise<Result<CProgram, string>> {
+  return tapChoice() === 'off' ? err(`${tapVariable} is off`) : openCProgram(programsFolder, name);
+}
+
+function tapChoice(): string {
+  return process.env[tapVariable] || 'auto';
 }

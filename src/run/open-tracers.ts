@@ -1,17 +1,25 @@
 /** Decides whose disks a run traces, and builds the tracer only if there are any. */
 import { warning } from '../base/notice.ts';
 import { err } from '../base/result.ts';
+import type { Feature } from '../base/system/platform.ts';
 import { DiskTracers, tracingIsOff } from '../faults/disk/tracers.ts';
 import { tracedBy } from '../faults/dry-run.ts';
 import { hasDataFolder } from '../supervisor/participant.ts';
 import type { Etcds } from './etcds.ts';
+import { diskFaults } from './features.ts';
 import { plannedParticipants } from './inventory.ts';
 import { stateDirOf } from './options.ts';
 import type { RunPlan } from './plan.ts';
 import { programsFolder } from './programs.ts';
 import type { Report } from './report.ts';
 
-export async function openTracers(plan: RunPlan, etcds: Etcds, report: Report): Promise<DiskTracers> {
+interface OpenTracers {
+  readonly tracers: DiskTracers;
+  /** Empty if the run traces nothing. */
+  readonly features: readonly Feature[];
+}
+
+export async function openTracers(plan: RunPlan, etcds: Etcds, report: Report): Promise<OpenTracers> {
   const { disks, plannedFaults } = plan.options;
   const participants = disks || plannedFaults.length > 0 ? plannedParticipants(plan, etcds) : [];
   const traced = disks
@@ -20,10 +28,11 @@ export async function openTracers(plan: RunPlan, etcds: Etcds, report: Report): 
   const entries = new Set(traced.map(({ entry }) => entry));
   const warn = (message: string) => report(warning(`disks: ${message}`));
   const options = { entries: disks ? 'all' : entries, stateDir: stateDirOf(plan.options), warn } as const;
-  if (!disks && entries.size === 0) return new DiskTracers({ ...options, program: err(tracingIsOff) });
+  if (!disks && entries.size === 0)
+    return { tracers: new DiskTracers({ ...options, program: err(tracingIsOff) }), features: [] };
   const program = await (await import('./c-program.ts')).openCProgram(programsFolder, 'disk-tracer');
   if (!program.ok) warn(`no tracer (${program.error}): disk faults work only on bundled members`);
   else if (entries.size === 0) warn('nothing to trace: set `data` of a process in clusterctl.yaml');
   else report(`disks: tracing the writes and syncs of ${[...entries].join(', ')}`);
-  return new DiskTracers({ ...options, program });
+  return { tracers: new DiskTracers({ ...options, program }), features: [diskFaults(program)] };
 }

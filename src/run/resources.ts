@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { warning } from '../base/notice.ts';
 import { ok, type Result } from '../base/result.ts';
+import type { Feature } from '../base/system/platform.ts';
 import { within } from '../base/within.ts';
 import { ClusterFabric } from '../faults/cluster-fabric.ts';
 import { usesRelay } from '../faults/dry-run.ts';
@@ -13,6 +14,7 @@ import { releasePort } from '../supervisor/ports/claims.ts';
 import { ServiceMonitor } from '../supervisor/services/monitor.ts';
 import { Etcds } from './etcds.ts';
 import { plannedParticipants } from './inventory.ts';
+import { loopbackProxyWarning } from './loopback-proxy.ts';
 import { openTracers } from './open-tracers.ts';
 import type { RunPlan } from './plan.ts';
 import type { RunResources } from './process-specs.ts';
@@ -21,6 +23,8 @@ import type { RemoteCluster } from './remote-cluster.ts';
 import type { Report } from './report.ts';
 
 export interface OpenResources extends RunResources {
+  /** The state of the features that the relay and the tracers need, if the run has those. */
+  readonly features: readonly Feature[];
   /** Call this when none of the processes is alive any more. */
   close(): Promise<void>;
 }
@@ -50,7 +54,11 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
   // In a run for a program, a member may be changed to the bundled etcd later.
   const admin = etcds.haveBundled || options.isIsolated ? adminFolder(report) : null;
   const fabric = new ClusterFabric(options.fabric, etcds.haveReal, proxy);
-  const tracers = await openTracers(plan, etcds, report);
+  const { tracers, features } = await openTracers(plan, etcds, report);
+  const hasFaults = options.links || options.plannedFaults.length > 0;
+  const hasClients = planned.specs.some((spec) => programOf(spec.command) !== 'etcd');
+  const proxyWarning = hasFaults && hasClients ? loopbackProxyWarning(plan.environment) : null;
+  if (proxyWarning !== null) report(warning(proxyWarning));
   const ports = new Set<number>();
   const services = new ServiceMonitor();
   return ok({
@@ -59,6 +67,7 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
     proxy,
     fabric,
     tracers,
+    features: [...(links.value?.features ?? []), ...features],
     relay: links.value?.relay ?? null,
     remote: remote.value,
     ports,

@@ -11,6 +11,7 @@ import { launch } from '../base/launch/handover.ts';
 import { warning } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import type { Platform } from '../base/system/platform.ts';
 import type { FaultController } from '../faults/controller.ts';
 import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';
 import type { Warn } from '../supervisor/commands.ts';
@@ -38,6 +39,7 @@ import { undeclaredAddresses } from '../supervisor/services/undeclared.ts';
 import { type RunResult, Supervisor } from '../supervisor/supervisor.ts';
 import { renewedCertificates } from './certificates.ts';
 import { openControl, type RunControl } from './control.ts';
+import { platformWith, terminals } from './features.ts';
 import { SourceFiles } from './files.ts';
 import { openHistory, type RunHistory } from './history.ts';
 import { needsProcess } from './in-process.ts';
@@ -382,6 +384,12 @@ export class Run {
     if (next.ok) process.adopt(next.value);
     else chosen.value();
     return next.ok ? ok(null) : next;
+  }
+
+  /** The machine, with the features that this run uses. */
+  get platform(): Platform {
+    const hasTerminal = this.supervisor.processes.some(({ spec }) => spec.tty);
+    return platformWith([...this.#resources.features, ...(hasTerminal ? [terminals(ok(null))] : [])]);
   }
 
   /** Null unless the processes reach each other through the relay. */

@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { counted } from '../../base/english.ts';
+import { platformText } from '../../base/system/platform.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { WitnessEntry } from '../check/verdict.ts';
 import { callDiagram } from './call-diagram.ts';
@@ -111,10 +112,11 @@ function heading(result: ScenarioResult, [cause, ...others]: readonly Cause[]): 
   const why = cause === undefined ? `${checks.length} of ${checks.length} checks passed` : `${cause.name}${more}`;
   const cluster =
     members.length === 0 ? '' : ` · ${counted(members.length, 'member')} of etcd ${etcd.version} (${etcd.program})`;
+  const platform = result.platform === undefined ? '' : ` · ${platformText(result.platform)}`;
   const when = startedAt.replace('T', ' ').replace(/(:\d\d)\.?\d*Z$/, '$1 UTC');
   return html`<h1>${name}</h1>
 <p class="verdict">${badge(outcome)} · ${why}</p>
-<p class="facts">${durationText(durationMs)} on ${when}${cluster} · seed ${seed}</p>`;
+<p class="facts">${durationText(durationMs)} on ${when}${cluster} · seed ${seed}${platform}</p>`;
 }
 
 const words: Readonly<Record<Outcome, string>> = {

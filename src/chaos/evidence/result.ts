@@ -1,5 +1,6 @@
 /** The result of a scenario. Reports are made from it, and `result.json` contains it. */
 
+import type { Platform } from '../../base/system/platform.ts';
 import type { AttemptFailure } from '../../supervisor/ready/check.ts';
 import { type Count, type Coverage, countsText } from '../check/coverage.ts';
 import type { FailureCode, WitnessEntry } from '../check/verdict.ts';
@@ -33,6 +34,8 @@ export interface ScenarioResult {
   /** What ran: `bundled`, `remote` or the path of an etcd, and its version. */
   readonly etcd: { readonly program: string; readonly version: string };
   readonly members: readonly string[];
+  /** The machine, with the features that the run used. Absent if the scenario could not run. */
+  readonly platform?: Platform;
   readonly steps: readonly StepResult[];
   /** Everything that was expected of the cluster and of the application. */
   readonly checks: readonly CheckResult[];

@@ -194,6 +194,9 @@ class ScenarioRun {
     if (!(await this.#start())) return;
     const idleCuts = await findIdleCuts(this.#run, () => this.#runSteps());
     if (this.#request.interrupted.aborted) return;
+    // A fault may have been effective before a connection escaped it.
+    const missed = this.#run.relay?.missedAmong(this.#run.participants.map(({ name }) => name)) ?? null;
+    if (missed !== null) this.#check(inconclusive('run', missed));
     if (this.#outcome === 'passed') for (const message of idleCuts) this.#request.report(warning(message));
     const { note } = this.#run.faults;
     if (note !== null) this.#request.report(warning(note));
@@ -282,6 +285,7 @@ class ScenarioRun {
       durationMs: clockMs() - this.#startMs,
       etcd: { program: programOf(this.#request), version },
       members: [...this.#context.members.keys()],
+      platform: this.#run.platform,
       steps,
       checks,
       probes: this.#probes.results,

@@ -25,6 +25,18 @@ import { type OutputValues, printResult } from '../output.ts';
 import { runOptions } from '../run-options.ts';
 import { fileFlags, formationFlags, outputFlags } from '../shared-flags.ts';
 
+const projectFlagNames = [
+  'procfile',
+  'members',
+  'config',
+  'env',
+  'env-rules',
+  'formation',
+  'base-port',
+  'set-ports',
+  'portable',
+] as const;
+
 export const command = defineCommand({
   summary: 'Check the Procfile and print its entries',
   example: 'clusterctl check --portable',
@@ -32,11 +44,15 @@ export const command = defineCommand({
     ...fileFlags,
     ...formationFlags,
     portable: switchFlag('Compare with what other tools would do'),
+    platform: switchFlag('Test which faults and features work on this machine'),
     ...outputFlags,
   },
-  ignores: (_, { portable }) =>
-    portable ? { form: 'check --portable', flags: ['config', 'formation', 'set-ports'] } : null,
+  ignores(_, { portable, platform }) {
+    if (platform) return { form: 'check --platform', flags: projectFlagNames };
+    return portable ? { form: 'check --portable', flags: ['config', 'formation', 'set-ports'] } : null;
+  },
   async run({ flags }) {
+    if (flags.platform) return (await import('./check-platform.ts')).checkPlatform(flags);
     const run = await withDeclaredFiles(runOptions(flags));
     if (!flags.portable) return check(run, flags);
     return (await import('./check-portable.ts')).checkPortable(run, flags);

@@ -38,6 +38,7 @@ export interface ProxyCommands {
 }
 
 export interface SupervisorCommands {
+  connectionMissed(caller: string): void;
   warn(message: string): void;
   /** The call is held until this resolves. */
   callHit(ruleId: number, caller: string): Promise<void>;

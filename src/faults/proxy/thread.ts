@@ -18,6 +18,8 @@ export class ProxyThread {
   readonly pids = new Map<string, number>();
   /** The armed faults, by the id of their rule. */
   readonly triggers = new Map<number, Trigger>();
+  /** The processes of which the tap has let a connection bypass the relay. */
+  readonly missedCallers = new Set<string>();
   readonly #script: string;
   readonly #report: (notice: Notice) => void;
   readonly #calls = new Map<string, CallFacts>();
@@ -62,6 +64,7 @@ export class ProxyThread {
       callHit: async (id, caller) => this.triggers.get(id)?.hit(caller),
       callRuleSpent: async (id) => this.triggers.get(id)?.spent(),
       updateCall: (call) => void this.#calls.set(`${call.caller}>${call.server}`, call),
+      connectionMissed: (caller) => void this.missedCallers.add(caller),
       ownerOfSocket: (inode, launchers) =>
         ownerOfSocket(inode, new Map([...launchers, ...[...this.pids].map(([name, pid]) => [pid, name] as const)])),
     });

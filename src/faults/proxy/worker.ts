@@ -49,7 +49,7 @@ proxy.callHooks = {
 };
 const socks = new SocksServer(proxy, password);
 const ports = new OwnPorts(proxy, warn);
-const tap = new Tap(proxy, ownerOfSocket, warn);
+const tap = new Tap(proxy, ownerOfSocket, warn, (name) => void supervisor.ask('connectionMissed', name));
 
 invariant(parentPort !== null, 'this is a worker thread');
 const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<ProxyCommands, SupervisorCommands>(
@@ -94,7 +94,10 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     launchers: () => tap.launchers.facts,
     openFirewall(program) {
       const ignoresMute = (name: string) =>
-        isComplete(tap.launchers.facts.filter((launcher) => launcher.name === name));
+        isComplete(
+          tap.launchers.facts.filter((launcher) => launcher.name === name),
+          'tcp',
+        );
       proxy.dropping = { firewall: new Firewall(program), ignoresMute, onFailed: warn };
     },
     async close() {

@@ -3,13 +3,17 @@ import type { Socket } from 'node:net';
 import { within } from '../../base/within.ts';
 import type { Link } from '../link-backend.ts';
 
+type Protocol = 'tcp' | 'udp';
+
 /** What the launcher of a running process has reported. */
 export interface LauncherFacts {
   readonly name: string;
   /** All parts of the process are descendants of this one. */
   readonly pid: number;
-  /** Whether the present cuts apply to all its sockets. */
-  readonly isComplete: boolean;
+  /** Whether the present cuts apply to all its sockets of each protocol. */
+  readonly isComplete: Readonly<Record<Protocol, boolean>>;
+  /** Whether it gets sockets without `pidfd_getfd`, which also works for hidden processes: see `tap-sockets.c`. */
+  readonly sharesSockets: boolean;
   /** The unix sockets to which it has connected: real paths, and abstract names after an `@`. */
   readonly unixPaths: readonly string[];
 }
@@ -19,9 +23,12 @@ interface Launcher extends Pick<LauncherFacts, 'name' | 'pid'> {
   readonly unixPaths: Set<string>;
   /** One function for each order that it has not answered. */
   readonly waiting: (() => void)[];
+  /** The inodes of its latest listening sockets, if it shares sockets. */
+  readonly listeners: number[];
+  sharesSockets: boolean;
   hasCuts: boolean;
   /** Null if its answer is overdue. */
-  missed: number | null;
+  missed: Readonly<Record<Protocol, number>> | null;
   dropped: number;
 }
 
@@ -36,10 +43,11 @@ const orderBytes = 128;
 const answerMs = 5_000;
 /** Further unix sockets of one process are not remembered. */
 const unixPathsMax = 1_024;
+const listenersMax = 4_096;
 
 /** Whether the present cuts apply to all sockets of the process that has these launchers. */
-export function isComplete(launchers: readonly LauncherFacts[]): boolean {
-  return launchers.length > 0 && launchers.every((launcher) => launcher.isComplete);
+export function isComplete(launchers: readonly LauncherFacts[], protocol: Protocol): boolean {
+  return launchers.length > 0 && launchers.every((launcher) => launcher.isComplete[protocol]);
 }
 
 export class Launchers {
@@ -47,12 +55,24 @@ export class Launchers {
   #cuts: readonly Link[] = [];
   /** A process keeps its mark until nothing is cut, because launchers do not all obey at the same moment. */
   readonly #marks = new Map<string, number>();
+  readonly #onMissed: (name: string) => void;
+
+  /** `onMissed` is called when a launcher first has to let a connection of its process bypass the relay. */
+  constructor(onMissed: (name: string) => void) {
+    this.#onMissed = onMissed;
+  }
+
+  /** Returns the process whose launcher has reported this listening socket, or null. */
+  ownerOfListener(inode: number): string | null {
+    return [...this.#all].find(({ listeners }) => listeners.includes(inode))?.name ?? null;
+  }
 
   get facts(): readonly LauncherFacts[] {
-    return [...this.#all].map(({ name, pid, hasCuts, missed, unixPaths }) => ({
+    return [...this.#all].map(({ name, pid, hasCuts, missed, sharesSockets, unixPaths }) => ({
       name,
       pid,
-      isComplete: hasCuts && missed === 0,
+      isComplete: { tcp: hasCuts && missed?.tcp === 0, udp: hasCuts && missed?.udp === 0 },
+      sharesSockets,
       unixPaths: [...unixPaths],
     }));
   }
@@ -66,7 +86,9 @@ export class Launchers {
       unixPaths: new Set(),
       waiting: [],
       hasCuts: false,
-      missed: 0,
+      listeners: [],
+      sharesSockets: false,
+      missed: { tcp: 0, udp: 0 },
       dropped: 0,
     };
     this.#all.add(launcher);
@@ -76,10 +98,14 @@ export class Launchers {
     });
     void this.#order(launcher);
     return (line) => {
-      const [, path, missed, dropped] = /^(?:unix (.*)|swept (\d+) (\d+))$/s.exec(line) ?? [];
+      if (line === 'shares') launcher.sharesSockets = true;
+      if (line === 'missed') this.#onMissed(name);
+      const [, path, inode, tcp, udp, dropped] =
+        /^(?:unix (.*)|listener (\d+)|swept (\d+) (\d+) (\d+))$/s.exec(line) ?? [];
+      if (inode !== undefined && launcher.listeners.push(Number(inode)) > listenersMax) launcher.listeners.shift();
       if (path !== undefined && launcher.unixPaths.size < unixPathsMax) launcher.unixPaths.add(path);
-      if (missed === undefined) return;
-      launcher.missed = Number(missed);
+      if (dropped === undefined) return;
+      launcher.missed = { tcp: Number(tcp), udp: Number(udp) };
       launcher.dropped = Number(dropped);
       launcher.waiting.shift()?.();
     };

@@ -105,10 +105,14 @@ static unsigned drops_of(int own) {
   return counters[SK_MEMINFO_DROPS];
 }
 
-static void ignore_mute_peer(int own) {
+static void ignore_mute_peer(int own, bool ignores) {
   for (int at = 0; at < version_count(own); at++)
     if (get(own, versions[at].level, versions[at].least_ttl) <= ABOVE_MUTE)
-      set(own, versions[at].level, versions[at].least_ttl, has_cuts() ? ABOVE_MUTE : 0);
+      set(own, versions[at].level, versions[at].least_ttl, ignores ? ABOVE_MUTE : 0);
+}
+
+void prepare_for_cuts(int own) {
+  ignore_mute_peer(own, true);
 }
 
 static void sweep_descriptor(int pid, int process, int descriptor, Sweep *sweep) {
@@ -117,14 +121,14 @@ static void sweep_descriptor(int pid, int process, int descriptor, Sweep *sweep)
   if (getxattr(path, "system.sockprotoname", name, sizeof name - 1) < 0 || !(strstr(name, "TCP") || strstr(name, "UDP"))) return;
   int own = syscall(SYS_pidfd_getfd, process, descriptor, 0);
   if (own < 0) {
-    if (errno != EBADF && errno != ESRCH) sweep->missed++;
+    if (errno != EBADF && errno != ESRCH) ++*(strstr(name, "TCP") ? &sweep->missed_tcp : &sweep->missed_udp);
     return;
   }
   int protocol = get(own, SOL_SOCKET, SO_PROTOCOL);
-  if (protocol == IPPROTO_TCP) ignore_mute_peer(own);
+  if (protocol == IPPROTO_TCP) ignore_mute_peer(own, has_cuts());
   if (protocol == IPPROTO_UDP) {
     sweep->dropped += drops_of(own);
-    if (!cut_datagrams(own)) sweep->missed++;
+    if (!cut_datagrams(own)) sweep->missed_udp++;
   }
   close(own);
 }
@@ -164,7 +168,7 @@ Sweep apply_cuts(const Cuts *next) {
   Sweep sweep = {0};
   last_mark = cuts.mark;
   cuts = *next;
-  if ((last_mark != 0 || has_cuts()) && !sweep_descendants(getpid(), &sweep)) sweep.missed++;
+  if ((last_mark != 0 || has_cuts()) && !sweep_descendants(getpid(), &sweep)) sweep = (Sweep){1, 1, 0};
   return sweep;
 }
 

@@ -10,8 +10,8 @@ typedef struct {
 } Cuts;
 
 typedef struct {
-  /* How many sockets or processes could not be changed. */
-  unsigned missed;
+  /* How many sockets could not be changed. */
+  unsigned missed_tcp, missed_udp;
   /* How many datagrams the open sockets have ever dropped. */
   unsigned long dropped;
 } Sweep;
@@ -20,6 +20,9 @@ typedef struct {
 Sweep apply_cuts(const Cuts *next);
 
 bool has_cuts(void);
+
+/* Does in advance what a cut does to a TCP socket, for one that will be out of reach then. Accepted sockets inherit it. */
+void prepare_for_cuts(int own);
 
 /* Applies the present cuts to a UDP socket. Returns false if that fails, or if the socket has a TTL or a filter of its own. */
 bool cut_datagrams(int own);

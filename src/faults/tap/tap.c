@@ -4,7 +4,7 @@
  *
  *   tap SOCKET LIBRARY NAME FILE ARGV0 [ARG...]   runs FILE as the process NAME, with tap-retry.c preloaded from the path LIBRARY; the relay
  *                                                 listens at the abstract unix socket SOCKET
- *   tap --check                                   prints "borrows" or "replaces" (see `redirect`), or fails and says what the kernel refuses
+ *   tap --check                                   prints "borrows" or "shares" (see tap-sockets.c), or fails and says what the kernel refuses
  *
  * A seccomp filter stops each connect() of the command and its descendants, and each socket() for UDP: see seccomp_unotify(2). The command
  * leads a session of its own, so signals, pauses and limits reach it as they would without the launcher, and never reach the launcher.
@@ -28,8 +28,8 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/signalfd.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/un.h>
@@ -44,7 +44,9 @@
 #include <linux/seccomp.h>
 #include <linux/sock_diag.h>
 
+#include "tap-callers.h"
 #include "tap-cuts.h"
+#include "tap-sockets.h"
 
 #if defined(__x86_64__)
 #define ARCH AUDIT_ARCH_X86_64
@@ -61,24 +63,24 @@
 enum { DIRECT = 0, REFUSE = -1 };
 /* In place of the result of a call: the kernel is to carry it out. */
 enum { CONTINUE = INT_MIN };
-/* How many replaced sockets are remembered, and how many source ports are kept free for the relay. */
-enum { REPLACED_MAX = 4096, RESERVED_MAX = 256 };
+/* How many source ports are kept free for the relay. */
+enum { RESERVED_MAX = 256 };
 /* This many look-ups miss the second listener at a port once in 8 million times. */
 enum { SHARING_LOOKUPS = 24 };
 /* The bits of a socket's type that are no flags. */
 enum { TYPE_MASK = 0xf };
+/* IPPROTO_MPTCP, which old headers lack. Go listens with it. */
+enum { MPTCP = 262 };
 
-typedef union { struct sockaddr any; struct sockaddr_in v4; struct sockaddr_in6 v6; } Address;
 /* Points into an Address. An IPv4 address counts as such in an IPv6 socket too. */
 typedef struct { int family; unsigned char *bytes; size_t size; } Host;
-/* A socket that has taken the place of a caller's. */
-typedef struct { ino_t inode; Address from, to; } Replaced;
 
 static const char *relay_name, *own_name;
 static int calls, diagnostics;
 /* The connections to the relay: on the first the launcher asks, and on the second it is told of cuts. */
 static int relay = -1, orders = -1;
-static Replaced replaced[REPLACED_MAX];
+/* Where the library sends sockets, or -1 if pidfd_getfd reaches all of them. */
+static int loans = -1;
 /* The socket of the call that is being answered, and that of the last call whose caller has missed its EINPROGRESS. */
 static ino_t answering, unanswered;
 
@@ -215,26 +217,6 @@ static int route(Address *to) {
   }
 }
 
-/* Returns the number after a label in a file of /proc, or -1. */
-static long number_in(const char *path, const char *label, int base) {
-  char text[1024] = {0};
-  int file = open(path, O_RDONLY);
-  const char *found = read(file, text, sizeof text - 1) > 0 ? strstr(text, label) : NULL;
-  close(file);
-  return found == NULL ? -1 : strtol(found + strlen(label), NULL, base);
-}
-
-static ino_t inode_at(const char *path) {
-  struct stat file;
-  return stat(path, &file) == 0 ? file.st_ino : 0;
-}
-
-static bool shares_network(struct seccomp_notif *call) {
-  char path[64];
-  snprintf(path, sizeof path, "/proc/%u/ns/net", call->pid);
-  return inode_at(path) == inode_at("/proc/self/ns/net");
-}
-
 /* Sends the line "unix PATH" if the call is for a unix socket. No fault hits those, but faults name them. */
 static void report_unix_socket(struct seccomp_notif *call) {
   struct sockaddr_un to = {0};
@@ -248,51 +230,55 @@ static void report_unix_socket(struct seccomp_notif *call) {
   if (strchr(path, '\n') == NULL) dprintf(orders, "unix %.1000s\n", path);
 }
 
-/* Reads the address of a call. Returns the inode of its socket, or 0 unless it is a TCP connection to this machine. */
-static ino_t inspect(struct seccomp_notif *call, Address *to) {
+/* Sends the line "missed" for a connection that is left to the kernel, although it may belong in the relay. */
+static int report_missed(void) {
+  static bool has_reported;
+  if (!has_reported) dprintf(orders, "missed\n");
+  has_reported = true;
+  errno = EPERM;
+  warn("the tap needs CAP_SYS_PTRACE for this socket");
+  return CONTINUE;
+}
+
+static bool read_address(struct seccomp_notif *call, const Shared *shared, Address *to) {
   size_t size = (socklen_t)call->data.args[2];
-  if (size < sizeof to->v4) return 0;
   if (size > sizeof *to) size = sizeof *to;
   struct iovec here = {to, size}, there = {(void *)(uintptr_t)call->data.args[1], size};
   ssize_t got = process_vm_readv(call->pid, &here, 1, &there, 1, 0);
-  if (got < 0 && errno == EPERM) warn("the kernel does not let the tap look into it");
-  if (got != (ssize_t)size || (to->any.sa_family != AF_INET && to->any.sa_family != AF_INET6)) return 0;
-  if (to->any.sa_family == AF_INET6 && size < offsetof(struct sockaddr_in6, sin6_scope_id)) return 0;
-  Host host = host_of(to);
-  char path[64], protocol[32] = {0};
-  snprintf(path, sizeof path, "/proc/%u/fd/%d", call->pid, (int)call->data.args[0]);
-  if (getxattr(path, "system.sockprotoname", protocol, sizeof protocol - 1) < 0 || strstr(protocol, "TCP") == NULL) return 0;
-  bool is_same_family = (strstr(protocol, "v6") != NULL) == (to->any.sa_family == AF_INET6);
-  return is_same_family && shares_network(call) && (is_any(host) || is_local(host)) ? inode_at(path) : 0;
+  if (got >= 0 || errno != EPERM) return got == (ssize_t)size;
+  if (loans < 0) warn("the kernel does not let the tap look into it");
+  if (shared == NULL) return false;
+  if (!shared->is_lent) report_missed();
+  *to = shared->to;
+  return shared->is_lent;
 }
 
-/* Returns a descriptor for the caller's own socket, or -1. Docker, for one, refuses this. */
-static int borrow_socket(struct seccomp_notif *call) {
-  char path[64];
-  snprintf(path, sizeof path, "/proc/%u/status", call->pid);
-  int process = syscall(SYS_pidfd_open, number_in(path, "\nTgid:", 10), 0);
-  int borrowed = syscall(SYS_pidfd_getfd, process, (int)call->data.args[0], 0);
-  close(process);
+/* Reads the address of a call. Returns the inode of its socket, or 0 unless it is a TCP connection to this machine. */
+static ino_t inspect(struct seccomp_notif *call, const Shared *shared, Address *to) {
+  size_t size = (socklen_t)call->data.args[2];
+  if (size < sizeof to->v4 || !read_address(call, shared, to)) return 0;
+  if (to->any.sa_family != AF_INET && (to->any.sa_family != AF_INET6 || size < offsetof(struct sockaddr_in6, sin6_scope_id))) return 0;
+  Host host = host_of(to);
+  /* A shared socket is inspected at the launcher's descriptor, because the caller may be hidden. */
+  bool is_own = shared != NULL && shared->own >= 0;
+  int thread = is_own ? getpid() : (int)call->pid, descriptor = is_own ? shared->own : (int)call->data.args[0];
+  char path[64], protocol[32] = {0};
+  snprintf(path, sizeof path, "/proc/%d/fd/%d", thread, descriptor);
+  if (getxattr(path, "system.sockprotoname", protocol, sizeof protocol - 1) < 0 || strstr(protocol, "TCP") == NULL) return 0;
+  bool is_same_family = (strstr(protocol, "v6") != NULL) == (to->any.sa_family == AF_INET6);
+  return is_same_family && shares_network(thread) && (is_any(host) || is_local(host)) ? inode_of(thread, descriptor) : 0;
+}
+
+/* Returns a duplicate of a descriptor of the process, or -1. Docker, for one, refuses this. */
+static int borrow(pid_t process, int descriptor) {
+  int handle = syscall(SYS_pidfd_open, process, 0);
+  int borrowed = syscall(SYS_pidfd_getfd, handle, descriptor, 0);
+  close(handle);
   return borrowed;
 }
 
-/* Returns the flags of the caller's descriptor, such as O_NONBLOCK and O_CLOEXEC, or -1. */
-static long flags_of(struct seccomp_notif *call) {
-  char path[64];
-  snprintf(path, sizeof path, "/proc/%u/fdinfo/%d", call->pid, (int)call->data.args[0]);
-  return number_in(path, "flags:", 8);
-}
-
-/* Puts a new socket in the place of the caller's, and returns it, or -1. The options of the old one cannot be read, and are lost. */
-static int replace_socket(struct seccomp_notif *call, int family) {
-  long flags = flags_of(call);
-  int fresh = flags < 0 ? -1 : socket(family, SOCK_STREAM | (flags & O_NONBLOCK), 0);
-  if (fresh < 0) return -1;
-  setsockopt(fresh, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-  struct seccomp_notif_addfd swap = {call->id, SECCOMP_ADDFD_FLAG_SETFD, fresh, call->data.args[0], flags & O_CLOEXEC};
-  if (ioctl(calls, SECCOMP_IOCTL_NOTIF_ADDFD, &swap) >= 0) return fresh;
-  close(fresh);
-  return -1;
+static bool can_borrow_all(void) {
+  return close(borrow(getpid(), diagnostics)) == 0 && !is_restricted_root();
 }
 
 /*
@@ -314,34 +300,40 @@ static bool reroute(Address *to) {
   return port != DIRECT;
 }
 
-static int connect_borrowed(struct seccomp_notif *call, int own, Address *to) {
-  struct tcp_info info;
-  /* Some clients call connect() again to learn whether the first call has succeeded. */
-  if (getsockopt(own, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info}) == 0 && info.tcpi_state != TCP_CLOSE) return CONTINUE;
-  /* The caller may have died meanwhile, and its pid may be another's. */
-  return reroute(to) && ioctl(calls, SECCOMP_IOCTL_NOTIF_ID_VALID, &call->id) == 0 ? begin_connection(own, to) : CONTINUE;
+/* False if the caller was interrupted or has died. Its pid may then be another's. */
+static bool is_waiting(struct seccomp_notif *call) {
+  return ioctl(calls, SECCOMP_IOCTL_NOTIF_ID_VALID, &call->id) == 0;
 }
 
-static int connect_replacement(struct seccomp_notif *call, Address *to) {
-  static size_t count;
-  for (Replaced *known = replaced; known < replaced + REPLACED_MAX; known++) {
-    if (known->inode != answering) continue;
-    if (receiver_of(&known->to, &known->from) == answering) return CONTINUE;
-    /* The connection has failed. A non-blocking socket reports that in one more call, and only the next one tries again. */
-    known->inode = 0;
-    if (flags_of(call) & O_NONBLOCK) return CONTINUE;
-  }
-  if (!reroute(to)) return CONTINUE;
-  int own = replace_socket(call, to->any.sa_family);
-  if (own < 0) return -ECONNREFUSED;
-  int result = begin_connection(own, to);
-  struct stat file;
-  answering = fstat(own, &file) == 0 ? file.st_ino : 0;
-  Replaced *entry = &replaced[count++ % REPLACED_MAX];
-  *entry = (Replaced){.inode = answering, .to = *to};
-  getsockname(own, &entry->from.any, &(socklen_t){sizeof entry->from});
-  close(own);
-  return result;
+static bool is_unconnected(int own) {
+  struct tcp_info info;
+  return getsockopt(own, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info}) < 0 || info.tcpi_state == TCP_CLOSE;
+}
+
+static int connect_own(struct seccomp_notif *call, int own, Address *to) {
+  /* Some clients call connect() again to learn whether the first call has succeeded. */
+  if (!is_unconnected(own) || !reroute(to) || !is_waiting(call)) return CONTINUE;
+  if (loans >= 0) prepare_for_cuts(own);
+  return begin_connection(own, to);
+}
+
+/* Whether a socket is connecting or connected, for one to which the launcher has no descriptor. Takes milliseconds. */
+static bool has_peer(ino_t inode, int family) {
+  FILE *sockets = fopen(family == AF_INET ? "/proc/net/tcp" : "/proc/net/tcp6", "r");
+  if (sockets == NULL) return false;
+  unsigned long found = 0;
+  for (char line[256]; found != inode && fgets(line, sizeof line, sockets) != NULL;)
+    sscanf(line, "%*s %*s %*s %*s %*s %*s %*s %*s %*s %lu", &found);
+  fclose(sockets);
+  return found == inode;
+}
+
+static int connect_unreachable(Address *to) {
+  /* One reading can skip a socket while others come and go. */
+  for (int reading = 0; reading < 2; reading++)
+    if (has_peer(answering, to->any.sa_family)) return CONTINUE;
+  int port = route(to);
+  return port == DIRECT ? CONTINUE : port == REFUSE ? -ECONNREFUSED : report_missed();
 }
 
 /* The kernel takes 0.0.0.0 for the address to which the socket is bound, or else, like ::, for loopback. `own` may be -1. */
@@ -352,9 +344,8 @@ static void resolve_any(int own, Host host) {
 }
 
 /* Carries out connect() in the caller's place. Returns 0, a negative errno, or CONTINUE. */
-static int redirect(struct seccomp_notif *call) {
-  Address to = {.v6 = {0}};
-  answering = inspect(call, &to);
+static int redirect(struct seccomp_notif *call, const Shared *shared, Address *to) {
+  answering = inspect(call, shared, to);
   if (answering == 0) {
     report_unix_socket(call);
     return CONTINUE;
@@ -363,32 +354,78 @@ static int redirect(struct seccomp_notif *call) {
     unanswered = 0;
     return -EINPROGRESS;
   }
-  int own = borrow_socket(call);
-  if (is_any(host_of(&to))) resolve_any(own, host_of(&to));
-  if (own < 0) return connect_replacement(call, &to);
-  int result = connect_borrowed(call, own, &to);
+  int own = shared != NULL ? dup(shared->own) : borrow(process_of(call->pid), call->data.args[0]);
+  if (is_any(host_of(to))) resolve_any(own, host_of(to));
+  if (own < 0) return is_waiting(call) ? connect_unreachable(to) : CONTINUE;
+  int result = connect_own(call, own, to);
   close(own);
   return result;
 }
 
-/* Carries out socket() during a cut, so that not even the first datagram crosses it. Returns a descriptor, a negative errno, or CONTINUE. */
-static int open_datagram_socket(struct seccomp_notif *call) {
-  int family = call->data.args[0], type = call->data.args[1], protocol = call->data.args[2];
-  if (!has_cuts() || (protocol != 0 && protocol != IPPROTO_UDP) || !shares_network(call)) return CONTINUE;
-  int own = socket(family, type, protocol);
-  if (own < 0) return -errno;
-  if (!cut_datagrams(own)) warn("UDP cannot be filtered");
-  struct seccomp_notif_addfd given = {.id = call->id, .srcfd = own, .newfd_flags = type & SOCK_CLOEXEC};
+static int handle_connect(struct seccomp_notif *call) {
+  Address to = {.v6 = {0}};
+  Shared *shared = find_shared(call->pid, call->data.args[0]);
+  int result = redirect(call, shared, &to);
+  if (shared == NULL) return result;
+  /* A refused socket may be tried again. A non-blocking one is released all the same: after its close, epoll would still report it. */
+  bool may_retry = answering != 0 && to.v4.sin_port == 0 && !shared->is_lent && !(fcntl(shared->own, F_GETFL) & O_NONBLOCK);
+  bool will_restart = !is_waiting(call) && is_unconnected(shared->own);
+  if (!may_retry && !will_restart) release(shared);
+  return result;
+}
+
+/* Sends the line "listener INODE", because the supervisor may be unable to see whose socket it is. */
+static int handle_listen(struct seccomp_notif *call) {
+  Shared *shared = find_shared(call->pid, call->data.args[0]);
+  ino_t inode = shared != NULL ? shared->inode : inode_of(call->pid, call->data.args[0]);
+  if (inode != 0) dprintf(orders, "listener %lu\n", (unsigned long)inode);
+  if (shared == NULL) return CONTINUE;
+  prepare_for_cuts(shared->own);
+  release(shared);
+  return CONTINUE;
+}
+
+/* Returns the caller's new descriptor for the socket, or a negative errno. */
+static int give_socket(struct seccomp_notif *call, int own, int flags) {
+  struct seccomp_notif_addfd given = {.id = call->id, .srcfd = own, .newfd_flags = flags & SOCK_CLOEXEC};
   int result = ioctl(calls, SECCOMP_IOCTL_NOTIF_ADDFD, &given);
-  if (result < 0) result = -errno;
-  close(own);
+  return result < 0 ? -errno : result;
+}
+
+/*
+ * Carries out socket(): for TCP in order to share it, and for UDP during a cut, so that not even the first datagram crosses. Returns a
+ * descriptor, a negative errno, or CONTINUE.
+ */
+static int handle_socket(struct seccomp_notif *call) {
+  int family = call->data.args[0], type = call->data.args[1], protocol = call->data.args[2];
+  bool is_stream = (type & TYPE_MASK) == SOCK_STREAM;
+  bool is_usual = protocol == 0 || (is_stream ? protocol == IPPROTO_TCP || protocol == MPTCP : protocol == IPPROTO_UDP);
+  if (!is_usual || !(is_stream || has_cuts()) || !shares_network(call->pid)) return CONTINUE;
+  int own = socket(family, type, protocol);
+  if (own < 0) return is_stream ? CONTINUE : -errno;
+  if (!is_stream && !cut_datagrams(own)) warn("UDP cannot be filtered");
+  int result = give_socket(call, own, type);
+  if (is_stream && result >= 0) share_created(own, call->pid, result);
+  else close(own);
+  return result;
+}
+
+static int handle_call(struct seccomp_notif *call) {
+  if (call->data.nr == SYS_bind) {
+    release_closed(true); /* A closed socket must not keep its port. */
+    return CONTINUE;
+  }
+  if (loans >= 0) receive_loans(loans);
+  assume_user_of(call->pid);
+  int result = call->data.nr == SYS_connect ? handle_connect(call) : call->data.nr == SYS_listen ? handle_listen(call) : handle_socket(call);
+  restore_user();
   return result;
 }
 
 static void answer_call(void) {
   struct seccomp_notif call = {0};
   if (ioctl(calls, SECCOMP_IOCTL_NOTIF_RECV, &call) < 0) return; /* A signal has interrupted it. */
-  int result = call.data.nr == SYS_connect ? redirect(&call) : open_datagram_socket(&call);
+  int result = handle_call(&call);
   struct seccomp_notif_resp answer = {.id = call.id};
   if (result == CONTINUE) answer.flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE;
   else if (result < 0) answer.error = result;
@@ -397,12 +434,12 @@ static void answer_call(void) {
   if (ioctl(calls, SECCOMP_IOCTL_NOTIF_SEND, &answer) < 0 && result == -EINPROGRESS) unanswered = answering;
 }
 
-/* Waits for the next cuts, applies them, and sends the line "swept MISSED DROPPED". Without a relay, nothing is cut. */
+/* Waits for the next cuts, applies them, and sends the line "swept MISSED-TCP MISSED-UDP DROPPED". Without a relay, nothing is cut. */
 static void take_order(void) {
   Cuts cuts;
   if (recv(orders, &cuts, sizeof cuts, MSG_WAITALL) == sizeof cuts) {
     Sweep sweep = apply_cuts(&cuts);
-    dprintf(orders, "swept %u %lu\n", sweep.missed, sweep.dropped);
+    dprintf(orders, "swept %u %u %lu\n", loans >= 0 ? 0 : sweep.missed_tcp, sweep.missed_udp, sweep.dropped);
     return;
   }
   apply_cuts(&(Cuts){0});
@@ -410,22 +447,27 @@ static void take_order(void) {
   orders = -1;
 }
 
+/* Loads the lower (0) or upper (1) 32 bits of a field. The conditions apply to the next instruction. */
+#define LOAD(field, half) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field) + 4 * half)
+#define IF(value) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 0, 1)
+#define UNLESS(value) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, value, 1, 0)
+
 /* Filters this process and its descendants. Returns the descriptor at which their calls arrive. */
 static int install_filter(void) {
+  const struct sock_filter allow = BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW), stop = BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_USER_NOTIF);
+  const struct sock_filter stop_if_sharing = loans >= 0 ? stop : allow;
   struct sock_filter code[] = {
-      BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, arch)),
-      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ARCH, 0, 10),
-      BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
-      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_connect, 7, 0),
-      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_socket, 0, 7),
-      BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[0])),
-      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, AF_INET, 1, 0),
-      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, AF_INET6, 0, 4),
-      BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[1])),
-      BPF_STMT(BPF_ALU | BPF_AND | BPF_K, TYPE_MASK),
-      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SOCK_DGRAM, 0, 1),
-      BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_USER_NOTIF),
-      BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+      LOAD(arch, 0), UNLESS(ARCH), allow,
+      LOAD(nr, 0), IF(SYS_connect), stop,
+      IF(SYS_listen), stop_if_sharing,
+      /* The C library binds netlink sockets itself, and would not repeat an interrupted call. */
+      BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_bind, 0, 4), LOAD(args[2], 0), IF(sizeof(struct sockaddr_nl)), allow, stop_if_sharing,
+      UNLESS(SYS_socket), allow,
+      LOAD(args[0], 0), BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, AF_INET, 2, 0), UNLESS(AF_INET6), allow,
+      LOAD(args[1], 0), BPF_STMT(BPF_ALU | BPF_AND | BPF_K, TYPE_MASK), IF(SOCK_DGRAM), stop,
+      UNLESS(SOCK_STREAM), allow,
+      LOAD(args[2], 1), IF(WILL_LEND), allow,
+      stop_if_sharing,
   };
   struct sock_fprog program = {sizeof code / sizeof *code, code};
   if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0) fail("no_new_privs");
@@ -434,7 +476,7 @@ static int install_filter(void) {
   /* From Linux 5.19 on, signals can be kept from interrupting a call that is being answered. Go sends itself many. */
   int listener = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags | SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, &program);
   if (listener < 0 && errno == EINVAL) listener = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags, &program);
-  if (listener < 0) fail(errno == EBUSY ? "another tap or a sandbox already intercepts system calls" : "seccomp");
+  if (listener < 0) fail(errno == EBUSY ? "another tap, a sandbox or WSL's mirrored networking already intercepts system calls" : "seccomp");
   return listener;
 }
 
@@ -478,9 +520,9 @@ static int check(void) {
   struct pollfd wait = {.fd = calls, .events = POLLIN};
   errno = ENOSYS;
   if (poll(&wait, 1, 10000) < 1 || wait.revents != POLLIN || ioctl(calls, SECCOMP_IOCTL_NOTIF_RECV, &call) < 0) fail("seccomp");
-  if (inspect(&call, &seen) == 0) fail("looking into a child process");
-  if (replace_socket(&call, AF_INET) < 0) fail("SECCOMP_IOCTL_NOTIF_ADDFD");
-  puts(borrow_socket(&call) < 0 ? "replaces" : "borrows");
+  if (inspect(&call, NULL, &seen) == 0) fail("looking into a child process");
+  if (give_socket(&call, server, 0) < 0) fail("SECCOMP_IOCTL_NOTIF_ADDFD");
+  puts(can_borrow_all() ? "borrows" : "shares");
   kill(child, SIGKILL);
   return waitpid(child, NULL, 0) < 0;
 }
@@ -495,12 +537,16 @@ static int serve(pid_t command, int report) {
   sigaddset(&ends, SIGCHLD);
   int exits = signalfd(-1, &ends, 0), result = 0;
   if (exits < 0) fail("signalfd");
+  struct rlimit files; /* Each shared socket takes a descriptor. */
+  if (getrlimit(RLIMIT_NOFILE, &files) == 0) setrlimit(RLIMIT_NOFILE, &(struct rlimit){files.rlim_max, files.rlim_max});
   orders = connect_to_relay();
   dprintf(orders, "launcher %d %s\n", getpid(), own_name);
+  if (loans >= 0) dprintf(orders, "shares\n");
   take_order(); /* The process may be starting behind a cut. */
   for (;;) {
-    struct pollfd waits[] = {{.fd = calls, .events = POLLIN}, {.fd = orders, .events = POLLIN}, {.fd = exits, .events = POLLIN}};
-    if (poll(waits, 3, -1) < 0) continue;
+    struct pollfd waits[] = {{calls, POLLIN, 0}, {orders, POLLIN, 0}, {exits, POLLIN, 0}, {loans, POLLIN, 0}};
+    if (poll(waits, 4, release_closed(false)) < 0) continue;
+    if (waits[3].revents != 0) receive_loans(loans);
     if (waits[1].revents != 0) take_order();
     if (waits[0].revents & POLLIN) answer_call();
     struct signalfd_siginfo info;
@@ -573,6 +619,7 @@ int main(int count, char **words) {
   close(report[second == 0 ? 0 : 1]);
   if (second > 0) return end_like(await_command(second, report[0]));
   prctl(PR_SET_CHILD_SUBREAPER, 1);
+  if (!can_borrow_all() && (loans = open_loans(relay_name)) < 0) fail("a socket for loans");
   pid_t command = fork_filtered(has_terminal);
   if (command == 0) {
     preload(words[2]);

@@ -53,7 +53,7 @@ export const addressesMax = 1_024;
 const sourcePortsMax = 256;
 
 export class Tap {
-  readonly launchers = new Launchers();
+  readonly launchers: Launchers;
   readonly #proxy: LinkProxy;
   readonly #ownerOf: OwnerOf;
   readonly #onFailed: (message: string) => void;
@@ -68,8 +68,14 @@ export class Tap {
   readonly #relayPorts = new Set<number>();
   readonly #outsideCalls = new Map<string, OutsideCall>();
 
-  /** `onFailed` is called when a connection cannot be relayed. */
-  constructor(proxy: LinkProxy, ownerOf: OwnerOf, onFailed: (message: string) => void) {
+  /** `onFailed` is called when a connection cannot be relayed. See `Launchers` for `onMissed`. */
+  constructor(
+    proxy: LinkProxy,
+    ownerOf: OwnerOf,
+    onFailed: (message: string) => void,
+    onMissed: (name: string) => void,
+  ) {
+    this.launchers = new Launchers(onMissed);
     this.#proxy = proxy;
     this.#ownerOf = ownerOf;
     this.#onFailed = onFailed;
@@ -154,7 +160,9 @@ export class Tap {
     if (inode === 0) return this.#lastServers.get(key) ?? null;
     const owner =
       this.#owners.get(inode) ??
-      this.#ownerOf(inode, new Map(this.launchers.facts.map(({ pid, name }) => [pid, name])));
+      this.#ownerOf(inode, new Map(this.launchers.facts.map(({ pid, name }) => [pid, name]))).then(
+        (name) => name ?? this.launchers.ownerOfListener(inode),
+      );
     void remember(this.#owners, inode, owner);
     void remember(this.#lastServers, key, owner);
     return owner;

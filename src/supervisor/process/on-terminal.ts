@@ -8,6 +8,7 @@ import { Readable } from 'node:stream';
 import type { IPty } from '@lydell/node-pty';
 import { err, ok, type Result } from '../../base/result.ts';
 import { system } from '../../base/system/system.ts';
+import { messageOf } from '../../base/thrown.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { isAlive } from './alive.ts';
 import { inShell } from './direct-command.ts';
@@ -48,6 +49,20 @@ export async function loadTerminals(): Promise<Result<null, string>> {
   } catch (error) {
     const why = error instanceof Error ? error.message.split('\n')[0] : String(error);
     return err(`terminals need the package @lydell/node-pty, which npm installs with clusterctl where it can: ${why}`);
+  }
+}
+
+/** Runs a shell on a terminal. The error says why that is impossible here. */
+export async function tryTerminal(): Promise<Result<null, string>> {
+  const loaded = await loadTerminals();
+  if (!loaded.ok) return loaded;
+  try {
+    const shell = startOnTerminal({ command: 'test -t 0', cwd: '/' }, {}, usualSize);
+    shell.stdout.resume();
+    const code = await new Promise<number | null>((resolve) => shell.once('exit', resolve));
+    return code === 0 ? ok(null) : err('a shell on a terminal has failed');
+  } catch (error) {
+    return err(`cannot open a terminal: ${messageOf(error)}`);
   }
 }
 

@@ -77,19 +77,19 @@ describe.skipIf(whyNoTap !== null).concurrent(`on Linux${whyNoTap ?? ''}`, slowl
     expect((await mixture(run)).filter(isBlocking)).toEqual(withoutTap.filter(isBlocking));
   });
 
-  it('without pidfd_getfd, only early options are lost, and a cut says that it misses UDP', async () => {
+  it('without pidfd_getfd, sockets behave as without the tap, and a cut says that it misses UDP', async () => {
     await using run = await start('on', '../other-kernel docker');
-    const isUnbound = (line: string) => !line.includes('from_bound_address');
-    expect((await mixture(run)).filter(isUnbound)).toEqual(withoutTap.filter(isUnbound));
+    expect(await mixture(run)).toEqual(withoutTap);
     expect(await run.fault('partition --link web=db')).toContain('; UDP to web, db is not hit');
     expect(await run.web('open_until_alarm', 'db')).toBe('silence');
   });
 
   it.each([
-    ['on', ['web=db', 'web>db', 'db>web']],
-    ['off', ['web=db']],
-  ] as const)('with the tap %s, keep-alives and TCP_USER_TIMEOUT fire across %s', async (tap, links) => {
-    await using run = await start(tap);
+    ['on', ['web=db', 'web>db', 'db>web'], ''],
+    ['on', ['db>web'], '../other-kernel docker'],
+    ['off', ['web=db'], ''],
+  ] as const)('with the tap %s, keep-alives and TCP_USER_TIMEOUT fire across %s %s', async (tap, links, wrapper) => {
+    await using run = await start(tap, wrapper);
     const hosts = tap === 'on' ? ((await run.web('hosts')) as string[]) : ['127.0.0.1'];
     for (const link of links) {
       for (const key of ['busy', ...hosts]) {

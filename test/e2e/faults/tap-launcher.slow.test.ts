@@ -1,6 +1,6 @@
 /** The tap's launcher, built with the address and undefined-behaviour sanitizers, between real processes and a relay in this one. */
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, Server } from 'node:net';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,6 +11,7 @@ import { wholeLink } from '../../../src/faults/proxy/link-policy.ts';
 import { LinkProxy } from '../../../src/faults/proxy/proxy.ts';
 import { ownerOfSocket } from '../../../src/faults/tap/socket-owner.ts';
 import { addressesMax, Tap } from '../../../src/faults/tap/tap.ts';
+import recipes from '../../../src/run/c-programs.json' with { type: 'json' };
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
 import { type ProcessGroup, type Streams, startGroup } from '../../../src/supervisor/process/group.ts';
 import { loadTerminals, usualSize } from '../../../src/supervisor/process/on-terminal.ts';
@@ -20,6 +21,7 @@ import { settled, until } from '../../support/until.ts';
 const source = fileURLToPath(new URL('../../../src/faults/tap/tap.c', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'clusterctl-tap-test-'));
 const [program, otherKernel] = [join(folder, 'tap'), join(folder, 'other-kernel')];
+const library = join(folder, 'tap-retry.so');
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 /** Listens on all addresses, prints its port and then what each connection has sent, and echoes that. */
@@ -80,8 +82,17 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
       '-o',
       program,
       source,
-      source.replace('tap.c', 'tap-cuts.c'),
+      ...['cuts', 'callers', 'sockets'].map((part) => source.replace('tap.c', `tap-${part}.c`)),
     ]);
+    await execa('cc', [
+      ...strict,
+      ...recipes['tap-retry.so'].flags,
+      '-o',
+      library,
+      source.replace('tap.c', 'tap-retry.c'),
+    ]);
+    await execa('cc', ['-o', join(folder, 'client'), join(import.meta.dirname, '../../testdata/links/client.c')]);
+    chmodSync(folder, 0o755);
     await execa('cc', ['-o', otherKernel, join(import.meta.dirname, '../../testdata/links/other-kernel.c')]);
   });
 
@@ -92,8 +103,10 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
     relay = new LinkProxy({ below: () => 0 }, ({ caller, server }) => calls.add(`${caller}>${server}`));
     tap = new Tap(
       relay,
-      async (inode, launchers) => ownerOfSocket(inode, launchers),
+      // In a container, the supervisor may be unable to inspect a server.
+      async (inode, launchers) => (wrapper.length > 0 ? null : ownerOfSocket(inode, launchers)),
       (message) => expect.fail(message),
+      (name) => calls.add(`${name} missed`),
     );
     socketName = await tap.open();
   });
@@ -106,7 +119,7 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
 
   describe.each([
     ['borrows', []],
-    ['replaces', [otherKernel, 'docker']],
+    ['shares', [otherKernel, 'docker']],
   ])('where it %s sockets', (way, words) => {
     beforeEach(() => {
       wrapper = words;
@@ -151,6 +164,42 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
       const script = `exec 3<>/dev/tcp/127.0.0.1/${port}; echo hello >&3; head -n 1 <&3`;
       expect(await outputOf('web', `(bash -c '${script}'; true); true`)).toBe('hello');
       expect(calls()).toEqual(['web>db']);
+    });
+  });
+
+  describe.each([
+    ['with the library', `LD_PRELOAD=${library}`],
+    ['without the library', ''],
+  ])("under Docker's restrictions, %s", (_, preload) => {
+    const asOtherUser = process.getuid?.() === 0 ? 'setpriv --reuid 65534 --regid 65534 --clear-groups' : '';
+    beforeEach(() => {
+      wrapper = [otherKernel, 'docker'];
+    });
+
+    it.each([
+      ['keeps its options, its address and its place in epoll', '', 'open prepare connect verify connect echo'],
+      ['belongs to another user', asOtherUser, 'open prepare connect verify echo'],
+      ['was refused before', '', 'open refused connect echo'],
+      ['has the port of one that was just closed', '', 'open bind close open bind connect echo'],
+    ])('relays a socket that %s', async (_, user, steps) => {
+      const { port } = await startDb();
+      expect(await outputOf('web', `${preload} ${user} ./client ${port} ${steps}`)).toBe('ok');
+      expect(calls()).toEqual(['web>db']);
+    });
+
+    it('finds a server that has changed its user without exec', async () => {
+      const { port } = await startDb(
+        `${preload} ${node(`if (process.getuid() === 0) process.setuid(65534); ${server}`)}`,
+      );
+      expect([await outputOf('web', `./client ${port} open connect echo`), calls()]).toEqual(['ok', ['web>db']]);
+    });
+
+    it(`${preload ? 'relays' : 'reports'} the connection of a hidden process, and leaves its socket intact`, async () => {
+      const { port } = await startDb();
+      expect(await outputOf('web', `${preload} ./client ${port} hide open prepare connect verify echo`)).toMatch(
+        /^ok$/m,
+      );
+      await expect.poll(calls).toEqual([preload ? 'web>db' : 'web missed']);
     });
   });
 

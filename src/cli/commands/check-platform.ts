@@ -1,0 +1,40 @@
+/** `clusterctl check --platform` tries each feature that depends on the machine. */
+import { warning } from '../../base/notice.ts';
+import { featureText, machineText } from '../../base/system/platform.ts';
+import { openCProgram } from '../../run/c-program.ts';
+import { diskFaults, droppedPackets, linkFaults, platformWith, terminals } from '../../run/features.ts';
+import { loopbackProxyWarning } from '../../run/loopback-proxy.ts';
+import { openTapProgram, tapChoiceProblem } from '../../run/open-relay.ts';
+import { programsFolder } from '../../run/programs.ts';
+import { tryTerminal } from '../../supervisor/process/on-terminal.ts';
+import { complain } from '../complain.ts';
+import { exitCode } from '../exit-codes.ts';
+import { type OutputValues, printResult } from '../output.ts';
+
+export async function checkPlatform(flags: OutputValues): Promise<number> {
+  const problem = tapChoiceProblem();
+  if (problem !== null) {
+    complain(problem);
+    return exitCode.failed;
+  }
+  const programs = await Promise.all([
+    openTapProgram('tap'),
+    openCProgram(programsFolder, 'tap-drop'),
+    openCProgram(programsFolder, 'disk-tracer'),
+  ]);
+  for (const program of programs) if (program.ok) program.value.close();
+  const [tap, dropper, tracer] = programs;
+  const platform = platformWith([
+    linkFaults(tap),
+    droppedPackets(dropper),
+    diskFaults(tracer),
+    terminals(await tryTerminal()),
+  ]);
+  const proxyWarning = loopbackProxyWarning(process.env);
+  if (proxyWarning !== null) complain(warning(proxyWarning));
+  const lines = platform.features.flatMap((feature) => [
+    featureText(feature),
+    ...(feature.state === 'available' ? [] : [`  reason: ${feature.reason}`, `  remedy: ${feature.remedy}`]),
+  ]);
+  return printResult(flags, { version: 1, ...platform }, [machineText(platform), ...lines]);
+}

@@ -1,0 +1,15 @@
+/** Detects a proxy variable that would capture requests between the processes of a run. Pure. */
+import type { EnvironmentVariables } from '../base/environment-variables.ts';
+
+const proxyVariables = ['http_proxy', 'HTTP_PROXY', 'all_proxy', 'ALL_PROXY'];
+const loopbackHosts = ['localhost', '127.0.0.1'];
+
+/** Returns a warning, or null. It omits the proxy's URL, which may contain a password. */
+export function loopbackProxyWarning(env: EnvironmentVariables): string | null {
+  const variable = proxyVariables.find((name) => env[name]);
+  const exceptionVariable = env['no_proxy'] ? 'no_proxy' : 'NO_PROXY';
+  const exceptions = (env[exceptionVariable] ?? '').split(/[\s,]+/);
+  const captured = loopbackHosts.filter((host) => !exceptions.includes(host));
+  if (variable === undefined || exceptions.includes('*') || captured.length === 0) return null;
+  return `${variable} is set, so processes may send their local requests to the proxy, where no fault hits them: add ${captured.join(',')} to ${exceptionVariable}`;
+}
