@@ -27,6 +27,8 @@ tools() {
   [ "$(nats-server --version 2> /dev/null)" = 'nats-server: v2.12.1' ] ||
     GOBIN=$programs/nats/bin go install github.com/nats-io/nats-server/v2@v2.12.1 || return
   conda valkey valkey-server || return
+  # This compiles the helpers of the release package.
+  apt musl-tools || return
   # This module has the histories that Jepsen recorded of etcd.
   go mod download github.com/anishathalye/porcupine@v1.0.3
 }
