@@ -12,8 +12,11 @@ export interface Row {
   readonly listed?: RegExp;
 }
 
-/** A bundled member takes longer to start, and the client's reconnection backoff magnifies that. */
-const slowerStart = /only with recovery \w+: (takes|lost|hang)/;
+/**
+ * A bundled member takes longer to start, and the client's reconnection backoff magnifies that. A put that has waited
+ * for the connection can then time out while it is applied.
+ */
+const slowerStart = /only with recovery \w+: (takes|lost|hang|applied)/;
 
 export const quickRows: readonly Row[] = [{ fault: 'kill LEADER' }, { fault: 'partition --isolate FOLLOWER' }];
 
