@@ -550,8 +550,10 @@ describe('the source tree', () => {
   });
 
   it('has a search engine that imports no phase, and phases that do not import each other', () => {
-    const files = sources.filter((file) => /^src\/chaos\/(?:search|explore|sweep)\//.test(file));
-    expect(files.filter((file) => importsOf(file).some((path) => /\/(?:explore|sweep)\//.test(path)))).toEqual([]);
+    const files = sources.filter((file) => /^src\/chaos\/(?:search|explore|sweep|power)\//.test(file));
+    expect(files.filter((file) => importsOf(file).some((path) => /\/(?:explore|sweep|power)\//.test(path)))).toEqual(
+      [],
+    );
   });
 
   it('has no import cycles', () => {

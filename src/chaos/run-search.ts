@@ -9,6 +9,9 @@ import { causesOf } from './evidence/causes.ts';
 import { candidatesOf } from './explore/candidates.ts';
 import { exclusionsOf, patternComplaints } from './explore/choose.ts';
 import { FaultPhase } from './explore/fault-phase.ts';
+import { surveyScript } from './power/cut.ts';
+import { PowerPhase } from './power/power-phase.ts';
+import { isPowerPattern, storesOf, surveyDoubts } from './power/stores.ts';
 import { overwrittenNote, recheckedRuns } from './runner/actions/recheck.ts';
 import type { Scenario } from './scenario/scenario.ts';
 import { Deadline } from './search/deadline.ts';
@@ -75,6 +78,7 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
     for (const gap of gapsOf(topology, reachOf(scenario, topology))) note(gap);
     const isOtherwiseValid = (pattern: string) =>
       isCallPattern(pattern, scenario) ||
+      isPowerPattern(pattern) ||
       topology.participants.some(({ name, isService }) => isService && name === pattern);
     const complaints = [...patternComplaints(scenario.explore, candidatesOf(topology), isOtherwiseValid)];
     if (complaints.length > 0) return err(complaints);
@@ -87,7 +91,7 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
 
 async function runEngine(search: Search): Promise<Exploration> {
   const { request, baseline } = search;
-  const phases = phasesOf(search);
+  const { phases, doubts } = await phasesOf(search);
   const engine = new Engine({ ...search, phases, lab: cautiousLab(search), listener: listenerOf(search) });
   request.listener.watch(() => engine.status());
   await (request.forMs === 0 ? engine.plan() : engine.search());
@@ -95,7 +99,7 @@ async function runEngine(search: Search): Promise<Exploration> {
   const { topology } = engine;
   const start = startOf(baseline, request);
   const explore = reachOf(request.subject.scenario, topology);
-  const verdict = engine.verdict(reachDoubts(topology, explore));
+  const verdict = engine.verdict([...reachDoubts(topology, explore), ...doubts]);
   const sweeps = phases.filter((phase) => phase instanceof CallPhase);
   return {
     ...start,
@@ -133,10 +137,33 @@ function overwriteGaps(trials: Exploration['trials']): readonly string[] {
   return [...new Set(gaps)];
 }
 
-/** Returns the phases in the order of their turns. */
-function phasesOf(search: Search): readonly Phase[] {
+interface Phases {
+  /** In the order of their turns. */
+  readonly phases: readonly Phase[];
+  /** Reasons against a pass. */
+  readonly doubts: readonly string[];
+}
+
+async function phasesOf(search: Search): Promise<Phases> {
   const spared = protectData(search.baseline, search.topology, search.lab, search.note);
-  return [...callPhases(search, spared), ...faultPhases(search, spared)];
+  const { phases, doubts } = await powerPhases(search, spared);
+  return { phases: [...callPhases(search, spared), ...phases, ...faultPhases(search, spared)], doubts };
+}
+
+async function powerPhases({ request, lab, topology }: Search, spared: readonly string[]): Promise<Phases> {
+  const { scenario } = request.subject;
+  const stores = storesOf(topology, scenario.explore, spared);
+  if (stores.length === 0) return { phases: [], doubts: [] };
+  request.listener.watch(() => 'a run that lists the file calls');
+  const namesOf = (all: readonly { readonly name: string }[]) => all.map(({ name }) => name);
+  const survey = await lab.run(
+    surveyScript(namesOf(stores), namesOf(scenario.actions)),
+    request.forMs === 0 ? 'baseline' : 'trial',
+  );
+  return {
+    phases: [new PowerPhase(scenario, stores, survey?.result.disks ?? [])],
+    doubts: surveyDoubts(stores, survey),
+  };
 }
 
 function callPhases(
@@ -199,7 +226,8 @@ function listenerOf({ request, lab, baseline, selection, note }: Search): Engine
     note,
     planned() {
       for (const { key, pattern } of selection.unmatched()) {
-        if (pattern === 'call' || !isCallPattern(pattern, scenario)) continue;
+        const isLearned = isCallPattern(pattern, scenario) || (key === 'only' && isPowerPattern(pattern));
+        if (pattern === 'call' || !isLearned) continue;
         const nearest = selection.nearest(pattern);
         const hint = nearest === null ? 'chaos explore --plan lists the trials' : `did you mean ${nearest}?`;
         request.warn(`explore.${key}: no planned trial matches ${pattern}: ${hint}`);

@@ -52,7 +52,7 @@ export class ExploreScreen implements SearchListener {
   }
 
   found(finding: Finding): void {
-    this.note(findingLine(finding), finding.outcome);
+    this.note(findingLine(finding), finding.isNote ? undefined : finding.outcome);
     for (const line of detailLines(finding)) this.note(line);
   }
 

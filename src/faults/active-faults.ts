@@ -31,6 +31,8 @@ export interface ActiveFault extends Injected {
    * for it, because a fault would count as ineffective if that takes longer than `--for`.
    */
   checked?: Promise<unknown>;
+  /** The id of the fault that this one has deferred, once that is injected. */
+  successor?: string;
 }
 
 export interface ActiveFaultsOptions {
@@ -83,8 +85,9 @@ export class ActiveFaults {
   /** Adds a fault that is about to be applied. An instantaneous fault is not listed. */
   add(plan: FaultPlan, request: Injection): ActiveFault {
     const { command, text, targets, links = [] } = plan;
-    const { type, forMs, flapMs } = command;
+    const { type, flapMs } = command;
     const kind = carrierOf(plan);
+    const forMs = kind.defers ? undefined : command.forMs;
     const injectedMs = this.#options.now();
     const facts: FaultFacts = {
       id: `f${++this.#lastId}`,

@@ -16,6 +16,7 @@ import type { FaultFacts, RunEvent } from '../supervisor/observe/model.ts';
 import { type ActiveFault, ActiveFaults } from './active-faults.ts';
 import { planFaults } from './all-target.ts';
 import { composeLinks } from './compose.ts';
+import { fileCallsOf } from './disk/aim-steps.ts';
 import { faultProblem } from './dry-run.ts';
 import { settleLeftovers } from './leftovers.ts';
 import { lift, startAgain } from './lifting.ts';
@@ -31,6 +32,7 @@ import { TargetResolver } from './target-resolver.ts';
 import {
   type FaultReport,
   type FaultTools,
+  type FileCalls,
   findProcess,
   firstFailure,
   type Outcome,
@@ -82,6 +84,7 @@ export class FaultController {
   readonly #options: FaultOptions;
   readonly #turns = new Turns();
   readonly #active: ActiveFaults;
+  readonly #firings = new Map<string, Promise<Result<string, string>>>();
   #closing: Promise<void> | null = null;
   /** Aborted when the run is ending. */
   readonly #lifetime = new AbortController();
@@ -110,6 +113,18 @@ export class FaultController {
     return this.#active.all.map(({ facts }) => facts);
   }
 
+  fileCallsOf(name: string): Result<FileCalls, string> {
+    return fileCallsOf(name, this.#options);
+  }
+
+  /**
+   * For a fault that defers another: resolves to the text of the other, or to why it does not count. Undefined while its
+   * call has not come.
+   */
+  firingOf(id: string): Promise<Result<string, string>> | undefined {
+    return this.#firings.get(id);
+  }
+
   /** Returns a fault that could not be healed if this process became another kind of etcd, or null if there is none. */
   faultTiedTo(name: string): FaultFacts | null {
     const isTied = ({ kind, plan }: ActiveFault) =>
@@ -124,6 +139,8 @@ export class FaultController {
 
   /** Carries out a command. Resolves when the effect has been observed, or after a few seconds. */
   async execute(command: FaultCommand): Promise<Result<FaultReply, string>> {
+    // A client may notice a deferred kill before it is reported.
+    if (this.#firings.size > 0) await Promise.all(this.#firings.values());
     switch (command.type) {
       case 'list':
         return ok(this.#list());
@@ -337,21 +354,55 @@ export class FaultController {
   #triggerOf(active: ActiveFault): Trigger {
     return {
       hit: async (caller) => {
-        const nested = nestedFault(active.plan.command, caller);
-        if (nested.ok && nested.value !== null) {
-          // A heal that is already queued must not leave a new fault behind.
-          await this.#turns.done;
-          if (active.lifetime.signal.aborted) return;
-          const injected = await this.#inject(nested.value);
-          const reason = injected.ok ? (injected.value.doubt ?? injected.value.hint) : injected.error;
-          if (reason !== undefined) return this.#active.misfired(active, `${nested.value.type} failed: ${reason}`);
-        }
-        if (active.facts.effectiveMs === null) this.#active.markEffective(active);
+        const firing = this.#fire(active, caller);
+        if (active.kind.defers) this.#firings.set(active.facts.id, firing);
+        await firing;
+        if (active.successor !== undefined) this.#endWith(active, active.successor);
+        // The call stays held until the fault ends.
+        else if (active.kind.defers) await this.#heal([active.facts.id]);
+      },
+      missed: async (reason) => {
+        this.#firings.set(active.facts.id, Promise.resolve(err(reason)));
+        this.#active.misfired(active, reason);
+        await this.#heal([active.facts.id]);
       },
       spent: async () => {
         if (active.facts.effectiveMs !== null) await this.#heal([active.facts.id]);
       },
     };
+  }
+
+  /** Injects the fault that an armed one sets off, if any. Resolves to its text. */
+  async #fire(active: ActiveFault, caller: string): Promise<Result<string, string>> {
+    const nested = nestedFault(active.plan.command, caller);
+    let fault: FaultFacts | undefined;
+    if (nested.ok && nested.value !== null) {
+      // A heal that is already queued must not leave a new fault behind.
+      await this.#turns.done;
+      if (active.lifetime.signal.aborted) return err('healed before the call');
+      const injected = await this.#inject(nested.value);
+      fault = injected.ok ? injected.value.faults[0] : undefined;
+      if (active.kind.defers && fault !== undefined) active.successor = fault.id;
+      const reason = injected.ok ? (injected.value.doubt ?? injected.value.hint) : injected.error;
+      if (reason !== undefined) {
+        this.#active.misfired(active, `${nested.value.type} failed: ${reason}`);
+        return err(reason);
+      }
+    }
+    if (active.facts.effectiveMs === null) this.#active.markEffective(active);
+    return ok(fault?.text ?? '');
+  }
+
+  /** Ends a fault together with the one that it has deferred, whose heal starts the process. */
+  #endWith(active: ActiveFault, successor: string): void {
+    const end = () => {
+      if (active.lifetime.signal.aborted) return;
+      this.#active.end(active);
+      void this.#options.procedures.end(active.plan);
+    };
+    const signal = this.#active.get(successor)?.lifetime.signal;
+    if (signal?.aborted === false) signal.addEventListener('abort', end);
+    else end();
   }
 
   async #conclude(active: ActiveFault, done: Outcome): Promise<Outcome> {
@@ -402,7 +453,8 @@ export class FaultController {
   /** Undoes the chosen faults as far as that needs no cluster, and starts what they have ended. */
   async #liftChosen(ids: readonly string[] | 'all'): Promise<Result<Lifted, string>> {
     const ofAll = this.faults().map(({ id }) => id);
-    const known = ids === 'all' ? ofAll : [...new Set(ids)];
+    const known =
+      ids === 'all' ? ofAll : [...new Set(ids.flatMap((id) => [id, this.#active.get(id)?.successor ?? id]))];
     const stranger = known.find((id) => !this.#active.wasInjected(id));
     if (stranger !== undefined) {
       const active = ofAll.length === 0 ? 'none is active' : `active: ${ofAll.join(', ')}`;

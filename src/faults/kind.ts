@@ -43,6 +43,10 @@ export interface Verb<C extends Command> {
   readonly lasts?: true;
   /** The fault waits for a call. Its command returns once it is armed, and a `Trigger` reports the effect. */
   readonly isArmed?: true;
+  /** The armed fault only postpones the one that it sets off. That one gets its `--for`, and both end together. */
+  readonly defers?: true;
+  /** Returns another kind with the same words, if that carries out this command. */
+  variantFor?(command: C): FaultKind<C> | undefined;
   /** Returns the words of the fault that this one injects when it hits a call. `caller` is absent before that. */
   setsOff?(command: C, caller?: string): string | null;
   /** The fault takes `--flap`. Only the rules of links can come and go. */

@@ -82,11 +82,13 @@ export function verbCalled(word: unknown): Verb<FaultCommand> | undefined {
 }
 
 export function verbOf(command: FaultCommand): Verb<FaultCommand> {
-  return entryOf(command, verbs);
+  const verb = entryOf(command, verbs);
+  return verb.variantFor?.(command) ?? verb;
 }
 
 export function kindOf(command: Injection): FaultKind<Injection> {
-  return entryOf(command, faultKinds);
+  const kind = entryOf(command, faultKinds);
+  return kind.variantFor?.(command) ?? kind;
 }
 
 /** Returns the kind that carries out a plan. On a member that runs elsewhere, only the words of the usual one apply. */

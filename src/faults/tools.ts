@@ -8,6 +8,7 @@ import type { ReleaseName } from '../etcd/releases.ts';
 import type { RestoreOptions, RestoreProblem } from '../server/restore/restore.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
 import type { CallFault } from './calls/call.ts';
+import type { FileAim, FileCall, KeptPages } from './disk/file-call.ts';
 import type { Link, LinkBackend } from './link-backend.ts';
 import type { FaultProcesses, GeneratedMember, ProcessHandle } from './processes.ts';
 
@@ -53,6 +54,8 @@ export interface Trigger {
   hit(caller: string): Promise<void>;
   /** Its last effect is over. */
   spent(): Promise<void>;
+  /** Its call can no longer come. */
+  missed(reason: string): Promise<void>;
 }
 
 /** All tools. Only faults on etcd get them. */
@@ -106,6 +109,8 @@ export interface DiskRule {
   /** The error with which syncs fail, or null. */
   readonly error: string | null;
   readonly isFull: boolean;
+  /** The first write that a full disk would refuse is short instead. */
+  readonly writesShort?: boolean | undefined;
 }
 
 /** Whether a rule fails calls, so that the process may exit. */
@@ -120,7 +125,26 @@ export interface FaultReport extends Pick<FaultReply, 'doubt' | 'lostWrites'> {
 
 export type Applied = Outcome | Result<FaultReport, string>;
 
+/** How a power failure differs from losing all that is unsynced. */
+export interface PowerLoss {
+  /** A file that has replaced another without a sync ends up empty, as POSIX allows. */
+  readonly isStrict?: boolean | undefined;
+  readonly keeps?: KeptPages | undefined;
+}
+
+export interface FileCalls {
+  /** Holds the chosen call and all later ones. Null releases them. */
+  setAim(aim: FileAim | null): Promise<Outcome>;
+  isHeld(): Promise<Result<boolean, string>>;
+  /** Resolves to the calls on data files that it has not returned before. */
+  takeNew(): Promise<readonly FileCall[]>;
+  /** Returns lines about the last power failure or held call, if any. */
+  lastCut(): readonly string[];
+}
+
 export interface Disk {
+  /** Absent unless the process is traced. */
+  readonly calls?: FileCalls;
   /** Refuses a fault that could destroy data outside the state folder, unless it is forced. */
   admitDamage(isForced: boolean): Outcome;
   /** Null makes the disk healthy. */
@@ -128,7 +152,7 @@ export interface Disk {
   /** Resolves to a function that tells whether this rule has hit a call since. */
   watchHits(rule: DiskRule): Promise<() => Promise<boolean>>;
   /** Kills the process, and takes back its unsynced writes. After an error, the process is still alive. */
-  cutPower(isStrict: boolean): Promise<Applied>;
+  cutPower(loss: PowerLoss): Promise<Applied>;
 }
 
 /** Faults that a bundled member carries out within itself. */

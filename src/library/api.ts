@@ -126,9 +126,30 @@ export interface KillOptions extends FaultOptions {
   readonly loseUnsynced?: boolean;
   /** The log ends with a part of a record, as if a write had been interrupted. Generated clusters only. */
   readonly tearWal?: boolean;
+  /** With `loseUnsynced`: files that were replaced without a sync end up empty. Needs `disks: true`. */
+  readonly strict?: boolean;
+  /** With `loseUnsynced`: each file keeps only its first unsynced page, or only the later ones. Needs `disks: true`. */
+  readonly keep?: 'first' | 'later';
+  /**
+   * Resolves at once, and kills the process before this file call. `for` counts from the kill, and the fault has no
+   * `lostWrites`. Needs `disks: true`.
+   */
+  readonly before?: {
+    readonly call: 'write' | 'sync' | 'rename' | 'truncate' | 'delete' | 'any';
+    /** A path below the data folder, or a base name. `*` stands for any text. */
+    readonly file?: string;
+    /** Default: 1. */
+    readonly nth?: number;
+    /** `start` waits for the next start. `stop` stops the process, and `recovery` kills and starts it. */
+    readonly during?: 'start' | 'stop' | 'recovery';
+  };
 }
 
-export type DiskTrouble = { readonly slow: Time } | { readonly fail: string } | { readonly full: true };
+/** `short`: the first write that needs space is short, instead of failing. Needs `disks: true`. */
+export type DiskTrouble =
+  | { readonly slow: Time }
+  | { readonly fail: string }
+  | { readonly full: true; readonly short?: boolean };
 
 /**
  * `jump`: how far ahead, or behind if negative. `strobe`: the clock jumps back and forth by this time. `drift`: 0.1 is

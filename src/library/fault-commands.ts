@@ -27,8 +27,17 @@ export function processFault(type: 'stop' | 'pause', target: Target, options: Fa
 }
 
 export function killFault(target: Target, options: KillOptions): FaultCommand {
-  const { loseUnsynced = false, tearWal = false } = options;
-  return { type: 'kill', target, losesUnsynced: loseUnsynced, tearsWal: tearWal, ...timed(options) };
+  const { loseUnsynced = false, tearWal = false, strict, keep, before } = options;
+  return {
+    type: 'kill',
+    target,
+    losesUnsynced: loseUnsynced,
+    tearsWal: tearWal,
+    ...(strict && { isStrict: strict }),
+    ...(keep && { keeps: keep }),
+    ...(before && { before: { ...before, nth: before.nth ?? 1 } }),
+    ...timed(options),
+  };
 }
 
 export function partitionFault(shape: PartitionShape, options: PartitionOptions): FaultCommand {
@@ -85,6 +94,7 @@ export function diskFault(target: Target, trouble: DiskTrouble, options: FaultOp
     slowMs: 'slow' in trouble ? milliseconds(trouble.slow, 'slow') : 0,
     error: 'fail' in trouble ? trouble.fail : null,
     isFull: 'full' in trouble,
+    ...('full' in trouble && trouble.short && { writesShort: true }),
   };
   return { type: 'disk', target, rule, ...timed(options) };
 }

@@ -103,7 +103,7 @@ describe('the arguments of a fault', () => {
     ['kill a b', /^fault kill: unexpected argument b after a: expected only one$/],
     [
       'kill a --hard',
-      /^fault kill: unknown flag --hard; the flags are --lose-unsynced, --tear-wal, --strict, --force, --for$/,
+      /^fault kill: unknown flag --hard; the flags are --lose-unsynced, --tear-wal, --strict, --keep, --before, --file, --nth, --during, --force, --for$/,
     ],
     ['kill a --for soon', /^fault kill: --for soon: expected a time such as 5s or 500ms, of 24h0m0s at most$/],
     ['kill a --for 5', /^fault kill: --for 5: expected/],

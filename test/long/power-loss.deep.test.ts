@@ -23,15 +23,22 @@ function stepsOf(fault: string, rounds: number): readonly object[] {
   return [{ wait: '2s' }, { repeat: rounds, do: round }];
 }
 
-/** Resolves to the verdict, its causes, and the number of faults that have taken bytes back. */
-async function runScenario(scenario: object, files: Readonly<Record<string, string>> = {}) {
+type Files = Readonly<Record<string, string>>;
+
+async function chaos(words: string, scenario: object, files: Files) {
   const { cwd, clusterctl } = unprivilegedProject();
   cpSync(join(import.meta.dirname, '../testdata/power-loss'), cwd, { recursive: true });
   cpSync(realEtcd ?? '', join(cwd, 'real', 'etcd'));
   for (const [name, text] of Object.entries({ ...files, 'power.yaml': JSON.stringify(scenario) }))
     writeFileSync(join(cwd, name), text);
-  const { stdout, stderr } = await clusterctl`package/bin/clusterctl chaos run power.yaml --json --report evidence`;
+  const output = await clusterctl`package/bin/clusterctl chaos ${words.split(' ')} power.yaml --json --report evidence`;
   rmSync(cwd, { recursive: true });
+  return output;
+}
+
+/** Resolves to the verdict, its causes, and the number of faults that have taken bytes back. */
+async function runScenario(scenario: object, files: Files = {}) {
+  const { stdout, stderr } = await chaos('run', scenario, files);
   const [result]: readonly ScenarioResult[] = JSON.parse(stdout || '{}').scenarios ?? [];
   if (result === undefined) throw new Error(stdout + stderr);
   const causes = causesOf(result).map(({ name, detail }) => `${name}: ${detail}`);
@@ -41,15 +48,19 @@ async function runScenario(scenario: object, files: Readonly<Record<string, stri
 }
 
 /** `args` are those of store.sh. */
-function runStore(args: string, rounds: number, fault = 'kill db --lose-unsynced') {
+function storeOf(args: string, keys: object): readonly [object, Files] {
   const [store = ''] = args.split(' ');
   const ready = store in readyLines ? { log: readyLines[store] } : 'port';
   const db = { data: '$CLUSTERCTL_STATE_DIR/db', ports: ['peer'], ready };
   const load = { workload: 'set', nodes: 'db', client: `python3 client.py ${store}`, clients: 4, rate: '60/s' };
-  return runScenario(
-    { cluster: { procfile: 'Procfile' }, load, steps: stepsOf(fault, rounds) },
+  return [
+    { cluster: { procfile: 'Procfile' }, load, ...keys },
     { Procfile: `db: sh store.sh ${args}`, 'clusterctl.yaml': JSON.stringify({ processes: { db } }) },
-  );
+  ];
+}
+
+function runStore(args: string, rounds: number, fault = 'kill db --lose-unsynced') {
+  return runScenario(...storeOf(args, { steps: stepsOf(fault, rounds) }));
 }
 
 function runCluster(fsync: boolean, rounds: number) {
@@ -80,6 +91,20 @@ describe.skipIf(whyNot !== '')(`under power failures${whyNot}`, { timeout: 600_0
   ])('%s loses acknowledged writes', async (args) => {
     expect((await runStore(args, 4)).causes).toContainEqual(lostElements);
   });
+
+  it.each(['etcd package/dist/shims/etcd', 'sqlite delete full', 'sqlite wal full', 'postgres'])(
+    '%s survives the search at its file calls',
+    async (args) => {
+      // An interrupted initdb needs an empty folder again, which store.sh does not provide.
+      const explore = {
+        only: ['kill --before'],
+        failOnNotes: true,
+        ...(args === 'postgres' && { except: ['kill --during start'] }),
+      };
+      const { stdout } = await chaos('explore --for 3m', ...storeOf(args, { explore }));
+      expect(JSON.parse(stdout)).toMatchObject({ outcome: 'passed', findings: [] });
+    },
+  );
 
   it('a plain kill does not reveal an unsafe setting', async () => {
     expect(await runStore('redis --appendfsync no', 4, 'kill db')).toMatchObject({ outcome: 'passed' });

@@ -7,6 +7,7 @@ import type { FailureCode, WitnessEntry } from '../check/verdict.ts';
 import type { Milestone } from '../scenario/scenario.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { CallSequence } from './call-sequence.ts';
+import type { DiskResult } from './disk-result.ts';
 import type { AtomicCode, WriteComparison } from './write-comparison.ts';
 import type { WrongAnswers } from './wrong-answers.ts';
 
@@ -49,6 +50,8 @@ export interface ScenarioResult {
   readonly logSizes?: Readonly<Record<string, number>>;
   /** After a failure: the size of each process's log when the trial of `calls` began. */
   readonly logStarts?: Readonly<Record<string, number>>;
+  /** The traced data folders. Absent if there are none. */
+  readonly disks?: readonly DiskResult[];
   /** The given command-line arguments that select the cluster. */
   readonly flags?: readonly string[];
   /** The calls of the last action that ran `under` faults. */

@@ -8,7 +8,7 @@ import { isOnDisk } from '../../faults/plan.ts';
 import { faultKinds, type Injection, isInjection } from '../../faults/table.ts';
 import { hasDataFolder } from '../../supervisor/participant.ts';
 import type { Terms } from '../search/selection.ts';
-import { groupsOf, type Topology } from '../topology.ts';
+import { groupsOf, peersIn, type Topology } from '../topology.ts';
 import { healthyRunOf, type LinkAim, linkAims, type ProcessAim, processAims } from './aims.ts';
 
 /** A fault with its aim, but without a time. */
@@ -29,6 +29,8 @@ export interface Candidate {
   readonly behind?: string | undefined;
   /** Another verb by which `only` and `except` can name it. */
   readonly standsFor?: string;
+  /** The processes that are restarted after a disk fault, because damage to their files shows only at a start. */
+  readonly reopens?: readonly string[];
   readonly aim: Aim;
 }
 
@@ -57,6 +59,7 @@ interface Filled {
 export const samples = {
   restart: 'restart PROCESS',
   kill: 'kill PROCESS',
+  powerFailure: 'kill PROCESS --lose-unsynced',
   killAll: 'kill all',
   isolate: 'partition --isolate MEMBER',
   slowDisks: 'disk all --slow 1500ms',
@@ -87,6 +90,10 @@ export function candidatesOf(topology: Topology): readonly Candidate[] {
     const planned = plans.value.map(({ text, process }) =>
       process && aim ? text.replace(process, aim.process) : text,
     );
+    // A role may mean another member after the fault. A generated member exits when its disk fails.
+    const stores =
+      aim === null || hit.some(({ name }) => aim.names.includes(name)) ? hit : peersIn(topology, aim.group);
+    const reopens = stores.filter((store) => kind.type === 'disk' && hasDataFolder(store) && !store.etcd?.isGenerated);
     return [
       {
         verb: kind.type,
@@ -98,6 +105,7 @@ export function candidatesOf(topology: Topology): readonly Candidate[] {
         says: says ?? planned.join(', '),
         timing: kind.lasts ? (harm === 'resets' ? 'brief' : 'held') : 'instant',
         behind,
+        ...(reopens.length > 0 && { reopens: reopens.map(({ name }) => name) }),
         ...(`${kind.type} ${sample}` === samples.refuse && isService(aim) && { standsFor: 'restart' }),
         aim: aim ?? aimAtAll(groupsOf(hit)),
       },

@@ -10,7 +10,7 @@ import type { Symptom } from '../search/symptom.ts';
 import { holdOf, judgesInTheEnd } from '../search/timing.ts';
 import type { Topology } from '../topology.ts';
 import { type Batching, batchOf, type FaultEntry, isLong } from './batches.ts';
-import { type Candidate, candidatesOf, termsOf } from './candidates.ts';
+import { type Candidate, candidatesOf, samples, termsOf } from './candidates.ts';
 import { causeOf, failureText } from './failure-text.ts';
 import { planOf, sequenceOf } from './plan.ts';
 import { lostDependency, rolesOf } from './singles.ts';
@@ -53,7 +53,7 @@ export class FaultPhase implements BatchPhase<TrialFault> {
   readonly #options: FaultPhaseOptions;
   readonly #batching: Batching;
   readonly #allowed: Candidate[] = [];
-  readonly #knownFaults = new Set<string>();
+  readonly #knownFaults = new Map<string, Candidate>();
   readonly #knownTrials = new Set<string>();
   #singleRank = 0;
   #learned = '';
@@ -66,7 +66,7 @@ export class FaultPhase implements BatchPhase<TrialFault> {
   async propose(topology: Topology): Promise<readonly Proposal<TrialFault>[]> {
     const { scenario, probed, random } = this.#options;
     const candidates = candidatesOf(topology).filter(({ words }) => !this.#knownFaults.has(words));
-    for (const { words } of candidates) this.#knownFaults.add(words);
+    for (const candidate of candidates) this.#knownFaults.set(candidate.words, candidate);
     const exclusions = await this.#options.exclusionsOf(candidates);
     this.#allowed.push(...candidates.filter((candidate) => !exclusions.has(candidate)));
     this.#learned = learnedText(topology);
@@ -75,7 +75,7 @@ export class FaultPhase implements BatchPhase<TrialFault> {
     return [
       ...this.#takeNew(singles, 'single', --this.#singleRank).map((single) => {
         const [lost] = single.trial.flatMap(({ candidate }) => lostDependency(candidate, roles, topology) ?? []);
-        return { ...single, essential: lost && `the loss of ${lost}` };
+        return { ...single, essential: lost ? `the loss of ${lost}` : this.#durabilityOf(single.trial) };
       }),
       ...this.#takeNew(pairs, 'pair', ranks.pair),
       ...[...exclusions].map(
@@ -87,6 +87,13 @@ export class FaultPhase implements BatchPhase<TrialFault> {
         }),
       ),
     ];
+  }
+
+  /** A workload on a store with a data folder is about durability. */
+  #durabilityOf([fault]: Trial): string | undefined {
+    const isEssential =
+      this.#options.scenario.load.type === 'workload' && fault?.candidate.sample === samples.powerFailure;
+    return isEssential ? `a power failure of ${fault.candidate.aim.group}` : undefined;
   }
 
   #takeNew(trials: readonly Trial[], kind: 'single' | 'pair', rank: number): readonly Proposal<TrialFault>[] {
@@ -164,6 +171,15 @@ export class FaultPhase implements BatchPhase<TrialFault> {
     if (!isTimed(fault) || fault.ms / 4 < timeMinMs) return [];
     const move = { ...fault, ms: Math.round(fault.ms / 2) };
     return [{ move, proof: { ...fault, ms: Math.round(fault.ms / 4) } }, ...this.milder(move)];
+  }
+
+  /** A power failure is blamed only if a plain kill does not fail alike. */
+  plainer(trial: Trial): readonly Trial[] {
+    const plain = trial.map((fault) => {
+      const candidate = this.#knownFaults.get(fault.candidate.words.replace(/ --lose-unsynced$/, ''));
+      return candidate === undefined || candidate === fault.candidate ? fault : { ...fault, candidate };
+    });
+    return plain.some((fault, at) => fault !== trial[at]) ? [plain] : [];
   }
 
   termsOf({ candidate }: TrialFault): Terms {

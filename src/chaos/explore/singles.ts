@@ -26,7 +26,7 @@ export interface RankedTrial {
 
 /** Long enough to break every connection, and to refuse the first reconnect. */
 const shortMs = 1_000;
-const ranks = { first: 0, etcd: 0.1, short: 0.3, idle: 0.6, afterShort: 1.5, long: 1.8, probed: 100 };
+const ranks = { first: 0, etcd: 0.1, short: 0.3, idle: 0.6, diskError: 0.7, afterShort: 1.5, long: 1.8, probed: 100 };
 
 /** `all` are the faults that the search may inject. */
 export function singlesOf(
@@ -70,6 +70,8 @@ function variantsOf(
     rank: rank + (isProbed ? ranks.probed : 0),
   });
   if (!aim.isMain) return [single(candidate.rank)];
+  // Few programs test their handling of disk errors.
+  if (candidate.reopens !== undefined && candidate.rank === 2) return [single(ranks.diskError)];
 
   // A refused link stands for the restart or kill of a server that cannot have one, such as a service.
   const actsAs = (wanted: string) =>

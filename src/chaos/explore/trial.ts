@@ -1,5 +1,6 @@
 /** A trial is a few faults in a row. This file turns it into the steps of a scenario, and into words. Pure. */
 
+import { shellWord } from '../../base/shell-word.ts';
 import { formatMs } from '../../faults/words.ts';
 import { recovered, type WrittenStep } from '../search/lab.ts';
 import type { Candidate } from './candidates.ts';
@@ -22,11 +23,14 @@ export interface TrialFault {
 
 /** A guess at how long a run takes to recover from a fault. */
 const recoveryMs = 2_000;
+/** Between a disk fault and the restart, a store may acknowledge writes that it cannot read back later. */
+const writingMs = 1_000;
 
 /** Each trial ends with `recovered`. */
 export function stepsOf(trial: Trial): readonly WrittenStep[] {
   if (trial.length === 0) return [recovered];
   return trial.flatMap(({ candidate: { words, timing, goesBackTo }, ms, idleMs, times, actions = [] }, at) => {
+    const restarts = reopenedAfter(trial, at).map((name) => ({ fault: `restart ${shellWord(name)}` }));
     const steps: WrittenStep[] = [
       ...(goesBackTo === null ? [] : [{ fault: goesBackTo }, { wait: formatMs(2 * ms) }]),
       {
@@ -36,10 +40,19 @@ export function stepsOf(trial: Trial): readonly WrittenStep[] {
       },
       ...actions.map((action) => ({ action })),
       ...(timing === 'brief' ? [{ fault: 'heal --all' }] : []),
+      ...(restarts.length === 0 ? [] : [{ wait: 'healed' }, { wait: formatMs(writingMs) }, ...restarts]),
       hides(trial, at) ? { wait: formatMs(Math.round(ms / 2)) } : recovered,
     ];
     return times === undefined ? steps : [{ repeat: String(times), do: steps }];
   });
+}
+
+/** The restart after a disk fault waits for a fault that comes meanwhile. A power failure makes it needless. */
+function reopenedAfter(trial: Trial, at: number): readonly string[] {
+  if (hides(trial, at)) return [];
+  const [outer, inner] = [hides(trial, at - 1) ? trial[at - 1]?.candidate : undefined, trial[at]?.candidate];
+  const isPowerFailure = inner?.behind === outer?.sample && inner?.aim.process === outer?.aim.process;
+  return [...new Set([...((isPowerFailure ? undefined : outer?.reopens) ?? []), ...(inner?.reopens ?? [])])];
 }
 
 /** Returns how often its steps wait for a recovery. */
@@ -49,22 +62,23 @@ export function recoveriesOf(trial: Trial): number {
 
 /** Returns the trial in one line, in the words of `clusterctl fault`. */
 export function trialWords(trial: Trial): string {
-  return joined(trial, ({ candidate: { words, timing }, ms, idleMs, times }) => {
+  return joined(trial, ({ candidate: { words, timing }, ms, idleMs, times }, at) => {
+    const restarts = reopenedAfter(trial, at).map((name) => `, then restart ${shellWord(name)}`);
     const command = timing === 'held' ? `${words} --for ${formatMs(ms)}` : words;
-    return `${command}${idleMs === undefined ? '' : ', while idle'}${times === undefined ? '' : `, ${times} times`}`;
+    return `${command}${idleMs === undefined ? '' : ', while idle'}${times === undefined ? '' : `, ${times} times`}${restarts.join('')}`;
   });
 }
 
 /** Returns the trial as a clause for people. */
 export function trialSentence(trial: Trial): string {
-  const clauseOf = ({ candidate, idleMs, times }: TrialFault) =>
-    `${candidate.says}${idleMs === undefined ? '' : ' while the application is idle'}${times === undefined ? '' : ' repeatedly'}`;
+  const clauseOf = ({ candidate, idleMs, times }: TrialFault, at: number) =>
+    `${candidate.says}${idleMs === undefined ? '' : ' while the application is idle'}${times === undefined ? '' : ' repeatedly'}${reopenedAfter(trial, at).length === 0 ? '' : ', and a restart follows'}`;
   return joined(trial, clauseOf) || 'the run starts, before any fault';
 }
 
-function joined(trial: Trial, textOf: (fault: TrialFault) => string): string {
+function joined(trial: Trial, textOf: (fault: TrialFault, at: number) => string): string {
   return trial
-    .map((fault, at) => (at === 0 ? '' : hides(trial, at - 1) ? ', meanwhile ' : ', then ') + textOf(fault))
+    .map((fault, at) => (at === 0 ? '' : hides(trial, at - 1) ? ', meanwhile ' : ', then ') + textOf(fault, at))
     .join('');
 }
 

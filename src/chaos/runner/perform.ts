@@ -25,6 +25,7 @@ import type { ReportedTopology } from '../topology.ts';
 import { Actions } from './actions/actions.ts';
 import { checkAnswers } from './answers.ts';
 import { callWaiter } from './await-calls.ts';
+import { Disks, unusedFolderWarnings } from './disks.ts';
 import { findIdleCuts } from './idle-cuts.ts';
 import { inconclusive, judge } from './judge.ts';
 import { LeaderChecks } from './leader-checks.ts';
@@ -96,6 +97,7 @@ class ScenarioRun {
   readonly #steps: StepRunner;
   readonly #actions: Actions;
   readonly #crashes: Crashes;
+  readonly #disks: Disks;
   readonly #probes: Probes;
   readonly #checks: CheckResult[] = [];
   readonly #leaders: LeaderChecks;
@@ -112,6 +114,7 @@ class ScenarioRun {
     this.#logs = logs;
     this.#startMs = startMs;
     this.#crashes = new Crashes(run, logs, historyClock);
+    this.#disks = new Disks(run, request.scenario.listsFileCalls === true);
     this.#context = new StepContext({
       run,
       clock: historyClock,
@@ -134,7 +137,8 @@ class ScenarioRun {
       this.#actions,
     );
     this.#startup = new Startup(request, this.#context, {
-      run: () => this.#carryOut(request.scenario.setup),
+      run: (steps) => this.#carryOut(steps),
+      awaitAimedKills: () => this.#steps.awaitAimedKills(),
       hasFailed: () => this.#steps.hasStopped,
     });
     this.#probes = new Probes(request.scenario.probes, this.#context, startMs);
@@ -198,6 +202,8 @@ class ScenarioRun {
     const missed = this.#run.relay?.missedAmong(this.#run.participants.map(({ name }) => name)) ?? null;
     if (missed !== null) this.#check(inconclusive('run', missed));
     if (this.#outcome === 'passed') for (const message of idleCuts) this.#request.report(warning(message));
+    if (this.#context.faults.periods.length === 0)
+      for (const message of unusedFolderWarnings(this.#run, this.#stateDir)) this.#request.report(warning(message));
     const { note } = this.#run.faults;
     if (note !== null) this.#request.report(warning(note));
   }
@@ -208,10 +214,12 @@ class ScenarioRun {
     await this.#probes.start(this.#request.lingerMs);
     this.#leaders.start();
     this.#crashes.start();
+    await this.#disks.enter('steps');
     // A process may make its first call only for an action.
     if (scenario.steps[0]?.action.type !== 'action') await this.#untilStarted();
     await (this.#request.drive?.(this.#actions, (violation) => this.#resultWith(violation)) ??
       this.#carryOut(scenario.steps));
+    await this.#disks.enter('end');
     await this.#holdLastFault();
     progress.begin('heal', 0);
     const healed = await this.#steps.heal(interrupted);
@@ -238,9 +246,18 @@ class ScenarioRun {
   async #start(): Promise<boolean> {
     const { interrupted } = this.#request;
     let failure = await this.#startup.start();
+    await this.#disks.enter('preparation');
     if (failure === null && !interrupted.aborted && !this.#steps.hasStopped) failure = await this.#load.start();
     if (interrupted.aborted) return false;
     if (failure === null) return !this.#steps.hasStopped;
+    if (this.#startup.wasInterrupted)
+      failure = this.#context.stalls.excuse<CheckReport>({
+        kind: 'recovery',
+        outcome: 'failed',
+        code: 'not-recovered',
+        detail: failure.detail,
+        when: { fromMs: this.#startMs, toMs: clockMs() },
+      });
     if (failure.kind !== 'start') await this.#checkCrashes();
     // A crash of the application already explains why it is not ready.
     if (!this.#checks.some(({ kind }) => kind === failure.kind)) this.#check(failure);
@@ -271,6 +288,7 @@ class ScenarioRun {
     const { shownTrial } = this.#actions;
     const { scenario, file, seed, flags } = this.#request;
     const { results: steps } = this.#steps;
+    const { results: disks } = this.#disks;
     const { processes } = this.#run.observer.observation();
     const version = processes.find(({ member }) => member?.version != null)?.member?.version ?? 'unknown';
     const outcome = severest([...steps, ...checks].map((result) => result.outcome));
@@ -290,6 +308,7 @@ class ScenarioRun {
       checks,
       probes: this.#probes.results,
       faults: this.#context.faults.periods,
+      ...(disks.length > 0 && { disks }),
       output: outcome === 'passed' ? [] : this.#output(),
       ...(outcome === 'failed' && { logSizes: this.#logs.sizes() }),
       flags: flagWords(flags),

@@ -46,6 +46,7 @@ export function runOptionsOf(scenario: Scenario, file: string, flags: ClusterFla
     fsync: cluster.fsync,
     links: scenario.isFair || scenario.actions.some(({ atomic }) => atomic !== null),
     plannedFaults: faultsIn([...setup, ...steps]),
+    ...(scenario.listsFileCalls && { disks: true }),
     application: app === null ? null : { ...app, cwd },
   };
 }

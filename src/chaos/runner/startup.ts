@@ -8,6 +8,7 @@ import { leaderProblem, withClusters } from '../../supervisor/observe/cluster-pr
 import { leaderless, type Observation } from '../../supervisor/observe/model.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { CheckReport } from '../evidence/result.ts';
+import type { Step } from '../scenario/scenario.ts';
 import { enableAuth } from './auth.ts';
 import { inconclusive } from './judge.ts';
 import type { ScenarioRequest } from './request.ts';
@@ -15,13 +16,16 @@ import { runOptionsOf } from './run-options.ts';
 import type { StepContext } from './step-context.ts';
 
 interface Setup {
-  run(): Promise<void>;
+  run(steps: readonly Step[]): Promise<void>;
+  awaitAimedKills(): Promise<void>;
   hasFailed(): boolean;
 }
 
 export class Startup {
   /** The process that failed before it was ready, if any. */
   failedProcess: SupervisedProcess | undefined;
+  /** Whether a kill has interrupted the first start of a process. A failure to start is then a failure to recover. */
+  wasInterrupted = false;
   readonly #run: Run;
   readonly #request: ScenarioRequest;
   readonly #context: StepContext;
@@ -67,18 +71,48 @@ export class Startup {
       return this.#untilReady(all);
     }
     const etcds = all.filter(({ spec }) => spec.endpoint !== null);
-    await this.#run.start(etcds);
+    const early = scenario.setup.filter(isAimedAtStart);
+    const later = scenario.setup.filter((step) => !early.includes(step));
+    await this.#run.start(early.length === 0 ? etcds : []);
+    if (early.length > 0) {
+      await this.#setup.run(early);
+      if (this.#setup.hasFailed()) return ok(undefined);
+      const started = await this.#startNew(etcds);
+      if (!started.ok || this.#setup.hasFailed()) return started;
+    }
     const ready = await this.#untilReady(
       all.filter((candidate) => candidate.starts > 0 || !candidate.isDown || etcds.includes(candidate)),
     );
     if (!ready.ok) return ready;
     const secured = auth === null ? ready : await enableAuth(await firstCluster(this.#run), auth);
     if (!secured.ok) return secured;
-    await this.#setup.run();
+    await this.#setup.run(later);
     if (this.#setup.hasFailed()) return ready;
     const others = all.filter((candidate) => candidate.starts === 0 && !candidate.dormant);
-    const started = await supervisor.execute({ command: 'start', names: others.map(({ spec }) => spec.name) });
-    return started.ok ? this.#untilReady(others) : started;
+    const started = await this.#startNew(others);
+    return started.ok && !this.#setup.hasFailed() ? this.#untilReady(others) : started;
+  }
+
+  /** Starts those that have never run. If a kill is aimed at the start of one, waits for the kill and heals it. */
+  async #startNew(processes: readonly SupervisedProcess[]): Promise<Result<void, string>> {
+    const { supervisor, faults } = this.#run;
+    const names = processes.flatMap(({ starts, dormant, spec }) => (starts === 0 && !dormant ? spec.name : []));
+    if (names.length === 0) return ok(undefined);
+    const ids = faults
+      .faults()
+      .filter(
+        ({ type, effectiveMs, targets }) =>
+          type === 'kill' && effectiveMs === null && targets.some((name) => names.includes(name)),
+      )
+      .map(({ id }) => id);
+    const starting = supervisor.execute({ command: 'start', names });
+    if (ids.length === 0) return starting.then((started) => (started.ok ? ok(undefined) : started));
+    await this.#setup.awaitAimedKills();
+    this.wasInterrupted = !this.#setup.hasFailed();
+    const healed = await faults.execute({ type: 'heal', ids });
+    await starting;
+    // Those that waited for the killed process may have given up.
+    return healed.ok ? this.#startNew(processes) : healed;
   }
 
   async #untilReady(processes: readonly SupervisedProcess[]): Promise<Result<void, string>> {
@@ -136,4 +170,9 @@ export class Startup {
     const detail = type === 'late' ? `${reason} (run.readyWithin sets the limit)` : reason;
     return inconclusive('application', detail);
   }
+}
+
+/** Such a step of the setup runs even before the etcds start. */
+function isAimedAtStart({ action }: Step): boolean {
+  return action.type === 'fault' && action.command.type === 'kill' && action.command.before?.during === 'start';
 }

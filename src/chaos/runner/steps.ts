@@ -29,6 +29,7 @@ import type { Addressee, Milestone } from '../scenario/scenario.ts';
 import type { PlannedStep, Task } from '../scenario/schedule.ts';
 import { sidesOf } from '../scenario/sides.ts';
 import type { Actions } from './actions/actions.ts';
+import { untilFired } from './aimed-kills.ts';
 import { checkAnswers, expectWithinMs } from './answers.ts';
 import { judge } from './judge.ts';
 import type { AroundFault } from './loads/load.ts';
@@ -72,6 +73,8 @@ export class StepRunner {
    * they can.
    */
   readonly #chosen = new Set<string>();
+  /** The kills that wait for a file call, by id, each with the index of its result. */
+  readonly #aimed = new Map<string, number>();
   #hasStopped = false;
 
   constructor(
@@ -126,6 +129,7 @@ export class StepRunner {
    */
   async heal(stopped: AbortSignal): Promise<Result<void, string>> {
     const { run, interrupted } = this.#context;
+    await this.awaitAimedKills();
     // An expired fault can still be active if undoing it needs members that another fault keeps down.
     const isLasting = () => run.faults.faults().some(({ healsMs }) => healsMs !== null && healsMs > Date.now());
     while (!this.#hasStopped && isLasting() && !interrupted.aborted) {
@@ -142,6 +146,19 @@ export class StepRunner {
     // A fault that could not be healed would never end.
     if (healed !== undefined) await Promise.all(this.#lasting);
     return ok(undefined);
+  }
+
+  /** Completes the result of each step that has aimed a kill, when its file call has come or is overdue. */
+  async awaitAimedKills(): Promise<void> {
+    for (const [id, at] of this.#aimed) {
+      if (this.#hasStopped) return;
+      const fired = await untilFired(id, this.#context);
+      const result = this.#results[at];
+      if (!this.#aimed.delete(id) || result === undefined) continue;
+      if (fired.ok) this.#note({ ...result, detail: fired.value }, at);
+      else if (!this.#context.interrupted.aborted)
+        this.#note({ ...result, outcome: 'inconclusive', detail: fired.error }, at);
+    }
   }
 
   /** Resolves when no expectation is being checked. */
@@ -164,7 +181,11 @@ export class StepRunner {
     const action = { action: task.type, ...(task.type === 'wait' && { until: task.until }) };
     this.#note({ text, name, line, ...action, startMs, endMs: clockMs(), ...withAnswers(done, answers) });
     const { faults = [], healsMs = Number.POSITIVE_INFINITY } = done;
-    for (const id of faults) this.#follow(at, id, task.type === 'fault' && verbOf(task.command).isArmed);
+    const { isArmed, defers } = task.type === 'fault' ? verbOf(task.command) : {};
+    for (const id of faults) {
+      this.#follow(at, id, isArmed && !defers);
+      if (defers) this.#aimed.set(id, at);
+    }
     if (task.type === 'fault' && verbOf(task.command).lasts && task.idleMs === undefined && !this.#hasStopped)
       this.#rechecks.add({ expect, answers, faults, healsMs, onBroken: (answer) => this.#revoke(at, done, answer) });
   }
@@ -224,6 +245,11 @@ export class StepRunner {
         await pause(task.ms, this.#context.interrupted);
         return { outcome: 'passed', detail: '' };
       case 'wait':
+        if (this.#aimed.size > 0) {
+          await this.awaitAimedKills();
+          if (this.#hasStopped)
+            return { outcome: 'inconclusive', detail: 'skipped, because an earlier step has not passed' };
+        }
         return this.#wait(task.until, task.withinMs + (task.afterFaults ? this.#faultsLeftMs() : 0));
       case 'run':
       case 'etcdctl':
@@ -262,7 +288,7 @@ export class StepRunner {
       .filter(({ state, paused }) => state === 'running' && !paused);
     const able = order.filter((name) => running.some((process) => process.name === name));
     const names = [...able.filter((name) => !this.#chosen.has(name)), ...able.filter((name) => this.#chosen.has(name))];
-    const healsMs = command.forMs === undefined ? {} : { healsMs: clockMs() + command.forMs };
+    const healsMs = command.forMs === undefined || verbOf(command).defers ? {} : { healsMs: clockMs() + command.forMs };
     const chosen = names.slice(0, targetsOf(command).filter((target) => target === 'random').length);
     for (const name of chosen) this.#chosen.add(name);
     // If too few members run, `random` stays, and the fault says what is wrong.

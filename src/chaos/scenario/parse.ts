@@ -50,6 +50,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     cwd: data.cwd ?? '.',
     isFair: data.fair ?? false,
     awaitCalls: data.awaitCalls ?? [],
+    ...(data.fileCalls && { listsFileCalls: true }),
     explore: exploreOf(data.explore ?? {}),
     cluster: clusterOf(data.cluster ?? {}),
     app: appOf(data),
@@ -131,9 +132,16 @@ function exploreOf({
   only = [],
   except = [],
   notData = [],
+  failOnNotes,
   hold,
 }: NonNullable<RawScenario['explore']>): Scenario['explore'] {
-  return { only, except, notData, holdMs: hold === undefined ? null : durationMs(hold) };
+  return {
+    only,
+    except,
+    notData,
+    holdMs: hold === undefined ? null : durationMs(hold),
+    ...(failOnNotes && { failsOnNotes: true }),
+  };
 }
 
 function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {

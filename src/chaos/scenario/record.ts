@@ -67,7 +67,8 @@ function faultsIn(events: readonly RunEvent[], members: readonly string[]): read
     if (event.type !== 'fault-injected') return [];
     const { fault } = event;
     const timed = commandOn(members, fault);
-    if (timed === null) return [];
+    // The fault that it has deferred has an event of its own.
+    if (timed === null || verbOf(timed).defers) return [];
     const { forMs: _, ...command } = timed;
     const endMs = verbOf(command).lasts ? healedMs(fault, events.slice(at)) : null;
     return [

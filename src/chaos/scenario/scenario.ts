@@ -23,6 +23,7 @@ export interface Scenario {
   readonly isFair: boolean;
   /** The processes without a ready check whose first call is awaited before a fault. `true` stands for all. */
   readonly awaitCalls: true | readonly string[];
+  readonly listsFileCalls?: true;
   readonly explore: ExplorePlan;
   readonly cluster: ClusterPlan;
   /** The application under test, or null if there is none. */
@@ -47,6 +48,7 @@ export interface ExplorePlan {
   readonly except: readonly string[];
   /** The paths, services and addresses that trials may use at the same time. */
   readonly notData: readonly string[];
+  readonly failsOnNotes?: true;
   /** How long a fault lasts. Null leaves it to the limits of the scenario. */
   readonly holdMs: number | null;
 }

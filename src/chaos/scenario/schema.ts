@@ -352,6 +352,9 @@ const exploreSchema = z
       notData: z
         .array(text(notDataError), { error: notDataError })
         .describe('Paths, services and addresses that trials may use at the same time'),
+      failOnNotes: z
+        .boolean({ error: flagError })
+        .describe('Fails on a power failure that does harm only in the first start, or only with --strict'),
       hold: duration('How long each fault lasts (default: longer than all limits, and at least 6s)').refine(
         (value) => durationMs(value) >= 100 && durationMs(value) <= 3_600_000,
         { error: 'expected a duration from 100ms to 1h' },
@@ -382,6 +385,10 @@ export const scenarioSchema = z
         .union([z.literal(true), z.array(text(awaitCallsError))], { error: awaitCallsError })
         .optional()
         .describe('With fair: faults wait until these processes without a ready check have made or received a call'),
+      fileCalls: z
+        .boolean({ error: flagError })
+        .optional()
+        .describe('Traces all data folders, and lists their file calls in the result'),
       explore: exploreSchema.optional().describe('What chaos explore tries'),
       cluster: clusterSchema.optional().describe('What to start (default: three members)'),
       setup: stepList().optional().describe('Steps that run when the etcds are ready, before any other process starts'),

@@ -36,6 +36,8 @@ export function* workloadReferences(
 }
 
 /** Returns the names of the variables in a request. */
-export function variablesOf({ url, body, headers }: HttpTemplate): readonly string[] {
-  return [...new Set(referencedVariables([url, body, ...Object.values(headers)].join('\n'), templateSyntax))];
+export function variablesOf({ url, body, headers, path }: HttpTemplate): readonly string[] {
+  return [
+    ...new Set(referencedVariables([url, body, path ?? '', ...Object.values(headers)].join('\n'), templateSyntax)),
+  ];
 }

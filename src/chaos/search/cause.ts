@@ -3,6 +3,7 @@
 import { abridged } from '../../base/shortened.ts';
 import { maskPasswords } from '../../base/shown-url.ts';
 import { isEtcd } from '../../supervisor/participant.ts';
+import { cutLines } from '../evidence/disk-result.ts';
 import type { ProcessOutput } from '../evidence/result.ts';
 import { crashErrorOf } from '../runner/recovery/crash-error.ts';
 import type { Ran } from './lab.ts';
@@ -11,6 +12,8 @@ import type { Symptom } from './symptom.ts';
 export interface Explanation {
   /** The status and the start of the body, or a command's output, of the attempt that failed. */
   readonly response?: string | undefined;
+  /** Lines about the last power failure of each process: its file calls, the cut, and what the files lost. */
+  readonly disk?: readonly string[];
   /** The new log lines of each process, the likeliest cause first. */
   readonly log?: readonly ProcessOutput[];
 }
@@ -32,7 +35,9 @@ const traceLine =
 export function explain(failed: Failed, baseline: Ran): Explanation {
   const { status, body = '' } = failed.symptom.failure ?? {};
   const response = `${status ?? ''} ${body}`.replace(/\s+/g, ' ').trim();
+  const disk = cutLines(failed.ran.result.disks);
   return {
+    ...(disk.length > 0 && { disk }),
     response: response === '' ? undefined : shown(response),
     log: newLines(baseline.logs, logsByRelevance(failed), failed.symptom.process),
   };

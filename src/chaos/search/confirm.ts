@@ -71,6 +71,15 @@ class Variants {
   }
 
   async shrunk(trial: Trial): Promise<Failure> {
+    const failure = await this.#shortened(trial);
+    for (const plain of this.#repeater.phase.plainer?.(failure.trial) ?? []) {
+      const other = (await this.#failsInTime(plain)) ? await this.#measured(plain) : null;
+      if (other !== null && other.failures === other.runs) return other;
+    }
+    return failure;
+  }
+
+  async #shortened(trial: Trial): Promise<Failure> {
     const failure = await this.#measured(trial);
     // A plan has the mildest form of a single move first.
     if (!failure.isRepeated || trial.length < 2) return failure;
@@ -129,6 +138,6 @@ class Variants {
   }
 
   #keyOf(trial: Trial): string {
-    return JSON.stringify(this.#repeater.phase.scriptOf(trial).steps);
+    return JSON.stringify(this.#repeater.phase.scriptOf(trial));
   }
 }

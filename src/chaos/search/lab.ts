@@ -18,6 +18,9 @@ export const recovered: WrittenStep = { wait: 'recovered' };
 /** What a trial adds to the user's file. */
 export interface Script {
   readonly steps: readonly WrittenStep[];
+  /** Is added to the setup of the file. */
+  readonly setup?: readonly WrittenStep[];
+  readonly listsFileCalls?: boolean;
   /** Leaves out the load and the probes for outages, which make calls too. */
   readonly isQuiet?: boolean;
   /** Used unless the file has `settle`. */

@@ -66,7 +66,7 @@ export interface Sighting<Move = unknown> extends Pick<Failure<Move>, 'trial' | 
   readonly history: readonly Move[];
 }
 
-export interface FailureText extends Pick<Finding, 'title' | 'hint' | 'takesBackData'> {
+export interface FailureText extends Pick<Finding, 'title' | 'hint' | 'takesBackData' | 'isNote'> {
   /** The start of the name of its scenario file. */
   readonly name: string;
 }
@@ -94,6 +94,8 @@ interface CommonPhase<Move> {
   subset?(trial: readonly Move[], keeps: (at: number) => boolean): readonly Move[];
   /** Returns milder forms of one move, each with the still milder form that must fail for it to be taken. */
   milder?(move: Move): readonly { readonly move: Move; readonly proof: Move }[];
+  /** Returns forms of a failed trial with more ordinary faults. The first that always fails alike is reported instead. */
+  plainer?(trial: readonly Move[]): readonly (readonly Move[])[];
   /** Returns a stronger form of a trial that has failed only after others, or null. */
   amplified?(sighting: Sighting<Move>): readonly Move[] | null;
   control?(failure: Failure<Move>): Control<Move> | null;

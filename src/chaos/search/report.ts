@@ -49,6 +49,7 @@ export function explorationHtml(result: Exploration): string {
 </header>
 <main>
 ${findings.length === 0 ? null : html`<h2>Findings</h2>${findings.map((finding, at) => findingSection(finding, at, trials))}`}
+${result.notes === undefined ? null : html`<h2>Notes</h2>${result.notes.map((note, at) => findingSection(note, findings.length + at, trials))}`}
 ${gaps.length === 0 ? null : html`<h2>Out of reach</h2>${gaps.map((gap) => html`<pre>${gap}</pre>`)}`}
 ${caveats.length === 0 ? null : html`<h2>Caveats</h2>${caveats.map((note) => html`<p>${note}</p>`)}`}
 ${result.actions?.map((sequence) => html`<h2>The calls of ${sequence.action}</h2>${callDiagram(sequence)}`) ?? null}
@@ -86,10 +87,11 @@ ${finding.calls === undefined ? null : callDiagram(finding.calls)}
 ${alike.length === 0 ? null : html`<p class="note">Also seen with: ${alike.join('; ')}</p>`}</section>`;
 }
 
-/** Returns the writes, the response, the new log lines and the hint of a finding. */
+/** Returns the writes, the response, the disk, the new log lines and the hint of a finding. */
 function causeLines({
   detail,
   response,
+  disk = [],
   log = [],
   hint,
   calls,
@@ -101,6 +103,7 @@ function causeLines({
     ...(writes === undefined ? [] : comparisonLines(writes)),
     ...(accept === undefined ? [] : [`if that is intended: ${accept}`]),
     ...(response === undefined || detail.endsWith(`: ${response}`) ? [] : [`response: ${response}`]),
+    ...disk,
     ...log.flatMap(({ name, lines }) => lines.map((line) => `${name.padEnd(width)} | ${line}`)),
     ...(hint === undefined ? [] : [`hint: ${hint}`]),
   ];
@@ -123,10 +126,11 @@ export function explorationMarkdown({
   learned,
   summary,
   findings,
+  notes = [],
   checks,
   probes,
 }: Exploration): string {
-  const found = findings.flatMap((finding) => [findingLine(finding), ...detailLines(finding)]);
+  const found = [...findings, ...notes].flatMap((finding) => [findingLine(finding), ...detailLines(finding)]);
   const text = plainText(
     [`${project}: ${learned}`, ...found, ...gaps, ...caveats, ...totalsLines({ checks, probes }), summary].join('\n'),
   );
@@ -134,7 +138,7 @@ export function explorationMarkdown({
 }
 
 export function findingLine(finding: Finding): string {
-  return `${marks[finding.outcome]} ${finding.title}  ${rateText(finding)}  ${finding.file}`;
+  return `${finding.isNote ? 'note:' : marks[finding.outcome]} ${finding.title}  ${rateText(finding)}  ${finding.file}`;
 }
 
 /** Returns the indented lines below the title of a finding. */

@@ -29,6 +29,8 @@ export interface Exploration extends Totals {
   /** The run without faults, and a failed run for each finding. */
   readonly scenarios: readonly ScenarioResult[];
   readonly findings: readonly Finding[];
+  /** The failures that do not change the outcome. Absent if there are none. */
+  readonly notes?: readonly Finding[];
   readonly trials: readonly TrialResult[];
   /** The calls of each action without faults. */
   readonly actions?: readonly CallSequence[];
@@ -45,6 +47,7 @@ export interface Finding extends Explanation {
   readonly failures: number;
   readonly repeated: boolean;
   readonly takesBackData: boolean;
+  readonly isNote?: true;
   /** The calls of the action, if the faults were at its calls. */
   readonly calls?: CallSequence;
   readonly writes?: WriteComparison;
@@ -68,7 +71,7 @@ export interface TrialResult {
   readonly target: string;
   /** The faults as a clause for people. */
   readonly description: string;
-  readonly phase: 'call' | 'single' | 'pair' | 'sequence';
+  readonly phase: 'call' | 'single' | 'pair' | 'sequence' | 'power';
   readonly essential: boolean;
   readonly outcome: Outcome | 'not-tried';
   readonly detail: string;

@@ -90,7 +90,7 @@ function readyProbes(scenario: Scenario, plan: RunPlan): ReadonlyMap<string, obj
 /** Returns an ordinary scenario. */
 export function scenarioText(
   { text, scenario, awaitCalls = [] }: Subject,
-  { steps, seed, cwd, settleMs, isQuiet = false, comment = [] }: Additions,
+  { steps, setup = [], listsFileCalls, seed, cwd, settleMs, isQuiet = false, comment = [] }: Additions,
 ): string {
   const document = documentOf(text);
   const { contents } = document;
@@ -106,6 +106,9 @@ export function scenarioText(
   // An action that has run opens its connections, and must work again in the end.
   const actions = isQuiet && steps.length > 0 ? [] : scenario.actions.map(({ name }) => ({ action: name }));
   const nodes = [...actions, ...steps].map((step) => document.createNode(withTimeout(step), { flow: !isQuiet }));
+  if (setup.length > 0 && !document.has('setup')) document.set('setup', document.createNode([]));
+  for (const step of setup) document.addIn(['setup'], document.createNode(step, { flow: true }));
+  if (listsFileCalls) document.set('fileCalls', 'true');
   if (isQuiet) removeTraffic(document, scenario);
   // The actions of other trials run before and after the faults, so there is nothing to compare.
   else

@@ -1,5 +1,6 @@
 /** Decides the outcome of a search. It passes only if every essential trial has passed, and nothing is in doubt. Pure. */
 import { basename } from 'node:path';
+import { counted } from '../../base/english.ts';
 import { severest } from '../evidence/result.ts';
 import type { Deadline } from './deadline.ts';
 import type { Driver } from './driver.ts';
@@ -12,7 +13,7 @@ import type { Totals } from './totals.ts';
 export type Verdict = Totals &
   Pick<
     Exploration,
-    'outcome' | 'summary' | 'extent' | 'gaps' | 'caveats' | 'findings' | 'scenarios' | 'trials' | 'enoughMs'
+    'outcome' | 'summary' | 'extent' | 'gaps' | 'caveats' | 'findings' | 'notes' | 'scenarios' | 'trials' | 'enoughMs'
   >;
 
 interface Searched {
@@ -33,7 +34,8 @@ const namesMax = 3;
 const safetyFactor = 2;
 
 export function verdictOf({ drivers, found, totals, deadline, shard, stops, doubts }: Searched): Verdict {
-  const findings = [...found.keys()];
+  const findings = [...found.keys()].filter(({ isNote }) => !isNote);
+  const notes = [...found.keys()].filter(({ isNote }) => isNote);
   const entries = drivers.flatMap(({ ledger }) => ledger.entries).filter(({ exclusion }) => exclusion === undefined);
   const essentials = drivers.flatMap(({ ledger }) => ledger.essentials);
   const untried = essentials.filter((essential) => !essential.entries.some(isTried));
@@ -52,13 +54,17 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, doub
     ...(findings.length > 0 ? [] : untried.filter((essential) => !isWaiting(essential)).map(futileText)),
   ];
   const tried = entries.filter(isTried);
-  const hasPassed = objections.length === 0 && tried.length > 0 && tried.every(({ outcome }) => outcome === 'passed');
+  const hasPassed =
+    objections.length === 0 &&
+    tried.length > 0 &&
+    tried.every(({ outcome, finding }) => outcome === 'passed' || finding?.isNote);
   return {
     ...totals,
     outcome: severest([...findings.map(({ outcome }) => outcome), hasPassed ? 'passed' : 'inconclusive']),
     summary: [
       ...(shard ? [`shard ${shard.index}/${shard.count}`] : []),
       ...drivers.map(({ phase, ledger }) => phase.summary(ledger.entries)),
+      ...(notes.length === 0 ? [] : [counted(notes.length, 'note')]),
       ...objections,
     ].join('; '),
     extent: {
@@ -71,7 +77,10 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, doub
     gaps,
     caveats: drivers.flatMap(({ phase }) => (phase.type === 'live' ? (phase.caveats?.() ?? []) : [])),
     findings,
-    scenarios: [...found].map(([{ file }, { ran }]) => ({ ...ran.result, name: basename(file, '.yaml'), file })),
+    ...(notes.length > 0 && { notes }),
+    scenarios: [...found]
+      .filter(([{ isNote }]) => !isNote)
+      .map(([{ file }, { ran }]) => ({ ...ran.result, name: basename(file, '.yaml'), file })),
     trials: drivers.flatMap(trialsOf),
   };
 }

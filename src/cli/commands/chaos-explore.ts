@@ -145,7 +145,7 @@ function conclude(
   flags: OwnValues,
 ): void {
   const { outcome, summary, findings, trials } = result;
-  const isKept = flags.report !== null || outcome !== 'passed';
+  const isKept = flags.report !== null || outcome !== 'passed' || result.notes !== undefined;
   try {
     if (isKept) writeReport(result, folder);
     else rmSync(folder, { recursive: true });

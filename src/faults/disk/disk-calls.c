@@ -21,9 +21,9 @@ Disk disk;
 /* The calls that are changing a file now. */
 static Call *running;
 
-static int begin_change(Call *call, enum Change change, const struct stat *status) {
+int begin_change(Call *call, enum Change change, FileId file) {
   call->change = change;
-  call->file = id_of(status);
+  call->file = file;
   call->next_running = running;
   running = call;
   return PROCEED;
@@ -35,21 +35,29 @@ void end_call(Call *call) {
   Call **entry = &running;
   while (*entry != call) entry = &(*entry)->next_running;
   *entry = call->next_running;
-  /* Only now, because other threads may have saved pages while the call was running. */
   if (call->change == BUFFERED) stamp_file(call->file);
-  else forget_file(call->file);
-  struct stat status;
-  if (call->change == REWRITE) {
-    if (fstat(call->rewritten, &status) == 0 && status.st_size == 0) log_rewrite(link_to(0, call->rewritten), &status);
-    close(call->rewritten);
-  }
+  /* Only now, because other threads may have saved pages while the call was running. */
+  if (call->change == DURABLE || call->change == FOREIGN) forget_file(call->file);
+  if (call->change == DURABLE || call->change == PERMANENT) commit_journal();
+  if (call->change == JOURNALED) end_entry(call->entry);
   call->change = UNCHANGED;
 }
 
-static void check_untraced_change(const struct stat *status) {
+bool is_changing(FileId file) {
   for (const Call *call = running; call != NULL; call = call->next_running)
-    if (is_same_file(call->file, id_of(status))) return;
-  check_stamp(status);
+    if (is_same_file(call->file, file)) return true;
+  return false;
+}
+
+/* Whether a change of a name or a length is running. Others wait for it, and so do writes. */
+bool is_journaling(void) {
+  for (const Call *call = running; call != NULL; call = call->next_running)
+    if (call->change == JOURNALED) return true;
+  return false;
+}
+
+void check_untraced_change(const struct stat *status) {
+  if (!is_changing(id_of(status))) check_stamp(status);
 }
 
 static int go_blind(const char *reason) {
@@ -88,22 +96,31 @@ static int admit_sync(const Call *call) {
 }
 
 /* The log goes by inode, so a sync counts through any descriptor, and through a name outside the folder. */
-static int sync_file(const Call *call, Link link) {
+static int sync_file(Call *call, Link link) {
+  char path[PATH_MAX];
   struct stat status;
   if (!inspect(call, link, &status)) return PROCEED;
-  int decision = is_in_folder(link) ? admit_sync(call) : PROCEED;
-  if (decision == PROCEED) forget_file(id_of(&status));
-  return decision;
+  FileId id = id_of(&status);
+  const char *name = name_in_folder(link, path);
+  int decision = name == NULL ? PROCEED : pass_aim(call, SYNC, name, 0, &id) ? admit_sync(call) : WAIT;
+  /* A logger may sync its pipe or terminal, which fails. */
+  if (decision != PROCEED || !(S_ISREG(status.st_mode) || S_ISDIR(status.st_mode))) return decision;
+  forget_file(id);
+  log_mapping_sync(&id);
+  commit_journal();
+  return PROCEED;
 }
 
-static int sync_everything(const Call *call) {
-  int decision = admit_sync(call);
-  if (decision == PROCEED) forget_all();
-  return decision;
+static int sync_everything(Call *call) {
+  int decision = pass_aim(call, SYNC, "", 0, NULL) ? admit_sync(call) : WAIT;
+  if (decision != PROCEED) return decision;
+  forget_all();
+  log_mapping_sync(NULL);
+  return PROCEED;
 }
 
 /* Subvolumes and overlays give one file system several device numbers, so a syncfs() elsewhere counts too. */
-static int sync_file_system(const Call *call, Link link) {
+static int sync_file_system(Call *call, Link link) {
   struct stat status, folder;
   if (!inspect(call, link, &status)) return PROCEED;
   if (stat(data_folder, &folder) == 0 && folder.st_dev == status.st_dev) return sync_everything(call);
@@ -111,7 +128,7 @@ static int sync_file_system(const Call *call, Link link) {
   return PROCEED;
 }
 
-static int sync_mappings(const Call *call, uint64_t start, uint64_t length) {
+static int sync_mappings(Call *call, uint64_t start, uint64_t length) {
   char line[PATH_MAX + 128];
   snprintf(line, sizeof line, "/proc/%d/maps", call->thread);
   FILE *maps = fopen(line, "r");
@@ -136,9 +153,9 @@ static int sync_mappings(const Call *call, uint64_t start, uint64_t length) {
   return decision;
 }
 
-static uint64_t vector_length(const Call *call) {
+static uint64_t vector_length(const Call *call, uint64_t count) {
   struct iovec parts[IOV_MAX];
-  uint64_t count = call->args[2], length = 0;
+  uint64_t length = 0;
   if (count > IOV_MAX || !read_memory(call->thread, call->args[1], parts, count * sizeof *parts)) return 0;
   for (size_t i = 0; i < count; i++) length += parts[i].iov_len;
   return length;
@@ -161,6 +178,21 @@ static uint64_t copy_length(const Call *call, int source, uint64_t offset_addres
   return available < length ? available : length;
 }
 
+/*
+ * Makes a write end at the border of a page, or else in its middle: any record may be the one that crosses a border. A
+ * vector keeps half of its buffers. Returns the new length, or 0 if the call cannot be shortened.
+ */
+static uint64_t shorten(Call *call, off_t start, uint64_t length, unsigned flags) {
+  uint64_t fitting = PAGE_BYTES - start % PAGE_BYTES;
+  if (call->number == SYS_write || call->number == SYS_pwrite64)
+    return call->short_count = fitting < length ? fitting : flags & O_DIRECT ? 0 : length / 2;
+  if (call->number != SYS_writev && call->number != SYS_pwritev && call->number != SYS_pwritev2) return 0;
+  fitting = vector_length(call, call->args[2] / 2);
+  if (fitting == 0 || fitting >= length) return 0;
+  call->short_count = call->args[2] / 2;
+  return fitting;
+}
+
 /* `options` are the flags of pwritev2(). */
 static int write_file(Call *call, int descriptor, off_t start, uint64_t length, int options) {
   Link link = link_to(call->thread, descriptor);
@@ -168,8 +200,18 @@ static int write_file(Call *call, int descriptor, off_t start, uint64_t length, 
   off_t position, end;
   unsigned flags;
   if (!inspect(call, link, &status) || !S_ISREG(status.st_mode)) return PROCEED;
-  if (!is_in_folder(link) || !read_position(call->thread, descriptor, &position, &flags)) {
+  char path[PATH_MAX];
+  const char *name = name_in_folder(link, path);
+  if (name != NULL && is_journaling()) return WAIT;
+  /* Outside the folder, the flags matter only if a synchronous write has something to commit. */
+  bool has_flags = (name != NULL || has_uncommitted_entries()) && read_position(call->thread, descriptor, &position, &flags);
+  /* O_SYNC includes the bit of O_DSYNC. */
+  bool is_synchronous = has_flags && ((flags & O_DSYNC) || (options & (RWF_DSYNC | RWF_SYNC)));
+  if (name == NULL || !has_flags) {
+    /* The thread may just have been killed, and then writes nothing. */
+    if (name != NULL && !inspect(call, link, &(struct stat){0})) return PROCEED;
     forget_file(id_of(&status));
+    if (is_synchronous) commit_journal();
     return PROCEED;
   }
   bool is_append = ((flags & O_APPEND) && !(options & RWF_NOAPPEND)) || (options & RWF_APPEND);
@@ -177,19 +219,24 @@ static int write_file(Call *call, int descriptor, off_t start, uint64_t length, 
   if (length > WRITE_BYTES_MAX) length = WRITE_BYTES_MAX;
   bool is_invalid = (flags & O_ACCMODE) == O_RDONLY || start < 0 || __builtin_add_overflow(start, length, &end);
   if (is_invalid || length == 0) return PROCEED;
+  if (status.st_nlink > 0 && !pass_aim(call, WRITE, name, length, NULL)) return WAIT;
   disk.writes++;
-  if (disk.rule.is_full && needs_space(link, &status, start, end)) return refuse_space();
-  /* O_SYNC includes the bit of O_DSYNC. */
-  if ((flags & O_DSYNC) || (options & (RWF_DSYNC | RWF_SYNC))) {
-    int decision = admit_sync(call);
-    return decision == PROCEED ? begin_change(call, DURABLE, &status) : decision;
+  bool lacks_space = disk.rule.is_full && needs_space(link, &status, start, end);
+  if (lacks_space && (!disk.rule.writes_short || disk.has_written_short)) return refuse_space();
+  int decision = is_synchronous ? admit_sync(call) : PROCEED;
+  if (decision != PROCEED) return decision;
+  if (lacks_space) {
+    disk.refused_writes++;
+    end = start + shorten(call, start, length, flags);
+    if (end == start) return ENOSPC;
+    disk.has_written_short = true;
   }
+  if (is_synchronous) return begin_change(call, DURABLE, id_of(&status));
   check_untraced_change(&status);
   log_write(link, &status, start, end, is_append);
-  return begin_change(call, BUFFERED, &status);
+  return begin_change(call, BUFFERED, id_of(&status));
 }
 
-/* Writes to a shared mapping need no system call, so the log can only report the file. */
 static int map_file(const Call *call, Link link, int protection, int flags) {
   struct stat status;
   if (!(protection & PROT_WRITE) || (flags & MAP_ANONYMOUS) || !inspect(call, link, &status)) return PROCEED;
@@ -200,27 +247,54 @@ static int map_file(const Call *call, Link link, int protection, int flags) {
   return PROCEED;
 }
 
-/* Truncation, allocation and cloning count as syncs: the log cannot take them back. */
-static int reshape_file(Call *call, Link link, bool is_emptied) {
+/* Cloning, and punching or moving a range, count as syncs: the log cannot take them back. */
+static int reshape_file(Call *call, Link link) {
   struct stat status;
   if (!inspect(call, link, &status) || !S_ISREG(status.st_mode)) return PROCEED;
-  call->rewritten = is_emptied && status.st_size > 0 && is_in_folder(link) ? open(link.path, O_PATH) : -1;
-  return begin_change(call, call->rewritten < 0 ? DURABLE : REWRITE, &status);
+  if (!is_in_folder(link)) return begin_change(call, FOREIGN, id_of(&status));
+  return has_reached_aim() ? WAIT : begin_change(call, DURABLE, id_of(&status));
 }
 
-static int truncate_path(Call *call, int folder, uint64_t path, off_t length) {
-  int file = open_path(call->thread, folder, path, 0);
+static int truncate_file(Call *call, Link link, off_t length) {
+  struct stat status;
+  return inspect(call, link, &status) ? resize_file(call, link, &status, length) : PROCEED;
+}
+
+static int truncate_path(Call *call, uint64_t path, off_t length) {
+  int file = open_path(call->thread, AT_FDCWD, path, 0);
   if (file < 0) return PROCEED;
-  reshape_file(call, link_to(0, file), length == 0);
+  int decision = truncate_file(call, link_to(0, file), length);
   close(file);
-  return PROCEED;
+  return decision;
+}
+
+static int open_file(Call *call, int folder, uint64_t path, uint64_t flags) {
+  if (!(flags & (O_CREAT | O_TRUNC))) return PROCEED;
+  int file = open_path(call->thread, folder, path, 0), decision = PROCEED;
+  if (file < 0) return flags & O_CREAT ? create_name(call, folder, path) : PROCEED;
+  struct stat status;
+  if ((flags & O_TRUNC) && fstat(file, &status) == 0) {
+    decision = resize_file(call, link_to(0, file), &status, 0);
+    if (call->change == BUFFERED) log_rewrite(link_to(0, file), &status);
+  }
+  close(file);
+  return decision;
+}
+
+/* The flags are the first field of `struct open_how`. */
+static uint64_t flags_at(const Call *call, uint64_t address) {
+  uint64_t flags;
+  return read_memory(call->thread, address, &flags, sizeof flags) ? flags : 0;
 }
 
 static int allocate(Call *call, Link link, int mode, off_t start, off_t end) {
   struct stat status;
-  bool may_fail = disk.rule.is_full && (mode & ~FALLOC_FL_KEEP_SIZE) == 0 && is_in_folder(link);
-  if (may_fail && inspect(call, link, &status) && needs_space(link, &status, start, end)) return refuse_space();
-  return reshape_file(call, link, false);
+  if (mode & ~FALLOC_FL_KEEP_SIZE) return reshape_file(call, link);
+  if (!inspect(call, link, &status)) return PROCEED;
+  if (disk.rule.is_full && is_in_folder(link) && needs_space(link, &status, start, end)) return refuse_space();
+  if (mode == 0 && end > status.st_size) return resize_file(call, link, &status, end);
+  check_untraced_change(&status);
+  return begin_change(call, BUFFERED, id_of(&status));
 }
 
 static bool stat_path(const Call *call, int folder, uint64_t path, struct stat *status) {
@@ -231,15 +305,6 @@ static bool stat_path(const Call *call, int folder, uint64_t path, struct stat *
   return is_found;
 }
 
-static int rename_file(const Call *call, int old_folder, uint64_t old_path, int new_folder, uint64_t new_path) {
-  struct stat source, target;
-  if (stat_path(call, new_folder, new_path, &target) && stat_path(call, old_folder, old_path, &source)) {
-    check_untraced_change(&source);
-    log_replacement(id_of(&source));
-  }
-  return PROCEED;
-}
-
 /* `cp -p` and tar set the modification time, which would otherwise look like an untraced write. */
 static int set_times(Call *call, int descriptor, uint64_t path) {
   struct stat status;
@@ -247,20 +312,20 @@ static int set_times(Call *call, int descriptor, uint64_t path) {
                             : stat_path(call, descriptor, path, &status);
   if (!is_found) return PROCEED;
   check_untraced_change(&status);
-  return begin_change(call, BUFFERED, &status);
+  return begin_change(call, BUFFERED, id_of(&status));
 }
 
-/* A held call is passed in again at its release. If this sets `call->change`, `end_call` must follow. */
+/* A held or waiting call is passed in again at its release. If this sets `call->change`, `end_call` must follow. */
 int begin_call(Call *call) {
   const uint64_t *args = call->args;
   if (call->arch != ARCH || call->number / X32_CALLS == 1) return go_blind("32-bit");
   Link first = link_to(call->thread, args[0]);
   switch (call->number) {
     case SYS_write: return write_file(call, args[0], AT_POSITION, args[2], 0);
-    case SYS_writev: return write_file(call, args[0], AT_POSITION, vector_length(call), 0);
+    case SYS_writev: return write_file(call, args[0], AT_POSITION, vector_length(call, args[2]), 0);
     case SYS_pwrite64: return write_file(call, args[0], args[3], args[2], 0);
-    case SYS_pwritev: return write_file(call, args[0], args[3], vector_length(call), 0);
-    case SYS_pwritev2: return write_file(call, args[0], args[3], vector_length(call), args[5]);
+    case SYS_pwritev: return write_file(call, args[0], args[3], vector_length(call, args[2]), 0);
+    case SYS_pwritev2: return write_file(call, args[0], args[3], vector_length(call, args[2]), args[5]);
     case SYS_sendfile: return write_file(call, args[0], AT_POSITION, copy_length(call, args[1], args[2], args[3]), 0);
     case SYS_splice:
     case SYS_copy_file_range:
@@ -271,19 +336,30 @@ int begin_call(Call *call) {
     case SYS_msync: return args[2] & MS_SYNC ? sync_mappings(call, args[0], args[1]) : PROCEED;
     case SYS_syncfs: return sync_file_system(call, first);
     case SYS_sync: return sync_everything(call);
-    case SYS_ftruncate: return reshape_file(call, first, args[1] == 0);
-    case SYS_ioctl: return reshape_file(call, first, false);
+    case SYS_ftruncate: return truncate_file(call, first, args[1]);
+    case SYS_ioctl: return reshape_file(call, first);
     case SYS_fallocate: return allocate(call, first, args[1], args[2], args[2] + args[3]);
-    case SYS_truncate: return truncate_path(call, AT_FDCWD, args[0], args[1]);
-    case SYS_openat: return truncate_path(call, args[0], args[1], 0);
+    case SYS_truncate: return truncate_path(call, args[0], args[1]);
+    case SYS_openat: return open_file(call, args[0], args[1], args[2]);
+    case SYS_openat2: return open_file(call, args[0], args[1], flags_at(call, args[2]));
     case SYS_utimensat: return set_times(call, args[0], args[1]);
-    case SYS_renameat: return rename_file(call, args[0], args[1], args[2], args[3]);
-    case SYS_renameat2:
-      return args[4] & RENAME_NOREPLACE ? PROCEED : rename_file(call, args[0], args[1], args[2], args[3]);
+    case SYS_renameat: return rename_name(call, args[0], args[1], args[2], args[3], 0);
+    case SYS_renameat2: return rename_name(call, args[0], args[1], args[2], args[3], args[4]);
+    case SYS_mkdirat:
+    case SYS_mknodat: return create_name(call, args[0], args[1]);
+    case SYS_symlinkat: return create_name(call, args[1], args[2]);
+    case SYS_linkat: return link_name(call, args[2], args[3]);
+    case SYS_unlinkat: return delete_name(call, args[0], args[1]);
 #ifdef __x86_64__
-    case SYS_open:
-    case SYS_creat: return truncate_path(call, AT_FDCWD, args[0], 0);
-    case SYS_rename: return rename_file(call, AT_FDCWD, args[0], AT_FDCWD, args[1]);
+    case SYS_open: return open_file(call, AT_FDCWD, args[0], args[1]);
+    case SYS_creat: return open_file(call, AT_FDCWD, args[0], O_CREAT | O_TRUNC);
+    case SYS_rename: return rename_name(call, AT_FDCWD, args[0], AT_FDCWD, args[1], 0);
+    case SYS_mkdir:
+    case SYS_mknod: return create_name(call, AT_FDCWD, args[0]);
+    case SYS_symlink: return create_name(call, AT_FDCWD, args[1]);
+    case SYS_link: return link_name(call, AT_FDCWD, args[1]);
+    case SYS_unlink:
+    case SYS_rmdir: return delete_name(call, AT_FDCWD, args[0]);
 #endif
     default: return PROCEED;
   }

@@ -24,18 +24,33 @@ static bool read_link(Link link, char path[PATH_MAX]) {
 }
 
 /*
- * Sets `path` to the real path of a file. Returns the part of it below the data folder, or NULL if the file is outside.
- * The folder is resolved each time, because the program may create or replace it.
+ * Returns the part of a real path below the data folder, or NULL if it is outside. The folder is resolved each time,
+ * because the program may create or replace it.
  */
-const char *name_in_folder(Link link, char path[PATH_MAX]) {
+const char *below_folder(const char *path) {
   char root[PATH_MAX];
   int folder = open(data_folder, O_PATH | O_DIRECTORY);
   if (folder < 0) return NULL;
-  bool is_resolved = read_link(link_to(0, folder), root) && read_link(link, path);
+  bool is_resolved = read_link(link_to(0, folder), root);
   close(folder);
   if (!is_resolved || strncmp(path, root, strlen(root)) != 0) return NULL;
   const char *rest = path + strlen(root);
   return *rest == '/' ? rest + 1 : *rest == '\0' ? rest : NULL;
+}
+
+/* Sets `path` to the real path of a file, and returns the result of `below_folder`. */
+const char *name_in_folder(Link link, char path[PATH_MAX]) {
+  return read_link(link, path) ? below_folder(path) : NULL;
+}
+
+bool has_path(FileId id, const char *path) {
+  struct stat status;
+  return lstat(path, &status) == 0 && is_same_file(id_of(&status), id);
+}
+
+bool is_deleted(int descriptor) {
+  struct stat status;
+  return fstat(descriptor, &status) < 0 || status.st_nlink == 0;
 }
 
 bool is_in_folder(Link link) {
@@ -85,12 +100,43 @@ bool read_position(pid_t thread, int descriptor, off_t *position, unsigned *flag
   return is_read && sscanf(text, "pos: %ld flags: %o", position, flags) == 2;
 }
 
-/* Resolves the path at `address` as openat() in the thread would. Returns an O_PATH descriptor, or -1. */
-int open_path(pid_t thread, int folder, uint64_t address, int flags) {
-  char given[PATH_MAX] = {0}, path[sizeof(Link) + PATH_MAX];
+enum { PROC_PATH_MAX = sizeof(Link) + PATH_MAX };
+
+/* Sets `path` to one that leads where the path at `address` leads in a call of openat() by the thread. */
+static void read_path(pid_t thread, int folder, uint64_t address, char path[PROC_PATH_MAX]) {
+  char given[PATH_MAX] = {0};
   read_memory(thread, address, given, sizeof given - 1);
-  if (given[0] == '/') snprintf(path, sizeof path, "/proc/%d/root%s", thread, given);
-  else if (folder == AT_FDCWD) snprintf(path, sizeof path, "/proc/%d/cwd/%s", thread, given);
-  else snprintf(path, sizeof path, "%s/%s", link_to(thread, folder).path, given);
+  if (given[0] == '/') snprintf(path, PROC_PATH_MAX, "/proc/%d/root%s", thread, given);
+  else if (folder == AT_FDCWD) snprintf(path, PROC_PATH_MAX, "/proc/%d/cwd/%s", thread, given);
+  else snprintf(path, PROC_PATH_MAX, "%s/%s", link_to(thread, folder).path, given);
+}
+
+/* Returns an O_PATH descriptor, or -1. */
+int open_path(pid_t thread, int folder, uint64_t address, int flags) {
+  char path[PROC_PATH_MAX];
+  read_path(thread, folder, address, path);
   return open(path, O_PATH | flags);
+}
+
+/* Resolves all of an absolute path except its last component, which need not exist. */
+bool resolve_parent(const char *path, char resolved[PATH_MAX]) {
+  char parent[PROC_PATH_MAX];
+  snprintf(parent, sizeof parent, "%s", path);
+  char *slash;
+  while ((slash = strrchr(parent, '/')) != NULL && slash[1] == '\0') *slash = '\0';
+  if (slash == NULL || strcmp(slash, "/.") == 0 || strcmp(slash, "/..") == 0) return false;
+  *slash = '\0';
+  int folder = open(parent, O_PATH | O_DIRECTORY);
+  if (folder < 0) return false;
+  *slash = '/';
+  bool is_resolved = read_link(link_to(0, folder), resolved) && strlen(resolved) + strlen(slash) < PATH_MAX;
+  close(folder);
+  if (is_resolved) strcat(resolved, slash);
+  return is_resolved;
+}
+
+bool resolve_name(pid_t thread, int folder, uint64_t address, char resolved[PATH_MAX]) {
+  char path[PROC_PATH_MAX];
+  read_path(thread, folder, address, path);
+  return resolve_parent(path, resolved);
 }

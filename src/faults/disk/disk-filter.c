@@ -26,10 +26,12 @@ void install_filter(void) {
       STOP(SYS_write), STOP(SYS_writev), STOP(SYS_pwrite64), STOP(SYS_pwritev), STOP(SYS_pwritev2),
       STOP(SYS_sendfile), STOP(SYS_splice), STOP(SYS_copy_file_range),
       STOP(SYS_fsync), STOP(SYS_fdatasync), STOP(SYS_msync), STOP(SYS_syncfs), STOP(SYS_sync),
-      STOP(SYS_ftruncate), STOP(SYS_truncate), STOP(SYS_fallocate), STOP_IF_SET(SYS_openat, args[2], O_TRUNC),
+      STOP(SYS_ftruncate), STOP(SYS_truncate), STOP(SYS_fallocate), STOP_IF_SET(SYS_openat, args[2], O_TRUNC | O_CREAT),
+      STOP(SYS_openat2), STOP(SYS_mkdirat), STOP(SYS_mknodat), STOP(SYS_symlinkat), STOP(SYS_linkat), STOP(SYS_unlinkat),
       STOP(SYS_renameat), STOP(SYS_renameat2), STOP(SYS_utimensat), STOP_IF_SET(SYS_mmap, args[3], MAP_SHARED),
 #ifdef __x86_64__
-      STOP(SYS_rename), STOP(SYS_creat), STOP_IF_SET(SYS_open, args[1], O_TRUNC),
+      STOP(SYS_rename), STOP(SYS_creat), STOP_IF_SET(SYS_open, args[1], O_TRUNC | O_CREAT),
+      STOP(SYS_mkdir), STOP(SYS_mknod), STOP(SYS_symlink), STOP(SYS_link), STOP(SYS_unlink), STOP(SYS_rmdir),
 #endif
       /* Asynchronous I/O would hide syncs. Most programs fall back to ordinary calls. */
       REFUSE(SYS_io_uring_setup), REFUSE(SYS_io_setup),

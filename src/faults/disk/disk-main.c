@@ -8,7 +8,8 @@
  *
  * `serve` reads Requests from standard input. A response consists of NUL-terminated records, of which the last is
  * "status WRITES DELAYED FAILED REFUSED BLINDNESS". A power failure first reports files: "lost BYTES NAME",
- * "kept REASON NAME" and "failed ERRNO NAME".
+ * "undone VERB NAME", "kept REASON NAME", "unsynced mapping NAME" and "failed ERRNO NAME". File calls are listed as
+ * "call TYPE,BYTES,RISKS NAME", and the one that the aim has stopped as "held TYPE,BYTES,RISKS NAME".
  */
 #include "disk.h"
 
@@ -20,8 +21,8 @@
 #include <sys/un.h>
 #include <sys/wait.h>
 
-enum Operation { STATUS, SET_RULE, HOLD_SYNCS, CUT_POWER, CUT_POWER_STRICTLY };
-typedef struct { int32_t operation; Rule rule; } Request;
+enum Operation { STATUS, SET_RULE, HOLD_SYNCS, CUT_POWER, SET_AIM, LIST_CALLS };
+typedef struct { int32_t operation; Rule rule; int32_t is_strict, keep; Aim aim; } Request;
 
 /* How often the log releases deleted files. */
 enum { SWEEP_MS = 1000 };
@@ -78,10 +79,17 @@ static bool handle_request(void) {
   if (recv(0, &request, sizeof request, MSG_WAITALL) != sizeof request) return false;
   if (request.operation == SET_RULE) disk.rule = request.rule;
   if (request.operation == HOLD_SYNCS) disk.holds_syncs = true;
-  if (request.operation == CUT_POWER || request.operation == CUT_POWER_STRICTLY) {
+  if (!disk.rule.writes_short) disk.has_written_short = false;
+  if (request.operation == SET_AIM) set_aim(&request.aim);
+  if (request.operation == LIST_CALLS) list_new_calls();
+  if (request.operation == STATUS && has_reached_aim()) list_recent_calls(false);
+  if (request.operation == CUT_POWER) {
     kill_threads();
     if (disk.blindness != NULL) forget_all();
-    undo_all(request.operation == CUT_POWER_STRICTLY);
+    list_recent_calls(true);
+    if (has_reached_aim()) set_aim(&(Aim){0});
+    report_mappings();
+    undo_all(request.is_strict, request.keep);
     disk.holds_syncs = false;
   }
   printf("status %lu %lu %lu %lu %s%c", disk.writes, disk.delayed_syncs, disk.failed_syncs, disk.refused_writes,
@@ -120,6 +128,7 @@ static int serve(const char *socket_name) {
     }
     if (now_ms() - swept_ms < SWEEP_MS) continue;
     forget_deleted();
+    forget_deleted_mappings();
     swept_ms = now_ms();
   }
 }

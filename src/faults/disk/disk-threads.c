@@ -19,7 +19,8 @@ typedef struct Thread {
   Call call;
   /* The signal and event of a stop that is not handled yet, or 0. */
   int stop;
-  bool is_held;
+  /* The last result of `begin_call`. */
+  int decision;
   int64_t stopped_ms;
   struct Thread *next;
 } Thread;
@@ -64,6 +65,8 @@ int attach(pid_t process) {
   int options = descendants | PTRACE_O_TRACESECCOMP | PTRACE_O_TRACESYSGOOD | PTRACE_O_EXITKILL;
   if (trace(PTRACE_SEIZE, process, 0, options) < 0) return errno;
   if (threads == NULL) disk.blindness = NULL;
+  disk.starts++;
+  start_aim();
   find_or_add_thread(process);
   return 0;
 }
@@ -78,10 +81,22 @@ static void skip_call(pid_t id, long result) {
 #endif
 }
 
+static void set_third_argument(pid_t id, uint64_t value) {
+#ifdef __x86_64__
+  trace(PTRACE_POKEUSR, id, offsetof(struct pt_regs, rdx), value);
+#else
+  uint64_t registers[3];
+  struct iovec first = {registers, sizeof registers};
+  if (trace(PTRACE_GETREGSET, id, NT_PRSTATUS, (uintptr_t)&first) < 0) return;
+  registers[2] = value;
+  trace(PTRACE_SETREGSET, id, NT_PRSTATUS, (uintptr_t)&first);
+#endif
+}
+
 static void dispatch_call(Thread *thread) {
-  int decision = begin_call(&thread->call);
-  thread->is_held = decision == HOLD;
-  if (thread->is_held) return;
+  int decision = thread->decision = begin_call(&thread->call);
+  if (decision == HOLD || decision == WAIT) return;
+  if (thread->call.short_count != 0) set_third_argument(thread->id, thread->call.short_count);
   if (decision != PROCEED) skip_call(thread->id, -decision);
   trace(thread->call.change == UNCHANGED ? PTRACE_CONT : PTRACE_SYSCALL, thread->id, 0, 0);
 }
@@ -89,6 +104,9 @@ static void dispatch_call(Thread *thread) {
 static void handle_stop(Thread *thread) {
   int stop = thread->stop, event = stop >> 8;
   thread->stop = 0;
+  /* A program may rely on a call preserving its registers. */
+  if (thread->call.short_count != 0) set_third_argument(thread->id, thread->call.args[2]);
+  thread->call.short_count = 0;
   end_call(&thread->call);
   struct ptrace_syscall_info info = {0};
   if (event != PTRACE_EVENT_SECCOMP) {
@@ -148,11 +166,13 @@ bool collect_events(void) {
   return false;
 }
 
-/* Handles the collected stops and the due syncs. Returns the time until the next sync is due, at most `max_ms`. */
+/* Handles the collected stops, the waiting calls and the due syncs. Returns the time until the next sync, at most `max_ms`. */
 int resume_threads(int max_ms) {
-  for (Thread *thread = threads; thread != NULL; thread = thread->next) {
+  for (Thread *thread = threads; thread != NULL; thread = thread->next)
     if (thread->stop != 0) handle_stop(thread);
-    if (!thread->is_held || disk.holds_syncs) continue;
+  for (Thread *thread = threads; thread != NULL; thread = thread->next) {
+    if (thread->decision == WAIT && !has_reached_aim() && !is_journaling()) dispatch_call(thread);
+    if (thread->decision != HOLD || disk.holds_syncs) continue;
     int64_t left_ms = thread->stopped_ms + disk.rule.delay_ms + 1 - now_ms();
     thread->call.was_delayed = left_ms <= 0;
     if (thread->call.was_delayed) dispatch_call(thread);

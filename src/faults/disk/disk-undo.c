@@ -1,19 +1,19 @@
 /*
  * The undo log has the durable length of each file with unsynced writes, and the durable image of each overwritten
- * page. Forgetting a file is always safe, because the kernel may write it back at any time.
+ * page. Forgetting a file is always safe, because the kernel may write it back at any time. Its new length then
+ * commits the journal. The log assumes that the journal is committed; disk-journal.c takes back the rest.
  */
 #include "disk.h"
 
 #include <ftw.h>
 #include <search.h>
 
-enum { PAGE_BYTES = 4096 };
 /* The limits of the log: 256 MiB of images, and one descriptor for each file. Tests define smaller ones. */
 #ifndef PAGES_MAX
 enum { PAGES_MAX = 65536, FILES_MAX = 4000 };
 #endif
 /* The log leaves this many descriptors for inspecting calls, and for mapped files. */
-enum { SPARE_DESCRIPTORS = 64, MAPPED_MAX = 16 };
+enum { SPARE_DESCRIPTORS = 48 + MAPPINGS_MAX };
 
 typedef struct Page {
   off_t offset; /* Comes first, so that an offset is a search key. */
@@ -26,7 +26,10 @@ typedef struct {
   FileId id;
   /* Keeps the inode number from being reused. It is read-only, or the program could not execute the file. */
   int descriptor;
-  off_t durable_length;
+  /* The durable content has zeros from `data_length` on, where a truncation or an allocation has extended the file. */
+  off_t data_length, durable_length;
+  /* Encloses the unsynced writes. `end` is 0 if there are none. */
+  struct { off_t start, end; } dirty;
   /* The same pages as a list and as a tree of tsearch(3). */
   Page *pages;
   void *index;
@@ -34,6 +37,8 @@ typedef struct {
   struct { off_t length; struct timespec modified; } stamp;
   /* It was emptied and is being written again. ext4 writes such a file back when it is closed. */
   bool is_rewritten;
+  /* The number of commits when it was emptied. */
+  unsigned long emptied_at;
   /* No byte of it was ever synced; only ext4's care for replaced files has moved `durable_length`. */
   bool is_empty_if_strict;
   /* Why some of its unsynced writes survive, or NULL. */
@@ -44,9 +49,10 @@ static File files[FILES_MAX];
 static size_t file_count, page_count;
 /* Whether a file was left out of the log. */
 static bool has_missed_files;
-/* The first files with a writable shared mapping. No sync removes one, because its mapping may be written again. */
-static struct { FileId id; int descriptor; } mapped[MAPPED_MAX];
-static size_t mapped_count;
+
+static off_t min(off_t a, off_t b) { return a < b ? a : b; }
+static off_t max(off_t a, off_t b) { return a > b ? a : b; }
+static off_t page_of(off_t offset) { return offset - offset % PAGE_BYTES; }
 
 static File *find_file(FileId id) {
   for (File *file = files; file < files + file_count; file++)
@@ -67,19 +73,35 @@ static void stamp(File *file) {
 }
 
 /* Treats the present content as durable. */
-static void write_back(File *file, const char *reason) {
+static void mark_durable(File *file, const char *reason) {
   tdestroy(file->index, free_page);
   *file = (File){.id = file->id, .descriptor = file->descriptor, .stamp = file->stamp, .kept_reason = reason};
   stamp(file);
-  file->durable_length = file->stamp.length;
+  file->data_length = file->durable_length = file->stamp.length;
+}
+
+static void write_back(File *file, const char *reason) {
+  mark_durable(file, reason);
+  commit_journal();
 }
 
 /* Imitates ext4's auto_da_alloc. POSIX promises nothing of the kind. */
 static void write_back_replacement(File *file) {
-  bool was_empty = file->durable_length == 0 || file->is_empty_if_strict;
-  write_back(file, "replaced");
-  file->is_empty_if_strict = was_empty;
-  if (file->durable_length == 0) file->kept_reason = NULL;
+  if (file->dirty.end == 0) return;
+  File old = *file;
+  mark_durable(file, "replaced");
+  file->is_empty_if_strict = old.data_length == 0 || old.is_empty_if_strict;
+  file->is_rewritten = old.is_rewritten;
+  file->emptied_at = old.emptied_at;
+  /* An untraced change must still show, and a running write may not have arrived yet. */
+  file->stamp = old.stamp;
+  if (is_changing(file->id)) file->dirty = old.dirty;
+}
+
+/* close() is not traced, so each commit assumes that the rewritten files have been closed. */
+void write_back_rewritten(void) {
+  for (File *file = files; file < files + file_count; file++)
+    if (file->is_rewritten) write_back_replacement(file);
 }
 
 static File *find_or_add_file(Link link, const struct stat *status) {
@@ -92,11 +114,12 @@ static File *find_or_add_file(Link link, const struct stat *status) {
   if (descriptor < 0 || fstat(descriptor, &opened) < 0 || !is_same_file(id_of(&opened), id_of(status))) {
     if (descriptor >= 0) close(descriptor);
     has_missed_files = true;
+    commit_journal();
     return NULL;
   }
   fcntl(descriptor, F_SETFL, O_NOATIME);
   file = &files[file_count++];
-  *file = (File){.id = id_of(status), .descriptor = descriptor, .durable_length = opened.st_size};
+  *file = (File){.id = id_of(status), .descriptor = descriptor, .data_length = opened.st_size, .durable_length = opened.st_size};
   stamp(file);
   return file;
 }
@@ -131,41 +154,84 @@ static bool save_page(File *file, off_t offset) {
 void log_write(Link link, const struct stat *status, off_t start, off_t end, bool is_append) {
   File *file = find_or_add_file(link, status);
   if (file == NULL) return;
-  /* close() is not traced, but an append suggests that the file has been opened again. */
-  if (file->is_rewritten && is_append) write_back_replacement(file);
-  if (start >= file->durable_length) return;
-  for (off_t offset = start - start % PAGE_BYTES; offset < end && offset < file->durable_length; offset += PAGE_BYTES) {
+  /* An append suggests that the file has been closed, and opened again. */
+  if (file->is_rewritten && is_append) {
+    if (file->emptied_at != commits && file->dirty.end > 0) commit_journal();
+    write_back_replacement(file);
+    file->is_rewritten = false;
+  }
+  file->dirty.start = file->dirty.end == 0 ? start : min(file->dirty.start, start);
+  file->dirty.end = max(file->dirty.end, end);
+  if (start >= file->data_length) return;
+  for (off_t offset = page_of(start); offset < min(end, file->data_length); offset += PAGE_BYTES) {
     if (save_page(file, offset)) continue;
     write_back(file, "limit");
     return;
   }
 }
 
-/* Call this after a file was truncated to length 0. */
+/* Call this after a truncation or an allocation has changed the length of a file. */
+void log_resize(FileId id, off_t length) {
+  File *file = find_file(id);
+  if (file == NULL) return;
+  if (length == 0) {
+    mark_durable(file, NULL);
+    file->is_rewritten = true;
+    file->emptied_at = commits;
+  }
+  file->data_length = min(file->data_length, length);
+  file->durable_length = length;
+  file->dirty.end = file->dirty.start < length ? min(file->dirty.end, length) : 0;
+  stamp(file);
+}
+
+/* Call this when an empty file is opened with O_TRUNC, which changes no length. */
 void log_rewrite(Link link, const struct stat *status) {
   File *file = find_or_add_file(link, status);
-  if (file != NULL) file->is_rewritten = true;
+  if (file == NULL || file->is_rewritten) return;
+  file->is_rewritten = true;
+  file->emptied_at = commits - 1;
 }
 
-/* Call this when a file is renamed over another one. */
-void log_replacement(FileId id) {
+/* Call this after a file was renamed over another one. */
+void log_replacement(FileId id, FileId replaced) {
   File *file = find_file(id);
   if (file != NULL) write_back_replacement(file);
+  file = find_file(replaced);
+  if (file != NULL && is_deleted(file->descriptor)) remove_file(file);
 }
 
-/* Call this when a file gets a writable shared mapping. */
-void log_mapping(Link link, const struct stat *status) {
-  for (size_t i = 0; i < mapped_count; i++)
-    if (is_same_file(mapped[i].id, id_of(status))) return;
-  int descriptor = mapped_count < MAPPED_MAX ? open(link.path, O_PATH) : -1;
-  if (descriptor < 0) return;
-  mapped[mapped_count].id = id_of(status);
-  mapped[mapped_count++].descriptor = descriptor;
+/* The range must end at or before `data_length`. */
+static bool read_durable(const File *file, char *bytes, off_t start, off_t size) {
+  if (pread(file->descriptor, bytes, size, start) != size) return false;
+  for (const Page *page = file->pages; page != NULL; page = page->next) {
+    off_t from = max(start, page->offset), to = min(start + size, page->offset + page->size);
+    if (from < to) memcpy(bytes + (from - start), page->image + (from - page->offset), to - from);
+  }
+  return true;
 }
 
-static void remove_mapping(size_t index) {
-  close(mapped[index].descriptor);
-  mapped[index] = mapped[--mapped_count];
+/* Adds the file to the log, and copies its durable content from `start` on. The caller frees `snapshot->bytes`. */
+bool take_snapshot(Link link, const struct stat *status, off_t start, off_t size_max, Snapshot *snapshot) {
+  const File *file = find_or_add_file(link, status);
+  if (file == NULL) return false;
+  start = min(start, file->data_length);
+  *snapshot = (Snapshot){start, file->data_length - start, file->durable_length, NULL};
+  if (snapshot->size == 0) return true;
+  if (snapshot->size <= size_max) snapshot->bytes = malloc(snapshot->size);
+  return snapshot->bytes != NULL && read_durable(file, snapshot->bytes, start, snapshot->size);
+}
+
+static bool is_tearable(const File *file) { return file->dirty.end > page_of(file->dirty.start) + PAGE_BYTES; }
+
+/* Returns whether the file `id`, which may be NULL, is TEARABLE, and whether any file is REPLACED. */
+int risks_of(const FileId *id) {
+  int risks = 0;
+  for (const File *file = files; file < files + file_count; file++) {
+    if (file->is_empty_if_strict || (file->is_rewritten && file->dirty.end > 0)) risks |= REPLACED;
+    if (id != NULL && is_same_file(file->id, *id) && is_tearable(file)) risks |= TEARABLE;
+  }
+  return risks;
 }
 
 /* Call this after a write. */
@@ -184,44 +250,73 @@ void check_stamp(const struct stat *status) {
 
 void forget_file(FileId id) {
   File *file = find_file(id);
-  if (file != NULL) remove_file(file);
-}
-
-static bool is_deleted(int descriptor) {
-  struct stat status;
-  return fstat(descriptor, &status) < 0 || status.st_nlink == 0;
+  if (file == NULL) return;
+  remove_file(file);
+  commit_journal();
 }
 
 /* Releases the space of deleted files. */
 void forget_deleted(void) {
   for (size_t i = file_count; i-- > 0;)
     if (is_deleted(files[i].descriptor)) remove_file(&files[i]);
-  for (size_t i = mapped_count; i-- > 0;)
-    if (is_deleted(mapped[i].descriptor)) remove_mapping(i);
 }
 
 void forget_all(void) {
   while (file_count > 0) remove_file(&files[file_count - 1]);
   has_missed_files = false;
+  commit_journal();
 }
 
 /* Also opens a file that the program has made read-only. */
-static int open_for_writing(const File *file, mode_t mode) {
-  Link link = link_to(0, file->descriptor);
-  int writable = open(link.path, O_WRONLY);
-  if (writable >= 0 || errno != EACCES || fchmod(file->descriptor, mode | S_IWUSR) < 0) return writable;
-  writable = open(link.path, O_WRONLY);
-  fchmod(file->descriptor, mode);
+int open_for_writing(const char *path, mode_t mode) {
+  int writable = open(path, O_WRONLY);
+  if (writable >= 0 || errno != EACCES || chmod(path, (mode & 07777) | S_IWUSR) < 0) return writable;
+  writable = open(path, O_WRONLY);
+  chmod(path, mode & 07777);
   return writable;
+}
+
+static void keep_first_page(File *file, off_t length) {
+  off_t first = page_of(file->dirty.start);
+  for (Page *page = file->pages; page != NULL; page = page->next)
+    if (page->offset == first) page->size = 0;
+  file->data_length = max(file->data_length, min(first + PAGE_BYTES, length));
+  file->durable_length = max(file->durable_length, file->data_length);
+}
+
+static void keep_later_pages(File *file) {
+  char image[PAGE_BYTES] = {0};
+  off_t first = page_of(file->dirty.start);
+  if (!is_tearable(file) || !read_durable(file, image, first, max(0, min(PAGE_BYTES, file->data_length - first)))) return;
+  mark_durable(file, NULL);
+  if (save_page(file, first)) memcpy(file->pages->image, image, PAGE_BYTES);
+}
+
+/* Zeroes the unsynced writes between `data_length` and `end`. Returns the number of changed bytes, or -1 with errno. */
+static off_t restore_zeros(const File *file, int writable, off_t end) {
+  static const char zeros[PAGE_BYTES];
+  off_t lost = 0, offset = max(file->data_length, file->dirty.start);
+  while ((offset = lseek(file->descriptor, offset, SEEK_DATA)) >= 0 && offset < end) {
+    char present[PAGE_BYTES];
+    ssize_t size = pread(file->descriptor, present, min(PAGE_BYTES, end - offset), offset), changed = 0;
+    for (ssize_t i = 0; i < size; i++) changed += present[i] != 0;
+    if (size <= 0 || (changed > 0 && pwrite(writable, zeros, size, offset) != size)) return -1;
+    lost += changed;
+    offset += size;
+  }
+  return lost;
 }
 
 /* Returns the number of bytes that were removed or changed, or -1 with errno. Never grows the file. */
 static off_t restore(const File *file, int writable, off_t length) {
-  off_t lost = length > file->durable_length ? length - file->durable_length : 0;
-  if (lost > 0 && ftruncate(writable, file->durable_length) < 0) return -1;
+  if (length > file->durable_length && ftruncate(writable, file->durable_length) < 0) return -1;
+  off_t lost = restore_zeros(file, writable, min(file->dirty.end, file->durable_length));
+  if (lost < 0) return -1;
+  lost += max(0, length - file->durable_length);
   for (const Page *page = file->pages; page != NULL; page = page->next) {
     char present[PAGE_BYTES];
-    ssize_t size = pread(file->descriptor, present, page->size, page->offset), changed = 0;
+    off_t wanted = max(0, min(page->size, file->data_length - page->offset));
+    ssize_t size = pread(file->descriptor, present, wanted, page->offset), changed = 0;
     for (ssize_t i = 0; i < size; i++) changed += present[i] != page->image[i];
     if (size < 0) return -1;
     errno = ENOSPC; /* A short write sets no errno. */
@@ -229,11 +324,6 @@ static off_t restore(const File *file, int writable, off_t length) {
     lost += changed;
   }
   return lost;
-}
-
-static bool has_path(const File *file, const char *path) {
-  struct stat status;
-  return lstat(path, &status) == 0 && is_same_file(id_of(&status), file->id);
 }
 
 /* A callback of nftw(3). */
@@ -252,41 +342,53 @@ static int reopen_file(const char *path, const struct stat *status, int type, st
 static void find_relinked_files(void) {
   char path[PATH_MAX];
   for (const File *file = files; file < files + file_count; file++) {
-    if (name_in_folder(link_to(0, file->descriptor), path) == NULL || has_path(file, path)) continue;
-    if (realpath(data_folder, path) != NULL) nftw(path, reopen_file, SPARE_DESCRIPTORS / 2, FTW_PHYS);
+    if (name_in_folder(link_to(0, file->descriptor), path) == NULL || has_path(file->id, path)) continue;
+    if (realpath(data_folder, path) != NULL) nftw(path, reopen_file, 32, FTW_PHYS);
     return;
   }
 }
 
-static void undo_file(File *file, bool is_strict) {
+/* Keeps a file whose writes may have been synced unseen. */
+static void check_file(File *file) {
   char path[PATH_MAX];
   struct stat status;
-  const char *name = name_in_folder(link_to(0, file->descriptor), path);
-  if (name == NULL || fstat(file->descriptor, &status) < 0 || status.st_nlink == 0) return;
+  if (name_in_folder(link_to(0, file->descriptor), path) == NULL || fstat(file->descriptor, &status) < 0) return;
   check_stamp(&status);
-  if (file->is_rewritten) write_back_replacement(file);
   /* Another name of the file may be outside the folder. */
-  if (status.st_nlink > 1 || !has_path(file, path)) write_back(file, "linked");
+  if (status.st_nlink > 1 || !has_path(file->id, path)) write_back(file, "linked");
   if (syncs_implicitly(file->descriptor)) write_back(file, "synchronous");
-  if (is_strict && file->is_empty_if_strict) file->durable_length = 0;
-  else if (file->kept_reason != NULL) printf("kept %s %s%c", file->kept_reason, name, '\0');
-  if (file->pages == NULL && status.st_size <= file->durable_length) return;
-  int writable = open_for_writing(file, status.st_mode & 07777);
+}
+
+static void undo_file(File *file, bool is_strict, enum Keep keep) {
+  char path[PATH_MAX];
+  struct stat status;
+  Link link = link_to(0, file->descriptor);
+  const char *name = name_in_folder(link, path);
+  if (name == NULL || fstat(file->descriptor, &status) < 0 || status.st_nlink == 0) return;
+  if (is_strict && file->is_empty_if_strict) {
+    file->data_length = file->durable_length = 0;
+  } else {
+    if (file->kept_reason != NULL) printf("kept %s %s%c", file->kept_reason, name, '\0');
+    if (file->dirty.end == 0 && status.st_size <= file->durable_length) return;
+    if (keep == KEEP_FIRST) keep_first_page(file, status.st_size);
+    if (keep == KEEP_LATER) keep_later_pages(file);
+  }
+  int writable = open_for_writing(link.path, status.st_mode);
   off_t lost = writable < 0 ? -1 : restore(file, writable, status.st_size);
   if (lost < 0) printf("failed %d %s%c", errno, name, '\0');
   if (lost > 0) printf("lost %ld %s%c", lost, name, '\0');
   if (writable >= 0) close(writable);
 }
 
-/* Takes back the unsynced writes, prints the records described in disk-main.c, and empties the log. */
-void undo_all(bool is_strict) {
+/* Takes back what is not durable, prints the records described in disk-main.c, and empties the log. */
+void undo_all(bool is_strict, enum Keep keep) {
   forget_deleted();
   find_relinked_files();
-  for (char path[PATH_MAX]; mapped_count > 0; remove_mapping(0)) {
-    const char *name = name_in_folder(link_to(0, mapped[0].descriptor), path);
-    if (name != NULL) printf("kept mapped %s%c", name, '\0');
-  }
-  for (File *file = files; file < files + file_count; file++) undo_file(file, is_strict);
+  for (File *file = files; file < files + file_count; file++) check_file(file);
+  /* A page that extends its file is visible only after a commit. */
+  if (is_strict || keep != KEEP_NONE) commit_journal();
+  for (File *file = files; file < files + file_count; file++) undo_file(file, is_strict, keep);
+  rewind_journal();
   if (has_missed_files) printf("kept limit %c", '\0');
   forget_all();
 }

@@ -1,6 +1,6 @@
 /*
  * The disk tracer gives an unmodified program power failures and disk errors. It needs Linux 5.3, and no privileges.
- * docs/internals/design/0013-disk-tracer.md has the design. Each file uses only those listed before it here.
+ * docs/internals/design/0013-disk-tracer.md has the design.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -28,6 +28,9 @@
 #endif
 /* Calls of the x32 ABI have the architecture of x64, and numbers from here on. */
 #define X32_CALLS 0x40000000
+#ifndef SYS_openat2
+#define SYS_openat2 437
+#endif
 
 static inline _Noreturn void fail(const char *what) {
   int error = errno;
@@ -47,27 +50,77 @@ static inline FileId id_of(const struct stat *status) { return (FileId){status->
 static inline bool is_same_file(FileId a, FileId b) { return a.inode == b.inode && a.device == b.device; }
 Link link_to(pid_t thread, int descriptor);
 const char *name_in_folder(Link link, char path[PATH_MAX]);
+const char *below_folder(const char *path);
 bool is_in_folder(Link link);
+bool has_path(FileId id, const char *path);
+bool is_deleted(int descriptor);
 bool syncs_implicitly(int descriptor);
 bool needs_space(Link link, const struct stat *status, off_t start, off_t end);
 bool read_memory(pid_t thread, uint64_t address, void *buffer, size_t size);
 bool read_position(pid_t thread, int descriptor, off_t *position, unsigned *flags);
 int open_path(pid_t thread, int folder, uint64_t address, int flags);
+bool resolve_parent(const char *path, char resolved[PATH_MAX]);
+bool resolve_name(pid_t thread, int folder, uint64_t address, char resolved[PATH_MAX]);
 
-/* disk-undo.c: the undo log. */
+/* disk-undo.c: the undo log, for the content of files. */
+enum { PAGE_BYTES = 4096 };
+/* The durable content of a file from `start` on: `size` bytes, and then zeros up to `length`. */
+typedef struct { off_t start, size, length; char *bytes; } Snapshot;
+/* Which unsynced pages of each file survive a power failure. */
+enum Keep { KEEP_NONE, KEEP_FIRST, KEEP_LATER };
+/* What a power failure could do now: tear a file, empty a replaced file if it is strict, or rewind the journal. */
+enum Risk { TEARABLE = 1, REPLACED = 2, UNCOMMITTED = 4 };
 void log_write(Link link, const struct stat *status, off_t start, off_t end, bool is_append);
+void log_resize(FileId id, off_t length);
 void log_rewrite(Link link, const struct stat *status);
-void log_replacement(FileId id);
-void log_mapping(Link link, const struct stat *status);
+void log_replacement(FileId id, FileId replaced);
+bool take_snapshot(Link link, const struct stat *status, off_t start, off_t size_max, Snapshot *snapshot);
+void write_back_rewritten(void);
+int risks_of(const FileId *id);
 void stamp_file(FileId id);
 void check_stamp(const struct stat *status);
 void forget_file(FileId id);
 void forget_deleted(void);
 void forget_all(void);
-void undo_all(bool is_strict);
+int open_for_writing(const char *path, mode_t mode);
+void undo_all(bool is_strict, enum Keep keep);
+
+/* disk-journal.c: the uncommitted changes of names and lengths. */
+typedef struct Entry {
+  enum EntryType { CREATION, RENAMING, RESIZING } type;
+  /* Absolute, and without symbolic links in their folders. */
+  char *path, *old_path;
+  /* The file at `path` after the call. `present_id` differs once a rewind has recreated the file. */
+  FileId id, present_id;
+  /* What the call has changed in that file, and its length after a RESIZING. */
+  Snapshot before;
+  off_t length;
+  /* The file that a RENAMING has replaced. */
+  bool replaces;
+  Snapshot replaced;
+  struct stat replaced_status;
+  /* The number of commits when the call began. */
+  unsigned long commits;
+  struct Entry *older;
+} Entry;
+extern unsigned long commits;
+bool has_uncommitted_entries(void);
+off_t journal_space(void);
+Entry *new_entry(enum EntryType type, const char *path, const char *old_path);
+void free_entry(Entry *entry);
+void append_entry(Entry *entry);
+void commit_journal(void);
+void rewind_journal(void);
+
+/* disk-mappings.c: the files with a writable shared mapping. */
+enum { MAPPINGS_MAX = 128 };
+void log_mapping(Link link, const struct stat *status);
+void log_mapping_sync(const FileId *id);
+void forget_deleted_mappings(void);
+void report_mappings(void);
 
 /* disk-calls.c: what each call means for the undo log, and what the active faults do to it. */
-typedef struct { int32_t delay_ms, sync_error, is_full; } Rule;
+typedef struct { int32_t delay_ms, sync_error, is_full, writes_short; } Rule;
 typedef struct {
   Rule rule;
   /* A power failure is imminent, so no sync completes. */
@@ -75,6 +128,10 @@ typedef struct {
   /* Counts the writes in the folder. The first writable mapping resets it: earlier writes only prepare the files. */
   unsigned long writes;
   bool has_mapped;
+  /* How often the program was started. */
+  unsigned long starts;
+  /* A short write has used the last space of the full disk. */
+  bool has_written_short;
   /* Counts the calls that each part of the rule has hit. */
   unsigned long delayed_syncs, failed_syncs, refused_writes;
   /* Why a sync may have gone unseen, or NULL. */
@@ -87,17 +144,45 @@ typedef struct Call {
   uint64_t number, args[6];
   /* Whether it has already waited for the delay of the rule. */
   bool was_delayed;
-  /* Set while it changes `file`. DURABLE changes are never taken back; a REWRITE empties the file. */
-  enum Change { UNCHANGED, BUFFERED, DURABLE, REWRITE } change;
+  bool is_recorded;
+  /*
+   * Set while it changes `file`. A DURABLE change syncs the file, a FOREIGN one reaches it from outside the folder, a
+   * JOURNALED one has an `entry`, and a PERMANENT one commits the journal.
+   */
+  enum Change { UNCHANGED, BUFFERED, DURABLE, FOREIGN, JOURNALED, PERMANENT } change;
   FileId file;
-  /* During a REWRITE: a descriptor of the tracer for the file. */
-  int rewritten;
+  Entry *entry;
+  /* Replaces the third argument to make a write short, unless it is 0. */
+  uint64_t short_count;
   struct Call *next_running;
 } Call;
-/* `begin_call` returns one of these, or the errno with which the call must fail. */
-enum { PROCEED = 0, HOLD = -1 };
+/* `begin_call` returns one of these, or the errno with which the call must fail. HOLD is for the delay of a sync. */
+enum { PROCEED = 0, HOLD = -1, WAIT = -2 };
 int begin_call(Call *call);
 void end_call(Call *call);
+int begin_change(Call *call, enum Change change, FileId file);
+bool is_changing(FileId file);
+bool is_journaling(void);
+void check_untraced_change(const struct stat *status);
+
+/* disk-names.c: the part of `begin_call` and `end_call` for names and lengths. */
+int create_name(Call *call, int folder, uint64_t address);
+int link_name(Call *call, int folder, uint64_t address);
+int delete_name(Call *call, int folder, uint64_t address);
+int rename_name(Call *call, int old_folder, uint64_t old_address, int folder, uint64_t address, unsigned flags);
+int resize_file(Call *call, Link link, const struct stat *status, off_t length);
+void end_entry(Entry *entry);
+
+/* disk-aim.c: the list of file calls, and the call that a fault waits for. */
+enum CallType { WRITE, SYNC, RENAME, TRUNCATE, DELETE };
+/* `types` has a bit for each CallType. `pattern` is for fnmatch(3). */
+typedef struct { int32_t types, nth, awaits_start; char pattern[1024]; } Aim;
+void set_aim(const Aim *aim);
+void start_aim(void);
+bool has_reached_aim(void);
+bool pass_aim(Call *call, enum CallType type, const char *name, off_t bytes, const FileId *file);
+void list_new_calls(void);
+void list_recent_calls(bool is_power_failure);
 
 /* disk-threads.c: ptrace. */
 int64_t now_ms(void);

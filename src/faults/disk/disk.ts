@@ -12,28 +12,33 @@ import {
   type Outcome,
   success,
 } from '../tools.ts';
+import { awaitsStart, fileMatcher, fileName } from './file-call.ts';
 import { findUntracedWriter, locateDataFolder } from './folder.ts';
 import type { TracerResponse } from './protocol.ts';
-import { blindBecause, describeFailures, describeLoss, fileName } from './report.ts';
+import { blindBecause, describeCut, describeFailures, describeLoss, firstOf } from './report.ts';
 import type { DiskTracer } from './tracer.ts';
 
 /** Syncs are held this long before a power failure, which would otherwise rarely fall between a write and its sync. */
 const holdMs = 50;
 /** How long a process may take to exit after a disk error. Healing starts it only if it is down by then. */
 const exitMs = 1_000;
+/** SQLite, LMDB, libmdbx and Berkeley DB share memory through these files, and rebuild them after a crash. */
+const sharedMemoryFiles = ['*-shm', 'lock.mdb', '*-lock', '*.lck', '*-lck', '__db.0*'];
 
 export function memberDisk(name: string, members: MemberBackend, processes: FaultProcesses): Disk {
+  const untraced = (flag: string) =>
+    err(`${flag} works only on traced processes, and ${name} is not traced: leave it out`);
   return {
     admitDamage: () => success,
-    setRule: (rule) => members.setDisk(name, rule),
+    setRule: async (rule) => (rule?.writesShort ? untraced('--short') : members.setDisk(name, rule)),
     async watchHits(rule) {
       const hits = async () => (await members.syncsHit(name)) ?? 0;
       const before = await hits();
       // A member that has exited cannot report the error.
       return async () => (failsCalls(rule) && !isRunning(name, processes)) || (await hits()) > before;
     },
-    async cutPower(isStrict) {
-      if (isStrict) return err(`--strict works only on traced processes, and ${name} is not traced: leave it out`);
+    async cutPower({ isStrict, keeps }) {
+      if (isStrict || keeps) return untraced(isStrict ? '--strict' : '--keep');
       const lost = await members.losePower(name);
       if (!lost.ok) return lost;
       await processes.kill(name);
@@ -46,6 +51,8 @@ export function memberDisk(name: string, members: MemberBackend, processes: Faul
 export function tracedDisk(name: string, tracer: DiskTracer, stateDir: string, processes: FaultProcesses): Disk {
   const { realPath, isInStateDir } = locateDataFolder(tracer.folder, stateDir);
   const unseenSyncs = (reason: string) => `cannot see every sync of ${name}, because ${reason}`;
+  const exclusions = [...sharedMemoryFiles, ...tracer.notData].map(fileMatcher);
+  const isData = (file: string) => !exclusions.some((matches) => matches(file));
 
   async function hitsOf({ slowMs, error, isFull }: DiskRule): Promise<number> {
     const status = await tracer.status();
@@ -62,17 +69,31 @@ export function tracedDisk(name: string, tracer: DiskTracer, stateDir: string, p
   }
 
   function doubtAbout(response: TracerResponse): string | undefined {
-    const { writes, blindness, failed, kept } = response;
+    const { writes, blindness, failed, kept, held, unsyncedMappings } = response;
     if (blindness !== null) return `the tracer ${unseenSyncs(blindBecause[blindness])}: use a plain kill`;
     if (failed.length > 0)
-      return `cannot take back writes to ${describeFailures(response)}: check permissions and free space`;
-    if (writes > 0) return undefined;
-    return kept.some(({ reason }) => reason === 'mapped')
+      return `cannot take back writes to ${describeFailures(response)}: check permissions and free space, and that no other process changes the folder`;
+    // A process that is starting has had no reason to sync its mappings yet.
+    if (held !== null && tracer.aim !== null && awaitsStart(tracer.aim)) return undefined;
+    const unsynced = unsyncedMappings.filter(isData).map(fileName);
+    if (unsynced.length > 0)
+      return `${name} writes to ${firstOf(unsynced)} through mmap without any sync, and such writes cannot be taken back: sync the mapping, turn off mmap, or list the file in the notData setting of ${name}`;
+    const mapped = kept.filter(({ reason }) => reason === 'mapped');
+    if (writes > 0 || held !== null || (mapped.length > 0 && !mapped.some(({ file }) => isData(file))))
+      return undefined;
+    return mapped.length > 0
       ? `${name} writes only through mmap, so the power failure cannot reveal a missing sync: turn off mmap in ${name}, or use a plain kill`
       : `${name} has not written to ${tracer.folder}: check its data setting`;
   }
 
   return {
+    calls: {
+      setAim: (aim) => tracer.setAim(aim).then((reply) => (reply.ok ? success : reply)),
+      isHeld: () => tracer.status().then((reply) => (reply.ok ? ok(reply.value.held !== null) : reply)),
+      takeNew: () =>
+        tracer.listCalls().then((reply) => (reply.ok ? reply.value.calls.filter(({ file }) => isData(file)) : [])),
+      lastCut: () => (tracer.lastCut === null ? [] : describeCut(tracer.lastCut)),
+    },
     admitDamage(isForced) {
       // The folder may have become a symbolic link since the run was planned.
       if (isInStateDir || isForced) return success;
@@ -90,7 +111,7 @@ export function tracedDisk(name: string, tracer: DiskTracer, stateDir: string, p
       const before = await hitsOf(rule);
       return async () => (await hitsOf(rule)) > before;
     },
-    async cutPower(isStrict) {
+    async cutPower(powerLoss) {
       const writer = findUntracedWriter(realPath, tracer.pid);
       const sharing = writer && fileName(`process ${writer.pid} (${writer.program}) also writes to ${writer.file}`);
       const visible = sharing === null ? await checkVisible() : err(unseenSyncs(sharing));
@@ -99,7 +120,7 @@ export function tracedDisk(name: string, tracer: DiskTracer, stateDir: string, p
       await pause(holdMs, new AbortController().signal);
       const release = processes.hold();
       // The supervisor kills first, so that it does not take the exit for a crash.
-      const [, cut] = await Promise.all([processes.kill(name), tracer.cutPower(isStrict)]).finally(release);
+      const [, cut] = await Promise.all([processes.kill(name), tracer.cutPower(powerLoss)]).finally(release);
       if (!cut.ok) return ok({ lostWrites: [], doubt: `the power failure of ${name} is incomplete: ${cut.error}` });
       const { summary, lines } = describeLoss(cut.value);
       for (const line of lines) processes.note(name, line);

@@ -3,8 +3,16 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import type { DiskRule } from '../tools.ts';
-import { decodeResponse, encodeRequest, endsResponse, type TracerOperation, type TracerResponse } from './protocol.ts';
+import type { DiskRule, PowerLoss } from '../tools.ts';
+import type { FileAim } from './file-call.ts';
+import {
+  decodeResponse,
+  encodeRequest,
+  endsResponse,
+  type TracerArguments,
+  type TracerOperation,
+  type TracerResponse,
+} from './protocol.ts';
 
 type Reply = Result<TracerResponse, string>;
 
@@ -23,11 +31,15 @@ export class DiskTracer {
   readonly folder: string;
   /** Runs a program under this tracer, if followed by its file and its argv. Valid after the first response. */
   readonly wrapper: readonly string[];
+  /** The `notData` setting of its process. */
+  notData: readonly string[] = [];
   readonly #program: string;
   readonly #socketName = `clusterctl-disk-${randomUUID()}`;
   readonly #onCrash: (reason: string) => void;
   #process: TracerProcess;
   #rule: DiskRule | null = null;
+  #aim: FileAim | null = null;
+  #lastCut: TracerResponse | null = null;
   #isClosed = false;
 
   /** A tracer that crashes takes its programs and its undo log with it. It is replaced, and `onCrash` is called. */
@@ -47,6 +59,25 @@ export class DiskTracer {
     return this.#rule;
   }
 
+  get aim(): FileAim | null {
+    return this.#aim;
+  }
+
+  /** The response to the last power failure, or the last one with a held call. */
+  get lastCut(): TracerResponse | null {
+    return this.#lastCut;
+  }
+
+  /** Holds the chosen call and all later ones, until the next aim, power failure or start. */
+  setAim(aim: FileAim | null): Promise<Reply> {
+    this.#aim = aim;
+    return this.#request('set-aim', { aim });
+  }
+
+  listCalls(): Promise<Reply> {
+    return this.#request('list-calls');
+  }
+
   status(): Promise<Reply> {
     return this.#request('status');
   }
@@ -62,9 +93,9 @@ export class DiskTracer {
     return this.#request('hold-syncs');
   }
 
-  /** Kills all traced programs, and takes back their unsynced writes. `isStrict` also empties replaced files. */
-  cutPower(isStrict: boolean): Promise<Reply> {
-    return this.#request(isStrict ? 'cut-power-strictly' : 'cut-power');
+  /** Kills all traced programs, and takes back their unsynced writes. */
+  cutPower(loss: PowerLoss = {}): Promise<Reply> {
+    return this.#request('cut-power', loss);
   }
 
   /** Completes the pending requests, and kills the programs that still run. */
@@ -75,12 +106,14 @@ export class DiskTracer {
     await this.#process.ended;
   }
 
-  async #request(operation: TracerOperation): Promise<Reply> {
+  async #request(operation: TracerOperation, args: TracerArguments = {}): Promise<Reply> {
     const { child, pending, ended } = this.#process;
     if (child.stdin?.writable !== true) return err(await ended);
-    child.stdin.write(encodeRequest(operation, this.#rule));
+    child.stdin.write(encodeRequest(operation, this.#rule, args));
     const timer = setTimeout(() => child.kill('SIGKILL'), timeoutMs);
-    return new Promise<Reply>((resolve) => pending.push(resolve)).finally(() => clearTimeout(timer));
+    const reply = await new Promise<Reply>((resolve) => pending.push(resolve)).finally(() => clearTimeout(timer));
+    if (reply.ok && (operation === 'cut-power' || reply.value.held !== null)) this.#lastCut = reply.value;
+    return reply;
   }
 
   #spawn(): TracerProcess {

@@ -36,6 +36,7 @@ export class DiskTracers {
       return err('data: cannot change the folder during a disk fault: heal the fault first');
     const tracer = current ?? new DiskTracer(program.value.path, data.path, (reason) => warn(`${name}: ${reason}`));
     if (current === undefined) this.#tracers.set(name, [...known, tracer]);
+    tracer.notData = spec.notData ?? [];
     const started = await tracer.status();
     return started.ok ? ok({ ...spec, wrapper: tracer.wrapper }) : err(`data: ${started.error}`);
   }

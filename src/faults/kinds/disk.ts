@@ -1,6 +1,8 @@
 /** Makes the disk of a process slow, failing or full. The process may exit when it cannot write or sync. */
 import { flag, numberFrom, object, oneOf, orElse, orNull, where } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
+import { hasDataFolder } from '../../supervisor/participant.ts';
+import { needsTracer } from '../disk/report.ts';
 import { alike, type CommandOn, defineProcessFault, type Plan, planOn } from '../kind.ts';
 import { type DiskRule, failsCalls, findProcess, type Outcome, type ProcessTools, success } from '../tools.ts';
 import {
@@ -21,6 +23,7 @@ interface DiskCommand extends CommandOn<'disk'> {
 }
 
 const errors = ['EIO', 'ENOSPC', 'EDQUOT', 'EROFS'];
+const shortNeedsFull = '--short needs --full';
 
 export const disk = defineProcessFault<DiskCommand>({
   type: 'disk',
@@ -33,6 +36,7 @@ export const disk = defineProcessFault<DiskCommand>({
     slow: { takes: 'value', valueName: 'TIME', summary: 'Each sync takes this much longer' },
     fail: { takes: 'value', valueName: 'ERROR', summary: 'Syncs fail with this error', values: errors },
     full: { summary: 'Writes fail: no space' },
+    short: { summary: 'With --full: the first such write is short' },
     force: forceDiskFlag,
   },
   lasts: true,
@@ -40,15 +44,22 @@ export const disk = defineProcessFault<DiskCommand>({
     target: targetField,
     isForced: orElse(flag, undefined),
     rule: where(
-      object({ slowMs: numberFrom(0, delayMaxMs), error: orNull(oneOf(errors)), isFull: flag }),
+      object({
+        slowMs: numberFrom(0, delayMaxMs),
+        error: orNull(oneOf(errors)),
+        isFull: flag,
+        writesShort: orElse(flag, undefined),
+      }),
       (rule) => rule.slowMs > 0 || isFatal({ rule }),
       'at least one of slowMs, error and isFull to be set',
     ),
   },
+  checkTogether: ({ rule }) => (rule.writesShort && !rule.isFull ? err(shortNeedsFull) : success),
   parse(words) {
     const target = only(words.operands, 'process name, as in disk --slow 200ms leader');
     if (!target.ok) return target;
     const [slow, error, isFull] = [flagValue(words, 'slow'), flagValue(words, 'fail'), words.flags.has('full')];
+    if (words.flags.has('short') && !isFull) return err(shortNeedsFull);
     if (slow === null && error === null && !isFull) {
       return err('missing flag: expected --slow 200ms, --fail EIO or --full');
     }
@@ -60,12 +71,18 @@ export const disk = defineProcessFault<DiskCommand>({
     return ok({
       type: 'disk',
       target: target.value,
-      rule: { slowMs, error, isFull },
+      rule: { slowMs, error, isFull, ...(words.flags.has('short') && { writesShort: true }) },
       ...(words.flags.has('force') && { isForced: true }),
     });
   },
-  format: ({ target, rule: { slowMs, error, isFull }, isForced = false }) => [
-    ...flagWords({ slow: slowMs > 0 && formatMs(slowMs), fail: error, full: isFull, force: isForced }),
+  format: ({ target, rule: { slowMs, error, isFull, writesShort = false }, isForced = false }) => [
+    ...flagWords({
+      slow: slowMs > 0 && formatMs(slowMs),
+      fail: error,
+      full: isFull,
+      short: writesShort,
+      force: isForced,
+    }),
     target,
   ],
   samples: [
@@ -76,6 +93,7 @@ export const disk = defineProcessFault<DiskCommand>({
   dataSamples: [
     [2, 'PROCESS --fail EIO', 'the syncs of PROCESS fail'],
     [2, 'PROCESS --full', 'the disk of PROCESS is full'],
+    [2, 'PROCESS --full --short', 'the disk of PROCESS fills up during a write'],
     [3, 'PROCESS --slow 500ms', 'the disk of PROCESS is slow'],
     [3, 'all --fail EIO', 'all syncs fail'],
   ],
@@ -91,10 +109,11 @@ export const disk = defineProcessFault<DiskCommand>({
     const found = resolver.process(command.target);
     if (!found.ok) return found;
     const { name } = found.value;
-    const { slowMs, error, isFull } = command.rule;
+    const { slowMs, error, isFull, writesShort } = command.rule;
+    if (writesShort && !hasDataFolder(found.value)) return err(needsTracer('--short', name));
     const slow = slowMs > 0 ? [`take ${formatMs(slowMs)} longer`] : [];
     const syncs = [...slow, ...(error === null ? [] : [`fail with ${error}`])].join(' and ');
-    const full = isFull ? [`the disk of ${name} is full`] : [];
+    const full = isFull ? [`the disk of ${name} is full${writesShort ? ' after a short write' : ''}`] : [];
     return ok(planOn(name, command, [...(syncs === '' ? [] : [`syncs of ${name} ${syncs}`]), ...full].join(', and ')));
   },
   admit({ command }, tools) {
@@ -133,6 +152,7 @@ async function setDisk(plan: Plan<DiskCommand>, tools: ProcessTools, active: rea
     slowMs: a.slowMs + b.slowMs,
     error: a.error ?? b.error,
     isFull: a.isFull || b.isFull,
+    ...((a.writesShort || b.writesShort) && { writesShort: true }),
   });
   const found = tools.diskOf(plan.command.target);
   return found.ok ? found.value.setRule(rules.length === 0 ? null : rules.reduce(together)) : found;

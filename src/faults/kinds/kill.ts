@@ -1,25 +1,40 @@
-/** Kills a process, optionally as a power failure. It stays down until the fault is healed. */
-import { flag, orElse } from '../../base/json-check.ts';
+/** Kills a process, optionally as a power failure, at once or before a file call. It stays down until the fault is healed. */
+
+import { invariant } from '../../base/assert.ts';
+import { flag, oneOf, orElse } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
+import { shellWord } from '../../base/shell-word.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { hasDataFolder } from '../../supervisor/participant.ts';
-import { type CommandOn, defineProcessFault, planOn } from '../kind.ts';
+import { aimSteps, fileCallsOf } from '../disk/aim-steps.ts';
+import { aimField, aimFlags, aimWords, parseAim, parseChoice } from '../disk/aim-words.ts';
+import { aimText, type FileAim, keptPages } from '../disk/file-call.ts';
+import { needsTracer } from '../disk/report.ts';
+import { alike, type CommandOn, defineProcessFault, planOn, type Timed, type Traits, type Verb } from '../kind.ts';
 import { tearWal } from '../member-files.ts';
-import { type Applied, type Outcome, ownMember, type ProcessTools, success, watchEnd } from '../tools.ts';
-import { flagWords, forceDiskFlag, targetField, whom, withTarget } from '../words.ts';
+import {
+  type Applied,
+  type Outcome,
+  ownMember,
+  type PowerLoss,
+  type ProcessTools,
+  success,
+  watchEnd,
+} from '../tools.ts';
+import { flagWords, forceDiskFlag, formatMs, targetField, whom, withTarget } from '../words.ts';
 
-interface KillCommand extends CommandOn<'kill'> {
+interface KillCommand extends CommandOn<'kill'>, PowerLoss {
   /** What the process has written but not synced is lost. */
   readonly losesUnsynced: boolean;
   /** The log ends with a part of a record, as if the power had failed in the middle of a write. */
   readonly tearsWal: boolean;
-  /** A file that has replaced another without a sync ends up empty, as POSIX allows. */
-  readonly isStrict?: boolean | undefined;
+  /** The kill waits for this file call. */
+  readonly before?: FileAim | undefined;
   /** The data folder may be outside the state folder. */
   readonly isForced?: boolean | undefined;
 }
 
-export const kill = defineProcessFault<KillCommand>({
+const common: Verb<KillCommand> & Traits<KillCommand, ProcessTools> = {
   type: 'kill',
   usage: 'kill NAME',
   summary: 'Send SIGKILL, optionally as a power failure',
@@ -30,6 +45,13 @@ export const kill = defineProcessFault<KillCommand>({
     'lose-unsynced': { summary: 'Lose what was not synced' },
     'tear-wal': { summary: 'End the log with a part of a record' },
     strict: { summary: 'Also empty files that were replaced without a sync' },
+    keep: {
+      takes: 'value',
+      valueName: 'PAGES',
+      summary: 'Keep the first or the later unsynced pages of each file',
+      values: keptPages,
+    },
+    ...aimFlags,
     force: forceDiskFlag,
   },
   lasts: true,
@@ -38,23 +60,38 @@ export const kill = defineProcessFault<KillCommand>({
     losesUnsynced: flag,
     tearsWal: flag,
     isStrict: orElse(flag, undefined),
+    keeps: orElse(oneOf(keptPages), undefined),
+    before: orElse(aimField, undefined),
     isForced: orElse(flag, undefined),
   },
   parse(words) {
+    const before = parseAim(words);
+    if (!before.ok) return before;
+    const keeps = parseChoice(words, 'keep', keptPages);
+    if (!keeps.ok) return keeps;
     const parsed = withTarget(words, whom, {
       type: 'kill' as const,
       losesUnsynced: words.flags.has('lose-unsynced'),
       tearsWal: words.flags.has('tear-wal'),
       ...(words.flags.has('strict') && { isStrict: true }),
+      ...(keeps.value && { keeps: keeps.value }),
+      ...(before.value && { before: before.value }),
       ...(words.flags.has('force') && { isForced: true }),
     });
     const checked = parsed.ok ? checkFlags(parsed.value) : parsed;
     return checked.ok ? parsed : checked;
   },
   checkTogether: checkFlags,
-  format: ({ target, losesUnsynced, tearsWal, isStrict = false, isForced = false }) => [
+  format: ({ target, losesUnsynced, tearsWal, isStrict = false, keeps = null, before, isForced = false }) => [
     target,
-    ...flagWords({ 'lose-unsynced': losesUnsynced, 'tear-wal': tearsWal, strict: isStrict, force: isForced }),
+    ...flagWords({
+      'lose-unsynced': losesUnsynced,
+      'tear-wal': tearsWal,
+      strict: isStrict,
+      keep: keeps,
+      force: isForced,
+    }),
+    ...(before === undefined ? [] : aimWords(before)),
   ],
   memberOffers: (target) => [
     [
@@ -85,27 +122,56 @@ export const kill = defineProcessFault<KillCommand>({
       isSet: ({ losesUnsynced, isForced }) => losesUnsynced && !isForced,
       requires: ['disposable'],
     },
+    { flag: '--before', isSet: ({ before }) => before !== undefined, requires: ['data', 'traceable'] },
     { flag: '--tear-wal', isSet: ({ tearsWal }) => tearsWal, requires: ['generated'] },
   ],
   alternative: (target) => ({ supervised: `partition --isolate ${target} --mode refuse`, process: `stop ${target}` }),
   worksRemotely: true,
   plan(command, resolver) {
-    const { target, losesUnsynced, tearsWal } = command;
+    const { target, losesUnsynced, tearsWal, keeps, before } = command;
     const found = resolver.process(target);
     if (!found.ok) return found;
     const { name, state } = found.value;
-    const isTraced = losesUnsynced && hasDataFolder(found.value);
-    // Unsynced writes outlive a process that has exited, for example after a failed sync.
-    if (state !== 'running' && !isTraced) return err(`${name} is not running`);
-    const loses = losesUnsynced ? ', loses what it had not synced' : '';
+    const isTraced = hasDataFolder(found.value);
+    if (!isTraced && (before || keeps)) return err(needsTracer(before ? '--before' : '--keep', name));
+    if (state !== 'running' && !(isTraced && worksWithoutProcess(command, state))) return err(`${name} is not running`);
+    const except = keeps === undefined ? '' : ` except the ${keeps === 'first' ? 'first page' : 'later pages'}`;
+    const loses = losesUnsynced ? `, loses what it had not synced${except}` : '';
     const tears = tearsWal ? ', leaves an unfinished record in its log' : '';
-    return ok(planOn(name, command, `${name} is killed (SIGKILL) and stays down${loses}${tears}`));
+    const when = before === undefined ? '' : `${aimText(before)}, `;
+    return ok(planOn(name, command, `${when}${name} is killed (SIGKILL) and stays down${loses}${tears}`));
   },
-  admit({ command: { target, losesUnsynced, isForced = false } }, tools) {
+  admit(plan, tools, active) {
+    const { target, losesUnsynced, before, isForced = false } = plan.command;
+    if (before !== undefined && alike(plan, active).some((other) => other.before !== undefined))
+      return err(`another kill is aimed at a file call of ${target}: heal it first`);
+    const traced = before === undefined ? success : fileCallsOf(target, tools);
+    if (!traced.ok) return traced;
     if (!losesUnsynced) return success;
     const disk = tools.diskOf(target);
     return disk.ok ? disk.value.admitDamage(isForced) : disk;
   },
+};
+
+/** Waits for the call of `--before`, and then sets off the same command without it. */
+const aimedKill = defineProcessFault<KillCommand>({
+  ...common,
+  isArmed: true,
+  defers: true,
+  setsOff({ before, forMs, ...command }: KillCommand & Timed) {
+    const time = flagWords({ for: forMs !== undefined && formatMs(forMs) });
+    return ['kill', ...common.format(command), ...time].map(shellWord).join(' ');
+  },
+  bringsBack: ({ before }) => before?.during === 'stop' || before?.during === 'recovery',
+  steps({ command: { target, before } }, tools) {
+    invariant(before !== undefined, 'an aimed kill has an aim');
+    return aimSteps(target, before, tools);
+  },
+});
+
+export const kill = defineProcessFault<KillCommand>({
+  ...common,
+  variantFor: ({ before }) => (before === undefined ? undefined : aimedKill),
   onProcess: 'silences',
   keepsDown: () => true,
   // A member may exit by itself when it loses power.
@@ -125,12 +191,17 @@ export const kill = defineProcessFault<KillCommand>({
   },
 });
 
-function checkFlags({ losesUnsynced, isStrict, isForced }: KillCommand): Outcome {
-  if (losesUnsynced || !(isStrict || isForced)) return success;
-  return err(`${isStrict ? '--strict' : '--force'} needs --lose-unsynced`);
+/** Unsynced writes outlive a process that has exited, and a process that is stopping still makes file calls. */
+function worksWithoutProcess({ losesUnsynced, before }: KillCommand, state: 'stopped' | 'changing'): boolean {
+  return before === undefined ? losesUnsynced || state === 'changing' : before.during === 'start';
 }
 
-async function cutPower({ target, isStrict = false }: KillCommand, tools: ProcessTools): Promise<Applied> {
+function checkFlags({ losesUnsynced, isStrict, keeps, isForced }: KillCommand): Outcome {
+  if (losesUnsynced || !(isStrict || keeps || isForced)) return success;
+  return err(`${isStrict ? '--strict' : keeps ? '--keep' : '--force'} needs --lose-unsynced`);
+}
+
+async function cutPower({ target, isStrict, keeps }: KillCommand, tools: ProcessTools): Promise<Applied> {
   const disk = tools.diskOf(target);
-  return disk.ok ? disk.value.cutPower(isStrict) : disk;
+  return disk.ok ? disk.value.cutPower({ isStrict, keeps }) : disk;
 }

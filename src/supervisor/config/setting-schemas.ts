@@ -23,6 +23,12 @@ export const dataFolder = text('folder', 'The folder that disk faults hit, such 
   { error: 'expected a folder, in which only $CLUSTERCTL_STATE_DIR, $PS and $PORT are expanded' },
 );
 
+export const notData = z
+  .array(words('A path below the data folder, or a base name; * stands for any text', 'expected a file pattern'), {
+    error: "expected file patterns, as in ['*.idx']",
+  })
+  .describe('Files in the data folder that need not be durable, such as caches and shared memory');
+
 export const dependsOn = z
   .array(words('The name of a process', 'expected the name of a process'), {
     error: 'expected names of processes, as in [db, etcd]',

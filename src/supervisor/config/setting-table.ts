@@ -57,6 +57,7 @@ const settingTable = {
     reload: 'derived',
   },
   data: { schema: (from) => from.dataFolder, reload: 'derived' },
+  notData: { schema: (from) => from.notData, reload: 'adjust' },
   tty: {
     schema: (from) => from.flag('Whether it runs on a pseudo-terminal and accepts input (default: false)'),
     reload: 'derived',
@@ -70,7 +71,7 @@ const settingTable = {
   dependsOn: { schema: (from) => from.dependsOn, default: [], merge: union, isPerProcess: true, reload: 'derived' },
   replicas: { schema: (from) => from.replicas, isPerProcess: true, reload: 'derived' },
   port: { schema: (from) => from.port, isPerProcess: true, reload: 'derived' },
-  ports: { schema: (from) => from.namedPorts, default: {}, merge: mergeKeys, isPerProcess: true, reload: 'derived' },
+  ports: { schema: (from) => from.namedPorts, default: {}, merge: mergeKeys, reload: 'derived' },
 } as const satisfies Record<string, SettingRow>;
 
 type Table = typeof settingTable;

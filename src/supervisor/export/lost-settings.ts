@@ -25,8 +25,9 @@ const isLost: Readonly<Record<Key, (settings: Settings, target: Target) => boole
   watch: ({ watch }) => Boolean(watch),
   stop: ({ stop }) => stop !== null,
   pidFile: ({ pidFile }) => pidFile !== null,
-  // It only tells faults where to hit.
+  // These only tell faults where to hit.
   data: () => false,
+  notData: () => false,
   autostart: ({ autostart }) => autostart === false,
   ready: ({ ready }, { format, inEtcdImage }) =>
     ready !== null && (isEngine(format) ? inEtcdImage : ready.type !== 'started' && ready.type !== 'finished'),

@@ -92,18 +92,65 @@ describe.skipIf(whyNoTap !== null)(`disk faults on any process${whyNoTap ?? ''}`
     expect(await run('chaos run disk.yaml', 3)).toContain('db has not written to');
   });
 
-  it('report the lost writes to the library, and are inconclusive if all writes go through mmap', async () => {
-    const { cwd, write } = project('', { db: settings, mapper: settings });
-    write('Procfile', `db: cd ${cwd} && ${command}\nmapper: python3 -u ${cwd}/mapper.py "$CLUSTERCTL_STATE_DIR/$PS"`);
+  it('report the lost writes to the library, and are inconclusive if a mapping is never synced', async () => {
+    const { cwd, write } = project('', { db: settings, mapper: settings, cache: { ...settings, notData: ['pag*'] } });
+    const mapping = `python3 -u ${cwd}/mapper.py "$CLUSTERCTL_STATE_DIR/$PS"`;
+    write('Procfile', `db: cd ${cwd} && ${command}\nmapper: ${mapping}\ncache: ${mapping}`);
     write('mapper.py', mapper);
     await using run = await FaultRun.start({ procfile: join(cwd, 'Procfile'), disks: true });
     const cutPower = (name: string) =>
       run.cluster.during(run.cluster.kill(name, { loseUnsynced: true }), ({ lostWrites }) => lostWrites);
     expect(await cutPower('db')).toEqual([{ process: 'db', file: 'journal', bytes: 5 }]);
+    expect(await cutPower('cache')).toEqual([]);
     await expect(cutPower('mapper')).rejects.toMatchObject({
       code: 'inconclusive',
-      message: expect.stringContaining('mapper writes only through mmap'),
+      message: expect.stringContaining('mapper writes to pages through mmap without any sync'),
     });
+  });
+
+  it('wait for a file call in the library, and end with one heal', async () => {
+    const { cwd, write } = project('', { db: settings });
+    write('Procfile', `db: cd ${cwd} && echo $$ > pid && ${command}`);
+    await using run = await FaultRun.start({ procfile: join(cwd, 'Procfile'), disks: true });
+    const pid = () => Number(readFileSync(join(cwd, 'pid'), 'utf8'));
+    const first = pid();
+    const aimAt = (file: string) =>
+      run.cluster.kill('db', { loseUnsynced: true, before: { call: 'sync', file, nth: 2 } });
+    await expect(run.cluster.during(aimAt('other'), () => {})).rejects.toMatchObject({ code: 'inconclusive' });
+    await run.cluster.during(aimAt('idle'), () => until(() => readStatus(first) === null));
+    await until(() => pid() !== first);
+  });
+
+  it('wait for a file call of the first start, a recovery and a stop, and are inconclusive without the call', async () => {
+    const { run, write } = project(`db: exec ${command}\nweb: sleep 600`, { db: settings, web: { dependsOn: ['db'] } });
+    write('store.sh', `trap 'echo stopped >> journal; exit' TERM\n${store}`);
+    const aimed = (words: string) => ({
+      fault: `kill db --lose-unsynced --file journal --before ${words}`,
+      for: '1ms',
+    });
+    const check = { run: 'test "$(xargs < "$CLUSTERCTL_STATE_DIR/db.1/journal")" = "kept kept kept lost"' };
+    const up = { wait: 'caught-up', within: '2m' };
+    const steps = [
+      aimed('sync --during recovery'),
+      up,
+      aimed('write --during stop'),
+      up,
+      check,
+      aimed('rename --during stop'),
+    ];
+    write(
+      'disk.yaml',
+      JSON.stringify({ cluster: { procfile: 'Procfile' }, setup: [aimed('sync --during start')], steps }),
+    );
+    expect(await run('chaos run disk.yaml', 3)).toContain('db has stopped without that call');
+  });
+
+  it('get a warning about a wrong data folder from a run without faults', async () => {
+    const { run, write } = project(`db: ${command}`, { db: { ready, data: '$CLUSTERCTL_STATE_DIR/typo' } });
+    write('disk.yaml', '{ cluster: { procfile: Procfile }, steps: [{ wait: 1ms }] }');
+    expect(await run('chaos run disk.yaml')).toContain(
+      'the data folder of db, $CLUSTERCTL_STATE_DIR/typo, does not exist',
+    );
   });
 
   it('are not reported as effective because another disk fault is', async () => {

@@ -4,17 +4,13 @@ import { seededRandom } from '../../../src/base/prng.ts';
 
 class FileModel {
   content = '';
+  /** The content on the disk, once the journal is committed. */
   durable = '';
   /** It was emptied, and neither synced nor appended to since. */
   isRewritten = false;
 
-  /** The content after a power failure. */
-  get surviving(): string {
-    return this.isRewritten ? this.content : this.durable;
-  }
-
   get lostBytes(): number {
-    return [...this.content].filter((byte, offset) => byte !== this.surviving[offset]).length;
+    return [...this.content].filter((byte, offset) => byte !== this.durable[offset]).length;
   }
 
   write(offset: number, text: string): void {
@@ -27,10 +23,9 @@ class FileModel {
   }
 
   resize(length: number): void {
-    const isEmptied = length === 0 && this.content !== '';
     this.content = this.content.slice(0, length).padEnd(length, '\0');
-    this.sync();
-    this.isRewritten = isEmptied;
+    this.durable = this.durable.slice(0, length).padEnd(length, '\0');
+    this.isRewritten ||= length === 0;
   }
 }
 
@@ -55,6 +50,9 @@ const names = ['a', 'b', 'c d'];
 
 export class DiskModel {
   readonly files = new Map<string, FileModel>();
+  /** The files on the disk before the first uncommitted rename or truncation, or null if there is none. */
+  committed: ReadonlyMap<string, string> | null = null;
+  readonly #emptiedSinceCommit = new Set<FileModel>();
   readonly #random: Random;
 
   constructor(seed: number) {
@@ -68,10 +66,23 @@ export class DiskModel {
   }
 
   cutPower(): void {
-    for (const file of this.files.values()) {
-      file.content = file.surviving;
-      file.sync();
-    }
+    const surviving = this.#beginChange();
+    this.files.clear();
+    for (const [name, content] of surviving)
+      this.files.set(name, Object.assign(new FileModel(), { content, durable: content }));
+    this.#commit();
+  }
+
+  #beginChange(): ReadonlyMap<string, string> {
+    this.committed ??= new Map([...this.files].map(([name, { durable }]) => [name, durable]));
+    return this.committed;
+  }
+
+  #commit(synced?: FileModel): void {
+    synced?.sync();
+    this.committed = null;
+    this.#emptiedSinceCommit.clear();
+    for (const file of this.files.values()) if (file.isRewritten) file.durable = file.content;
   }
 
   #nextCall(): string {
@@ -82,10 +93,10 @@ export class DiskModel {
       return `opened('${name}', os.O_TRUNC)`;
     }
     const kind = this.#random.below(20);
-    if (kind < 12) return this.#write(`'${name}'`, file);
-    if (kind < 15) return this.#sync(`'${name}'`, file);
-    if (kind < 17) return this.#withoutEffect(`'${name}'`);
-    return kind < 19 ? this.#resize(`'${name}'`, file) : this.#move(name, file);
+    if (kind < 10) return this.#write(`'${name}'`, file);
+    if (kind < 12) return this.#sync(`'${name}'`, file);
+    if (kind < 14) return this.#withoutEffect(`'${name}'`);
+    return kind < 17 ? this.#resize(`'${name}'`, file) : this.#move(name, file);
   }
 
   #write(name: string, file: FileModel): string {
@@ -93,6 +104,7 @@ export class DiskModel {
     const data = `b'${letter}' * ${length}`;
     const kind = this.#random.below(10);
     if (kind < 3) {
+      if (file.isRewritten && !this.#emptiedSinceCommit.has(file) && file.content !== file.durable) this.#commit();
       if (file.isRewritten) file.sync();
       file.write(file.content.length, letter.repeat(length));
       return this.#pick([
@@ -103,7 +115,7 @@ export class DiskModel {
     }
     file.write(offset, letter.repeat(length));
     if (kind === 3) {
-      file.sync();
+      this.#commit(file);
       return this.#pick([
         `os.write(os.dup(at(${name}, ${offset}, os.O_DSYNC)), ${data})`,
         `os.pwrite(opened(${name}, os.O_SYNC), ${data}, ${offset})`,
@@ -122,7 +134,11 @@ export class DiskModel {
   }
 
   #sync(name: string, file: FileModel): string {
-    file.sync();
+    if (this.#random.below(3) === 0) {
+      this.#commit();
+      return this.#pick([`os.fsync(os.open('.', os.O_RDONLY))`, `os.fsync(opened('../outside'))`]);
+    }
+    this.#commit(file);
     return this.#pick([
       `os.fsync(os.open(${name}, os.O_RDONLY))`,
       `os.fdatasync(opened(${name}))`,
@@ -134,7 +150,9 @@ export class DiskModel {
   #withoutEffect(name: string): string {
     return this.#pick([
       `libc.sync_file_range(opened(${name}), ctypes.c_long(0), ctypes.c_long(0), 2)`,
-      `os.fsync(os.open('.', os.O_RDONLY))`,
+      `os.unlink('missing')`,
+      `os.rename(${name}, 'missing/name')`,
+      `os.ftruncate(os.open(${name}, os.O_RDONLY), 1)`,
       `os.write(os.open(${name}, os.O_RDONLY), b'refused')`,
       `os.pwrite(opened(${name}), b'refused', 2 ** 63 - 2)`,
       `libc.writev(opened(${name}), None, 3)`,
@@ -147,6 +165,9 @@ export class DiskModel {
   #resize(name: string, file: FileModel): string {
     const length = this.#size();
     const grows = length > file.content.length;
+    if (length === file.content.length) return `os.ftruncate(opened(${name}), ${length})`;
+    this.#beginChange();
+    if (length === 0) this.#emptiedSinceCommit.add(file);
     file.resize(length);
     return this.#pick([
       `os.truncate(os.path.abspath(${name}), ${length})`,
@@ -158,9 +179,11 @@ export class DiskModel {
 
   #move(name: string, file: FileModel): string {
     const target = this.#pick(names);
+    if (target === name) this.#commit();
+    else this.#beginChange();
     this.files.delete(name);
     if (target === name) return `os.unlink('${name}')`;
-    if (this.files.has(target)) file.sync();
+    if (this.files.has(target)) file.durable = file.content;
     this.files.set(target, file);
     return `os.rename('${name}', '${target}'${this.#pick(['', ", dst_dir_fd=os.open('.', os.O_RDONLY)"])})`;
   }

@@ -3,8 +3,9 @@ import { seededRandom } from '../../../src/base/prng.ts';
 import { candidatesOf } from '../../../src/chaos/explore/candidates.ts';
 import { planOf } from '../../../src/chaos/explore/plan.ts';
 import { trialWords } from '../../../src/chaos/explore/trial.ts';
+import { checkFaultCommand } from '../../../src/faults/check-command.ts';
 import { faultProblem, tracedBy } from '../../../src/faults/dry-run.ts';
-import { parseFault } from '../../../src/faults/parse.ts';
+import { faultWords, parseFault } from '../../../src/faults/parse.ts';
 import { type Injection, isInjection } from '../../../src/faults/table.ts';
 import type { Participant } from '../../../src/supervisor/participant.ts';
 import { scenarioOf } from '../../chaos/explore/shop.ts';
@@ -26,12 +27,33 @@ const cluster = ['a', 'b', 'c'].map((name) => ({ ...store(name), cluster: 'store
 
 describe('a disk fault', () => {
   it.each([
+    ['kill db --before fsync', 'expected write, sync, rename, truncate, delete or any'],
+    ['kill db --nth 2', '--nth needs --before'],
+    ['kill db --before sync --nth 0', 'invalid --nth 0'],
+    ['kill db --before sync --file /data/wal', 'relative to the data folder'],
+    ['kill db --keep first', '--keep needs --lose-unsynced'],
+    ['disk db --short', '--short needs --full'],
+  ])('%s is invalid', (words, reason) => {
+    expect(() => fault(words)).toThrow(reason);
+  });
+
+  it.each([
+    'kill db --lose-unsynced --keep later --before any --file *.log --nth 2 --during stop --for 1s',
+    'disk --full --short db',
+  ])('%s survives being written as words and as JSON', (words) => {
+    expect(faultWords(fault(words)).join(' ')).toBe(words);
+    expect(checkFaultCommand(fault(words))).toEqual({ ok: true, value: fault(words) });
+  });
+
+  it.each([
     ['kill web --lose-unsynced', [web], 'needs the data folder of web'],
     ['disk db --slow 1s', [store('db', '/state/db', 'darwin')], 'needs Linux'],
     ['kill db --lose-unsynced --force', [db, store('backup', '/state/db/wal')], 'shares its data folder with backup'],
     ['kill all --lose-unsynced', [db, outside], 'add --force'],
     ['kill all --lose-unsynced', [...cluster, { ...web, cluster: 'store' }], 'needs the data folder of web'],
     ['disk outside --full', [outside], 'add --force'],
+    ['kill outside --lose-unsynced --before sync', [outside], 'add --force'],
+    ['kill web --before sync', [web], '--before works only on traced processes'],
   ])('%s is refused with the reason', (words, participants, reason) => {
     expect(faultProblem(fault(words), participants)).toContain(reason);
   });
@@ -67,10 +89,11 @@ describe('the search', () => {
 
   it('tries each disk fault, but only in the state folder', () => {
     expect([...diskTrials([db, web, outside])].sort()).toEqual([
-      'disk db --fail EIO',
       'disk db --fail EIO, meanwhile kill db --lose-unsynced',
-      'disk db --full',
-      'disk db --slow 500ms',
+      'disk db --fail EIO, then restart db',
+      'disk db --full --short, then restart db',
+      'disk db --full, then restart db',
+      'disk db --slow 500ms, then restart db',
       'kill db --lose-unsynced',
     ]);
   });

@@ -1,6 +1,7 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, statSync } from 'node:fs';
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { filesOf, readProc, readStatus } from '../../../src/base/system/proc.ts';
+import { fileCallTypes } from '../../../src/faults/disk/file-call.ts';
 import { seeds } from '../../support/sweep.ts';
 import { whyNoTap } from '../../support/tap.ts';
 import { until } from '../../support/until.ts';
@@ -93,7 +94,9 @@ threading.Thread(target=os.execv, args=['echo', ['echo', 'executed']]).start(); 
       for (let round = 0; round < 4; round++) {
         await folder.run(model.nextProgram(25));
         const lost = [...model.files].flatMap(([file, { lostBytes: bytes }]) => (bytes > 0 ? { file, bytes } : []));
-        expect(new Set((await folder.cutPower()).lost)).toEqual(new Set(lost));
+        const response = await folder.cutPower();
+        expect(response.failed).toEqual([]);
+        if (model.committed === null) expect(new Set(response.lost)).toEqual(new Set(lost));
         model.cutPower();
         expect(new Set(readdirSync(folder.tracer.folder))).toEqual(new Set(model.files.keys()));
         for (const [name, file] of model.files) expect(folder.read(name)).toBe(file.content);
@@ -160,13 +163,16 @@ for slot in range(3):
     it.each([
       ['a rename', `os.write(opened('next'), b'new'); os.rename('next', 'f')`],
       ['O_TRUNC', `os.write(opened('f', os.O_TRUNC), b'new')`],
-    ])('empties a file replaced by %s only if strict', async (_, replace) => {
-      await folder.run(`synced('f', b'old'); ${replace}`);
+    ])('restores a file replaced by %s until any sync, and empties it only if strict', async (_, replace) => {
+      await folder.run(`os.fchmod(synced('f', b'old'), 0o640); ${replace}; ${replace}`);
+      expect((await folder.cutPower()).lost).toEqual([{ file: 'f', bytes: 3 }]);
+      expect([folder.read('f'), statSync(`${folder.tracer.folder}/f`).mode & 0o777]).toEqual(['old', 0o640]);
+      await folder.run(`${replace}; synced('other', b'x')`);
       expect(await folder.cutPower()).toMatchObject({ lost: [], kept: [{ file: 'f', reason: 'replaced' }] });
       await folder.run(`${replace}; os.fsync(opened('f'))`);
-      expect((await folder.cutPower(true)).lost).toEqual([]);
+      expect((await folder.cutPower({ isStrict: true })).lost).toEqual([]);
       await folder.run(replace);
-      await folder.cutPower(true);
+      await folder.cutPower({ isStrict: true });
       expect(folder.read('f')).toBe('');
     });
 
@@ -183,7 +189,7 @@ for slot in range(3):
       ['a move', `os.write(opened('f'), b'new'); os.rename('f', '../data2'); os.symlink('../data2', 'f')`],
     ])('does not leave the folder through %s', async (_, code) => {
       await folder.run(code);
-      expect((await folder.cutPower(true)).lost).toEqual([]);
+      expect((await folder.cutPower({ isStrict: true })).lost).toEqual([]);
       expect(folder.read('../data2')).toBe('new');
     });
 
@@ -202,6 +208,59 @@ for slot in range(3):
     ])('reports the mapped file of a program that writes %s', async (_, code, writes) => {
       await folder.run(`fd = synced('f', b'old'); mmap.mmap(fd, 0)[:] = b'new'; os.rename('f', 'g'); ${code}`);
       expect(await folder.cutPower()).toMatchObject({ writes, lost: [], kept: [{ file: 'g', reason: 'mapped' }] });
+    });
+
+    it.each([
+      ['is changed and never synced', `mapping[:] = b'new'`, ['f']],
+      ['is synced', `mapping[:] = b'new'; mapping.flush()`, []],
+      ['is only read', '', []],
+    ])('lists the unsynced mappings if one %s', async (_, code, unsyncedMappings) => {
+      await folder.run(`mapping = mmap.mmap(synced('f', b'old'), 0); ${code}`);
+      await folder.run(`fd = opened('f'); os.fsync(fd); mmap.mmap(fd, 0)`);
+      expect(await folder.cutPower()).toMatchObject({ unsyncedMappings });
+    });
+
+    it.each([
+      ['first', 'an append', 'o'.repeat(100), 100, `${'o'.repeat(100)}${'n'.repeat(3996)}`],
+      ['later', 'an append', 'o'.repeat(100), 100, `${'o'.repeat(100).padEnd(4096, '\0')}${'n'.repeat(5004)}`],
+      ['first', 'an overwrite', 'o'.repeat(9000), 0, 'n'.repeat(4096).padEnd(9000, 'o')],
+      ['later', 'an overwrite', 'o'.repeat(9000), 0, 'o'.repeat(4096).padEnd(9000, 'n')],
+    ] as const)('keeps only the %s pages of %s', async (keeps, _, old, offset, expected) => {
+      await folder.run(`os.pwrite(synced('f', b'${old}'), b'n' * 9000, ${offset})`);
+      await folder.cutPower({ keeps });
+      expect(folder.read('f')).toBe(expected);
+    });
+
+    it('removes the folders, links and files that were created after an uncommitted rename', async () => {
+      await folder.run(`
+os.mkdir('old'); synced('old/f', b'x'); os.rename('old', 'new/')
+os.mkdir('old'); os.symlink('f', 'old/link'); os.write(opened('new/g'), b'x')`);
+      expect((await folder.cutPower()).failed).toEqual([]);
+      expect(readdirSync(folder.tracer.folder, { recursive: true })).toEqual(['old', 'old/f']);
+    });
+
+    it.each([
+      ['has taken the old name', `synced('sub/f', b'old')`, 'sub/g'],
+      ['has moved the file out, behind a link', `os.rename('sub', '../out'); os.symlink('../out', 'sub')`, '../out/g'],
+    ])('reports a rename and leaves it if an untraced process %s', async (_, code, file) => {
+      await folder.run(`os.mkdir('sub'); synced('sub/f', b'own'); os.rename('sub/f', 'sub/g')`);
+      await folder.run(code, untraced);
+      expect((await folder.cutPower()).failed).toEqual([{ file: 'sub/g', code: 'ESTALE' }]);
+      expect(folder.read(file)).toBe('own');
+    });
+
+    it.each(seeds(8))('keeps the replacements that concurrent processes have synced (seed %i)', async (seed) => {
+      const running = await folder.start(`
+for name in 'abc':
+    if os.fork() > 0: continue
+    for count in range(1, 10 ** 8):
+        os.close(synced(name + '.tmp', b'%d' % count)); os.rename(name + '.tmp', name)
+        if count % 2 == 0: os.fsync(os.open('.', 0)); os.write(1, f'{name} {count}\\n'.encode())`);
+      const acknowledged: string[] = [];
+      while (acknowledged.length < 3 * seed) acknowledged.push((await running.nextLine()) ?? '');
+      expect((await folder.cutPower()).failed).toEqual([]);
+      for (const line of [...acknowledged, ...(await running.lines())])
+        expect(Number(folder.read(line.charAt(0)))).toBeGreaterThanOrEqual(Number(line.slice(2)));
     });
 
     it('ignores mappings that cannot change the folder', async () => {
@@ -225,7 +284,7 @@ mmap.mmap(-1, 1); mmap.mmap(synced('../outside', b'old'), 0)`);
 
     it('keeps and reports what exceeds the limits of the undo log', async () => {
       await folder.run(`
-fd = opened('large'); os.ftruncate(fd, 2 << 20); os.write(fd, b'x' * (2 << 20))
+fd = opened('large'); os.ftruncate(fd, 2 << 20); os.fsync(fd); os.write(fd, b'x' * (2 << 20))
 for name in range(60): fd = opened(str(name)); os.write(fd, b'x'); os.close(fd)`);
       const { lost, kept } = await folder.cutPower();
       expect(kept).toEqual(['large', ''].map((file) => ({ file, reason: 'limit' })));
@@ -233,7 +292,50 @@ for name in range(60): fd = opened(str(name)); os.write(fd, b'x'); os.close(fd)`
     });
   });
 
+  describe('with an aim', () => {
+    const rounds = `
+os.makedirs('sub', exist_ok=True)
+for round in '123':
+    print(round); synced('other', b'x')
+    os.ftruncate(synced('sub/[a]' + round, b'new'), 1); os.rename('sub/[a]' + round, '[a]' + round); os.unlink('[a]' + round)`;
+    const untilHeld = () => until(async () => (await responseOf(folder.tracer.status())).held ?? undefined);
+
+    it.each(fileCallTypes)('holds the second %s of the matching files until the power failure', async (call) => {
+      await folder.tracer.setAim({ call, file: '[a]*', nth: 2 });
+      const running = await folder.start(rounds);
+      await untilHeld();
+      expect((await folder.cutPower()).held).toMatchObject({ type: call, file: expect.stringContaining('[a]2') });
+      expect(await running.lines()).toEqual(['1', '2']);
+      await folder.run(rounds);
+    });
+
+    it('releases the held call when the aim is removed, and lists each call once', async () => {
+      await folder.tracer.setAim({ call: 'any', nth: 2 });
+      const running = await folder.start(`synced('f', b'x' * 5000)`);
+      await untilHeld();
+      await folder.tracer.setAim(null);
+      expect(await running.ended).toBe(0);
+      expect((await responseOf(folder.tracer.listCalls())).calls).toEqual([
+        { type: 'write', file: 'f', bytes: 5000, risks: [] },
+        { type: 'sync', file: 'f', bytes: 0, risks: ['tearable'] },
+      ]);
+    });
+  });
+
   describe('under a rule', () => {
+    it.each([
+      ['at the border of a page', `os.write(fd, b'x' * 9000)`, 4096],
+      ['within a page', `os.pwrite(fd, b'x' * 10, 0)`, 5],
+      ['between buffers', `os.writev(fd, [b'xxx', b'y'])`, 3],
+    ])('shortens one write %s on a full disk, and refuses the next', async (_, call, length) => {
+      await folder.tracer.setRule({ ...healthy, isFull: true, writesShort: true });
+      expect(await folder.run(`fd = opened('f'); attempt(lambda: ${call}); attempt(lambda: ${call})`)).toEqual([
+        `${length}`,
+        'ENOSPC',
+      ]);
+      expect(folder.read('f')).toBe('x'.repeat(length));
+    });
+
     it('fails every kind of sync in the folder, and leaves the data unsynced', async () => {
       await folder.tracer.setRule({ ...healthy, error: 'EROFS' });
       const output = await folder.run(`

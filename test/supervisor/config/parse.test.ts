@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatProblem } from '../../../src/base/files/problem.ts';
 import { configJsonSchema, type KnownProcesses, parseConfig } from '../../../src/supervisor/config/parse.ts';
+import { portsOf } from '../../../src/supervisor/config/ports.ts';
 import { mergeSettings } from '../../../src/supervisor/config/setting-table.ts';
 import {
   dependenciesOf,
@@ -26,6 +27,18 @@ function problems(text: string): string[] {
 const hint = '(there are web, api, etcd, etcd1, etcd2)';
 
 describe('clusterctl.yaml', () => {
+  it('gives each process the named ports of defaults, before its own', () => {
+    const { config } = parseConfig(
+      'clusterctl.yaml',
+      'defaults: { ports: [peer] }\nprocesses: { api: { ports: [admin] } }',
+      known,
+    );
+    expect(portsOf(config, { name: 'api', entry: 'api', instance: 1, port: 5100 }).ports).toEqual({
+      peer: 5110,
+      admin: 5120,
+    });
+  });
+
   it('parses process settings', () => {
     const { config, problems } = parseConfig(
       'clusterctl.yaml',
@@ -59,6 +72,7 @@ processes:
       ports: {},
       envFiles: [],
       stop: null,
+      notData: null,
       pidFile: null,
       data: null,
       autostart: null,
@@ -138,7 +152,7 @@ processes:
     ['processes:\n  web: {ready: {prot: 80}}', '2:17: web.ready: unknown key prot'],
     [
       'processes:\n  web:\n    retsart: always',
-      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, tty, etcd, dependsOn, replicas, port, ports)',
+      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, tty, etcd, dependsOn, replicas, port, ports)',
     ],
     [
       'proceses: {}',
@@ -178,7 +192,7 @@ processes:
     ['processes:\n  web:\n', '2:3: web: expected settings, as in { restart: on-failure }'],
     [
       'defaults: {dependsOn: [web]}',
-      '1:12: defaults: unknown key dependsOn (known are ready, restart, stopSignal, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, tty, etcd)',
+      '1:12: defaults: unknown key dependsOn (known are ready, restart, stopSignal, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, tty, etcd, ports)',
     ],
     ['processes:\n  web: {\n', '3:1: Flow map in block collection must be sufficiently indented and end with a }'],
     [
@@ -248,6 +262,7 @@ processes:
       'envFile',
       'etcd',
       'grace',
+      'notData',
       'pidFile',
       'port',
       'ports',

@@ -61,10 +61,11 @@ export function filled(
   const url = fill(template.url, encodeURIComponent);
   const body = fill(template.body, bodyEncoding(template));
   const headers = Object.entries(template.headers).map(([name, text]) => [name, fill(text, String)]);
+  const path = template.path && fill(template.path, String);
   if (missing.length > 0)
     return err(`$${missing[0]} has no value at this node: define it for every node, or remove it from the request`);
   if (!URL.canParse(url)) return err(`${shownUrl(url)} is not a valid URL`);
-  return ok({ ...template, url: new URL(url), body, headers: Object.fromEntries(headers) });
+  return ok({ ...template, url: new URL(url), body, path, headers: Object.fromEntries(headers) });
 }
 
 export function replyOf(

@@ -1,0 +1,111 @@
+/*
+ * Turns the calls that change names and lengths into entries of the journal. They run one at a time, so that the entries
+ * have the order of the changes. What cannot be taken back commits the journal instead.
+ */
+#include "disk.h"
+
+#include <linux/fs.h>
+
+static int begin_entry(Call *call, Entry *entry) {
+  call->entry = entry;
+  return begin_change(call, JOURNALED, entry->id);
+}
+
+static int begin_commit(Call *call) {
+  commit_journal();
+  return begin_change(call, PERMANENT, (FileId){0});
+}
+
+int create_name(Call *call, int folder, uint64_t address) {
+  char path[PATH_MAX];
+  /* A creation that follows a commit is kept: an empty file is harder on a program than a missing one. */
+  if (!has_uncommitted_entries() && !is_journaling() && !has_reached_aim()) return PROCEED;
+  if (!resolve_name(call->thread, folder, address, path) || below_folder(path) == NULL) return PROCEED;
+  if (has_reached_aim() || is_journaling()) return WAIT;
+  struct stat status;
+  if (lstat(path, &status) < 0) return begin_entry(call, new_entry(CREATION, path, NULL));
+  /* open() creates the target of a dangling link. */
+  return stat(path, &status) < 0 ? begin_commit(call) : PROCEED;
+}
+
+int link_name(Call *call, int folder, uint64_t address) {
+  char path[PATH_MAX];
+  if (!resolve_name(call->thread, folder, address, path) || below_folder(path) == NULL) return PROCEED;
+  return has_reached_aim() ? WAIT : begin_commit(call);
+}
+
+int delete_name(Call *call, int folder, uint64_t address) {
+  char path[PATH_MAX];
+  const char *name = resolve_name(call->thread, folder, address, path) ? below_folder(path) : NULL;
+  if (name == NULL) return PROCEED;
+  if (is_journaling()) return WAIT;
+  if (lstat(path, &(struct stat){0}) < 0) return PROCEED;
+  return pass_aim(call, DELETE, name, 0, NULL) ? begin_commit(call) : WAIT;
+}
+
+static bool snapshot_path(const char *path, const struct stat *status, off_t start, Snapshot *snapshot) {
+  int file = S_ISREG(status->st_mode) && status->st_nlink == 1 ? open(path, O_PATH | O_NOFOLLOW) : -1;
+  if (file < 0) return false;
+  check_untraced_change(status);
+  bool is_taken = take_snapshot(link_to(0, file), status, start, journal_space(), snapshot);
+  close(file);
+  return is_taken;
+}
+
+int rename_name(Call *call, int old_folder, uint64_t old_address, int folder, uint64_t address, unsigned flags) {
+  char old_path[PATH_MAX], path[PATH_MAX];
+  if (!resolve_name(call->thread, old_folder, old_address, old_path) || !resolve_name(call->thread, folder, address, path))
+    return PROCEED;
+  const char *old_name = below_folder(old_path), *name = below_folder(path);
+  if (old_name == NULL && name == NULL) return PROCEED;
+  if (is_journaling()) return WAIT;
+  struct stat source, target = {0};
+  bool replaces = lstat(path, &target) == 0;
+  if (lstat(old_path, &source) < 0) return PROCEED;
+  if (replaces && ((flags & RENAME_NOREPLACE) || is_same_file(id_of(&source), id_of(&target)))) return PROCEED;
+  if (!pass_aim(call, RENAME, name != NULL ? name : old_name, 0, NULL)) return WAIT;
+  Entry *entry = new_entry(RENAMING, path, old_path);
+  entry->id = id_of(&source);
+  entry->replaces = replaces;
+  entry->replaced_status = target;
+  bool is_reversible = old_name != NULL && name != NULL && (flags & ~RENAME_NOREPLACE) == 0;
+  if (is_reversible && (replaces || !S_ISDIR(source.st_mode)))
+    is_reversible = snapshot_path(old_path, &source, source.st_size, &entry->before);
+  if (is_reversible && replaces) is_reversible = snapshot_path(path, &target, 0, &entry->replaced);
+  if (!is_reversible) commit_journal();
+  return begin_entry(call, entry);
+}
+
+/* `length` is the length that the call gives the file. */
+int resize_file(Call *call, Link link, const struct stat *status, off_t length) {
+  char path[PATH_MAX];
+  if (!S_ISREG(status->st_mode) || status->st_nlink == 0 || length < 0) return PROCEED;
+  const char *name = name_in_folder(link, path);
+  if (name == NULL) return begin_change(call, FOREIGN, id_of(status));
+  if (is_journaling()) return WAIT;
+  if (!pass_aim(call, TRUNCATE, name, length, NULL)) return WAIT;
+  if (is_changing(id_of(status))) return begin_change(call, DURABLE, id_of(status));
+  check_stamp(status);
+  if (length == status->st_size) return begin_change(call, BUFFERED, id_of(status));
+  /* The path is stale after link() and unlink(). */
+  if (!has_path(id_of(status), path)) return begin_change(call, DURABLE, id_of(status));
+  Entry *entry = new_entry(RESIZING, path, NULL);
+  entry->id = id_of(status);
+  entry->length = length;
+  if (!take_snapshot(link, status, length, journal_space(), &entry->before)) commit_journal();
+  return begin_entry(call, entry);
+}
+
+/* Takes ownership of the entry. The file shows whether the call has succeeded, because a killed thread has no result. */
+void end_entry(Entry *entry) {
+  struct stat status;
+  bool is_found = lstat(entry->path, &status) == 0;
+  if (is_found && entry->type == CREATION) entry->id = id_of(&status);
+  if (!is_found || !is_same_file(id_of(&status), entry->id) || (entry->type == RESIZING && status.st_size != entry->length)) {
+    free_entry(entry);
+    return;
+  }
+  if (entry->type == RESIZING) log_resize(entry->id, entry->length);
+  if (entry->replaces) log_replacement(entry->id, id_of(&entry->replaced_status));
+  append_entry(entry);
+}
