@@ -26,6 +26,8 @@ const checkpointTries = 4;
 /** The first checkpoint of a lease comes within this time, if there are any. */
 const firstCheckpointMs = 2_200;
 const renewalMs = 40;
+/** After this many election timeouts without a renewal, the leader's confirmation has expired. */
+const idleTimeouts = 4;
 /** How long the log takes while all is well. */
 const momentMs = 10;
 
@@ -45,6 +47,33 @@ export async function tryEarlyRenewals(cluster: Cluster): Promise<void> {
     });
     await cluster.run(cluster.world.nowMs + slowMs, () => isGranted);
     await cluster.run(cluster.world.nowMs + momentMs);
+  }
+}
+
+/** Renews a lease once at an idle leader, which hands over and gets its confirmation after more than an election timeout. */
+export async function tryLateConfirmation(cluster: Cluster, electionMs: number): Promise<void> {
+  const calls = new LeaseCalls(cluster);
+  await cluster.pass(idleTimeouts * electionMs);
+  const leader = cluster.leader();
+  const next = cluster.target('follower');
+  if (leader === null || next === null || cluster.checks.violation !== null) return;
+  const leases: bigint[] = [];
+  calls.grant(leader, ttlSeconds, (id) => leases.push(id));
+  await cluster.pass(slowMs);
+  const delayMs = Math.floor(1.6 * electionMs);
+  delayMessagesTo(cluster, leader, delayMs);
+  for (const id of leases) calls.renew(leader, id);
+  await cluster.pass(momentMs);
+  cluster.moveLeader(leader, next);
+  await cluster.pass(2 * delayMs);
+}
+
+/** Delays by `byMs` what is sent to a member during the next `byMs`. */
+export function delayMessagesTo({ machines, network, world }: Cluster, to: Machine, byMs: number): void {
+  for (const { number } of machines) {
+    if (number === to.number) continue;
+    network.slow(number, to.number, byMs);
+    world.after(byMs, () => network.slow(number, to.number, 0));
   }
 }
 

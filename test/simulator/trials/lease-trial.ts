@@ -12,7 +12,7 @@ import { carryOut } from '../faults/faults.ts';
 import { Violation } from '../violation.ts';
 import type { Machine } from '../world/machine.ts';
 import { tryWrites } from './handover-writes.ts';
-import { tryCheckpoints, tryEarlyRenewals } from './lease-moments.ts';
+import { delayMessagesTo, tryCheckpoints, tryEarlyRenewals, tryLateConfirmation } from './lease-moments.ts';
 
 const handovers = 3;
 const ttlMinSeconds = 3;
@@ -40,6 +40,8 @@ export async function tryHandovers(cluster: Cluster, random: Random, electionMs:
   await tryCheckpoints(cluster, random, electionMs);
   await outliveLeases(cluster, electionMs);
   if (cluster.recovery === 'fast') await tryWrites(cluster);
+  await tryLateConfirmation(cluster, electionMs);
+  await outliveLeases(cluster, electionMs);
 }
 
 /** Checks that leases end when nobody renews them. */
@@ -98,7 +100,7 @@ class Handover {
     const forMs = Math.floor(this.#electionMs * (0.3 + random.below(170) / 100));
     const target = this.#cluster.target('follower');
     if (way === 'late') {
-      this.#delay(forMs);
+      delayMessagesTo(this.#cluster, this.#old, forMs);
       this.#renewHeld();
     }
     await this.#cluster.pass(momentMs);
@@ -127,16 +129,6 @@ class Handover {
     await this.#cluster.pass(renewalMs);
     this.#cluster.moveLeader(leader, this.#old);
     await this.#cluster.pass(momentMs);
-  }
-
-  /** Delays everything that the old leader is told. */
-  #delay(byMs: number): void {
-    const { machines, network, world } = this.#cluster;
-    for (const { number } of machines) {
-      if (number === this.#old.number) continue;
-      network.slow(number, this.#old.number, byMs);
-      world.after(byMs, () => network.slow(number, this.#old.number, 0));
-    }
   }
 
   /** Renews one lease at the old leader now and again. */
