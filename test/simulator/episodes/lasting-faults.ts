@@ -90,12 +90,14 @@ export const lastingFaults: Episode = {
     const mixedPair = [pick(ofNetwork, random), pick(ofMachines, random)];
     const names = pick([[anyFault()], [anyFault(), anyFault()], mixedPair, mixedPair], random);
     const broken = new Set<Machine>();
+    const blocked = new Set<Machine>();
     const descriptions = names.map((name) => {
       const hitsLeader = random.below(4) < (ofNetwork.includes(name) ? 3 : 1);
       const target = hitsLeader ? machines[0] : pick(machines, random);
       const peers = machines.filter((machine) => machine !== target);
       while (peers.length >= quorumOf(machines.length)) peers.splice(random.below(peers.length), 1);
       if (name === 'hungDisk' || name === 'kill') broken.add(target);
+      if (name === 'slowDatabase' && cluster.recovery === 'etcd') blocked.add(target);
       return faults[name]({ cluster, random, target, peers });
     });
     const situation = descriptions.join(' and ');
@@ -106,18 +108,28 @@ export const lastingFaults: Episode = {
     // The first writes may succeed before a fault has had its full effect.
     const endMs = cluster.world.nowMs + 4 * electionTimeoutMs;
     while (cluster.world.nowMs < endMs && cluster.checks.violation === null)
-      await expectWrites(cluster, working, situation);
+      await expectWrites(cluster, working, blocked, situation);
     if (names.every((name) => mild.includes(name)) && newestTerm(cluster) > term)
       throw new Violation('progress during faults', `the leader is deposed only because ${situation}`);
   },
 };
 
-/** Writes at each machine until a majority of the members has acknowledged a write. */
-async function expectWrites(cluster: Cluster, machines: readonly Machine[], situation: string): Promise<void> {
+/**
+ * Writes at each machine until a majority of the members has acknowledged a write. `blocked` members count without an
+ * acknowledgement: they vote, but apply nothing during their commits.
+ */
+async function expectWrites(
+  cluster: Cluster,
+  machines: readonly Machine[],
+  blocked: ReadonlySet<Machine>,
+  situation: string,
+): Promise<void> {
   const startedMs = cluster.world.nowMs;
   const term = newestTerm(cluster);
   const served = new Set<Machine>();
-  while (served.size < quorumOf(cluster.founders().length) && cluster.checks.violation === null) {
+  const isServed = () =>
+    served.size > 0 && new Set([...served, ...blocked]).size >= quorumOf(cluster.founders().length);
+  while (!isServed() && cluster.checks.violation === null) {
     const extraTerms = Math.min(Math.max(0, newestTerm(cluster) - term - 1), extraTermsMax);
     const limitMs = (progressTimeouts + extraTerms * timeoutsPerTerm) * electionTimeoutMs;
     if (cluster.world.nowMs - startedMs > limitMs)

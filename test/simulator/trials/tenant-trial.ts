@@ -26,6 +26,8 @@ const handovers = 2;
 const tenantsAtHandover = 3;
 /** A leader that nobody has asked for this many election time-outs must ask the others before it renews a lease. */
 const quietElections = 1.4;
+/** Before that, it keeps confirming itself for this many election timeouts after the last request. */
+const probingElections = 3;
 /** Leases are still there for up to this time after their end. */
 const unnoticedMs = 400;
 /** The most by which messages of the old leader are late during a handover. */
@@ -85,6 +87,7 @@ class TenantTrial {
   async handOver(electionMs: number): Promise<void> {
     const random = this.#random;
     this.#extensionMs = electionMs;
+    await this.#cluster.pass(probingElections * electionMs);
     await this.#moveIn(tenantsAtHandover);
     if (this.#tenants.length === 0) return;
     const quietMs = Math.round(quietElections * electionMs);
@@ -105,7 +108,12 @@ class TenantTrial {
       await this.#cluster.pass(random.below(1 + (delayMs >> 1)));
     }
     this.#delay(leader, 0);
-    await this.#cluster.pass(answerMaxMs + delayMaxMs);
+    await this.#cluster.pass(this.#renewalMaxMs);
+  }
+
+  /** During a handover, etcd polls for the new leader once per election timeout. */
+  get #renewalMaxMs(): number {
+    return answerMaxMs + delayMaxMs + (this.#cluster.recovery === 'etcd' ? this.#extensionMs : 0);
   }
 
   async #moveIn(count: number): Promise<void> {
@@ -136,7 +144,7 @@ class TenantTrial {
 
   #renew(tenant: Tenant | undefined, machine: Machine): void {
     if (tenant === undefined) return;
-    this.#calls.renewInTime(machine, tenant.id, answerMaxMs + delayMaxMs, () => this.#expectEnd(tenant));
+    this.#calls.renewInTime(machine, tenant.id, this.#renewalMaxMs, () => this.#expectEnd(tenant));
   }
 
   /** Checks later that a lease has ended that was granted or renewed a moment ago, unless that happens again or the leader changes. */
