@@ -1,4 +1,5 @@
 /** Runs `chaos explore` from its first run to the result: learns the application, chooses the phases, and starts the engine. */
+
 import { rmSync } from 'node:fs';
 import type { Complaint } from '../base/files/checked-yaml.ts';
 import { seededRandom } from '../base/prng.ts';
@@ -6,6 +7,7 @@ import type { Redacted } from '../base/redactor.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { historyClock } from './clock.ts';
 import { causesOf } from './evidence/causes.ts';
+import { comparisonLines } from './evidence/write-comparison.ts';
 import { candidatesOf } from './explore/candidates.ts';
 import { exclusionsOf, patternComplaints } from './explore/choose.ts';
 import { FaultPhase } from './explore/fault-phase.ts';
@@ -243,7 +245,12 @@ function listenerOf({ request, lab, baseline, selection, note }: Search): Engine
       }
       // These repetitions run one after the other, so the user gets the cause and a draft of the scenario first.
       const draft = write(failure, phase);
-      note([`! seen once, repeating: ${draft.title}  ${draft.file}`, ...detailLines(draft)].join('\n'));
+      const details = draft.writes
+        ? comparisonLines(draft.writes)
+            .slice(1)
+            .map((line) => `  ${line}`)
+        : detailLines(draft);
+      note([`! seen once, repeating: ${draft.title}  ${draft.file}`, ...details].join('\n'));
       return () => rmSync(draft.file, { force: true });
     },
     found(failure, phase) {

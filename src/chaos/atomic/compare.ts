@@ -87,7 +87,7 @@ function doubtOfDoubled(doubled: readonly Amount[], run: OwnRun): string | null 
   const doubts = doubled.map(({ write }) => {
     const alike = run.remaining.filter(({ kind }) => kind === write.kind);
     const keys = new Set(alike.map(({ key }) => key));
-    if (isOverwrite(write) && keys.size <= write.max && write.values.has(alike.at(-1)?.value))
+    if (isOverwrite(write) && (write.isDeferred || keys.size <= write.max) && write.values.has(alike.at(-1)?.value))
       return 'the last value is that of a run without faults';
     if (write.isTransient) return 'the worker may recognize a job that it has done';
     return mayBeUndone(write, run) ? undoneDoubt : null;
@@ -110,6 +110,8 @@ function doubtOfMissing({ written, missing }: Amounts, baseline: Baseline, run: 
   );
   if (unread !== undefined) return `the relay cannot read ${unread.what}`;
   if (!run.hasSucceeded && written.every(({ write }) => mayBeUndone(write, run))) return undoneDoubt;
+  if (!run.hasSucceeded && written.every(({ write }) => write.isDeferred && !write.hasId && isOverwrite(write)))
+    return "the worker's write may belong to an earlier run";
   const doubts = missing.map(({ write }) => {
     const outbox = pendingOutbox(write, baseline, run);
     if (outbox !== undefined) return `an entry in ${outbox.target} is left for later`;

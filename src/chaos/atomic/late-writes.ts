@@ -24,7 +24,7 @@ export function reassignLateWrites<Run extends StackRun>(baseline: Baseline, giv
         const owner =
           earlier.findLast((other) => isRepetition(write, other, expected)) ??
           lacking.findLast(hasBegun) ??
-          (run.isFaulted ? undefined : lacking.at(-1));
+          (run.isFaulted || (expected.isDeferred && expected !== required[0]) ? undefined : lacking.at(-1));
         if (owner === undefined) continue;
         run.writes.splice(run.writes.indexOf(write), 1);
         owner.writes.push(write);

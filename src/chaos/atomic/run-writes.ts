@@ -17,10 +17,13 @@ export function kindOf(server: string, { verb, target, columns = [] }: Write): s
   return `${server} ${verb} ${target} ${columns.join()}`;
 }
 
-/** Returns the committed writes in the order of their responses. `endMs` is the end of the action in the trace. */
+/** Returns the committed writes in their order. `endMs` is the end of the action in the trace. */
 export function writesIn(trace: Trace, endMs = 0): readonly RunWrite[] {
+  // A blocked pop is sent before the push that it takes, and can get its response first.
+  const timeOf = ({ atMs, respondedMs = atMs, committed = [] }: Trace[number]): number =>
+    committed[0]?.store === 'redis' && committed[0].verb === 'delete' ? respondedMs : atMs;
   return trace
-    .toSorted((a, b) => (a.respondedMs ?? a.atMs) - (b.respondedMs ?? b.atMs))
+    .toSorted((a, b) => timeOf(a) - timeOf(b))
     .flatMap(({ caller, server, atMs, respondedMs = atMs, committed = [] }) =>
       committed.map((write) => ({
         ...write,

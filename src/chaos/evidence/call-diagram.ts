@@ -18,8 +18,9 @@ interface Row extends Pick<SequenceCall, 'caller' | 'server'> {
 
 /** In pixels. */
 const size = { head: 34, character: 7.4, columnMin: 150, box: 10 } as const;
-const heights = { call: 46, folded: 24, committed: 26, missing: 36, doubled: 24 } as const;
+const heights = { call: 46, folded: 24, committed: 24, missing: 36, doubled: 24 } as const;
 const textCharsMax = 90;
+const committedLine = /(.{1,44}|[^,]+)(?:, |$)/g;
 
 export function callDiagram({ action, reported, calls, writes }: CallSequence): Markup {
   const rows = [...callRows(calls), ...(writes === undefined ? [] : differenceRows(writes))];
@@ -66,7 +67,8 @@ function callRows(calls: readonly SequenceCall[]): readonly Row[] {
     if (skipped > 0) rows.push({ caller, server, type: 'folded', text: `… ${counted(skipped, 'more call')}` });
     if (call.isRead && !call.fault) rows.push({ ...place, type: 'folded', text: groupText(group), title });
     else rows.push({ ...place, type: 'call', text: groupText(group), title, call });
-    if (committed !== undefined) rows.push({ ...place, type: 'committed', text: `✓ ${committed}` });
+    for (const [, line] of committed?.matchAll(committedLine) ?? [])
+      rows.push({ ...place, type: 'committed', text: `✓ ${line}` });
     return rows;
   });
 }

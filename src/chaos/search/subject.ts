@@ -57,7 +57,12 @@ export function completed(given: Subject, plan: RunPlan | null): Result<Subject,
   for (const [key, value] of Object.entries(ofFlags))
     if (value != null) document.setIn(['cluster', key], String(value));
   const { load, probes } = scenario;
-  if (plan !== null && probes.length === 0 && (load.type === 'none' || (load.type === 'plan' && load.isDefault)))
+  if (
+    plan !== null &&
+    !given.isFromFlags &&
+    probes.length === 0 &&
+    (load.type === 'none' || (load.type === 'plan' && load.isDefault))
+  )
     for (const [name, probe] of readyProbes(scenario, plan))
       document.setIn(['probes', name], document.createNode(probe, { flow: true }));
   const text = document.toString(layout);

@@ -147,7 +147,7 @@ export class CallPhase implements LivePhase<CallMove> {
       this.#measured.runs++;
       this.#measured.runsMs += Math.max(0, clock.monotonicMs() - startMs - addedMs(move));
       this.#measured.checksMs += checkMs;
-      followUps.push(...(this.#plan?.followUp(move, sites) ?? []));
+      followUps.push(...(this.#plan?.followUp(move, sites, this.#dataChecks) ?? []));
       detail = `${this.#action} ${reported}`;
     }
     return { hasMissed: false, detail, followUps };

@@ -7,7 +7,7 @@ import { connectLabel } from '../../faults/calls/request-labeller.ts';
 import { faultWords, formatFault } from '../../faults/parse.ts';
 import { delayMaxMs } from '../../faults/words.ts';
 import type { Participant } from '../../supervisor/participant.ts';
-import { type CallSite, callName, faultAt, sitesOf } from '../call-sites.ts';
+import { type CallSite, callName, faultAt, isCommit, sitesOf } from '../call-sites.ts';
 import { isKnownRead } from '../reads.ts';
 import type { WrittenStep } from '../search/lab.ts';
 import type { Proposal } from '../search/phase.ts';
@@ -120,11 +120,13 @@ export class SweepPlan {
   }
 
   /** Returns trials for the calls that a survived single fault has brought about: retries and clean-ups. */
-  followUp(move: CallMove, sites: readonly CallSite[]): readonly Proposal<CallMove>[] {
+  followUp(move: CallMove, sites: readonly CallSite[], checks: DataChecks = 'expect'): readonly Proposal<CallMove>[] {
     const [first, second] = move.faults;
     if (first === undefined || second !== undefined || move.times > 1 || victimOf(first) !== null) return [];
     const hitAt = sites.findIndex(({ call }) => call.effect !== undefined);
-    return sampled(sites.slice(hitAt + 1).filter(({ id }) => !this.#clean.has(id))).flatMap((site) => {
+    const isWanted = (site: CallSite): boolean =>
+      !this.#clean.has(site.id) && (checks !== 'atomic' || isCommit(site) || site.call.label === connectLabel);
+    return sampled(sites.slice(hitAt + 1).filter(isWanted)).flatMap((site) => {
       // A login is the same whichever call has broken the connection. A retry depends on whether the server has acted.
       const key =
         site.call.label === connectLabel ? site.id : `${site.id} ${first.site.id} ${phaseOf(first.command.effect)}`;

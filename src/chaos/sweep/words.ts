@@ -15,7 +15,13 @@ import { type CallMove, type CallTrial, faultsOf } from './plan.ts';
 const subjectCharsMax = 60;
 
 export function trialWords(action: string, trial: CallTrial): string {
-  return trial.map((move) => actionText(action, faultsOf(move)) + timesText(move)).join(', then ');
+  return trial
+    .map(
+      (move) =>
+        (action === soleActionName ? faultsOf(move).join(' and ') : actionText(action, faultsOf(move))) +
+        timesText(move),
+    )
+    .join(', then ');
 }
 
 function timesText({ times }: CallMove): string {

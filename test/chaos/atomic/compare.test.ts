@@ -137,6 +137,19 @@ describe('compare', () => {
     expect(verdictOf(learned(clean, [], { accept, require: [] }), trial, hasSucceeded)).toBe('atomic');
   });
 
+  it('takes a pop for the end of a job when its response precedes that of the push', () => {
+    const earlyPop: Call = (id) => ({ ...pop(id), respondedMs: 2 });
+    const slowPush: Call = (id) => ({ ...push(id), atMs: 1, respondedMs: 3 });
+    const baseline = learned([order, earlyPop, slowPush]);
+    expect(verdictOf(baseline, [order, push, pop], true)).toBe('atomic');
+  });
+
+  it('only notes that a poll and a job have set the same value', () => {
+    const welcome = (key: string) => write('update', 'orders', { key, value: 'true' }, 'worker');
+    const byId: Call = (id) => welcome(String(id))(id);
+    expect(verdictOf(learned([order, byId]), [order, welcome('all'), byId], true)).toBe('note');
+  });
+
   it('compares bookkeeping that is listed in require', () => {
     const baseline = learned([order, log], [], { accept: [], require: ['audit_logs'] });
     expect(verdictOf(baseline, [order], true)).toBe('not-done');
