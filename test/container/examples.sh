@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Runs in /project of a root of make-root.sh: the examples of the README, and a scenario for each helper. Stops at the first failure.
+# examples.sh PART…: runs some of the functions `helpers`, `clusters` and `search` in a root of make-root.sh. Stops at the first failure.
 set -euo pipefail
 cd "$(mktemp -d -p /project)"
 chmod 755 .
 export CLUSTERCTL_TAP=on
+readme=/project/node_modules/clusterctl/README.md
 
 # expect CODE PATTERN COMMAND…: requires an exit code, and a line of output that matches.
 expect() {
@@ -19,25 +20,34 @@ expect() {
   fi
 }
 
-expect 127 'not found' sh -c cc
-clusterctl check --platform | tee platform.txt
-expect 0 '^2$' grep -Ec '^(dropped packets|terminals): available' platform.txt
+# A scenario for each helper, without a compiler.
+helpers() {
+  expect 127 'not found' sh -c cc
+  clusterctl check --platform | tee platform.txt
+  expect 0 '^2$' grep -Ec '^(dropped packets|terminals): available' platform.txt
+  cp ../scenarios/* .
+  expect 0 passed clusterctl chaos run cut.yaml
+  expect 0 passed clusterctl chaos run power-failure.yaml
+}
 
-cp ../scenarios/* .
-expect 0 passed clusterctl chaos run cut.yaml
-expect 0 passed clusterctl chaos run power-failure.yaml
+# The README's election and test.
+clusters() {
+  clusterctl start --members 3 --detach
+  expect 0 killed clusterctl fault kill leader
+  clusterctl wait --for new-leader
+  expect 0 'leads in term .* in place of' clusterctl timeline
+  clusterctl stop
+  sed '1,/^```js/d; /^```/,$d' "$readme" > leader.test.mjs
+  expect 0 'another member takes over' node --test leader.test.mjs
+}
 
-clusterctl start --members 3 --detach
-expect 0 killed clusterctl fault kill leader
-clusterctl wait --for new-leader
-expect 0 'leads in term .* in place of' clusterctl timeline
-clusterctl stop
+# The README's search. Needs curl.
+search() {
+  clusterctl chaos init --from double-charge
+  cd double-charge
+  expect 1 'loses the response .*POST /charges' sh -c "$(grep -om1 'clusterctl chaos explore .*' "$readme")"
+  expect 1 failed clusterctl chaos run found
+  expect 0 passed env APP=fixed clusterctl chaos run found
+}
 
-sed '1,/^```js/d; /^```/,$d' ../node_modules/clusterctl/README.md > leader.test.mjs
-expect 0 'another member takes over' node --test leader.test.mjs
-
-clusterctl chaos init --from double-charge
-cd double-charge
-expect 1 'loses the response .*POST /charges' clusterctl chaos explore explore.yaml
-expect 1 failed clusterctl chaos run found
-expect 0 passed env APP=fixed clusterctl chaos run found
+for part in "${@:?name a part}"; do ("$part"); done

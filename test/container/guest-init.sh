@@ -9,8 +9,8 @@ mkdir /dev/pts
 busybox mount -t devpts pts /dev/pts
 ln -s /proc/self/fd /dev/fd
 busybox ip link set lo up
-for module in inet_diag tcp_diag; do insmod /lib/modules/*/kernel/net/ipv4/$module.ko*; done
+for module in inet_diag tcp_diag; do busybox insmod /lib/modules/*/kernel/net/ipv4/$module.ko*; done
 echo 1 > /proc/sys/kernel/yama/ptrace_scope
-HOME=/root other-kernel docker /project/examples.sh < /dev/null
-HOME=/home/node setpriv --reuid node --regid node --init-groups /project/examples.sh < /dev/null
+HOME=/root other-kernel docker /project/examples.sh helpers < /dev/null
+HOME=/home/node setpriv --reuid node --regid node --init-groups /project/examples.sh helpers clusters < /dev/null
 echo 'all examples have passed'

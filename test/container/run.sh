@@ -6,6 +6,6 @@ cd "$(dirname "$0")"
 work=$(mktemp -d)
 trap 'rm -rf --one-file-system "$work"' EXIT
 tarball=$(node ../../scripts/pack-release.mjs --arch x64 --out "$work")
-./make-root.sh "$work/root" x64 "$tarball"
+./make-root.sh "$work/root" x64 "$tarball" curl
 echo "installed ($SECONDS s)"
-for user in root node; do ./enter.sh "$work/root" $user ./examples.sh 2>&1 | sed -u "s/^/$user: /"; done
+for user in root node; do ./enter.sh "$work/root" $user ./examples.sh helpers clusters search 2>&1 | sed -u "s/^/$user: /"; done
