@@ -1,6 +1,16 @@
 /** The fault `call` as words, as JSON, and as a sentence. Pure. */
 import { listed } from '../../base/english.ts';
-import { type Fields, integerFrom, listOf, numberFrom, orElse, orNull, text, variants } from '../../base/json-check.ts';
+import {
+  type Fields,
+  flag,
+  integerFrom,
+  listOf,
+  numberFrom,
+  orElse,
+  orNull,
+  text,
+  variants,
+} from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { formatLinks, type LinkSpec, linksField, parseLinks } from '../link-words.ts';
 import {
@@ -68,6 +78,7 @@ export const callFields: Fields<Omit<CallCommand, 'type'>> = {
   follows: labelField,
   exceptSizes: orElse(listOf(text(sizePattern, 'sizes such as "14" or "14:5"')), undefined),
   nth: integerFrom(1, countMax),
+  labelsOnly: orElse(flag, undefined),
   times: orNull(integerFrom(1, countMax)),
   share: shareField,
   effect: variants<CallEffect>({

@@ -64,6 +64,8 @@ export interface CallFault extends CallFilter {
   readonly effect: CallEffect;
   /** The first matching call that is hit, counted from 1. */
   readonly nth: number;
+  /** Whether a call that only its `commands` select is skipped. The ledger has a default for each rule. */
+  readonly labelsOnly?: boolean | undefined;
   /** How many calls are hit. Null for no limit. */
   readonly times: number | null;
   /** The probability of a hit, from 0 to 1. */

@@ -84,6 +84,8 @@ const mysql = {
   sslRequestBytes: 36,
   idOffset: 5,
   idEnd: 9,
+  /** With this id, MariaDB executes a statement whose COM_STMT_PREPARE has no response yet. */
+  lastStatementId: 0xffff_ffff,
 } as const;
 
 function mysqlReader(): CommandReader {
@@ -105,7 +107,7 @@ function mysqlReader(): CommandReader {
         if (command === mysql.prepare)
           preparing = statementCommands(head.toString('latin1', mysql.headerBytes + 1, headBytesMax));
         if (command === mysql.close) prepared.delete(id);
-        if (command === mysql.execute) return prepared.get(id) ?? [];
+        if (command === mysql.execute) return (id === mysql.lastStatementId ? preparing : prepared.get(id)) ?? [];
         if (command !== mysql.query || !isCounted) return [];
         // In MySQL, a backslash escapes a quote in every string.
         return batchCommands(head.toString('latin1', mysql.headerBytes + 1).replace(/\\./gs, ''));

@@ -114,9 +114,8 @@ export class CallLedger {
     for (const counter of this.#counters.values()) {
       const { rule, matched } = counter;
       const part = appliesTo(rule, call, phase) ? matchedBy(rule, call) : null;
-      if (part === null) continue;
+      if (part === null || (part === 'command' && skipsCommands(counter))) continue;
       matched[part]++;
-      // Saved scenarios rely on `nth` counting labels, so commands count only until a label has matched.
       const isDue = counter.hit > 0 || (matched.label || matched.command) >= rule.nth;
       if (winner !== null || !isDue || counter.hit === rule.times) continue;
       if (this.#random.below(shareSteps) >= rule.share * shareSteps) continue;
@@ -145,6 +144,15 @@ export class CallLedger {
     this.#trace.set(call, this.#lastEntry);
     return this.#lastEntry;
   }
+}
+
+/**
+ * Saved scenarios rely on `nth` and `times` counting labels, so a command must not use up a hit that a label would get.
+ * Whether a label will follow is unknown, unless the rule says so. It is likely for the end of a transaction.
+ */
+function skipsCommands({ rule: { labelsOnly, match, nth, times }, matched }: Counter): boolean {
+  if (match === undefined || (times === null && nth === 1)) return false;
+  return matched.label > 0 || (labelsOnly ?? (nth > 1 && /^(?:commit|exec)$/i.test(match)));
 }
 
 function appliesTo(rule: CallRule, call: CallRecord, phase: CallPhase): boolean {

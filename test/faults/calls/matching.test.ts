@@ -17,10 +17,10 @@ function connection() {
   const interceptor = new CallInterceptor({ caller: 'web', server: 'db' }, wire, { ledger, onHit, onSpent: () => {} });
   const up = (text: string) => interceptor.push('up', Buffer.from(text, 'latin1'));
   const down = (text: string) => interceptor.push('down', Buffer.from(text, 'latin1'));
-  function arm(flags: string): void {
+  function arm(flags: string, labelsOnly?: boolean): void {
     const command = faultOf(`call --link web>db ${flags}`);
     invariant(command.type === 'call', 'the verb is call');
-    ledger.add({ ...command, id: 1, links: [{ from: 'web', to: 'db' }] });
+    ledger.add({ ...command, labelsOnly, id: 1, links: [{ from: 'web', to: 'db' }] });
   }
   /** Sends a request in chunks, and a response. Returns whether a fault has hit the turn. */
   function turn(...chunks: readonly string[]): boolean {
@@ -60,6 +60,14 @@ describe('a statement that was prepared before the fault was armed', () => {
   });
 });
 
+it('--match hits a statement that MariaDB prepares and executes in one turn', () => {
+  const { down, turn, arm } = connection();
+  down(mysql(0, '\n11.4.0\0'));
+  turn(mysql(1, 'login'));
+  arm('--match orders --lose-response');
+  expect(turn(mysql(0, '\x16delete from orders') + mysql(0, '\x17\xff\xff\xff\xff\0'))).toBe(true);
+});
+
 describe('the end of a transaction in a batch', () => {
   it.each([
     ["BEGIN; insert into t values ('it''s'); /* done */ COMMIT;", true],
@@ -79,11 +87,18 @@ describe('the end of a transaction in a batch', () => {
     expect([turn(start, redis('discard')), turn(start, redis('exec'))]).toEqual([false, true]);
   });
 
-  it('does not shift --nth among the calls whose label matches', () => {
+  it.each([
+    ['--nth 2', undefined, 'batch plain batch PLAIN'],
+    ['--nth 2', undefined, 'batch batch plain PLAIN'],
+    ['--times 2', undefined, 'PLAIN batch PLAIN'],
+    ['--times all', undefined, 'BATCH PLAIN BATCH'],
+    ['--nth 1', true, 'batch PLAIN'],
+    ['--nth 2', false, 'batch BATCH'],
+  ])('--match commit %s with labelsOnly %s hits the capitals of: %s', (flags, labelsOnly, calls) => {
     const { turn, arm } = connection();
-    arm('--match commit --nth 2 --lose-response');
-    const batches = ['begin; commit', 'commit', 'begin; commit', 'commit'];
-    expect(batches.map((batch) => turn(postgres('Q', `${batch}\0`)))).toEqual([false, false, false, true]);
+    arm(`--match commit ${flags} --late 1ms`, labelsOnly);
+    const isHit = (call: string) => turn(postgres('Q', call === 'batch' ? 'begin; commit\0' : 'commit\0'));
+    expect(calls.toLowerCase().replace(/\w+/g, (call) => (isHit(call) ? call.toUpperCase() : call))).toBe(calls);
   });
 });
 

@@ -52,7 +52,9 @@ export async function runTrial(
     );
   const older = activeIds();
   const read = await action.startTrace();
-  const armed = await Promise.all(faults.map((fault) => controller.execute(fault)));
+  const armed = await Promise.all(
+    faults.map((fault) => controller.execute(aimed(fault, profile, context.run.participants))),
+  );
   const ids = armed.flatMap((result) => (result.ok ? result.value.faults.map(({ id }) => id) : []));
   const addedMs = faults
     .flatMap(withNestedFaults)
@@ -83,6 +85,12 @@ export async function runTrial(
     violation: hang ?? (await checkAftermath(action, profile, run, atomic)),
     checkMs: action.checkMs,
   };
+}
+
+/** If `--match` selects a call of the action by its label, an earlier command in a batch must not take the hit. */
+function aimed(fault: CallCommand, profile: Profile, participants: readonly Participant[]): CallCommand {
+  if (fault.match === undefined) return fault;
+  return { ...fault, labelsOnly: isInProfile({ ...fault, nth: 1 }, profile, participants) };
 }
 
 /** Whether the runs without faults have shown the call that a fault is aimed at. Otherwise it may come late. */
