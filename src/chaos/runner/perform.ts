@@ -113,7 +113,7 @@ class ScenarioRun {
     this.#request = request;
     this.#logs = logs;
     this.#startMs = startMs;
-    this.#crashes = new Crashes(run, logs, historyClock);
+    this.#crashes = new Crashes(run, logs, historyClock, (process) => this.#startup.restartWithTls(process));
     this.#disks = new Disks(run, request.scenario.listsFileCalls === true);
     this.#context = new StepContext({
       run,

@@ -30,6 +30,7 @@ export class Startup {
   readonly #request: ScenarioRequest;
   readonly #context: StepContext;
   readonly #setup: Setup;
+  readonly #tlsRestarts = new Map<SupervisedProcess, Promise<boolean>>();
 
   constructor(request: ScenarioRequest, context: StepContext, setup: Setup) {
     this.#run = context.run;
@@ -54,6 +55,27 @@ export class Startup {
     } finally {
       interrupted.removeEventListener('abort', stop);
     }
+  }
+
+  /**
+   * Call this when the first instance of a process has exited. If the relay has declined the TLS that it requires, and no
+   * fault has been injected, this starts it again and resolves to true. Never rejects.
+   */
+  restartWithTls(process: SupervisedProcess): Promise<boolean> {
+    const restart = this.#tlsRestarts.get(process) ?? this.#restartIfDeclined(process);
+    this.#tlsRestarts.set(process, restart);
+    return restart;
+  }
+
+  async #restartIfDeclined(process: SupervisedProcess): Promise<boolean> {
+    const [{ relay, supervisor }, { name }] = [this.#run, process.spec];
+    const recordsWrites = this.#request.scenario.actions.some(({ atomic }) => atomic);
+    if (relay === null || !recordsWrites || this.#context.faults.periods.length > 0) return false;
+    // A failure of the relay is reported by the next step that needs it.
+    const fallbacks = await relay.calls.tlsFallbacks().catch(() => []);
+    if (!fallbacks.some(({ caller }) => caller === name)) return false;
+    await supervisor.execute({ command: 'start', names: [name] });
+    return process.starts > 1;
   }
 
   /**
@@ -121,7 +143,9 @@ export class Startup {
     const { type, reason, words } = ready.error;
     if (type === 'late') return err(`${reason} (cluster.readyWithin sets the limit)`);
     const readiness = readinessNow(processes);
-    if (readiness.type === 'failed') this.failedProcess = processes.find(({ spec }) => spec.name === readiness.name);
+    const failed = processes.find(({ spec }) => readiness.type === 'failed' && spec.name === readiness.name);
+    if (failed?.starts === 1 && (await this.restartWithTls(failed))) return this.#untilReady(processes);
+    this.failedProcess = failed;
     return err(`${reason}${this.#folderHint()}${words === '' ? '' : `: ${words}`}`);
   }
 

@@ -107,6 +107,7 @@ export class SimulatedShop {
             trace: async () => ledger.trace(),
             hideCredentials: async () => {},
             recordWrites: async () => {},
+            tlsFallbacks: async () => [],
           },
         },
       },

@@ -26,7 +26,6 @@ export interface ActionContext
     Pick<StepContext, 'faults' | 'actionVariables' | 'startAppending' | 'untilBaseline'> {
   readonly ports: Pick<StepContext['ports'], 'until'>;
   readonly run: TracedRun & {
-    readonly supervisor: Pick<Run['supervisor'], 'processes'>;
     readonly faults: Pick<Run['faults'], 'faults' | 'execute'>;
   };
 }
@@ -113,7 +112,10 @@ export class ScenarioAction {
       const signal = context.interrupted;
       await pollUntil(() => stillListens(check, signal), { timeoutMs: plan.timeoutMs, signal });
     }
+    const tlsFallbacks = await this.tracer.tlsFallbackCount();
     const result = await this.run();
+    if (result.attempt.type !== 'passed' && (await this.tracer.tlsFallbackCount()) > tlsFallbacks)
+      return this.runWhenListening();
     if (ports?.ok !== false || result.attempt.type === 'passed') return result;
     return { ...result, attempt: { ...result.attempt, message: ports.error } };
   }

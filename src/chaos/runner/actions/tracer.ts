@@ -2,13 +2,15 @@
 import { randomInt } from 'node:crypto';
 import { invariant } from '../../../base/assert.ts';
 import type { Relay } from '../../../faults/relay.ts';
+import { requiresTls } from '../../../faults/writes/optional-tls.ts';
 import type { Run } from '../../../run/run.ts';
 import { WriteJournal } from '../../atomic/journal.ts';
 import { betweenGroups, type Trace } from '../../call-sites.ts';
 
-type TracedCalls = Pick<Relay['calls'], 'startTrace' | 'trace' | 'hideCredentials' | 'recordWrites'>;
+type TracedCalls = Pick<Relay['calls'], 'startTrace' | 'trace' | 'hideCredentials' | 'recordWrites' | 'tlsFallbacks'>;
 
 export interface TracedRun extends Pick<Run, 'participants'> {
+  readonly supervisor: Pick<Run['supervisor'], 'processes'>;
   readonly relay: (Pick<Relay, 'bypasses'> & { readonly calls: TracedCalls }) | null;
 }
 
@@ -29,8 +31,16 @@ export class CallTracer {
   async prepare(credentials: readonly string[]): Promise<void> {
     if (this.#run.relay === null) return;
     await this.#calls.hideCredentials(credentials);
-    if (this.recordsWrites) await this.#calls.recordWrites(this.#lastId);
+    const tlsCallers = this.#run.supervisor.processes.flatMap(({ spec }) =>
+      requiresTls(spec.env, spec.command) ? spec.name : [],
+    );
+    if (this.recordsWrites) await this.#calls.recordWrites(this.#lastId, tlsCallers);
     await this.start();
+  }
+
+  /** Resolves to the number of links on which a connection has failed because the relay declined TLS. */
+  async tlsFallbackCount(): Promise<number> {
+    return this.recordsWrites ? (await this.#calls.tlsFallbacks()).length : 0;
   }
 
   /** Ends the current trace, and starts another. */

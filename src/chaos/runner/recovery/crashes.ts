@@ -50,11 +50,15 @@ export interface WatchedRun extends Pick<Run, 'application' | 'onExit' | 'listen
   readonly observer: Pick<Run['observer'], 'observation'>;
 }
 
+/** Resolves to true if the run itself has caused the first exit of a process, and has started the process again. */
+type ExcuseFirstExit = (process: SupervisedProcess) => Promise<boolean>;
+
 export class Crashes {
   readonly #run: WatchedRun;
   readonly #logs: Pick<LogFiles, 'lastWords'>;
-  /** Each resolves when the output of its process has been read. */
-  readonly #crashes: Promise<Crash>[] = [];
+  /** Each resolves when the output of its process has been read, or to null if the exit is excused. */
+  readonly #crashes: Promise<Crash | null>[] = [];
+  readonly #excuse: ExcuseFirstExit | undefined;
   readonly #fatal = new AbortController();
   /** The processes that were running when the steps began, and are not declared as tasks. */
   #services: readonly SupervisedProcess[] = [];
@@ -64,7 +68,8 @@ export class Crashes {
   /** When `stability` was first called. */
   #stepsEndMs: number | undefined;
 
-  constructor(run: WatchedRun, logs: Pick<LogFiles, 'lastWords'>, clock: Clock) {
+  constructor(run: WatchedRun, logs: Pick<LogFiles, 'lastWords'>, clock: Clock, excuse?: ExcuseFirstExit) {
+    this.#excuse = excuse;
     this.#clock = clock;
     this.#startMs = clock.monotonicMs();
     this.#run = run;
@@ -155,10 +160,10 @@ export class Crashes {
   async #unexplained(): Promise<readonly Crash[]> {
     const crashes = await Promise.all(this.#crashes);
     const { events } = this.#run.observer.observation();
-    return crashes.filter((crash) => !isCausedByFault(crash, events));
+    return crashes.filter((crash) => crash !== null).filter((crash) => !isCausedByFault(crash, events));
   }
 
-  async #crashOf(process: SupervisedProcess, exit: Exit): Promise<Crash> {
+  async #crashOf(process: SupervisedProcess, exit: Exit): Promise<Crash | null> {
     const { spec, starts, startedAt } = process;
     const atMs = this.#clock.now();
     let restarts = false;
@@ -166,6 +171,7 @@ export class Crashes {
       restarts = process.state.type === 'waiting' && process.state.for === 'delay';
       return restarts || process.isDown || process.starts > starts;
     });
+    if (starts === 1 && !restarts && (await this.#excuse?.(process))) return null;
     const { name, endpoint } = spec;
     const crash = {
       name,
