@@ -102,6 +102,7 @@ export const conversations: Readonly<Record<string, Conversation>> = {
         mysql(0, '\x17\x07\0\0\0\0\x01\0\0\0\0\x01\xfd\0\x07hunter2'),
         ok(0, 0, 'Rows matched: 3  Changed: 0  Warnings: 0'),
       ],
+      [sql('savepoint x; delete from undone; rollback to x'), ok(0, 8) + ok(1, 9) + ok(0, 1)],
       [sql('insert into d values (1) on duplicate key update n = 1'), ok(2, 0)],
     ],
     committed: ['insert a 1', 'delete b 2', 'update c 3', 'put d 1'],

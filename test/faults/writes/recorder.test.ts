@@ -7,7 +7,9 @@ import {
   grpc,
   http,
   http2Preface,
+  mysql,
   mysqlLogin,
+  ok,
   postgres,
   postgresLogin,
   query,
@@ -129,6 +131,11 @@ it.each<[string, string, readonly Turn[]]>([
     'a write that etcd may commit despite its error',
     'etcd',
     [http2Preface, grpc('/etcdserverpb.KV/Put', '', '', '14')],
+  ],
+  [
+    'a write without a response',
+    'an implicit commit of MySQL',
+    [...mysqlLogin(), [mysql(0, '\x03delete from a'), ok(1, 1)], [mysql(0, '\x03begin'), '']],
   ],
   ['a write without a response', 'PostgreSQL', [postgresLogin, [postgres('Q', 'delete from a\0'), '']]],
 ])('the record lists %s as unchecked in %s', (what, _, turns) => {

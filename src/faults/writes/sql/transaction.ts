@@ -19,6 +19,9 @@ export class Transaction {
   mayCommit(statements: readonly Statement[], isPipelined: boolean): boolean {
     const writes = statements.some(({ change, nested = [] }) => change !== undefined || nested.length > 0);
     const commits = statements.some(({ type }) => type === 'commit');
+    // MySQL commits before these.
+    if ((writes || this.#writes.length > 0) && statements.some(({ type }) => type === 'begin' || type === 'ddl'))
+      return true;
     return commits ? writes || isPipelined || this.#writes.length > 0 : writes && (this.#id === null || isPipelined);
   }
 
@@ -43,9 +46,9 @@ export class Transaction {
     else if (type === 'release' || type === 'rollback-to') {
       const index = this.#savepoints.findLastIndex(({ name }) => name === savepoint);
       const found = this.#savepoints[index];
-      if (found === undefined) return;
-      this.#savepoints.length = type === 'release' ? index : index + 1;
-      if (type === 'rollback-to') this.#writes.length = found.writeCount;
+      this.#savepoints.length = Math.max(0, type === 'release' ? index : index + 1);
+      // Without autocommit, MySQL accepts a savepoint before it reports a transaction. That one precedes all writes.
+      if (type === 'rollback-to') this.#writes.length = found?.writeCount ?? 0;
     }
   }
 
