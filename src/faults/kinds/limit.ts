@@ -2,11 +2,12 @@
  * Limits what a process may still open or allocate, with prlimit(1), which needs no root for processes of the same
  * user. Observed in what the kernel reports as its limits. A restart ends the limit.
  */
-import { execFile } from 'node:child_process';
+import { type ExecFileOptions, execFile } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { numberFrom, object, oneOf, where } from '../../base/json-check.ts';
 import { pause } from '../../base/pause.ts';
 import { err, ok } from '../../base/result.ts';
+import { readProc } from '../../base/system/proc.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { Turns } from '../../base/turns.ts';
 import { type CommandOn, defineProcessFault, planOn } from '../kind.ts';
@@ -226,9 +227,18 @@ function softLimit(pid: number, { resource }: ResourceLimit): string {
 }
 
 /** Sets only the soft limit, because only root could raise the hard limit again. */
-export function setLimit(pid: number, { resource }: ResourceLimit, soft: string): Promise<Outcome> {
+export async function setLimit(pid: number, { resource }: ResourceLimit, soft: string): Promise<Outcome> {
+  const args = ['--pid', String(pid), `${flags[resource]}=${soft}:`];
+  const set = await prlimit(args, {});
+  if (set.ok || process.geteuid?.() !== 0) return set;
+  // Root in a container lacks CAP_SYS_RESOURCE, but every user may limit their own processes.
+  const [, uid, gid] = /^Uid:\t(\d+).*\nGid:\t(\d+)/m.exec(readProc(`${pid}/status`) ?? '') ?? [];
+  return uid === undefined ? set : prlimit(args, { uid: Number(uid), gid: Number(gid) }).catch(() => set);
+}
+
+function prlimit(args: readonly string[], user: Pick<ExecFileOptions, 'uid' | 'gid'>): Promise<Outcome> {
   return new Promise((resolve) => {
-    execFile('prlimit', ['--pid', String(pid), `${flags[resource]}=${soft}:`], (error) => {
+    execFile('prlimit', args, user, (error) => {
       const isMissing = error !== null && 'code' in error && error.code === 'ENOENT';
       resolve(
         error === null

@@ -47,7 +47,8 @@ void assume_user_of(pid_t thread) {
 
 void restore_user(void) {
   if (!has_other_user) return;
-  set_ids(geteuid(), getegid());
+  setfsuid(0); /* setresuid() would reset this id too, but not restore the capabilities for files. */
+  set_ids(0, getegid());
   prctl(PR_SET_DUMPABLE, 1); /* The change has hidden the launcher from its supervisor. */
   has_other_user = false;
 }

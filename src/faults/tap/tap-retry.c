@@ -27,6 +27,8 @@
 
 /* Before glibc 2.34, only some programs have it. */
 #pragma weak dlsym
+/* A position-independent Go program may have a loader, but no C library. It calls none of the other functions here. */
+#pragma weak getenv
 
 /* A call on a unix socket that has lasted this long was waiting for its server, and not for the launcher. */
 enum { LAUNCHER_MS_MAX = 250 };
@@ -41,7 +43,7 @@ static struct sockaddr_un launcher;
 /* Programs such as nginx clear their environment later. */
 __attribute__((constructor)) static void initialize(void) {
   if (dlsym != NULL) *(void **)&next_connect = dlsym(RTLD_NEXT, "connect");
-  const char *name = getenv(LOANS_VARIABLE);
+  const char *name = getenv != NULL ? getenv(LOANS_VARIABLE) : NULL;
   if (name == NULL) return;
   launcher.sun_family = AF_UNIX;
   strncpy(launcher.sun_path + 1, name, sizeof launcher.sun_path - 2);
@@ -103,8 +105,13 @@ int retrying_connect(int own, const struct sockaddr *to, socklen_t size) {
 }
 
 int socket(int family, int type, int protocol) {
-  long announcement = launcher.sun_family == 0 ? 0 : (long)WILL_LEND << 32;
-  return retrying_call(SYS_socket, family, type, announcement | (unsigned)protocol);
+  if (launcher.sun_family != 0 && (family == AF_INET || family == AF_INET6)) {
+    int own = retrying_call(SYS_socket, family, type, (long)WILL_LEND << 32 | (unsigned)protocol);
+    if (own < 0 || syscall(SYS_close, fcntl(own, F_DUPFD_CLOEXEC, 0)) == 0) return own;
+    /* No descriptor is left for a loan, so the launcher has to create the socket. */
+    syscall(SYS_close, own);
+  }
+  return retrying_call(SYS_socket, family, type, (unsigned)protocol);
 }
 
 int retrying_bind(int own, const struct sockaddr *address, socklen_t size) __asm__("bind");

@@ -262,6 +262,7 @@ static ino_t inspect(struct seccomp_notif *call, const Shared *shared, Address *
   /* A shared socket is inspected at the launcher's descriptor, because the caller may be hidden. */
   bool is_own = shared != NULL && shared->own >= 0;
   int thread = is_own ? getpid() : (int)call->pid, descriptor = is_own ? shared->own : (int)call->data.args[0];
+  if (shared != NULL && !is_own && is_hidden(thread)) report_missed();
   char path[64], protocol[32] = {0};
   snprintf(path, sizeof path, "/proc/%d/fd/%d", thread, descriptor);
   if (getxattr(path, "system.sockprotoname", protocol, sizeof protocol - 1) < 0 || strstr(protocol, "TCP") == NULL) return 0;

@@ -6,4 +6,6 @@ steps:
   - fault: partition --link web=db
     expect: { http: { "http://localhost:$CLUSTERCTL_PORT_WEB/": 504 } }
   - { fault: heal --all }
+  - { fault: limit db --files=100 } # on a process of another user
+  - { fault: heal --all }
 settle: 1s

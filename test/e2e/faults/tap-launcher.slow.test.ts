@@ -179,12 +179,20 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
     it.each([
       ['keeps its options, its address and its place in epoll', '', 'open prepare connect verify connect echo'],
       ['belongs to another user', asOtherUser, 'open prepare connect verify echo'],
+      ['takes the last free descriptor', 'prlimit --nofile=4', 'open connect echo'],
       ['was refused before', '', 'open refused connect echo'],
       ['has the port of one that was just closed', '', 'open bind close open bind connect echo'],
-    ])('relays a socket that %s', async (_, user, steps) => {
+    ])('relays a socket that %s', async (_, prefix, steps) => {
       const { port } = await startDb();
-      expect(await outputOf('web', `${preload} ${user} ./client ${port} ${steps}`)).toBe('ok');
+      expect(await outputOf('web', `${preload} ${prefix} ./client ${port} ${steps}`)).toBe('ok');
       expect(calls()).toEqual(['web>db']);
+    });
+
+    it('applies a rule to root after a call of another user', async () => {
+      const { port } = await startDb();
+      relay.setRules([{ ...wholeLink('web', 'db'), cut: true, mode: 'reset', refuses: true }]);
+      const clients = [asOtherUser, ''].map((user) => `! ${preload} ${user} ./client ${port} open connect`);
+      expect(await outputOf('web', clients.join(' && '))).toMatch(/^(?:connect: Connection refused\n?){2}$/);
     });
 
     it('finds a server that has changed its user without exec', async () => {
@@ -201,6 +209,12 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
       );
       await expect.poll(calls).toEqual([preload ? 'web>db' : 'web missed']);
     });
+  });
+
+  it.runIf(process.arch === 'x64')('has a library that loads into a program without a C library', async () => {
+    const input = 'void _start(void) { __asm__("syscall" : : "a"(60), "D"(0)); }';
+    await execa('cc', ['-nostdlib', '-pie', '-fPIE', '-o', 'bare', '-xc', '-'], { cwd: folder, input });
+    expect(await outputOf('web', `LD_PRELOAD=${library} ./bare`)).toBe('');
   });
 
   // pgx sends its cancel requests to the peer address of its connection.

@@ -10,6 +10,7 @@ import (
 	"os"
 	"sync"
 	"syscall"
+	"time"
 )
 
 const tcpUserTimeout = 18
@@ -34,7 +35,7 @@ func serve(response http.ResponseWriter, _ *http.Request) {
 
 func query() (err error) {
 	if db == nil {
-		dialer := net.Dialer{Control: setTimeout, KeepAlive: -1}
+		dialer := net.Dialer{Control: setTimeout, KeepAlive: -1, Timeout: 200 * time.Millisecond}
 		if db, err = dialer.Dial("tcp", "127.0.0.1:"+os.Getenv("CLUSTERCTL_PORT_DB")); err != nil {
 			return err
 		}
