@@ -16,8 +16,13 @@ const idPrefix = /^(?=[a-z]*[g-z])[a-z_.-]{2,24}[_.-](?=\d+$|[\da-f]{8}[\da-f-]*
 
 /** Returns a pattern such as `/orders/:id` or `cart:id:items` for a key of etcd or Redis. */
 export function keyPattern(key: string): string {
+  // Behind the prefix, a capital letter suggests the name of a person or a place.
+  const isPlain = (segment: string, offset: number) =>
+    plainSegment.test(segment) && (offset <= 1 || !/^[A-Z]/.test(segment));
   return key
-    .replace(/[^/:{}|]+/g, (segment) => (plainSegment.test(segment) ? segment : `${idPrefix.exec(segment) ?? ''}:id`))
+    .replace(/[^/:{}|]+/g, (segment, offset: number) =>
+      isPlain(segment, offset) ? segment : `${idPrefix.exec(segment) ?? ''}:id`,
+    )
     .replaceAll('::id', ':id');
 }
 

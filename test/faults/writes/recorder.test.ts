@@ -150,9 +150,9 @@ it('a full trace says that it misses writes', () => {
   expect(relay.unchecked()).toEqual(['calls and writes beyond the limit of a trace']);
 });
 
-it('a key pattern has no credential, even one that looks like a word', () => {
+it('a key pattern has no address, capitalized name, or credential that looks like a word', () => {
   const relay = recorded();
   relay.ledger.credentials = ['correcthorse'];
-  relay.connect().play([[redis('SET token:correcthorse:bob@example.org 1 EX 9'), '+OK\r\n']]);
-  expect(relay.writes()).toMatchObject([{ target: 'token:id:id', expires: true }]);
+  relay.connect().play([[redis('SET token:correcthorse:bob@example.org:Smith 1 EX 9'), '+OK\r\n']]);
+  expect(relay.writes()).toMatchObject([{ target: 'token:id:id:id', expires: true }]);
 });
