@@ -3,7 +3,7 @@ import type { FileCall, Period } from '../../faults/disk/file-call.ts';
 
 export interface DiskResult {
   readonly process: string;
-  /** Lines about its last power failure or aimed kill: the calls before it, and what the files lost. Empty without one. */
+  /** Lines about its last power failure, aimed kill or disk error: the calls before it, and what the files lost. */
   readonly cut: readonly string[];
   /** Its file calls, in their order. Only a scenario with `fileCalls: true` has them. */
   readonly periods?: readonly { readonly period: Period; readonly calls: readonly FileCall[] }[] | undefined;

@@ -18,10 +18,10 @@ interface Point {
   readonly nth: number;
 }
 
-/** A cut before a write mostly leaves the same files as one before the next sync. */
+/** A file that awaits its length is still empty. A cut before a write mostly leaves the same files as one before the next sync. */
 const typeRanks: Readonly<Record<FileCallType, number>> = {
   sync: 0,
-  truncate: 0.5,
+  truncate: -0.5,
   rename: 0.5,
   delete: 0.5,
   write: 3,
@@ -31,6 +31,8 @@ const periodRanks: Readonly<Record<Period, number>> = { work: 0, recovery: 1, st
 /** So that a period with many files does not delay the others. */
 const rankPerPattern = 0.05;
 const rankPerRepetition = 2;
+/** In a start or a stop, a like call on another file often has another purpose. */
+const rankPerFile = 0.01;
 /** A program that names its files after its keys has a pattern for each. */
 const patternsMax = 60;
 const patternLengthMax = 200;
@@ -82,7 +84,7 @@ function cutsIn(process: string, period: Period, calls: readonly FileCall[]): re
           (rankAt(call) ?? 0) +
           periodRanks[period] +
           (position / stride) * rankPerPattern +
-          repetition * rankPerRepetition,
+          repetition * (period !== 'work' && call.file !== fitting[0]?.call.file ? rankPerFile : rankPerRepetition),
         isRegular: period === 'work' && fitting.length > 1,
       }));
     });

@@ -29,6 +29,7 @@ const essentials: Readonly<Partial<Record<Loss, string>>> = {
 export class PowerPhase implements BatchPhase<Cut> {
   readonly type = 'batch';
   readonly name = 'a power failure at a file call';
+  readonly isDeterministic = true;
   readonly #scenario: Scenario;
   readonly #stores: readonly Participant[];
   readonly #unproposed: DiskResult[];
@@ -59,10 +60,11 @@ export class PowerPhase implements BatchPhase<Cut> {
 
   /**
    * Trials share a stack once some have passed, and only under a workload: its history shows a loss of any of them. A
-   * trial that can end as a note must not hide the failure of another.
+   * trial that can end as a note must not hide the failure of another, and a second stop or recovery makes other calls.
    */
   batchOf({ entries, offered }: Queue<Cut>, leftMs: number): readonly Entry<Cut>[] {
-    const canShare = ({ trial, isRetried }: Entry<Cut>) => !isRetried && leniencyOf(trial) === null;
+    const canShare = ({ trial, isRetried }: Entry<Cut>) =>
+      !isRetried && leniencyOf(trial) === null && trial.every(({ aim }) => aim?.during === undefined);
     const [first] = offered;
     const hasFailed = entries.some(({ outcome, trial }) => outcome === 'failed' && leniencyOf(trial) === null);
     if (first === undefined || !canShare(first) || hasFailed || this.#scenario.load.type !== 'workload')

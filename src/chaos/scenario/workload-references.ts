@@ -2,7 +2,7 @@
 import { referencedVariables } from '../../base/expand.ts';
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import { declaredClusters, type Participant, selectorsOf } from '../../supervisor/participant.ts';
-import { type HttpTemplate, templateSyntax, type WorkloadPlan } from '../load/workloads/plan.ts';
+import { type HttpTemplate, keyVariable, templateSyntax, type WorkloadPlan } from '../load/workloads/plan.ts';
 
 export function* workloadReferences(
   { nodes, client }: WorkloadPlan,
@@ -38,6 +38,11 @@ export function* workloadReferences(
 /** Returns the names of the variables in a request. */
 export function variablesOf({ url, body, headers, path }: HttpTemplate): readonly string[] {
   return [
-    ...new Set(referencedVariables([url, body, path ?? '', ...Object.values(headers)].join('\n'), templateSyntax)),
+    ...new Set(
+      referencedVariables(
+        [url, body, ...(path?.match(keyVariable) ?? []), ...Object.values(headers)].join('\n'),
+        templateSyntax,
+      ),
+    ),
   ];
 }

@@ -90,7 +90,11 @@ export class Findings {
     const isAmbiguous = isDelayed
       ? trial.length > 1
       : known.isDelayed && symptom.type === 'promise' && history.length > trial.length;
-    return !isAmbiguous && (known.isRepeated || !this.#repeater.hasTime());
+    return !isAmbiguous && (this.#isReliable(known) || !this.#repeater.hasTime());
+  }
+
+  #isReliable({ isRepeated, failures, runs }: Failure): boolean {
+    return isRepeated && (failures === runs || !this.#repeater.phase.isDeterministic);
   }
 
   async #confirm(sighting: Sighting, cause: string, others: Sighting[]): Promise<Result<Blame, string>> {
@@ -115,7 +119,7 @@ export class Findings {
   #report(failure: Failure, alike: Reported | undefined): Reported {
     const { phase } = this.#repeater;
     const known = this.#reportedLike(failure) ?? alike;
-    if (known !== undefined && (known.failure.isRepeated || !failure.isRepeated)) return known;
+    if (known !== undefined && (this.#isReliable(known.failure) || !this.#isReliable(failure))) return known;
     const reported = { failure, finding: this.#listener.found(failure, phase) };
     this.#byCause.set(phase.causesOf(failure.symptom, failure.trial)[0], reported);
     return reported;

@@ -80,6 +80,8 @@ export interface Control<Move> {
 interface CommonPhase<Move> {
   /** Completes "a trial of", as in "a single fault". */
   readonly name: string;
+  /** Most of its trials fail always or never, so a finding that fails only sometimes does not stand for later ones. */
+  readonly isDeterministic?: true;
   termsOf(move: Move): Terms;
   scriptOf(trial: readonly Move[]): Script;
   /** Estimates its duration, without the start and the end of its stack. */

@@ -8,8 +8,8 @@ enum { RECORDS_MAX = 32768, RECENT_MAX = 8 };
 typedef struct { enum CallType type; off_t bytes; int risks; char *name; } Record;
 
 static Record records[RECORDS_MAX], held;
-/* The number of all calls, and that number at the last listing and at the last power failure. */
-static size_t total, listed, reported;
+/* The number of all calls, and that number at the last listing, the last power failure, and a rule's first error. */
+static size_t total, listed, reported, failed;
 static Aim aim;
 
 bool has_reached_aim(void) { return held.name != NULL; }
@@ -55,18 +55,28 @@ static void print_record(const char *kind, const Record *record) {
   printf("%s %d,%ld,%d %s%c", kind, record->type, record->bytes, record->risks, record->name, '\0');
 }
 
-static void print_calls(size_t from, size_t count_max) {
-  for (size_t i = total - from > count_max ? total - count_max : from; i < total; i++)
+static void print_calls(size_t from, size_t to, size_t count_max) {
+  for (size_t i = to - from > count_max ? to - count_max : from; i < to; i++)
     print_record("call", &records[i % RECORDS_MAX]);
 }
 
+void note_failed_call(void) {
+  if (failed == 0) failed = total;
+}
+
+/* Call this when the rule changes. Lists nothing if a power failure has followed the error. */
+void list_calls_until_failure(void) {
+  if (failed > reported && total - failed <= RECORDS_MAX - RECENT_MAX) print_calls(reported, failed, RECENT_MAX);
+  failed = 0;
+}
+
 void list_new_calls(void) {
-  print_calls(listed, RECORDS_MAX);
+  print_calls(listed, total, RECORDS_MAX);
   listed = total;
 }
 
 void list_recent_calls(bool is_power_failure) {
-  print_calls(reported, RECENT_MAX);
+  print_calls(reported, total, RECENT_MAX);
   if (has_reached_aim()) print_record("held", &held);
   if (is_power_failure) reported = total;
 }

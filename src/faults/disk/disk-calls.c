@@ -80,6 +80,7 @@ static bool inspect(const Call *call, Link link, struct stat *status) {
 
 static int refuse_space(void) {
   disk.refused_writes++;
+  note_failed_call();
   return ENOSPC;
 }
 
@@ -92,6 +93,7 @@ static int admit_sync(const Call *call) {
   /* sync() cannot report an error. */
   if (disk.rule.sync_error == 0 || call->number == SYS_sync) return PROCEED;
   disk.failed_syncs++;
+  note_failed_call();
   return disk.rule.sync_error;
 }
 
@@ -226,9 +228,9 @@ static int write_file(Call *call, int descriptor, off_t start, uint64_t length, 
   int decision = is_synchronous ? admit_sync(call) : PROCEED;
   if (decision != PROCEED) return decision;
   if (lacks_space) {
-    disk.refused_writes++;
+    int error = refuse_space();
     end = start + shorten(call, start, length, flags);
-    if (end == start) return ENOSPC;
+    if (end == start) return error;
     disk.has_written_short = true;
   }
   if (is_synchronous) return begin_change(call, DURABLE, id_of(&status));

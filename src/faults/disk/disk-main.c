@@ -77,7 +77,10 @@ static const char *blindness(void) {
 static bool handle_request(void) {
   Request request;
   if (recv(0, &request, sizeof request, MSG_WAITALL) != sizeof request) return false;
-  if (request.operation == SET_RULE) disk.rule = request.rule;
+  if (request.operation == SET_RULE) {
+    disk.rule = request.rule;
+    list_calls_until_failure();
+  }
   if (request.operation == HOLD_SYNCS) disk.holds_syncs = true;
   if (!disk.rule.writes_short) disk.has_written_short = false;
   if (request.operation == SET_AIM) set_aim(&request.aim);

@@ -181,6 +181,8 @@ void set_aim(const Aim *aim);
 void start_aim(void);
 bool has_reached_aim(void);
 bool pass_aim(Call *call, enum CallType type, const char *name, off_t bytes, const FileId *file);
+void note_failed_call(void);
+void list_calls_until_failure(void);
 void list_new_calls(void);
 void list_recent_calls(bool is_power_failure);
 

@@ -15,7 +15,7 @@ import {
 import { awaitsStart, fileMatcher, fileName } from './file-call.ts';
 import { findUntracedWriter, locateDataFolder } from './folder.ts';
 import type { TracerResponse } from './protocol.ts';
-import { blindBecause, describeCut, describeFailures, describeLoss, firstOf } from './report.ts';
+import { blindBecause, describeFailures, describeLoss, firstOf } from './report.ts';
 import type { DiskTracer } from './tracer.ts';
 
 /** Syncs are held this long before a power failure, which would otherwise rarely fall between a write and its sync. */
@@ -92,7 +92,7 @@ export function tracedDisk(name: string, tracer: DiskTracer, stateDir: string, p
       isHeld: () => tracer.status().then((reply) => (reply.ok ? ok(reply.value.held !== null) : reply)),
       takeNew: () =>
         tracer.listCalls().then((reply) => (reply.ok ? reply.value.calls.filter(({ file }) => isData(file)) : [])),
-      lastCut: () => (tracer.lastCut === null ? [] : describeCut(tracer.lastCut)),
+      lastCut: () => tracer.lastCut,
     },
     admitDamage(isForced) {
       // The folder may have become a symbolic link since the run was planned.

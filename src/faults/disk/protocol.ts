@@ -41,7 +41,7 @@ export interface TracerResponse {
   readonly undone: readonly { readonly file: string; readonly verb: string }[];
   /** The files that have changed since they were mapped, and were never synced since. */
   readonly unsyncedMappings: readonly string[];
-  /** The last calls before a power failure or a held call, or those since the previous `list-calls`. */
+  /** The last calls before a power failure, a held call or a rule's first error, or all since the last `list-calls`. */
   readonly calls: readonly FileCall[];
   /** The call that the aim has stopped. */
   readonly held: FileCall | null;

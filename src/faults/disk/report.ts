@@ -60,13 +60,17 @@ export function describeFailures({ failed }: TracerResponse): string {
 /** Returns lines with the last file calls, the place of the cut, and what each file has lost. */
 export function describeCut(response: TracerResponse): readonly string[] {
   const { calls, held } = response;
-  const { lines } = describeLoss(response);
+  const { lines } = describeLoss({ ...response, kept: [] });
   return [
     ...calls.map(fileCallText),
     `--- cut${held === null ? '' : ` before ${fileCallText(held)}`} ---`,
     ...(lines.length === 0 ? ['no file lost anything'] : lines.slice(0, linesMax)),
     ...(lines.length > linesMax ? [`and ${lines.length - linesMax} more in the log`] : []),
   ];
+}
+
+export function describeFirstError({ calls }: TracerResponse): readonly string[] {
+  return [...calls.map(fileCallText), '--- the first disk error ---'];
 }
 
 export function firstOf(texts: readonly string[]): string {

@@ -13,6 +13,7 @@ import {
   type TracerOperation,
   type TracerResponse,
 } from './protocol.ts';
+import { describeCut, describeFirstError } from './report.ts';
 
 type Reply = Result<TracerResponse, string>;
 
@@ -39,7 +40,7 @@ export class DiskTracer {
   #process: TracerProcess;
   #rule: DiskRule | null = null;
   #aim: FileAim | null = null;
-  #lastCut: TracerResponse | null = null;
+  #lastCut: readonly string[] = [];
   #isClosed = false;
 
   /** A tracer that crashes takes its programs and its undo log with it. It is replaced, and `onCrash` is called. */
@@ -63,8 +64,8 @@ export class DiskTracer {
     return this.#aim;
   }
 
-  /** The response to the last power failure, or the last one with a held call. */
-  get lastCut(): TracerResponse | null {
+  /** Lines about the last power failure, held call or disk error. */
+  get lastCut(): readonly string[] {
     return this.#lastCut;
   }
 
@@ -112,7 +113,9 @@ export class DiskTracer {
     child.stdin.write(encodeRequest(operation, this.#rule, args));
     const timer = setTimeout(() => child.kill('SIGKILL'), timeoutMs);
     const reply = await new Promise<Reply>((resolve) => pending.push(resolve)).finally(() => clearTimeout(timer));
-    if (reply.ok && (operation === 'cut-power' || reply.value.held !== null)) this.#lastCut = reply.value;
+    if (!reply.ok) return reply;
+    if (operation === 'cut-power' || reply.value.held !== null) this.#lastCut = describeCut(reply.value);
+    if (operation === 'set-rule' && reply.value.calls.length > 0) this.#lastCut = describeFirstError(reply.value);
     return reply;
   }
 

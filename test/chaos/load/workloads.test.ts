@@ -127,7 +127,7 @@ it('escapes values in URLs and bodies', () => {
     url: 'http://localhost:$NODE_PORT/$KEY',
     body: '{"$set":"$VALUE$$X"}',
     headers: {},
-    path: 'data.$KEY',
+    path: '$data.$KEY',
     failed: [],
   };
   const request = filled(
@@ -135,7 +135,7 @@ it('escapes values in URLs and bodies', () => {
     { type: 'write', key: 'a/b?c', value: '"$KEY$&' },
     { NODE_PORT: '1' },
   );
-  expect(request.ok && request.value.path).toBe('data.a/b?c');
+  expect(request.ok && request.value.path).toBe('$data.a/b?c');
   expect(request.ok && [request.value.url.href, JSON.parse(request.value.body)]).toEqual([
     'http://localhost:1/a%2Fb%3Fc',
     { $set: '"$KEY$&$X' },

@@ -334,6 +334,8 @@ for round in '123':
         'ENOSPC',
       ]);
       expect(folder.read('f')).toBe('x'.repeat(length));
+      await folder.tracer.setRule(null);
+      expect(folder.tracer.lastCut).toEqual([expect.stringMatching(/^write f /), '--- the first disk error ---']);
     });
 
     it('fails every kind of sync in the folder, and leaves the data unsynced', async () => {

@@ -9,7 +9,7 @@ import { abridged } from '../../../base/shortened.ts';
 import { shownUrl } from '../../../base/shown-url.ts';
 import { shown } from '../../check/fields.ts';
 import { hasResult, isQuery, type OperationType, type Request, type Workload } from '../../check/workloads/history.ts';
-import { type HttpPlan, type HttpTemplate, type Reply, templateSyntax } from './plan.ts';
+import { type HttpPlan, type HttpTemplate, keyVariable, type Reply, templateSyntax } from './plan.ts';
 
 export interface HttpRequest extends Omit<HttpTemplate, 'url'> {
   readonly url: URL;
@@ -61,7 +61,7 @@ export function filled(
   const url = fill(template.url, encodeURIComponent);
   const body = fill(template.body, bodyEncoding(template));
   const headers = Object.entries(template.headers).map(([name, text]) => [name, fill(text, String)]);
-  const path = template.path && fill(template.path, String);
+  const path = template.path?.replace(keyVariable, () => key) ?? null;
   if (missing.length > 0)
     return err(`$${missing[0]} has no value at this node: define it for every node, or remove it from the request`);
   if (!URL.canParse(url)) return err(`${shownUrl(url)} is not a valid URL`);

@@ -87,3 +87,6 @@ export interface StoreNode {
 
 /** The maximum response size, so that an endless response cannot exhaust memory. */
 export const answerBytesMax = 8 * 1024 * 1024;
+
+/** The only variable of `path`. JSON has fields such as `$numberLong`. */
+export const keyVariable = /\$KEY\b|\$\{KEY\}/g;
