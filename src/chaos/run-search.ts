@@ -7,13 +7,14 @@ import type { Redacted } from '../base/redactor.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { historyClock } from './clock.ts';
 import { causesOf } from './evidence/causes.ts';
+import type { DiskResult } from './evidence/disk-result.ts';
 import { comparisonLines } from './evidence/write-comparison.ts';
 import { candidatesOf } from './explore/candidates.ts';
 import { exclusionsOf, patternComplaints } from './explore/choose.ts';
 import { FaultPhase } from './explore/fault-phase.ts';
 import { surveyScript } from './power/cut.ts';
 import { PowerPhase } from './power/power-phase.ts';
-import { isPowerPattern, storesOf, surveyDoubts } from './power/stores.ts';
+import { isPowerPattern, storesOf, surveyDoubts, untestedGaps } from './power/stores.ts';
 import { overwrittenNote, recheckedRuns } from './runner/actions/recheck.ts';
 import type { Scenario } from './scenario/scenario.ts';
 import { Deadline } from './search/deadline.ts';
@@ -94,7 +95,9 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
 async function runEngine(search: Search): Promise<Exploration> {
   const { request, baseline } = search;
   const { phases, doubts } = await phasesOf(search);
-  const engine = new Engine({ ...search, phases, lab: cautiousLab(search), listener: listenerOf(search) });
+  const disks: DiskResult[] = [];
+  const lab = cautiousLab(search, ({ result }) => disks.push(...(result.disks ?? [])));
+  const engine = new Engine({ ...search, phases, lab, listener: listenerOf(search) });
   request.listener.watch(() => engine.status());
   await (request.forMs === 0 ? engine.plan() : engine.search());
 
@@ -108,7 +111,7 @@ async function runEngine(search: Search): Promise<Exploration> {
     ...verdict,
     learned: learnedText(topology),
     summary: verdict.summary + (sweeps.length === phases.length ? '; not tried: all other faults' : ''),
-    gaps: [...gapsOf(topology, explore), ...verdict.gaps, ...overwriteGaps(verdict.trials)],
+    gaps: [...gapsOf(topology, explore), ...verdict.gaps, ...overwriteGaps(verdict.trials), ...untestedGaps(disks)],
     caveats: [
       ...verdict.caveats,
       ...unusedServices(request.subject.scenario, topology).map(
@@ -208,10 +211,14 @@ function isCallPattern(pattern: string, { actions }: Scenario): boolean {
 }
 
 /** Checks that two stacks work side by side before it first offers room for several. */
-function cautiousLab({ lab, note }: Search): Lab {
+function cautiousLab({ lab, note }: Search, onRun: (ran: Ran) => void): Lab {
   let checked: Promise<void> | undefined;
   return {
-    run: (script, purpose, drive) => lab.run(script, purpose, drive),
+    async run(script, purpose, drive) {
+      const ran = await lab.run(script, purpose, drive);
+      if (ran !== null) onRun(ran);
+      return ran;
+    },
     async hasRoom() {
       checked ??= checkSideBySide(lab, note);
       await checked;

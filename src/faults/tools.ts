@@ -138,8 +138,10 @@ export interface FileCalls {
   isHeld(): Promise<Result<boolean, string>>;
   /** Resolves to the calls on data files that it has not returned before. */
   takeNew(): Promise<readonly FileCall[]>;
-  /** Returns lines about the last power failure or held call, if any. */
+  /** Returns lines about the last power failure, held call or disk error, if any. */
   lastCut(): readonly string[];
+  /** Returns the data files whose unsynced writes a power failure could not take back. */
+  untested(): readonly string[];
 }
 
 export interface Disk {

@@ -5,6 +5,8 @@ export interface DiskResult {
   readonly process: string;
   /** Lines about its last power failure, aimed kill or disk error: the calls before it, and what the files lost. */
   readonly cut: readonly string[];
+  /** The data files whose unsynced writes a power failure could not take back. */
+  readonly untested: readonly string[];
   /** Its file calls, in their order. Only a scenario with `fileCalls: true` has them. */
   readonly periods?: readonly { readonly period: Period; readonly calls: readonly FileCall[] }[] | undefined;
 }

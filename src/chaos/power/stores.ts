@@ -1,7 +1,9 @@
-/** Decides whose file calls a search sweeps. Pure. */
+/** Decides whose file calls a search sweeps, and says what it could not test. Pure. */
 import { groupBy } from '../../base/group-by.ts';
+import { firstOf } from '../../faults/disk/report.ts';
 import { faultProblem } from '../../faults/dry-run.ts';
 import { groupOf, type Participant } from '../../supervisor/participant.ts';
+import type { DiskResult } from '../evidence/disk-result.ts';
 import type { ExplorePlan } from '../scenario/scenario.ts';
 import { causeText } from '../search/driver.ts';
 import type { Ran } from '../search/lab.ts';
@@ -35,6 +37,16 @@ export function storesOf(
     return problem === null && selection.allows([`kill ${name} ${groupOf(store)} --lose-unsynced --before`]);
   });
   return [...groupBy(stores, groupOf).values()].flatMap((group) => group.slice(0, 1));
+}
+
+/** These do not prevent a pass: a mapping that is never synced makes its own trial inconclusive. */
+export function untestedGaps(disks: readonly DiskResult[]): readonly string[] {
+  return [...groupBy(disks, ({ process }) => process)].flatMap(([process, runs]) => {
+    const files = [...new Set(runs.flatMap(({ untested }) => untested))];
+    return files.length === 0
+      ? []
+      : `power failures could not take back the writes of ${process} to ${firstOf(files)}, so a missing sync there goes unnoticed: turn off mmap, or see the reason in the log of ${process}`;
+  });
 }
 
 /** Returns the reasons against a pass that a run of `surveyScript` gives. `survey` is null if the time ran out. */

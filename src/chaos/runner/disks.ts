@@ -28,6 +28,7 @@ export class Disks {
     return this.#traced().map(({ process: { spec }, calls }) => ({
       process: spec.name,
       cut: calls.lastCut(),
+      untested: calls.untested(),
       periods: this.#logs.get(spec.name)?.periods,
     }));
   }

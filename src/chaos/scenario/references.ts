@@ -173,8 +173,9 @@ function* patternWarnings({ explore }: Scenario, { participants }: Scope): Gener
     for (const [index, pattern] of explore[key].entries()) {
       const words = pattern.split(/\s+/);
       const unknown = words.find((word) => /^[a-z][\w-]*$/i.test(word) && !known.includes(word));
-      // The label of a call can have any word.
-      if (unknown === undefined || words.includes('call')) continue;
+      // The label of a call and the name of a file can have any word.
+      if (unknown === undefined || words.some((word) => /^(?:call|--(?:before|file|during|keep))$/.test(word)))
+        continue;
       const message = `explore.${key}: ${unknown} is not a fault or a process`;
       yield { path: ['explore', key, index], target: 'value', message, hint: `there are ${names.join(', ')}` };
     }

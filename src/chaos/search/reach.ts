@@ -70,7 +70,8 @@ export function sharedServers(
 export function gapsOf(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
   const { processes, calls, undeclared = [] } = topology;
   const gaps: string[] = [];
-  if (calls.length + undeclared.length === 0 && processes.some(({ type }) => type === 'service'))
+  const hasOnlyStores = topology.participants.length > 0 && topology.participants.every(({ process }) => process?.data);
+  if (!hasOnlyStores && calls.length + undeclared.length === 0 && processes.some(({ type }) => type === 'service'))
     gaps.push(
       'no call was seen: the probes do no real work, or its calls bypass the relay. Probe a request that uses a dependency',
     );

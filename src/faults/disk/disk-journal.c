@@ -78,6 +78,7 @@ static bool recreate_replaced(const Entry *entry) {
   const struct stat *old = &entry->replaced_status;
   struct stat status;
   if (!apply_snapshot(open(entry->path, O_WRONLY | O_CREAT | O_EXCL, 0600), &entry->replaced)) return false;
+  if (utimensat(AT_FDCWD, entry->path, (struct timespec[]){old->st_atim, old->st_mtim}, 0) < 0) return false;
   if (lchown(entry->path, old->st_uid, old->st_gid) < 0 && errno != EPERM) return false;
   if (chmod(entry->path, old->st_mode & 07777) < 0 || lstat(entry->path, &status) < 0) return false;
   for (Entry *older = entry->older; older != NULL; older = older->older) {
@@ -109,7 +110,8 @@ static bool undo_entry(const Entry *entry) {
   if (rename(entry->path, entry->old_path) < 0) return false;
   if (!entry->replaces) return true;
   if (status.st_size > 0) printf("lost %ld %s%c", status.st_size, below_folder(entry->path), '\0');
-  return recreate_replaced(entry) && apply_snapshot(open_for_writing(entry->old_path, status.st_mode), &entry->before);
+  if (!recreate_replaced(entry)) return false;
+  return entry->before.start == status.st_size || apply_snapshot(open_for_writing(entry->old_path, status.st_mode), &entry->before);
 }
 
 /* Call this after the unsynced writes were taken back. Prints the records described in disk-main.c. */

@@ -4,6 +4,8 @@
  */
 #include "disk.h"
 
+#include <sys/xattr.h>
+
 #include <linux/fs.h>
 
 static int begin_entry(Call *call, Entry *entry) {
@@ -52,6 +54,15 @@ static bool snapshot_path(const char *path, const struct stat *status, off_t sta
   return is_taken;
 }
 
+/* A recreated file would lack them. It gets its security label from the kernel. */
+static bool has_attributes(const char *path) {
+  char names[1024];
+  ssize_t size = llistxattr(path, names, sizeof names);
+  for (ssize_t at = 0; at < size; at += strlen(names + at) + 1)
+    if (strcmp(names + at, "security.selinux") != 0) return true;
+  return size < 0 && errno == ERANGE;
+}
+
 int rename_name(Call *call, int old_folder, uint64_t old_address, int folder, uint64_t address, unsigned flags) {
   char old_path[PATH_MAX], path[PATH_MAX];
   if (!resolve_name(call->thread, old_folder, old_address, old_path) || !resolve_name(call->thread, folder, address, path))
@@ -71,7 +82,7 @@ int rename_name(Call *call, int old_folder, uint64_t old_address, int folder, ui
   bool is_reversible = old_name != NULL && name != NULL && (flags & ~RENAME_NOREPLACE) == 0;
   if (is_reversible && (replaces || !S_ISDIR(source.st_mode)))
     is_reversible = snapshot_path(old_path, &source, source.st_size, &entry->before);
-  if (is_reversible && replaces) is_reversible = snapshot_path(path, &target, 0, &entry->replaced);
+  if (is_reversible && replaces) is_reversible = !has_attributes(path) && snapshot_path(path, &target, 0, &entry->replaced);
   if (!is_reversible) commit_journal();
   return begin_entry(call, entry);
 }

@@ -41,6 +41,8 @@ typedef struct {
   unsigned long emptied_at;
   /* No byte of it was ever synced; only ext4's care for replaced files has moved `durable_length`. */
   bool is_empty_if_strict;
+  /* Its names in the folder. Only a power failure counts them, and only if it has to. */
+  nlink_t names;
   /* Why some of its unsynced writes survive, or NULL. */
   const char *kept_reason;
 } File;
@@ -75,7 +77,8 @@ static void stamp(File *file) {
 /* Treats the present content as durable. */
 static void mark_durable(File *file, const char *reason) {
   tdestroy(file->index, free_page);
-  *file = (File){.id = file->id, .descriptor = file->descriptor, .stamp = file->stamp, .kept_reason = reason};
+  *file = (File){.id = file->id, .descriptor = file->descriptor, .stamp = file->stamp, .names = file->names,
+                 .kept_reason = reason};
   stamp(file);
   file->data_length = file->durable_length = file->stamp.length;
 }
@@ -332,6 +335,7 @@ static int reopen_file(const char *path, const struct stat *status, int type, st
   File *file = type == FTW_F ? find_file(id_of(status)) : NULL;
   int descriptor = file == NULL ? -1 : open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_NOFOLLOW);
   if (descriptor < 0) return 0;
+  file->names++;
   struct stat opened;
   if (fstat(descriptor, &opened) == 0 && is_same_file(id_of(&opened), file->id)) dup2(descriptor, file->descriptor);
   close(descriptor);
@@ -342,7 +346,9 @@ static int reopen_file(const char *path, const struct stat *status, int type, st
 static void find_relinked_files(void) {
   char path[PATH_MAX];
   for (const File *file = files; file < files + file_count; file++) {
-    if (name_in_folder(link_to(0, file->descriptor), path) == NULL || has_path(file->id, path)) continue;
+    struct stat status;
+    if (name_in_folder(link_to(0, file->descriptor), path) == NULL || fstat(file->descriptor, &status) < 0) continue;
+    if (status.st_nlink == 1 && has_path(file->id, path)) continue;
     if (realpath(data_folder, path) != NULL) nftw(path, reopen_file, 32, FTW_PHYS);
     return;
   }
@@ -355,7 +361,8 @@ static void check_file(File *file) {
   if (name_in_folder(link_to(0, file->descriptor), path) == NULL || fstat(file->descriptor, &status) < 0) return;
   check_stamp(&status);
   /* Another name of the file may be outside the folder. */
-  if (status.st_nlink > 1 || !has_path(file->id, path)) write_back(file, "linked");
+  if ((status.st_nlink > 1 && status.st_nlink != file->names) || !has_path(file->id, path)) write_back(file, "linked");
+  else if (status.st_nlink > 1) commit_journal();
   if (syncs_implicitly(file->descriptor)) write_back(file, "synchronous");
 }
 

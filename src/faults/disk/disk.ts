@@ -92,6 +92,7 @@ export function tracedDisk(name: string, tracer: DiskTracer, stateDir: string, p
       isHeld: () => tracer.status().then((reply) => (reply.ok ? ok(reply.value.held !== null) : reply)),
       takeNew: () =>
         tracer.listCalls().then((reply) => (reply.ok ? reply.value.calls.filter(({ file }) => isData(file)) : [])),
+      untested: () => [...tracer.untested].filter(isData).map((file) => fileName(file) || 'further files'),
       lastCut: () => tracer.lastCut,
     },
     admitDamage(isForced) {

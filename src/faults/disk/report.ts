@@ -13,13 +13,14 @@ const keptBecause: Readonly<Record<KeptReason, string>> = {
   mapped: 'writes through mmap cannot be taken back, and are not tested',
   replaced: 'it replaced another file: see --strict',
   untraced: 'changed through mmap or by another process',
-  linked: 'it has another hard link',
+  linked: 'it has a hard link outside the folder',
   synchronous: 'its writes are synchronous',
   limit: 'over the limit of the undo log, or unreadable',
 };
 
 export const blindBecause: Readonly<Record<Blindness, string>> = {
-  hidden: 'the kernel hides one of its processes (it is not dumpable)',
+  hidden:
+    'the kernel hides one of its processes (it is not dumpable, or has changed its user: run clusterctl as that user, or add CAP_SYS_PTRACE)',
   '32-bit': 'it has run a 32-bit program',
   synchronous: 'its data folder syncs without a call (a sync mount, chattr +S, FUSE or a network file system)',
 };

@@ -34,6 +34,8 @@ export class DiskTracer {
   readonly wrapper: readonly string[];
   /** The `notData` setting of its process. */
   notData: readonly string[] = [];
+  /** The files whose unsynced writes a power failure could not take back. */
+  readonly untested = new Set<string>();
   readonly #program: string;
   readonly #socketName = `clusterctl-disk-${randomUUID()}`;
   readonly #onCrash: (reason: string) => void;
@@ -114,6 +116,7 @@ export class DiskTracer {
     const timer = setTimeout(() => child.kill('SIGKILL'), timeoutMs);
     const reply = await new Promise<Reply>((resolve) => pending.push(resolve)).finally(() => clearTimeout(timer));
     if (!reply.ok) return reply;
+    for (const { file, reason } of reply.value.kept) if (reason !== 'replaced') this.untested.add(file);
     if (operation === 'cut-power' || reply.value.held !== null) this.#lastCut = describeCut(reply.value);
     if (operation === 'set-rule' && reply.value.calls.length > 0) this.#lastCut = describeFirstError(reply.value);
     return reply;

@@ -4,6 +4,7 @@ import type { ScenarioResult, StepResult } from '../../../src/chaos/evidence/res
 import { killWords } from '../../../src/chaos/power/cut.ts';
 import { cutsOf, patternOf } from '../../../src/chaos/power/points.ts';
 import { PowerPhase } from '../../../src/chaos/power/power-phase.ts';
+import { untestedGaps } from '../../../src/chaos/power/stores.ts';
 import { Deadline } from '../../../src/chaos/search/deadline.ts';
 import { Engine } from '../../../src/chaos/search/engine.ts';
 import { findingOf } from '../../../src/chaos/search/findings.ts';
@@ -19,6 +20,7 @@ const sync = (file: string, ...risks: FileCall['risks']): FileCall => ({ type: '
 const disk: DiskResult = {
   process: 'db',
   cut: [],
+  untested: [],
   periods: [
     { period: 'start', calls: [sync('meta')] },
     { period: 'work', calls: Array.from({ length: 50 }, (_, at) => sync(`${at}.log`, 'tearable', 'replaced')) },
@@ -117,6 +119,12 @@ describe('a search at file calls', () => {
 
   it('fails if a failure with --strict also occurs without it', async () => {
     expect(await searched(/--lose-unsynced/, { explore: '{ only: [--strict] }' })).toMatchObject({ outcome: 'failed' });
+  });
+
+  it('names each file once that its power failures could not test', () => {
+    const mapped = { ...disk, untested: ['data.mdb'] };
+    expect(untestedGaps([disk])).toEqual([]);
+    expect(untestedGaps([mapped, mapped])).toEqual([expect.stringContaining('of db to data.mdb, so')]);
   });
 
   it('blames a plain kill if that fails in the same way', async () => {

@@ -152,6 +152,18 @@ for slot in range(3):
       expect(folder.read(file)).toBe('old');
     });
 
+    it('rolls back a file whose hard links are all in the folder', async () => {
+      await folder.run(`os.write(opened('f'), b'new'); os.link('f', 'g')`);
+      expect((await folder.cutPower()).kept).toEqual([]);
+      expect(folder.read('g')).toBe('');
+    });
+
+    it('restores the modification time of a replaced file', async () => {
+      await folder.run(`os.utime(synced('f', b'old'), (5, 5)); synced('next', b'new'); os.rename('next', 'f')`);
+      await folder.cutPower();
+      expect(statSync(`${folder.tracer.folder}/f`).mtimeMs).toBe(5_000);
+    });
+
     it('keeps an untraced write that is followed by a traced utimensat', async () => {
       await folder.run(`os.write(opened('f'), b'own')`);
       await folder.run(`synced('f', b'foreign')`, untraced);
