@@ -2,7 +2,7 @@
 import type { Write } from '../../faults/writes/write.ts';
 
 const nouns =
-  'sessions?|caches?|logs?|audits?|metrics?|stats?|statistics|analytics|telemetry|visits|hits|page_?views|locks?|mutex|heartbeats?|rate_?limits?|throttles?|sequences?|seq';
+  'sessions?|caches?|logs?|audits?|metrics?|stats?|statistics|analytics|telemetry|visits|hits|page_?views|locks?|mutex|heartbeats?|rate_?limits?|throttles?|sequences?|seq|cursors?|checkpoints?|(?:stream|incremental)_pos(?:itions?)?';
 /** Only the last noun says what a table holds: `session_bookings` has bookings. */
 const tableName = new RegExp(
   `(?:^|_)(?:${nouns})(?:_?(?:entry|entries|items?|events?|records?|data|store|table|trail|lines?))?$|(?:audit|access|request|event|activity)logs?$`,
@@ -11,6 +11,9 @@ const keyName = new RegExp(`(?:^|_)(?:${nouns}|sess|cached)(?:_|$)`);
 const usageName =
   /(?:^|_)(?:last|current)_?(?:seen|log_?in|sign_in|used|active|activity|access|visit|request|ip)|^(?:views|hits|visits|(?:view|hit|visit|login|sign_in|request|access)s?_count)$/;
 const modificationTime = /^(?:updated|modified)(?:_|$)/;
+/** A timestamp such as `paid_at` or `deleted_at` is the state of its row. */
+const stateTime =
+  /(?:^|_)(?:paid|shipped|delivered|confirmed|verified|approved|accepted|redeemed|published|completed|closed|archived|deleted|discarded|cancell?ed|failed)(?:_|$)/;
 const queryPath = /_(?:m?search|query|token|introspect|validate|verify|check|quote|lookup|traces|track)$/;
 const jobLibraryKey = /^(?:rq|bull|celery|kombu|unacked|sidekiq|resque|asynq)(?:_|$)/;
 const quantityName =
@@ -25,7 +28,7 @@ export function bookkeepingReason(write: Write, isDeferred: boolean): string | n
   if (write.expires) return 'expires';
   if (usageName.test(name) || (assigned.length > 0 && assigned.every((column) => usageName.test(column))))
     return 'records usage';
-  if (write.isTouch) return 'sets only timestamps';
+  if (write.isTouch && !assigned.some((column) => stateTime.test(column))) return 'sets only timestamps';
   if ((store === 'sql' || store === 'http' ? tableName : keyName).test(name)) return 'named like bookkeeping';
   if (store === 'http' && queryPath.test(name)) return 'named like a query';
   const isJobState = store === 'redis' && jobLibraryKey.test(name) && (isDeferred || verb !== 'insert');

@@ -38,7 +38,7 @@ export const optionalDoubt = 'the action succeeds without it, as with a cache or
 /** Returns null if the run is atomic. */
 export function compare(baseline: Baseline, compared: ComparedRun): Difference | null {
   const writes = compared.writes.filter((write) => !baseline.isBackground(write));
-  const novel = writes.filter((write) => !baseline.kinds.has(write.kind) && isDeliberate(write));
+  const novel = writes.filter((write) => !baseline.kinds.has(write.kind) && bookkeepingReason(write, false) === null);
   const run = { ...compared, writes, novel, remaining: remainingOf(writes) };
   const amounts = amountsOf(baseline, run);
   const { written, missing, doubled } = amounts;
@@ -49,14 +49,6 @@ export function compare(baseline: Baseline, compared: ComparedRun): Difference |
     differences.push({ ...amounts, code, doubt: doubtOfMissing(amounts, baseline, run) });
   }
   return differences.find(({ doubt }) => doubt === null) ?? differences[0] ?? null;
-}
-
-/** A soft delete sets only a timestamp. */
-function isDeliberate(write: RunWrite): boolean {
-  return (
-    bookkeepingReason(write, false) === null ||
-    (write.columns ?? []).some((column) => /delet|cancel|discard|fail/i.test(column))
-  );
 }
 
 type Amounts = Pick<Difference, 'written' | 'missing' | 'doubled'>;
@@ -99,15 +91,17 @@ const undoneDoubt = 'a later write may have undone it';
 
 function doubtOfMissing({ written, missing }: Amounts, baseline: Baseline, run: OwnRun): string | null {
   if (run.isTruncated) return 'the run made more calls than the relay records';
-  const usual = new Set(baseline.unchecked.map(callName));
-  const idle = new Set(baseline.idle.map(callName));
-  const [unread] = run.unchecked.flatMap((call) =>
-    usual.has(callName(call)) || idle.has(callName(call))
-      ? []
-      : (call.unchecked ?? []).filter(
-          ({ reason }) => reason !== 'outcome' || missing.every(({ write }) => write.server === call.server),
-        ),
-  );
+  const usual = new Set([...baseline.unchecked, ...baseline.idle].map(callName));
+  const unread = run.unchecked
+    .filter((call) => !usual.has(callName(call)))
+    .flatMap(({ caller, server, unchecked = [] }) => {
+      // A timer of another process, or on another server, must not excuse the run.
+      const isOnLink = ({ write }: Amount): boolean => write.caller === caller && write.server === server;
+      return unchecked.filter(({ reason }) =>
+        reason === 'outcome' ? missing.every(isOnLink) : [...written, ...missing].some(isOnLink),
+      );
+    })
+    .at(0);
   if (unread !== undefined) return `the relay cannot read ${unread.what}`;
   if (!run.hasSucceeded && written.every(({ write }) => mayBeUndone(write, run))) return undoneDoubt;
   if (!run.hasSucceeded && written.every(({ write }) => write.isDeferred && !write.hasId && isOverwrite(write)))
@@ -161,6 +155,8 @@ function pendingOutbox(missing: ExpectedWrite, baseline: Baseline, run: OwnRun):
     );
   };
   const isRetryEntry = (write: RunWrite): boolean =>
-    write.verb === 'insert' && (isNamedLikeQueue(write) || /retr[yi]|schedule|delayed/i.test(write.target));
+    (write.hasId || !write.isLate) &&
+    write.verb === 'insert' &&
+    (isNamedLikeQueue(write) || /retr[yi]|schedule|delayed/i.test(write.target));
   return outboxes.find(isPending) ?? remainingOf(run.novel).find(isRetryEntry);
 }

@@ -78,6 +78,9 @@ export class CallPhase implements LivePhase<CallMove> {
 
   async learn(stack: LiveStack): Promise<readonly Proposal<CallMove>[]> {
     const profile = await (this.#hasLateWrites ? stack.lateProfile(this.#action) : stack.profile(this.#action));
+    const scope = stack.atomicScope(this.#action);
+    // A later stack that has nothing to compare would pass every trial.
+    if (scope?.problem) this.#scope = scope;
     if (!profile.ok || stack.hasEnded || this.#plan !== null) return [];
     this.#plan = new SweepPlan(stack.participants, this.#options.scenario.explore.holdMs, this.#options.spared);
     const proposals = await this.#propose(stack, profile.value, 0);
@@ -86,10 +89,11 @@ export class CallPhase implements LivePhase<CallMove> {
   }
 
   async watch(stack: LiveStack): Promise<readonly Proposal<CallMove>[]> {
+    const earlyScope = stack.atomicScope(this.#action);
     const profile = await stack.lateProfile(this.#action);
     if (!profile.ok || stack.hasEnded) return [];
     this.#hasWatched = true;
-    this.#hasLateWrites = stack.atomicScope(this.#action)?.required !== this.#scope?.required;
+    this.#hasLateWrites = stack.atomicScope(this.#action) !== earlyScope;
     const again = (this.#hasLateWrites ? this.#essentials : []).map((proposal) => ({
       ...proposal,
       essential: `${proposal.essential}, compared with the late writes`,
@@ -141,8 +145,8 @@ export class CallPhase implements LivePhase<CallMove> {
       );
       if (!report.ok || stack.hasEnded) break;
       const { miss, reported, sites, checkMs, atomic } = report.value;
-      if (miss !== null) return { hasMissed: true, detail: missText(move, miss), followUps };
       if (atomic?.violation) return { hasMissed: false, detail, followUps, violation: atomic.violation };
+      if (miss !== null) return { hasMissed: true, detail: missText(move, miss), followUps };
       if (atomic?.note && !this.#doubts.has(atomic.note)) this.#doubts.set(atomic.note, move);
       this.#measured.runs++;
       this.#measured.runsMs += Math.max(0, clock.monotonicMs() - startMs - addedMs(move));
@@ -264,6 +268,7 @@ export class CallPhase implements LivePhase<CallMove> {
         ? []
         : [`  left out, because only one run made them: ${callNames(irregular.map(({ call }) => call))}`]),
       ...this.gaps(),
+      ...(this.#scope?.problem ? this.#scope.limits.map((limit) => `  ${limit}`) : []),
     ];
   }
 

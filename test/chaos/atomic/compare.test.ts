@@ -49,6 +49,15 @@ const take = write('update', 'stock', { isRelative: true, key: 'book', value: '-
 const putBack = write('update', 'stock', { isRelative: true, key: 'book', value: '+1' });
 const setStock = write('update', 'stock', { key: 'book' });
 const recent = write('update', 'preferences', { key: 'me' });
+const paidAt = write('update', 'orders', { columns: ['paid_at'], isTouch: true });
+const timerJob: Call = (id) => ({ ...write('insert', 'jobs')(id), atMs: 5_000 });
+const timerScript: Call = () => ({
+  ...anyCall,
+  caller: 'web',
+  server: 'redis',
+  label: 'EVAL',
+  unchecked: [{ reason: 'procedure', what: 'a script' }],
+});
 const paid = write('update', 'orders', { columns: ['paid'], value: 'true' });
 const touch = write('update', 'users', { isTouch: true });
 const lastSeen = write('update', 'users', { columns: ['lastSeen', 'updated_at'] });
@@ -74,6 +83,8 @@ describe('compare', () => {
     ['atomic', 'nothing is written', [order, item], []],
     ['atomic', 'everything is written', [order, item], [order, item]],
     ['half-done', 'a table is missing', [order, item], [order]],
+    ['half-done', 'the time of the payment is missing', [order, paidAt], [order]],
+    ['half-done', 'slow timers queue a job and run a script', [order, item], [order, timerJob, timerScript]],
     ['half-done', 'a row is missing', [item, item], [item]],
     ['half-done', 'stock is taken without an order', [take, order], [take]],
     ['half-done', 'stock is overwritten without an order', [setStock, order], [setStock]],

@@ -1,7 +1,12 @@
 /** Whole searches of an atomic action, on virtual time. */
+
 import { describe, expect, it } from 'vitest';
+import { Selection } from '../../../src/chaos/search/selection.ts';
+import { CallPhase } from '../../../src/chaos/sweep/call-phase.ts';
+import { scenarioOf } from '../explore/shop.ts';
 import { defaultForMs, drawSearch, type SearchDraw, simulateSearch } from './simulated-search.ts';
 import { workerCall } from './simulated-shop.ts';
+import { VirtualClock } from './virtual-clock.ts';
 
 const [orders, items, notes] = ['insert into orders', 'insert into items', 'insert into notes'];
 const reads = Array.from({ length: 8 }, (_, at) => `select from t${at}`);
@@ -53,4 +58,17 @@ it('a search skips the reads between two writes once expect has failed at one of
   expect([...new Set(atLastRead.map(({ detail }) => detail))]).toEqual([
     expect.stringContaining('between the same writes'),
   ]);
+});
+
+it('a search tells the violations of expect apart by their words, and not by numbers or outcomes', () => {
+  const scenario = scenarioOf('actions: { order: { exec: order } }');
+  const options = { scenario, spared: [], selection: new Selection(scenario.explore), clock: new VirtualClock([]) };
+  const phase = new CallPhase(scenario.actions[0] ?? expect.unreachable(), options);
+  const texts = { check: '', subject: '', says: '', key: 'audit', manner: '', detail: '' };
+  const causeOf = (body: string) => {
+    const failure = { type: 'wrong', code: 'exit', message: '', body } as const;
+    return phase.causesOf({ ...texts, type: 'promise', kind: 'command', code: 'expectation-unmet', failure }, []);
+  };
+  expect(causeOf('order 1 has no items, failed')).toEqual(causeOf('order 2 has no items, succeeded'));
+  expect(causeOf('order 1 has no items')).not.toEqual(causeOf('order 1 is stored twice'));
 });

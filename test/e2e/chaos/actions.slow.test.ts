@@ -128,7 +128,7 @@ explore: { only: [call] }`,
     const output = await chaos('explore shop.yaml --report report', 1);
     expect(output).toMatch(/seen once.* found\/save-1.yaml\n.*stored twice/);
     expect(output).toMatch(/response to call 1 of save: store "POST \/rows" +3 of 3/);
-    expect(output).toMatch(/\d trials planned at calls: 1 tried, \d skipped after a finding at the same call;/);
+    expect(output).toMatch(/\d trials planned at calls: 1 tried, \d skipped after a finding;/);
     expect(read('report/report.html')).toContain('class="hit">1. POST /rows (response lost)');
     expect(readdirSync(join(folder, 'found'))).toEqual(['save-1.yaml']);
     expect(read('found/save-1.yaml')).not.toMatch(/s3cret|stored twice/);
@@ -136,9 +136,9 @@ explore: { only: [call] }`,
     expect(await chaos('run found', 1)).toContain('stored twice');
   });
 
-  it('warns that the log of an unconfirmed finding includes earlier trials', async (context) => {
+  it('quotes the log of the failed trial', async (context) => {
     const { chaos } = project(context, 'lies', 'explore: { only: [call] }');
-    expect(await chaos('explore shop.yaml', 1)).toMatch(/ignored error.*\n.*log lines may be from earlier trials/);
+    expect(await chaos('explore shop.yaml', 1)).toMatch(/ignored error/);
   });
 
   it('kills no caller while the action writes a file of the project', async (context) => {

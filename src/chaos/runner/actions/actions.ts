@@ -12,7 +12,7 @@ import { type CallSequence, sequenceOf } from '../../evidence/call-sequence.ts';
 import type { CheckReport, StepResult } from '../../evidence/result.ts';
 import { leavesOf } from '../../scenario/references.ts';
 import { actionVariables, type Scenario } from '../../scenario/scenario.ts';
-import { inconclusive, judge } from '../judge.ts';
+import { judge } from '../judge.ts';
 import { lastHealMs } from '../recovery/crash-loop.ts';
 import { credentialLengthMin } from '../secrets.ts';
 import { type ActionContext, outcomeText, ScenarioAction } from './action.ts';
@@ -46,8 +46,8 @@ export class Actions {
   readonly #tracer: CallTracer;
   readonly #logSizes: () => LogSizes;
   readonly #atomicChecks = new Map<string, AtomicCheck>();
-  /** The atomic actions that steps run, until their writes are learned. */
-  readonly #unlearned: Set<string>;
+  /** The atomic actions that steps run, each with the learning of its writes once that has begun. */
+  readonly #learning: Map<string, Promise<unknown> | null>;
   readonly #context: ActionContext;
   readonly #actions: ReadonlyMap<string, ScenarioAction>;
   readonly #profiles = new Map<string, Result<Profile, string>>();
@@ -65,7 +65,7 @@ export class Actions {
     this.#context = context;
     this.#logSizes = logSizes;
     this.#tracer = new CallTracer(context.run, atomic.length > 0);
-    this.#unlearned = new Set(inSteps.filter((name) => atomic.includes(name)));
+    this.#learning = new Map(inSteps.filter((name) => atomic.includes(name)).map((name) => [name, null]));
     this.#actions = new Map(
       actions.map((plan) => [plan.name, new ScenarioAction(plan, expect.checks, context, this.#tracer)]),
     );
@@ -86,7 +86,8 @@ export class Actions {
     if (this.#actions.size > 0) await this.#tracer.prepare(forms.filter(({ length }) => length >= credentialLengthMin));
   }
 
-  step(name: string, faults: readonly CallCommand[]): Promise<StepVerdict> {
+  async step(name: string, faults: readonly CallCommand[]): Promise<StepVerdict> {
+    await this.#learnWrites(name);
     if (faults.length > 0) return this.#turns.take(() => this.#trialStep(name, faults));
     // The writes of overlapping runs could not be told apart.
     return this.#tracer.recordsWrites ? this.#turns.take(() => this.#plainStep(name)) : this.#plainStep(name);
@@ -94,14 +95,16 @@ export class Actions {
 
   /** Learns the writes of the atomic actions while no fault disturbs them. */
   async beforeFault(): Promise<void> {
-    if (this.#unlearned.size > 0) await this.#turns.take(() => this.#learnWrites([...this.#unlearned]));
+    for (const name of this.#learning.keys()) await this.#learnWrites(name);
   }
 
-  async #learnWrites(names: readonly string[]): Promise<void> {
-    for (const name of names.filter((other) => this.#unlearned.has(other))) {
-      await this.lateProfile(name);
-      this.#unlearned.delete(name);
-    }
+  async #learnWrites(name: string): Promise<void> {
+    if (this.#learning.get(name) === null)
+      this.#learning.set(
+        name,
+        this.#turns.take(() => this.lateProfile(name)),
+      );
+    await this.#learning.get(name);
   }
 
   /** Learns the calls of an action, once in a run. */
@@ -173,8 +176,6 @@ export class Actions {
     const reports: CheckReport[] = [];
     for (const check of this.#atomicChecks.values()) reports.push(await check.conclude());
     this.#show(reports.find(({ outcome }) => outcome === 'failed') ?? null);
-    const detail = 'no run has met a fault: run the action with under, or while a fault is active';
-    for (const subject of this.#unlearned) reports.push({ ...inconclusive('atomic', detail), subject });
     if (this.#context.interrupted.aborted) return [];
     return reports.filter((report) => isAlone || judge(report).outcome !== 'inconclusive');
   }
@@ -234,7 +235,6 @@ export class Actions {
   }
 
   async #trialStep(name: string, faults: readonly CallCommand[]): Promise<StepVerdict> {
-    await this.#learnWrites([name]);
     const report = await this.trial(name, faults);
     if (!report.ok) return { outcome: 'inconclusive', detail: `not tried: ${report.error}` };
     const { reported, miss, atomic } = report.value;

@@ -32,7 +32,7 @@ export interface AtomicVerdict {
 
 const pollMs = 50;
 /** A difference that has outlasted `settleWithin` this often is not waited for again. */
-const fullWaitsMax = 2;
+const fullWaitsMax = { 'half-done': 2, 'not-done': 2, 'done-twice': 1 } as const;
 
 export class AtomicCheck {
   readonly scope: AtomicScope;
@@ -76,7 +76,10 @@ export class AtomicCheck {
     const waitsFor = (difference: Difference): number => this.#fullWaits.get(this.#keyOf(difference)) ?? 0;
     await this.#poll(() => {
       const difference = current();
-      return difference === null || (waitsFor(difference) >= fullWaitsMax && stalls.runningMs() >= shortEndMs);
+      return (
+        difference === null ||
+        (waitsFor(difference) >= fullWaitsMax[difference.code] && stalls.runningMs() >= shortEndMs)
+      );
     });
     const difference = current();
     if (difference !== null) this.#fullWaits.set(this.#keyOf(difference), waitsFor(difference) + 1);
