@@ -291,7 +291,9 @@ function startOf(first: Ran | null, { subject, seed }: SearchRequest): Explorati
     outcome: result.outcome,
     learned: result.topology === undefined ? '' : learnedText(result.topology),
     summary:
-      cause === undefined ? '' : `the run without faults must pass first (${evidence}): ${cause.name}: ${cause.detail}`,
+      cause === undefined
+        ? ''
+        : `the run without faults must pass first (${evidence}): ${subject.isFromFlags ? cause.name.replace(/^action (\w+) \(line \d+\)$/, '$1') : cause.name}: ${cause.detail}`,
     scenarios: [{ ...result, name }],
   };
 }

@@ -11,6 +11,10 @@ export interface ExpectedWrite extends RunWrite {
   /** The least and the greatest amount in a run. */
   readonly min: number;
   readonly max: number;
+  /** How many statements make it, or null if that varies. */
+  readonly statements: number | null;
+  /** A run spreads it over several commits. */
+  readonly isSplit: boolean;
   /** A worker makes it, or it follows the end of the action. */
   readonly isDeferred: boolean;
   /** Each run deletes it again, like a job in a queue. Its amounts ignore that delete. */
@@ -31,6 +35,8 @@ export interface Baseline {
   /** The kinds of all writes of the runs, including those that cancel each other. */
   readonly kinds: ReadonlySet<string>;
   readonly unchecked: Trace;
+  /** The procedures and statements that every run calls, and whose writes the relay cannot read. */
+  readonly procedures: readonly string[];
   readonly idle: Trace;
   isBackground(write: RunWrite): boolean;
 }
@@ -60,9 +66,19 @@ export function baselineOf(records: readonly RunRecord[], idle: Trace, plan: Ato
     outboxes: outboxes.filter(({ target }) => !plan.require.includes(target)),
     kinds: new Set(all.map(({ kind }) => kind)),
     unchecked: records.flatMap(({ unchecked }) => unchecked),
+    procedures: proceduresIn(records[0]?.unchecked ?? []).filter(
+      (name) =>
+        !proceduresIn(idle).includes(name) && records.every(({ unchecked }) => proceduresIn(unchecked).includes(name)),
+    ),
     idle,
     isBackground,
   };
+}
+
+export function proceduresIn(calls: Trace): readonly string[] {
+  return calls
+    .flatMap(({ unchecked = [] }) => unchecked)
+    .flatMap(({ reason, what }) => (reason === 'procedure' || reason === 'statement' ? what : []));
 }
 
 /** A heartbeat rewrites one key, so a write to another key of its table is not background work. */
@@ -92,8 +108,9 @@ function expectedOf(
   if (isTransient && first.verb !== 'insert' && first.verb !== 'put') return null;
   const amounts = isTransient ? runs.map((run) => amountOf(run, first.kind)) : remaining;
   const min = Math.min(...amounts);
+  const statements = new Set(runs.map((run) => run.filter(({ kind }) => kind === first.kind).length));
   const keys = new Set(alike.map(({ key }) => key));
-  const isShared = alike.every(isOverwrite) && keys.size <= min;
+  const isShared = alike.every(isOverwrite) && keys.size <= min && (first.key !== undefined || !first.hasId);
   const isConstant = isShared && first.value !== undefined && new Set(alike.map(contentOf)).size === keys.size;
   const reasons = alike.map((write) => bookkeepingReason(write, isDeferred(write)));
   const [reason = null] = reasons.includes(null) ? [] : reasons;
@@ -104,6 +121,10 @@ function expectedOf(
     max: Math.max(...amounts),
     isDeferred: alike.some(isDeferred),
     isTransient,
+    statements: statements.size === 1 ? alike.length / runs.length : null,
+    isSplit: runs.some(
+      (run) => new Set(run.flatMap((write) => (write.kind === first.kind ? write.committedMs : []))).size > 1,
+    ),
     mayBeOptional:
       first.store === 'redis' ? isOverwrite(first) || first.verb === 'delete' : isShared && !isNamedLikeQuantity(first),
     values: new Set(alike.map(({ value }) => value)),

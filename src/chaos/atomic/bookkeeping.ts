@@ -7,6 +7,8 @@ const nouns =
 const tableName = new RegExp(
   `(?:^|_)(?:${nouns})(?:_?(?:entry|entries|items?|events?|records?|data|store|table|trail|lines?))?$|(?:audit|access|request|event|activity)logs?$`,
 );
+/** Unlike `user_sessions`, a table such as `training_sessions` may hold what the action is about. */
+const qualifiedSessions = /(?<!users?|auth|login|web|http|app|django|spring|flask|public)_sessions?$/;
 const keyName = new RegExp(`(?:^|_)(?:${nouns}|sess|cached)(?:_|$)`);
 const usageName =
   /(?:^|_)(?:last|current)_?(?:seen|log_?in|sign_in|used|active|activity|access|visit|request|ip)|^(?:views|hits|visits|(?:view|hit|visit|login|sign_in|request|access)s?_count)$/;
@@ -29,7 +31,9 @@ export function bookkeepingReason(write: Write, isDeferred: boolean): string | n
   if (usageName.test(name) || (assigned.length > 0 && assigned.every((column) => usageName.test(column))))
     return 'records usage';
   if (write.isTouch && !assigned.some((column) => stateTime.test(column))) return 'sets only timestamps';
-  if ((store === 'sql' || store === 'http' ? tableName : keyName).test(name)) return 'named like bookkeeping';
+  if (verb === 'insert' && write.actionIds?.length && qualifiedSessions.test(name)) return null;
+  const pattern = store === 'sql' || store === 'http' ? tableName : keyName;
+  if (pattern.test(name)) return 'named like bookkeeping, and not in atomic.require';
   if (store === 'http' && queryPath.test(name)) return 'named like a query';
   const isJobState = store === 'redis' && jobLibraryKey.test(name) && (isDeferred || verb !== 'insert');
   return isJobState ? 'state of a job library' : null;

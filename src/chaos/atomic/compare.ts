@@ -2,8 +2,8 @@
 
 import { callName } from '../call-sites.ts';
 import type { AtomicCode } from '../evidence/write-comparison.ts';
-import { type Baseline, type ExpectedWrite, requiredOf } from './baseline.ts';
-import { bookkeepingReason, isNamedLikeQueue } from './bookkeeping.ts';
+import { type Baseline, type ExpectedWrite, proceduresIn, requiredOf } from './baseline.ts';
+import { bookkeepingReason, isNamedLikeQuantity, isNamedLikeQueue } from './bookkeeping.ts';
 import type { RunRecord } from './journal.ts';
 import { amountOf, isOverwrite, isSameTarget, type RunWrite, remainingOf } from './run-writes.ts';
 
@@ -48,20 +48,29 @@ export function compare(baseline: Baseline, compared: ComparedRun): Difference |
     const code = run.hasSucceeded ? 'not-done' : 'half-done';
     differences.push({ ...amounts, code, doubt: doubtOfMissing(amounts, baseline, run) });
   }
+  const skipped = baseline.procedures.find((name) => !proceduresIn(run.unchecked).includes(name));
+  if (skipped !== undefined && written.length > 0)
+    differences.push({
+      ...amounts,
+      code: 'half-done',
+      doubt: `${skipped} has not run: if it writes, the action is half done`,
+    });
   return differences.find(({ doubt }) => doubt === null) ?? differences[0] ?? null;
 }
 
 type Amounts = Pick<Difference, 'written' | 'missing' | 'doubled'>;
 
-function amountsOf(baseline: Baseline, { writes, remaining }: OwnRun): Amounts {
+function amountsOf(baseline: Baseline, { writes, remaining, hasSucceeded }: OwnRun): Amounts {
   const rows = requiredOf(baseline).map((write) => {
     const { kind, min, max } = write;
     const counted = write.isTransient ? writes : remaining;
     // Without the usual id, a write may be a repair or background work, so it counts only in favour of the run.
     const written = amountOf(write.hasId ? counted.filter(({ hasId }) => hasId) : counted, kind);
     const possible = amountOf(counted, kind);
-    const missing = min === max || possible === 0 ? min - possible : 0;
-    return { write, written, missing, doubled: min === max ? written - max : 0 };
+    const missing = min === max || possible === 0 || (write.isSplit && !hasSucceeded) ? min - possible : 0;
+    const inserts = counted.filter((other) => other.kind === kind && other.verb === 'insert');
+    const repeated = amountOf(inserts.slice(write.statements ?? inserts.length), kind);
+    return { write, written, missing, doubled: min === max ? written - max : repeated };
   });
   // A job may be lost or delivered twice, if its work is still done once.
   const isMadeUpFor = (at: number): boolean => {
@@ -81,6 +90,14 @@ function doubtOfDoubled(doubled: readonly Amount[], run: OwnRun): string | null 
     const keys = new Set(alike.map(({ key }) => key));
     if (isOverwrite(write) && (write.isDeferred || keys.size <= write.max) && write.values.has(alike.at(-1)?.value))
       return 'the last value is that of a run without faults';
+    if (
+      write.store === 'sql' &&
+      write.verb === 'put' &&
+      isOverwrite(write) &&
+      write.hasId &&
+      !isNamedLikeQuantity(write)
+    )
+      return "the upsert may only have rewritten the run's own row";
     if (write.isTransient) return 'the worker may recognize a job that it has done';
     return mayBeUndone(write, run) ? undoneDoubt : null;
   });

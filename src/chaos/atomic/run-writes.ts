@@ -7,6 +7,8 @@ export interface RunWrite extends Write {
   readonly server: string;
   /** Equal for the corresponding writes of two runs. */
   readonly kind: string;
+  /** Equal for the writes of one commit. */
+  readonly committedMs: number;
   /** It contains the id of a run. */
   readonly hasId: boolean;
   /** It was committed after the action had ended. */
@@ -31,6 +33,7 @@ export function writesIn(trace: Trace, endMs = 0): readonly RunWrite[] {
         server,
         kind: kindOf(server, write),
         hasId: (write.actionIds ?? []).length > 0,
+        committedMs: respondedMs,
         isLate: respondedMs > endMs,
       })),
     );

@@ -37,7 +37,8 @@ function countsOf(amounts: readonly Amount[]): readonly WriteCount[] {
   }));
 }
 
-export function noteText({ code, missing, doubled, doubt }: Difference): string {
+export function noteText({ code, written, missing, doubled, doubt }: Difference): string {
+  if (missing.length + doubled.length === 0) return `written ${writesText(countsOf(written))}, but ${doubt}`;
   const [name, amounts] = code === 'done-twice' ? ['doubled', doubled] : ['missing', missing];
   return `${name} ${writesText(countsOf(amounts))}, but ${doubt}`;
 }
@@ -54,7 +55,17 @@ export function limitLines(
   files: readonly (Unchecked & { readonly process: string })[],
 ): readonly string[] {
   const exempt = [
-    ...writes.filter(({ exemption }) => exemption !== null),
+    ...writes
+      .filter(({ exemption }) => exemption !== null)
+      .map(({ target, verb, exemption }) => {
+        const isPartly = writes.some((other) => other.target === target && other.exemption === null);
+        return { target: isPartly ? `some ${verb}s of ${target}` : target, exemption };
+      }),
+    ...writes.flatMap((write) =>
+      write.exemption === null && write.min < write.max
+        ? { target: `the exact number of ${write.target}`, exemption: 'varies' }
+        : [],
+    ),
     ...writesIn(idle).flatMap((write) => (write.hasId ? [] : { ...write, exemption: 'background work' })),
   ];
   const reasons = [...groupBy(exempt, ({ exemption }) => exemption)].map(

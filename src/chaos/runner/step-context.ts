@@ -74,7 +74,7 @@ export class StepContext {
     this.stalls = new Stalls(this.clock);
     this.idleGate = new IdleGate(this.clock);
     this.interrupted = AbortSignal.any([options.interrupted, this.#violated.signal]);
-    this.ports = new ListeningPorts(options.run, options.scenario.cluster.readyWithinMs, this.interrupted);
+    this.ports = new ListeningPorts(options.run, options.cwd, options.scenario.cluster.readyWithinMs, this.interrupted);
     this.isFair = options.scenario.isFair;
     this.faults = new FaultWatch(options.run.observer, this.clock);
     this.assertions = new AssertionFiles(options.logs, () => this.noteViolation());

@@ -58,6 +58,10 @@ const timerScript: Call = () => ({
   label: 'EVAL',
   unchecked: [{ reason: 'procedure', what: 'a script' }],
 });
+const upsert =
+  (value: string): Call =>
+  (id) =>
+    write('put', 'tokens', { actionIds: [id], value: value + id })(id);
 const paid = write('update', 'orders', { columns: ['paid'], value: 'true' });
 const touch = write('update', 'users', { isTouch: true });
 const lastSeen = write('update', 'users', { columns: ['lastSeen', 'updated_at'] });
@@ -65,6 +69,7 @@ const customer = write('put', 'customers', { key: 'a', value: 'a' });
 const cached = write('put', 'order::id', { store: 'redis' });
 const expiring = write('put', 'price', { store: 'redis', expires: true });
 const [session, log] = [write('insert', 'django_session'), write('insert', 'audit_logs')];
+const training = write('insert', 'training_sessions', { actionIds: [1] });
 const booking = write('insert', 'session_bookings');
 const counter = write('put', 'counter', { store: 'etcd', key: 'c' });
 const nextCounter = write('put', 'counter', { store: 'etcd', key: 'c', value: 'next' });
@@ -85,6 +90,7 @@ describe('compare', () => {
     ['half-done', 'a table is missing', [order, item], [order]],
     ['half-done', 'the time of the payment is missing', [order, paidAt], [order]],
     ['half-done', 'slow timers queue a job and run a script', [order, item], [order, timerJob, timerScript]],
+    ['half-done', 'a session of the domain is missing', [order, training], [order]],
     ['half-done', 'a row is missing', [item, item], [item]],
     ['half-done', 'stock is taken without an order', [take, order], [take]],
     ['half-done', 'stock is overwritten without an order', [setStock, order], [setStock]],
@@ -101,6 +107,7 @@ describe('compare', () => {
     ['half-done', 'the stock is not overwritten', [order, setStock], [order]],
     ['note', 'only a shared row and a cache entry are missing', [order, recent, cached], [order]],
     ['note', 'the delete may cascade', [order, item, charge], [order, item, unorder]],
+    ['note', 'a script of the action has not run', [order, timerScript], [order]],
     ['note', 'the stock is put back', [take, order], [take, putBack]],
     ['note', 'the charge is refunded', [charge, order], [charge, refund]],
     ['note', 'the outcome of the missing write is unknown', [order, item], [order, unanswered]],
@@ -124,6 +131,7 @@ describe('compare', () => {
     ['atomic', 'idempotent writes are repeated', [counter, paid], [counter, counter, paid, paid]],
     ['atomic', 'rows are replaced twice', [untag, tag], [untag, tag, untag, tag]],
     ['atomic', 'a second row lacks the id of the run', [markedOrder], [markedOrder, order]],
+    ['note', 'its own row is upserted again with a new token', [upsert('a')], [upsert('a'), upsert('b')]],
     ['note', 'a cache entry is lost', [order, cached], [order]],
     ['note', 'the outbox row waits', [order, outbox, mail, sent], [order, outbox]],
     ['note', 'the job waits in its queue', [order, push, pop, mail], [order, push]],
@@ -159,6 +167,27 @@ describe('compare', () => {
     const welcome = (key: string) => write('update', 'orders', { key, value: 'true' }, 'worker');
     const byId: Call = (id) => welcome(String(id))(id);
     expect(verdictOf(learned([order, byId]), [order, welcome('all'), byId], true)).toBe('note');
+  });
+
+  it.each([
+    ['half-done', 'one by one', -1],
+    ['atomic', 'together', 0],
+  ])('says %s of too few rows, if their number varies and they are committed %s', (verdict, _, stepMs) => {
+    const items = (length: number) =>
+      Array.from(
+        { length },
+        (_, at): Call =>
+          (id) => ({ ...item(id), atMs: at * stepMs }),
+      );
+    const records = [2, 3, 4].map((id) => recordOf(items(id), id));
+    expect(verdictOf(baselineOf(records, [], noLists), [item], false)).toBe(verdict);
+  });
+
+  it('says done-twice of a repeated statement whose number of rows varies', () => {
+    const bulk = (count: number) => write('insert', 'items', { count });
+    const records = [2, 3, 4].map((id) => recordOf([bulk(id)], id));
+    expect(verdictOf(baselineOf(records, [], noLists), [bulk(2), bulk(2)], true)).toBe('done-twice');
+    expect(verdictOf(baselineOf(records, [], noLists), [bulk(5)], true)).toBe('atomic');
   });
 
   it('compares bookkeeping that is listed in require', () => {

@@ -30,6 +30,7 @@ function shop(context: TestContext, action: string, rest: string) {
     'clusterctl.yaml': `basePort: none\nprocesses: { store: { port: ${storePort}, ready: port } }`,
     'store.cjs': store,
     'web.cjs': web,
+    'order.mjs': `await fetch('http://127.0.0.1:' + process.env.CLUSTERCTL_PORT_WEB + '/order/1');`,
     'shop.yaml': `cluster: { procfile: Procfile }
 actions:
   ${action}: { http: 'POST http://127.0.0.1:$CLUSTERCTL_PORT_WEB/${action}/$CLUSTERCTL_ACTION_ID', atomic: true, settleWithin: 1s }
@@ -80,6 +81,11 @@ describe('an atomic action', () => {
 });
 
 describe('--action', () => {
+  it('finds the port that only its script names', async (context) => {
+    const { chaos } = shop(context, 'order', '');
+    expect(await chaos('explore --plan --action node\torder.mjs', 0)).toContain('2 calls to store, with 2 commits');
+  });
+
   it('is refused when its command has an unset variable', async (context) => {
     const { chaos } = shop(context, 'order', '');
     expect(await chaos('explore --action ./a$CLUSTERCTL_PORT_API', 2)).toContain('$CLUSTERCTL_PORT_API is not set');
