@@ -5,7 +5,7 @@ const nouns =
   'sessions?|caches?|logs?|audits?|metrics?|stats?|statistics|analytics|telemetry|visits|hits|page_?views|locks?|mutex|heartbeats?|rate_?limits?|throttles?|sequences?|seq|cursors?|checkpoints?|(?:stream|incremental)_pos(?:itions?)?';
 /** Only the last noun says what a table holds: `session_bookings` has bookings. */
 const tableName = new RegExp(
-  `(?:^|_)(?:${nouns})(?:_?(?:entry|entries|items?|events?|records?|data|store|table|trail|lines?))?$|(?:audit|access|request|event|activity)logs?$`,
+  `(?:^|_)(?:${nouns})(?:_?(?:entry|entries|items?|events?|records?|data|store|table|trail|lines?))?$|(?:audit|access|request|event|activity)logs?$|(?:auth|login)_sessions?_|cache_invalidation`,
 );
 /** Unlike `user_sessions`, a table such as `training_sessions` may hold what the action is about. */
 const qualifiedSessions = /(?<!users?|auth|login|web|http|app|django|spring|flask|public)_sessions?$/;
