@@ -55,7 +55,12 @@ export const command = defineCommand({
   operands: [{ type: 'files' }],
   flags: ownFlags,
   // Whatever a program of the user has left open must not keep this process alive.
-  run: async ({ words, flags }) => process.exit(await runScenarios(words, flags)),
+  async run({ words, flags }) {
+    const code = await runScenarios(words, flags);
+    // A large result does not fit into the buffer of a pipe.
+    if (process.stdout.writableLength > 0) await new Promise((resolve) => process.stdout.write('', resolve));
+    return process.exit(code);
+  },
 });
 
 async function runScenarios(files: readonly string[], flags: OwnValues): Promise<number> {

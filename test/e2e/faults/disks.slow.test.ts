@@ -145,6 +145,13 @@ describe.skipIf(whyNoTap !== null)(`disk faults on any process${whyNoTap ?? ''}`
     expect(await run('chaos run disk.yaml', 3)).toContain('db has stopped without that call');
   });
 
+  it('list thousands of file calls in a complete JSON result', async () => {
+    const { run, write } = project(`db: ${command}`, { db: settings });
+    write('store.sh', `mkdir -p "$1"; dd if=/dev/zero of="$1/${'f'.repeat(200)}" bs=1 count=5000\n${store}`);
+    write('disk.yaml', '{ cluster: { procfile: Procfile }, fileCalls: true, steps: [{ wait: 1ms }] }');
+    expect((await run('chaos run disk.yaml --json')).match(/"bytes":1,/g)?.length).toBe(5000);
+  });
+
   it('get a warning about a wrong data folder from a run without faults', async () => {
     const { run, write } = project(`db: ${command}`, { db: { ready, data: '$CLUSTERCTL_STATE_DIR/typo' } });
     write('disk.yaml', '{ cluster: { procfile: Procfile }, steps: [{ wait: 1ms }] }');
