@@ -20,6 +20,8 @@ case $store in
       initdb "$data"
       echo 'create table sets (key text, value text)' | postgres --single -D "$data" postgres
     fi
+    # A power failure during a start can leave an empty lock file, with which PostgreSQL refuses to start.
+    [ -s "$data/postmaster.pid" ] || rm -f "$data/postmaster.pid"
     exec postgres -D "$data" -h 127.0.0.1 -p "$PORT" -k '' "$@"
     ;;
 esac
