@@ -111,7 +111,8 @@ static bool undo_entry(const Entry *entry) {
   if (!entry->replaces) return true;
   if (status.st_size > 0) printf("lost %ld %s%c", status.st_size, below_folder(entry->path), '\0');
   if (!recreate_replaced(entry)) return false;
-  return entry->before.start == status.st_size || apply_snapshot(open_for_writing(entry->old_path, status.st_mode), &entry->before);
+  bool is_unchanged = entry->before.start == status.st_size && entry->before.length == status.st_size;
+  return is_unchanged || apply_snapshot(open_for_writing(entry->old_path, status.st_mode), &entry->before);
 }
 
 /* Call this after the unsynced writes were taken back. Prints the records described in disk-main.c. */

@@ -80,8 +80,10 @@ int rename_name(Call *call, int old_folder, uint64_t old_address, int folder, ui
   entry->replaces = replaces;
   entry->replaced_status = target;
   bool is_reversible = old_name != NULL && name != NULL && (flags & ~RENAME_NOREPLACE) == 0;
+  /* A replacement writes the source back, so the undo log forgets its overwritten pages. */
+  off_t start = replaces ? first_unsynced_offset(&source) : source.st_size;
   if (is_reversible && (replaces || !S_ISDIR(source.st_mode)))
-    is_reversible = snapshot_path(old_path, &source, source.st_size, &entry->before);
+    is_reversible = snapshot_path(old_path, &source, start, &entry->before);
   if (is_reversible && replaces) is_reversible = !has_attributes(path) && snapshot_path(path, &target, 0, &entry->replaced);
   if (!is_reversible) commit_journal();
   return begin_entry(call, entry);

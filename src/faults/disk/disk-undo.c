@@ -225,6 +225,12 @@ bool take_snapshot(Link link, const struct stat *status, off_t start, off_t size
   return snapshot->bytes != NULL && read_durable(file, snapshot->bytes, start, snapshot->size);
 }
 
+/* Returns the offset of the first unsynced write, or the length of a file without one. */
+off_t first_unsynced_offset(const struct stat *status) {
+  const File *file = find_file(id_of(status));
+  return file == NULL || file->dirty.end == 0 ? status->st_size : file->dirty.start;
+}
+
 static bool is_tearable(const File *file) { return file->dirty.end > page_of(file->dirty.start) + PAGE_BYTES; }
 
 /* Returns whether the file `id`, which may be NULL, is TEARABLE, and whether any file is REPLACED. */

@@ -74,6 +74,7 @@ void log_write(Link link, const struct stat *status, off_t start, off_t end, boo
 void log_resize(FileId id, off_t length);
 void log_rewrite(Link link, const struct stat *status);
 void log_replacement(FileId id, FileId replaced);
+off_t first_unsynced_offset(const struct stat *status);
 bool take_snapshot(Link link, const struct stat *status, off_t start, off_t size_max, Snapshot *snapshot);
 void write_back_rewritten(void);
 int risks_of(const FileId *id);
