@@ -16,6 +16,9 @@ export interface JsonSchema {
   readonly $defs?: Readonly<Record<string, JsonSchema>>;
 }
 
+/** Fewer rows are easier to read again than to look up. */
+const sharedRowsMin = 12;
+
 /** Returns one section for each mapping. A mapping with the same keys as an earlier one refers to it. */
 export function keyTables(root: JsonSchema): string {
   const alternatives = (schema: JsonSchema): readonly JsonSchema[] => {
@@ -34,17 +37,30 @@ export function keyTables(root: JsonSchema): string {
     const rows = [...keys].map(([key, values]) => row(key, values.map(alternatives))).join('\n');
     const heading = path === '' ? '## Top level' : `## \`${path}\``;
     if (keys.size > 0 && seen.has(rows)) return [`${heading}\nThe same keys as \`${seen.get(rows)}\`.`];
+    const table = tableOf(rows.split('\n'), seen);
     seen.set(rows, path);
     const items = forms.flatMap((form) => form.items ?? []);
     const values = forms.flatMap(({ additionalProperties: value }) => (typeof value === 'object' ? value : []));
     return [
-      ...(keys.size === 0 ? [] : [`${heading}\n| key | value | meaning |\n|---|---|---|\n${rows}`]),
+      ...(keys.size === 0 ? [] : [`${heading}\n${table}`]),
       ...[...keys].flatMap(([key, children]) => sections(path === '' ? key : `${path}.${key}`, children)),
       ...(items.length === 0 ? [] : sections(`${path}[]`, items)),
       ...(values.length === 0 ? [] : sections(`${path}.NAME`, values)),
     ];
   };
   return sections('', [root]).join('\n\n');
+}
+
+/** Lays out rows. If an earlier table has many of them, their keys refer to it. `earlier` maps the rows of each table to its path. */
+function tableOf(rows: readonly string[], earlier: ReadonlyMap<string, string>): string {
+  const table = (own: readonly string[]) => ['| key | value | meaning |', '|---|---|---|', ...own].join('\n');
+  for (const [earlierRows, path] of earlier) {
+    const shared = rows.filter((line) => earlierRows.includes(line));
+    if (shared.length < sharedRowsMin) continue;
+    const keys = shared.map((line) => line.split(' ')[1]);
+    return `${table(rows.filter((line) => !shared.includes(line)))}\n\nAlso, as in \`${path}\`: ${keys.join(', ')}.`;
+  }
+  return table(rows);
 }
 
 /** A key has one definition in each variant of its mapping, and each definition has several forms. */

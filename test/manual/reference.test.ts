@@ -12,13 +12,14 @@ import { variableSections } from '../../src/cli/variable-table.ts';
 import { parseFault } from '../../src/faults/parse.ts';
 import { faultVerbs } from '../../src/faults/table.ts';
 import { configJsonSchema } from '../../src/supervisor/config/parse.ts';
+import { commandSections, helpSection } from './help-sections.ts';
 import { keyTables } from './key-tables.ts';
 
 const root = join(import.meta.dirname, '../..');
-const helpSection = (name: string, help: string | null) => `## ${name}\n\`\`\`text\n${help}\`\`\``;
-const commandSections = await Promise.all(
-  (await listAllCommands(commands)).map(async ([name, command]) =>
-    helpSection(name, commandHelp(name, command, await listCommands((await command.subcommands?.()) ?? {}))),
+const commandHelps = await Promise.all(
+  (await listAllCommands(commands)).map(
+    async ([name, command]) =>
+      [name, commandHelp(name, command, await listCommands((await command.subcommands?.()) ?? {}))] as const,
   ),
 );
 
@@ -26,12 +27,12 @@ const pages = {
   'flags.md': [
     '# Commands and flags',
     '`clusterctl help COMMAND` prints these texts. [Commands](../commands.md) has the rules that all commands share.',
-    ...commandSections,
+    ...commandSections(commandHelps),
   ],
   'fault-flags.md': [
     '# Faults and their flags',
     '`clusterctl help fault VERB` prints these texts. [Faults](../faults.md) says what each fault requires and guarantees.',
-    ...faultVerbs.map((verb) => helpSection(verb, verbHelp(verb))),
+    ...faultVerbs.map((verb) => helpSection(verb, verbHelp(verb) ?? '')),
   ],
   'setting-keys.md': [
     '# Keys of clusterctl.yaml',
@@ -40,7 +41,7 @@ const pages = {
   ],
   'scenario-keys.md': [
     '# Keys of scenarios',
-    '[Chaos scenarios](../../guides/chaos.md) shows how to write a scenario.',
+    '[The guide](../../guides/chaos.md) shows how to write a scenario.',
     keyTables(scenarioJsonSchema()),
   ],
   'variables.md': [
