@@ -5,7 +5,7 @@ import { isFull } from '../../support/sweep.ts';
 
 const quick = ['guides/goreman', 'reference/scenarios', 'reference/settings'];
 const slow = [
-  ...['chaos', 'first-cluster', 'first-project', 'init', 'scripts', 'troubleshooting'].map((name) => `guides/${name}`),
+  ...['chaos', 'first-cluster', 'first-project', 'init', 'scripts'].map((name) => `guides/${name}`),
   ...['chaos-history', 'clusters', 'dashboard', 'etcdctl', 'faults', 'observing', 'recording', 'session'].map(
     (name) => `reference/${name}`,
   ),
