@@ -29,6 +29,8 @@ const { values } = parseArgs({
     only: { type: 'string', default: '' },
   },
 });
+// Real etcd ignores the variable, but would refuse the option.
+process.env['CLUSTERCTL_RECOVERY'] ??= 'fast';
 const rounds = Number(values.rounds);
 const megabytes = Number(values.megabytes);
 if (![rounds, megabytes].every((count) => Number.isInteger(count) && count > 0)) {
