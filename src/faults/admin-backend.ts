@@ -166,7 +166,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     return [...links.values()];
   }
 
-  async probe(links: readonly Link[]): Promise<void> {
+  async probe(links: readonly Link[]): Promise<readonly Link[]> {
     const peers = new Map<string, string[]>();
     for (const { from, to } of links) {
       const id = this.#ids.get(to);
@@ -179,6 +179,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
         await askMember(process.adminSocket, { op: 'probe', peers: ids }, answerTimeoutMs);
       }),
     );
+    return links.filter(({ from }) => this.#hasAdmin(from));
   }
 
   #process(name: string): ProcessHandle | undefined {

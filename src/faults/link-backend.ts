@@ -33,6 +33,8 @@ export interface LinkRule extends Link {
    * members.
    */
   readonly messages?: readonly string[];
+  /** The rule applies only to this member's HTTP requests outside Raft, and to their responses. Only for the fabric. */
+  readonly requester?: string;
   /** The cut resets open connections, and new ones are refused. Only for the relay. */
   readonly refuses?: true;
   /** The most that each connection carries. Only for the relay. */
@@ -62,9 +64,9 @@ export interface LinkBackend {
   observed(among?: ReadonlySet<string>): Promise<readonly LinkObservation[]>;
   /**
    * Sends a message along each of these links, so that a rule shows its effect even on an idle link, such as one
-   * between followers. It can send from every member that is supported.
+   * between followers. Resolves to the links that can be probed: one from a real to a bundled member cannot.
    */
-  probe?(links: readonly Link[]): Promise<void>;
+  probe?(links: readonly Link[]): Promise<readonly Link[]>;
   /** Says which connection on these links bypasses the relay now, or returns null if none does. */
   bypass?(links: readonly Link[]): string | null;
   /** Says why no connection on any of these links has ever passed the relay, or returns null if one has. */

@@ -19,6 +19,12 @@ export function linksOf({ admin, fabric, proxy, ...ofRelay }: Carriers): LinkBac
   const onAdmin = (link: Link) => carrierOf(link) === 'admin';
   const onFabric = (link: Link) => carrierOf(link) === 'fabric';
   const onProxy = (link: Link) => !onAdmin(link);
+  /** A real member's request does not name its sender, so a bundled receiver cannot apply the rule to the request. */
+  const requestRuleOf = (rule: LinkRule): LinkRule[] => {
+    const requester = [rule.from, rule.to].find((name) => !admin.supports(name).ok && fabric.supports(name).ok);
+    if (requester === undefined || rule.messages !== undefined) return [];
+    return [{ ...rule, requester, mode: rule.mode === 'drop' ? 'hold' : rule.mode }];
+  };
 
   return {
     supports: (name) => (admin.supports(name).ok ? success : fabric.supports(name)),
@@ -27,7 +33,8 @@ export function linksOf({ admin, fabric, proxy, ...ofRelay }: Carriers): LinkBac
     async setLinks(rules: readonly LinkRule[]): Promise<Outcome> {
       const checked = firstFailure(rules.filter(onFabric).map((rule) => fabric.checkRule(rule)));
       if (!checked.ok) return checked;
-      const inProxy = proxy.isStarted ? proxy.ask('setRules', rules.filter(onProxy)) : success;
+      const proxyRules = rules.flatMap((rule) => (onProxy(rule) ? rule : requestRuleOf(rule)));
+      const inProxy = proxy.isStarted ? proxy.ask('setRules', proxyRules) : success;
       return firstFailure(await Promise.all([admin.setLinks(rules.filter(onAdmin)), inProxy]));
     },
 
@@ -37,11 +44,12 @@ export function linksOf({ admin, fabric, proxy, ...ofRelay }: Carriers): LinkBac
       return [...own, ...(inProxy?.ok ? inProxy.value.filter(onProxy) : [])];
     },
 
-    async probe(links: readonly Link[]): Promise<void> {
-      await Promise.all([
+    async probe(links: readonly Link[]): Promise<readonly Link[]> {
+      const [own = []] = await Promise.all([
         admin.probe?.(links.filter(onAdmin)),
         proxy.isStarted && proxy.ask('probe', links.filter(onFabric)),
       ]);
+      return [...own, ...links.filter(onFabric)];
     },
   };
 }

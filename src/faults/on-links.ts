@@ -1,7 +1,7 @@
 import { err } from '../base/result.ts';
 import { composeLinks } from './compose.ts';
 import type { Command, FaultKind, Immediate, Plan, Stepwise, Traits, Verb } from './kind.ts';
-import type { LinkRule } from './link-backend.ts';
+import type { Link } from './link-backend.ts';
 import { endsOf, namesOf } from './links.ts';
 import { isAwake } from './live-state.ts';
 import { firstFailure, type LinkTools, type Outcome, success } from './tools.ts';
@@ -74,14 +74,13 @@ async function watch({ links: rules = [] }: Plan, { processes, links }: LinkTool
   return async () => {
     const awake = namesOf(processes.all().filter(isAwake));
     const live = rules.filter(({ from, to, isRelayed }) => !isRelayed && awake.includes(from) && awake.includes(to));
-    await links.probe?.(live);
+    const probed = (await links.probe?.(live)) ?? [];
     const now = await hits();
-    const isHit = ({ from, to }: LinkRule) => (now.get(`${from}>${to}`) ?? 0) > (before.get(`${from}>${to}`) ?? 0);
+    const isHit = ({ from, to }: Link) => (now.get(`${from}>${to}`) ?? 0) > (before.get(`${from}>${to}`) ?? 0);
     const relayed = rules.filter(({ isRelayed }) => isRelayed);
     if (relayed.length > 0 && (!relayed.some(isHit) || links.bypass?.(relayed) != null)) return false;
     if (relayed.length === rules.length) return true;
     const isRare = live.some(({ cut, delayMs }) => !cut && delayMs === 0);
-    const probed = links.probe === undefined ? [] : live.filter(({ from }) => links.supports(from).ok);
     return isRare || probed.length === 0 ? live.some(isHit) : probed.every(isHit);
   };
 }

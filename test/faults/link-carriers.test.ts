@@ -35,7 +35,8 @@ it('gives a link to the relay, or else to its bundled end, or else to the fabric
   const own = [wholeLink('bundled', 'real1'), wholeLink('real1', 'bundled')];
   expect(await links.setLinks([...own, wholeLink('real1', 'real2'), relayed])).toEqual(ok(undefined));
   expect(admin.setLinks).toHaveBeenLastCalledWith(own);
-  expect(ask).toHaveBeenLastCalledWith('setRules', [wholeLink('real1', 'real2'), relayed]);
+  const requests = own.map((rule) => ({ ...rule, requester: 'real1' }));
+  expect(ask).toHaveBeenLastCalledWith('setRules', [...requests, wholeLink('real1', 'real2'), relayed]);
 });
 
 it('takes the counters of each link from its carrier alone', async () => {

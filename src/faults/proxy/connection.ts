@@ -6,6 +6,7 @@ import type { CallInterceptor, Wire } from '../calls/interceptor.ts';
 import type { Gate } from './firewall.ts';
 import { Lane } from './lane.ts';
 import {
+  applicableRules,
   type ConnectionKind,
   type ConnectionRules,
   carriesMessages,
@@ -99,7 +100,7 @@ export class Connection {
   }
 
   get #rules(): ConnectionRules {
-    return this.#isSilent ? silentRules : this.#options.rules();
+    return this.#isSilent ? silentRules : applicableRules(this.#kind, this.#options.rules());
   }
 
   /** Which packets of its sockets the current rules drop. */

@@ -12,7 +12,7 @@ import type { LinkRule } from '../link-backend.ts';
 /** The host of the addresses that callers get in place of a server's. */
 export const relayHost = '127.0.0.1';
 
-/** What a connection is used for right now. `other` stands for probes and for version and membership requests. */
+/** What a connection is used for right now. `other` stands for requests outside Raft, such as probes and renewals. */
 export type ConnectionKind = 'unknown' | 'stream' | 'post' | 'other' | 'opaque';
 
 /** `up` is from the caller to the server, `down` is back. */
@@ -24,6 +24,14 @@ export interface ConnectionRules {
   /** The rule for messages from the caller to the server. */
   readonly up: LinkRule;
   readonly down: LinkRule;
+}
+
+/** Returns the rules without those that a `requester` limits to other connections. */
+export function applicableRules(kind: ConnectionKind, rules: ConnectionRules): ConnectionRules {
+  const { from: caller, to: server } = rules.up;
+  const requester = rules.up.requester ?? rules.down.requester;
+  if (requester === undefined || (kind === 'other' && requester === caller)) return rules;
+  return { up: wholeLink(caller, server), down: wholeLink(server, caller) };
 }
 
 /** Whether Raft messages travel this way on such a connection. */
@@ -54,7 +62,7 @@ export function isReset(kind: ConnectionKind, rules: ConnectionRules): boolean {
 
 /** Decides what happens to a new connection between members, whose purpose is not known yet. */
 export function admissionOfPeer(rules: ConnectionRules): 'connect' | 'wait' | 'refuse' {
-  if (!isSevered(rules)) return 'connect';
+  if (!isSevered(applicableRules('unknown', rules))) return 'connect';
   return isReset('unknown', rules) ? 'refuse' : 'wait';
 }
 
