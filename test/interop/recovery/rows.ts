@@ -8,15 +8,11 @@ export interface Row {
   readonly forMs?: number;
   /** Whether real members need the disk tracer. */
   readonly needsDisks?: true;
+  /** Whether all members start at once. The outage then depends on free CPU time, so the clusters run one at a time. */
+  readonly startsAll?: true;
   /** Matches the differences that docs/reference/compatibility.md lists. */
   readonly listed?: RegExp;
 }
-
-/**
- * A bundled member takes longer to start, and the client's reconnection backoff magnifies that. A put that has waited
- * for the connection can then time out while it is applied.
- */
-const slowerStart = /only with recovery \w+: (takes|lost|hang|applied)/;
 
 export const quickRows: readonly Row[] = [{ fault: 'kill LEADER' }, { fault: 'partition --isolate FOLLOWER' }];
 
@@ -44,7 +40,6 @@ export const deepRows: readonly Row[] = [
   { fault: 'throttle LEADER 20%' },
   { fault: 'limit LEADER --files' },
   { fault: 'kill FOLLOWER --tear-wal' },
-  { fault: 'kill all', forMs: 2_000, listed: slowerStart },
   { fault: 'stop LEADER' },
   { fault: 'restart FOLLOWER', forMs: 0 },
   { fault: 'rolling-restart', forMs: 0 },
@@ -58,5 +53,6 @@ export const deepRows: readonly Row[] = [
   { fault: 'alarm LEADER --corrupt', forMs: 2_000 },
   { fault: 'compact', forMs: 0 },
   { fault: 'defrag all', forMs: 0 },
-  { fault: 'restore', before: 'snapshot', forMs: 0, listed: slowerStart },
+  { fault: 'kill all', forMs: 2_000, startsAll: true },
+  { fault: 'restore', before: 'snapshot', forMs: 0, startsAll: true },
 ];

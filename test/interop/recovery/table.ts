@@ -42,7 +42,7 @@ export function compareRows(rows: readonly Row[]): void {
     // A row mostly waits, but its nine members miss heartbeats with less than a processor.
     const lanes = Array.from({ length: availableParallelism() }, () => new Turns());
     for (const [at, row] of rows.entries())
-      it.concurrent(`under ${row.fault}`, { timeout: 900_000 }, async ({ expect }) => {
+      it(`under ${row.fault}`, { timeout: 900_000, concurrent: row.startsAll !== true }, async ({ expect }) => {
         expect(await lanes[at % lanes.length]?.take(() => compare(client, etcd, row))).toEqual([]);
       });
   });
@@ -50,13 +50,15 @@ export function compareRows(rows: readonly Row[]): void {
 
 async function compare(client: string, etcd: string, row: Row): Promise<readonly string[]> {
   const real: Outcomes[] = [];
+  const turns = new Turns();
   let open = recoveries.map((recovery) => ({ recovery, runs: [] as Outcomes[] }));
   const unlisted = ({ recovery, runs }: (typeof open)[number]) =>
     differences(recovery, runs, real).filter((line) => row.listed?.test(line) !== true);
   for (let round = 0; round < roundsMax && open.length > 0; round++) {
     const run = async (runs: Outcomes[], options: ClusterOptions) => {
       let outcomes: Outcomes | null = null;
-      while (outcomes === null) outcomes = await observe(client, row, options);
+      const attempt = () => observe(client, row, options);
+      while (outcomes === null) outcomes = await (row.startsAll ? turns.take(attempt) : attempt());
       runs.push(outcomes);
     };
     await Promise.all([
