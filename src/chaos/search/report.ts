@@ -3,6 +3,7 @@
 import { basename } from 'node:path';
 import { groupBy } from '../../base/group-by.ts';
 import { plainText } from '../../base/plain-text.ts';
+import { platformText } from '../../base/system/platform.ts';
 import { callDiagram } from '../evidence/call-diagram.ts';
 import { type Content, html, type Markup, trusted } from '../evidence/markup.ts';
 import { reportStyle } from '../evidence/report-style.ts';
@@ -29,6 +30,7 @@ const style = `
 /** The page links to the evidence of runs, whose folders are beside it. */
 export function explorationHtml(result: Exploration): string {
   const { project, outcome, seed, learned, summary, gaps, caveats, findings, trials } = result;
+  const platform = result.platform ?? result.scenarios[0]?.platform;
   const totals = totalsLines(result);
   const listed = trials.filter((trial) => trial.outcome !== 'not-tried' || trial.evidence !== null);
   return html`<!doctype html>
@@ -45,7 +47,7 @@ export function explorationHtml(result: Exploration): string {
 <h1>${project}</h1>
 <p class="verdict"><span class="${outcome}">${outcome}</span></p>
 <p class="facts">${summary}</p>
-<p class="facts">${learned} · seed ${seed}</p>
+<p class="facts">${learned} · seed ${seed}${platform === undefined ? null : ` · ${platformText(platform)}`}</p>
 </header>
 <main>
 ${findings.length === 0 ? null : html`<h2>Findings</h2>${findings.map((finding, at) => findingSection(finding, at, trials))}`}

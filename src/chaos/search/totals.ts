@@ -1,4 +1,5 @@
 /** What the checks have observed in all runs of a search. Pure. */
+import type { Platform } from '../../base/system/platform.ts';
 import { countsText, totalCounts } from '../check/coverage.ts';
 import type { CheckResult, ScenarioResult } from '../evidence/result.ts';
 import { addWrongAnswers, type WrongAnswers, wrongAnswerLines } from '../evidence/wrong-answers.ts';
@@ -10,6 +11,8 @@ export interface Totals {
   readonly checks: readonly CheckCounts[];
   /** The probes with excused wrong answers. */
   readonly probes: readonly { readonly name: string; readonly excused: WrongAnswers }[];
+  /** The machine, with the features that any trial has used. Absent before the first trial. */
+  readonly platform?: Platform;
 }
 
 export const noTotals: Totals = { checks: [], probes: [] };
@@ -21,7 +24,13 @@ export function addRun(totals: Totals, result: ScenarioResult): Totals {
   const probes = new Map(totals.probes.map((probe) => [probe.name, probe]));
   for (const { name, excused } of result.probes ?? [])
     if (excused !== undefined) probes.set(name, { name, excused: addWrongAnswers(probes.get(name)?.excused, excused) });
-  return { checks: [...checks.values()], probes: [...probes.values()] };
+  const platform = result.platform === undefined ? totals.platform : addFeatures(result.platform, totals.platform);
+  return { checks: [...checks.values()], probes: [...probes.values()], ...(platform && { platform }) };
+}
+
+function addFeatures(platform: Platform, earlier: Platform | undefined): Platform {
+  const features = [...(earlier?.features ?? []), ...platform.features];
+  return { ...platform, features: [...new Map(features.map((feature) => [feature.name, feature])).values()] };
 }
 
 export function passedCounts({ checks }: ScenarioResult): readonly CheckCounts[] {

@@ -57,6 +57,7 @@ describe('an atomic action', () => {
     ]);
     expect(read('starts.log')).toBe('xx');
     expect(read('report/report.html')).toContain('missing: POST /items 1');
+    expect(read('report/report.html')).toMatch(/Node [\d.]+(, as root)?; link faults: /);
     expect(await chaos('run found/order-1.yaml', 1)).toContain('half done');
   });
 
