@@ -412,7 +412,7 @@ export class FaultController {
       return done;
     }
     const healed = await this.#heal([active.facts.id]);
-    return healed.ok ? done : err(`${done.error}; ${healed.error}`);
+    return healed.ok || done.error.includes(healed.error) ? done : err(`${done.error}; ${healed.error}`);
   }
 
   /** Resolves when the effect of a fault has been observed, or the fault is over. */
