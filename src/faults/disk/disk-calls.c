@@ -26,6 +26,7 @@ int begin_change(Call *call, enum Change change, FileId file) {
   call->file = file;
   call->next_running = running;
   running = call;
+  forget_mapping_snapshot(&file);
   return PROCEED;
 }
 
@@ -35,7 +36,8 @@ void end_call(Call *call) {
   Call **entry = &running;
   while (*entry != call) entry = &(*entry)->next_running;
   *entry = call->next_running;
-  if (call->change == BUFFERED) stamp_file(call->file);
+  if (call->change == BUFFERED || call->change == DIRECT) stamp_file(call->file);
+  if (call->change == DIRECT) log_flush(call->file, 0, 0, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
   /* Only now, because other threads may have saved pages while the call was running. */
   if (call->change == DURABLE || call->change == FOREIGN) forget_file(call->file);
   if (call->change == DURABLE || call->change == PERMANENT) commit_journal();
@@ -97,6 +99,12 @@ static int admit_sync(const Call *call) {
   return disk.rule.sync_error;
 }
 
+/* A sync of such a descriptor fails with EBADF. */
+static bool is_path_descriptor(const Call *call, int descriptor) {
+  unsigned flags;
+  return read_position(call->thread, descriptor, &(off_t){0}, &flags) && (flags & O_PATH);
+}
+
 /* The log goes by inode, so a sync counts through any descriptor, and through a name outside the folder. */
 static int sync_file(Call *call, Link link) {
   char path[PATH_MAX];
@@ -109,7 +117,16 @@ static int sync_file(Call *call, Link link) {
   if (decision != PROCEED || !(S_ISREG(status.st_mode) || S_ISDIR(status.st_mode))) return decision;
   forget_file(id);
   log_mapping_sync(&id);
-  commit_journal();
+  if (name != NULL || may_share_file_system(link.path, &status)) commit_journal();
+  return PROCEED;
+}
+
+static int flush_range(const Call *call, Link link, off_t start, off_t length, unsigned flags) {
+  struct stat status;
+  if (!inspect(call, link, &status)) return PROCEED;
+  FileId id = id_of(&status);
+  forget_mapping_snapshot(&id);
+  log_flush(id, start, length, flags);
   return PROCEED;
 }
 
@@ -121,13 +138,21 @@ static int sync_everything(Call *call) {
   return PROCEED;
 }
 
-/* Subvolumes and overlays give one file system several device numbers, so a syncfs() elsewhere counts too. */
 static int sync_file_system(Call *call, Link link) {
   struct stat status, folder;
   if (!inspect(call, link, &status)) return PROCEED;
   if (stat(data_folder, &folder) == 0 && folder.st_dev == status.st_dev) return sync_everything(call);
-  forget_all();
+  if (is_in_folder(link) || may_share_file_system(link.path, &status)) forget_all();
+  else forget_mapping_snapshot(NULL);
   return PROCEED;
+}
+
+/* `path` is from /proc/PID/maps, and cannot be opened. */
+static bool is_shared_memory(const char *path) {
+  static const char *const prefixes[] = {"/dev/zero ", "/dev/shm/", "/memfd:", "/SYSV"};
+  for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
+    if (strncmp(path, prefixes[i], strlen(prefixes[i])) == 0) return below_folder(path) == NULL;
+  return false;
 }
 
 static int sync_mappings(Call *call, uint64_t start, uint64_t length) {
@@ -148,7 +173,7 @@ static int sync_mappings(Call *call, uint64_t start, uint64_t length) {
     struct stat status;
     int file = open(path, O_PATH);
     if (file >= 0 && fstat(file, &status) == 0 && status.st_ino == inode) decision = sync_file(call, link_to(0, file));
-    else forget_all();
+    else if (!is_shared_memory(path)) forget_all();
     if (file >= 0) close(file);
   }
   fclose(maps);
@@ -205,15 +230,14 @@ static int write_file(Call *call, int descriptor, off_t start, uint64_t length, 
   char path[PATH_MAX];
   const char *name = name_in_folder(link, path);
   if (name != NULL && is_journaling()) return WAIT;
-  /* Outside the folder, the flags matter only if a synchronous write has something to commit. */
-  bool has_flags = (name != NULL || has_uncommitted_entries()) && read_position(call->thread, descriptor, &position, &flags);
+  bool has_flags = read_position(call->thread, descriptor, &position, &flags);
   /* O_SYNC includes the bit of O_DSYNC. */
   bool is_synchronous = has_flags && ((flags & O_DSYNC) || (options & (RWF_DSYNC | RWF_SYNC)));
   if (name == NULL || !has_flags) {
     /* The thread may just have been killed, and then writes nothing. */
     if (name != NULL && !inspect(call, link, &(struct stat){0})) return PROCEED;
     forget_file(id_of(&status));
-    if (is_synchronous) commit_journal();
+    if (is_synchronous && may_share_file_system(link.path, &status)) commit_journal();
     return PROCEED;
   }
   bool is_append = ((flags & O_APPEND) && !(options & RWF_NOAPPEND)) || (options & RWF_APPEND);
@@ -236,7 +260,7 @@ static int write_file(Call *call, int descriptor, off_t start, uint64_t length, 
   if (is_synchronous) return begin_change(call, DURABLE, id_of(&status));
   check_untraced_change(&status);
   log_write(link, &status, start, end, is_append);
-  return begin_change(call, BUFFERED, id_of(&status));
+  return begin_change(call, flags & O_DIRECT ? DIRECT : BUFFERED, id_of(&status));
 }
 
 static int map_file(const Call *call, Link link, int protection, int flags) {
@@ -299,22 +323,16 @@ static int allocate(Call *call, Link link, int mode, off_t start, off_t end) {
   return begin_change(call, BUFFERED, id_of(&status));
 }
 
-static bool stat_path(const Call *call, int folder, uint64_t path, struct stat *status) {
-  int file = open_path(call->thread, folder, path, O_NOFOLLOW);
-  if (file < 0) return false;
-  bool is_found = fstat(file, status) == 0;
+/* `flags` are those of fchownat(). A null or empty path stands for the descriptor itself. */
+static int change_attributes_at(Call *call, enum Attributes attributes, int descriptor, uint64_t path, int flags) {
+  char initial = '\0';
+  read_memory(call->thread, path, &initial, 1);
+  if (initial == '\0') return change_attributes(call, attributes, link_to(call->thread, descriptor));
+  int file = open_path(call->thread, descriptor, path, flags & AT_SYMLINK_NOFOLLOW ? O_NOFOLLOW : 0);
+  if (file < 0) return PROCEED;
+  int decision = change_attributes(call, attributes, link_to(0, file));
   close(file);
-  return is_found;
-}
-
-/* `cp -p` and tar set the modification time, which would otherwise look like an untraced write. */
-static int set_times(Call *call, int descriptor, uint64_t path) {
-  struct stat status;
-  bool is_found = path == 0 ? inspect(call, link_to(call->thread, descriptor), &status)
-                            : stat_path(call, descriptor, path, &status);
-  if (!is_found) return PROCEED;
-  check_untraced_change(&status);
-  return begin_change(call, BUFFERED, id_of(&status));
+  return decision;
 }
 
 /* A held or waiting call is passed in again at its release. If this sets `call->change`, `end_call` must follow. */
@@ -334,9 +352,10 @@ int begin_call(Call *call) {
       return write_file(call, args[2], offset_at(call, args[3]), copy_length(call, args[0], args[1], args[4]), 0);
     case SYS_mmap: return map_file(call, link_to(call->thread, args[4]), args[2], args[3]);
     case SYS_fsync:
-    case SYS_fdatasync: return sync_file(call, first);
+    case SYS_fdatasync: return is_path_descriptor(call, args[0]) ? PROCEED : sync_file(call, first);
+    case SYS_sync_file_range: return flush_range(call, first, args[1], args[2], args[3]);
     case SYS_msync: return args[2] & MS_SYNC ? sync_mappings(call, args[0], args[1]) : PROCEED;
-    case SYS_syncfs: return sync_file_system(call, first);
+    case SYS_syncfs: return is_path_descriptor(call, args[0]) ? PROCEED : sync_file_system(call, first);
     case SYS_sync: return sync_everything(call);
     case SYS_ftruncate: return truncate_file(call, first, args[1]);
     case SYS_ioctl: return reshape_file(call, first);
@@ -344,7 +363,20 @@ int begin_call(Call *call) {
     case SYS_truncate: return truncate_path(call, args[0], args[1]);
     case SYS_openat: return open_file(call, args[0], args[1], args[2]);
     case SYS_openat2: return open_file(call, args[0], args[1], flags_at(call, args[2]));
-    case SYS_utimensat: return set_times(call, args[0], args[1]);
+    case SYS_fchmod:
+    case SYS_fchown: return change_attributes(call, BASIC, first);
+    case SYS_fchmodat: return change_attributes_at(call, BASIC, args[0], args[1], 0);
+    case SYS_fchmodat2:
+    case SYS_utimensat: return change_attributes_at(call, BASIC, args[0], args[1], args[3]);
+    case SYS_fchownat: return change_attributes_at(call, BASIC, args[0], args[1], args[4]);
+    case SYS_fsetxattr:
+    case SYS_fremovexattr: return change_attributes(call, EXTENDED, first);
+    case SYS_setxattr:
+    case SYS_removexattr: return change_attributes_at(call, EXTENDED, AT_FDCWD, args[0], 0);
+    case SYS_lsetxattr:
+    case SYS_lremovexattr: return change_attributes_at(call, EXTENDED, AT_FDCWD, args[0], AT_SYMLINK_NOFOLLOW);
+    case SYS_setxattrat:
+    case SYS_removexattrat: return change_attributes_at(call, EXTENDED, args[0], args[1], args[2]);
     case SYS_renameat: return rename_name(call, args[0], args[1], args[2], args[3], 0);
     case SYS_renameat2: return rename_name(call, args[0], args[1], args[2], args[3], args[4]);
     case SYS_mkdirat:
@@ -362,6 +394,12 @@ int begin_call(Call *call) {
     case SYS_link: return link_name(call, AT_FDCWD, args[1]);
     case SYS_unlink:
     case SYS_rmdir: return delete_name(call, AT_FDCWD, args[0]);
+    case SYS_chmod:
+    case SYS_chown:
+    case SYS_utime:
+    case SYS_utimes: return change_attributes_at(call, BASIC, AT_FDCWD, args[0], 0);
+    case SYS_lchown: return change_attributes_at(call, BASIC, AT_FDCWD, args[0], AT_SYMLINK_NOFOLLOW);
+    case SYS_futimesat: return change_attributes_at(call, BASIC, args[0], args[1], 0);
 #endif
     default: return PROCEED;
   }

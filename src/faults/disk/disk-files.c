@@ -58,6 +58,21 @@ bool is_in_folder(Link link) {
   return name_in_folder(link, path) != NULL;
 }
 
+static bool has_several_devices(const struct statfs *mount) {
+  uint32_t type = mount->f_type;
+  return type == 0x794c7630 /* overlay */ || type == 0x9123683e /* Btrfs */ || type == 0xca451a4e /* bcachefs */;
+}
+
+/* Returns false only if the file is certainly on another file system than the data folder. */
+bool may_share_file_system(const char *path, const struct stat *status) {
+  struct stat folder;
+  struct statfs own, other;
+  if (stat(data_folder, &folder) < 0 || folder.st_dev == status->st_dev || has_files_on(status->st_dev)) return true;
+  if (statfs(data_folder, &own) < 0 || statfs(path, &other) < 0) return true;
+  bool is_in_memory = other.f_blocks == 0 || other.f_type == 0x01021994 /* tmpfs */;
+  return !is_in_memory && (has_several_devices(&own) || has_several_devices(&other));
+}
+
 /* Whether writes become durable without a sync call: by `mount -o sync`, by `chattr +S`, or on a server at close(). */
 bool syncs_implicitly(int descriptor) {
   static const uint32_t remote_types[] = {
@@ -106,7 +121,9 @@ enum { PROC_PATH_MAX = sizeof(Link) + PATH_MAX };
 static void read_path(pid_t thread, int folder, uint64_t address, char path[PROC_PATH_MAX]) {
   char given[PATH_MAX] = {0};
   read_memory(thread, address, given, sizeof given - 1);
-  if (given[0] == '/') snprintf(path, PROC_PATH_MAX, "/proc/%d/root%s", thread, given);
+  /* The C libraries implement lchmod() with such a path. */
+  if (strncmp(given, "/proc/self/", 11) == 0) snprintf(path, PROC_PATH_MAX, "/proc/%d/%s", thread, given + 11);
+  else if (given[0] == '/') snprintf(path, PROC_PATH_MAX, "/proc/%d/root%s", thread, given);
   else if (folder == AT_FDCWD) snprintf(path, PROC_PATH_MAX, "/proc/%d/cwd/%s", thread, given);
   else snprintf(path, PROC_PATH_MAX, "%s/%s", link_to(thread, folder).path, given);
 }

@@ -29,9 +29,13 @@ void install_filter(void) {
       STOP(SYS_ftruncate), STOP(SYS_truncate), STOP(SYS_fallocate), STOP_IF_SET(SYS_openat, args[2], O_TRUNC | O_CREAT),
       STOP(SYS_openat2), STOP(SYS_mkdirat), STOP(SYS_mknodat), STOP(SYS_symlinkat), STOP(SYS_linkat), STOP(SYS_unlinkat),
       STOP(SYS_renameat), STOP(SYS_renameat2), STOP(SYS_utimensat), STOP_IF_SET(SYS_mmap, args[3], MAP_SHARED),
+      STOP(SYS_sync_file_range), STOP(SYS_fchmod), STOP(SYS_fchmodat), STOP(SYS_fchmodat2), STOP(SYS_fchown), STOP(SYS_fchownat),
+      STOP(SYS_setxattr), STOP(SYS_lsetxattr), STOP(SYS_fsetxattr), STOP(SYS_setxattrat),
+      STOP(SYS_removexattr), STOP(SYS_lremovexattr), STOP(SYS_fremovexattr), STOP(SYS_removexattrat),
 #ifdef __x86_64__
       STOP(SYS_rename), STOP(SYS_creat), STOP_IF_SET(SYS_open, args[1], O_TRUNC | O_CREAT),
       STOP(SYS_mkdir), STOP(SYS_mknod), STOP(SYS_symlink), STOP(SYS_link), STOP(SYS_unlink), STOP(SYS_rmdir),
+      STOP(SYS_chmod), STOP(SYS_chown), STOP(SYS_lchown), STOP(SYS_utime), STOP(SYS_utimes), STOP(SYS_futimesat),
 #endif
       /* Asynchronous I/O would hide syncs. Most programs fall back to ordinary calls. */
       REFUSE(SYS_io_uring_setup), REFUSE(SYS_io_setup),

@@ -1,12 +1,12 @@
 /*
- * The changes of names and lengths since the last commit of ext4's journal. They reach the disk in order, so a power
- * failure takes them back from the newest to the oldest. Committing is always safe, because ext4 may do so at any time.
+ * The changes of names, lengths and attributes since the last commit of ext4's journal. They reach the disk in order, so a
+ * power failure takes them back from the newest to the oldest. Committing is always safe, because ext4 may do so at any time.
  */
 #include "disk.h"
 
 enum { ENTRIES_MAX = 16384, BYTES_MAX = 64 << 20 };
 
-unsigned long commits;
+unsigned long commits, appended_entries;
 static Entry *newest;
 static size_t entry_count;
 static off_t byte_count;
@@ -44,6 +44,7 @@ void append_entry(Entry *entry) {
   entry->present_id = entry->id;
   entry->older = newest;
   newest = entry;
+  appended_entries++;
   entry_count++;
   byte_count += entry->before.size + entry->replaced.size;
 }
@@ -59,7 +60,7 @@ static void drop_newest(void) {
 void commit_journal(void) {
   commits++;
   while (newest != NULL) drop_newest();
-  write_back_rewritten();
+  write_back_at_commit();
 }
 
 /* Closes `writable`, which is -1 if the file could not be opened. */
@@ -73,14 +74,20 @@ static bool apply_snapshot(int writable, const Snapshot *snapshot) {
   return is_done;
 }
 
+static bool restore_attributes(const char *path, const struct stat *old) {
+  /* A user may touch a file of another user, or take a file out of a foreign group, but cannot reverse either. */
+  struct timespec times[] = {old->st_atim, old->st_mtim};
+  if (utimensat(AT_FDCWD, path, times, AT_SYMLINK_NOFOLLOW) < 0) return errno == EPERM;
+  if (lchown(path, old->st_uid, old->st_gid) < 0 && errno != EPERM) return false;
+  return S_ISLNK(old->st_mode) || chmod(path, old->st_mode & 07777) == 0;
+}
+
 /* The file comes back with a new inode, which the older entries must expect. */
 static bool recreate_replaced(const Entry *entry) {
-  const struct stat *old = &entry->replaced_status;
+  const struct stat *old = &entry->old_status;
   struct stat status;
   if (!apply_snapshot(open(entry->path, O_WRONLY | O_CREAT | O_EXCL, 0600), &entry->replaced)) return false;
-  if (utimensat(AT_FDCWD, entry->path, (struct timespec[]){old->st_atim, old->st_mtim}, 0) < 0) return false;
-  if (lchown(entry->path, old->st_uid, old->st_gid) < 0 && errno != EPERM) return false;
-  if (chmod(entry->path, old->st_mode & 07777) < 0 || lstat(entry->path, &status) < 0) return false;
+  if (!restore_attributes(entry->path, old) || lstat(entry->path, &status) < 0) return false;
   for (Entry *older = entry->older; older != NULL; older = older->older) {
     if (!is_same_file(older->id, id_of(old))) continue;
     older->present_id = id_of(&status);
@@ -106,10 +113,12 @@ static bool undo_entry(const Entry *entry) {
   errno = ESTALE;
   if (!is_intact) return false;
   if (entry->type == CREATION) return remove(entry->path) == 0;
+  if (entry->type == ATTRIBUTES) return restore_attributes(entry->path, &entry->old_status);
   if (entry->type == RESIZING) return apply_snapshot(open_for_writing(entry->path, status.st_mode), &entry->before);
   if (rename(entry->path, entry->old_path) < 0) return false;
   if (!entry->replaces) return true;
-  if (status.st_size > 0) printf("lost %ld %s%c", status.st_size, below_folder(entry->path), '\0');
+  off_t allocated = status.st_blocks * 512;
+  print_loss(below_folder(entry->path), allocated > 0 && allocated < status.st_size ? allocated : status.st_size);
   if (!recreate_replaced(entry)) return false;
   bool is_unchanged = entry->before.start == status.st_size && entry->before.length == status.st_size;
   return is_unchanged || apply_snapshot(open_for_writing(entry->old_path, status.st_mode), &entry->before);
@@ -117,7 +126,8 @@ static bool undo_entry(const Entry *entry) {
 
 /* Call this after the unsynced writes were taken back. Prints the records described in disk-main.c. */
 void rewind_journal(void) {
-  static const char *const verbs[] = {[CREATION] = "create", [RENAMING] = "rename", [RESIZING] = "truncate"};
+  static const char *const verbs[] = {
+      [CREATION] = "create", [RENAMING] = "rename", [RESIZING] = "truncate", [ATTRIBUTES] = "setattr"};
   for (; newest != NULL; drop_newest()) {
     const char *name = below_folder(newest->path);
     if (name == NULL) return;
@@ -125,6 +135,6 @@ void rewind_journal(void) {
       printf("failed %d %s%c", errno, name, '\0');
       return;
     }
-    printf("undone %s %s%c", verbs[newest->type], name, '\0');
+    printf("undone %s %s%c", verbs[newest->type], *name == '\0' ? "." : name, '\0');
   }
 }

@@ -81,6 +81,7 @@ static bool handle_request(void) {
     disk.rule = request.rule;
     list_calls_until_failure();
   }
+  if (request.operation == HOLD_SYNCS || request.operation == CUT_POWER) check_mappings();
   if (request.operation == HOLD_SYNCS) disk.holds_syncs = true;
   if (!disk.rule.writes_short) disk.has_written_short = false;
   if (request.operation == SET_AIM) set_aim(&request.aim);
@@ -91,7 +92,7 @@ static bool handle_request(void) {
     if (disk.blindness != NULL) forget_all();
     list_recent_calls(true);
     if (has_reached_aim()) set_aim(&(Aim){0});
-    report_mappings();
+    undo_mappings();
     undo_all(request.is_strict, request.keep);
     disk.holds_syncs = false;
   }
@@ -131,7 +132,7 @@ static int serve(const char *socket_name) {
     }
     if (now_ms() - swept_ms < SWEEP_MS) continue;
     forget_deleted();
-    forget_deleted_mappings();
+    check_mappings();
     swept_ms = now_ms();
   }
 }

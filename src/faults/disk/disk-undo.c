@@ -30,6 +30,12 @@ typedef struct {
   off_t data_length, durable_length;
   /* Encloses the unsynced writes. `end` is 0 if there are none. */
   struct { off_t start, end; } dirty;
+  /* An unsynced write has begun beyond the end of the file. */
+  bool has_hole;
+  /* FLUSHED writes are in the cache of the device, which the next commit empties. */
+  enum { CACHED, FLUSHING, FLUSHED } flush;
+  /* The value of `appended_entries` when it became FLUSHED. */
+  unsigned long flushed_at;
   /* The same pages as a list and as a tree of tsearch(3). */
   Page *pages;
   void *index;
@@ -88,12 +94,10 @@ static void write_back(File *file, const char *reason) {
   commit_journal();
 }
 
-/* Imitates ext4's auto_da_alloc. POSIX promises nothing of the kind. */
-static void write_back_replacement(File *file) {
-  if (file->dirty.end == 0) return;
+/* Makes the present content durable without a commit. */
+static void write_back_content(File *file, const char *reason) {
   File old = *file;
-  mark_durable(file, "replaced");
-  file->is_empty_if_strict = old.data_length == 0 || old.is_empty_if_strict;
+  mark_durable(file, reason);
   file->is_rewritten = old.is_rewritten;
   file->emptied_at = old.emptied_at;
   /* An untraced change must still show, and a running write may not have arrived yet. */
@@ -101,10 +105,26 @@ static void write_back_replacement(File *file) {
   if (is_changing(file->id)) file->dirty = old.dirty;
 }
 
+/* Imitates ext4's auto_da_alloc. POSIX promises nothing of the kind. */
+static void write_back_replacement(File *file) {
+  if (file->dirty.end == 0) return;
+  bool is_empty_if_strict = file->data_length == 0 || file->is_empty_if_strict;
+  write_back_content(file, "replaced");
+  file->is_empty_if_strict = is_empty_if_strict;
+}
+
 /* close() is not traced, so each commit assumes that the rewritten files have been closed. */
-void write_back_rewritten(void) {
-  for (File *file = files; file < files + file_count; file++)
+void write_back_at_commit(void) {
+  for (File *file = files; file < files + file_count; file++) {
     if (file->is_rewritten) write_back_replacement(file);
+    else if (file->flush == FLUSHED) write_back_content(file, file->kept_reason);
+  }
+}
+
+bool has_files_on(dev_t device) {
+  for (const File *file = files; file < files + file_count; file++)
+    if (file->id.device == device) return true;
+  return false;
 }
 
 static File *find_or_add_file(Link link, const struct stat *status) {
@@ -163,6 +183,7 @@ void log_write(Link link, const struct stat *status, off_t start, off_t end, boo
     write_back_replacement(file);
     file->is_rewritten = false;
   }
+  if (start > status->st_size) file->has_hole = true;
   file->dirty.start = file->dirty.end == 0 ? start : min(file->dirty.start, start);
   file->dirty.end = max(file->dirty.end, end);
   if (start >= file->data_length) return;
@@ -171,6 +192,17 @@ void log_write(Link link, const struct stat *status, off_t start, off_t end, boo
     write_back(file, "limit");
     return;
   }
+}
+
+/* The arguments are those of sync_file_range(). A range with any unsynced write stands for the whole file. */
+void log_flush(FileId id, off_t start, off_t length, unsigned flags) {
+  File *file = find_file(id);
+  if (file == NULL || file->flush == FLUSHED || start < 0) return;
+  if (page_of(start) >= file->dirty.end || (length != 0 && length <= page_of(file->dirty.start) - start)) return;
+  if (file->flush == FLUSHING && (flags & SYNC_FILE_RANGE_WAIT_BEFORE)) file->flush = FLUSHED;
+  if (file->flush == CACHED && (flags & SYNC_FILE_RANGE_WRITE)) file->flush = FLUSHING;
+  if (file->flush == FLUSHING && (flags & SYNC_FILE_RANGE_WAIT_AFTER)) file->flush = FLUSHED;
+  file->flushed_at = appended_entries;
 }
 
 /* Call this after a truncation or an allocation has changed the length of a file. */
@@ -258,6 +290,7 @@ void check_stamp(const struct stat *status) {
 }
 
 void forget_file(FileId id) {
+  forget_mapping_snapshot(&id);
   File *file = find_file(id);
   if (file == NULL) return;
   remove_file(file);
@@ -272,6 +305,7 @@ void forget_deleted(void) {
 
 void forget_all(void) {
   while (file_count > 0) remove_file(&files[file_count - 1]);
+  forget_mapping_snapshot(NULL);
   has_missed_files = false;
   commit_journal();
 }
@@ -301,38 +335,49 @@ static void keep_later_pages(File *file) {
   if (save_page(file, first)) memcpy(file->pages->image, image, PAGE_BYTES);
 }
 
-/* Zeroes the unsynced writes between `data_length` and `end`. Returns the number of changed bytes, or -1 with errno. */
-static off_t restore_zeros(const File *file, int writable, off_t end) {
+/* Returns the number of nonzero bytes in a range, or -1 with errno. Zeroes them, unless `writable` is -1. */
+off_t restore_zeros(int descriptor, int writable, off_t offset, off_t end) {
   static const char zeros[PAGE_BYTES];
-  off_t lost = 0, offset = max(file->data_length, file->dirty.start);
-  while ((offset = lseek(file->descriptor, offset, SEEK_DATA)) >= 0 && offset < end) {
+  off_t lost = 0;
+  while ((offset = lseek(descriptor, offset, SEEK_DATA)) >= 0 && offset < end) {
     char present[PAGE_BYTES];
-    ssize_t size = pread(file->descriptor, present, min(PAGE_BYTES, end - offset), offset), changed = 0;
+    ssize_t size = pread(descriptor, present, min(PAGE_BYTES, end - offset), offset), changed = 0;
     for (ssize_t i = 0; i < size; i++) changed += present[i] != 0;
-    if (size <= 0 || (changed > 0 && pwrite(writable, zeros, size, offset) != size)) return -1;
+    if (size <= 0 || (changed > 0 && writable >= 0 && pwrite(writable, zeros, size, offset) != size)) return -1;
     lost += changed;
     offset += size;
   }
   return lost;
 }
 
+/* Writes back at most a page of `image`. Returns the number of changed bytes, or -1 with errno. */
+off_t restore_page(int descriptor, int writable, const char *image, off_t offset, off_t length) {
+  char present[PAGE_BYTES];
+  ssize_t size = pread(descriptor, present, max(0, min(PAGE_BYTES, length)), offset), changed = 0;
+  if (size < 0) return -1;
+  for (ssize_t i = 0; i < size; i++) changed += present[i] != image[i];
+  errno = ENOSPC; /* A short write sets no errno. */
+  return changed > 0 && pwrite(writable, image, size, offset) != size ? -1 : changed;
+}
+
 /* Returns the number of bytes that were removed or changed, or -1 with errno. Never grows the file. */
 static off_t restore(const File *file, int writable, off_t length) {
-  if (length > file->durable_length && ftruncate(writable, file->durable_length) < 0) return -1;
-  off_t lost = restore_zeros(file, writable, min(file->dirty.end, file->durable_length));
-  if (lost < 0) return -1;
-  lost += max(0, length - file->durable_length);
-  for (const Page *page = file->pages; page != NULL; page = page->next) {
-    char present[PAGE_BYTES];
-    off_t wanted = max(0, min(page->size, file->data_length - page->offset));
-    ssize_t size = pread(file->descriptor, present, wanted, page->offset), changed = 0;
-    for (ssize_t i = 0; i < size; i++) changed += present[i] != page->image[i];
-    if (size < 0) return -1;
-    errno = ENOSPC; /* A short write sets no errno. */
-    if (changed > 0 && pwrite(writable, page->image, size, page->offset) != size) return -1;
-    lost += changed;
+  off_t appended = max(0, length - file->durable_length);
+  if (appended > 0 && file->has_hole) appended = max(1, restore_zeros(file->descriptor, -1, file->durable_length, length));
+  if (appended > 0 && ftruncate(writable, file->durable_length) < 0) return -1;
+  off_t lost = restore_zeros(file->descriptor, writable, max(file->data_length, file->dirty.start), file->dirty.end);
+  for (const Page *page = file->pages; page != NULL && lost >= 0; page = page->next) {
+    off_t size = min(page->size, file->data_length - page->offset);
+    off_t changed = restore_page(file->descriptor, writable, page->image, page->offset, size);
+    lost = changed < 0 ? -1 : lost + changed;
   }
-  return lost;
+  return lost < 0 ? -1 : lost + appended;
+}
+
+/* `lost` is a number of bytes, or -1 with errno. */
+void print_loss(const char *name, off_t lost) {
+  if (lost < 0) printf("failed %d %s%c", errno, name, '\0');
+  if (lost > 0) printf("lost %ld %s%c", lost, name, '\0');
 }
 
 /* A callback of nftw(3). */
@@ -387,9 +432,7 @@ static void undo_file(File *file, bool is_strict, enum Keep keep) {
     if (keep == KEEP_LATER) keep_later_pages(file);
   }
   int writable = open_for_writing(link.path, status.st_mode);
-  off_t lost = writable < 0 ? -1 : restore(file, writable, status.st_size);
-  if (lost < 0) printf("failed %d %s%c", errno, name, '\0');
-  if (lost > 0) printf("lost %ld %s%c", lost, name, '\0');
+  print_loss(name, writable < 0 ? -1 : restore(file, writable, status.st_size));
   if (writable >= 0) close(writable);
 }
 
@@ -398,6 +441,9 @@ void undo_all(bool is_strict, enum Keep keep) {
   forget_deleted();
   find_relinked_files();
   for (File *file = files; file < files + file_count; file++) check_file(file);
+  /* The commit below can precede a flush that is newer than all entries, so that write can still be torn. */
+  for (File *file = files; file < files + file_count; file++)
+    if (file->flushed_at == appended_entries) file->flush = CACHED;
   /* A page that extends its file is visible only after a commit. */
   if (is_strict || keep != KEEP_NONE) commit_journal();
   for (File *file = files; file < files + file_count; file++) undo_file(file, is_strict, keep);

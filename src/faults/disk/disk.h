@@ -31,6 +31,13 @@
 #ifndef SYS_openat2
 #define SYS_openat2 437
 #endif
+#ifndef SYS_fchmodat2
+#define SYS_fchmodat2 452
+#endif
+#ifndef SYS_setxattrat
+#define SYS_setxattrat 463
+#define SYS_removexattrat 466
+#endif
 
 static inline _Noreturn void fail(const char *what) {
   int error = errno;
@@ -54,6 +61,7 @@ const char *below_folder(const char *path);
 bool is_in_folder(Link link);
 bool has_path(FileId id, const char *path);
 bool is_deleted(int descriptor);
+bool may_share_file_system(const char *path, const struct stat *status);
 bool syncs_implicitly(int descriptor);
 bool needs_space(Link link, const struct stat *status, off_t start, off_t end);
 bool read_memory(pid_t thread, uint64_t address, void *buffer, size_t size);
@@ -71,12 +79,14 @@ enum Keep { KEEP_NONE, KEEP_FIRST, KEEP_LATER };
 /* What a power failure could do now: tear a file, empty a replaced file if it is strict, or rewind the journal. */
 enum Risk { TEARABLE = 1, REPLACED = 2, UNCOMMITTED = 4 };
 void log_write(Link link, const struct stat *status, off_t start, off_t end, bool is_append);
+void log_flush(FileId id, off_t start, off_t length, unsigned flags);
 void log_resize(FileId id, off_t length);
 void log_rewrite(Link link, const struct stat *status);
 void log_replacement(FileId id, FileId replaced);
 off_t first_unsynced_offset(const struct stat *status);
 bool take_snapshot(Link link, const struct stat *status, off_t start, off_t size_max, Snapshot *snapshot);
-void write_back_rewritten(void);
+void write_back_at_commit(void);
+bool has_files_on(dev_t device);
 int risks_of(const FileId *id);
 void stamp_file(FileId id);
 void check_stamp(const struct stat *status);
@@ -84,11 +94,14 @@ void forget_file(FileId id);
 void forget_deleted(void);
 void forget_all(void);
 int open_for_writing(const char *path, mode_t mode);
+off_t restore_zeros(int descriptor, int writable, off_t offset, off_t end);
+off_t restore_page(int descriptor, int writable, const char *image, off_t offset, off_t length);
+void print_loss(const char *name, off_t lost);
 void undo_all(bool is_strict, enum Keep keep);
 
-/* disk-journal.c: the uncommitted changes of names and lengths. */
+/* disk-journal.c: the uncommitted changes of names, lengths and attributes. */
 typedef struct Entry {
-  enum EntryType { CREATION, RENAMING, RESIZING } type;
+  enum EntryType { CREATION, RENAMING, RESIZING, ATTRIBUTES } type;
   /* Absolute, and without symbolic links in their folders. */
   char *path, *old_path;
   /* The file at `path` after the call. `present_id` differs once a rewind has recreated the file. */
@@ -99,12 +112,13 @@ typedef struct Entry {
   /* The file that a RENAMING has replaced. */
   bool replaces;
   Snapshot replaced;
-  struct stat replaced_status;
+  /* The status of the replaced file, or that before a change of ATTRIBUTES. */
+  struct stat old_status;
   /* The number of commits when the call began. */
   unsigned long commits;
   struct Entry *older;
 } Entry;
-extern unsigned long commits;
+extern unsigned long commits, appended_entries;
 bool has_uncommitted_entries(void);
 off_t journal_space(void);
 Entry *new_entry(enum EntryType type, const char *path, const char *old_path);
@@ -117,8 +131,9 @@ void rewind_journal(void);
 enum { MAPPINGS_MAX = 128 };
 void log_mapping(Link link, const struct stat *status);
 void log_mapping_sync(const FileId *id);
-void forget_deleted_mappings(void);
-void report_mappings(void);
+void forget_mapping_snapshot(const FileId *id);
+void check_mappings(void);
+void undo_mappings(void);
 
 /* disk-calls.c: what each call means for the undo log, and what the active faults do to it. */
 typedef struct { int32_t delay_ms, sync_error, is_full, writes_short; } Rule;
@@ -147,10 +162,10 @@ typedef struct Call {
   bool was_delayed;
   bool is_recorded;
   /*
-   * Set while it changes `file`. A DURABLE change syncs the file, a FOREIGN one reaches it from outside the folder, a
-   * JOURNALED one has an `entry`, and a PERMANENT one commits the journal.
+   * Set while it changes `file`. A DIRECT change bypasses the page cache, a DURABLE one syncs the file, a FOREIGN one
+   * reaches it from outside the folder, a JOURNALED one has an `entry`, and a PERMANENT one commits the journal.
    */
-  enum Change { UNCHANGED, BUFFERED, DURABLE, FOREIGN, JOURNALED, PERMANENT } change;
+  enum Change { UNCHANGED, BUFFERED, DIRECT, DURABLE, FOREIGN, JOURNALED, PERMANENT } change;
   FileId file;
   Entry *entry;
   /* Replaces the third argument to make a write short, unless it is 0. */
@@ -166,7 +181,10 @@ bool is_changing(FileId file);
 bool is_journaling(void);
 void check_untraced_change(const struct stat *status);
 
-/* disk-names.c: the part of `begin_call` and `end_call` for names and lengths. */
+/* disk-names.c: the part of `begin_call` and `end_call` for names, lengths and attributes. */
+/* BASIC attributes are the mode, the owner and the times. */
+enum Attributes { BASIC, EXTENDED };
+int change_attributes(Call *call, enum Attributes attributes, Link link);
 int create_name(Call *call, int folder, uint64_t address);
 int link_name(Call *call, int folder, uint64_t address);
 int delete_name(Call *call, int folder, uint64_t address);

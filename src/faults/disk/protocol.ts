@@ -37,7 +37,7 @@ export interface TracerResponse {
   readonly kept: readonly { readonly file: string; readonly reason: KeptReason }[];
   /** The files that could not be restored, with an error code such as EACCES. */
   readonly failed: readonly { readonly file: string; readonly code: string }[];
-  /** The creations, renames and truncations that were taken back, newest first. */
+  /** The creations, renames, truncations and attribute changes that were taken back, newest first. */
   readonly undone: readonly { readonly file: string; readonly verb: string }[];
   /** The files that have changed since they were mapped, and were never synced since. */
   readonly unsyncedMappings: readonly string[];

@@ -18,6 +18,8 @@ const keptBecause: Readonly<Record<KeptReason, string>> = {
   limit: 'over the limit of the undo log, or unreadable',
 };
 
+const changeNames: Readonly<Record<string, string>> = { rename: 'rename to', setattr: 'attribute change of' };
+
 export const blindBecause: Readonly<Record<Blindness, string>> = {
   hidden:
     'the kernel hides one of its processes (it is not dumpable, or has changed its user: run clusterctl as that user, or add CAP_SYS_PTRACE)',
@@ -36,9 +38,9 @@ export function describeLoss({ lost, kept, undone }: TracerResponse): { summary:
     .toSorted((a, b) => b.bytes - a.bytes)
     .map(({ file, bytes }) => `${fileName(file)} (${counted(bytes, 'byte')})`);
   const mapped = kept.flatMap(({ file, reason }) => (reason === 'mapped' ? file : []));
-  const changes = [
-    ...groupBy(undone, ({ verb, file }) => `${verb === 'rename' ? 'rename to' : verb} ${fileName(file)}`),
-  ].map(([text, { length }]) => (length === 1 ? text : `${text} (${length} times)`));
+  const changes = [...groupBy(undone, ({ verb, file }) => `${changeNames[verb] ?? verb} ${fileName(file)}`)].map(
+    ([text, { length }]) => (length === 1 ? text : `${text} (${length} times)`),
+  );
   const keptFiles = kept
     .filter(({ file, reason }) => reason !== 'replaced' || !undone.some((change) => change.file === file))
     .filter(({ file, reason }) => reason === 'mapped' || !mapped.includes(file))

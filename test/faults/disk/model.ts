@@ -10,7 +10,7 @@ class FileModel {
   isRewritten = false;
 
   get lostBytes(): number {
-    return [...this.content].filter((byte, offset) => byte !== this.durable[offset]).length;
+    return [...this.content].filter((byte, offset) => byte !== (this.durable[offset] ?? '\0')).length;
   }
 
   write(offset: number, text: string): void {

@@ -22,6 +22,9 @@ os.umask(0); os.makedirs('data', exist_ok=True); os.chdir('data')
 def opened(name, flags=0): return os.open(name, os.O_RDWR | os.O_CREAT | flags)
 def synced(name, text):
     fd = opened(name); os.write(fd, text); os.fsync(fd); return fd
+def flush(fd, flags, start=0): checked(libc.sync_file_range(fd, ctypes.c_long(start), ctypes.c_long(0), flags))
+def write_direct(name, text):
+    aligned = mmap.mmap(-1, len(text)); aligned[:] = text; os.write(opened(name, os.O_DIRECT), aligned)
 def checked(result):
     if result < 0: raise OSError(ctypes.get_errno(), '')
 def attempt(call):
@@ -53,12 +56,13 @@ export interface Program {
 
 /** A data folder that does not exist yet, and its tracer. Both end with the test. */
 export class TracedFolder {
-  readonly root = publicFolder();
+  readonly root: string;
   /** The test fails unless this is empty at its end. It includes the reports of the sanitizers. */
   readonly crashes: string[] = [];
   readonly tracer: DiskTracer;
 
-  constructor(program: string) {
+  constructor(program: string, parent?: string) {
+    this.root = publicFolder(parent);
     this.tracer = new DiskTracer(program, join(this.root, 'data'), (reason) => this.crashes.push(reason));
     onTestFinished(async () => {
       await this.tracer.close();
@@ -113,8 +117,8 @@ export async function responseOf(request: Promise<Result<TracerResponse, string>
   return reply.value;
 }
 
-function publicFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'clusterctl-disk-'));
+function publicFolder(parent = tmpdir()): string {
+  const folder = mkdtempSync(join(parent, 'clusterctl-disk-'));
   chmodSync(folder, 0o777);
   return folder;
 }

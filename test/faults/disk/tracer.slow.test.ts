@@ -131,9 +131,109 @@ for slot in range(3):
     });
 
     it('counts syncfs as a sync of all files', async () => {
-      await folder.run(`fd = opened('f'); os.write(fd, b'old'); libc.syncfs(os.pipe()[0]); os.write(fd, b'new')`);
+      // A syncfs of a busy disk takes long.
+      folder = new TracedFolder(program, '/dev/shm');
+      await folder.run(`fd = opened('f'); os.write(fd, b'old'); libc.syncfs(opened('../g')); os.write(fd, b'new')`);
       await folder.cutPower();
       expect(folder.read('f')).toBe('old');
+    });
+
+    it.each([
+      ['fsync with O_PATH', `libc.fsync(os.open('g', os.O_PATH))`],
+      ['syncfs with O_PATH', `libc.syncfs(os.open('g', os.O_PATH))`],
+      ['fsync of a memfd', `os.fsync(os.memfd_create('m'))`],
+      ['syncfs of a memfd', `libc.syncfs(os.memfd_create('m'))`],
+      ['msync of shared memory', 'mmap.mmap(-1, 1).flush()'],
+      ['O_SYNC on another file system', `os.write(os.open('/dev/shm', os.O_TMPFILE | os.O_RDWR | os.O_SYNC), b'x')`],
+      ['a deletion on another file system', 'os.unlink(other)'],
+      ['logging outside', `os.write(opened('../log', os.O_APPEND), b'x'); opened('../log', os.O_TRUNC)`],
+      ['a temporary file outside', `opened('../a'); os.rename('../a', '../b'); os.unlink('../b')`],
+    ])('takes back a write and a rename despite %s', async (_, code) => {
+      await folder.run(`
+other = '${new TracedFolder(program, '/dev/shm').root}/other'; opened(other)
+os.write(synced('f', b'old'), b'new'); os.rename('f', 'g'); ${code}`);
+      await folder.cutPower();
+      expect(folder.read('f')).toBe('old');
+    });
+
+    it.each([
+      ['the deletion of an older file outside', `os.unlink('../spool')`],
+      ['the rename of an older file outside', `os.rename('../spool', '../done')`],
+      ['setxattr', `attempt(lambda: os.setxattr('g', 'user.a', b'x'))`],
+      ['chmod of a file with a hard link', `os.chmod('link', 0o600)`],
+    ])('keeps a rename that is followed by %s', async (_, code) => {
+      await folder.run(
+        `opened('../spool'); os.link('../spool', 'link'); synced('f', b'x'); os.rename('f', 'g'); ${code}`,
+      );
+      expect(await folder.cutPower()).toMatchObject({ undone: [], failed: [] });
+    });
+
+    it.each([
+      ['chmod', `os.chmod('sub/g', 0o400)`],
+      ['fchmod', 'os.fchmod(fd, 0o400)'],
+      ['lchmod', `checked(libc.lchmod(b'sub/g', 0o400))`],
+      ['utimensat', `os.utime('sub/g', (9, 9))`],
+      ['chmod of its folders', `os.chmod('sub', 0o555); os.chmod('.', 0o555)`],
+      ['chmod and a replacement', `os.fchmod(fd, 0o400); opened('h'); os.rename('h', 'sub/g')`],
+    ])('takes back a rename together with a later %s', async (_, code) => {
+      await folder.run(`
+os.mkdir('sub'); fd = synced('sub/f', b'x'); os.fchmod(fd, 0o640); os.utime(fd, (5, 5)); os.rename('sub/f', 'sub/g'); ${code}`);
+      expect((await folder.cutPower()).failed).toEqual([]);
+      expect(statSync(`${folder.tracer.folder}/sub/f`)).toMatchObject({ mode: 0o100640, mtimeMs: 5_000 });
+    });
+
+    it.each([
+      ['keeps', 'O_DIRECT', `write_direct('f', new)`],
+      ['keeps', 'sync_file_range that waits', 'os.pwrite(fd, new, 0); flush(fd, 7)'],
+      ['keeps', 'sync_file_range and a later wait', 'os.pwrite(fd, new, 0); flush(fd, 2); flush(fd, 1)'],
+      ['loses', 'sync_file_range that does not wait', 'os.pwrite(fd, new, 0); flush(fd, 3)'],
+      ['loses', 'sync_file_range of another range', 'os.pwrite(fd, new, 0); flush(fd, 7, 8192)'],
+    ])('%s a write with %s if another file is synced, and loses it otherwise', async (effect, _, code) => {
+      const write = `fd = synced('f', b'old'); new = b'n' * 8192; ${code}`;
+      await folder.run(write);
+      await folder.cutPower();
+      expect(folder.read('f')).toBe('old');
+      await folder.run(`${write}; synced('g', b'x'); os.pwrite(fd, b'later', 0); synced('g', b'x')`);
+      await folder.cutPower();
+      expect(folder.read('f')).toBe(effect === 'keeps' ? 'n'.repeat(8192) : 'old');
+    });
+
+    it.each([
+      ['tears an O_DIRECT write', '', 'o'],
+      ['does not tear an O_DIRECT write before a surviving rename', `os.rename('g', 'h')`, 'n'],
+    ])('%s', async (_, code, rest) => {
+      await folder.run(`opened('g'); synced('f', b'o' * 8192); write_direct('f', b'n' * 8192); ${code}`);
+      await folder.cutPower({ keeps: 'first' });
+      expect(folder.read('f')).toBe('n'.repeat(4096).padEnd(8192, rest));
+    });
+
+    it('does not count a hole as lost bytes', async () => {
+      await folder.run(`os.pwrite(synced('f', b'old'), b'new', 1 << 30)`);
+      expect((await folder.cutPower()).lost).toEqual([{ file: 'f', bytes: 3 }]);
+    });
+
+    const changeSyncedMapping = async (code = 'pass') => {
+      const running = await folder.start(`
+fd = opened('f'); os.ftruncate(fd, 20 << 20); mapping = mmap.mmap(fd, 0)
+mapping[:3] = b'old'; mapping.flush(); mapping[:3] = b'new'; mapping[-1:] = b'x'; ${code}; print(); time.sleep(600)`);
+      await running.nextLine();
+    };
+
+    it('takes back the writes to a mapping since its last sync', async () => {
+      await changeSyncedMapping();
+      expect(await folder.cutPower()).toMatchObject({ lost: [{ file: 'f', bytes: 4 }], kept: [] });
+      expect(folder.read('f').replace(/\0+/, '')).toBe('old');
+    });
+
+    it.each([
+      ['a synchronous write', `os.pwrite(opened('f', os.O_SYNC), b'n', 0)`, ''],
+      ['a sync beyond the size limit', 'mapping.flush()', ''],
+      ['a hard link outside', `os.link('f', '../g')`, ''],
+      ['a sync by an untraced writer', 'pass', `mmap.mmap(opened('f'), 0).flush()`],
+    ])('keeps and reports the writes to a mapping after %s', async (_, code, untracedCode) => {
+      await changeSyncedMapping(code);
+      await folder.run(untracedCode, untraced);
+      expect(await folder.cutPower()).toMatchObject({ lost: [], kept: [{ file: 'f', reason: 'mapped' }] });
     });
 
     it('restores a read-only file with a line break in its name', async () => {
