@@ -2,6 +2,7 @@
 import { shellWord } from '../../base/shell-word.ts';
 import { aimWords } from '../../faults/disk/aim-words.ts';
 import { aimText, type FileAim } from '../../faults/disk/file-call.ts';
+import type { Scenario } from '../scenario/scenario.ts';
 import { recovered, type Script, type WrittenStep } from '../search/lab.ts';
 
 const losses = {
@@ -23,6 +24,7 @@ export interface Cut {
 }
 
 const downtime = '100ms';
+const healed: WrittenStep = { wait: 'healed' };
 const healAll: WrittenStep = { fault: 'heal --all' };
 
 /** Shows the file calls of a first start, of some work, of a recovery and of a clean stop. */
@@ -38,9 +40,11 @@ export function surveyScript(processes: readonly string[], actions: readonly str
   return { steps, settleMs: 0, listsFileCalls: true };
 }
 
-/** Each cut ends with one `recovered`. */
-export function scriptOf(trial: readonly Cut[], actions: readonly string[]): Script {
-  const runs = actions.map((action) => ({ action }));
+/** Each cut ends with one wait for a state. */
+export function scriptOf(trial: readonly Cut[], { actions, probes, load }: Scenario): Script {
+  const runs = actions.map(({ name }) => ({ action: name }));
+  // At the end of a run, a workload waits for the recovery itself, and then watches the store.
+  const lastWait = load.type === 'workload' && probes.length + actions.length === 0 ? healed : recovered;
   const faultOf = (cut: Cut) => ({ fault: killWords(cut), for: downtime });
   const stepsOf = (cut: Cut): readonly WrittenStep[] => {
     if (cut.aim === null) return [...commandsOf(cut).map((fault) => ({ fault })), healAll];
@@ -49,7 +53,10 @@ export function scriptOf(trial: readonly Cut[], actions: readonly string[]): Scr
   };
   return {
     setup: trial.filter(isInFirstStart).map(faultOf),
-    steps: trial.length === 0 ? [recovered] : trial.flatMap((cut) => [...stepsOf(cut), recovered]),
+    steps: [
+      ...trial.flatMap((cut, at) => [...(at === 0 ? [] : [recovered]), ...stepsOf(cut)]),
+      trial.length === 0 ? recovered : lastWait,
+    ],
     settleMs: 0,
   };
 }

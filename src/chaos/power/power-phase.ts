@@ -82,7 +82,7 @@ export class PowerPhase implements BatchPhase<Cut> {
   }
 
   completedIn({ result }: Ran): number {
-    return result.steps.filter(({ until, outcome }) => until === 'recovered' && outcome === 'passed').length;
+    return result.steps.filter(({ until, outcome }) => until !== undefined && outcome === 'passed').length;
   }
 
   expectedMs(trial: Trial): number {
@@ -109,10 +109,7 @@ export class PowerPhase implements BatchPhase<Cut> {
   }
 
   scriptOf(trial: Trial): Script {
-    return scriptOf(
-      trial,
-      this.#scenario.actions.map(({ name }) => name),
-    );
+    return scriptOf(trial, this.#scenario);
   }
 
   /** A failure that could be a note belongs to a finding with the same symptom, but never the other way round. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { DiskResult } from '../../../src/chaos/evidence/disk-result.ts';
 import type { ScenarioResult, StepResult } from '../../../src/chaos/evidence/result.ts';
-import { killWords } from '../../../src/chaos/power/cut.ts';
+import { killWords, scriptOf } from '../../../src/chaos/power/cut.ts';
 import { cutsOf, patternOf } from '../../../src/chaos/power/points.ts';
 import { PowerPhase } from '../../../src/chaos/power/power-phase.ts';
 import { untestedGaps } from '../../../src/chaos/power/stores.ts';
@@ -87,6 +87,15 @@ describe('the plan of power failures', () => {
       'snapshot --during stop',
       'kill db --lose-unsynced',
     ]);
+  });
+
+  it.each([
+    ['a workload', '{ workload: set, nodes: db, client: ./client }', ['recovered', 'healed']],
+    ['no load', 'false', ['recovered', 'recovered']],
+  ])('waits between two cuts, and after the last as long as needed with %s', (_, load, waits) => {
+    const trial = cutsOf(disk).map(({ cut }) => cut);
+    const { steps } = scriptOf(trial.slice(0, 2), scenarioOf(`load: ${load}`));
+    expect(steps.flatMap(({ wait }) => wait ?? [])).toEqual(waits);
   });
 
   it('counts the calls on other files that a pattern matches', () => {
