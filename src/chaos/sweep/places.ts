@@ -3,7 +3,10 @@ import { type CallSite, isCommit } from '../call-sites.ts';
 import { isKnownRead } from '../reads.ts';
 
 export interface Place {
-  /** A `sample` is the first call of a stretch, and stands for the `rest`. */
+  /**
+   * A `sample` stands for the `rest`. It is the first call of a stretch, or the first with an uncommitted change: a client
+   * that times out there may return the open transaction to its pool.
+   */
   readonly role: 'write' | 'sample' | 'rest';
   /** How many writes precede it. */
   readonly stretch: number;
@@ -21,11 +24,13 @@ export function placesOf(sites: readonly CallSite[], areWritesKnown: boolean): R
     return isCommit(site) || executed.some(({ target }) => !committed.has(target));
   };
   const places = new Map<string, Place>();
-  let [stretch, commits, isSampled] = [0, 0, false];
+  let [stretch, commits, isSampled, hasChanged] = [0, 0, false, false];
   for (const site of sites) {
-    const role: Place['role'] = isWrite(site) ? 'write' : isSampled ? 'rest' : 'sample';
+    const isFirstChange: boolean = !hasChanged && (site.call.executed ?? []).length > 0;
+    const role: Place['role'] = isWrite(site) ? 'write' : isSampled && !isFirstChange ? 'rest' : 'sample';
     places.set(site.id, { role, stretch, commit: isCommit(site) ? ++commits : null });
     isSampled = role !== 'write';
+    hasChanged = isSampled && (hasChanged || isFirstChange);
     if (role === 'write') stretch++;
   }
   return places;

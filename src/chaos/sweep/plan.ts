@@ -91,7 +91,7 @@ export class SweepPlan {
     return chosen.flatMap((site) => {
       const { call, number } = site;
       const place = places.get(site.id);
-      // Within a stretch, the same writes have taken effect, so one call is enough for the faults that take seconds.
+      // Within a stretch, the same writes have taken effect, so the samples are enough for the slow faults.
       const isBrief = checks === 'atomic' && place?.role === 'rest';
       const effects = this.#effectsAt(site).filter(({ type }) => !isBrief || !slowEffects.includes(type));
       // The first is the loss of the response, or of the request if that gets no response.
@@ -187,7 +187,7 @@ function proposalOf(move: CallMove): Proposal<CallMove> {
   return { trial: [move], kind: 'call', rank: rank + (readsOnly ? readPenalty : 0), mayMiss: isCompound };
 }
 
-/** The losses at the writes, then those at one call of each stretch, then the other faults there, then the rest. */
+/** The losses at the writes, then those at the samples, then the other faults there, then the rest. */
 function atomicRank(fault: AimedFault, times: number, { role }: Place): number {
   const rank = times > 1 ? order.length : order.indexOf(fault.command.effect.type);
   if (role === 'rest') return rank + order.length + 1;

@@ -146,14 +146,23 @@ describe('an action with a transaction', () => {
     [],
   );
 
-  it('is failed at its commit, then once in each stretch, and then at the rest, if it is atomic', () => {
+  it('is failed at its commit, then at the samples of each stretch, and then at the rest, if it is atomic', () => {
     const proposals = new SweepPlan([], null, [])
       .propose('save', sites, 0, 'atomic')
       .toSorted((a, b) => a.rank - b.rank);
-    expect([...new Set(proposals.map(({ trial }) => trial[0]?.faults[0]?.site.number))]).toEqual([5, 1, 6, 2, 3, 4]);
+    expect([...new Set(proposals.map(({ trial }) => trial[0]?.faults[0]?.site.number))]).toEqual([5, 1, 4, 6, 2, 3]);
     expect(proposals.flatMap(({ essential }) => essential ?? [])).toEqual([
       'a lost response at call 5 of save (web>db "commit")',
       'a lost request at call 5 of save (web>db "commit")',
+    ]);
+  });
+
+  it('gets a late response inside the transaction, where a timeout can leave the transaction open', () => {
+    const faults = new SweepPlan([], null, [])
+      .propose('save', sites, 0, 'atomic')
+      .flatMap(({ trial }) => trial[0]?.faults ?? []);
+    expect(faults.flatMap(({ site, command }) => (command.effect.type === 'late' ? site.number : []))).toEqual([
+      1, 4, 5, 6,
     ]);
   });
 
