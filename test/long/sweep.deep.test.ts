@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { beforeAll, describe, it } from 'vitest';
+import { beforeAll, describe, it, vi } from 'vitest';
 import { freePorts } from '../support/ports.ts';
 import { sweepTwins } from '../support/swept-twins.ts';
 
@@ -16,25 +16,33 @@ const shop = `/usr/bin/python3 ${data}/shop.py`;
 const doubleCharge = join(data, '../../../examples/chaos/double-charge/explore.yaml');
 const web = 'http://localhost:$CLUSTERCTL_PORT_WEB';
 
+// A sweep mostly waits.
+vi.setConfig({ maxConcurrency: 4 });
+
 describe.skipIf(!canRun)('the sweep (needs PostgreSQL, Redis and their Python clients)', { timeout: 900_000 }, () => {
   let root: string;
-  let urls: { readonly DATABASE_URL: string; readonly REDIS_URL: string };
+  /** Creates an empty database on both servers, and resolves to the variables with their URLs. */
+  let newDatabases: () => Promise<Record<string, string>>;
 
   beforeAll(async () => {
     root = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
     chmodSync(root, 0o1777);
     const bin = join(installations, readdirSync(installations).at(-1) ?? '', 'bin');
     const [postgres = 0, redis = 0] = await freePorts(2);
-    urls = {
-      DATABASE_URL: `postgres://app:s3cret@127.0.0.1:${postgres}/postgres`,
-      REDIS_URL: `redis://:s3cret@127.0.0.1:${redis}`,
+    let databases = 0;
+    newDatabases = async () => {
+      const [server, id] = [`postgres://app:s3cret@127.0.0.1:${postgres}`, databases++];
+      await execa`${bin}/createdb --maintenance-db ${server}/postgres shop${id}`;
+      return { DATABASE_URL: `${server}/shop${id}`, REDIS_URL: `redis://:s3cret@127.0.0.1:${redis}/${id}` };
     };
     // PostgreSQL refuses to run as root.
     const asServer = execa({ ...(process.getuid?.() === 0 && { uid: 1, gid: 1 }), cwd: root, env: { LC_ALL: 'C' } });
     writeFileSync(join(root, 'password'), 's3cret');
     await asServer`openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -keyout tls.key -out tls.crt`;
     await asServer`${bin}/initdb --no-sync -A password --pwfile password -U app data`;
-    const cache = asServer({ reject: false })`redis-server --bind 127.0.0.1 --port ${redis} --requirepass s3cret`;
+    const cache = asServer({
+      reject: false,
+    })`redis-server --bind 127.0.0.1 --port ${redis} --requirepass s3cret --databases 64`;
     const options = `-F -p ${postgres} -k ${root} -l -c ssl_cert_file=../tls.crt -c ssl_key_file=../tls.key`;
     await asServer`${bin}/pg_ctl start -D data -l postgres.log -o ${options}`;
     return async () => {
@@ -64,25 +72,34 @@ expect: { http: ${web}/audit, contains: correct }`,
     );
   }
 
-  describe.each(['on', 'off'])('with the tap %s', (tap) => {
-    const env = (sslMode = 'disable') => ({ ...urls, CLUSTERCTL_TAP: tap, PGSSLMODE: sslMode });
+  describe.concurrent.each(['on', 'off'])('with the tap %s', (tap) => {
+    const newEnv = async (sslMode = 'disable') => ({
+      ...(await newDatabases()),
+      CLUSTERCTL_TAP: tap,
+      PGSSLMODE: sslMode,
+    });
 
-    it('finds a half-done write on PostgreSQL', () =>
-      sweepTwins(shopProject('order', ['web']), /response to call 1 of order: db "update stock"$/, env(), rounds));
-
-    it('finds the same write under TLS', () =>
-      sweepTwins(shopProject('order', ['web']), /response to call 1 of order: db "TLS"$/, env('require'), 1));
-
-    it('finds a job that is lost between a commit and a Redis queue', () =>
+    it('finds a half-done write on PostgreSQL', async () =>
       sweepTwins(
-        shopProject('signup', ['web', 'worker']),
-        /response to call 3 of signup: db "commit"$/,
-        env(),
+        shopProject('order', ['web']),
+        /response to call 1 of order: db "update stock"$/,
+        await newEnv(),
         rounds,
       ));
 
-    it('finds a double charge through an HTTP service', () =>
-      sweepTwins(doubleCharge, /"POST \/charges"$/, env(), rounds));
+    it('finds the same write under TLS', async () =>
+      sweepTwins(shopProject('order', ['web']), /response to call 1 of order: db "TLS"$/, await newEnv('require'), 1));
+
+    it('finds a job that is lost between a commit and a Redis queue', async () =>
+      sweepTwins(
+        shopProject('signup', ['web', 'worker']),
+        /response to call 3 of signup: db "commit"$/,
+        await newEnv(),
+        rounds,
+      ));
+
+    it('finds a double charge through an HTTP service', async () =>
+      sweepTwins(doubleCharge, /"POST \/charges"$/, await newEnv(), rounds));
 
     it.each([
       ['order', /^half done .* commit 1: db "update stock"$/, () => shopProject('order', ['web'])],
@@ -94,17 +111,18 @@ expect: { http: ${web}/audit, contains: correct }`,
         () => project(`web: node ${data}/counter.mjs`, '', ''),
       ],
     ])('finds the bug of POST /%s with --action alone', async (path, title, fileOf) => {
-      await execa(`${shop} reset`, { shell: true, env: env() });
+      const env = await newEnv('prefer');
+      await execa(`${shop} reset`, { shell: true, env });
       const flags = ['-f', join(fileOf(), '../Procfile'), ...(path.startsWith('count') ? ['--members=1'] : [])];
-      await sweepTwins([...flags, '--action', `curl -f -X POST ${web}/${path}`], title, env('prefer'), 1);
+      await sweepTwins([...flags, '--action', `curl -f -X POST ${web}/${path}`], title, env, 1);
     });
 
-    it('finds an increment that a gRPC client repeats on etcd', () => {
+    it('finds an increment that a gRPC client repeats on etcd', async () => {
       const scenario = `cluster: { procfile: Procfile, members: ${tap === 'on' ? 3 : 1} }
 actions: { increment: { http: POST ${web}/count/$CLUSTERCTL_ACTION_ID, settleWithin: 4s } }
 expect: { http: ${web}/count/$CLUSTERCTL_ACTION_SUCCESSES/$CLUSTERCTL_ACTION_FAILURES, contains: correct }`;
       const file = project(`web: node ${data}/counter.mjs`, '', scenario);
-      return sweepTwins(file, /response to call 2 of increment: etcd "KV\/Txn"$/, env(), rounds);
+      return sweepTwins(file, /response to call 2 of increment: etcd "KV\/Txn"$/, await newEnv(), rounds);
     });
   });
 });

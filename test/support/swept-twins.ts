@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { expect, onTestFinished } from 'vitest';
+import { expect } from 'vitest';
 import type { Exploration } from '../../src/chaos/search/result.ts';
 
 const bin = join(import.meta.dirname, '../../bin/clusterctl');
@@ -19,7 +19,7 @@ export async function sweepTwins(
   rounds: number,
 ): Promise<void> {
   const cwd = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
-  onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
+  using _folder = { [Symbol.dispose]: () => rmSync(cwd, { recursive: true, force: true }) };
   async function chaos(app: string, words: readonly string[], expectedCode: number): Promise<string> {
     const { exitCode, stdout, stderr } = await execa(bin, ['chaos', ...words, '--report=report'], {
       cwd,
