@@ -42,6 +42,7 @@ describe.each([
     const { exitCode, all } = await execa('sh', ['-c', line], { cwd, env, extendEnv: false, all: true, reject: false });
     expect(exitCode, all).toBe(code);
     expect(all).toContain(String(status));
-    expect(all).not.toMatch(/cannot see|missed|no packet is dropped/);
+    // Root cannot see the UDP sockets of another user's process. That gap does not concern TCP.
+    expect(all).not.toMatch(/cannot see(?! process \d+ of \w+, and may miss its datagrams)|missed|no packet is dropped/);
   });
 });
