@@ -7,6 +7,7 @@ import type { Clock, Timer } from '../../base/ports.ts';
 import { type CallFailure, connectionFailure } from './call-failure.ts';
 import { type CallHandler, GrpcCall } from './grpc-call.ts';
 import { authorityOf, type DialTarget, openSocket, textOf } from './socket.ts';
+import { socketStream } from './socket-stream.ts';
 
 /** Finds out whether a silent server is still there. All times are in milliseconds. */
 export interface KeepAlive {
@@ -47,6 +48,7 @@ export class GrpcConnection {
   readonly #options: ConnectionOptions;
   readonly #owner: ConnectionOwner;
   readonly #target: DialTarget;
+  #socket: Socket | null = null;
   #session: ClientHttp2Session | null = null;
   #isReady = false;
   #lost: { readonly text: string; readonly error: unknown } | null = null;
@@ -122,8 +124,9 @@ export class GrpcConnection {
   #start(socket: Socket): void {
     const scheme = this.#target.tls === null ? 'http' : 'https';
     socket.on('error', (error) => this.#lose(this.#explain(error), error));
+    this.#socket = socket;
     const session = connect(`${scheme}://localhost`, {
-      createConnection: () => socket,
+      createConnection: () => (scheme === 'http' ? socket : socketStream(socket)),
       settings: { enablePush: false, initialWindowSize: streamWindowBytes },
       maxSessionMemory: sessionMegabytesMax,
     });
@@ -164,6 +167,8 @@ export class GrpcConnection {
     this.#timer?.cancel();
     this.#timer = null;
     this.#session?.destroy();
+    // The session would wait for its last write, which never completes during a handshake.
+    if (this.#target.tls !== null) this.#socket?.destroy();
     this.#leave(connectionFailure(this.#lost.text, error, true));
     this.#owner.closed();
   }
@@ -177,9 +182,9 @@ export class GrpcConnection {
   /** Keeps the process alive, and the server under watch, only while there are calls. */
   #count(change: number): void {
     this.#calls += change;
-    if (this.#lost !== null || this.#session === null) return;
-    if (this.#calls > 0) this.#session.ref();
-    else this.#session.unref();
+    if (this.#lost !== null || this.#socket === null) return;
+    if (this.#calls > 0) this.#socket.ref();
+    else this.#socket.unref();
     const { keepAlive } = this.#options;
     const isWatched = keepAlive !== null && (this.#calls > 0 || keepAlive.withoutCalls);
     if (!isWatched) {
