@@ -142,7 +142,7 @@ export const runFlags = {
   ...grouped('Output', {
     history: { ...switchFlag('Keep no logs', true), spelling: 'history=false' },
     'history-files': numberFlag('Log files kept for each process (default 2)', 1, historyFilesMax),
-    'history-size': valueFlag('Largest size of a log file (default 16M)', parseSize),
+    'history-size': valueFlag('Begin a new log file after this size (default 16M)', parseSize),
   }),
 };
 
