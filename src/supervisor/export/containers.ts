@@ -103,7 +103,7 @@ export function hasSecrets({ secrets }: Workload): boolean {
 }
 
 /** Whether the service mentions CLUSTERCTL_STATE_DIR, and leaves its value to the export. */
-export function usesStateDir({ script, ready, unit: { env, templates = {} } }: Service): boolean {
+function usesStateDir({ script, ready, unit: { env, templates = {} } }: Service): boolean {
   const texts = [script, ready.type === 'exec' ? ready.command : '', ...Object.values(templates)];
   return !('CLUSTERCTL_STATE_DIR' in env) && texts.some((text) => /\$\{?CLUSTERCTL_STATE_DIR\b/.test(text));
 }

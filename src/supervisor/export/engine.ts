@@ -2,7 +2,7 @@
 import { variablePart } from '../config/ports.ts';
 import { filledIn } from '../env-file/template.ts';
 import { endpointsValue, endpointsVariable } from '../etcd/endpoint.ts';
-import { type Containers, stateDir, usesStateDir, type Workload } from './containers.ts';
+import { type Containers, stateDir, type Workload } from './containers.ts';
 
 export interface Deployment extends Containers {
   readonly app: string;
@@ -85,7 +85,7 @@ export function addressVariables(
   });
   return {
     ...(urls.length > 0 && { [endpointsVariable]: endpointsValue(urls) }),
-    ...(services.some(usesStateDir) && { CLUSTERCTL_STATE_DIR: stateDir }),
+    ...(services.length > 0 && { CLUSTERCTL_STATE_DIR: stateDir }),
     ...Object.fromEntries(others),
   };
 }

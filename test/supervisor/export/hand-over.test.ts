@@ -54,6 +54,11 @@ describe.each(engineNames)('%s', (engine) => {
     expect(withValue.map(({ isSecret }) => isSecret)).toEqual([true]);
   });
 
+  it('sets CLUSTERCTL_STATE_DIR even if no command names it', () => {
+    const { files } = exported(engine, [{}]);
+    expect(files.map(({ text }) => text).join()).toContain('CLUSTERCTL_STATE_DIR');
+  });
+
   it('fills in the addresses that the variables of an entry mention', () => {
     const { files } = exported(engine, [
       { entry: 'etcd', command: 'etcd' },
