@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { causesOf } from '../../src/chaos/evidence/causes.ts';
 import type { ScenarioResult } from '../../src/chaos/evidence/result.ts';
+import type { Exploration } from '../../src/chaos/search/result.ts';
+import { notReached } from '../../src/chaos/search/verdict.ts';
 import { endsAsDocumented, needsNats, unprivilegedProject } from '../support/other-clusters.ts';
 import { realProgram } from '../support/real-etcd.ts';
 import { whyNoTap } from '../support/tap.ts';
@@ -48,11 +50,13 @@ async function runScenario(scenario: object, files: Files = {}) {
 }
 
 /** `args` are those of store.sh. */
-function storeOf(args: string, keys: object): readonly [object, Files] {
+function storeOf(args: string, keys: object, clients = 4): readonly [object, Files] {
   const [store = ''] = args.split(' ');
   const ready = store in readyLines ? { log: readyLines[store] } : 'port';
-  const db = { data: '$CLUSTERCTL_STATE_DIR/db', ports: ['peer'], ready };
-  const load = { workload: 'set', nodes: 'db', client: `python3 client.py ${store}`, clients: 4, rate: '60/s' };
+  // After SIGTERM, PostgreSQL waits for its clients, and would never reach its shutdown checkpoint.
+  const stopSignal = store === 'postgres' ? 'INT' : 'TERM';
+  const db = { data: '$CLUSTERCTL_STATE_DIR/db', ports: ['peer'], ready, stopSignal };
+  const load = { workload: 'set', nodes: 'db', client: `python3 client.py ${store}`, clients, rate: '60/s' };
   return [
     { cluster: { procfile: 'Procfile' }, load, ...keys },
     { Procfile: `db: sh store.sh ${args}`, 'clusterctl.yaml': JSON.stringify({ processes: { db } }) },
@@ -93,16 +97,19 @@ describe.skipIf(whyNot !== '')(`under power failures${whyNot}`, { timeout: 600_0
   });
 
   it.each(['etcd package/dist/shims/etcd', 'sqlite delete full', 'sqlite wal full', 'postgres'])(
-    '%s survives the search at its file calls',
+    '%s survives the search at all of its file calls',
+    { timeout: 1_260_000 },
     async (args) => {
-      // An interrupted initdb needs an empty folder again, which store.sh does not provide.
-      const explore = {
-        only: ['kill --before'],
-        failOnNotes: true,
-        ...(args === 'postgres' && { except: ['kill --during start'] }),
-      };
-      const { stdout } = await chaos('explore --for 3m', ...storeOf(args, { explore }));
-      expect(JSON.parse(stdout)).toMatchObject({ outcome: 'passed', findings: [] });
+      const explore = { only: ['kill --before'], failOnNotes: true };
+      const { stdout } = await chaos('explore --for 20m', ...storeOf(args, { explore }, 2));
+      const { outcome, findings, summary, trials }: Exploration = JSON.parse(stdout);
+      const open = trials.filter((trial) => trial.phase === 'power' && trial.outcome !== 'passed');
+      console.info(
+        `${args}: ${summary}`,
+        open.map(({ faults, detail }) => `${faults}: ${detail}`),
+      );
+      expect({ outcome, findings }).toEqual({ outcome: 'passed', findings: [] });
+      expect(open.filter(({ detail }) => detail === notReached)).toEqual([]);
     },
   );
 

@@ -15,17 +15,32 @@ async function explore({ chaos, read }: Project, time: string, exitCode: number)
   return JSON.parse(read('evidence/result.json'));
 }
 
+/** A search without `only` uses all of its time, so this interrupts it once it has printed all of the lines. */
+async function exploreUntil({ folder, read }: Project, lines: readonly RegExp[]): Promise<Exploration> {
+  const bin = join(import.meta.dirname, '../../bin/clusterctl');
+  const options = { cwd: folder, env: { TMPDIR: folder, NO_COLOR: '1' }, all: true, reject: false } as const;
+  const search = execa(options)`${bin} chaos explore set.yaml --for 20m --report evidence`;
+  let missing = lines;
+  for await (const line of search.iterable({ from: 'all' })) {
+    missing = missing.filter((pattern) => !pattern.test(line));
+    if (missing.length === 0 && !search.killed) search.kill('SIGINT');
+  }
+  console.info((await search).all);
+  expect(missing).toEqual([]);
+  return JSON.parse(read('evidence/result.json'));
+}
+
 async function expectRepeatable({ chaos }: Project, found: readonly Finding[] = [], error: string): Promise<void> {
   const finding = found.find((candidate) => JSON.stringify(candidate).includes(error));
   expect(finding, JSON.stringify(found)).toBeDefined();
   const repeat = async (lane: number) => {
     for (let run = 0; run < 5; run++)
-      expect(await chaos(`run ${finding?.file} --report again-${lane}`, 1)).toContain(error);
+      expect(await chaos(`run ${finding?.file} --discard-data --report again-${lane}`, 1)).toContain(error);
   };
   await Promise.all([1, 2].map(repeat));
 }
 
-describe.skipIf(whyNoTap !== null)(`the search${whyNoTap ?? ''}`, { timeout: 900_000 }, () => {
+describe.skipIf(whyNoTap !== null)(`the search${whyNoTap ?? ''}`, { timeout: 1_500_000 }, () => {
   it.for([
     ['never-syncs', 'kill --before rename', /undid rename to log/],
     ['overwrites', 'kill --keep first --before write', /db is killed before write \d to log/],
@@ -44,23 +59,24 @@ describe.skipIf(whyNoTap !== null)(`the search${whyNoTap ?? ''}`, { timeout: 900
   });
 
   it('shows google/leveldb#189 as a note, and #578 as a finding', async (context) => {
-    const project = chaosProject(
-      context,
-      setStoreFiles('node level-server.mjs', ['kill sync --during start', 'disk --short']),
-    );
+    const project = chaosProject(context, setStoreFiles('node level-server.mjs'));
     cpSync(join(powerLossData, 'level-server.mjs'), join(project.folder, 'level-server.mjs'));
     writeFileSync(join(project.folder, 'package.json'), '{}');
     await execa('npm', ['install', '--ignore-scripts', 'classic-level@3.0.0'], { cwd: project.folder });
-    const { findings, notes } = await explore(project, '8m', 1);
+    const { findings, notes } = await exploreUntil(project, [
+      /db \| .*no meta-nextfile entry/,
+      /✗ .*lost elements.* fills up/,
+    ]);
     await expectRepeatable(project, notes, 'no meta-nextfile entry');
     await expectRepeatable(project, findings, 'lost elements');
   });
 
   it('shows dgraph-io/badger#2207', async (context) => {
-    const project = chaosProject(context, setStoreFiles('./server', ['kill truncate --during recovery']));
+    const project = chaosProject(context, setStoreFiles('./server'));
     await execa('go', ['build', '-buildvcs=false', '-o', join(project.folder, 'server')], {
       cwd: join(powerLossData, 'badger'),
     });
-    await expectRepeatable(project, (await explore(project, '8m', 1)).findings, 'Create a new file');
+    const { findings } = await exploreUntil(project, [/✗ db does not start again .* before truncate/]);
+    await expectRepeatable(project, findings, 'Create a new file');
   });
 });

@@ -4,7 +4,11 @@ import { join } from 'node:path';
 export const powerLossData = join(import.meta.dirname, '../testdata/power-loss');
 
 /** `command` gets the data folder as its first argument. The scenario is set.yaml. */
-export function setStoreFiles(command: string, only: readonly string[], way = ''): Readonly<Record<string, string>> {
+export function setStoreFiles(
+  command: string,
+  only: readonly string[] = [],
+  way = '',
+): Readonly<Record<string, string>> {
   const http = { read: 'GET http://127.0.0.1:$NODE_PORT/', add: 'PUT http://127.0.0.1:$NODE_PORT/$VALUE' };
   return {
     Procfile: `db: exec ${command} "$CLUSTERCTL_STATE_DIR/db" ${way}`,
@@ -12,8 +16,7 @@ export function setStoreFiles(command: string, only: readonly string[], way = ''
     'set.yaml': JSON.stringify({
       cluster: { procfile: 'Procfile' },
       load: { workload: 'set', nodes: 'db', settleWithin: '10s', http },
-      settle: '0s',
-      explore: { only, hold: '2s' },
+      ...(only.length > 0 && { settle: '0s', explore: { only, hold: '2s' } }),
     }),
   };
 }

@@ -1,5 +1,5 @@
-"""A client of the set workload for the store that its argument names. Any error ends it."""
-import base64, json, os, subprocess, sys, urllib.request
+"""A client of the set workload for the store that its argument names. It reconnects after an error."""
+import base64, functools, json, os, subprocess, sys, urllib.request
 
 port = os.environ["NODE_PORT"]
 
@@ -20,8 +20,18 @@ def sql(key, value):
     return f"insert into sets values ('{key}', '{value}')" if value else f"select value from sets where key = '{key}'"
 
 
+@functools.cache
+def cursor():
+    import psycopg2
+
+    connection = psycopg2.connect(host="127.0.0.1", port=port, dbname="postgres")
+    connection.autocommit = True
+    return connection.cursor()
+
+
 def postgres(key, value):
-    return output("psql", "-XAt", "-h", "127.0.0.1", "-p", port, "-c", sql(key, value), "postgres")
+    cursor().execute(sql(key, value))
+    return [] if value else [row[0] for row in cursor()]
 
 
 def sqlite(key, value):
@@ -38,5 +48,10 @@ def etcd(key, value):
 
 for line in sys.stdin:
     request = json.loads(line)
-    result = globals()[sys.argv[1]](request["key"], request.get("value"))
-    print(json.dumps({"value": result} if request["op"] == "read" else {}), flush=True)
+    try:
+        result = globals()[sys.argv[1]](request["key"], request.get("value"))
+        response = {"value": result} if request["op"] == "read" else {}
+    except Exception as error:
+        cursor.cache_clear()
+        response = {"error": str(error)}
+    print(json.dumps(response), flush=True)

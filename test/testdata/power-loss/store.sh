@@ -16,9 +16,17 @@ case $store in
     ;;
   postgres)
     for folder in /usr/lib/postgresql/*/bin; do PATH=$folder:$PATH; done
+    # The first run prepares a small cluster, which all runs copy. Outside a cache, the search would take it for shared data.
+    prepared=.cache/postgres
+    if [ ! -e "$prepared" ]; then
+      initdb --no-sync --wal-segsize=1 "$prepared"
+      printf '%s\n' 'create table sets (key text, value text)' 'update pg_database set datistemplate = false' \
+        'drop database template0' 'drop database template1' | postgres --single -D "$prepared" postgres
+      pg_resetwal "$prepared"
+    fi
     if [ ! -e "$data/PG_VERSION" ]; then
-      initdb "$data"
-      echo 'create table sets (key text, value text)' | postgres --single -D "$data" postgres
+      cp -RT "$prepared" "$data.new"
+      mv -T "$data.new" "$data"
     fi
     # A power failure during a start can leave an empty lock file, with which PostgreSQL refuses to start.
     [ -s "$data/postmaster.pid" ] || rm -f "$data/postmaster.pid"
