@@ -98,10 +98,10 @@ describe.skipIf(whyNot !== '')(`under power failures${whyNot}`, { timeout: 600_0
 
   it.each(['etcd package/dist/shims/etcd', 'sqlite delete full', 'sqlite wal full', 'postgres'])(
     '%s survives the search at all of its file calls',
-    { timeout: 1_260_000 },
+    { timeout: 1_860_000 },
     async (args) => {
       const explore = { only: ['kill --before'], failOnNotes: true };
-      const { stdout } = await chaos('explore --for 20m', ...storeOf(args, { explore }, 2));
+      const { stdout } = await chaos('explore --for 30m', ...storeOf(args, { explore }, 2));
       const { outcome, findings, summary, trials }: Exploration = JSON.parse(stdout);
       const open = trials.filter((trial) => trial.phase === 'power' && trial.outcome !== 'passed');
       console.info(
