@@ -19,7 +19,7 @@ export interface ExpectedWrite extends RunWrite {
   readonly isDeferred: boolean;
   /** Each run deletes it again, like a job in a queue. Its amounts ignore that delete. */
   readonly isTransient: boolean;
-  /** It overwrites a Redis key, or shared data other than a quantity. It is bookkeeping if the action succeeds without it. */
+  /** It replaces a Redis key or shared data, but not a quantity. It is bookkeeping if the action succeeds without it. */
   readonly mayBeOptional: boolean;
   /** The digests of its values. */
   readonly values: ReadonlySet<string | undefined>;
@@ -112,6 +112,7 @@ function expectedOf(
   const keys = new Set(alike.map(({ key }) => key));
   const isShared = alike.every(isOverwrite) && keys.size <= min && (first.key !== undefined || !first.hasId);
   const isConstant = isShared && first.value !== undefined && new Set(alike.map(contentOf)).size === keys.size;
+  const isRedis = first.store === 'redis';
   const reasons = alike.map((write) => bookkeepingReason(write, isDeferred(write)));
   const [reason = null] = reasons.includes(null) ? [] : reasons;
   return {
@@ -126,7 +127,8 @@ function expectedOf(
       (run) => new Set(run.flatMap((write) => (write.kind === first.kind ? write.committedMs : []))).size > 1,
     ),
     mayBeOptional:
-      first.store === 'redis' ? isOverwrite(first) || first.verb === 'delete' : isShared && !isNamedLikeQuantity(first),
+      (isRedis && first.verb === 'delete') ||
+      ((isRedis ? isOverwrite(first) : isShared) && !isNamedLikeQuantity(first)),
     values: new Set(alike.map(({ value }) => value)),
     exemption: min === 0 ? irregular : (reason ?? (isConstant ? constant : null)),
   };

@@ -119,6 +119,7 @@ describe('compare', () => {
     ['not-done', 'nothing is written', [order], []],
     ['not-done', 'its only overwrite is lost', [customer], []],
     ['not-done', 'the stock is not taken', [take, order], [order]],
+    ['not-done', 'the stock in Redis is not set', [order, write('put', 'stock', { store: 'redis' })], [order]],
     ['not-done', 'the update of its own row is lost', [order, paid], [order]],
     ['not-done', 'the outbox row is lost', [order, outbox, mail, sent], [order]],
     ['not-done', 'the outbox row is marked without a mail', [outbox, sent, mail], [outbox, sent]],

@@ -126,6 +126,11 @@ it.each<[string, string, readonly Turn[]]>([
   ['a Lua script', 'Redis', [[redis('EVALSHA abc 0'), ':1\r\n']]],
   ['the command FLUSHALL', 'Redis', [[redis('FLUSHALL'), '+OK\r\n']]],
   ['POST /charges with the status 500', 'HTTP', [http('POST /charges', 500)]],
+  [
+    'the gRPC method Shop/GetOrAdd',
+    'gRPC',
+    [http2Preface, grpc('/a.Shop/GetOrder', '', ''), grpc('/a.Shop/GetOrAdd', '', '')],
+  ],
   ['the gRPC method Shop/Buy', 'gRPC', [http2Preface, grpc('/a.Shop/GetCart', '', ''), grpc('/a.Shop/Buy', '', '')]],
   [
     'a write that etcd may commit despite its error',

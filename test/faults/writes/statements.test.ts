@@ -63,6 +63,7 @@ it('a write has the ids of actions in its literals and parameters, and no other 
 
 it.each([
   ['call place_order(1)', 'the procedure place_order'],
+  ['select to_char(1), to_archive(1)', 'the function to_archive'],
   ['select * from place_order(1)', 'the function place_order'],
   ['with gone as (delete from a returning id) select count(*) from gone', 'a write to a in a with clause'],
   ['update a, b set b.n = 1', 'a write to joined tables'],
