@@ -1,7 +1,7 @@
 // Uses the library as tests under Bun and Deno do: with TLS, a checked load and a fault. The last cluster must not keep the program alive.
 import { startCluster } from 'clusterctl';
 
-const cluster = await startCluster({ tls: true });
+const cluster = await startCluster({ recovery: 'fast', tls: true });
 try {
   await cluster.load({ puts: 50, gets: 50, watchers: 3 });
   await cluster.during(cluster.kill('leader'), () => cluster.newLeader());
