@@ -117,6 +117,10 @@ describe('the families of etcd 3.6.5', () => {
     const text = newMetrics().scrape();
     expect(text).toContain('etcd_server_feature_enabled{name="TxnModeWriteWithSharedBuffer",stage="BETA"} 1\n');
     expect(text).toContain(`go_info{version="${process.version}"} 1\n`);
+  });
+
+  test.runIf(process.platform === 'linux')('report the memory and descriptors of the process (needs /proc)', () => {
+    const text = newMetrics().scrape();
     expect(Number(/^process_resident_memory_bytes (\S+)$/m.exec(text)?.[1])).toBeGreaterThan(1e6);
     expect(Number(/^os_fd_used (\S+)$/m.exec(text)?.[1])).toBeGreaterThan(3);
     expect(Number(/^process_open_fds (\S+)$/m.exec(text)?.[1])).toBeGreaterThan(3);
