@@ -43,6 +43,8 @@ describe.each([
     expect(exitCode, all).toBe(code);
     expect(all).toContain(String(status));
     // Root cannot see the UDP sockets of another user's process. That gap does not concern TCP.
-    expect(all).not.toMatch(/cannot see(?! process \d+ of \w+, and may miss its datagrams)|missed|no packet is dropped/);
+    expect(all).not.toMatch(
+      /cannot see(?! process \d+ of \w+, and may miss its datagrams)|missed|no packet is dropped/,
+    );
   });
 });
