@@ -20,12 +20,6 @@ const usage = `Usage: npm run sim:mutants -- [NAME…] [--seeds N] [--from S] [-
   --known        begin with the seed that killed each of them before, and then with seeds of the same kind
   --record       write the killing seeds to test/simulator/mutants/killed.tsv`;
 
-/**
- * A run is killed after this time and some more for each seed, because a bug may put a member into an endless loop. It is long because CI
- * leaves these runs only the processor time that other tests do not need.
- */
-const timeoutMs = 180_000;
-const timeoutPerSeedMs = 5_000;
 /** V8 optimizes later than usual, because most runs have so few seeds that it does not pay. */
 const nodeFlags = ['--interrupt-budget=400000'];
 
@@ -190,23 +184,23 @@ function passesClean({ seed, members, mode }) {
   return cleanRuns.get(run);
 }
 
-/** Runs seeds in order until one fails. A process that dies or hangs has found the bug, too. */
+/**
+ * Runs seeds in order until one fails. The simulator reports a crash or an endless loop as a failed seed, so this needs no timeout.
+ * Throws if the process fails in another way, which says nothing about the planted bug.
+ */
 async function firstFailure(bundle, from, seeds, members, mode) {
   const args = ['--until-fail', '--jobs', '1', '--seeds', seeds, '--from', from, '--members', members].map(String);
   if (mode !== 'quick') args.push(`--${mode}`);
   const how = { members, mode };
-  const { exitCode, all } = await execa(process.execPath, [...nodeFlags, bundle, ...args], {
+  const { exitCode, all, shortMessage } = await execa(process.execPath, [...nodeFlags, bundle, ...args], {
     stdin: 'ignore',
     all: true,
     reject: false,
-    timeout: timeoutMs + seeds * timeoutPerSeedMs,
-    killSignal: 'SIGKILL',
   });
   const failure = /^seed (\d+) fails: ([^:]+): /m.exec(all);
   if (failure !== null) return { seed: Number(failure[1]), check: failure[2], ...how };
   if (exitCode === 0) return null;
-  console.log(all.slice(-2000));
-  return { seed: from, check: 'process died', ...how };
+  throw new Error(`the simulator reported no failed seed. ${shortMessage}\n${all.slice(-2000)}`);
 }
 
 function readKilled() {
