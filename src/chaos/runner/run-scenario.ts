@@ -1,6 +1,6 @@
 /** Runs a scenario from the start of its cluster to the verdict. Nothing of it is left afterwards but the folder with the evidence. */
 
-import { cpSync, mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { warning } from '../../base/notice.ts';
 import type { Redacted } from '../../base/redactor.ts';
@@ -9,6 +9,7 @@ import { messageOf } from '../../base/thrown.ts';
 import { closeQuickly, withHeadlessRun } from '../../run/headless.ts';
 import { type Refusal, reportAll } from '../../run/report.ts';
 import type { Run } from '../../run/run.ts';
+import { copyData } from '../evidence/copy-data.ts';
 import { makeDataFolder } from '../evidence/folder.ts';
 import type { ScenarioResult } from '../evidence/result.ts';
 import { asRoot } from './auth.ts';
@@ -48,7 +49,7 @@ function keepData(stateDir: string, { folder, report }: ScenarioRequest): void {
   try {
     const kept = makeDataFolder(folder);
     try {
-      cpSync(stateDir, kept, { recursive: true });
+      copyData(stateDir, kept);
     } catch (error) {
       // On a full disk, half of the data would leave no room for the verdict.
       rmSync(kept, { recursive: true, force: true });
