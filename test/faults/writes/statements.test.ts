@@ -67,6 +67,11 @@ it.each([
   ['select * from place_order(1)', 'the function place_order'],
   ['with gone as (delete from a returning id) select count(*) from gone', 'a write to a in a with clause'],
   ['update a, b set b.n = 1', 'a write to joined tables'],
+  ['select * into archive from a', 'the statement select into'],
+  ['with b as (select 1) select * into table archive from b', 'the statement select into'],
+  ['select * into temp from a', 'the statement select into'],
+  ['select 1 as into, a.into from a', undefined],
+  ['select * into local temp table t from a; insert into t values (1)', undefined],
   ['truncate a', 'the statement truncate'],
   ["commit prepared 'x'", 'a two-phase commit'],
   ['select pg_advisory_lock(1), count(*)::numeric(9) from unnest($1) as t (n)', undefined],
@@ -75,4 +80,8 @@ it.each([
 ])('%s has no counted change, and is unchecked as: %s', (sql, what) => {
   const { change, unchecked } = read(sql);
   expect([change, unchecked?.what]).toEqual([undefined, what]);
+});
+
+it('a select into a variable of MySQL is a read', () => {
+  expect(read('select n into @n from a', [], 'mysql').unchecked).toBeUndefined();
 });

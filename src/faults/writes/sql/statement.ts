@@ -104,7 +104,19 @@ export class StatementParser {
     const isImport = is(first, 'copy', 'load') && after(tokens, 'from', 'infile').length > 0;
     if (isImport || is(first, ...changeVerbs)) return this.#change(tokens);
     const name = is(first, 'select', 'values', 'do', '(') ? storedFunctionIn(tokens) : undefined;
-    return name === undefined ? { type: 'other' } : { ...this.#call(`the function ${name}`), type: 'other' };
+    if (name !== undefined) return { ...this.#call(`the function ${name}`), type: 'other' };
+    return is(first, 'select') && this.dialect === 'postgres' ? this.#select(tokens) : { type: 'other' };
+  }
+
+  /** In PostgreSQL, `select … into` creates a table. */
+  #select(tokens: Tokens): StatementPlan {
+    const at = indexOf(tokens, 'into');
+    if (at === tokens.length || is(tokens[at - 1], 'as')) return { type: 'other' };
+    const [kind, ...rest] = tokens.slice(at + 1).filter((token) => !is(token, 'local', 'global', 'table'));
+    if (!is(kind, 'temp', 'temporary') || is(rest[0], 'from', '.'))
+      return { type: 'ddl', unchecked: uncheckedStatement('the statement select into') };
+    remember(this.#temporaryTables, this.#context.name(leadingName(rest) ?? ''), true);
+    return { type: 'other' };
   }
 
   #change(tokens: Tokens): StatementPlan {
