@@ -4,7 +4,7 @@ import { counted } from '../../base/english.ts';
 import type { Clock } from '../../base/ports.ts';
 import type { Bypass } from '../../faults/bypasses.ts';
 import { phaseOf } from '../../faults/calls/call.ts';
-import { formatMs } from '../../faults/words.ts';
+import { delayMaxMs, formatMs } from '../../faults/words.ts';
 import { callNames, type Profile } from '../call-sites.ts';
 import { type CallSequence, sequenceOf } from '../evidence/call-sequence.ts';
 import { isKnownRead, isKnownWrite } from '../reads.ts';
@@ -180,8 +180,14 @@ export class CallPhase implements LivePhase<CallMove> {
 
   caveats(): readonly string[] {
     const prefix = this.#options.scenario.actions.length > 1 ? `${this.#action}: ` : '';
+    const { holdMs } = this.#options.scenario.explore;
+    const limits = [...(this.#scope?.limits ?? [])];
+    if (holdMs !== null && holdMs > delayMaxMs)
+      limits.push(
+        `explore.hold is ${formatMs(holdMs)}, but --late delays a response for at most ${formatMs(delayMaxMs)}`,
+      );
     return [
-      ...(this.#scope?.limits ?? []).map((limit) => prefix + limit),
+      ...limits.map((limit) => prefix + limit),
       ...[...this.#doubts].map(([note, move]) => `note: when ${trialClause(this.#action, move)}: ${note}`),
     ];
   }

@@ -60,6 +60,13 @@ it('a search skips the reads between two writes once expect has failed at one of
   ]);
 });
 
+it.each([
+  ['1m', []],
+  ['90s', ['explore.hold is 1m30s, but --late delays a response for at most 1m0s']],
+])('a search with a hold of %s has the caveats %j', async (hold, caveats) => {
+  expect(await search(1, { explore: `only: [call --late], hold: ${hold}` })).toMatchObject({ caveats });
+});
+
 it('a search tells the violations of expect apart by their words, and not by numbers or outcomes', () => {
   const scenario = scenarioOf('actions: { order: { exec: order } }');
   const options = { scenario, spared: [], selection: new Selection(scenario.explore), clock: new VirtualClock([]) };
