@@ -158,16 +158,18 @@ it('leases live as long as they are renewed, and then end in time', async () => 
   expect(lost).toBe(0);
   let firstEndS = Number.NaN;
   let endedS = 0;
-  await until(async () => {
+  const limitS = ttl + 1.5 * (ids.length / revocationsPerSecond) + 10;
+  const haveAllEnded = async (): Promise<boolean> => {
     const left = await living();
     endedS = (performance.now() - renewedMs) / 1000;
     if (left < ids.length && Number.isNaN(firstEndS)) firstEndS = endedS;
     return left === 0;
-  });
+  };
+  await until(haveAllEnded, { withinMs: limitS * 1000, everyMs: 100 });
   console.log(
     `${ids.length} leases, ${asked} renewals: ended ${firstEndS.toFixed(1)} to ${endedS.toFixed(1)} s after that, ${heap} MB of heap, ${resident} MB RSS`,
   );
   expect(firstEndS).toBeGreaterThan(ttl);
-  expect(endedS).toBeLessThan(ttl + 1.5 * (ids.length / revocationsPerSecond) + 10);
+  expect(endedS).toBeLessThan(limitS);
   await freed(before);
 });
