@@ -92,6 +92,22 @@ describe('a transaction', () => {
     expect([relay.committed(), relay.unchecked()]).toEqual([['delete a 1'], []]);
   });
 
+  it.each(['begin', 'lock tables a write', 'unlock tables', 'set autocommit = 1', 'SET @@SESSION.AUTOCOMMIT=ON'])(
+    'is committed by %s in MySQL when the response before it in a pipeline is lost',
+    async (statement) => {
+      const [relay, closed] = [recorded(), deferred()];
+      const reset = vi.fn(() => closed.resolve());
+      const { play, down } = relay.connect({ reset });
+      play([...mysqlLogin(), [mysql(0, '\x03begin'), ok(0, 1)]]);
+      relay.arm('--lose-response');
+      play([[mysql(0, '\x03delete from a') + mysql(0, `\x03${statement}`), ok(1, 1)]]);
+      expect(reset).not.toHaveBeenCalled();
+      down(ok(0, statement === 'begin' ? 1 : 0));
+      await closed.promise;
+      expect([relay.committed(), relay.unchecked()]).toEqual([['delete a 1'], []]);
+    },
+  );
+
   it('is committed in the trace in which its response comes', () => {
     const relay = recorded();
     const { play, down } = relay.connect();

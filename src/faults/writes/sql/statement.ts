@@ -8,10 +8,11 @@ import { storedFunctionIn } from './functions.ts';
 import { after, before, type Dialect, indexOf, is, splitList, type Tokens, tokenize } from './tokens.ts';
 
 export interface Statement<C = Change> {
-  /** `detach` hands the transaction over to a two-phase commit. */
+  /** `detach` hands the transaction over to a two-phase commit. After a `conditional-commit`, only the server's status shows whether it has ended. */
   readonly type:
     | 'begin'
     | 'commit'
+    | 'conditional-commit'
     | 'rollback'
     | 'savepoint'
     | 'release'
@@ -87,6 +88,8 @@ export class StatementParser {
     if (is(first, 'create', 'alter', 'drop', 'truncate', 'rename', 'grant', 'revoke')) return this.#ddl(tokens);
     if (is(first, 'lock') && this.dialect !== 'postgres') return { type: 'ddl' };
     if (is(first, 'set') && is(second, 'statement')) return this.#query(after(tokens, 'for'));
+    if (is(first, 'unlock') || (is(first, 'set') && tokens.some((token) => is(token, 'autocommit'))))
+      return { type: 'conditional-commit' };
     if (is(first, 'explain', 'analyze') && tokens.some((token) => is(token, 'analyze')))
       return after(tokens, ...changeVerbs).length > 0
         ? { type: 'other', unchecked: uncheckedStatement('a write under explain analyze') }

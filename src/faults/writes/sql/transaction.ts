@@ -4,6 +4,9 @@ import { type CallLog, enqueue } from '../reader.ts';
 import type { Digest, Write } from '../write.ts';
 import type { Statement } from './statement.ts';
 
+/** MySQL commits before `begin` and DDL. */
+const committingTypes: readonly Statement['type'][] = ['commit', 'conditional-commit', 'begin', 'ddl'];
+
 export class Transaction {
   readonly #context: WriteContext;
   #writes: Write[] = [];
@@ -18,10 +21,7 @@ export class Transaction {
   /** Whether a request may make writes take effect. `isPipelined`: responses to earlier requests are outstanding. */
   mayCommit(statements: readonly Statement[], isPipelined: boolean): boolean {
     const writes = statements.some(({ change, nested = [] }) => change !== undefined || nested.length > 0);
-    const commits = statements.some(({ type }) => type === 'commit');
-    // MySQL commits before these.
-    if ((writes || this.#writes.length > 0) && statements.some(({ type }) => type === 'begin' || type === 'ddl'))
-      return true;
+    const commits = statements.some(({ type }) => committingTypes.includes(type));
     return commits ? writes || isPipelined || this.#writes.length > 0 : writes && (this.#id === null || isPipelined);
   }
 
