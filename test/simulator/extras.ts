@@ -13,6 +13,7 @@ export type EpisodeName =
   | 'backlog'
   | 'divergentLogs'
   | 'replacedEntry'
+  | 'reusedIds'
   | 'lateCancellation';
 
 export interface Extras {
@@ -113,6 +114,7 @@ export function extrasOf(seed: number, mode: Mode): Extras {
 function episodeOf(seed: number): EpisodeName {
   if (seed % 16 === 10) return 'renewals';
   if (seed % 2 === 0) return 'lastingFaults';
+  if (seed % 64 === 31) return 'reusedIds';
   if (seed % 4 === 3) return 'divergentLogs';
   if (seed % 16 === 5) return 'backlog';
   return seed % 32 === 13 ? 'replacedEntry' : 'lateCancellation';

@@ -2,18 +2,13 @@
  * Two requests of one lease wait for a lock. The first wins, and the second is cancelled at a member that has not heard of
  * the win yet. That cancellation must not delete the winner's key.
  */
-import type { MethodPath, ResponseOf } from '../../../src/etcd/proto/methods.ts';
 import { LockChecks } from '../checks/lock-checks.ts';
-import { call, type Reply, type Request } from '../clients/channel.ts';
-import type { Cluster } from '../cluster.ts';
 import { Violation } from '../violation.ts';
-import type { Machine } from '../world/machine.ts';
 import type { Episode } from './episode.ts';
+import { send, stepMs } from './send.ts';
 
 const name = Buffer.from('door');
 const [holder, waiter] = [1n, 2n];
-/** Long enough for any request that does not wait for the lock. */
-const stepMs = 100;
 
 export const lateCancellation: Episode = {
   settings: () => ({}),
@@ -32,19 +27,3 @@ export const lateCancellation: Episode = {
     checks.held(waiter, createRevision);
   },
 };
-
-/** Sends a request, and runs the cluster for one step. `reply` is set when the response arrives, which may be later. */
-async function send<Path extends MethodPath>(
-  cluster: Cluster,
-  machine: Machine,
-  path: Path,
-  request: Request<Path>,
-  timeoutMs?: number,
-): Promise<{ readonly reply: Reply<ResponseOf<Path>> | null }> {
-  const pending: { reply: Reply<ResponseOf<Path>> | null } = { reply: null };
-  call(cluster, machine, path, request, { timeoutMs }, (reply) => {
-    pending.reply = reply;
-  });
-  await cluster.pass(stepMs);
-  return pending;
-}

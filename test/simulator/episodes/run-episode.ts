@@ -12,6 +12,7 @@ import { lastingFaults } from './lasting-faults.ts';
 import { lateCancellation } from './late-cancellation.ts';
 import { renewals } from './renewals.ts';
 import { replacedEntry } from './replaced-entry.ts';
+import { reusedIds } from './reused-ids.ts';
 
 const episodes: Readonly<Record<EpisodeName, Episode>> = {
   backlog,
@@ -20,6 +21,7 @@ const episodes: Readonly<Record<EpisodeName, Episode>> = {
   lateCancellation,
   renewals,
   replacedEntry,
+  reusedIds,
 };
 
 /** Resolves to the cluster after it has recovered, or at its first violation. */
