@@ -27,10 +27,11 @@ export function railsServers(file: string, content: string, env: EnvironmentVari
   return databaseServer(file, development.primary ?? development);
 }
 
-/** Reads the first entry of DATABASES, and the URLs of databases, caches and brokers, from a settings module. */
+/** Reads the first entry of the last DATABASES, and the URLs of databases, caches and brokers, from a settings module. */
 export function djangoServers(file: string, content: string, env: EnvironmentVariables): ConfiguredServers {
   const code = content.replace(/(?:^|[ \t])#.*/gm, '');
-  const [, entry = ''] = /^DATABASES\s*=\s*\{\s*["']\w+["']\s*:\s*\{((?:[^{}]|\{[^{}]*\})*)\}/m.exec(code) ?? [];
+  const assignments = code.matchAll(/^DATABASES\s*=\s*\{\s*["']\w+["']\s*:\s*\{((?:[^{}]|\{[^{}]*\})*)\}/gm);
+  const [, entry = ''] = [...assignments].at(-1) ?? [];
   const setting = (key: string) =>
     evaluate(new RegExp(`["']${key}["']\\s*:((?:[^,(]|\\([^)]*\\))*)`).exec(entry)?.[1] ?? "''", env);
   const database = databaseServer(file, { adapter: setting('ENGINE'), host: setting('HOST'), port: setting('PORT') });

@@ -81,6 +81,15 @@ BROKER_URL = 'redis://:secret@127.0.0.1:6380/1'`,
   expect(JSON.stringify(stack)).not.toContain('secret');
 });
 
+it("reads the last assignment of Django's DATABASES", () => {
+  const stack = stackOf({
+    'manage.py': "os.environ.setdefault('DJANGO_SETTINGS_MODULE', 'shop.settings')",
+    'shop/settings.py': `DATABASES = {'default': {'ENGINE': 'django.db.backends.sqlite3'}}
+DATABASES={'default':{'ENGINE':'django.db.backends.postgresql','HOST':'127.0.0.1','PORT':'5440'}}`,
+  });
+  expect(stack.project.services).toEqual({ db: 'localhost:5440' });
+});
+
 it('reads the Procfile that bin/dev names', () => {
   const stack = stackOf({ 'Procfile.local': 'local: serve', 'bin/dev': 'exec foreman start -f ./Procfile.local' });
   expect(stack).toMatchObject({ project: { procfile: 'Procfile.local' }, processes: [{ name: 'local' }] });
