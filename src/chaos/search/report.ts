@@ -5,6 +5,7 @@ import { groupBy } from '../../base/group-by.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { platformText } from '../../base/system/platform.ts';
 import { callDiagram } from '../evidence/call-diagram.ts';
+import { outputTitle } from '../evidence/causes.ts';
 import { type Content, html, type Markup, trusted } from '../evidence/markup.ts';
 import { reportStyle } from '../evidence/report-style.ts';
 import { comparisonLines } from '../evidence/write-comparison.ts';
@@ -32,6 +33,7 @@ export function explorationHtml(result: Exploration): string {
   const { project, outcome, seed, learned, summary, gaps, caveats, findings, trials } = result;
   const platform = result.platform ?? result.scenarios[0]?.platform;
   const totals = totalsLines(result);
+  const output = baselineLines(result);
   const listed = trials.filter((trial) => trial.outcome !== 'not-tried' || trial.evidence !== null);
   return html`<!doctype html>
 <html lang="en">
@@ -50,6 +52,7 @@ export function explorationHtml(result: Exploration): string {
 <p class="facts">${learned} · seed ${seed}${platform === undefined ? null : ` · ${platformText(platform)}`}</p>
 </header>
 <main>
+${output.length === 0 ? null : html`<h2>The run without faults</h2><pre>${output.join('\n')}</pre>`}
 ${findings.length === 0 ? null : html`<h2>Findings</h2>${findings.map((finding, at) => findingSection(finding, at, trials))}`}
 ${result.notes === undefined ? null : html`<h2>Notes</h2>${result.notes.map((note, at) => findingSection(note, findings.length + at, trials))}`}
 ${gaps.length === 0 ? null : html`<h2>Out of reach</h2>${gaps.map((gap) => html`<pre>${gap}</pre>`)}`}
@@ -120,23 +123,26 @@ function linked(evidence: string | null, content: Content): Content {
 }
 
 /** The text is indented as code, in which nothing that a program has printed can become markup. */
-export function explorationMarkdown({
-  project,
-  gaps,
-  caveats,
-  outcome,
-  learned,
-  summary,
-  findings,
-  notes = [],
-  checks,
-  probes,
-}: Exploration): string {
+export function explorationMarkdown(result: Exploration): string {
+  const { project, gaps, caveats, outcome, learned, summary, findings, notes = [] } = result;
   const found = [...findings, ...notes].flatMap((finding) => [findingLine(finding), ...detailLines(finding)]);
   const text = plainText(
-    [`${project}: ${learned}`, ...found, ...gaps, ...caveats, ...totalsLines({ checks, probes }), summary].join('\n'),
+    [
+      `${project}: ${learned}`,
+      ...found,
+      ...gaps,
+      ...caveats,
+      ...totalsLines(result),
+      ...baselineLines(result),
+      summary,
+    ].join('\n'),
   );
   return `### chaos explore: ${outcome}\n\n${text.replace(/^/gm, '    ')}\n`;
+}
+
+/** Returns the last lines of the processes if the run without faults has not passed. */
+export function baselineLines({ scenarios: [baseline] }: Exploration): readonly string[] {
+  return (baseline?.output ?? []).flatMap((log) => [`${outputTitle(log)}:`, ...log.lines.map((line) => `    ${line}`)]);
 }
 
 export function findingLine(finding: Finding): string {

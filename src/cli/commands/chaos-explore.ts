@@ -18,6 +18,7 @@ import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
 import { quietPlan, redactorOf } from '../../chaos/runner/secrets.ts';
 import { actionsFile, scenarioOfCommands } from '../../chaos/scenario/from-commands.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
+import { baselineLines } from '../../chaos/search/report.ts';
 import { type Exploration, extentText, suitesOf } from '../../chaos/search/result.ts';
 import type { Shard } from '../../chaos/search/selection.ts';
 import { completed, type Subject } from '../../chaos/search/subject.ts';
@@ -57,6 +58,7 @@ const ownFlags = {
   plan: switchFlag('Run without faults, and only print the trials'),
   seed: runFlags.seed,
   ...scenarioFlags,
+  recovery: { ...scenarioFlags.recovery, summary: 'Recovery from faults (default etcd with an application)' },
   // They are known only to be refused with the reason.
   ...unlisted(remoteFlags),
   report: runFlags.report,
@@ -164,7 +166,7 @@ function conclude(
   }
   for (const trial of trials) if (trial.outcome === 'inconclusive') screen.note(`? ${trial.faults}: ${trial.detail}`);
   for (const line of totalsLines(result)) screen.note(line);
-  for (const line of [...result.caveats, ...result.gaps]) screen.note(line);
+  for (const line of [...result.caveats, ...result.gaps, ...baselineLines(result)]) screen.note(line);
   screen.note(summary);
   const extent = result.extent.planned === 0 ? '' : `: ${extentText(result.extent)}`;
   screen.note(

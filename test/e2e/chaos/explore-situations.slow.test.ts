@@ -32,6 +32,15 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
     expect(read('found/page-1.yaml')).toContain('idle: 1s');
   });
 
+  it('shows the last lines of the application if the run without faults fails', async (test) => {
+    const files = application("isUp = () => console.log('cannot reach the database');", 'only: [db]');
+    const { chaos, read } = chaosProject(test, files);
+    const lines = /lines? of web:\s+cannot reach the database/;
+    expect(await chaos('explore a.yaml --report out', 1)).toMatch(lines);
+    expect(read('out/summary.md')).toMatch(lines);
+    expect(read('out/report.html')).toMatch(lines);
+  });
+
   it('warns of a cut only if its link is idle', async (test) => {
     const files = application(
       "const db = connect(); connect(process.env.CLUSTERCTL_PORT_IDLE); isUp = () => db.write('x');",
