@@ -17,7 +17,7 @@ export interface ExpectedWrite extends RunWrite {
   readonly isSplit: boolean;
   /** A worker makes it, or it follows the end of the action. */
   readonly isDeferred: boolean;
-  /** Each run deletes it again, like a job in a queue. Its amounts ignore that delete. */
+  /** It is half of a creation and a delete that cancel each other in each run, as for a job. Its amounts ignore that. */
   readonly isTransient: boolean;
   /** It replaces a Redis key or shared data, but not a quantity. It is bookkeeping if the action succeeds without it. */
   readonly mayBeOptional: boolean;
@@ -42,6 +42,8 @@ export interface Baseline {
 }
 
 export const accepted = 'accepted';
+/** The row may be temporary, or the delete may remove an older row. Either way, a run must not end with one row more. */
+export const balanced = 'a delete follows, and not in atomic.require: only leftovers count';
 const constant = 'the same in every run';
 const irregular = 'not in every run';
 
@@ -58,9 +60,14 @@ export function baselineOf(records: readonly RunRecord[], idle: Trace, plan: Ato
     (alike) => expectedOf(alike, runs, isDeferred) ?? [],
   );
   const outboxes = outboxesOf(observed, runs, isDeferred);
-  const writes = withPurpose(
-    observed.map((write) => ({ ...write, exemption: write.exemption ?? roleOf(write, observed, outboxes) })),
-  );
+  const classified = observed.map((write) => ({
+    ...write,
+    exemption: write.exemption ?? roleOf(write, observed, outboxes),
+  }));
+  const isNeeded = (cleanup: ExpectedWrite): boolean =>
+    plan.require.includes(cleanup.target) ||
+    classified.some((write) => write.exemption === balanced && !isCleanup(write) && isSameTarget(write, cleanup));
+  const writes = withPurpose(classified.filter((write) => !isCleanup(write) || isNeeded(write)));
   return {
     writes: writes.map((write) => withPlan(write, plan)),
     outboxes: outboxes.filter(({ target }) => !plan.require.includes(target)),
@@ -95,7 +102,7 @@ function backgroundFilter(idle: Trace): (write: RunWrite) => boolean {
   };
 }
 
-/** Returns null for the updates and the delete of a transient row. */
+/** Returns null for the updates of a transient row. */
 function expectedOf(
   alike: readonly RunWrite[],
   runs: Runs,
@@ -105,7 +112,7 @@ function expectedOf(
   if (first === undefined) return null;
   const remaining = runs.map((run) => amountOf(remainingOf(run), first.kind));
   const isTransient = remaining.every((amount) => amount === 0);
-  if (isTransient && first.verb !== 'insert' && first.verb !== 'put') return null;
+  if (isTransient && first.verb === 'update') return null;
   const amounts = isTransient ? runs.map((run) => amountOf(run, first.kind)) : remaining;
   const min = Math.min(...amounts);
   const statements = new Set(runs.map((run) => run.filter(({ kind }) => kind === first.kind).length));
@@ -124,7 +131,7 @@ function expectedOf(
     isTransient,
     statements: statements.size === 1 ? alike.length / runs.length : null,
     isSplit: runs.some(
-      (run) => new Set(run.flatMap((write) => (write.kind === first.kind ? write.committedMs : []))).size > 1,
+      (run) => new Set(run.flatMap((write) => (write.kind === first.kind ? [write.commit] : []))).size > 1,
     ),
     mayBeOptional:
       (isRedis && first.verb === 'delete') ||
@@ -141,7 +148,7 @@ function outboxesOf(
   isDeferred: (write: RunWrite) => boolean,
 ): readonly ExpectedWrite[] {
   const candidates = writes.flatMap((write) => {
-    if (write.exemption !== null || (write.verb !== 'insert' && !write.isTransient)) return [];
+    if (write.exemption !== null || isCleanup(write) || (write.verb !== 'insert' && !write.isTransient)) return [];
     const progress = runs
       .flatMap((run) => run.slice(run.findIndex(({ kind }) => kind === write.kind)))
       .filter((later) => isSameTarget(later, write) && later.kind !== write.kind);
@@ -159,7 +166,8 @@ function roleOf(
   outboxes: readonly ExpectedWrite[],
 ): string | null {
   const outbox = outboxes.find((other) => isSameTarget(other, write));
-  if (write.isTransient && outbox?.isDeferred !== true) return 'deleted again';
+  if (write.isTransient && outbox === undefined) return balanced;
+  if (write.isTransient && outbox?.isDeferred === false) return 'a queue of the process itself';
   if (outbox !== undefined && outbox.kind !== write.kind && isNamedLikeQueue(outbox)) return 'state of a job';
   const isForwarded =
     write.store === 'http' && all.some(({ caller, exemption }) => caller === write.server && exemption === null);
@@ -190,4 +198,9 @@ export function withOptional(baseline: Baseline, kinds: readonly string[]): Base
 
 export function requiredOf({ writes }: Baseline): readonly ExpectedWrite[] {
   return writes.filter(({ exemption }) => exemption === null);
+}
+
+/** Whether it is the delete that cancels an earlier write in each run. */
+export function isCleanup({ isTransient, verb }: ExpectedWrite): boolean {
+  return isTransient && verb === 'delete';
 }

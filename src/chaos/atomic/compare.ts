@@ -2,7 +2,7 @@
 
 import { callName } from '../call-sites.ts';
 import type { AtomicCode } from '../evidence/write-comparison.ts';
-import { type Baseline, type ExpectedWrite, proceduresIn, requiredOf } from './baseline.ts';
+import { type Baseline, balanced, type ExpectedWrite, proceduresIn } from './baseline.ts';
 import { bookkeepingReason, isNamedLikeQuantity, isNamedLikeQueue } from './bookkeeping.ts';
 import type { RunRecord } from './journal.ts';
 import { amountOf, isOverwrite, isSameTarget, type RunWrite, remainingOf } from './run-writes.ts';
@@ -43,7 +43,8 @@ export function compare(baseline: Baseline, compared: ComparedRun): Difference |
   const amounts = amountsOf(baseline, run);
   const { written, missing, doubled } = amounts;
   const differences: Difference[] = [];
-  if (doubled.length > 0) differences.push({ ...amounts, code: 'done-twice', doubt: doubtOfDoubled(doubled, run) });
+  if (doubled.length > 0)
+    differences.push({ ...amounts, code: 'done-twice', doubt: doubtOfDoubled(doubled, baseline, run) });
   if (missing.length > 0 && (run.hasSucceeded || written.length > 0)) {
     const code = run.hasSucceeded ? 'not-done' : 'half-done';
     differences.push({ ...amounts, code, doubt: doubtOfMissing(amounts, baseline, run) });
@@ -60,8 +61,12 @@ export function compare(baseline: Baseline, compared: ComparedRun): Difference |
 
 type Amounts = Pick<Difference, 'written' | 'missing' | 'doubled'>;
 
-function amountsOf(baseline: Baseline, { writes, remaining, hasSucceeded }: OwnRun): Amounts {
-  const rows = requiredOf(baseline).map((write) => {
+function amountsOf(baseline: Baseline, run: OwnRun): Amounts {
+  const { writes, remaining, hasSucceeded } = run;
+  const compared = baseline.writes.filter(
+    (write) => write.exemption === null || (write.exemption === balanced && hasLeftover(write, baseline, run)),
+  );
+  const rows = compared.map((write) => {
     const { kind, min, max } = write;
     const counted = write.isTransient ? writes : remaining;
     // Without the usual id, a write may be a repair or background work, so it counts only in favour of the run.
@@ -79,12 +84,24 @@ function amountsOf(baseline: Baseline, { writes, remaining, hasSucceeded }: OwnR
   };
   const column = (name: keyof Amounts): readonly Amount[] =>
     rows.flatMap(({ write, [name]: amount }, at) =>
-      amount > 0 && (name === 'written' || !write.isTransient || !isMadeUpFor(at)) ? { write, amount } : [],
+      amount > 0 && (name === 'written' || !isJob(write, baseline) || !isMadeUpFor(at)) ? { write, amount } : [],
     );
   return { written: column('written'), missing: column('missing'), doubled: column('doubled') };
 }
 
-function doubtOfDoubled(doubled: readonly Amount[], run: OwnRun): string | null {
+/** Whether the run has kept something in the target of `write` that a delete cancels in the runs without faults. */
+function hasLeftover(write: ExpectedWrite, { writes }: Baseline, { remaining }: OwnRun): boolean {
+  const creations = writes.filter(
+    (other) => other.isTransient && other.verb !== 'delete' && isSameTarget(other, write),
+  );
+  return creations.some(({ kind, hasId }) => remaining.some((left) => left.kind === kind && (left.hasId || !hasId)));
+}
+
+function isJob(write: ExpectedWrite, { outboxes }: Baseline): boolean {
+  return write.isTransient && outboxes.some(({ kind }) => kind === write.kind);
+}
+
+function doubtOfDoubled(doubled: readonly Amount[], baseline: Baseline, run: OwnRun): string | null {
   const doubts = doubled.map(({ write }) => {
     const alike = run.remaining.filter(({ kind }) => kind === write.kind);
     const keys = new Set(alike.map(({ key }) => key));
@@ -98,8 +115,9 @@ function doubtOfDoubled(doubled: readonly Amount[], run: OwnRun): string | null 
       !isNamedLikeQuantity(write)
     )
       return "the upsert may only have rewritten the run's own row";
-    if (write.isTransient) return 'the worker may recognize a job that it has done';
-    return mayBeUndone(write, run) ? undoneDoubt : null;
+    if (isJob(write, baseline)) return 'the worker may recognize a job that it has done';
+    const isUndone = write.isTransient ? !hasLeftover(write, baseline, run) : mayBeUndone(write, run);
+    return isUndone ? undoneDoubt : null;
   });
   return doubts.includes(null) ? null : (doubts[0] ?? null);
 }

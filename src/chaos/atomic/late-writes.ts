@@ -1,5 +1,5 @@
 /** Finds the run that a late write without an id belongs to. Pure. */
-import { type Baseline, type ExpectedWrite, requiredOf } from './baseline.ts';
+import { type Baseline, balanced, type ExpectedWrite, isCleanup, requiredOf } from './baseline.ts';
 import type { ComparedRun } from './compare.ts';
 import { amountOf, contentOf, isOverwrite, type RunWrite, remainingOf } from './run-writes.ts';
 
@@ -13,10 +13,11 @@ export interface StackRun extends ComparedRun {
 export function reassignLateWrites<Run extends StackRun>(baseline: Baseline, given: readonly Run[]): readonly Run[] {
   const runs = given.map((run) => ({ ...run, writes: run.writes.filter((write) => !baseline.isBackground(write)) }));
   const required = requiredOf(baseline);
+  const cleanups = baseline.writes.filter((write) => write.exemption === balanced && isCleanup(write));
   const hasBegun = ({ hasSucceeded, writes }: StackRun): boolean =>
     hasSucceeded || required.some(({ kind }) => amountOf(remainingOf(writes), kind) > 0);
   for (const [at, run] of runs.entries())
-    for (const expected of required)
+    for (const expected of [...required, ...cleanups])
       for (const write of run.writes.filter(({ kind, hasId }) => kind === expected.kind && !hasId).reverse()) {
         if (amountOf(run.writes, expected.kind) <= expected.max) break;
         const earlier = runs.slice(0, at);

@@ -7,8 +7,8 @@ export interface RunWrite extends Write {
   readonly server: string;
   /** Equal for the corresponding writes of two runs. */
   readonly kind: string;
-  /** Equal for the writes of one commit. */
-  readonly committedMs: number;
+  /** The same array for all writes of one commit. */
+  readonly commit: readonly Write[];
   /** It contains the id of a run. */
   readonly hasId: boolean;
   /** It was committed after the action had ended. */
@@ -33,7 +33,7 @@ export function writesIn(trace: Trace, endMs = 0): readonly RunWrite[] {
         server,
         kind: kindOf(server, write),
         hasId: (write.actionIds ?? []).length > 0,
-        committedMs: respondedMs,
+        commit: committed,
         isLate: respondedMs > endMs,
       })),
     );
@@ -79,7 +79,8 @@ function afterDelete(earlier: readonly RunWrite[], deletion: RunWrite): RunWrite
   // An SQL insert has no key, so only the numbers of rows can be compared.
   const isAffected = (write: RunWrite): boolean =>
     isSameTarget(write, deletion) && (write.store === 'sql' || write.key === deletion.key);
-  const isCreation = (write: RunWrite): boolean => isAffected(write) && ['insert', 'put'].includes(write.verb);
+  const isCreation = (write: RunWrite): boolean =>
+    isAffected(write) && ['insert', 'put'].includes(write.verb) && !isReplacement(write, deletion);
   let left = deletion.count;
   const kept = earlier.flatMap((write) => {
     if (!isCreation(write)) return write;
@@ -94,4 +95,9 @@ function afterDelete(earlier: readonly RunWrite[], deletion: RunWrite): RunWrite
     ...kept.filter((write) => !(isGone && isAffected(write) && write.verb === 'update')),
     ...(left > 0 ? [{ ...deletion, count: left }] : []),
   ];
+}
+
+/** A commit that adds a row or a member of a Redis key and deletes one is taken to delete an older one. */
+function isReplacement(write: RunWrite, deletion: RunWrite): boolean {
+  return write.commit === deletion.commit && (deletion.store === 'sql' || deletion.value !== undefined);
 }

@@ -81,16 +81,20 @@ export function limitLines(
   return unique([
     ...(reasons.length === 0 ? [] : [`not compared: ${reasons.join('; ')}`]),
     ...unread.map(({ process, what, remedy }) => `unchecked: ${what} (${process})${remedy ? `: ${remedy}` : ''}`),
-    ...[...plan.accept, ...plan.require]
+    ...plan.accept
       .filter((target) => !targets.includes(target))
       .map((target) => `no write matches ${target}: the action writes to ${targets.join(', ') || 'nothing'}`),
   ]);
 }
 
-/** Returns why the check has nothing to compare, or null. */
-export function emptinessOf({ writes }: Baseline): string | null {
+/** Returns why the check cannot compare what it must, or null. */
+export function problemOf({ writes }: Baseline, plan: AtomicPlan): string | null {
+  const regular = unique(writes.flatMap(({ target, min }) => (min > 0 ? target : [])));
+  const absent = plan.require.filter((target) => !regular.includes(target));
+  if (absent.length > 0 && regular.length > 0)
+    return `atomic.require lists ${absent.join(', ')}, but every run writes only to ${regular.join(', ')}: correct the name, or remove it`;
   if (writes.some(({ exemption }) => exemption === null || exemption === accepted)) return null;
-  return writes.some(({ min }) => min > 0)
+  return regular.length > 0
     ? 'all its writes look like bookkeeping: list those that matter in atomic: { require: [NAME] }, or choose another action'
     : 'the relay can read no write that it makes in every run: let it store new data each time, as with $CLUSTERCTL_ACTION_ID, or check the data with expect';
 }

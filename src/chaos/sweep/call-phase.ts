@@ -170,7 +170,8 @@ export class CallPhase implements LivePhase<CallMove> {
 
   gaps(): readonly string[] {
     const unseen = [...this.#unseen.values()];
-    if (this.#scope?.problem) unseen.push(`atomic cannot judge ${actionPhrase(this.#action)}: ${this.#scope.problem}`);
+    const subject = `${actionPhrase(this.#action)}${this.#hasWatched ? '' : ' without its late calls'}`;
+    if (this.#scope?.problem) unseen.push(`atomic cannot judge ${subject}: ${this.#scope.problem}`);
     if (!this.#hasWatched || this.sequence !== null) return unseen;
     return [
       ...unseen,

@@ -4,7 +4,7 @@ import { compare } from '../../../src/chaos/atomic/compare.ts';
 import { WriteJournal } from '../../../src/chaos/atomic/journal.ts';
 import { reassignLateWrites } from '../../../src/chaos/atomic/late-writes.ts';
 import { writesIn } from '../../../src/chaos/atomic/run-writes.ts';
-import { comparisonOf, emptinessOf, limitLines } from '../../../src/chaos/atomic/words.ts';
+import { comparisonOf, limitLines, problemOf } from '../../../src/chaos/atomic/words.ts';
 import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
 import type { TracedCall } from '../../../src/faults/calls/call.ts';
 import type { Write } from '../../../src/faults/writes/write.ts';
@@ -20,6 +20,10 @@ function write(verb: Write['verb'], target: string, fields: Partial<Write> = {},
     const committed: Write = { store: 'sql', verb, target, count: 1, key: `k${id}`, value: `v${id}`, ...fields };
     return { ...anyCall, caller, server: committed.store, label: `${verb} ${target}`, committed: [committed] };
   };
+}
+
+function inOneCommit(first: Call, ...others: readonly Call[]): Call {
+  return (id) => ({ ...first(id), committed: [first, ...others].flatMap((call) => call(id).committed ?? []) });
 }
 
 function recordOf(calls: readonly Call[], id: number) {
@@ -81,6 +85,14 @@ const [outbox, sent] = [write('insert', 'outbox'), write('update', 'outbox', {},
 const push = write('insert', 'welcome', { store: 'redis' });
 const pop = write('delete', 'welcome', { store: 'redis' }, 'worker');
 const [untag, tag] = [write('delete', 'tags'), write('insert', 'tags')];
+const [seat, unseat] = [write('insert', 'seats'), write('delete', 'seats')];
+const swap = inOneCommit(seat, unseat);
+const [member, unmember] = [write('insert', 'team', { store: 'redis' }), write('delete', 'team', { store: 'redis' })];
+const uncache: Call = (id) => ({
+  ...cached(id),
+  committed: [{ store: 'redis', verb: 'delete', target: 'order::id', count: 1, key: `k${id}` }],
+});
+const unqueue = write('delete', 'outbox');
 const unanswered: Call = (id) => ({ ...item(id), committed: [], unchecked: [{ reason: 'outcome', what: 'it' }] });
 
 describe('compare', () => {
@@ -97,12 +109,27 @@ describe('compare', () => {
     ['half-done', 'rows are deleted and not replaced', [untag, tag], [untag]],
     ['half-done', 'a table only begins with a word of bookkeeping', [booking, item], [booking]],
     ['half-done', 'the order is deleted and the stock stays taken', [take, order, item], [take, order, unorder]],
+    ['half-done', 'a commit that replaces a row is missing', [order, swap], [order]],
+    ['half-done', 'a commit that replaces a member is missing', [order, inOneCommit(member, unmember)], [order]],
+    ['half-done', 'a row is added and the old one stays', [order, seat, unseat], [order, seat]],
+    ['note', 'a member is added and the old one stays', [order, member, unmember], [order, member]],
+    ['half-done', 'only a row remains that every run deletes', [seat, order, unseat], [seat]],
+    ['atomic', 'a temporary row is deleted', [seat, order, unseat], [seat, unseat]],
+    ['atomic', 'an outbox row of the same process waits', [order, outbox, unqueue], [order, outbox]],
+    ['atomic', 'a commit with a temporary key is missing', [order, inOneCommit(cached, uncache)], [order]],
+    ['atomic', 'a session remains', [session, order, write('delete', 'django_session')], [session]],
     ['half-done', 'the job is not queued', [order, push, pop], [order]],
     ['half-done', 'an outbox row does not cover the missing write', [outbox, order, mail, sent], [outbox]],
     ['atomic', 'only "last seen" is written', [touch, lastSeen, order], [touch, lastSeen]],
     ['atomic', 'only sessions, logs and caches are written', [session, log, expiring, order], [session, log, expiring]],
     ['atomic', 'only an unchanged row is written', [customer, order], [customer]],
     ['atomic', 'a delete undoes the insert', [order, paid, item], [order, paid, unorder]],
+    [
+      'atomic',
+      'one commit updates and deletes the inserted row',
+      [order, paid, item],
+      [order, inOneCommit(paid, unorder)],
+    ],
     ['atomic', 'a poll does the work of the lost job', [order, push, pop, mail], [order, mail]],
     ['half-done', 'the stock is not overwritten', [order, setStock], [order]],
     ['note', 'only a shared row and a cache entry are missing', [order, recent, cached], [order]],
@@ -124,6 +151,11 @@ describe('compare', () => {
     ['not-done', 'the outbox row is lost', [order, outbox, mail, sent], [order]],
     ['not-done', 'the outbox row is marked without a mail', [outbox, sent, mail], [outbox, sent]],
     ['not-done', 'the job is taken and dropped', [order, push, pop, mail], [order, push, pop]],
+    ['not-done', 'the old row stays', [order, seat, unseat], [order, seat]],
+    ['not-done', 'the old row stays, but the mail is sent', [seat, unseat, order, mail], [seat, order, mail]],
+    ['done-twice', 'two rows replace one', [order, seat, unseat], [order, seat, seat, unseat]],
+    ['atomic', 'a temporary row is used twice', [seat, order, unseat], [seat, unseat, seat, order, unseat]],
+    ['atomic', 'a row is replaced twice', [swap], [swap, swap]],
     ['done-twice', 'an insert is repeated', [order], [order, order]],
     ['done-twice', 'a relative update is repeated', [take], [take, take]],
     ['done-twice', 'a put is repeated with another value', [counter], [counter, nextCounter]],
@@ -170,16 +202,11 @@ describe('compare', () => {
     expect(verdictOf(learned([order, byId]), [order, welcome('all'), byId], true)).toBe('note');
   });
 
-  it.each([
-    ['half-done', 'one by one', -1],
-    ['atomic', 'together', 0],
-  ])('says %s of too few rows, if their number varies and they are committed %s', (verdict, _, stepMs) => {
-    const items = (length: number) =>
-      Array.from(
-        { length },
-        (_, at): Call =>
-          (id) => ({ ...item(id), atMs: at * stepMs }),
-      );
+  it.each<[string, string, (others: Call[]) => Call[]]>([
+    ['half-done', 'one by one', (others) => [item, ...others]],
+    ['atomic', 'together', (others) => [inOneCommit(item, ...others)]],
+  ])('says %s of too few rows, if their number varies and they are committed %s', (verdict, _, commit) => {
+    const items = (length: number) => commit(Array.from({ length: length - 1 }, () => item));
     const records = [2, 3, 4].map((id) => recordOf(items(id), id));
     expect(verdictOf(baselineOf(records, [], noLists), [item], false)).toBe(verdict);
   });
@@ -195,13 +222,47 @@ describe('compare', () => {
     const baseline = learned([order, log], [], { accept: [], require: ['audit_logs'] });
     expect(verdictOf(baseline, [order], true)).toBe('not-done');
   });
+
+  it.each<[string, string, Call[], boolean]>([
+    ['half-done', 'the delete is missing', [order, seat], false],
+    ['half-done', 'both are missing', [order], false],
+    ['not-done', 'both are missing after a success', [order], true],
+    ['atomic', 'both are there', [order, seat, unseat], true],
+    ['atomic', 'nothing is written', [], false],
+    ['note', 'both are repeated', [order, seat, unseat, seat, unseat], true],
+  ])('says %s of an insert and a delete in require when %s', (verdict, _, trial, hasSucceeded) => {
+    const baseline = learned([order, seat, unseat], [], { accept: [], require: ['seats'] });
+    expect(verdictOf(baseline, trial, hasSucceeded)).toBe(verdict);
+  });
+
+  it('accepts a leftover row of a table in accept', () => {
+    const baseline = learned([order, seat, unseat], [], { accept: ['seats'], require: [] });
+    expect(verdictOf(baseline, [order, seat], false)).toBe('atomic');
+  });
 });
 
 describe('the baseline', () => {
   it('has nothing to compare without a write, or with nothing but bookkeeping', () => {
-    expect(emptinessOf(learned([]))).toContain('can read no write');
-    expect(emptinessOf(learned([touch]))).toContain('bookkeeping');
-    expect(emptinessOf(learned([order]))).toBeNull();
+    expect(problemOf(learned([]), noLists)).toContain('can read no write');
+    expect(problemOf(learned([touch]), noLists)).toContain('bookkeeping');
+    expect(problemOf(learned([order]), noLists)).toBeNull();
+  });
+
+  it('cannot judge if a name in require is not written in every run', () => {
+    const requiring = (name: string) => {
+      const plan = { accept: [], require: [name] };
+      const records = [
+        [order, log],
+        [order, log, item],
+        [order, log],
+      ].map(recordOf);
+      return problemOf(baselineOf(records, [], plan), plan);
+    };
+    expect(requiring('audit_logs')).toBeNull();
+    expect(requiring('oders')).toBe(
+      'atomic.require lists oders, but every run writes only to orders, audit_logs: correct the name, or remove it',
+    );
+    expect(requiring('items')).toContain('atomic.require lists items');
   });
 
   it('lists what it leaves out, and a name that matches nothing', () => {
@@ -235,6 +296,12 @@ describe('a late write', () => {
 
   it('completes an earlier run that lacks it', () => {
     expect(counts([run([], 5, true), run([order, () => order(5)], 6, false)])).toEqual([1, 1]);
+  });
+
+  it('cleans up after an earlier run that has a leftover row', () => {
+    const runs = [run([order, seat], 5, false), run([() => unseat(5), order, seat, unseat], 6, false)];
+    const baseline = learned([order, seat, unseat]);
+    expect(reassignLateWrites(baseline, runs).map((run) => compare(baseline, run))).toEqual([null, null]);
   });
 
   it('doubles the earlier run that has the same value, although another run lacks the write', () => {

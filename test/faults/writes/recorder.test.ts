@@ -57,6 +57,12 @@ describe.each(Object.entries(conversations))('the record of %s', (_, { opening, 
   }, 600_000);
 });
 
+it('records a value for the delete of a Redis member, and none for that of a key', () => {
+  const relay = recorded();
+  relay.connect().play([[redis('SREM team a', 'DEL team'), ':1\r\n:1\r\n']]);
+  expect(relay.writes().map(({ value }) => typeof value)).toEqual(['string', 'undefined']);
+});
+
 describe('a transaction', () => {
   const start = [postgresLogin, query('begin', 'BEGIN', 'T'), query('delete from a', 'DELETE 1', 'T')];
   const [commit, response] = query('commit', 'COMMIT');

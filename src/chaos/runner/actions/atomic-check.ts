@@ -5,7 +5,7 @@ import { type Baseline, baselineOf, requiredOf, withOptional } from '../../atomi
 import { compare, type Difference, optionalDoubt } from '../../atomic/compare.ts';
 import { reassignLateWrites, type StackRun } from '../../atomic/late-writes.ts';
 import { kindOf } from '../../atomic/run-writes.ts';
-import { comparisonOf, emptinessOf, limitLines, noteText, requiredText } from '../../atomic/words.ts';
+import { comparisonOf, limitLines, noteText, problemOf, requiredText } from '../../atomic/words.ts';
 import type { CallSite, Profile } from '../../call-sites.ts';
 import type { CheckReport } from '../../evidence/result.ts';
 import { acceptingLine, comparisonKey, comparisonLines } from '../../evidence/write-comparison.ts';
@@ -63,7 +63,7 @@ export class AtomicCheck {
         ...limitLines(this.#baseline, plan, files),
         ...[...declined].map((server) => `the relay declines optional TLS to ${server}, in order to read the writes`),
       ],
-      problem: emptinessOf(this.#baseline),
+      problem: problemOf(this.#baseline, plan),
     };
   }
 

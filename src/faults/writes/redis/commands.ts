@@ -4,7 +4,7 @@ import type { RespValue } from './resp.ts';
 
 export interface KeyChange extends Pick<Write, 'verb' | 'count' | 'isRelative' | 'isTouch' | 'expires'> {
   readonly key: string | undefined;
-  /** The arguments that are stored. */
+  /** The arguments that are stored or removed. Absent if the whole key is deleted. */
   readonly values?: readonly string[];
 }
 
@@ -96,7 +96,7 @@ const rulesByNames: Readonly<Record<string, Rule>> = {
   'blpop brpop bzpopmin bzpopmax lmpop blmpop zmpop bzmpop': popAny,
   'rpoplpush brpoplpush lmove blmove rename': move(one),
   'smove renamenx': move(reported),
-  copy: ([, key], response) => [{ verb: 'put', key, count: reported(response, 0) }],
+  copy: ([, key], response) => [{ verb: 'put', key, values: [], count: reported(response, 0) }],
   'publish spublish': onKey('send', one),
 };
 

@@ -114,12 +114,12 @@ export class RedisReader implements WriteReader {
     const writes = rule(args, response, argumentCount)
       .filter(({ count }) => count > 0)
       .map(
-        ({ key = '', values = [], ...fields }): Write => ({
+        ({ key = '', values, ...fields }): Write => ({
           store: 'redis',
           ...fields,
           ...context.key(key),
-          value: context.digest(values),
-          ...context.actionIdsIn([key, ...values]),
+          ...(values && { value: context.digest(values) }),
+          ...context.actionIdsIn([key, ...(values ?? [])]),
         }),
       );
     if (writes.length === 0) return;
