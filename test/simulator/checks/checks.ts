@@ -9,6 +9,7 @@ import type { WalSnapshot } from '../../../src/etcd/proto/walpb.ts';
 import { shortcutsOf } from '../../../src/etcd/recovery.ts';
 import { releases } from '../../../src/etcd/releases.ts';
 import type { RaftView } from '../../../src/server/member/consensus/raft-view.ts';
+import { retryIntervalMs } from '../../../src/server/member/consensus/read-barrier.ts';
 import type { LocalMember } from '../../../src/server/member/member.ts';
 import type { OpenedMember } from '../../../src/server/member/opened-member.ts';
 import { requestNumberOf } from '../clients/request-number.ts';
@@ -113,7 +114,9 @@ export class Checks implements MachineWatcher {
     this.#leadership = new LeadershipChecks(scenario, { nowMs, runningSince, connectedSince });
     const heartbeats = links.lossPerMille < lossy.perMille ? 4 : lossy.heartbeats;
     const waitMaxMs = this.#leadership.settledMs + heartbeats * elections.heartbeatMs;
-    this.#timeouts = new TimeoutChecks(waitMaxMs, {
+    // A read whose request a fault has lost waits for its retry, and a lossy link can lose that one too.
+    const readMaxMs = waitMaxMs + (links.lossPerMille > 0 ? retryIntervalMs : 0);
+    this.#timeouts = new TimeoutChecks(readMaxMs, {
       nowMs,
       reach,
       leader: () => this.#leadership.newest,

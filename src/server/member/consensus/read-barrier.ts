@@ -18,7 +18,7 @@ export interface ReadBarrierPorts {
 }
 
 /** A round without an answer is repeated after this time. The request may have been lost, or sent to a leader that is gone. */
-const retryIntervalMs = 500;
+export const retryIntervalMs = 500;
 /** Beyond this many pending probes, the oldest counts as lost. */
 const probesMax = 64;
 
