@@ -14,6 +14,7 @@ export type EpisodeName =
   | 'divergentLogs'
   | 'replacedEntry'
   | 'reusedIds'
+  | 'lastEntry'
   | 'lateCancellation';
 
 export interface Extras {
@@ -115,6 +116,7 @@ function episodeOf(seed: number): EpisodeName {
   if (seed % 16 === 10) return 'renewals';
   if (seed % 2 === 0) return 'lastingFaults';
   if (seed % 64 === 31) return 'reusedIds';
+  if (seed % 64 === 63) return 'lastEntry';
   if (seed % 4 === 3) return 'divergentLogs';
   if (seed % 16 === 5) return 'backlog';
   return seed % 32 === 13 ? 'replacedEntry' : 'lateCancellation';

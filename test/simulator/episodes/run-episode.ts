@@ -8,6 +8,7 @@ import { recover } from '../trials/recovery.ts';
 import { backlog } from './backlog.ts';
 import { divergentLogs } from './divergent-logs.ts';
 import { type Episode, healthyScenario, whenServing } from './episode.ts';
+import { lastEntry } from './last-entry.ts';
 import { lastingFaults } from './lasting-faults.ts';
 import { lateCancellation } from './late-cancellation.ts';
 import { renewals } from './renewals.ts';
@@ -17,6 +18,7 @@ import { reusedIds } from './reused-ids.ts';
 const episodes: Readonly<Record<EpisodeName, Episode>> = {
   backlog,
   divergentLogs,
+  lastEntry,
   lastingFaults,
   lateCancellation,
   renewals,
