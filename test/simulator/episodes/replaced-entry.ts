@@ -17,6 +17,9 @@ export const replacedEntry: Episode = {
     deposed.slowDisks.add({ syncMs });
     cluster.put(deposed, 'key', 'replaced');
     await cluster.pass(4 * electionTimeoutMs);
+    const isReplaced = (): boolean => (cluster.leader() ?? deposed) !== deposed;
+    // Each split vote costs up to two more election timeouts.
+    if (!isReplaced()) await cluster.run(cluster.world.nowMs + 6 * electionTimeoutMs, isReplaced);
     const leader = cluster.leader() ?? deposed;
     if (leader === deposed) throw new Violation('progress', 'a leader that reaches no follower is not replaced');
     // Without an acknowledgement, only the first append of a further leader tells the member that the replacement is committed.
