@@ -5,7 +5,7 @@
  *
  * It prints CPU time instead of elapsed time, because other programs disturb it less.
  */
-import { correctOperations, objectionsTo, parsed } from '../test/chaos/check/workloads/histories.ts';
+import { correctOperations, objectionsTo, parsed } from '../test/chaos/history/workloads/histories.ts';
 
 const most = Number(process.argv[2] ?? 1_000_000);
 

@@ -42,7 +42,7 @@ const late = {
   chaos: 'src/cli/commands/chaos-table.ts',
   recording: 'src/chaos/recording/read.ts',
   'fault-line': 'src/library/fault-line.ts',
-  'history-checks': 'src/chaos/runner/history-checks.ts',
+  'history-checks': 'src/chaos/runner/expect/history-checks.ts',
   'go-yaml': 'src/base/files/go-yaml.ts',
   'file-watch': 'src/supervisor/watch/file-watch.ts',
   'terminal-screen': 'src/supervisor/process/terminal-screen.ts',
@@ -194,7 +194,7 @@ for (const shim of ['path-first/etcd', 'shims/etcd', 'shims/etcdctl', 'shims/etc
   await copyFile(join(root, 'scripts', 'shim.sh'), join(dist, shim));
   await chmod(join(dist, shim), 0o755);
 }
-for (const folder of ['tap', 'disk'].map((name) => join(root, 'src', 'faults', name))) {
+for (const folder of ['proxy/tap', 'disk'].map((name) => join(root, 'src', 'faults', name))) {
   const sources = (await readdir(folder)).filter((file) => /\.[ch]$/.test(file));
   for (const source of sources) await copyFile(join(folder, source), join(dist, source));
 }

@@ -228,11 +228,11 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base',
   ],
   'src/chaos': [...aboutMembers, 'src/faults', 'src/supervisor', 'src/etcd/client', 'src/base/files', 'src/base'],
-  'src/chaos/check': ['src/base/files/problem.ts', 'src/base'],
+  'src/chaos/history': ['src/base/files/problem.ts', 'src/base'],
   // Clients of etcd and other stores, which know nothing of the supervisor.
   'src/chaos/load': [
     ...aboutMembers,
-    'src/chaos/check',
+    'src/chaos/history',
     'src/chaos/clock.ts',
     'src/etcd/client',
     'src/etcd/grpc',
@@ -299,13 +299,12 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   // Programs import this. It asks a supervisor, as the commands do.
   'src/library': [
     'src/base/launch',
-    'src/chaos/check/time-axis.ts',
-    ...['bare-share', 'kind', 'link-words', 'parse', 'table', 'target-resolver', 'words'].map(
-      (file) => `src/faults/${file}.ts`,
-    ),
+    'src/chaos/history/time-axis.ts',
+    ...expandBraces('src/faults/model/{kind,link-words,target-resolver,words}.ts'),
+    ...expandBraces('src/faults/{planning/bare-share,planning/parse,table}.ts'),
     'src/chaos/load',
     'src/chaos/runner/judge.ts',
-    'src/chaos/runner/history-checks.ts',
+    'src/chaos/runner/expect/history-checks.ts',
     'src/run/reset.ts',
     'src/supervisor',
     'src/base',
@@ -411,7 +410,7 @@ const pureFolders = [
     'zap',
   ].map((file) => `src/supervisor/observe/${file}.ts`),
   'src/chaos/atomic',
-  'src/chaos/check',
+  'src/chaos/history',
   ...[
     'causes',
     'chronicle',
@@ -420,7 +419,6 @@ const pureFolders = [
     'load-series',
     'markup',
     'report-run',
-    'result',
     'story',
     'summary',
     'time-scale',
@@ -434,25 +432,12 @@ const pureFolders = [
   ...['addressees', 'record', 'references', 'remote', 'scenario', 'schedule', 'sides', 'slips'].map(
     (file) => `src/chaos/scenario/${file}.ts`,
   ),
-  ...[
-    'all-target',
-    'check-command',
-    'compose',
-    'dry-run',
-    'healing-verbs',
-    'kind',
-    'link-words',
-    'links',
-    'live-state',
-    'parse',
-    'plan',
-    'remote/commands',
-    'remote/ready-made',
-    'requirements',
-    'target-resolver',
-    'wal-records',
-    'words',
-  ].map((file) => `src/faults/${file}.ts`),
+  'src/chaos/result',
+  'src/faults/planning',
+  'src/faults/model',
+  ...expandBraces(
+    'src/faults/{links/compose,kinds/healing-verbs,remote/commands,remote/ready-made,etcd/wal-records}.ts',
+  ),
 ];
 /** The parts of `src/base` that use Node's clock, files or processes, or a package. */
 const impureParts = [
@@ -550,11 +535,23 @@ describe('the source tree', () => {
   });
 
   it('has a search engine that imports no phase, and phases that do not import each other', () => {
-    const files = sources.filter((file) => /^src\/chaos\/(?:search|explore|sweep|power)\//.test(file));
-    expect(files.filter((file) => importsOf(file).some((path) => /\/(?:explore|sweep|power)\//.test(path)))).toEqual(
-      [],
-    );
+    const phaseOf = (file: string) => /^src\/chaos\/phases\/(\w+)\//.exec(file)?.[1];
+    const importsOtherPhase = (file: string) =>
+      neededBy(file).some((target) => ![undefined, phaseOf(file)].includes(phaseOf(target)));
+    expect(sources.filter((file) => /^src\/chaos\/\w+\//.test(file) && importsOtherPhase(file))).toEqual([]);
   });
+
+  it.each(['src/chaos', 'src/chaos/runner', 'src/faults', 'src/faults/protocols'])(
+    'has no import cycles among the subfolders of %s',
+    (parent) => {
+      const subfoldersOf = (files: readonly string[]) => [
+        ...new Set(files.flatMap((file) => new RegExp(`^${parent}/[^/]+(?=/)`).exec(file) ?? [])),
+      ];
+      const importedBy = (folder: string) =>
+        subfoldersOf(filesBelow(folder).flatMap(neededBy)).filter((other) => other !== folder);
+      expect(cyclesAmong(subfoldersOf(shipped), importedBy)).toEqual([]);
+    },
+  );
 
   it('has no import cycles', () => {
     expect(cyclesAmong(allFiles, neededBy)).toEqual([]);

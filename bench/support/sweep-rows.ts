@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { seededRandom } from '../../src/base/prng.ts';
-import type { ScenarioResult } from '../../src/chaos/evidence/result.ts';
+import type { ScenarioResult } from '../../src/chaos/result/result.ts';
 import { CallInterceptor } from '../../src/faults/calls/interceptor.ts';
 import { CallLedger } from '../../src/faults/calls/ledger.ts';
 import { clientPreface } from '../../src/server/http2/frame.ts';

@@ -1,6 +1,7 @@
 /** Separates an action's calls from heartbeats and polling, and gives each a name that is stable across runs. Pure. */
 
 import { groupBy } from '../base/group-by.ts';
+import type { CallCommand } from '../faults/calls/call-words.ts';
 import {
   type CallEffect,
   type CallFilter,
@@ -9,8 +10,7 @@ import {
   phaseOf,
   sizesOf,
   type TracedCall,
-} from '../faults/calls/call.ts';
-import type { CallCommand } from '../faults/calls/call-words.ts';
+} from '../faults/model/call.ts';
 import { groupOf, isEtcd, type Participant } from '../supervisor/participant.ts';
 
 export type Trace = readonly TracedCall[];

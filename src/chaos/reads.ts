@@ -1,5 +1,5 @@
 /** Tells whether a call only reads. A call that is not known to be a read may change something. Pure. */
-import type { CallHead } from '../faults/calls/call.ts';
+import type { CallHead } from '../faults/model/call.ts';
 
 const readPatterns = [
   /^(?:GET|HEAD|OPTIONS) \//,

@@ -4,8 +4,9 @@ import { isatty } from 'node:tty';
 import type { Notice } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import type { Redacted } from '../base/redactor.ts';
-import { timeAxis } from '../chaos/check/time-axis.ts';
 import { causesOf, faultsAround, outputTitle } from '../chaos/evidence/causes.ts';
+import { timeAxis } from '../chaos/history/time-axis.ts';
+import { clockMs } from '../chaos/recording/recorder.ts';
 import {
   type CheckResult,
   checkText,
@@ -13,9 +14,8 @@ import {
   type ScenarioResult,
   type StepResult,
   sinceStart,
-} from '../chaos/evidence/result.ts';
-import { wrongAnswerLines } from '../chaos/evidence/wrong-answers.ts';
-import { clockMs } from '../chaos/recording/recorder.ts';
+} from '../chaos/result/result.ts';
+import { wrongAnswerLines } from '../chaos/result/wrong-answers.ts';
 import { complain } from './complain.ts';
 import { wantsColour } from './output.ts';
 import type { ColourChoice } from './shared-flags.ts';

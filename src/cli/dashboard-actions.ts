@@ -1,6 +1,6 @@
 /** Executes dashboard actions as the command line would: `run restart web`, `fault kill leader`. */
 import { err, ok, type Result } from '../base/result.ts';
-import type { FaultController } from '../faults/controller.ts';
+import type { FaultController } from '../faults/control/controller.ts';
 import type { Run } from '../run/run.ts';
 import { type ControlRequest, type ControlWarning, controlCommands } from '../supervisor/control/protocol.ts';
 import type { DashboardAction } from '../ui/source.ts';

@@ -1,7 +1,8 @@
 /** Generates the help of `clusterctl fault` from the declarations of the fault kinds. Pure. */
-import { flagsOf } from '../faults/parse.ts';
+
+import type { Flag } from '../faults/model/words.ts';
+import { flagsOf } from '../faults/planning/parse.ts';
 import { faultKinds, verbCalled, verbs } from '../faults/table.ts';
-import type { Flag } from '../faults/words.ts';
 import type { HelpSection } from './command.ts';
 import { helpPage } from './help.ts';
 

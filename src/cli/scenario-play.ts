@@ -8,15 +8,15 @@ import { atPlace, isWarning, type Notice, noticeText, warning } from '../base/no
 import type { Redacted } from '../base/redactor.ts';
 import { messageOf } from '../base/thrown.ts';
 import { takeFolder } from '../chaos/evidence/folder.ts';
-import type { ScenarioResult } from '../chaos/evidence/result.ts';
 import { withoutPasswords } from '../chaos/evidence/scenario-copy.ts';
 import { writeEvidence } from '../chaos/evidence/write.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
+import type { ScenarioResult } from '../chaos/result/result.ts';
 import { inconclusive, judge } from '../chaos/runner/judge.ts';
+import type { ClusterFlags } from '../chaos/runner/options/run-options.ts';
+import { quietPlan, redactorOf } from '../chaos/runner/options/secrets.ts';
 import { flagWords, programOf } from '../chaos/runner/request.ts';
-import type { ClusterFlags } from '../chaos/runner/run-options.ts';
 import { runScenario } from '../chaos/runner/run-scenario.ts';
-import { quietPlan, redactorOf } from '../chaos/runner/secrets.ts';
 import type { ScenarioFile } from '../chaos/scenario-file.ts';
 import type { ChaosScreen } from './chaos-screen.ts';
 import { complain } from './complain.ts';

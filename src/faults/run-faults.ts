@@ -15,22 +15,22 @@ import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import { isWanted } from '../supervisor/process/process-status.ts';
 import { isGroupPartlySuspended } from '../supervisor/process/scan.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
-import { AdminBackend } from './admin-backend.ts';
-import type { ClusterFabric } from './cluster-fabric.ts';
-import { FaultController } from './controller.ts';
+import { FaultController } from './control/controller.ts';
+import { Procedures } from './control/procedures.ts';
 import { memberDisk, tracedDisk } from './disk/disk.ts';
 import type { DiskTracers } from './disk/tracers.ts';
-import { linksOf } from './link-carriers.ts';
-import type { LiveParticipant } from './live-state.ts';
-import { answers, memberClients } from './member-clients.ts';
-import type { FaultPlan } from './plan.ts';
-import { Procedures } from './procedures.ts';
-import type { FaultProcesses, ProcessHandle } from './processes.ts';
+import { AdminBackend } from './etcd/admin-backend.ts';
+import { answers, memberClients } from './etcd/member-clients.ts';
+import { StandIns } from './etcd/stand-ins.ts';
+import type { ClusterFabric } from './links/cluster-fabric.ts';
+import { linksOf } from './links/link-carriers.ts';
+import type { Relay } from './links/relay.ts';
+import type { LiveParticipant } from './model/live-state.ts';
+import type { FaultProcesses, ProcessHandle } from './model/processes.ts';
+import { type FaultTools, firstFailure, type Outcome, success } from './model/tools.ts';
+import type { FaultPlan } from './planning/plan.ts';
 import type { ProxyThread } from './proxy/thread.ts';
-import type { Relay } from './relay.ts';
 import type { RemoteFaults } from './remote/remote-faults.ts';
-import { StandIns } from './stand-ins.ts';
-import { type FaultTools, firstFailure, type Outcome, success } from './tools.ts';
 
 /**
  * The timeout for polling roles. The supervisor usually knows the leader already, and a paused or partitioned member

@@ -1,6 +1,5 @@
 /** The table of all faults, from which their types, parser, help, completion and palette follow. */
-import { heal, list, resume } from './healing-verbs.ts';
-import type { FaultKind, Plan, Timed, Verb } from './kind.ts';
+
 import { alarm } from './kinds/alarm.ts';
 import { call } from './kinds/call.ts';
 import { clock } from './kinds/clock.ts';
@@ -11,6 +10,7 @@ import { defrag } from './kinds/defrag.ts';
 import { delay } from './kinds/delay.ts';
 import { disk } from './kinds/disk.ts';
 import { elections } from './kinds/elections.ts';
+import { heal, list, resume } from './kinds/healing-verbs.ts';
 import { kill } from './kinds/kill.ts';
 import { limit } from './kinds/limit.ts';
 import { loss } from './kinds/loss.ts';
@@ -28,6 +28,7 @@ import { rotateCertificates } from './kinds/rotate-certificates.ts';
 import { silence } from './kinds/silence.ts';
 import { stop } from './kinds/stop.ts';
 import { throttle } from './kinds/throttle.ts';
+import type { FaultKind, Plan, Timed, Verb } from './model/kind.ts';
 
 /** In the order of the help. */
 const table = [

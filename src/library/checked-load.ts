@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../base/thrown.ts';
-import { timeAxis } from '../chaos/check/time-axis.ts';
+import { timeAxis } from '../chaos/history/time-axis.ts';
 import type { LoadedCluster, LoadTarget } from '../chaos/load/etcd/api.ts';
 import { LoadThread } from '../chaos/load/etcd/load-thread.ts';
 import { defaultLoad, loadPlan, operations } from '../chaos/load/etcd/plan.ts';
@@ -59,7 +59,7 @@ export class CheckedLoad implements Load {
     const regression = await this.thread.finish().catch((error: unknown) => {
       throw new ClusterError('inconclusive', messageOf(error));
     });
-    const { historyChecks } = await import('../chaos/runner/history-checks.ts');
+    const { historyChecks } = await import('../chaos/runner/expect/history-checks.ts');
     const results = historyChecks(this.#history, { promises: new Map(), writeGapMs }).map(judge);
     if (!this.#isKept) rmSync(this.#history, { force: true });
     const broken = results.filter(({ outcome }) => outcome === 'failed');

@@ -1,9 +1,9 @@
 /** Converts the arguments of `Cluster` methods into typed fault commands. Pure. */
 import type { Result } from '../base/result.ts';
-import type { Timed } from '../faults/kind.ts';
-import { type LinkChoice, type LinkSpec, parseLinks } from '../faults/link-words.ts';
+import type { Timed } from '../faults/model/kind.ts';
+import { type LinkChoice, type LinkSpec, parseLinks } from '../faults/model/link-words.ts';
+import { parseMemory } from '../faults/model/words.ts';
 import type { CommandOf, FaultCommand } from '../faults/table.ts';
-import { parseMemory } from '../faults/words.ts';
 import {
   type ClockTrouble,
   type ClusterChange,

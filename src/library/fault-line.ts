@@ -1,7 +1,7 @@
 /** Parses a fault that a program has written as one line. */
 import { shellWords } from '../base/shell-word.ts';
-import { bareShareWarning } from '../faults/bare-share.ts';
-import { parseFault } from '../faults/parse.ts';
+import { bareShareWarning } from '../faults/planning/bare-share.ts';
+import { parseFault } from '../faults/planning/parse.ts';
 import type { FaultCommand } from '../faults/table.ts';
 
 /** Throws a TypeError if the line is invalid. */

@@ -3,7 +3,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Issued, newAuthority } from '../base/certificates/authority.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
-import type { NewCertificates } from '../faults/tools.ts';
+import type { NewCertificates } from '../faults/model/tools.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
 import { fabricHostPrefix, type GeneratedCluster, type MemberAddress, memberEnv } from '../supervisor/etcd/members.ts';
 import { makeFolder } from '../supervisor/make-folder.ts';

@@ -2,7 +2,7 @@
 import { type RpcError, rpcErrors } from '../etcd/grpc/status.ts';
 import { alarmAction, alarmType } from '../etcd/proto/etcdserverpb-maintenance.ts';
 import type { MethodPath, RequestOf, ResponseOf } from '../etcd/proto/methods.ts';
-import { maintenanceOptions } from '../faults/cluster-calls.ts';
+import { maintenanceOptions } from '../faults/etcd/cluster-calls.ts';
 
 /** Calls a method of one member until it succeeds. The errors in `unless` mean that there is nothing to do, and give an empty answer. */
 export type CallMember = <Path extends MethodPath>(

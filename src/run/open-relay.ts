@@ -3,8 +3,8 @@
 import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Feature } from '../base/system/platform.ts';
+import { Relay } from '../faults/links/relay.ts';
 import type { ProxyThread } from '../faults/proxy/thread.ts';
-import { Relay } from '../faults/relay.ts';
 import { type CProgram, openCProgram } from './c-program.ts';
 import { droppedPackets, linkFaults, missedWithoutTap } from './features.ts';
 import { programsFolder } from './programs.ts';

@@ -3,7 +3,7 @@ import { warning } from '../base/notice.ts';
 import { err } from '../base/result.ts';
 import type { Feature } from '../base/system/platform.ts';
 import { DiskTracers, tracingIsOff } from '../faults/disk/tracers.ts';
-import { tracedBy } from '../faults/dry-run.ts';
+import { tracedBy } from '../faults/planning/dry-run.ts';
 import { hasDataFolder } from '../supervisor/participant.ts';
 import type { Etcds } from './etcds.ts';
 import { diskFaults } from './features.ts';

@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import type { StartInProcess } from '../base/in-process.ts';
 import type { Recovery } from '../etcd/recovery.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
-import type { FabricChoice } from '../faults/cluster-fabric.ts';
+import type { FabricChoice } from '../faults/links/cluster-fabric.ts';
 import type { WrittenCommands } from '../faults/remote/read-commands.ts';
 import type { Injection } from '../faults/table.ts';
 import type { Source } from '../supervisor/control/path.ts';

@@ -1,8 +1,8 @@
 /** Gives processes, and clients beside the run, addresses of their own for the others. These lead through the relay. */
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
-import type { Relay } from '../faults/relay.ts';
-import { needsRelay, roleTargets } from '../faults/target-resolver.ts';
+import type { Relay } from '../faults/links/relay.ts';
+import { needsRelay, roleTargets } from '../faults/model/target-resolver.ts';
 import { endpointsVariable, neighbourEnv } from '../supervisor/etcd/endpoint.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { portVariables } from './variables.ts';

@@ -3,10 +3,10 @@
 import { type Notice, warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { adminSocketVariable } from '../etcd/admin-protocol.ts';
-import type { ClusterFabric } from '../faults/cluster-fabric.ts';
 import type { DiskTracers } from '../faults/disk/tracers.ts';
+import type { ClusterFabric } from '../faults/links/cluster-fabric.ts';
+import type { Relay } from '../faults/links/relay.ts';
 import type { ProxyThread } from '../faults/proxy/thread.ts';
-import type { Relay } from '../faults/relay.ts';
 import { membershipOf } from '../supervisor/config/clusters.ts';
 import type { Settings } from '../supervisor/config/setting-table.ts';
 import { restartPolicy } from '../supervisor/config/settings.ts';

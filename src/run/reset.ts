@@ -14,7 +14,7 @@ import type { User } from '../etcd/client/login.ts';
 import { targetOf } from '../etcd/client/member-socket.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { messagesOf } from '../etcd/proto/methods.ts';
-import type { FaultController } from '../faults/controller.ts';
+import type { FaultController } from '../faults/control/controller.ts';
 import { snapshotFolder } from '../supervisor/etcd/fault-notes.ts';
 import { leadersIn } from '../supervisor/observe/cluster-progress.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';

@@ -12,7 +12,7 @@ import { warning } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Platform } from '../base/system/platform.ts';
-import type { FaultController } from '../faults/controller.ts';
+import type { FaultController } from '../faults/control/controller.ts';
 import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';
 import type { Warn } from '../supervisor/commands.ts';
 import type { Groups } from '../supervisor/config/settings.ts';

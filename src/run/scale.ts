@@ -1,7 +1,7 @@
 /** Changes the instance counts of entries during a run. The highest-numbered instances are added or removed. */
 
 import { err, ok, type Result } from '../base/result.ts';
-import type { FaultController } from '../faults/controller.ts';
+import type { FaultController } from '../faults/control/controller.ts';
 import type { Change } from '../supervisor/commands.ts';
 import { membersMax } from '../supervisor/formation.ts';
 import type { Scaled } from '../supervisor/plan.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { checkFaultCommand } from '../../src/faults/check-command.ts';
-import { parseFault } from '../../src/faults/parse.ts';
+import { checkFaultCommand } from '../../src/faults/planning/check-command.ts';
+import { parseFault } from '../../src/faults/planning/parse.ts';
 import {
   changeFault,
   clockFault,

@@ -8,9 +8,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
-import { checkHistory } from '../../src/chaos/check/etcd/check.ts';
-import { HistoryParser } from '../../src/chaos/check/etcd/parse.ts';
-import type { FailureCode } from '../../src/chaos/check/verdict.ts';
+import { checkHistory } from '../../src/chaos/history/etcd/check.ts';
+import { HistoryParser } from '../../src/chaos/history/etcd/parse.ts';
+import type { FailureCode } from '../../src/chaos/history/verdict.ts';
 import { finds } from '../chaos/planted/finds.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));

@@ -3,7 +3,7 @@ import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { causesOf } from '../../src/chaos/evidence/causes.ts';
-import type { ScenarioResult } from '../../src/chaos/evidence/result.ts';
+import type { ScenarioResult } from '../../src/chaos/result/result.ts';
 import type { Exploration } from '../../src/chaos/search/result.ts';
 import { notReached } from '../../src/chaos/search/verdict.ts';
 import { endsAsDocumented, needsNats, unprivilegedProject } from '../support/other-clusters.ts';

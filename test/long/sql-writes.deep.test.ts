@@ -9,7 +9,7 @@ import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Random } from '../../src/base/ports.ts';
 import { seededRandom } from '../../src/base/prng.ts';
-import { recorded } from '../faults/writes/recorded.ts';
+import { recorded } from '../faults/calls/recorded.ts';
 import { freePorts } from '../support/ports.ts';
 import { until } from '../support/until.ts';
 

@@ -12,8 +12,8 @@ import {
   query,
   redis,
   uint32,
-} from '../faults/writes/conversations.ts';
-import { recorded, type Turn } from '../faults/writes/recorded.ts';
+} from '../faults/calls/conversations.ts';
+import { recorded, type Turn } from '../faults/calls/recorded.ts';
 
 const totalBytes = 2 ** 30;
 const kibibyte = 'x'.repeat(1_024);

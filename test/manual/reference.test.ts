@@ -9,7 +9,7 @@ import { commands } from '../../src/cli/command-table.ts';
 import { verbHelp } from '../../src/cli/fault-help.ts';
 import { commandHelp } from '../../src/cli/help.ts';
 import { variableSections } from '../../src/cli/variable-table.ts';
-import { parseFault } from '../../src/faults/parse.ts';
+import { parseFault } from '../../src/faults/planning/parse.ts';
 import { faultVerbs } from '../../src/faults/table.ts';
 import { configJsonSchema } from '../../src/supervisor/config/parse.ts';
 import { commandSections, helpSection } from './help-sections.ts';

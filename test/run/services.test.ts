@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { Relay } from '../../src/faults/relay.ts';
+import type { Relay } from '../../src/faults/links/relay.ts';
 import { withRelayedServices } from '../../src/run/services.ts';
 import type { ProcessSpec } from '../../src/supervisor/process/spec.ts';
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, type TestContext } from 'vitest';
 import { causesOf } from '../../src/chaos/evidence/causes.ts';
-import type { ScenarioResult } from '../../src/chaos/evidence/result.ts';
+import type { ScenarioResult } from '../../src/chaos/result/result.ts';
 import { findOnPath } from '../../src/supervisor/etcd/binary.ts';
 
 const root = join(import.meta.dirname, '../..');

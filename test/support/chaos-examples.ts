@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect } from 'vitest';
-import type { ScenarioResult } from '../../src/chaos/evidence/result.ts';
+import type { ScenarioResult } from '../../src/chaos/result/result.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 

@@ -1,4 +1,4 @@
-import { parseFault } from '../../src/faults/parse.ts';
+import { parseFault } from '../../src/faults/planning/parse.ts';
 import type { FaultCommand } from '../../src/faults/table.ts';
 
 /** Returns the command that a line without quotes means. */

@@ -1,5 +1,5 @@
 /** Participants for tests that plan faults without a run. */
-import type { LiveParticipant } from '../../src/faults/live-state.ts';
+import type { LiveParticipant } from '../../src/faults/model/live-state.ts';
 import type { EtcdTraits } from '../../src/supervisor/participant.ts';
 
 export const bundledEtcd: EtcdTraits = { name: null, isBundled: true, isGenerated: true, hasTls: true, hasFsync: true };

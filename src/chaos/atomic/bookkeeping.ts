@@ -1,5 +1,5 @@
 /** Recognizes by their names and shapes the writes that accompany a request, and are not its purpose. Pure. */
-import type { Write } from '../../faults/writes/write.ts';
+import type { Write } from '../../faults/model/write.ts';
 
 const nouns =
   'sessions?|caches?|logs?|audits?|metrics?|stats?|statistics|analytics|telemetry|visits|hits|page_?views|locks?|mutex|heartbeats?|rate_?limits?|throttles?|sequences?|seq|cursors?|checkpoints?|(?:stream|incremental)_pos(?:itions?)?';

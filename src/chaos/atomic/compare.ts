@@ -1,7 +1,7 @@
 /** Compares the writes of a run with the baseline: all are there once, or the action has failed and none remains. Pure. */
 
 import { callName } from '../call-sites.ts';
-import type { AtomicCode } from '../evidence/write-comparison.ts';
+import type { AtomicCode } from '../result/write-comparison.ts';
 import { type Baseline, balanced, type ExpectedWrite, proceduresIn } from './baseline.ts';
 import { bookkeepingReason, isNamedLikeQuantity, isNamedLikeQueue } from './bookkeeping.ts';
 import type { RunRecord } from './journal.ts';

@@ -1,5 +1,5 @@
 /** The writes of one run of an action, and how they are counted. Pure. */
-import type { Write } from '../../faults/writes/write.ts';
+import type { Write } from '../../faults/model/write.ts';
 import type { Trace } from '../call-sites.ts';
 
 export interface RunWrite extends Write {

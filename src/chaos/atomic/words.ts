@@ -1,8 +1,8 @@
 /** Describes baselines and differences, without any value or digest. Pure. */
 import { groupBy } from '../../base/group-by.ts';
-import type { Unchecked } from '../../faults/writes/write.ts';
+import type { Unchecked } from '../../faults/model/write.ts';
 import { sitesOf } from '../call-sites.ts';
-import { type AtomicCode, type WriteComparison, type WriteCount, writesText } from '../evidence/write-comparison.ts';
+import { type AtomicCode, type WriteComparison, type WriteCount, writesText } from '../result/write-comparison.ts';
 import type { AtomicPlan } from '../scenario/scenario.ts';
 import { accepted, type Baseline, requiredOf } from './baseline.ts';
 import type { Amount, Difference } from './compare.ts';

@@ -2,10 +2,10 @@
 import { counted } from '../../base/english.ts';
 import { groupBy } from '../../base/group-by.ts';
 import { abridged } from '../../base/shortened.ts';
-import type { CallPhase } from '../../faults/calls/call.ts';
-import type { CallSequence, SequenceCall } from './call-sequence.ts';
+import type { CallPhase } from '../../faults/model/call.ts';
+import type { CallSequence, SequenceCall } from '../result/call-sequence.ts';
+import { type WriteComparison, writesText } from '../result/write-comparison.ts';
 import { html, type Markup } from './markup.ts';
-import { type WriteComparison, writesText } from './write-comparison.ts';
 
 interface Row extends Pick<SequenceCall, 'caller' | 'server'> {
   readonly type: 'call' | 'folded' | 'committed' | 'missing' | 'doubled';

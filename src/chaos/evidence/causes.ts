@@ -10,7 +10,7 @@ import {
   type ScenarioResult,
   type StepResult,
   spanOf,
-} from './result.ts';
+} from '../result/result.ts';
 
 /** A step or a check that has not passed. */
 export type Cause = Pick<CheckResult, 'name' | 'outcome' | 'detail' | 'witness' | 'when'>;

@@ -1,8 +1,7 @@
 /** Writes the result of a scenario as JUnit XML, which every CI system reads. Pure. */
 
 import { plainText } from '../../base/plain-text.ts';
-import { timeAxis } from '../check/time-axis.ts';
-import { faultsAround, outputTitle, rerunCommand } from './causes.ts';
+import { timeAxis } from '../history/time-axis.ts';
 import {
   type CheckResult,
   checkText,
@@ -11,8 +10,9 @@ import {
   type StepResult,
   severest,
   sinceStart,
-} from './result.ts';
-import { wrongAnswerLines } from './wrong-answers.ts';
+} from '../result/result.ts';
+import { wrongAnswerLines } from '../result/wrong-answers.ts';
+import { faultsAround, outputTitle, rerunCommand } from './causes.ts';
 
 interface TestCase {
   /** Stays the same from run to run, so that CI systems can follow it. */

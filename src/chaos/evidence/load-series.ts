@@ -3,7 +3,7 @@
  * depends neither on the length of the history nor on the order of its lines. Pure.
  */
 import { parseObject } from '../../base/json-check.ts';
-import { operationsOf } from '../check/workloads/history.ts';
+import { operationsOf } from '../history/workloads/history.ts';
 
 export interface LoadBucket {
   readonly fromMs: number;

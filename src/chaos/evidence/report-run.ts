@@ -1,7 +1,8 @@
 /** Draws the run over time: who led, faults, which processes were running, probes, throughput and latency. Pure. */
+
+import type { ProbeResult, Span } from '../result/result.ts';
 import type { LoadBucket, LoadSeries } from './load-series.ts';
 import { html, type Markup } from './markup.ts';
-import type { ProbeResult, Span } from './result.ts';
 import { type FaultBand, hasCluster, leadershipText, type Story } from './story.ts';
 import { clockText, type TimeScale } from './time-scale.ts';
 

@@ -3,8 +3,8 @@
  * from `#moments`, which `MomentData` describes, and writes them only as text.
  */
 import { inTerm, rivalsText } from '../../supervisor/observe/event-text.ts';
+import type { ProbeResult } from '../result/result.ts';
 import type { LoadSeries } from './load-series.ts';
-import type { ProbeResult } from './result.ts';
 import type { Story } from './story.ts';
 
 /** Times are in milliseconds since the start of the run. */

@@ -4,15 +4,7 @@ import { createHash } from 'node:crypto';
 import { counted } from '../../base/english.ts';
 import { platformText } from '../../base/system/platform.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
-import type { WitnessEntry } from '../check/verdict.ts';
-import { callDiagram } from './call-diagram.ts';
-import { type Cause, causesOf, faultsAround, outputTitle, rerunCommand } from './causes.ts';
-import type { Election } from './elections.ts';
-import type { LoadSeries } from './load-series.ts';
-import { html, type Markup, trusted } from './markup.ts';
-import { runFigure } from './report-run.ts';
-import { momentData, reportScript } from './report-script.ts';
-import { reportStyle } from './report-style.ts';
+import type { WitnessEntry } from '../history/verdict.ts';
 import {
   type CheckResult,
   checkText,
@@ -21,10 +13,18 @@ import {
   type ScenarioResult,
   type StepResult,
   spanOf,
-} from './result.ts';
+} from '../result/result.ts';
+import { wrongAnswerLines } from '../result/wrong-answers.ts';
+import { callDiagram } from './call-diagram.ts';
+import { type Cause, causesOf, faultsAround, outputTitle, rerunCommand } from './causes.ts';
+import type { Election } from './elections.ts';
+import type { LoadSeries } from './load-series.ts';
+import { html, type Markup, trusted } from './markup.ts';
+import { runFigure } from './report-run.ts';
+import { momentData, reportScript } from './report-script.ts';
+import { reportStyle } from './report-style.ts';
 import { type FaultBand, hasCluster, leadershipText, type Story } from './story.ts';
 import { clockText, TimeScale } from './time-scale.ts';
-import { wrongAnswerLines } from './wrong-answers.ts';
 
 /** How wide the longest time between two moments is, compared with the shortest. */
 const stretchMax = 6;

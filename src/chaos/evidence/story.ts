@@ -3,7 +3,7 @@ import { durationText } from '../../supervisor/observe/event-text.ts';
 import { splitBrainPeriods, timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
 import type { RecordingRecord } from '../recording/format.ts';
-import type { Span } from './result.ts';
+import type { Span } from '../result/result.ts';
 
 export interface LeaderSpan extends Span {
   readonly leader: string;

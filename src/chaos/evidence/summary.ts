@@ -3,11 +3,11 @@
 import { counted } from '../../base/english.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
-import { timeAxis } from '../check/time-axis.ts';
+import { timeAxis } from '../history/time-axis.ts';
+import { type ScenarioResult, sinceStart } from '../result/result.ts';
+import { wrongAnswerLines } from '../result/wrong-answers.ts';
 import { type Cause, causesOf, faultsAround, outputTitle, rerunCommand } from './causes.ts';
-import { type ScenarioResult, sinceStart } from './result.ts';
 import { hasCluster, leadershipText, type Story } from './story.ts';
-import { wrongAnswerLines } from './wrong-answers.ts';
 
 /** The most failures and faults that the summary shows. The report has all of them. */
 const failuresMax = 3;

@@ -1,5 +1,5 @@
 /** Places moments on an axis, in percent of its width. Pure. */
-import type { Span } from './result.ts';
+import type { Span } from '../result/result.ts';
 
 /** Shorter ones could not be seen. They are joined with those beside them. */
 const percentMin = 0.1;

@@ -9,11 +9,11 @@ import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { runClock } from '../clock.ts';
 import { type RecordedRun, readRecording } from '../recording/read.ts';
 import { Replay } from '../recording/replay.ts';
+import type { ScenarioResult } from '../result/result.ts';
 import { electionsOf } from './elections.ts';
 import { junitXml } from './junit.ts';
 import { LoadMeter, type LoadSeries } from './load-series.ts';
 import { reportHtml } from './report.ts';
-import type { ScenarioResult } from './result.ts';
 import { storyOf } from './story.ts';
 import { summaryMarkdown } from './summary.ts';
 

@@ -1,5 +1,5 @@
-import { shortfallText, totalCounts } from '../check/coverage.ts';
-import type { CheckKind, CheckReport, CheckResult } from '../evidence/result.ts';
+import { shortfallText, totalCounts } from '../history/coverage.ts';
+import type { CheckKind, CheckReport, CheckResult } from '../result/result.ts';
 
 /** A check that has found no violation passes only if it has observed all that it requires. */
 export function judge(report: CheckReport): CheckResult {

@@ -9,6 +9,7 @@ import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { historyClock } from '../clock.ts';
+import { clockMs, openRecording } from '../recording/recorder.ts';
 import {
   type CheckReport,
   type CheckResult,
@@ -16,33 +17,32 @@ import {
   type ProcessOutput,
   type ScenarioResult,
   severest,
-} from '../evidence/result.ts';
-import { clockMs, openRecording } from '../recording/recorder.ts';
+} from '../result/result.ts';
 import { holdMs } from '../scenario/ending.ts';
 import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { Actions } from './actions/actions.ts';
-import { checkAnswers } from './answers.ts';
-import { callWaiter } from './await-calls.ts';
-import { Disks, unusedFolderWarnings } from './disks.ts';
-import { findIdleCuts } from './idle-cuts.ts';
+import { StepContext } from './context/step-context.ts';
+import { Crashes, type Stability } from './crashes/crashes.ts';
+import { checkAnswers } from './expect/answers.ts';
+import { LeaderChecks } from './expect/leader-checks.ts';
 import { inconclusive, judge } from './judge.ts';
-import { LeaderChecks } from './leader-checks.ts';
 import { ScenarioLoad } from './loads/scenario-load.ts';
-import type { LogFiles } from './log-files.ts';
-import { openFilesOf } from './open-files.ts';
+import type { LogFiles } from './logs/log-files.ts';
+import { unbuffering } from './logs/unbuffered.ts';
+import { folderOf } from './options/run-options.ts';
 import { topologyOf } from './probes/excuses.ts';
 import { Probes } from './probes/probes.ts';
-import { Crashes, type Stability } from './recovery/crashes.ts';
-import { checkRecovery, untilStable, type Watchers } from './recovery/recovery.ts';
 import type { ProgressListener } from './request.ts';
 import { flagWords, programOf, type ScenarioRequest } from './request.ts';
-import { folderOf } from './run-options.ts';
-import { Startup } from './startup.ts';
-import { StepContext } from './step-context.ts';
-import { StepRunner } from './steps.ts';
-import { unbuffering } from './unbuffered.ts';
+import { callWaiter } from './startup/await-calls.ts';
+import { Startup } from './startup/startup.ts';
+import { checkRecovery, untilStable, type Watchers } from './steps/recovery.ts';
+import { StepRunner } from './steps/steps.ts';
+import { Disks, unusedFolderWarnings } from './usage/disks.ts';
+import { findIdleCuts } from './usage/idle-cuts.ts';
+import { openFilesOf } from './usage/open-files.ts';
 
 /** The timeout for the application to respond as expected at the end of the run. */
 const answerMs = 10_000;

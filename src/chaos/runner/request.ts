@@ -2,11 +2,11 @@
 
 import type { Redacted, Redactor } from '../../base/redactor.ts';
 import type { Report } from '../../run/report.ts';
-import type { CheckReport, CheckResult, ScenarioResult, StepResult } from '../evidence/result.ts';
-import { remoteProgram } from '../evidence/result.ts';
+import type { CheckReport, CheckResult, ScenarioResult, StepResult } from '../result/result.ts';
+import { remoteProgram } from '../result/result.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { Actions } from './actions/actions.ts';
-import type { ClusterFlags } from './run-options.ts';
+import type { ClusterFlags } from './options/run-options.ts';
 
 export interface ScenarioRequest {
   readonly scenario: Scenario;

@@ -11,13 +11,13 @@ import { type Refusal, reportAll } from '../../run/report.ts';
 import type { Run } from '../../run/run.ts';
 import { copyData } from '../evidence/copy-data.ts';
 import { makeDataFolder } from '../evidence/folder.ts';
-import type { ScenarioResult } from '../evidence/result.ts';
-import { asRoot } from './auth.ts';
-import { lintScenario } from './lint.ts';
-import { LogFiles } from './log-files.ts';
+import type { ScenarioResult } from '../result/result.ts';
+import { lintScenario } from './lint/lint.ts';
+import { LogFiles } from './logs/log-files.ts';
+import { runOptionsOf } from './options/run-options.ts';
 import { perform } from './perform.ts';
 import type { ScenarioRequest } from './request.ts';
-import { runOptionsOf } from './run-options.ts';
+import { asRoot } from './startup/auth.ts';
 
 type Ran = Result<Redacted<ScenarioResult>, Refusal | 'interrupted'>;
 

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { listed } from '../../base/english.ts';
 import { duration } from '../../supervisor/config/value-schemas.ts';
 import { commandError, headersSchema } from '../../supervisor/ready/check-schema.ts';
-import { anomalies, consistencies, operationsOf, workloads } from '../check/workloads/history.ts';
+import { anomalies, consistencies, operationsOf, workloads } from '../history/workloads/history.ts';
 import { text, whole, words } from './value-schemas.ts';
 
 function oneOf<const Word extends string>(words: readonly Word[]) {

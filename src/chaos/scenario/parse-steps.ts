@@ -4,7 +4,7 @@ import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { shellWord, shellWords } from '../../base/shell-word.ts';
 import type { CallCommand } from '../../faults/calls/call-words.ts';
-import { parseFault } from '../../faults/parse.ts';
+import { parseFault } from '../../faults/planning/parse.ts';
 import { verbOf } from '../../faults/table.ts';
 import { durationMs } from '../../supervisor/config/value-schemas.ts';
 import { toTiming } from '../../supervisor/ready/check-schema.ts';

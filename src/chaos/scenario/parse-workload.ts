@@ -9,7 +9,7 @@ import {
   type OperationType,
   operationsOf,
   type Workload,
-} from '../check/workloads/history.ts';
+} from '../history/workloads/history.ts';
 import type { HttpTemplate, WorkloadPlan } from '../load/workloads/plan.ts';
 import { type RawWorkload, rateOf } from './load-schema.ts';
 import { promises } from './scenario.ts';

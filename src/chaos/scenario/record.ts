@@ -1,10 +1,10 @@
 /** Writes a scenario from what has happened in a run, so that it can be repeated. Pure. */
 
 import { shellWords } from '../../base/shell-word.ts';
-import { formatFault, parseFault } from '../../faults/parse.ts';
-import { retarget, targetsOf } from '../../faults/plan.ts';
+import { formatMs } from '../../faults/model/words.ts';
+import { formatFault, parseFault } from '../../faults/planning/parse.ts';
+import { retarget, targetsOf } from '../../faults/planning/plan.ts';
 import { type FaultCommand, faultKinds, verbOf } from '../../faults/table.ts';
-import { formatMs } from '../../faults/words.ts';
 import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
 
 /** Times are rounded to this, because people do not mean them more exactly. */

@@ -2,11 +2,11 @@
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
-import { allTarget } from '../../faults/all-target.ts';
-import { faultProblem } from '../../faults/dry-run.ts';
-import { withNestedFaults } from '../../faults/parse.ts';
+import { roleTargets } from '../../faults/model/target-resolver.ts';
+import { allTarget } from '../../faults/planning/all-target.ts';
+import { faultProblem } from '../../faults/planning/dry-run.ts';
+import { withNestedFaults } from '../../faults/planning/parse.ts';
 import { type FaultCommand, faultKinds, faultVerbs, isInjection } from '../../faults/table.ts';
-import { roleTargets } from '../../faults/target-resolver.ts';
 import { clusterNames, isEtcd, type Participant, selectorsOf } from '../../supervisor/participant.ts';
 import { targetOf } from '../../supervisor/ready/check.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';

@@ -1,7 +1,7 @@
 /** Finds what a scenario must not ask of a cluster that runs elsewhere, before anything is done to it. Pure. */
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
-import { targetsOf } from '../../faults/plan.ts';
+import { targetsOf } from '../../faults/planning/plan.ts';
 import { type FaultCommands, remoteProblem } from '../../faults/remote/commands.ts';
 import { isInjection } from '../../faults/table.ts';
 import type { Scenario, Step, StepExpectations } from './scenario.ts';

@@ -5,10 +5,10 @@
 import { unreachable } from '../../base/assert.ts';
 import type { Random } from '../../base/ports.ts';
 import { seededRandom } from '../../base/prng.ts';
-import { formatFault } from '../../faults/parse.ts';
-import { targetsOf } from '../../faults/plan.ts';
+import { formatMs } from '../../faults/model/words.ts';
+import { formatFault } from '../../faults/planning/parse.ts';
+import { targetsOf } from '../../faults/planning/plan.ts';
 import type { FaultCommand } from '../../faults/table.ts';
-import { formatMs } from '../../faults/words.ts';
 import {
   type Action,
   type Addressee,

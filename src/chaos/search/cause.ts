@@ -3,9 +3,9 @@
 import { abridged } from '../../base/shortened.ts';
 import { maskPasswords } from '../../base/shown-url.ts';
 import { isEtcd } from '../../supervisor/participant.ts';
-import { cutLines } from '../evidence/disk-result.ts';
-import type { ProcessOutput } from '../evidence/result.ts';
-import { crashErrorOf } from '../runner/recovery/crash-error.ts';
+import { cutLines } from '../result/disk-result.ts';
+import type { ProcessOutput } from '../result/result.ts';
+import { crashErrorOf } from '../runner/logs/crash-error.ts';
 import type { Ran } from './lab.ts';
 import type { Symptom } from './symptom.ts';
 

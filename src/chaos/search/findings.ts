@@ -1,7 +1,7 @@
 /** Confirms the failures of one phase, and reports each cause once. Pure. */
 
 import { err, ok, type Result } from '../../base/result.ts';
-import { acceptingLine } from '../evidence/write-comparison.ts';
+import { acceptingLine } from '../result/write-comparison.ts';
 import { confirm, type Repeater, unconfirmed } from './confirm.ts';
 import type { Ledger } from './ledger.ts';
 import type { Entry, Failure, Phase, Sighting } from './phase.ts';

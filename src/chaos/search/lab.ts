@@ -1,5 +1,5 @@
 /** The I/O that the engine depends on: something that runs steps on a fresh stack. Pure. */
-import type { CheckReport, ProcessOutput, ScenarioResult } from '../evidence/result.ts';
+import type { CheckReport, ProcessOutput, ScenarioResult } from '../result/result.ts';
 import type { Actions } from '../runner/actions/actions.ts';
 import type { Symptom } from './symptom.ts';
 

@@ -2,7 +2,7 @@
 import { realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { listed } from '../../base/english.ts';
-import { folderOf, runOptionsOf } from '../runner/run-options.ts';
+import { folderOf, runOptionsOf } from '../runner/options/run-options.ts';
 import { groupsOf, type ReportedTopology } from '../topology.ts';
 import { type DataFile, dataFilesOf, dataNames } from './data-files.ts';
 import { lacksEvidence, type Ran, recovered } from './lab.ts';

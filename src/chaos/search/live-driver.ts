@@ -4,7 +4,7 @@
  */
 import { invariant } from '../../base/assert.ts';
 import { Turns } from '../../base/turns.ts';
-import type { Span } from '../evidence/result.ts';
+import type { Span } from '../result/result.ts';
 import { causeText, type Driver, type DriverOptions, type Tier, type Turn } from './driver.ts';
 import { Findings } from './findings.ts';
 import { hadNoFault, type LiveStack, type Purpose, type Ran, type Snapshot } from './lab.ts';

@@ -5,7 +5,7 @@
  * A trial is a list of `Move`s, a type that only its phase understands. The engine joins trials into the history of a
  * stack, and removes moves to shrink a failure, so every list of moves must be a valid trial.
  */
-import type { CheckReport, Outcome } from '../evidence/result.ts';
+import type { CheckReport, Outcome } from '../result/result.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { LiveStack, Ran, Script } from './lab.ts';
 import type { Finding, TrialResult } from './result.ts';

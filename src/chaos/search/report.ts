@@ -8,7 +8,7 @@ import { callDiagram } from '../evidence/call-diagram.ts';
 import { outputTitle } from '../evidence/causes.ts';
 import { type Content, html, type Markup, trusted } from '../evidence/markup.ts';
 import { reportStyle } from '../evidence/report-style.ts';
-import { comparisonLines } from '../evidence/write-comparison.ts';
+import { comparisonLines } from '../result/write-comparison.ts';
 import { type Exploration, type Finding, rateText, type TrialResult } from './result.ts';
 import { countsLine, totalsLines } from './totals.ts';
 

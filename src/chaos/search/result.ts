@@ -1,10 +1,10 @@
 /** The result of a search, as `--json` prints it, and its summary in words. Pure. */
 
 import { counted } from '../../base/english.ts';
-import type { CallSequence } from '../evidence/call-sequence.ts';
-import type { CheckResult, Outcome, ScenarioResult } from '../evidence/result.ts';
-import type { WriteComparison } from '../evidence/write-comparison.ts';
-import { wrongAnswerLines } from '../evidence/wrong-answers.ts';
+import type { CallSequence } from '../result/call-sequence.ts';
+import type { CheckResult, Outcome, ScenarioResult } from '../result/result.ts';
+import type { WriteComparison } from '../result/write-comparison.ts';
+import { wrongAnswerLines } from '../result/wrong-answers.ts';
 import { calledBy, type Topology } from '../topology.ts';
 import type { Explanation } from './cause.ts';
 import { type CheckCounts, countsLine, type Totals } from './totals.ts';

@@ -1,7 +1,7 @@
 /** Says in which ways a run has failed, so that the failures of two runs can be compared. Pure. */
 
-import type { CheckResult, ScenarioResult } from '../evidence/result.ts';
-import { comparisonKey } from '../evidence/write-comparison.ts';
+import type { CheckResult, ScenarioResult } from '../result/result.ts';
+import { comparisonKey } from '../result/write-comparison.ts';
 
 /** In the order in which one tends to cause the next. */
 const types = ['crash', 'promise', 'outage', 'recovery'] as const;

@@ -1,8 +1,8 @@
 /** What the checks have observed in all runs of a search. Pure. */
 import type { Platform } from '../../base/system/platform.ts';
-import { countsText, totalCounts } from '../check/coverage.ts';
-import type { CheckResult, ScenarioResult } from '../evidence/result.ts';
-import { addWrongAnswers, type WrongAnswers, wrongAnswerLines } from '../evidence/wrong-answers.ts';
+import { countsText, totalCounts } from '../history/coverage.ts';
+import type { CheckResult, ScenarioResult } from '../result/result.ts';
+import { addWrongAnswers, type WrongAnswers, wrongAnswerLines } from '../result/wrong-answers.ts';
 
 export type CheckCounts = Pick<CheckResult, 'name' | 'coverage'>;
 

@@ -1,7 +1,7 @@
 /** Decides the outcome of a search. It passes only if every essential trial has passed, and nothing is in doubt. Pure. */
 import { basename } from 'node:path';
 import { counted } from '../../base/english.ts';
-import { severest } from '../evidence/result.ts';
+import { severest } from '../result/result.ts';
 import type { Deadline } from './deadline.ts';
 import type { Driver } from './driver.ts';
 import { type Essential, isTried } from './ledger.ts';

@@ -1,11 +1,11 @@
 /** `clusterctl chaos check` checks recorded histories of client operations for consistency violations. */
 import { plainText } from '../../base/plain-text.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { type AnyHistory, checkAnyHistory, outcomesOf } from '../../chaos/check/any-history.ts';
-import { History } from '../../chaos/check/etcd/history.ts';
-import { jepsenLines } from '../../chaos/check/jepsen/write.ts';
-import { timeAxis } from '../../chaos/check/time-axis.ts';
-import type { Finding } from '../../chaos/check/verdict.ts';
+import { type AnyHistory, checkAnyHistory, outcomesOf } from '../../chaos/history/any-history.ts';
+import { History } from '../../chaos/history/etcd/history.ts';
+import { jepsenLines } from '../../chaos/history/jepsen/write.ts';
+import { timeAxis } from '../../chaos/history/time-axis.ts';
+import type { Finding } from '../../chaos/history/verdict.ts';
 import {
   type Anomaly,
   anomalies,
@@ -13,8 +13,8 @@ import {
   guaranteesProblem,
   type Workload,
   workloads,
-} from '../../chaos/check/workloads/history.ts';
-import { readHistory } from '../../chaos/runner/history-checks.ts';
+} from '../../chaos/history/workloads/history.ts';
+import { readHistory } from '../../chaos/runner/expect/history-checks.ts';
 import { reportAll } from '../../run/report.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';

@@ -9,7 +9,7 @@ import type { Redacted } from '../../base/redactor.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { clearFolder, folderName } from '../../chaos/evidence/folder.ts';
 import { junitXml } from '../../chaos/evidence/junit.ts';
-import { type Outcome, type ScenarioResult, severest } from '../../chaos/evidence/result.ts';
+import { type Outcome, type ScenarioResult, severest } from '../../chaos/result/result.ts';
 import { ChaosScreen } from '../chaos-screen.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';

@@ -1,8 +1,8 @@
 /** `clusterctl fault VERB …` breaks the processes of a running supervisor, and heals them. */
 
 import { exactTimeOfDay } from '../../base/time-of-day.ts';
-import { bareShareWarning } from '../../faults/bare-share.ts';
-import { flagsOf, parseFault } from '../../faults/parse.ts';
+import { bareShareWarning } from '../../faults/planning/bare-share.ts';
+import { flagsOf, parseFault } from '../../faults/planning/parse.ts';
 import { faultVerbs, verbCalled } from '../../faults/table.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';

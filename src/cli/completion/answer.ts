@@ -1,7 +1,7 @@
 /** Finds the answer to a shell that asks for completions. Pure. */
 import { unreachable } from '../../base/assert.ts';
 import type { Completions } from '../../base/cobra/completions.ts';
-import { roleTargets } from '../../faults/target-resolver.ts';
+import { roleTargets } from '../../faults/model/target-resolver.ts';
 import type { Candidate, Wanted } from './wanted.ts';
 
 /** Names that are found out only by looking at the machine. */

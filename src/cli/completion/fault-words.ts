@@ -1,8 +1,9 @@
 /** Finds out what comes next in the words of a fault, which have flags of their own. Pure. */
-import { allTarget } from '../../faults/all-target.ts';
-import { flagsOf } from '../../faults/parse.ts';
+
+import type { Flag } from '../../faults/model/words.ts';
+import { allTarget } from '../../faults/planning/all-target.ts';
+import { flagsOf } from '../../faults/planning/parse.ts';
 import { verbCalled } from '../../faults/table.ts';
-import type { Flag } from '../../faults/words.ts';
 import type { Wanted } from './wanted.ts';
 
 /** `operands` are the words after `fault`. Null means to offer what every command takes, including its general flags. */

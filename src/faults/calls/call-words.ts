@@ -12,7 +12,8 @@ import {
   variants,
 } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { formatLinks, type LinkSpec, linksField, parseLinks } from '../link-words.ts';
+import { type CallEffect, type CallFault, needsHttp1 } from '../model/call.ts';
+import { formatLinks, type LinkSpec, linksField, parseLinks } from '../model/link-words.ts';
 import {
   delayMaxMs,
   type Flags,
@@ -25,8 +26,7 @@ import {
   shareField,
   shareOf,
   type Words,
-} from '../words.ts';
-import { type CallEffect, type CallFault, needsHttp1 } from './call.ts';
+} from '../model/words.ts';
 
 export interface CallCommand extends CallFault {
   readonly type: 'call';

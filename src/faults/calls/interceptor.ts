@@ -1,15 +1,16 @@
 /** Finds the calls on one connection of the relay, and carries out the effects of the rules that hit them. */
-import type { Direction } from '../proxy/link-policy.ts';
-import { sslRefusal } from '../writes/optional-tls.ts';
-import type { WriteRecorder } from '../writes/recorder.ts';
-import type { CallHead, CallRecord, CallRule } from './call.ts';
-import { type Command, type CommandReader, commandReaderFor } from './command-reader.ts';
-import type { CallDecoder, Mark } from './decoder.ts';
-import { Http1Decoder } from './http1-decoder.ts';
-import { isHttp1 } from './http1-messages.ts';
-import { Http2Decoder, isHttp2 } from './http2-decoder.ts';
+
+import type { CallHead, CallRecord, CallRule } from '../model/call.ts';
+import type { Direction } from '../model/link-backend.ts';
+import { type Command, type CommandReader, commandReaderFor } from '../protocols/command-reader.ts';
+import type { CallDecoder, Mark } from '../protocols/decoder.ts';
+import { Http1Decoder } from '../protocols/http/http1-decoder.ts';
+import { isHttp1 } from '../protocols/http/http1-messages.ts';
+import { Http2Decoder, isHttp2 } from '../protocols/http/http2-decoder.ts';
+import { sslRefusal } from '../protocols/postgres/optional-tls.ts';
+import { TurnDecoder } from '../protocols/turn-decoder.ts';
 import type { CallLedger } from './ledger.ts';
-import { TurnDecoder } from './turn-decoder.ts';
+import type { WriteRecorder } from './recorder.ts';
 
 /** What an interceptor can do to its connection. Each operation takes effect after the bytes passed so far. */
 export interface Wire {

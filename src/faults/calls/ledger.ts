@@ -1,7 +1,5 @@
 /** Counts the calls on all links, decides which of them a rule hits, and keeps a trace. Pure. */
 import type { Random } from '../../base/ports.ts';
-import type { CallLog } from '../writes/reader.ts';
-import { TracedWrites, traceOverflow } from '../writes/traced-writes.ts';
 import {
   type CallPhase,
   type CallRecord,
@@ -10,7 +8,9 @@ import {
   needsHttp1,
   phaseOf,
   type TracedCall,
-} from './call.ts';
+} from '../model/call.ts';
+import type { CallLog } from '../protocols/write-reader.ts';
+import { TracedWrites, traceOverflow } from './traced-writes.ts';
 
 /** A trace ignores further calls. */
 export const tracedCallsMax = 20_000;

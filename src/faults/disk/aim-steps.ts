@@ -3,8 +3,8 @@ import { invariant } from '../../base/assert.ts';
 import { pause } from '../../base/pause.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { type FileCalls, type ProcessTools, type Steps, success, type Trigger, watchEnd } from '../tools.ts';
-import type { FileAim } from './file-call.ts';
+import type { FileAim } from '../model/file-call.ts';
+import { type FileCalls, type ProcessTools, type Steps, success, type Trigger, watchEnd } from '../model/tools.ts';
 import { tracingIsOff } from './tracers.ts';
 
 const pollMs = 20;

@@ -2,8 +2,8 @@
 import { listed } from '../../base/english.ts';
 import { integerFrom, object, oneOf, orElse, text } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { type Flags, flagValue, flagWords, type Words } from '../words.ts';
-import { aimedPeriods, type FileAim, fileCallTypes } from './file-call.ts';
+import { aimedPeriods, type FileAim, fileCallTypes } from '../model/file-call.ts';
+import { type Flags, flagValue, flagWords, type Words } from '../model/words.ts';
 
 const calls = [...fileCallTypes, 'any'] as const;
 const nthMax = 1_000_000;

@@ -2,7 +2,8 @@
 import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
-import type { FaultProcesses } from '../processes.ts';
+import { awaitsStart, fileMatcher, fileName } from '../model/file-call.ts';
+import type { FaultProcesses } from '../model/processes.ts';
 import {
   type Disk,
   type DiskRule,
@@ -11,8 +12,7 @@ import {
   type MemberBackend,
   type Outcome,
   success,
-} from '../tools.ts';
-import { awaitsStart, fileMatcher, fileName } from './file-call.ts';
+} from '../model/tools.ts';
 import { findUntracedWriter, locateDataFolder } from './folder.ts';
 import type { TracerResponse } from './protocol.ts';
 import { blindBecause, describeFailures, describeLoss, firstOf } from './report.ts';

@@ -1,8 +1,8 @@
 /** The requests and responses of the disk tracer, which disk-main.c describes. */
 import { constants } from 'node:os';
 import { groupBy } from '../../base/group-by.ts';
-import type { DiskRule, PowerLoss } from '../tools.ts';
-import { awaitsStart, type FileAim, type FileCall, fileCallTypes, keptPages, risks } from './file-call.ts';
+import { awaitsStart, type FileAim, type FileCall, fileCallTypes, keptPages, risks } from '../model/file-call.ts';
+import type { DiskRule, PowerLoss } from '../model/tools.ts';
 
 /** In the order of `Operation` in disk-main.c. */
 const operations = ['status', 'set-rule', 'hold-syncs', 'cut-power', 'set-aim', 'list-calls'] as const;

@@ -1,7 +1,7 @@
 /** Describes what a power failure has discarded, or why it is impossible. Pure. */
 import { counted } from '../../base/english.ts';
 import { groupBy } from '../../base/group-by.ts';
-import { fileCallText, fileName } from './file-call.ts';
+import { fileCallText, fileName } from '../model/file-call.ts';
 import type { Blindness, KeptReason, TracerResponse } from './protocol.ts';
 
 /** A summary names this many files of each kind. */

@@ -3,8 +3,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import type { DiskRule, PowerLoss } from '../tools.ts';
-import type { FileAim } from './file-call.ts';
+import type { FileAim } from '../model/file-call.ts';
+import type { DiskRule, PowerLoss } from '../model/tools.ts';
 import {
   decodeResponse,
   encodeRequest,

@@ -3,11 +3,11 @@ import { oneOf } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { removeAlarmNote, writeAlarmNote } from '../../supervisor/etcd/fault-notes.ts';
-import { callOptions, clientOf, clusterOf, insist } from '../cluster-calls.ts';
-import { type CommandOn, defineEtcdFault, planOn } from '../kind.ts';
-import type { ProcessHandle } from '../processes.ts';
-import { type FaultTools, processCalled, type Steps, success } from '../tools.ts';
-import { oneFlagOf, only, targetField } from '../words.ts';
+import { callOptions, clientOf, clusterOf, insist } from '../etcd/cluster-calls.ts';
+import { type CommandOn, defineEtcdFault, planOn } from '../model/kind.ts';
+import type { ProcessHandle } from '../model/processes.ts';
+import { type FaultTools, processCalled, type Steps, success } from '../model/tools.ts';
+import { oneFlagOf, only, targetField } from '../model/words.ts';
 
 interface AlarmCommand extends CommandOn<'alarm'> {
   readonly alarm: (typeof names)[number];

@@ -2,10 +2,10 @@
 import { ok } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { type CallCommand, callFields, callFlags, callText, callWords, parseCall } from '../calls/call-words.ts';
-import { retargetLinks } from '../link-words.ts';
-import { hitBy, rulesOn, specifiedLinks } from '../links.ts';
-import { defineRelayFault } from '../on-links.ts';
-import { relayOf } from '../tools.ts';
+import { defineRelayFault } from '../links/on-links.ts';
+import { hitBy, rulesOn, specifiedLinks } from '../model/link-resolver.ts';
+import { retargetLinks } from '../model/link-words.ts';
+import { relayOf } from '../model/tools.ts';
 
 export const call = defineRelayFault<CallCommand>({
   type: 'call',

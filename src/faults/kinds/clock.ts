@@ -2,8 +2,8 @@
 import { numberFrom, object, where } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import type { AdminClockRule } from '../../etcd/admin-protocol.ts';
-import { alike, type CommandOn, defineEtcdFault, type Plan, planOn } from '../kind.ts';
-import type { FaultTools, Outcome } from '../tools.ts';
+import { alike, type CommandOn, defineEtcdFault, type Plan, planOn } from '../model/kind.ts';
+import type { FaultTools, Outcome } from '../model/tools.ts';
 import {
   flagValue,
   flagWords,
@@ -13,7 +13,7 @@ import {
   only,
   signedMilliseconds,
   targetField,
-} from '../words.ts';
+} from '../model/words.ts';
 
 interface ClockCommand extends CommandOn<'clock'> {
   readonly rule: AdminClockRule;

@@ -1,8 +1,8 @@
 /** Makes the cluster forget all revisions but the newest one. Observed when the space has been freed. */
 import { err, ok } from '../../base/result.ts';
-import { callOptions, clientOf, explained, insist, maintenanceOptions } from '../cluster-calls.ts';
-import { defineEtcdFault, planOnCluster } from '../kind.ts';
-import { type FaultTools, type Outcome, success } from '../tools.ts';
+import { callOptions, clientOf, explained, insist, maintenanceOptions } from '../etcd/cluster-calls.ts';
+import { defineEtcdFault, planOnCluster } from '../model/kind.ts';
+import { type FaultTools, type Outcome, success } from '../model/tools.ts';
 
 export const compact = defineEtcdFault<{ readonly type: 'compact' }>({
   type: 'compact',

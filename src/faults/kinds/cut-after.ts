@@ -1,6 +1,8 @@
 /** Resets each relayed connection at a byte limit, so that a request can arrive and lose its response. */
 import { integerFrom } from '../../base/json-check.ts';
 import { err } from '../../base/result.ts';
+import { defineLinkFault } from '../links/on-links.ts';
+import { planInScope } from '../model/link-resolver.ts';
 import {
   type LinkScope,
   messagesRequirement,
@@ -9,10 +11,8 @@ import {
   scopeFlags,
   scopeWords,
   withScope,
-} from '../link-words.ts';
-import { planInScope } from '../links.ts';
-import { defineLinkFault } from '../on-links.ts';
-import { bytesMax, bytesOf, formatBytes, only } from '../words.ts';
+} from '../model/link-words.ts';
+import { bytesMax, bytesOf, formatBytes, only } from '../model/words.ts';
 
 export const cutAfter = defineLinkFault<LinkScope & { readonly type: 'cut-after'; readonly bytes: number }>({
   type: 'cut-after',

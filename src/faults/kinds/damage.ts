@@ -8,10 +8,10 @@ import { flag, oneOf } from '../../base/json-check.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import { dropFaultNote, readFaultNote, undoDamage } from '../../supervisor/etcd/fault-notes.ts';
-import { alike, type CommandOn, defineEtcdFault, planOn } from '../kind.ts';
-import { type Damage, damage as damageFiles, damages } from '../member-files.ts';
-import { type FaultTools, ownMember, processCalled, type Steps, success } from '../tools.ts';
-import { flagWords, oneFlagOf, only, targetField } from '../words.ts';
+import { type Damage, damage as damageFiles, damages } from '../etcd/member-files.ts';
+import { alike, type CommandOn, defineEtcdFault, planOn } from '../model/kind.ts';
+import { type FaultTools, ownMember, processCalled, type Steps, success } from '../model/tools.ts';
+import { flagWords, oneFlagOf, only, targetField } from '../model/words.ts';
 import { admitUnlessRemoved } from './remove.ts';
 import { forceFlag } from './replace.ts';
 

@@ -1,9 +1,9 @@
 /** Makes a member defragment its database. */
 import { err, ok } from '../../base/result.ts';
-import { explained, maintenanceOptions } from '../cluster-calls.ts';
-import { type CommandOn, defineEtcdFault, planOn } from '../kind.ts';
-import { type FaultTools, type Outcome, processCalled, success } from '../tools.ts';
-import { targetField, whichMember, withTarget } from '../words.ts';
+import { explained, maintenanceOptions } from '../etcd/cluster-calls.ts';
+import { type CommandOn, defineEtcdFault, planOn } from '../model/kind.ts';
+import { type FaultTools, type Outcome, processCalled, success } from '../model/tools.ts';
+import { targetField, whichMember, withTarget } from '../model/words.ts';
 
 export const defrag = defineEtcdFault<CommandOn<'defrag'>>({
   type: 'defrag',

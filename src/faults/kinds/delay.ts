@@ -1,6 +1,8 @@
 /** Makes the messages on links arrive late. */
 import { numberFrom } from '../../base/json-check.ts';
 import { err } from '../../base/result.ts';
+import { defineLinkFault } from '../links/on-links.ts';
+import { planInScope } from '../model/link-resolver.ts';
 import {
   type LinkScope,
   messagesRequirement,
@@ -9,11 +11,9 @@ import {
   scopeFlags,
   scopeWords,
   withScope,
-} from '../link-words.ts';
-import { planInScope } from '../links.ts';
-import { defineLinkFault } from '../on-links.ts';
-import { success } from '../tools.ts';
-import { delayMaxMs, formatMs, milliseconds, only } from '../words.ts';
+} from '../model/link-words.ts';
+import { success } from '../model/tools.ts';
+import { delayMaxMs, formatMs, milliseconds, only } from '../model/words.ts';
 
 interface DelayCommand extends LinkScope {
   readonly type: 'delay';

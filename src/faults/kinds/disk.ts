@@ -3,8 +3,8 @@ import { flag, numberFrom, object, oneOf, orElse, orNull, where } from '../../ba
 import { err, ok } from '../../base/result.ts';
 import { hasDataFolder } from '../../supervisor/participant.ts';
 import { needsTracer } from '../disk/report.ts';
-import { alike, type CommandOn, defineProcessFault, type Plan, planOn } from '../kind.ts';
-import { type DiskRule, failsCalls, findProcess, type Outcome, type ProcessTools, success } from '../tools.ts';
+import { alike, type CommandOn, defineProcessFault, type Plan, planOn } from '../model/kind.ts';
+import { type DiskRule, failsCalls, findProcess, type Outcome, type ProcessTools, success } from '../model/tools.ts';
 import {
   delayMaxMs,
   flagValue,
@@ -14,7 +14,7 @@ import {
   milliseconds,
   only,
   targetField,
-} from '../words.ts';
+} from '../model/words.ts';
 
 interface DiskCommand extends CommandOn<'disk'> {
   readonly rule: DiskRule;

@@ -4,11 +4,11 @@ import { numberFrom } from '../../base/json-check.ts';
 import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
-import { defineEtcdFault, planOnCluster } from '../kind.ts';
-import { namesOf } from '../links.ts';
-import { isAwake } from '../live-state.ts';
-import { type FaultTools, type Steps, success } from '../tools.ts';
-import { delayMaxMs, flagValue, formatMs, milliseconds } from '../words.ts';
+import { defineEtcdFault, planOnCluster } from '../model/kind.ts';
+import { namesOf } from '../model/link-resolver.ts';
+import { isAwake } from '../model/live-state.ts';
+import { type FaultTools, type Steps, success } from '../model/tools.ts';
+import { delayMaxMs, flagValue, formatMs, milliseconds } from '../model/words.ts';
 
 /** Leaders that change more often never get to do anything. */
 const everyMinMs = 100;

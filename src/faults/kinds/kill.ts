@@ -8,10 +8,18 @@ import { messageOf } from '../../base/thrown.ts';
 import { hasDataFolder } from '../../supervisor/participant.ts';
 import { aimSteps, fileCallsOf } from '../disk/aim-steps.ts';
 import { aimField, aimFlags, aimWords, parseAim, parseChoice } from '../disk/aim-words.ts';
-import { aimText, type FileAim, keptPages } from '../disk/file-call.ts';
 import { needsTracer } from '../disk/report.ts';
-import { alike, type CommandOn, defineProcessFault, planOn, type Timed, type Traits, type Verb } from '../kind.ts';
-import { tearWal } from '../member-files.ts';
+import { tearWal } from '../etcd/member-files.ts';
+import { aimText, type FileAim, keptPages } from '../model/file-call.ts';
+import {
+  alike,
+  type CommandOn,
+  defineProcessFault,
+  planOn,
+  type Timed,
+  type Traits,
+  type Verb,
+} from '../model/kind.ts';
 import {
   type Applied,
   type Outcome,
@@ -20,8 +28,8 @@ import {
   type ProcessTools,
   success,
   watchEnd,
-} from '../tools.ts';
-import { flagWords, forceDiskFlag, formatMs, targetField, whom, withTarget } from '../words.ts';
+} from '../model/tools.ts';
+import { flagWords, forceDiskFlag, formatMs, targetField, whom, withTarget } from '../model/words.ts';
 
 interface KillCommand extends CommandOn<'kill'>, PowerLoss {
   /** What the process has written but not synced is lost. */

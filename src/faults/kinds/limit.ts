@@ -10,9 +10,9 @@ import { err, ok } from '../../base/result.ts';
 import { readProc } from '../../base/system/proc.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { Turns } from '../../base/turns.ts';
-import { type CommandOn, defineProcessFault, planOn } from '../kind.ts';
-import { firstFailure, type Outcome, type ProcessTools, processCalled, type Steps, success } from '../tools.ts';
-import { bytesMax, flagValue, formatMemory, parseMemory, targetField } from '../words.ts';
+import { type CommandOn, defineProcessFault, planOn } from '../model/kind.ts';
+import { firstFailure, type Outcome, type ProcessTools, processCalled, type Steps, success } from '../model/tools.ts';
+import { bytesMax, flagValue, formatMemory, parseMemory, targetField } from '../model/words.ts';
 
 /** How much more a process may take than it has already. */
 interface ResourceLimit {

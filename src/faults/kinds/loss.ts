@@ -1,5 +1,7 @@
 /** Loses a share of the messages on links, from 0 to 1. */
 import { err } from '../../base/result.ts';
+import { defineLinkFault } from '../links/on-links.ts';
+import { planInScope } from '../model/link-resolver.ts';
 import {
   type LinkScope,
   messagesRequirement,
@@ -8,10 +10,8 @@ import {
   scopeFlags,
   scopeWords,
   withScope,
-} from '../link-words.ts';
-import { planInScope } from '../links.ts';
-import { defineLinkFault } from '../on-links.ts';
-import { formatShare, only, shareField, shareOf } from '../words.ts';
+} from '../model/link-words.ts';
+import { formatShare, only, shareField, shareOf } from '../model/words.ts';
 
 export const loss = defineLinkFault<LinkScope & { readonly type: 'loss'; readonly share: number }>({
   type: 'loss',

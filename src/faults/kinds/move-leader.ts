@@ -1,10 +1,10 @@
 /** Makes the leader hand over to another member. */
 import { orNull } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
-import { defineEtcdFault } from '../kind.ts';
-import { isAwake } from '../live-state.ts';
-import type { Target } from '../target-resolver.ts';
-import { targetField } from '../words.ts';
+import { defineEtcdFault } from '../model/kind.ts';
+import { isAwake } from '../model/live-state.ts';
+import type { Target } from '../model/target-resolver.ts';
+import { targetField } from '../model/words.ts';
 
 /** If `to` is null, any other voter takes over. */
 export const moveLeader = defineEtcdFault<{ readonly type: 'move-leader'; readonly to: Target | null }>({

@@ -8,11 +8,11 @@
 import { err, ok } from '../../base/result.ts';
 import { isAboutRights } from '../../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
-import { callOptions, clientWithout, explained, othersOf } from '../cluster-calls.ts';
-import { type CommandOn, defineEtcdFault, planOn } from '../kind.ts';
-import type { ProcessHandle } from '../processes.ts';
-import { type FaultTools, type Outcome, processCalled, success } from '../tools.ts';
-import { targetField, whichMember, withTarget } from '../words.ts';
+import { callOptions, clientWithout, explained, othersOf } from '../etcd/cluster-calls.ts';
+import { type CommandOn, defineEtcdFault, planOn } from '../model/kind.ts';
+import type { ProcessHandle } from '../model/processes.ts';
+import { type FaultTools, type Outcome, processCalled, success } from '../model/tools.ts';
+import { targetField, whichMember, withTarget } from '../model/words.ts';
 
 /** The only id that no lease can have, since clients may choose any other. */
 const noLease = 0n;

@@ -5,18 +5,8 @@ import { listOf, oneOf, orElse, orNull, variants } from '../../base/json-check.t
 import { quorumOf } from '../../base/quorum.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { cutModes } from '../../etcd/admin-protocol.ts';
-import type { Link, LinkRule } from '../link-backend.ts';
-import {
-  formatLinks,
-  type LinkSpec,
-  linksField,
-  messagesRequirement,
-  parseLinks,
-  parseMessages,
-  retargetLinks,
-  scopeFields,
-  scopeFlags,
-} from '../link-words.ts';
+import { defineLinkFault } from '../links/on-links.ts';
+import type { Link, LinkRule } from '../model/link-backend.ts';
 import {
   allPeers,
   between,
@@ -31,11 +21,21 @@ import {
   routed,
   rulesOn,
   specifiedLinks,
-} from '../links.ts';
-import type { LiveParticipant } from '../live-state.ts';
-import { defineLinkFault } from '../on-links.ts';
-import type { Target, TargetResolver } from '../target-resolver.ts';
-import { type Flags, flagValue, flagWords, targetField } from '../words.ts';
+} from '../model/link-resolver.ts';
+import {
+  formatLinks,
+  type LinkSpec,
+  linksField,
+  messagesRequirement,
+  parseLinks,
+  parseMessages,
+  retargetLinks,
+  scopeFields,
+  scopeFlags,
+} from '../model/link-words.ts';
+import type { LiveParticipant } from '../model/live-state.ts';
+import type { Target, TargetResolver } from '../model/target-resolver.ts';
+import { type Flags, flagValue, flagWords, targetField } from '../model/words.ts';
 
 type Shape =
   | { readonly type: 'isolate' | 'bridge'; readonly target: Target }

@@ -1,8 +1,8 @@
 /** Suspends a process until it is resumed. */
 import { err, ok } from '../../base/result.ts';
-import { type CommandOn, defineProcessFault, planOn } from '../kind.ts';
-import { findProcess, success } from '../tools.ts';
-import { targetField, whom, withTarget } from '../words.ts';
+import { type CommandOn, defineProcessFault, planOn } from '../model/kind.ts';
+import { findProcess, success } from '../model/tools.ts';
+import { targetField, whom, withTarget } from '../model/words.ts';
 
 export const pause = defineProcessFault<CommandOn<'pause'>>({
   type: 'pause',

@@ -1,6 +1,8 @@
 /** Limits how many bytes each connection on links of the relay carries in a second. */
 import { integerFrom } from '../../base/json-check.ts';
 import { err } from '../../base/result.ts';
+import { defineLinkFault } from '../links/on-links.ts';
+import { planInScope } from '../model/link-resolver.ts';
 import {
   type LinkScope,
   messagesRequirement,
@@ -9,10 +11,8 @@ import {
   scopeFlags,
   scopeWords,
   withScope,
-} from '../link-words.ts';
-import { planInScope } from '../links.ts';
-import { defineLinkFault } from '../on-links.ts';
-import { bytesMax, bytesOf, formatBytes, only } from '../words.ts';
+} from '../model/link-words.ts';
+import { bytesMax, bytesOf, formatBytes, only } from '../model/words.ts';
 
 export const rate = defineLinkFault<LinkScope & { readonly type: 'rate'; readonly bytesPerSecond: number }>({
   type: 'rate',

@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { flag } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import { hasToBeReplaced, hasToJoin, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
-import { clientWithout, requireRoot } from '../cluster-calls.ts';
-import { type CommandOn, defineEtcdFault, type Plan, planOn } from '../kind.ts';
-import { type Closing, type FaultTools, type Outcome, ownMember, processCalled, success } from '../tools.ts';
-import { flagWords, targetField, whichMember, withTarget } from '../words.ts';
+import { clientWithout, requireRoot } from '../etcd/cluster-calls.ts';
+import { type CommandOn, defineEtcdFault, type Plan, planOn } from '../model/kind.ts';
+import { type Closing, type FaultTools, type Outcome, ownMember, processCalled, success } from '../model/tools.ts';
+import { flagWords, targetField, whichMember, withTarget } from '../model/words.ts';
 import { addMember, forceFlag, membershipOf, notReplaced, removeMember, startReplacement } from './replace.ts';
 
 export const remove = defineEtcdFault<CommandOn<'remove'> & { readonly isForced: boolean }>({

@@ -11,10 +11,10 @@ import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { dropFaultNote, hasToBeReplaced, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
-import { callOptions, clientWithout, endpointsWithout, insist, requireRoot } from '../cluster-calls.ts';
-import { type CommandOn, defineEtcdFault, planOn } from '../kind.ts';
-import { type FaultTools, type Outcome, ownMember, processCalled, success } from '../tools.ts';
-import { type Flag, flagWords, targetField, whichMember, withTarget } from '../words.ts';
+import { callOptions, clientWithout, endpointsWithout, insist, requireRoot } from '../etcd/cluster-calls.ts';
+import { type CommandOn, defineEtcdFault, planOn } from '../model/kind.ts';
+import { type FaultTools, type Outcome, ownMember, processCalled, success } from '../model/tools.ts';
+import { type Flag, flagWords, targetField, whichMember, withTarget } from '../model/words.ts';
 
 interface ReplaceCommand extends CommandOn<'replace'> {
   readonly isLearnerFirst: boolean;

@@ -1,9 +1,9 @@
 /** Stops a process if it runs, and starts it again. */
 
 import { ok } from '../../base/result.ts';
-import { type CommandOn, planOn } from '../kind.ts';
-import { defineRestartFault, type ReleaseChange, releaseFields } from '../release-change.ts';
-import { targetField, whom, withTarget } from '../words.ts';
+import { defineRestartFault, type ReleaseChange, releaseFields } from '../etcd/release-change.ts';
+import { type CommandOn, planOn } from '../model/kind.ts';
+import { targetField, whom, withTarget } from '../model/words.ts';
 
 export const restart = defineRestartFault<CommandOn<'restart'> & ReleaseChange>({
   type: 'restart',

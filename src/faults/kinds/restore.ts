@@ -17,12 +17,12 @@ import {
   undoDamage,
   writeFaultNote,
 } from '../../supervisor/etcd/fault-notes.ts';
-import { callOptions, clientOf, insist } from '../cluster-calls.ts';
-import { defineEtcdFault, type Plan, planOnCluster } from '../kind.ts';
-import { isAwake } from '../live-state.ts';
-import type { GeneratedMember } from '../processes.ts';
-import { type FaultTools, firstFailure, type Outcome, ownMember, processCalled, success } from '../tools.ts';
-import { flagValue, flagWords } from '../words.ts';
+import { callOptions, clientOf, insist } from '../etcd/cluster-calls.ts';
+import { defineEtcdFault, type Plan, planOnCluster } from '../model/kind.ts';
+import { isAwake } from '../model/live-state.ts';
+import type { GeneratedMember } from '../model/processes.ts';
+import { type FaultTools, firstFailure, type Outcome, ownMember, processCalled, success } from '../model/tools.ts';
+import { flagValue, flagWords } from '../model/words.ts';
 
 interface RestoreCommand {
   readonly type: 'restore';

@@ -1,6 +1,6 @@
 /** Restarts the members one after the other, or all running processes if there is no cluster. */
 import { err, ok } from '../../base/result.ts';
-import { defineRestartFault, type ReleaseChange, releaseFields } from '../release-change.ts';
+import { defineRestartFault, type ReleaseChange, releaseFields } from '../etcd/release-change.ts';
 
 export const rollingRestart = defineRestartFault<{ readonly type: 'rolling-restart' } & ReleaseChange>({
   type: 'rolling-restart',

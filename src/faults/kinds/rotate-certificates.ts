@@ -7,9 +7,9 @@
  */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { err, ok } from '../../base/result.ts';
-import { defineEtcdFault } from '../kind.ts';
-import { isAwake } from '../live-state.ts';
-import { type FaultTools, type FileText, type Outcome, processCalled, success } from '../tools.ts';
+import { defineEtcdFault } from '../model/kind.ts';
+import { isAwake } from '../model/live-state.ts';
+import { type FaultTools, type FileText, type Outcome, processCalled, success } from '../model/tools.ts';
 
 export const rotateCertificates = defineEtcdFault<{ readonly type: 'rotate-certificates' }>({
   type: 'rotate-certificates',

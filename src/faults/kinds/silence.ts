@@ -1,6 +1,8 @@
 /** Makes the open connections on links drop all packets for good, as after a fail-over or a NAT timeout. */
 import { pollUntil } from '../../base/poll-until.ts';
 import { err } from '../../base/result.ts';
+import { defineRelayFault } from '../links/on-links.ts';
+import { planInScope } from '../model/link-resolver.ts';
 import {
   type LinkScope,
   messagesRequirement,
@@ -9,10 +11,8 @@ import {
   scopeFlags,
   scopeWords,
   withScope,
-} from '../link-words.ts';
-import { planInScope } from '../links.ts';
-import { defineRelayFault } from '../on-links.ts';
-import { relayOf, success } from '../tools.ts';
+} from '../model/link-words.ts';
+import { relayOf, success } from '../model/tools.ts';
 
 const connectionTimeoutMs = 3_000;
 

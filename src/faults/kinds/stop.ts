@@ -1,8 +1,8 @@
 /** Stops a process with its stop signal. It stays down until the fault is healed. */
 import { ok } from '../../base/result.ts';
-import { type CommandOn, defineProcessFault, planOn } from '../kind.ts';
-import { success, watchEnd } from '../tools.ts';
-import { targetField, whom, withTarget } from '../words.ts';
+import { type CommandOn, defineProcessFault, planOn } from '../model/kind.ts';
+import { success, watchEnd } from '../model/tools.ts';
+import { targetField, whom, withTarget } from '../model/words.ts';
 
 export const stop = defineProcessFault<CommandOn<'stop'>>({
   type: 'stop',

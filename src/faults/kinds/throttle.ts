@@ -4,9 +4,9 @@ import { where } from '../../base/json-check.ts';
 import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
-import { type CommandOn, defineProcessFault, planOn } from '../kind.ts';
-import { findProcess, type ProcessTools, processCalled, type Steps, success } from '../tools.ts';
-import { formatShare, shareField, shareOf, targetField } from '../words.ts';
+import { type CommandOn, defineProcessFault, planOn } from '../model/kind.ts';
+import { findProcess, type ProcessTools, processCalled, type Steps, success } from '../model/tools.ts';
+import { formatShare, shareField, shareOf, targetField } from '../model/words.ts';
 
 interface ThrottleCommand extends CommandOn<'throttle'> {
   /** The share of the time that the process gets, from 0 to 1. */

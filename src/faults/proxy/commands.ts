@@ -2,12 +2,12 @@
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import type { Address } from '../../supervisor/participant.ts';
 import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
-import type { CallRule, TracedCall } from '../calls/call.ts';
-import type { Link, LinkObservation, LinkRule } from '../link-backend.ts';
-import type { LauncherFacts } from '../tap/launchers.ts';
-import type { TlsFallback } from '../writes/recording.ts';
+import type { TlsFallback } from '../calls/recording.ts';
+import type { CallRule, TracedCall } from '../model/call.ts';
+import type { Link, LinkObservation, LinkRule } from '../model/link-backend.ts';
 import type { Call, LinkProxy } from './proxy.ts';
 import type { FabricMember } from './socks.ts';
+import type { LauncherFacts } from './tap/launchers.ts';
 
 export interface ProxyCommands {
   /** Replaces the rules of all links, and resolves when they apply to new connections as well. */

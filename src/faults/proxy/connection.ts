@@ -3,6 +3,8 @@ import type { Socket } from 'node:net';
 import { errnoCode } from '../../base/go/errno.ts';
 import type { Random } from '../../base/ports.ts';
 import type { CallInterceptor, Wire } from '../calls/interceptor.ts';
+import type { Direction } from '../model/link-backend.ts';
+import { directions } from '../model/link-backend.ts';
 import type { Gate } from './firewall.ts';
 import { Lane } from './lane.ts';
 import {
@@ -10,8 +12,6 @@ import {
   type ConnectionKind,
   type ConnectionRules,
   carriesMessages,
-  type Direction,
-  directions,
   drops,
   isCut,
   isDropping,

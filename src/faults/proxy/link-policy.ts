@@ -7,17 +7,14 @@
  * that is opaque, as under TLS or in the relay, has no such lanes, so each rule applies to all bytes of its direction.
  */
 import { unreachable } from '../../base/assert.ts';
-import type { LinkRule } from '../link-backend.ts';
+import type { Direction, LinkRule } from '../model/link-backend.ts';
+import { directions } from '../model/link-backend.ts';
 
 /** The host of the addresses that callers get in place of a server's. */
 export const relayHost = '127.0.0.1';
 
 /** What a connection is used for right now. `other` stands for requests outside Raft, such as probes and renewals. */
 export type ConnectionKind = 'unknown' | 'stream' | 'post' | 'other' | 'opaque';
-
-/** `up` is from the caller to the server, `down` is back. */
-export const directions = ['up', 'down'] as const;
-export type Direction = (typeof directions)[number];
 
 /** The rules of the two directions of the link that a connection is on. */
 export interface ConnectionRules {

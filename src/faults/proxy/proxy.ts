@@ -12,11 +12,12 @@ import { tcpSockets } from '../../base/system/proc.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import type { Participant } from '../../supervisor/participant.ts';
 import { type CallHooks, CallInterceptor } from '../calls/interceptor.ts';
-import type { Link, LinkObservation, LinkRule } from '../link-backend.ts';
-import type { WriteRecording } from '../writes/recording.ts';
+import type { WriteRecording } from '../calls/recording.ts';
+import type { Direction, Link, LinkObservation, LinkRule } from '../model/link-backend.ts';
+import { directions } from '../model/link-backend.ts';
 import { Connection, type FarEnd } from './connection.ts';
 import type { Firewall, Gate } from './firewall.ts';
-import { type ConnectionRules, type Direction, directions, drops, isDropping, wholeLink } from './link-policy.ts';
+import { type ConnectionRules, drops, isDropping, wholeLink } from './link-policy.ts';
 
 /** Who opens connections, and to whom. */
 export interface Call {

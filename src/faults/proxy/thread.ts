@@ -3,10 +3,10 @@ import type { Worker } from 'node:worker_threads';
 import { type Notice, warning } from '../../base/notice.ts';
 import { startThread } from '../../base/own-files.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
-import { ownerOfSocket } from '../tap/socket-owner.ts';
-import type { Trigger } from '../tools.ts';
+import type { Trigger } from '../model/tools.ts';
 import { type Answer, Channel } from './channel.ts';
 import type { ProxyCommands, SupervisorCommands } from './commands.ts';
+import { ownerOfSocket } from './tap/socket-owner.ts';
 
 interface Started {
   readonly worker: Worker;

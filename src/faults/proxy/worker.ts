@@ -4,14 +4,14 @@ import { parentPort } from 'node:worker_threads';
 import { invariant } from '../../base/assert.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import { CallLedger } from '../calls/ledger.ts';
-import { isComplete } from '../tap/launchers.ts';
-import { Tap } from '../tap/tap.ts';
 import { Channel } from './channel.ts';
 import type { ProxyCommands, SupervisorCommands } from './commands.ts';
 import { Firewall } from './firewall.ts';
 import { OwnPorts } from './own-ports.ts';
 import { LinkProxy } from './proxy.ts';
 import { SocksServer } from './socks.ts';
+import { isComplete } from './tap/launchers.ts';
+import { Tap } from './tap/tap.ts';
 
 const warn = (message: string) => void supervisor.ask('warn', message);
 const ownerOfSocket = async (inode: number, launchers: ReadonlyMap<number, string>) => {
@@ -75,7 +75,7 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
       ledger.credentials = values;
     },
     async recordWrites(firstActionId, tlsCallers) {
-      const { WriteRecording } = await import('../writes/recording.ts');
+      const { WriteRecording } = await import('../calls/recording.ts');
       proxy.recording = new WriteRecording(ledger, firstActionId, tlsCallers);
     },
     tlsFallbacks: () => proxy.recording?.tlsFallbacks ?? [],

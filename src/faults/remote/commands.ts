@@ -1,5 +1,5 @@
 /** The shell commands that inject faults into a remote cluster, and the faults that they support. Pure. */
-import { requirementsOf } from '../requirements.ts';
+import { requirementsOf } from '../model/requirements.ts';
 import { faultKinds, type Injection, kindOf } from '../table.ts';
 
 /** Lines for the shell. A restart needs no healing. */

@@ -10,9 +10,9 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { MemberStatus } from '../../etcd/member-status.ts';
 import type { RemoteMember } from '../../supervisor/observe/remote-member.ts';
-import type { Plan } from '../kind.ts';
-import { type FaultPlan, withTimes } from '../plan.ts';
-import { type Outcome, type Steps, success } from '../tools.ts';
+import type { Plan } from '../model/kind.ts';
+import { type Outcome, type Steps, success } from '../model/tools.ts';
+import { type FaultPlan, withTimes } from '../planning/plan.ts';
 import { type FaultCommands, type FaultLines, remoteProblem } from './commands.ts';
 import { FaultShell } from './shell.ts';
 

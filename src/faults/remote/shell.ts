@@ -8,7 +8,7 @@ import { withDeadline } from '../../base/deadline.ts';
 import { err, ok } from '../../base/result.ts';
 import { runShell, type Shell, type ShellPlace, standBy } from '../../base/shell.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
-import { type Outcome, success } from '../tools.ts';
+import { type Outcome, success } from '../model/tools.ts';
 
 /** An error quotes no more than this of the end of the output. */
 const quotedBytesMax = 500;

@@ -1,9 +1,9 @@
 /** What can be done to a run at this moment: the meaning of a key, and everything together for the palette. Pure. */
 
-import type { Offer } from '../../faults/kind.ts';
-import { faultWords } from '../../faults/parse.ts';
+import type { Offer } from '../../faults/model/kind.ts';
+import { formatMs, formatShare } from '../../faults/model/words.ts';
+import { faultWords } from '../../faults/planning/parse.ts';
 import { type CommandOf, type FaultCommand, faultKinds } from '../../faults/table.ts';
-import { formatMs, formatShare } from '../../faults/words.ts';
 import { clusterNameOf, withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import {
   type FaultFacts,

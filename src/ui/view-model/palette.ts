@@ -1,6 +1,6 @@
 /** The palette offers everything that can be done, and finds it by a few of its letters. Pure. */
 
-import { parseFault } from '../../faults/parse.ts';
+import { parseFault } from '../../faults/planning/parse.ts';
 import { verbCalled } from '../../faults/table.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import type { Binding } from '../input/bindings.ts';

@@ -1,6 +1,7 @@
 /** The link faults that the dashboard offers for services, and for processes that are not members. Pure. */
+
+import { formatBytes, formatMs } from '../../faults/model/words.ts';
 import type { CommandOf } from '../../faults/table.ts';
-import { formatBytes, formatMs } from '../../faults/words.ts';
 import { isMember, type Observation } from '../../supervisor/observe/model.ts';
 import { type ActionBinding, type Choice, delaysMs, fault, type Intent, isRunBinding } from './actions.ts';
 import { linkBindings } from './offers.ts';

@@ -6,8 +6,8 @@ import { reassignLateWrites } from '../../../src/chaos/atomic/late-writes.ts';
 import { writesIn } from '../../../src/chaos/atomic/run-writes.ts';
 import { comparisonOf, limitLines, problemOf } from '../../../src/chaos/atomic/words.ts';
 import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
-import type { TracedCall } from '../../../src/faults/calls/call.ts';
-import type { Write } from '../../../src/faults/writes/write.ts';
+import type { TracedCall } from '../../../src/faults/model/call.ts';
+import type { Write } from '../../../src/faults/model/write.ts';
 
 /** A call of the run with this id. */
 type Call = (id: number) => TracedCall;

@@ -11,15 +11,15 @@ import { hrtimeOriginMs, runClock } from '../../../src/chaos/clock.ts';
 import { causesOf } from '../../../src/chaos/evidence/causes.ts';
 import { junitXml } from '../../../src/chaos/evidence/junit.ts';
 import { reportHtml } from '../../../src/chaos/evidence/report.ts';
+import { summaryMarkdown } from '../../../src/chaos/evidence/summary.ts';
+import { writeEvidence } from '../../../src/chaos/evidence/write.ts';
 import {
   type CheckResult,
   type Outcome,
   onClock,
   type ScenarioResult,
   type StepResult,
-} from '../../../src/chaos/evidence/result.ts';
-import { summaryMarkdown } from '../../../src/chaos/evidence/summary.ts';
-import { writeEvidence } from '../../../src/chaos/evidence/write.ts';
+} from '../../../src/chaos/result/result.ts';
 import { flagWords } from '../../../src/chaos/runner/request.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import { type PlannedStep, scheduleOf } from '../../../src/chaos/scenario/schedule.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { clearFolder, folderName, makeDataFolder, takeFolder } from '../../../src/chaos/evidence/folder.ts';
 import { junitXml } from '../../../src/chaos/evidence/junit.ts';
-import type { Outcome, ScenarioResult } from '../../../src/chaos/evidence/result.ts';
+import type { Outcome, ScenarioResult } from '../../../src/chaos/result/result.ts';
 
 let folder = '';
 beforeEach(() => {

@@ -5,15 +5,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, type TestContext } from 'vitest';
-import { checkWorkload } from '../../../src/chaos/check/workloads/check.ts';
-import type { Request } from '../../../src/chaos/check/workloads/history.ts';
+import { checkWorkload } from '../../../src/chaos/history/workloads/check.ts';
+import type { Request } from '../../../src/chaos/history/workloads/history.ts';
 import { replyOf } from '../../../src/chaos/load/workloads/http-messages.ts';
 import type { Reply } from '../../../src/chaos/load/workloads/plan.ts';
 import { WorkloadRun } from '../../../src/chaos/load/workloads/workload-run.ts';
 import type { RawWorkload } from '../../../src/chaos/scenario/load-schema.ts';
 import { workloadPlanOf } from '../../../src/chaos/scenario/parse-workload.ts';
 import { until } from '../../support/until.ts';
-import { objectionsTo, parsed } from '../check/workloads/histories.ts';
+import { objectionsTo, parsed } from '../history/workloads/histories.ts';
 import { Replica } from '../verdict/replica.ts';
 
 /** `serve` executes a request correctly. */

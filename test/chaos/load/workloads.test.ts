@@ -9,7 +9,7 @@ import { filled, isAmbiguousRedirect, redirected, replyOf } from '../../../src/c
 import { LineConnection } from '../../../src/chaos/load/workloads/line-connection.ts';
 import type { WorkloadPlan } from '../../../src/chaos/load/workloads/plan.ts';
 import { WorkloadRun } from '../../../src/chaos/load/workloads/workload-run.ts';
-import { objectionsTo, parsed } from '../check/workloads/histories.ts';
+import { objectionsTo, parsed } from '../history/workloads/histories.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
 afterAll(() => rmSync(folder, { recursive: true }));

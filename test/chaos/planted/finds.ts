@@ -1,5 +1,5 @@
 /** Which scenario of this folder finds which planted bug of bugs.txt, and what the checkers call it: one of these. */
-import type { FailureCode } from '../../../src/chaos/check/verdict.ts';
+import type { FailureCode } from '../../../src/chaos/history/verdict.ts';
 
 export const finds: readonly (readonly [bug: string, scenario: string, codes: readonly FailureCode[]])[] = [
   // The first shows in any run, however fast the machine is. CI tries only this one.

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Requirement } from '../../../src/chaos/check/coverage.ts';
-import { checkText } from '../../../src/chaos/evidence/result.ts';
+import type { Requirement } from '../../../src/chaos/history/coverage.ts';
+import { checkText } from '../../../src/chaos/result/result.ts';
 import { judge } from '../../../src/chaos/runner/judge.ts';
 
 const reads: Requirement = { what: 'reads', phase: 'before', required: 2, seen: 2, advice: 'raise load.rate' };

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { gapsOf, missedServers, sharedServers, withLaterRun } from '../../../src/chaos/search/reach.ts';
-import { call, scenarioOf, shop } from '../explore/shop.ts';
+import { call, scenarioOf, shop } from '../phases/faults/shop.ts';
 
 const known = { ...shop, processes: [] };
 const undeclared = ['localhost:5432', '192.0.2.1:443'].map((address) => ({

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { quietPlan } from '../../../src/chaos/runner/secrets.ts';
+import { quietPlan } from '../../../src/chaos/runner/options/secrets.ts';
 import { completed, scenarioText } from '../../../src/chaos/search/subject.ts';
-import { scenarioOf } from '../explore/shop.ts';
+import { scenarioOf } from '../phases/faults/shop.ts';
 
 function subjectOf(text: string) {
   return {

@@ -1,9 +1,9 @@
 /** Whole searches of an atomic action, on virtual time. */
 
 import { describe, expect, it } from 'vitest';
+import { CallPhase } from '../../../src/chaos/phases/calls/call-phase.ts';
 import { Selection } from '../../../src/chaos/search/selection.ts';
-import { CallPhase } from '../../../src/chaos/sweep/call-phase.ts';
-import { scenarioOf } from '../explore/shop.ts';
+import { scenarioOf } from '../phases/faults/shop.ts';
 import { defaultForMs, drawSearch, type SearchDraw, simulateSearch } from './simulated-search.ts';
 import { workerCall } from './simulated-shop.ts';
 import { VirtualClock } from './virtual-clock.ts';

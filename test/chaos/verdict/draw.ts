@@ -5,9 +5,9 @@ import { buildSync } from 'esbuild';
 import type { TestContext } from 'vitest';
 import { stringify } from 'yaml';
 import { seededRandom } from '../../../src/base/prng.ts';
-import type { Outcome, ScenarioResult } from '../../../src/chaos/evidence/result.ts';
+import type { Outcome, ScenarioResult } from '../../../src/chaos/result/result.ts';
 import { scenarioFolder } from '../../support/scenario-folder.ts';
-import { parsed } from '../check/workloads/histories.ts';
+import { parsed } from '../history/workloads/histories.ts';
 
 const nodes = ['n1', 'n2', 'n3'] as const;
 const defects = [

@@ -5,16 +5,17 @@
 
 import { pause } from '../../../src/base/pause.ts';
 import { seededRandom } from '../../../src/base/prng.ts';
+import { CallPhase } from '../../../src/chaos/phases/calls/call-phase.ts';
+import { FaultPhase } from '../../../src/chaos/phases/faults/fault-phase.ts';
 import {
   type CheckReport,
   type ScenarioResult,
   type Span,
   type StepResult,
   severest,
-} from '../../../src/chaos/evidence/result.ts';
-import { FaultPhase } from '../../../src/chaos/explore/fault-phase.ts';
+} from '../../../src/chaos/result/result.ts';
 import { Actions } from '../../../src/chaos/runner/actions/actions.ts';
-import { checkAnswers } from '../../../src/chaos/runner/answers.ts';
+import { checkAnswers } from '../../../src/chaos/runner/expect/answers.ts';
 import { judge } from '../../../src/chaos/runner/judge.ts';
 import { settledAtMs } from '../../../src/chaos/scenario/ending.ts';
 import type { Scenario } from '../../../src/chaos/scenario/scenario.ts';
@@ -24,9 +25,8 @@ import { findingOf } from '../../../src/chaos/search/findings.ts';
 import type { Drive, Lab, Purpose, Ran, Script, WrittenStep } from '../../../src/chaos/search/lab.ts';
 import { Selection } from '../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../src/chaos/search/symptom.ts';
-import { CallPhase } from '../../../src/chaos/sweep/call-phase.ts';
 import { durationMs } from '../../../src/supervisor/config/value-schemas.ts';
-import { call, scenarioOf } from '../explore/shop.ts';
+import { call, scenarioOf } from '../phases/faults/shop.ts';
 import { correctVariants, defects, participants, type Shop, SimulatedShop } from './simulated-shop.ts';
 import { VirtualClock } from './virtual-clock.ts';
 

@@ -1,7 +1,7 @@
 /** A clock that jumps to the next timer whenever all promises have settled, and now and then stands for a stalled machine. */
 import { setImmediate } from 'node:timers/promises';
 import type { Clock, Timer } from '../../../src/base/ports.ts';
-import type { Span } from '../../../src/chaos/evidence/result.ts';
+import type { Span } from '../../../src/chaos/result/result.ts';
 
 interface Due {
   atMs: number;

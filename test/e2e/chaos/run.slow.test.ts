@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import type { ScenarioResult } from '../../../src/chaos/evidence/result.ts';
+import type { ScenarioResult } from '../../../src/chaos/result/result.ts';
 import { Run } from '../supervisor-harness.ts';
 
 const bin = fileURLToPath(new URL('../../../bin/clusterctl', import.meta.url));

@@ -3,10 +3,10 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { workloads } from '../../../src/chaos/check/workloads/history.ts';
 import { causesOf } from '../../../src/chaos/evidence/causes.ts';
+import { workloads } from '../../../src/chaos/history/workloads/history.ts';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
-import { parsed } from '../../chaos/check/workloads/histories.ts';
+import { parsed } from '../../chaos/history/workloads/histories.ts';
 import { runPage } from '../../manual/run-page.ts';
 import { until } from '../../support/until.ts';
 import { Run } from '../supervisor-harness.ts';

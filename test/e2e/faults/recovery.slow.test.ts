@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { startCluster } from 'clusterctl';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
-import { recoveryNote } from '../../../src/faults/recovery-note.ts';
+import { recoveryNote } from '../../../src/faults/planning/recovery-note.ts';
 
 const program = join(import.meta.dirname, '../../../bin/clusterctl');
 

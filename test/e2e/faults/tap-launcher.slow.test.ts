@@ -9,8 +9,8 @@ import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { wholeLink } from '../../../src/faults/proxy/link-policy.ts';
 import { LinkProxy } from '../../../src/faults/proxy/proxy.ts';
-import { ownerOfSocket } from '../../../src/faults/tap/socket-owner.ts';
-import { addressesMax, Tap } from '../../../src/faults/tap/tap.ts';
+import { ownerOfSocket } from '../../../src/faults/proxy/tap/socket-owner.ts';
+import { addressesMax, Tap } from '../../../src/faults/proxy/tap/tap.ts';
 import recipes from '../../../src/run/c-programs.json' with { type: 'json' };
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
 import { type ProcessGroup, type Streams, startGroup } from '../../../src/supervisor/process/group.ts';
@@ -18,7 +18,7 @@ import { loadTerminals, usualSize } from '../../../src/supervisor/process/on-ter
 import { watchListeners, whyNoTap } from '../../support/tap.ts';
 import { settled, until } from '../../support/until.ts';
 
-const source = fileURLToPath(new URL('../../../src/faults/tap/tap.c', import.meta.url));
+const source = fileURLToPath(new URL('../../../src/faults/proxy/tap/tap.c', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'clusterctl-tap-test-'));
 const [program, otherKernel] = [join(folder, 'tap'), join(folder, 'other-kernel')];
 const library = join(folder, 'tap-retry.so');

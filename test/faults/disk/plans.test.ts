@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
-import { candidatesOf } from '../../../src/chaos/explore/candidates.ts';
-import { planOf } from '../../../src/chaos/explore/plan.ts';
-import { trialWords } from '../../../src/chaos/explore/trial.ts';
-import { checkFaultCommand } from '../../../src/faults/check-command.ts';
-import { faultProblem, tracedBy } from '../../../src/faults/dry-run.ts';
-import { faultWords, parseFault } from '../../../src/faults/parse.ts';
+import { candidatesOf } from '../../../src/chaos/phases/faults/candidates.ts';
+import { planOf } from '../../../src/chaos/phases/faults/plan.ts';
+import { trialWords } from '../../../src/chaos/phases/faults/trial.ts';
+import { checkFaultCommand } from '../../../src/faults/planning/check-command.ts';
+import { faultProblem, tracedBy } from '../../../src/faults/planning/dry-run.ts';
+import { faultWords, parseFault } from '../../../src/faults/planning/parse.ts';
 import { type Injection, isInjection } from '../../../src/faults/table.ts';
 import type { Participant } from '../../../src/supervisor/participant.ts';
-import { scenarioOf } from '../../chaos/explore/shop.ts';
+import { scenarioOf } from '../../chaos/phases/faults/shop.ts';
 import { liveProcess } from '../../support/participants.ts';
 
 function store(name: string, path = `/state/${name}`, runtime: NodeJS.Platform = 'linux'): Participant {

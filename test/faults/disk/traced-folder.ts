@@ -9,7 +9,7 @@ import { expect, onTestFinished } from 'vitest';
 import type { Result } from '../../../src/base/result.ts';
 import type { TracerResponse } from '../../../src/faults/disk/protocol.ts';
 import { DiskTracer } from '../../../src/faults/disk/tracer.ts';
-import type { PowerLoss } from '../../../src/faults/tools.ts';
+import type { PowerLoss } from '../../../src/faults/model/tools.ts';
 
 const sources = fileURLToPath(new URL('../../../src/faults/disk', import.meta.url));
 const unprivileged = process.getuid?.() === 0 ? 'setpriv --reuid=65534 --regid=65534 --clear-groups' : '';

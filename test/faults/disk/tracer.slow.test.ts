@@ -1,7 +1,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { filesOf, readProc, readStatus } from '../../../src/base/system/proc.ts';
-import { fileCallTypes } from '../../../src/faults/disk/file-call.ts';
+import { fileCallTypes } from '../../../src/faults/model/file-call.ts';
 import { seeds } from '../../support/sweep.ts';
 import { whyNoTap } from '../../support/tap.ts';
 import { until } from '../../support/until.ts';

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { success } from '../../../src/faults/tools.ts';
+import { success } from '../../../src/faults/model/tools.ts';
 import { readFaultNote, writeFaultNote } from '../../../src/supervisor/etcd/fault-notes.ts';
 import { stepsOf, undo } from './steps-of.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { err } from '../../../src/base/result.ts';
-import { success } from '../../../src/faults/tools.ts';
+import { success } from '../../../src/faults/model/tools.ts';
 import { stepsOf, undo } from './steps-of.ts';
 
 it('goes on among the others if a member cannot take over', async () => {

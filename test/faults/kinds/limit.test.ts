@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { descriptorLimit, limiting, SoftLimits, setLimit } from '../../../src/faults/kinds/limit.ts';
-import { type FaultTools, success } from '../../../src/faults/tools.ts';
+import { type FaultTools, success } from '../../../src/faults/model/tools.ts';
 import { stepsOf, undo } from './steps-of.ts';
 
 it.each([

@@ -1,6 +1,6 @@
-import { memberClients } from '../../../src/faults/member-clients.ts';
+import { memberClients } from '../../../src/faults/etcd/member-clients.ts';
+import type { FaultTools, Steps } from '../../../src/faults/model/tools.ts';
 import { type Injection, kindOf } from '../../../src/faults/table.ts';
-import type { FaultTools, Steps } from '../../../src/faults/tools.ts';
 
 /** Returns the steps of a fault. `tools` are only those that it uses. */
 export function stepsOf(command: Injection, tools: object, targets: readonly string[] = []): Steps {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { ProcessHandle } from '../../../src/faults/processes.ts';
-import { success } from '../../../src/faults/tools.ts';
+import type { ProcessHandle } from '../../../src/faults/model/processes.ts';
+import { success } from '../../../src/faults/model/tools.ts';
 import { stepsOf, undo } from './steps-of.ts';
 
 /** A process that stands still only when it has been looked at a few times, as on a machine where threads wait for their turn. */

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { seededRandom } from '../../../src/base/prng.ts';
-import type { LinkRule } from '../../../src/faults/link-backend.ts';
+import type { LinkRule } from '../../../src/faults/model/link-backend.ts';
 import { LinkProxy } from '../../../src/faults/proxy/proxy.ts';
 import { type FabricMember, SocksServer } from '../../../src/faults/proxy/socks.ts';
 

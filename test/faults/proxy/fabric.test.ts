@@ -1,6 +1,6 @@
 import { createServer } from 'node:net';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { LinkRule } from '../../../src/faults/link-backend.ts';
+import type { LinkRule } from '../../../src/faults/model/link-backend.ts';
 import { laneBytesMax } from '../../../src/faults/proxy/lane.ts';
 import { wholeLink } from '../../../src/faults/proxy/link-policy.ts';
 import { settled, until } from '../../support/until.ts';

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { CutMode } from '../../../src/etcd/admin-protocol.ts';
-import type { LinkRule } from '../../../src/faults/link-backend.ts';
+import type { LinkRule } from '../../../src/faults/model/link-backend.ts';
+import { directions } from '../../../src/faults/model/link-backend.ts';
 import {
   admissionOfPeer,
   type ConnectionKind,
-  directions,
   isCut,
   isReset,
   wholeLink,

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { ok } from '../../../src/base/result.ts';
-import type { LinkRule } from '../../../src/faults/link-backend.ts';
+import type { LinkRule } from '../../../src/faults/model/link-backend.ts';
 import { Firewall } from '../../../src/faults/proxy/firewall.ts';
 import { laneBytesMax } from '../../../src/faults/proxy/lane.ts';
 import { wholeLink } from '../../../src/faults/proxy/link-policy.ts';

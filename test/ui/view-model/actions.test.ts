@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { remoteWords } from '../../../src/cli/commands/run.ts';
-import { parseFault } from '../../../src/faults/parse.ts';
+import { parseFault } from '../../../src/faults/planning/parse.ts';
 import {
   type ActionBinding,
   allChoices,

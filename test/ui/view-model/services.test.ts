@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseFault } from '../../../src/faults/parse.ts';
+import { parseFault } from '../../../src/faults/planning/parse.ts';
 import type { Observation } from '../../../src/supervisor/observe/model.ts';
 import { headerLine } from '../../../src/ui/view-model/chrome.ts';
 import type { Line } from '../../../src/ui/view-model/line.ts';

@@ -2,10 +2,10 @@
 
 import { withDeadline } from '../../../base/deadline.ts';
 import { ok } from '../../../base/result.ts';
-import { shown } from '../../check/fields.ts';
-import { answerOf } from '../../check/workloads/answer.ts';
-import { requestText } from '../../check/workloads/describe.ts';
-import type { Phase, Request } from '../../check/workloads/history.ts';
+import { shown } from '../../history/fields.ts';
+import { answerOf } from '../../history/workloads/answer.ts';
+import { requestText } from '../../history/workloads/describe.ts';
+import type { Phase, Request } from '../../history/workloads/history.ts';
 import type { Attempt, Connection, Reply, StoreNode, WorkloadPlan } from './plan.ts';
 
 export interface ClientContext {

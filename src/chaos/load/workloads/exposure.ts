@@ -1,6 +1,6 @@
 /** Counts what a workload has done before, during and after faults, and says how much a pass requires. Pure. */
-import type { Coverage, Requirement } from '../../check/coverage.ts';
-import { hasChanged, isQuery, type Request } from '../../check/workloads/history.ts';
+import type { Coverage, Requirement } from '../../history/coverage.ts';
+import { hasChanged, isQuery, type Request } from '../../history/workloads/history.ts';
 import type { Attempt, WorkloadPlan } from './plan.ts';
 
 interface Fault {

@@ -1,6 +1,6 @@
 /** Reads everything at every node after the last heal. The checkers judge the last responses. */
 import { pause } from '../../../base/pause.ts';
-import { fingerprint } from '../../check/workloads/answer.ts';
+import { fingerprint } from '../../history/workloads/answer.ts';
 import type { Client, ClientContext } from './client.ts';
 import type { Ledger } from './ledger.ts';
 import type { Attempt } from './plan.ts';

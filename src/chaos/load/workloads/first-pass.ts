@@ -3,9 +3,9 @@
  * otherwise look like a bug of the store. Reads may lag, so each is repeated until it shows the write before it.
  */
 import { pause } from '../../../base/pause.ts';
-import { fingerprint } from '../../check/workloads/answer.ts';
-import { requestText } from '../../check/workloads/describe.ts';
-import type { Answer, OperationType, Request } from '../../check/workloads/history.ts';
+import { fingerprint } from '../../history/workloads/answer.ts';
+import { requestText } from '../../history/workloads/describe.ts';
+import type { Answer, OperationType, Request } from '../../history/workloads/history.ts';
 import { attemptText, type Client, type ClientContext } from './client.ts';
 import type { Attempt } from './plan.ts';
 import { keyAt, type Requests, releaseAfter } from './requests.ts';

@@ -5,7 +5,7 @@ import https from 'node:https';
 import { errnoCode } from '../../../base/go/errno.ts';
 import type { Result } from '../../../base/result.ts';
 import { messageOf } from '../../../base/thrown.ts';
-import type { Request, Workload } from '../../check/workloads/history.ts';
+import type { Request, Workload } from '../../history/workloads/history.ts';
 import {
   filled,
   type HttpRequest,

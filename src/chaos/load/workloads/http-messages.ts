@@ -7,8 +7,14 @@ import { parseJson, valueAt } from '../../../base/json-value.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { abridged } from '../../../base/shortened.ts';
 import { shownUrl } from '../../../base/shown-url.ts';
-import { shown } from '../../check/fields.ts';
-import { hasResult, isQuery, type OperationType, type Request, type Workload } from '../../check/workloads/history.ts';
+import { shown } from '../../history/fields.ts';
+import {
+  hasResult,
+  isQuery,
+  type OperationType,
+  type Request,
+  type Workload,
+} from '../../history/workloads/history.ts';
 import { type HttpPlan, type HttpTemplate, keyVariable, type Reply, templateSyntax } from './plan.ts';
 
 export interface HttpRequest extends Omit<HttpTemplate, 'url'> {

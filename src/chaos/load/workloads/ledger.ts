@@ -1,5 +1,5 @@
 /** Tracks what a store has acknowledged while a workload runs. It steers the load; only the checkers judge. Pure. */
-import { hasChanged, isWrite, type Request } from '../../check/workloads/history.ts';
+import { hasChanged, isWrite, type Request } from '../../history/workloads/history.ts';
 import type { Attempt, WorkloadPlan } from './plan.ts';
 
 /** A value that is or may be in the store. A time is Infinity until the store has acknowledged the operation. */

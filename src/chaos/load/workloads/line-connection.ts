@@ -2,8 +2,8 @@
 import type { Readable, Writable } from 'node:stream';
 import { parseObject } from '../../../base/json-check.ts';
 import { shortened } from '../../../base/shortened.ts';
-import { shown } from '../../check/fields.ts';
-import type { Request } from '../../check/workloads/history.ts';
+import { shown } from '../../history/fields.ts';
+import type { Request } from '../../history/workloads/history.ts';
 import { answerBytesMax, type Connection, type Reply } from './plan.ts';
 
 export interface ClientProgram {

@@ -1,6 +1,6 @@
 /** The settings of a workload, and its requirements on clients. Pure. */
 import type { ExpandOptions } from '../../../base/expand.ts';
-import type { Guarantees, Operation, OperationType, Request, Workload } from '../../check/workloads/history.ts';
+import type { Guarantees, Operation, OperationType, Request, Workload } from '../../history/workloads/history.ts';
 
 export interface WorkloadPlan {
   readonly workload: Workload;

@@ -1,5 +1,5 @@
 /** Writes the history of a workload. */
-import { requestText } from '../../check/workloads/describe.ts';
+import { requestText } from '../../history/workloads/describe.ts';
 import { HistoryFile } from '../history-file.ts';
 import type { Ledger } from './ledger.ts';
 import type { Attempt, WorkloadPlan } from './plan.ts';

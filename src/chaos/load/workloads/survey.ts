@@ -6,7 +6,7 @@
 import { invariant } from '../../../base/assert.ts';
 import { pause } from '../../../base/pause.ts';
 import { pollUntil } from '../../../base/poll-until.ts';
-import { type OperationType, operationsOf, type Phase } from '../../check/workloads/history.ts';
+import { type OperationType, operationsOf, type Phase } from '../../history/workloads/history.ts';
 import { attemptText, type Client, type ClientContext } from './client.ts';
 import type { Attempt } from './plan.ts';
 import type { Traffic } from './traffic/traffic.ts';

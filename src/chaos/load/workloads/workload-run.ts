@@ -4,8 +4,8 @@
  */
 import { pause } from '../../../base/pause.ts';
 import { pollUntil } from '../../../base/poll-until.ts';
-import type { Coverage } from '../../check/coverage.ts';
-import { hasChanged, isWrite, type Workload } from '../../check/workloads/history.ts';
+import type { Coverage } from '../../history/coverage.ts';
+import { hasChanged, isWrite, type Workload } from '../../history/workloads/history.ts';
 import { Pause } from '../pause.ts';
 import { Client, type ClientContext, now } from './client.ts';
 import { Exposure } from './exposure.ts';

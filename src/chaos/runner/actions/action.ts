@@ -10,11 +10,11 @@ import { stillListens } from '../../../supervisor/ready/attempt.ts';
 import { type AttemptResult, defaultTiming, targetOf } from '../../../supervisor/ready/check.ts';
 import { expandRequest } from '../../../supervisor/ready/request.ts';
 import type { Trace } from '../../call-sites.ts';
-import type { CheckReport, Span } from '../../evidence/result.ts';
+import type { CheckReport, Span } from '../../result/result.ts';
 import { type ActionPlan, actionVariables, type ExpectedCheck, nothingExpected } from '../../scenario/scenario.ts';
-import { checkAnswers, type ExpectContext } from '../answers.ts';
-import type { StepContext } from '../step-context.ts';
-import { timedAttempt } from '../timed-attempt.ts';
+import type { StepContext } from '../context/step-context.ts';
+import { timedAttempt } from '../context/timed-attempt.ts';
+import { checkAnswers, type ExpectContext } from '../expect/answers.ts';
 import type { CallTracer, TracedRun } from './tracer.ts';
 
 const retryMs = 100;

@@ -1,7 +1,7 @@
 /** Finds the links of a run on which the relay sees no calls. */
 
-import type { Bypass } from '../../../faults/bypasses.ts';
-import { sqliteFiles } from '../../../faults/writes/sqlite-files.ts';
+import { sqliteFiles } from '../../../faults/disk/sqlite-files.ts';
+import type { Bypass } from '../../../faults/links/bypasses.ts';
 import { groupOf } from '../../../supervisor/participant.ts';
 import { sharedTable } from '../../../supervisor/process/parts.ts';
 import type { ActionContext } from './action.ts';

@@ -1,7 +1,7 @@
 /** Checks `expect` again for each run under a fault, because a retry in the background does its damage later. */
 
 import type { AttemptFailure } from '../../../supervisor/ready/check.ts';
-import type { CheckReport } from '../../evidence/result.ts';
+import type { CheckReport } from '../../result/result.ts';
 import { inconclusive } from '../judge.ts';
 import type { ActionRun, ScenarioAction } from './action.ts';
 

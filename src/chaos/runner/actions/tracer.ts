@@ -1,8 +1,8 @@
 /** The relay's trace, which all actions of a run share, and the ids of their runs. */
 import { randomInt } from 'node:crypto';
 import { invariant } from '../../../base/assert.ts';
-import type { Relay } from '../../../faults/relay.ts';
-import { requiresTls } from '../../../faults/writes/optional-tls.ts';
+import type { Relay } from '../../../faults/links/relay.ts';
+import { requiresTls } from '../../../faults/protocols/postgres/optional-tls.ts';
 import type { Run } from '../../../run/run.ts';
 import { WriteJournal } from '../../atomic/journal.ts';
 import { betweenGroups, type Trace } from '../../call-sites.ts';

@@ -3,13 +3,13 @@
 import { pause } from '../../../base/pause.ts';
 import { pollUntil } from '../../../base/poll-until.ts';
 import { err, ok } from '../../../base/result.ts';
-import { matchesCall } from '../../../faults/calls/call.ts';
 import type { CallCommand } from '../../../faults/calls/call-words.ts';
-import { withNestedFaults } from '../../../faults/parse.ts';
+import { matchesCall } from '../../../faults/model/call.ts';
+import { withNestedFaults } from '../../../faults/planning/parse.ts';
 import { readinessNow } from '../../../run/ready.ts';
 import { type Participant, selectorsOf } from '../../../supervisor/participant.ts';
 import { type CallSite, callNames, type Profile, sitesOf, type Trace } from '../../call-sites.ts';
-import type { CheckReport } from '../../evidence/result.ts';
+import type { CheckReport } from '../../result/result.ts';
 import { type ActionContext, type ActionRun, briefOutcome, type ScenarioAction } from './action.ts';
 import type { AtomicCheck } from './atomic-check.ts';
 

@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { invariant } from '../../../base/assert.ts';
 import { describeExit } from '../../../supervisor/process/machine.ts';
-import { historyChecks } from '../history-checks.ts';
-import { lastWords, type Program } from '../program.ts';
+import { lastWords, type Program } from '../context/program.ts';
+import { historyChecks } from '../expect/history-checks.ts';
 import type { Load, LoadOptions } from './load.ts';
 
 /** Names the file that gets the history. */

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { invariant } from '../../../base/assert.ts';
 import { firstCluster } from '../../../run/first-cluster.ts';
 import { programsFolder } from '../../../run/programs.ts';
-import type { CheckReport } from '../../evidence/result.ts';
 import type { LoadPlan } from '../../load/etcd/api.ts';
 import { LoadThread } from '../../load/etcd/load-thread.ts';
 import { clockMs } from '../../recording/recorder.ts';
-import { historyChecks } from '../history-checks.ts';
+import type { CheckReport } from '../../result/result.ts';
+import { historyChecks } from '../expect/history-checks.ts';
 import { inconclusive } from '../judge.ts';
 import type { Load, LoadOptions } from './load.ts';
 

@@ -1,8 +1,8 @@
 /** Counts the operations of a history before the first fault, until the last heal, and after it. Pure. */
 import { parseObject } from '../../../base/json-check.ts';
-import type { Coverage, Requirement } from '../../check/coverage.ts';
-import type { Span } from '../../evidence/result.ts';
-import type { CoverageSource } from '../history-checks.ts';
+import type { Coverage, Requirement } from '../../history/coverage.ts';
+import type { Span } from '../../result/result.ts';
+import type { CoverageSource } from '../expect/history-checks.ts';
 
 /** The types of lines in either format, by what they count as. */
 const groups = {

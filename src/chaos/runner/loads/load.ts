@@ -1,10 +1,10 @@
 /** What the runner needs of any kind of load. */
 
 import type { FaultCommand } from '../../../faults/table.ts';
-import type { CheckReport } from '../../evidence/result.ts';
+import type { CheckReport } from '../../result/result.ts';
 import type { Expectations } from '../../scenario/scenario.ts';
-import type { CoverageSource } from '../history-checks.ts';
-import type { StepContext } from '../step-context.ts';
+import type { StepContext } from '../context/step-context.ts';
+import type { CoverageSource } from '../expect/history-checks.ts';
 
 export interface Load {
   /** Resolves when the first fault may be injected. Rejects with a message for the user. */

@@ -6,8 +6,8 @@ import { type Check, isEventCheck, targetOf } from '../../../supervisor/ready/ch
 import { expandRequest } from '../../../supervisor/ready/request.ts';
 import { commandTiming } from '../../scenario/parse-probes.ts';
 import type { PolledProbe, ReadyReference } from '../../scenario/scenario.ts';
-import type { StepContext } from '../step-context.ts';
-import { type TimedAttempt, timedAttempt } from '../timed-attempt.ts';
+import type { StepContext } from '../context/step-context.ts';
+import { type TimedAttempt, timedAttempt } from '../context/timed-attempt.ts';
 
 export type ProbeContext = Pick<StepContext, 'clock' | 'expand' | 'variable' | 'startAppending' | 'end'>;
 

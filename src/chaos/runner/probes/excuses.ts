@@ -4,7 +4,7 @@ import type { Run } from '../../../run/run.ts';
 import { type FaultFacts, isEtcd } from '../../../supervisor/observe/model.ts';
 import { groupOf } from '../../../supervisor/participant.ts';
 import type { ReportedTopology, Topology } from '../../topology.ts';
-import type { StepContext } from '../step-context.ts';
+import type { StepContext } from '../context/step-context.ts';
 import type { BoundProbe } from './bound-probe.ts';
 import { backOffMs, Excuse, errorLatency, isExcused, steadyMs, withHarm } from './fairness.ts';
 import type { PollOptions } from './polled-probe.ts';

@@ -1,8 +1,8 @@
 /** Decides when no application could keep the limits of a probe, for scenarios with `fair: true`. Pure. */
 
 import { quorumOf } from '../../../base/quorum.ts';
-import { injectionOf } from '../../../faults/check-command.ts';
-import type { Harm } from '../../../faults/kind.ts';
+import type { Harm } from '../../../faults/model/kind.ts';
+import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';
 import type { FaultFacts } from '../../../supervisor/observe/model.ts';
 import { groupOf, isInCluster, type Participant, selectorsOf } from '../../../supervisor/participant.ts';

@@ -1,10 +1,10 @@
 /** Looks for a line that processes must never print. */
 import { visibleText } from '../../../supervisor/output/line-format.ts';
 import { LinePattern } from '../../../supervisor/output/line-pattern.ts';
-import { moment, type Span } from '../../evidence/result.ts';
 import { clockText } from '../../evidence/time-scale.ts';
+import { moment, type Span } from '../../result/result.ts';
 import { isInstanceOf, type LogProbe } from '../../scenario/scenario.ts';
-import { shortLine, textLines } from '../log-tail.ts';
+import { shortLine, textLines } from '../logs/log-tail.ts';
 import type { ProbeReport } from './polled-probe.ts';
 import { addSpan } from './probe-tally.ts';
 

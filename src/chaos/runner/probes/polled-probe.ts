@@ -3,13 +3,13 @@
 import { pause } from '../../../base/pause.ts';
 import { messageOf } from '../../../base/thrown.ts';
 import { unavailableExitCode } from '../../../supervisor/ready/check.ts';
-import type { Conclusion, FaultPeriod, ProbeResult } from '../../evidence/result.ts';
+import type { Conclusion, FaultPeriod, ProbeResult } from '../../result/result.ts';
 import type { PolledProbe } from '../../scenario/scenario.ts';
-import { blameMachine, type Stalls } from '../stalls.ts';
-import type { StepContext } from '../step-context.ts';
+import { IdleGate } from '../context/idle-gate.ts';
+import { blameMachine, type Stalls } from '../context/stalls.ts';
+import type { StepContext } from '../context/step-context.ts';
 import type { BoundProbe } from './bound-probe.ts';
 import type { Excuse } from './fairness.ts';
-import { IdleGate } from './idle-gate.ts';
 import { ProbeCoverage } from './probe-coverage.ts';
 import { type Attempt, ProbeTally } from './probe-tally.ts';
 

@@ -1,9 +1,9 @@
 /** Counts what a probe has observed before, during and after the faults. Pure. */
 import { bisect } from '../../../base/bisect.ts';
 import { groupBy } from '../../../base/group-by.ts';
-import type { Coverage, Requirement } from '../../check/coverage.ts';
-import type { FaultPeriod, Span } from '../../evidence/result.ts';
-import type { TimedAttempt } from '../timed-attempt.ts';
+import type { Coverage, Requirement } from '../../history/coverage.ts';
+import type { FaultPeriod, Span } from '../../result/result.ts';
+import type { TimedAttempt } from '../context/timed-attempt.ts';
 import type { BoundProbe } from './bound-probe.ts';
 
 /** A shorter fault can fall between two attempts at the default interval. */

@@ -2,12 +2,12 @@
 
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { AttemptFailure } from '../../../supervisor/ready/check.ts';
-import type { Coverage } from '../../check/coverage.ts';
-import type { CheckCode, Conclusion, Span } from '../../evidence/result.ts';
 import { clockText } from '../../evidence/time-scale.ts';
-import { addWrongAnswers, type WrongAnswers, wrongAnswerText } from '../../evidence/wrong-answers.ts';
+import type { Coverage } from '../../history/coverage.ts';
+import type { CheckCode, Conclusion, Span } from '../../result/result.ts';
+import { addWrongAnswers, type WrongAnswers, wrongAnswerText } from '../../result/wrong-answers.ts';
 import type { PolledProbe } from '../../scenario/scenario.ts';
-import type { TimedAttempt } from '../timed-attempt.ts';
+import type { TimedAttempt } from '../context/timed-attempt.ts';
 
 /** With more spans than this, the two that are closest become one. Verdicts do not depend on them. */
 export const spansMax = 200;

@@ -3,9 +3,9 @@
 import { setMaxListeners } from 'node:events';
 import { pause } from '../../../base/pause.ts';
 import type { Run } from '../../../run/run.ts';
-import type { CheckReport, ProbeResult } from '../../evidence/result.ts';
+import type { CheckReport, ProbeResult } from '../../result/result.ts';
 import { isInstanceOf, type Probe } from '../../scenario/scenario.ts';
-import type { StepContext } from '../step-context.ts';
+import type { StepContext } from '../context/step-context.ts';
 import { type BoundProbe, bindProbe, type ProbeContext } from './bound-probe.ts';
 import { followFaults, type ObservedRun } from './excuses.ts';
 import { LogWatch } from './log-probe.ts';

@@ -2,7 +2,7 @@
  * The traffic of a queue. An unanswered dequeue may have taken a value, and so makes one loss undecidable. The clients
  * therefore avoid such dequeues, and keep a backlog that is larger than their number.
  */
-import type { Phase } from '../../../check/workloads/history.ts';
+import type { Phase } from '../../../history/workloads/history.ts';
 import type { Client } from '../client.ts';
 import type { Attempt } from '../plan.ts';
 import { firstKey } from '../requests.ts';

@@ -1,6 +1,6 @@
 /** The requests of a workload's clients. Each kind of store needs different traffic to expose data loss. */
-import type { Requirement } from '../../../check/coverage.ts';
-import type { Phase } from '../../../check/workloads/history.ts';
+import type { Requirement } from '../../../history/coverage.ts';
+import type { Phase } from '../../../history/workloads/history.ts';
 import type { Client } from '../client.ts';
 import type { Exposure } from '../exposure.ts';
 import type { Ledger } from '../ledger.ts';

@@ -1,5 +1,5 @@
 /** The traffic of registers, sets and counters, which can be read without changing them. */
-import { hasChanged, type Phase, type Request } from '../../../check/workloads/history.ts';
+import { hasChanged, type Phase, type Request } from '../../../history/workloads/history.ts';
 import type { Client } from '../client.ts';
 import type { Attempt } from '../plan.ts';
 import type { Role, Traffic, TrafficContext, Turn } from './traffic.ts';

@@ -1,0 +1,302 @@
+/** The phase of a search that fails each call of one action in turn. Pure. */
+
+import { counted } from '../../../base/english.ts';
+import type { Clock } from '../../../base/ports.ts';
+import type { Bypass } from '../../../faults/links/bypasses.ts';
+import { phaseOf } from '../../../faults/model/call.ts';
+import { delayMaxMs, formatMs } from '../../../faults/model/words.ts';
+import { callNames, type Profile } from '../../call-sites.ts';
+import { isKnownRead, isKnownWrite } from '../../reads.ts';
+import { type CallSequence, sequenceOf } from '../../result/call-sequence.ts';
+import type { AtomicScope } from '../../runner/actions/atomic-check.ts';
+import { cleanRuns } from '../../runner/actions/learn.ts';
+import { failureWords } from '../../runner/actions/recheck.ts';
+import type { ActionPlan, Scenario } from '../../scenario/scenario.ts';
+import type { LiveStack, Script } from '../../search/lab.ts';
+import type {
+  Control,
+  Entry,
+  Failure,
+  FailureText,
+  LivePhase,
+  Performed,
+  Proposal,
+  Sighting,
+} from '../../search/phase.ts';
+import type { TrialResult } from '../../search/result.ts';
+import type { Selection } from '../../search/selection.ts';
+import type { Symptom } from '../../search/symptom.ts';
+import { leakRepetitions } from '../../search/timing.ts';
+import { type CallMove, type CallTrial, type DataChecks, SweepPlan, stepOf, termsOf } from './plan.ts';
+import { actionPhrase, failureTitle, missText, profileText, sweepSummary, trialClause, trialWords } from './words.ts';
+
+export interface CallPhaseOptions {
+  readonly scenario: Scenario;
+  /** The groups that must not be killed. */
+  readonly spared: readonly string[];
+  readonly selection: Selection;
+  readonly clock: Clock;
+}
+
+type CallEntry = Entry<CallMove>;
+
+/** A background retry may come as late as `settleWithin`, so the default `settle` of a sweep is this much longer. */
+const settleMarginMs = 5_000;
+/** A guess at the time of a trial before the first, and at the time that a kill adds. */
+const guessMs = 2_000;
+
+export class CallPhase implements LivePhase<CallMove> {
+  readonly type = 'live';
+  readonly name: string;
+  readonly watchName: string;
+  readonly watchMs: number;
+  readonly termsOf = termsOf;
+  /** The calls of a run without faults. Null until they are known. */
+  sequence: CallSequence | null = null;
+  readonly #action: string;
+  readonly #options: CallPhaseOptions;
+  readonly #unseen = new Map<string, string>();
+  #plan: SweepPlan | null = null;
+  #profile: Profile | null = null;
+  #hasWatched = false;
+  #scope: AtomicScope | undefined;
+  /** Only the watch shows all writes, so each stack needs it. */
+  #hasLateWrites = false;
+  #essentials: readonly Proposal<CallMove>[] = [];
+  /** The first trial with each difference that may be harmless. */
+  readonly #doubts = new Map<string, CallMove>();
+  /** The time of the runs under faults so far, without `addedMs`, and of one check of `expect` in each. */
+  readonly #measured = { runs: 0, runsMs: 0, checksMs: 0 };
+
+  constructor({ name, settleWithinMs }: ActionPlan, options: CallPhaseOptions) {
+    this.#action = name;
+    this.#options = options;
+    this.name = `the calls of ${name}`;
+    this.watchName = `late calls of ${name} (settleWithin is ${formatMs(settleWithinMs)})`;
+    this.watchMs = settleWithinMs;
+  }
+
+  async learn(stack: LiveStack): Promise<readonly Proposal<CallMove>[]> {
+    const profile = await (this.#hasLateWrites ? stack.lateProfile(this.#action) : stack.profile(this.#action));
+    const scope = stack.atomicScope(this.#action);
+    // A later stack that has nothing to compare would pass every trial.
+    if (scope?.problem) this.#scope = scope;
+    if (!profile.ok || stack.hasEnded || this.#plan !== null) return [];
+    this.#plan = new SweepPlan(stack.participants, this.#options.scenario.explore.holdMs, this.#options.spared);
+    const proposals = await this.#propose(stack, profile.value, 0);
+    this.#essentials = proposals.filter(({ essential }) => essential !== undefined);
+    return proposals;
+  }
+
+  async watch(stack: LiveStack): Promise<readonly Proposal<CallMove>[]> {
+    const earlyScope = stack.atomicScope(this.#action);
+    const profile = await stack.lateProfile(this.#action);
+    if (!profile.ok || stack.hasEnded) return [];
+    this.#hasWatched = true;
+    this.#hasLateWrites = stack.atomicScope(this.#action) !== earlyScope;
+    const again = (this.#hasLateWrites ? this.#essentials : []).map((proposal) => ({
+      ...proposal,
+      essential: `${proposal.essential}, compared with the late writes`,
+    }));
+    return [...again, ...(await this.#propose(stack, profile.value, this.watchMs + profile.value.tailMs))];
+  }
+
+  async #propose(stack: LiveStack, profile: Profile, waitMs: number): Promise<readonly Proposal<CallMove>[]> {
+    this.#profile = profile;
+    this.#scope = stack.atomicScope(this.#action);
+    if (profile.sites.length > 0) this.sequence = sequenceOf(this.#action, profile.sites, 'succeeded');
+    for (const bypass of await stack.bypasses()) this.#addGap(bypass, '');
+    // A worker that the action wakes also polls sooner, so only the process that handles the action counts.
+    for (const call of profile.disguised ?? []) {
+      if (!isKnownWrite(call.label) || call.caller !== profile.sites[0]?.call.caller) continue;
+      const text = `${this.#action} makes the call ${callNames([call])}, which looks like one of the background: turn that work off for the search`;
+      this.#addGap({ ...call, text }, call.label);
+    }
+    return this.#plan?.propose(this.#action, profile.sites, waitMs, this.#dataChecks) ?? [];
+  }
+
+  get #dataChecks(): DataChecks {
+    if (this.#scope?.problem !== null) return 'expect';
+    return this.#options.scenario.expect.checks.length === 0 ? 'atomic' : 'both';
+  }
+
+  /** Notes calls that no fault can reach, unless `only` or `except` leave them out. */
+  #addGap({ caller, server, text }: Bypass, label: string): void {
+    const wanted = this.#plan
+      ?.termsOn({ caller, server }, label)
+      .filter((terms) => this.#options.selection.allows(terms));
+    const pattern = `call ${server} ${label}`.trim();
+    if (wanted?.length)
+      this.#unseen.set(
+        `${caller} ${pattern}`,
+        `${text}. The sweep cannot fail these calls, and passes only if explore.except has "${pattern}"`,
+      );
+  }
+
+  async perform(stack: LiveStack, trial: CallTrial): Promise<Performed<CallMove>> {
+    const { clock } = this.#options;
+    const followUps: Proposal<CallMove>[] = [];
+    let detail = '';
+    for (const move of trial.flatMap((repeated) => Array.from({ length: repeated.times }, () => repeated))) {
+      const startMs = clock.monotonicMs();
+      const report = await stack.trial(
+        this.#action,
+        move.faults.map(({ command }) => command),
+      );
+      if (!report.ok || stack.hasEnded) break;
+      const { miss, reported, sites, checkMs, atomic } = report.value;
+      if (atomic?.violation) return { hasMissed: false, detail, followUps, violation: atomic.violation };
+      if (miss !== null) return { hasMissed: true, detail: missText(move, miss), followUps };
+      if (atomic?.note && !this.#doubts.has(atomic.note)) this.#doubts.set(atomic.note, move);
+      this.#measured.runs++;
+      this.#measured.runsMs += Math.max(0, clock.monotonicMs() - startMs - addedMs(move));
+      this.#measured.checksMs += checkMs;
+      followUps.push(...(this.#plan?.followUp(move, sites, this.#dataChecks) ?? []));
+      detail = `${this.#action} ${reported}`;
+    }
+    return { hasMissed: false, detail, followUps };
+  }
+
+  expectedMs(trial: CallTrial): number {
+    const { runs, runsMs } = this.#measured;
+    return trial.reduce((sum, move) => sum + move.times * ((runs === 0 ? guessMs : runsMs / runs) + addedMs(move)), 0);
+  }
+
+  closingMs(history: CallTrial): number {
+    const { runs, checksMs } = this.#measured;
+    const settleMs = this.#options.scenario.settleMs ?? this.watchMs + settleMarginMs;
+    return settleMs + (runsOf(history) * checksMs) / Math.max(1, runs);
+  }
+
+  gaps(): readonly string[] {
+    const unseen = [...this.#unseen.values()];
+    const subject = `${actionPhrase(this.#action)}${this.#hasWatched ? '' : ' without its late calls'}`;
+    if (this.#scope?.problem) unseen.push(`atomic cannot judge ${subject}: ${this.#scope.problem}`);
+    if (!this.#hasWatched || this.sequence !== null) return unseen;
+    return [
+      ...unseen,
+      `${this.#action} makes no call that can be failed: choose an action that makes a process of the run call another process or a declared service over TCP (the connections of a command itself do not count)`,
+    ];
+  }
+
+  caveats(): readonly string[] {
+    const prefix = this.#options.scenario.actions.length > 1 ? `${this.#action}: ` : '';
+    const { holdMs } = this.#options.scenario.explore;
+    const limits = [...(this.#scope?.limits ?? [])];
+    if (holdMs !== null && holdMs > delayMaxMs)
+      limits.push(
+        `explore.hold is ${formatMs(holdMs)}, but --late delays a response for at most ${formatMs(delayMaxMs)}`,
+      );
+    return [
+      ...limits.map((limit) => prefix + limit),
+      ...[...this.#doubts].map(([note, move]) => `note: when ${trialClause(this.#action, move)}: ${note}`),
+    ];
+  }
+
+  scriptOf(trial: CallTrial): Script {
+    return {
+      steps: trial.map((move) => stepOf(this.#action, move)),
+      isQuiet: true,
+      settleMs: this.watchMs + settleMarginMs,
+    };
+  }
+
+  /** The missing or doubled writes tell bugs apart, or else the words of the user's check, or else the server. */
+  causesOf({ key, writes, code, failure }: Symptom, trial: CallTrial): readonly [string] {
+    if (writes !== undefined) return [key];
+    const words = code === 'expectation-unmet' && failure !== undefined ? failureWords(failure) : [];
+    const telling = new Set(words.filter((word) => !['', 'succeeded', 'failed'].includes(word)));
+    return [`${key} ${[...telling].join(' ') || trial.at(-1)?.faults.at(-1)?.site.call.server}`];
+  }
+
+  /** A further violation at the same call, or at a read between the same writes, would show the same bug. */
+  supersedes({ outcome, symptom, finding, trial: [done] }: CallEntry, [move]: CallTrial): string | null {
+    if (outcome !== 'failed' || finding === undefined || done?.faults.length !== 1 || move === undefined) return null;
+    const [[failed], [next]] = [done.faults, move.faults];
+    if (failed === undefined || next === undefined) return null;
+    const [isUnmet, isAtomic] = [symptom?.code === 'expectation-unmet', symptom?.kind === 'atomic'];
+    const isSameKill = next.command.effect.type === 'kill-caller' && phaseOf(failed.command.effect) === 'response';
+    if (failed.site.id === next.site.id && (isUnmet || move.times > 1 || (symptom?.code === 'half-done' && isSameKill)))
+      return `skipped: ${finding.file} is a finding at the same call`;
+    const isInStretch = ({ place, faults }: CallMove): boolean =>
+      place?.role !== 'write' &&
+      place?.stretch === done.place?.stretch &&
+      (isAtomic || faults.every(({ site }) => isKnownRead(site.call)));
+    return (isUnmet || isAtomic) && done.times === 1 && isInStretch(done) && isInStretch(move)
+      ? `skipped: ${finding.file} is a finding between the same writes`
+      : null;
+  }
+
+  /** An action that stops working only after several trials may leak something in each. */
+  amplified({ symptom, trial: [move] }: Sighting<CallMove>): CallTrial | null {
+    return symptom.kind === 'action' && move?.times === 1 ? [{ ...move, times: leakRepetitions }] : null;
+  }
+
+  /** Or it may have run into a rate limit. */
+  control({ symptom, trial }: Failure<CallMove>): Control<CallMove> | null {
+    if (symptom.kind !== 'action' || runsOf(trial) < 2) return null;
+    // Beside the runs that learn the calls, each run under a fault is followed by one without.
+    const times = 2 * (1 + cleanRuns + runsOf(trial));
+    return {
+      trial: [{ faults: [], times, waitMs: 0 }],
+      problem: (detail) =>
+        `${this.#action} cannot be repeated ${times} times: it ${detail}: the failure is not a finding; lift rate limits and quotas for the search`,
+    };
+  }
+
+  describe(trial: CallTrial): Pick<TrialResult, 'faults' | 'target' | 'description'> {
+    const description = trial.map((move) => trialClause(this.#action, move)).join(', then ');
+    return { faults: trialWords(this.#action, trial), target: this.#action, description };
+  }
+
+  explain(failure: Failure<CallMove>): FailureText {
+    const { code, writes } = failure.symptom;
+    const hint = 'if the response reports the error in its body, let the action fail on that, as with grep';
+    return {
+      name: this.#action,
+      title: failureTitle(this.#action, failure),
+      takesBackData: false,
+      ...(code === 'not-done' && writes?.written.length === 0 && { hint }),
+    };
+  }
+
+  announce(added: readonly CallEntry[]): readonly string[] {
+    if (this.#profile === null || this.#plan === null) return [];
+    const { sites, idle, irregular } = this.#profile;
+    const { skipped } = this.#plan;
+    const calls = profileText(this.#action, sites);
+    if (this.#hasWatched) return [`with its late calls, ${calls}.  ${counted(added.length, 'more trial')} planned`];
+    return [
+      ...(sites.length === 0 ? [] : [`${calls}.  ${counted(added.length, 'trial')} planned`]),
+      ...(this.#scope?.required ? [`  all or nothing: ${this.#scope.required}`] : []),
+      ...(skipped === 0 ? [] : [`  left out: ${counted(skipped, 'call')} in the middle of loops`]),
+      ...(idle.length === 0 ? [] : [`  left out as heartbeats or polling: ${callNames(idle)}`]),
+      ...(irregular.length === 0
+        ? []
+        : [`  left out, because only one run made them: ${callNames(irregular.map(({ call }) => call))}`]),
+      ...this.gaps(),
+      ...(this.#scope?.problem ? this.#scope.limits.map((limit) => `  ${limit}`) : []),
+    ];
+  }
+
+  progress(entries: readonly CallEntry[]): string {
+    const begun = entries.filter(({ state, outcome }) => state !== 'waiting' || outcome === 'passed').length;
+    return `${this.#action}: ${this.#plan === null ? 'learning its calls' : `trial ${begun} of ${entries.length}`}`;
+  }
+
+  summary(entries: readonly CallEntry[]): string {
+    return `${this.#options.scenario.actions.length > 1 ? `${this.#action}: ` : ''}${sweepSummary(entries)}`;
+  }
+}
+
+function runsOf(trial: CallTrial): number {
+  return trial.reduce((sum, { times }) => sum + times, 0);
+}
+
+/** Returns how much longer than usual one run of this move takes. */
+function addedMs({ faults, waitMs }: CallMove): number {
+  return faults.reduce((sum, { command: { effect } }) => {
+    if (effect.type === 'late') return sum + effect.delayMs;
+    return sum + (effect.type === 'kill-caller' || effect.type === 'before' ? guessMs : 0);
+  }, waitMs);
+}

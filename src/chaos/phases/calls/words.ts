@@ -1,0 +1,124 @@
+/** Puts the trials and the failures of the sweep into words. Pure. */
+
+import { counted, listed } from '../../../base/english.ts';
+import { groupBy } from '../../../base/group-by.ts';
+import { abridged } from '../../../base/shortened.ts';
+import type { CallEffect } from '../../../faults/model/call.ts';
+import { formatMs } from '../../../faults/model/words.ts';
+import { type CallSite, isCommit } from '../../call-sites.ts';
+import { soleActionName } from '../../scenario/from-commands.ts';
+import { actionText } from '../../scenario/schedule.ts';
+import { isTried } from '../../search/ledger.ts';
+import type { Entry, Failure } from '../../search/phase.ts';
+import { type CallMove, type CallTrial, faultsOf } from './plan.ts';
+
+const subjectCharsMax = 60;
+
+export function trialWords(action: string, trial: CallTrial): string {
+  return trial
+    .map(
+      (move) =>
+        (action === soleActionName ? faultsOf(move).join(' and ') : actionText(action, faultsOf(move))) +
+        timesText(move),
+    )
+    .join(', then ');
+}
+
+function timesText({ times }: CallMove): string {
+  return times === 1 ? '' : `, ${times} times`;
+}
+
+export function failureTitle(action: string, failure: Failure<CallMove>): string {
+  const { type, kind, code, check, writes } = failure.symptom;
+  const checked = failure.ran.result.checks.find(({ name }) => name === check)?.subject ?? check;
+  const subject = abridged(
+    checked.replace(/^\.\/|^https?:\/\/[^/]+(\/[^?$]+).*/, '$1').replace(/\s+/g, ' '),
+    subjectCharsMax,
+  );
+  const cause = causeClause(action, failure);
+  if (writes !== undefined) return `${writes.title} ${cause}`;
+  if (type === 'crash') return `${subject} crashes ${cause}`;
+  if (kind === 'action') return `${subject} ${code === 'hangs' ? 'hangs' : 'stops working'} ${cause}`;
+  return `${subject} fails ${cause}`;
+}
+
+function causeClause(action: string, { trial, ran, isDelayed }: Failure<CallMove>): string {
+  const last = trial.at(-1);
+  if (last === undefined) return 'before any fault';
+  const hitNumbers = ran.result.calls?.calls.flatMap(({ fault, number }) => (fault ? number : []));
+  const clause = `when ${trialClause(action, last, hitNumbers)}`;
+  if (trial.length === 1) return clause;
+  return `after ${trial.length} runs of ${action} with a failed call${isDelayed ? '' : `, and shows it ${clause}`}`;
+}
+
+/**
+ * Returns a clause such as `web loses the response to call 6 of order: db "commit"`. `hitNumbers` are the positions of
+ * the calls in the failed run, which its diagram shows.
+ */
+export function trialClause(action: string, move: CallMove, hitNumbers: readonly number[] = []): string {
+  const clauses = move.faults.map(({ site: { call, number }, command }, at) => {
+    const commit = at === 0 ? (move.place?.commit ?? null) : null;
+    const position = commit === null ? `call ${hitNumbers[at] ?? number}` : `commit ${commit}`;
+    const owner = action === soleActionName ? '' : ` of ${action}`;
+    return `${effectClause(command.effect, call.caller)} ${position}${owner}: ${call.server} "${call.label}"`;
+  });
+  return clauses.join(', and then ') + timesText(move);
+}
+
+function effectClause(effect: CallEffect, caller: string): string {
+  switch (effect.type) {
+    case 'lose-request':
+      return `${caller} loses the request of`;
+    case 'lose-response':
+      return `${caller} loses the response to`;
+    case 'close':
+      return `${caller} sees the connection closed before the response to`;
+    case 'status-after':
+      return `${caller} gets status ${effect.status} after the server has carried out`;
+    case 'kill-caller':
+      return `${caller} is killed before the response to`;
+    case 'late':
+      return `${caller} waits ${formatMs(effect.delayMs)} for the response to`;
+    case 'status':
+      return `${caller} gets status ${effect.status} for`;
+    case 'before':
+    case 'after':
+      return `\`${effect.fault}\` happens ${effect.type}`;
+  }
+}
+
+/** Returns a sentence such as "order makes 6 calls to db and 1 to payments". */
+export function profileText(action: string, sites: readonly CallSite[]): string {
+  const counts = [...groupBy(sites, ({ call }) => call.server)].map(
+    ([server, { length }], at) => `${at === 0 ? counted(length, 'call') : length} to ${server}`,
+  );
+  const commits = sites.filter(isCommit).length;
+  return `${actionPhrase(action)} makes ${listed(counts, 'and')}${commits === 0 ? '' : `, with ${counted(commits, 'commit')}`}`;
+}
+
+export function actionPhrase(action: string): string {
+  return action === soleActionName ? 'the action' : action;
+}
+
+export function missText({ faults }: CallMove, miss: string): string {
+  const pattern = faults.slice(-1).map(({ site: { call } }) => `call ${call.server} ${call.label}`);
+  return `${miss}. Make the action cause this call every time, or add "${pattern}" to explore.except`;
+}
+
+/** Accounts for every trial, so that the numbers add up to those that were announced. */
+export function sweepSummary(entries: readonly Entry<CallMove>[]): string {
+  const unlessZero = (count: number, text: string) => (count === 0 ? '' : `, ${count} ${text}`);
+  const added = entries.filter(({ trial }) => trial.some(({ faults }) => faults.length > 1)).length;
+  const untried = entries.filter((entry) => !isTried(entry));
+  const skipped = untried.filter(({ state }) => state === 'skipped').length;
+  const missed = untried.filter(({ state, hasMissed }) => state !== 'skipped' && hasMissed).length;
+  return [
+    `${counted(entries.length - added, 'trial')} planned at calls`,
+    unlessZero(added, 'added for retries and clean-ups'),
+    `: ${entries.length - untried.length} tried`,
+    unlessZero(entries.filter(({ outcome }) => outcome === 'inconclusive').length, 'of them inconclusive'),
+    unlessZero(skipped, 'skipped after a finding'),
+    unlessZero(missed, 'not tried because the call did not come'),
+    unlessZero(untried.length - skipped - missed, 'not tried because the search ended'),
+  ].join('');
+}

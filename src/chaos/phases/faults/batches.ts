@@ -1,0 +1,61 @@
+/** Decides which trials run next, and which of them share a stack. Pure. */
+import type { Entry, Queue } from '../../search/phase.ts';
+import type { Candidate } from './candidates.ts';
+import type { Plan } from './plan.ts';
+import { expectedMs, isPermanent, isPlain, type TrialFault } from './trial.ts';
+
+export type FaultEntry = Entry<TrialFault>;
+export type Batching = Pick<Plan, 'holdMs' | 'sharesClusters'>;
+
+/** The most trials on one stack. Each leaves traces, which make a later failure harder to repeat. */
+const batchMax = 4;
+
+export function batchOf(queue: Queue<TrialFault>, leftMs: number, plan: Batching): readonly FaultEntry[] {
+  const { running } = queue;
+  const unblocked = unblockedIn(queue);
+  const fitting = unblocked.filter(({ trial }) => expectedMs(trial) <= leftMs);
+  // The last seconds go to a single fault that cannot finish, because it can still fail.
+  const ready =
+    fitting.length > 0 || running.length > 0 || leftMs <= 0
+      ? fitting
+      : unblocked.filter(({ kind }) => kind === 'single');
+  // Long trials get every third stack, so that they neither delay the short ones nor wait for them.
+  const longRuns = running.filter((batch) => batch.some((entry) => isLong(entry, plan))).length;
+  const long = 3 * longRuns + 1 < running.length ? ready.find((entry) => isLong(entry, plan)) : undefined;
+  if (long !== undefined) return [long];
+  const batch: FaultEntry[] = [];
+  for (const entry of ready.slice(0, batchMax)) {
+    const larger = [...batch, entry];
+    const fits = expectedMs(larger.flatMap(({ trial }) => trial)) <= leftMs;
+    if (batch.length > 0 && (!fits || larger.some((member) => runsAlone(member, plan)))) break;
+    batch.push(entry);
+  }
+  return batch;
+}
+
+export function isLong({ trial }: FaultEntry, { holdMs }: Batching): boolean {
+  return trial.some(({ ms, times }) => ms > holdMs || times !== undefined);
+}
+
+/** The other trials of a fault wait for the outcome of its first. */
+function unblockedIn({ entries, offered }: Queue<TrialFault>): readonly FaultEntry[] {
+  const firstTrials = new Map<Candidate, FaultEntry>();
+  for (const entry of entries.filter(({ kind }) => kind === 'single').reverse())
+    for (const { candidate } of entry.trial) firstTrials.set(candidate, entry);
+  return offered.filter((entry) =>
+    entry.trial.every(({ candidate }) => {
+      const first = firstTrials.get(candidate) ?? entry;
+      return first === entry || first.state === 'done' || first.state === 'skipped';
+    }),
+  );
+}
+
+/** The likeliest faults get a fresh stack: an earlier trial may have moved a lock or a connection. */
+function runsAlone({ kind, trial, isRetried }: FaultEntry, { holdMs, sharesClusters }: Batching): boolean {
+  if (!sharesClusters || isRetried || kind === 'sequence') return true;
+  return trial.some(
+    (fault) =>
+      isPermanent(fault) ||
+      (kind === 'single' && (fault.candidate.rank === 1 || !isPlain(fault) || fault.ms !== holdMs)),
+  );
+}

@@ -1,0 +1,162 @@
+/** Lists every fault that fits a run, from the table of faults. Pure. */
+
+import { shellWord } from '../../../base/shell-word.ts';
+import type { FaultKind, Harm, Sample } from '../../../faults/model/kind.ts';
+import { planFaults } from '../../../faults/planning/all-target.ts';
+import { faultWords, parseFault } from '../../../faults/planning/parse.ts';
+import { isOnDisk } from '../../../faults/planning/plan.ts';
+import { faultKinds, type Injection, isInjection } from '../../../faults/table.ts';
+import { hasDataFolder } from '../../../supervisor/participant.ts';
+import type { Terms } from '../../search/selection.ts';
+import { groupsOf, peersIn, type Topology } from '../../topology.ts';
+import { healthyRunOf, type LinkAim, linkAims, type ProcessAim, processAims } from './aims.ts';
+
+/** A fault with its aim, but without a time. */
+export interface Candidate {
+  readonly verb: string;
+  /** As a step has it: `kill leader`. */
+  readonly words: string;
+  /** The same without its aim: `kill PROCESS`. */
+  readonly sample: string;
+  /** A clause for people: "etcd's leader is killed". */
+  readonly says: string;
+  readonly rank: number;
+  readonly harm: Harm;
+  /** `held` has a duration, `brief` is healed after its first hit, and `instant` needs no healing. */
+  readonly timing: 'held' | 'brief' | 'instant';
+  readonly goesBackTo: string | null;
+  /** The `sample` of a fault during which this one is also tried, with the same aim. */
+  readonly behind?: string | undefined;
+  /** Another verb by which `only` and `except` can name it. */
+  readonly standsFor?: string;
+  /** The processes that are restarted after a disk fault, because damage to their files shows only at a start. */
+  readonly reopens?: readonly string[];
+  readonly aim: Aim;
+}
+
+export interface Aim {
+  /** The process, or the caller of a link, as people call it. */
+  readonly process: string;
+  /** The other end, if the fault is on a link. */
+  readonly server: string | null;
+  /** The group whose service the fault disturbs. */
+  readonly group: string;
+  /** The groups in which a second fault could go unnoticed while this one lasts. */
+  readonly neighbours: readonly string[];
+  /** The targets and groups by which `only` and `except` can name it. */
+  readonly names: readonly string[];
+  readonly isMain: boolean;
+}
+
+/** A sample with its placeholders filled in. `aim` is null if it has none. */
+interface Filled {
+  readonly words: readonly string[];
+  readonly says: string | undefined;
+  readonly aim: Aim | null;
+}
+
+/** The samples that the plan treats specially. */
+export const samples = {
+  restart: 'restart PROCESS',
+  kill: 'kill PROCESS',
+  powerFailure: 'kill PROCESS --lose-unsynced',
+  killAll: 'kill all',
+  isolate: 'partition --isolate MEMBER',
+  slowDisks: 'disk all --slow 1500ms',
+  cut: 'partition --link CALLER=SERVER',
+  refuse: 'partition --link CALLER=SERVER --mode refuse',
+} as const;
+
+const processWord = /PROCESS|MEMBER/g;
+const linkWord = /CALLER|SERVER/g;
+const rankMax = 3;
+
+export function candidatesOf(topology: Topology): readonly Candidate[] {
+  const [processes, links, healthy] = [processAims(topology), linkAims(topology), healthyRunOf(topology)];
+  const isService = (aim: Aim | null) =>
+    topology.participants.some(({ name, isService }) => isService && name === aim?.group);
+
+  function fitting(kind: FaultKind<Injection>, source: Sample, { words, says, aim }: Filled): Candidate[] {
+    const [rank, sample, , behind] = source;
+    const parsed = parseFault([kind.type, ...words]);
+    if (!parsed.ok || !isInjection(parsed.value) || (rank === rankMax && aim?.isMain === false)) return [];
+    const plans = planFaults(parsed.value, healthy, { below: () => 0 });
+    if (!plans.ok) return [];
+    const harm = kind.harm?.(parsed.value) ?? 'stops';
+    const hit = topology.participants.filter(({ name }) => plans.value.some(({ targets }) => targets.includes(name)));
+    // The search never risks data outside the state folder. With one folder, `all` adds nothing.
+    const fitsData = hit.every(({ process }) => process?.data?.isInStateDir) && (aim !== null || hit.length > 1);
+    if (kind.dataSamples?.includes(source) ? !fitsData : isOnDisk(parsed.value) && hit.some(hasDataFolder)) return [];
+    const planned = plans.value.map(({ text, process }) =>
+      process && aim ? text.replace(process, aim.process) : text,
+    );
+    // A role may mean another member after the fault. A generated member exits when its disk fails.
+    const stores =
+      aim === null || hit.some(({ name }) => aim.names.includes(name)) ? hit : peersIn(topology, aim.group);
+    const reopens = stores.filter((store) => kind.type === 'disk' && hasDataFolder(store) && !store.etcd?.isGenerated);
+    return [
+      {
+        verb: kind.type,
+        rank,
+        harm,
+        goesBackTo: kind.goesBackTo ?? null,
+        words: [kind.type, ...words].map(shellWord).join(' '),
+        sample: `${kind.type} ${sample}`.trim(),
+        says: says ?? planned.join(', '),
+        timing: kind.lasts ? (harm === 'resets' ? 'brief' : 'held') : 'instant',
+        behind,
+        ...(reopens.length > 0 && { reopens: reopens.map(({ name }) => name) }),
+        ...(`${kind.type} ${sample}` === samples.refuse && isService(aim) && { standsFor: 'restart' }),
+        aim: aim ?? aimAtAll(groupsOf(hit)),
+      },
+    ];
+  }
+
+  return faultKinds.flatMap((kind) =>
+    samplesOf(kind).flatMap((sample) =>
+      fill(sample, processes, links).flatMap((filled) => fitting(kind, sample, filled)),
+    ),
+  );
+}
+
+function samplesOf(kind: FaultKind<Injection>): readonly Sample[] {
+  if (kind.samples !== undefined) return [...kind.samples, ...(kind.dataSamples ?? [])];
+  const offers = [...(kind.memberOffers?.('MEMBER') ?? []), ...(kind.clusterOffers ?? [])];
+  const offered = offers.map(([, command]) => faultWords(command).slice(1).join(' '));
+  return (offered.length > 0 ? offered : ['PROCESS', '--link CALLER=SERVER', '']).map((words) => [rankMax, words]);
+}
+
+function fill([, text, says]: Sample, processes: readonly ProcessAim[], links: readonly LinkAim[]): readonly Filled[] {
+  const words = text.split(' ').filter((word) => word !== '');
+  if (text.includes('CALLER')) return links.map((link) => onLink(words, says, link));
+  if (text.match(processWord) === null) return [{ words, says, aim: null }];
+  return processes
+    .filter(({ isMember }) => isMember || !text.includes('MEMBER'))
+    .map(({ target, says: process, group, neighbours, isMain }) => ({
+      words: words.map((word) => word.replace(processWord, () => target)),
+      says: says?.replace(processWord, () => process),
+      aim: { process, server: null, group, neighbours, names: [target, group], isMain },
+    }));
+}
+
+function onLink(words: readonly string[], says: string | undefined, link: LinkAim): Filled {
+  const { caller, servers, group, isMain } = link;
+  const between = (text: string, from: string, to: string) =>
+    text.replace(linkWord, (end) => (end === 'CALLER' ? from : to));
+  const names = [caller.target, caller.group, group, ...servers];
+  return {
+    words: words.map((word) => [...new Set(servers.map((server) => between(word, caller.target, server)))].join(',')),
+    says: says && between(says, caller.says, link.says),
+    aim: { process: caller.says, server: link.says, group, neighbours: [group, caller.group], names, isMain },
+  };
+}
+
+function aimAtAll(groups: readonly string[]): Aim {
+  const group = groups.length === 1 ? groups.join() : 'all';
+  return { process: group, server: null, group, neighbours: [], names: groups, isMain: true };
+}
+
+/** A pattern can use the words of a fault, and the names of what it is aimed at. */
+export function termsOf({ words, aim, standsFor = '' }: Candidate): Terms {
+  return [[words, ...aim.names, standsFor].join(' ')];
+}

@@ -1,0 +1,71 @@
+/** Chooses the faults that the subject allows. */
+
+import type { Complaint } from '../../../base/files/checked-yaml.ts';
+import { faultVerbs } from '../../../faults/table.ts';
+import { scenarioProblems } from '../../runner/lint/lint.ts';
+import { parseScenario } from '../../scenario/parse.ts';
+import type { ExplorePlan } from '../../scenario/scenario.ts';
+import { isAddress } from '../../search/reach.ts';
+import { Selection } from '../../search/selection.ts';
+import { type Subject, scenarioText } from '../../search/subject.ts';
+import { holdOf } from '../../search/timing.ts';
+import { type Candidate, termsOf } from './candidates.ts';
+import { stepsOf } from './trial.ts';
+
+/** Resolves to the reason for each fault that is left out. `spared` are the groups that must not be killed. */
+export async function exclusionsOf(
+  subject: Subject,
+  selection: Selection,
+  candidates: readonly Candidate[],
+  spared: readonly string[],
+): Promise<ReadonlyMap<Candidate, string>> {
+  const reasons = new Map<Candidate, string>();
+  for (const candidate of candidates) {
+    if (!selection.allows(termsOf(candidate))) reasons.set(candidate, 'left out by explore');
+    else if (candidate.verb === 'kill' && candidate.aim.names.some((name) => spared.includes(name)))
+      reasons.set(candidate, 'it could damage data outside the state folder');
+  }
+  const allowed = candidates.filter((candidate) => !reasons.has(candidate));
+  return new Map([...reasons, ...(await refusalsOf(subject, allowed))]);
+}
+
+/** Finds the patterns of `only` and `except` that match no fault. `except` may name a verb that the run lacks. */
+export function* patternComplaints(
+  explore: ExplorePlan,
+  candidates: readonly Candidate[],
+  isOtherwiseValid = (_pattern: string) => false,
+): Generator<Complaint> {
+  const known = new Set([...candidates.map(({ verb }) => verb), ...candidates.flatMap(({ aim }) => aim.names)]);
+  const selection = new Selection(explore);
+  const allowed = candidates.filter((candidate) => selection.allows(termsOf(candidate)));
+  for (const { key, at, pattern } of selection.unmatched()) {
+    if (isOtherwiseValid(pattern) || (key === 'except' && (faultVerbs.includes(pattern) || isAddress(pattern))))
+      continue;
+    const nearest = selection.nearest(pattern);
+    const message = `explore.${key}: no fault of this run matches ${pattern}`;
+    const hint = nearest === null ? `use words from: ${[...known].join(', ')}` : `did you mean ${nearest}?`;
+    yield { path: ['explore', key, at], target: 'value', message, hint };
+  }
+  if (explore.except.length > 0 && !explore.only.some(isOtherwiseValid) && allowed.length === 0)
+    yield {
+      path: ['explore', 'except'],
+      target: 'key',
+      message: 'explore.except: this excludes every fault',
+      hint: 'remove a pattern',
+    };
+}
+
+/** Resolves to the lint error of each fault that cannot work here, such as new certificates without TLS. */
+async function refusalsOf(subject: Subject, candidates: readonly Candidate[]): Promise<ReadonlyMap<Candidate, string>> {
+  const { file, flags, scenario } = subject;
+  const steps = stepsOf(candidates.map((candidate) => ({ candidate, ms: holdOf(scenario), isBehind: false })));
+  const parsed = parseScenario(file, scenarioText(subject, { steps, seed: 0, cwd: scenario.cwd }));
+  const [problem] = parsed.ok ? await scenarioProblems(parsed.value, file, flags) : parsed.error;
+  if (problem === undefined) return new Map();
+  if (candidates.length < 2) return new Map(candidates.map((candidate) => [candidate, problem.message]));
+  const middle = Math.ceil(candidates.length / 2);
+  return new Map([
+    ...(await refusalsOf(subject, candidates.slice(0, middle))),
+    ...(await refusalsOf(subject, candidates.slice(middle))),
+  ]);
+}

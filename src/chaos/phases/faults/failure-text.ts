@@ -1,0 +1,72 @@
+/** Names the failures under faults on processes and links, and says what to change. Pure. */
+import { groupOf, selectorsOf } from '../../../supervisor/participant.ts';
+import type { Scenario } from '../../scenario/scenario.ts';
+import type { Failure, FailureText } from '../../search/phase.ts';
+import type { Symptom } from '../../search/symptom.ts';
+import { calledBy, groupsOf, peersIn } from '../../topology.ts';
+import { isPermanent, isPlain, type Trial, type TrialFault, takesBackData, trialSentence } from './trial.ts';
+
+type Failed = Failure<TrialFault>;
+
+export function failureText(failed: Failed, scenario: Scenario): FailureText {
+  const { symptom, trial } = failed;
+  return {
+    name: symptom.subject,
+    title: `${symptom.says} ${trialSentence(trial)}${takesBackData(trial) ? ' (this takes back data on purpose)' : ''}`,
+    hint: silenceHint(failed) ?? needsHint(failed, scenario) ?? slownessHint(failed, scenario),
+    takesBackData: takesBackData(trial),
+  };
+}
+
+/**
+ * Returns a key that is equal for failures that probably have one cause. An outage or a crash looks the same for many
+ * bugs, so its key includes the targets of the faults, and whether one fault was enough.
+ */
+export function causeOf(
+  { key, type, manner, isLate }: Symptom,
+  trial: Trial,
+  takesBack = takesBackData(trial),
+): string {
+  const groups = [...new Set(trial.map(({ candidate }) => candidate.aim.group))].sort();
+  // A missing timeout, a stale connection and a leak each cause outages like those of a missing reconnect.
+  const situation = type === 'outage' && [trial.some(isPermanent), trial.every(isPlain), isLate];
+  return JSON.stringify([key, manner, takesBack, situation, type !== 'promise' && [groups, trial.length > 1]]);
+}
+
+/** A silent connection causes no error that a finding could quote. */
+function silenceHint({ trial, symptom }: Failed): string | undefined {
+  if (symptom.type !== 'outage' || !trial.some(isPermanent)) return undefined;
+  return 'the old connections stay silent, and only new ones work: give the client a timeout or a heartbeat that makes it reconnect';
+}
+
+/** A limit on `latency` withdraws the excuse for a slow dependency, which its user may not have intended. */
+function slownessHint({ trial: [fault, another], symptom }: Failed, { probes }: Scenario): string | undefined {
+  const probe = probes.find(({ name }) => name === symptom.subject);
+  if (probe?.type !== 'polled' || probe.limits.latency === null || probe.needs !== undefined) return undefined;
+  if (fault?.candidate.harm !== 'slows' || another !== undefined || symptom.code !== 'outage') return undefined;
+  const { verb, aim } = fault.candidate;
+  return `latency requires good responses while ${aim.group} is slow. If a timely error is enough, add "${verb} ${aim.group}" to explore.except: cuts still test the timeout`;
+}
+
+/** A probe may depend on a process that its own process never calls, such as the only worker behind a queue. */
+function needsHint({ trial, symptom, ran: { result } }: Failed, { probes }: Scenario): string | undefined {
+  const { topology } = result;
+  const probe = probes.find(({ name }) => name === symptom.subject);
+  if (topology === undefined || probe?.type !== 'polled' || symptom.type !== 'outage') return undefined;
+  const probed = result.probes?.find(({ name }) => name === probe.name)?.processes ?? [];
+  if (probed.length === 0 || symptom.code === 'not-recovered') return undefined;
+  const reached = new Set(topology.participants.filter(({ name }) => probed.includes(name)));
+  for (const { name } of reached) for (const server of calledBy(topology, name)) reached.add(server);
+  const needs = probe.needs ?? groupsOf([...reached]);
+  const missing = groupsOf(
+    topology.participants.filter(
+      (participant) =>
+        !reached.has(participant) &&
+        !selectorsOf(participant).some((name) => needs.includes(name)) &&
+        peersIn(topology, groupOf(participant)).length === 1 &&
+        trial.some(({ candidate }) => candidate.aim.names.includes(participant.name)),
+    ),
+  );
+  if (missing.length === 0) return undefined;
+  return `if ${probe.name} cannot work without ${missing.join(' and ')}, this is not a bug: set needs: [${[...needs, ...missing].join(', ')}] on the probe`;
+}

@@ -1,0 +1,215 @@
+/** The phase of a search with faults on processes and links: single faults, then pairs, then sequences. Pure. */
+import { counted } from '../../../base/english.ts';
+import type { Random } from '../../../base/ports.ts';
+import type { Scenario } from '../../scenario/scenario.ts';
+import type { Ran, Script } from '../../search/lab.ts';
+import type { BatchPhase, Failure, FailureText, Proposal, Queue } from '../../search/phase.ts';
+import { learnedText, type TrialResult } from '../../search/result.ts';
+import type { Shard, Terms } from '../../search/selection.ts';
+import type { Symptom } from '../../search/symptom.ts';
+import { holdOf, judgesInTheEnd } from '../../search/timing.ts';
+import type { Topology } from '../../topology.ts';
+import { type Batching, batchOf, type FaultEntry, isLong } from './batches.ts';
+import { type Candidate, candidatesOf, samples, termsOf } from './candidates.ts';
+import { causeOf, failureText } from './failure-text.ts';
+import { planOf, sequenceOf } from './plan.ts';
+import { lostDependency, rolesOf } from './singles.ts';
+import { progressText, summaryText } from './summary.ts';
+import {
+  expectedMs,
+  isPlain,
+  isTimed,
+  recoveriesOf,
+  stepsOf,
+  type Trial,
+  type TrialFault,
+  trialSentence,
+  trialWords,
+} from './trial.ts';
+
+interface FaultPhaseOptions {
+  readonly scenario: Scenario;
+  /** The processes that a probe sends its requests to. */
+  readonly probed: readonly string[];
+  readonly shard?: Shard | undefined;
+  readonly random: Random;
+  /** Resolves to the reason for each fault that is left out. */
+  exclusionsOf(candidates: readonly Candidate[]): Promise<ReadonlyMap<Candidate, string>>;
+}
+
+/** Single faults have negative ranks, so that those on a newly seen link come first. */
+const ranks = { pair: 1, sequence: 2, excluded: 3 } as const;
+/** So many sequences are drawn to find one that fits into the remaining time. */
+const drawsMax = 20;
+/** No shorter time is tried. A fault might not even take effect in it. */
+const timeMinMs = 750;
+
+export class FaultPhase implements BatchPhase<TrialFault> {
+  readonly type = 'batch';
+  readonly name = 'a single fault';
+  readonly expectedMs = expectedMs;
+  readonly progress = progressText;
+  readonly summary = summaryText;
+  readonly #options: FaultPhaseOptions;
+  readonly #batching: Batching;
+  readonly #allowed: Candidate[] = [];
+  readonly #knownFaults = new Map<string, Candidate>();
+  readonly #knownTrials = new Set<string>();
+  #singleRank = 0;
+  #learned = '';
+
+  constructor(options: FaultPhaseOptions) {
+    this.#options = options;
+    this.#batching = { holdMs: holdOf(options.scenario), sharesClusters: !judgesInTheEnd(options.scenario) };
+  }
+
+  async propose(topology: Topology): Promise<readonly Proposal<TrialFault>[]> {
+    const { scenario, probed, random } = this.#options;
+    const candidates = candidatesOf(topology).filter(({ words }) => !this.#knownFaults.has(words));
+    for (const candidate of candidates) this.#knownFaults.set(candidate.words, candidate);
+    const exclusions = await this.#options.exclusionsOf(candidates);
+    this.#allowed.push(...candidates.filter((candidate) => !exclusions.has(candidate)));
+    this.#learned = learnedText(topology);
+    const roles = rolesOf(probed, topology);
+    const { singles, pairs, holdMs: ms } = planOf(scenario, this.#allowed, roles, random);
+    return [
+      ...this.#takeNew(singles, 'single', --this.#singleRank).map((single) => {
+        const [lost] = single.trial.flatMap(({ candidate }) => lostDependency(candidate, roles, topology) ?? []);
+        return { ...single, essential: lost ? `the loss of ${lost}` : this.#durabilityOf(single.trial) };
+      }),
+      ...this.#takeNew(pairs, 'pair', ranks.pair),
+      ...[...exclusions].map(
+        ([candidate, exclusion]): Proposal<TrialFault> => ({
+          trial: [{ candidate, ms, isBehind: false }],
+          kind: 'single',
+          rank: ranks.excluded,
+          exclusion,
+        }),
+      ),
+    ];
+  }
+
+  /** A workload on a store with a data folder is about durability. */
+  #durabilityOf([fault]: Trial): string | undefined {
+    const isEssential =
+      this.#options.scenario.load.type === 'workload' && fault?.candidate.sample === samples.powerFailure;
+    return isEssential ? `a power failure of ${fault.candidate.aim.group}` : undefined;
+  }
+
+  #takeNew(trials: readonly Trial[], kind: 'single' | 'pair', rank: number): readonly Proposal<TrialFault>[] {
+    const added = trials.filter((trial) => !this.#knownTrials.has(trialWords(trial)));
+    for (const trial of added) this.#knownTrials.add(trialWords(trial));
+    return added.map((trial) => ({
+      trial,
+      kind,
+      rank,
+      shardKey: trial.map(({ candidate }) => candidate.words).join(),
+    }));
+  }
+
+  improvise(entries: readonly FaultEntry[], leftMs: number): Proposal<TrialFault> | null {
+    const { holdMs } = this.#batching;
+    if (
+      entries.some(
+        ({ state, kind, trial }) => state === 'waiting' && (kind === 'single' || expectedMs(trial) <= leftMs),
+      )
+    )
+      return null;
+    const failed = entries.filter(({ outcome }) => outcome === 'failed');
+    const survived = entries
+      .flatMap(({ kind, outcome, trial }) => (kind === 'single' && outcome === 'passed' ? trial : []))
+      .filter(
+        (fault) => fault.ms === holdMs && isPlain(fault) && !failed.some((done) => this.supersedes(done, [fault])),
+      )
+      .map(({ candidate }) => candidate);
+    for (let draws = 0; draws < drawsMax && survived.length > 0; draws++) {
+      const trial = sequenceOf(survived, holdMs, this.#options.random);
+      if (expectedMs(trial) <= leftMs) return { trial, kind: 'sequence', rank: ranks.sequence };
+    }
+    return null;
+  }
+
+  batchOf(queue: Queue<TrialFault>, leftMs: number): readonly FaultEntry[] {
+    return batchOf(queue, leftMs, this.#batching);
+  }
+
+  isLong(entry: FaultEntry): boolean {
+    return entry.kind !== 'single' || isLong(entry, this.#batching);
+  }
+
+  isShort({ trial }: FaultEntry): boolean {
+    return trial.some(({ ms }) => ms < this.#batching.holdMs);
+  }
+
+  completedIn({ result }: Ran, batch: readonly FaultEntry[]): number {
+    let waits = result.steps.filter(({ until, outcome }) => until === 'recovered' && outcome === 'passed').length;
+    for (const [at, { trial }] of batch.entries()) {
+      waits -= recoveriesOf(trial);
+      if (waits < 0) return at;
+    }
+    return batch.length;
+  }
+
+  /** A fault gets no more trials if it has failed by itself, or has had no effect. */
+  supersedes({ kind, outcome, detail, hasMissed, trial: [fault] }: FaultEntry, trial: Trial): string | null {
+    const { holdMs } = this.#batching;
+    if (kind !== 'single' || fault === undefined || fault.ms > holdMs) return null;
+    if (!trial.some(({ candidate }) => candidate === fault.candidate)) return null;
+    // A stale connection says nothing about the longer trials of a held fault.
+    if (fault.idleMs !== undefined && fault.candidate.timing === 'held') return null;
+    if (outcome === 'failed') return `another trial of ${fault.candidate.words} has failed`;
+    // A short fault may have ended before any traffic met it.
+    return hasMissed && fault.ms === holdMs && isPlain(fault) ? detail : null;
+  }
+
+  subset(trial: Trial, keeps: (at: number) => boolean): Trial {
+    return trial.flatMap((fault, at) => (keeps(at) ? { ...fault, isBehind: fault.isBehind && keeps(at - 1) } : []));
+  }
+
+  /** Halves a time for as long as a quarter would do. A time that is just long enough would fail only now and then. */
+  milder(fault: TrialFault): readonly { readonly move: TrialFault; readonly proof: TrialFault }[] {
+    if (!isTimed(fault) || fault.ms / 4 < timeMinMs) return [];
+    const move = { ...fault, ms: Math.round(fault.ms / 2) };
+    return [{ move, proof: { ...fault, ms: Math.round(fault.ms / 4) } }, ...this.milder(move)];
+  }
+
+  /** A power failure is blamed only if a plain kill does not fail alike. */
+  plainer(trial: Trial): readonly Trial[] {
+    const plain = trial.map((fault) => {
+      const candidate = this.#knownFaults.get(fault.candidate.words.replace(/ --lose-unsynced$/, ''));
+      return candidate === undefined || candidate === fault.candidate ? fault : { ...fault, candidate };
+    });
+    return plain.some((fault, at) => fault !== trial[at]) ? [plain] : [];
+  }
+
+  termsOf({ candidate }: TrialFault): Terms {
+    return termsOf(candidate);
+  }
+
+  scriptOf(trial: Trial): Script {
+    return { steps: stepsOf(trial) };
+  }
+
+  /** A failure that also occurs without data loss is unrelated to the data that a trial discards. */
+  causesOf(symptom: Symptom, trial: Trial): readonly [string, string] {
+    return [causeOf(symptom, trial), causeOf(symptom, trial, false)];
+  }
+
+  describe(trial: Trial): Pick<TrialResult, 'faults' | 'target' | 'description'> {
+    const targets = trial.map(({ candidate: { aim } }) =>
+      aim.server === null ? aim.process : `${aim.process} → ${aim.server}`,
+    );
+    return { faults: trialWords(trial), target: [...new Set(targets)].join(', '), description: trialSentence(trial) };
+  }
+
+  explain(failure: Failure<TrialFault>): FailureText {
+    return failureText(failure, this.#options.scenario);
+  }
+
+  announce(added: readonly FaultEntry[]): readonly string[] {
+    const { shard } = this.#options;
+    const singles = added.filter(({ kind }) => kind === 'single').length;
+    const counts = `${counted(singles, 'single fault')} and ${counted(added.length - singles, 'pair')}`;
+    return [`${this.#learned}.  ${counts} planned${shard ? ` for shard ${shard.index}/${shard.count}` : ''}`];
+  }
+}

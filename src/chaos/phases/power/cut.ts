@@ -1,0 +1,83 @@
+/** A cut is the move of the power phase. This file turns cuts into the steps of a scenario, and into words. Pure. */
+import { shellWord } from '../../../base/shell-word.ts';
+import { aimWords } from '../../../faults/disk/aim-words.ts';
+import { aimText, type FileAim } from '../../../faults/model/file-call.ts';
+import type { Scenario } from '../../scenario/scenario.ts';
+import { recovered, type Script, type WrittenStep } from '../../search/lab.ts';
+
+const losses = {
+  none: { flags: [], clause: '' },
+  all: { flags: ['--lose-unsynced'], clause: '' },
+  'keep-first': { flags: ['--lose-unsynced', '--keep', 'first'], clause: ', and keeps only the first unsynced page' },
+  'keep-later': { flags: ['--lose-unsynced', '--keep', 'later'], clause: ', and keeps only the later unsynced pages' },
+  strict: { flags: ['--lose-unsynced', '--strict'], clause: ', and replaced files end up empty' },
+} as const;
+
+/** What happens to unsynced writes. `none` is a plain kill. */
+export type Loss = keyof typeof losses;
+
+export interface Cut {
+  readonly process: string;
+  /** Null: right after a clean stop. */
+  readonly aim: FileAim | null;
+  readonly loss: Loss;
+}
+
+const downtime = '100ms';
+const healed: WrittenStep = { wait: 'healed' };
+const healAll: WrittenStep = { fault: 'heal --all' };
+
+/** Shows the file calls of a first start, of some work, of a recovery and of a clean stop. */
+export function surveyScript(processes: readonly string[], actions: readonly string[]): Script {
+  const names = processes.map(shellWord);
+  const steps = [
+    // Every script runs the actions once before its steps.
+    ...actions.map((action) => ({ action })),
+    { wait: '1s' },
+    ...names.flatMap((name) => [{ fault: `kill ${name}`, for: downtime }, recovered]),
+    ...names.map((name) => ({ fault: `stop ${name}` })),
+  ];
+  return { steps, settleMs: 0, listsFileCalls: true };
+}
+
+/** Each cut ends with one wait for a state. */
+export function scriptOf(trial: readonly Cut[], { actions, probes, load }: Scenario): Script {
+  const runs = actions.map(({ name }) => ({ action: name }));
+  // At the end of a run, a workload waits for the recovery itself, and then watches the store.
+  const lastWait = load.type === 'workload' && probes.length + actions.length === 0 ? healed : recovered;
+  const faultOf = (cut: Cut) => ({ fault: killWords(cut), for: downtime });
+  const stepsOf = (cut: Cut): readonly WrittenStep[] => {
+    if (cut.aim === null) return [...commandsOf(cut).map((fault) => ({ fault })), healAll];
+    if (isInFirstStart(cut)) return [];
+    return cut.aim.during === undefined ? [faultOf(cut), ...runs, ...runs] : [faultOf(cut)];
+  };
+  return {
+    setup: trial.filter(isInFirstStart).map(faultOf),
+    steps: [
+      ...trial.flatMap((cut, at) => [...(at === 0 ? [] : [recovered]), ...stepsOf(cut)]),
+      trial.length === 0 ? recovered : lastWait,
+    ],
+    settleMs: 0,
+  };
+}
+
+export function isInFirstStart({ aim }: Cut): boolean {
+  return aim?.during === 'start';
+}
+
+/** Returns its faults in the words of `clusterctl fault`. */
+export function commandsOf(cut: Cut): readonly string[] {
+  if (cut.aim !== null) return [killWords(cut)];
+  return [`stop ${shellWord(cut.process)}`, ...(cut.loss === 'none' ? [] : [killWords(cut)])];
+}
+
+export function killWords({ process, aim, loss }: Cut): string {
+  return ['kill', process, ...losses[loss].flags, ...(aim === null ? [] : aimWords(aim))].map(shellWord).join(' ');
+}
+
+/** Returns the cut as a clause for people. */
+export function cutSentence({ process, aim, loss }: Cut): string {
+  if (aim === null && loss === 'none') return `${process} is restarted`;
+  const when = aim === null ? 'after a clean stop' : aimText(aim).replace(/its start$/, 'its first start');
+  return `${process} ${loss === 'none' ? 'is killed' : 'loses power'} ${when}${losses[loss].clause}`;
+}

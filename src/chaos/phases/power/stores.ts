@@ -1,0 +1,66 @@
+/** Decides whose file calls a search sweeps, and says what it could not test. Pure. */
+import { groupBy } from '../../../base/group-by.ts';
+import { firstOf } from '../../../faults/disk/report.ts';
+import { faultProblem } from '../../../faults/planning/dry-run.ts';
+import { groupOf, type Participant } from '../../../supervisor/participant.ts';
+import type { DiskResult } from '../../result/disk-result.ts';
+import type { ExplorePlan } from '../../scenario/scenario.ts';
+import { causeText } from '../../search/driver.ts';
+import type { Ran } from '../../search/lab.ts';
+import { Selection } from '../../search/selection.ts';
+import type { Topology } from '../../topology.ts';
+
+/** Whether a pattern of `only` or `except` is about this phase, whose trials are not known before its survey. */
+export function isPowerPattern(pattern: string): boolean {
+  const words = pattern.split(/\s+/);
+  return !words.includes('call') && words.some((word) => /^--(?:before|file|during|keep|strict)$/.test(word));
+}
+
+/**
+ * Returns one process of each group, because replicas have the same bugs. The members of a generated cluster are not the
+ * user's program. `spared` are the groups that must not be killed.
+ */
+export function storesOf(
+  { participants, tasks }: Topology,
+  { only, except }: ExplorePlan,
+  spared: readonly string[],
+): readonly Participant[] {
+  const selection = new Selection({ only: only.some(isPowerPattern) ? [] : only, except });
+  const stores = participants.filter((store) => {
+    const { name, process, etcd } = store;
+    if (!process?.data || etcd?.isGenerated || tasks.includes(name) || spared.includes(groupOf(store))) return false;
+    const before = { call: 'any', nth: 1 } as const;
+    const problem = faultProblem(
+      { type: 'kill', target: name, losesUnsynced: true, tearsWal: false, before },
+      participants,
+    );
+    return problem === null && selection.allows([`kill ${name} ${groupOf(store)} --lose-unsynced --before`]);
+  });
+  return [...groupBy(stores, groupOf).values()].flatMap((group) => group.slice(0, 1));
+}
+
+/** These do not prevent a pass: a mapping that is never synced makes its own trial inconclusive. */
+export function untestedGaps(disks: readonly DiskResult[]): readonly string[] {
+  return [...groupBy(disks, ({ process }) => process)].flatMap(([process, runs]) => {
+    const files = [...new Set(runs.flatMap(({ untested }) => untested))];
+    return files.length === 0
+      ? []
+      : `power failures could not take back the writes of ${process} to ${firstOf(files)}, so a missing sync there goes unnoticed: turn off mmap, or see the reason in the log of ${process}`;
+  });
+}
+
+/** Returns the reasons against a pass that a run of `surveyScript` gives. `survey` is null if the time ran out. */
+export function surveyDoubts(stores: readonly Participant[], survey: Ran | null): readonly string[] {
+  return stores.flatMap(({ name }) => {
+    const remedy = `or add "kill ${name} --before" to explore.except`;
+    if (survey === null) return `the search ended before it had listed the file calls of ${name}: raise --for`;
+    const periods = survey.result.disks?.find(({ process }) => process === name)?.periods;
+    if (periods === undefined) return `the disk of ${name} could not be traced: see the warning about disks, ${remedy}`;
+    if (periods.every(({ calls }) => calls.length === 0))
+      return `${name} made no file call in its data folder: correct its data setting, ${remedy}`;
+    const isComplete = periods.filter(({ period }) => period === 'stop').length > 1;
+    return isComplete
+      ? []
+      : `the run that lists the file calls of ${name} ended early (${survey.evidence}): ${causeText(survey)}`;
+  });
+}

@@ -1,0 +1,90 @@
+/** The calls of one run of an action, as results contain them. Pure. */
+
+import { effectText } from '../../faults/calls/call-words.ts';
+import { type CallPhase, phaseOf } from '../../faults/model/call.ts';
+import { type CallSite, isCommit } from '../call-sites.ts';
+import { isKnownRead } from '../reads.ts';
+import { type WriteComparison, writesText } from './write-comparison.ts';
+
+export interface CallSequence {
+  readonly action: string;
+  /** What the action has reported, such as `succeeded`. */
+  readonly reported: string;
+  /** Of a long sequence, only the ends and the calls around a fault. */
+  readonly calls: readonly SequenceCall[];
+  /** Present if the run was not atomic. */
+  readonly writes?: WriteComparison;
+}
+
+export interface SequenceCall {
+  readonly number: number;
+  readonly caller: string;
+  readonly server: string;
+  readonly label: string;
+  readonly hasResponse: boolean;
+  readonly fault?: { readonly phase: CallPhase; readonly text: string };
+  readonly isRead?: true;
+  /** The number of the first call of its transaction. */
+  readonly transaction?: number;
+  /** What has taken effect with it, in words. */
+  readonly committed?: string;
+}
+
+const callsAtEachEnd = 100;
+const faultsMax = 10;
+const transactionStart = /^(?:begin|start|multi)\b/i;
+const transactionEnd = /\b(?:commit|end|rollback|abort|exec|discard)$/i;
+
+export function sequenceOf(
+  action: string,
+  sites: readonly CallSite[],
+  reported: string,
+  writes?: WriteComparison,
+): CallSequence {
+  const hits = sites.filter(({ call }) => call.effect !== undefined).slice(0, faultsMax);
+  const isShown = ({ number }: CallSite) =>
+    number <= callsAtEachEnd ||
+    number > sites.length - callsAtEachEnd ||
+    hits.some((hit) => Math.abs(hit.number - number) <= 2);
+  const transactions = transactionsOf(sites);
+  const calls = sites.filter(isShown).map((site): SequenceCall => {
+    const { caller, server, label, responseBytes, effect, committed = [], executed = [] } = site.call;
+    const transaction = transactions.get(site);
+    const isRead = isKnownRead(site.call) && !transactionStart.test(label) && executed.length + committed.length === 0;
+    return {
+      number: site.number,
+      caller,
+      server,
+      label,
+      hasResponse: responseBytes !== null,
+      ...(effect && { fault: { phase: phaseOf(effect), text: effectText(effect) } }),
+      ...(isRead && { isRead }),
+      ...(transaction !== undefined && { transaction }),
+      ...(isCommit(site) && { committed: writesText(committed) }),
+    };
+  });
+  return { action, reported, calls, ...(writes && { writes }) };
+}
+
+/**
+ * The calls of a profile come from several runs, so the relay's ids only tell whether a call is in a transaction. Without
+ * them, the labels tell.
+ */
+function transactionsOf(sites: readonly CallSite[]): ReadonlyMap<CallSite, number> {
+  const hasIds = sites.some(({ call }) => call.transaction !== undefined);
+  const open = new Map<string, number>();
+  const transactions = new Map<CallSite, number>();
+  for (const site of sites) {
+    const { caller, server, label, transaction, isRolledBack, effect } = site.call;
+    const link = `${caller}>${server}`;
+    if (transactionStart.test(label) || (transaction !== undefined && !open.has(link))) open.set(link, site.number);
+    const first = open.get(link);
+    // A lost request never reaches the server's transaction.
+    if (first === undefined || (hasIds && transaction === undefined && effect === undefined)) continue;
+    transactions.set(site, first);
+    const isCut = effect !== undefined && !['late', 'before', 'after'].includes(effect.type);
+    const isEnd = transactionEnd.test(label) && !(hasIds && label === 'rollback');
+    if (isCut || isEnd || isRolledBack || isCommit(site)) open.delete(link);
+  }
+  return transactions;
+}

@@ -1,0 +1,18 @@
+/** What the result of a scenario says about a traced data folder. Pure. */
+import type { FileCall, Period } from '../../faults/model/file-call.ts';
+
+export interface DiskResult {
+  readonly process: string;
+  /** Lines about its last power failure, aimed kill or disk error: the calls before it, and what the files lost. */
+  readonly cut: readonly string[];
+  /** The data files whose unsynced writes a power failure could not take back. */
+  readonly untested: readonly string[];
+  /** Its file calls, in their order. Only a scenario with `fileCalls: true` has them. */
+  readonly periods?: readonly { readonly period: Period; readonly calls: readonly FileCall[] }[] | undefined;
+}
+
+export function cutLines(disks: readonly DiskResult[] = []): readonly string[] {
+  return disks.flatMap(({ process, cut }) =>
+    cut.length === 0 ? [] : [`the disk of ${process}:`, ...cut.map((line) => `  ${line}`)],
+  );
+}

@@ -1,0 +1,252 @@
+/** The result of a scenario. Reports are made from it, and `result.json` contains it. */
+
+import type { Platform } from '../../base/system/platform.ts';
+import type { AttemptFailure } from '../../supervisor/ready/check.ts';
+import { type Count, type Coverage, countsText } from '../history/coverage.ts';
+import type { FailureCode, WitnessEntry } from '../history/verdict.ts';
+import type { Milestone } from '../scenario/scenario.ts';
+import type { ReportedTopology } from '../topology.ts';
+import type { CallSequence } from './call-sequence.ts';
+import type { DiskResult } from './disk-result.ts';
+import type { AtomicCode, WriteComparison } from './write-comparison.ts';
+import type { WrongAnswers } from './wrong-answers.ts';
+
+export type Outcome =
+  | 'passed'
+  | 'failed'
+  /** Nothing failed, but something could not be decided: a fault had no effect, or a check saw too little. */
+  | 'inconclusive';
+
+/** The program of a cluster that runs elsewhere. */
+export const remoteProgram = 'remote';
+
+export interface ScenarioResult {
+  readonly version: 1;
+  readonly name: string;
+  /** The path of the scenario, as it was given. */
+  readonly file: string;
+  readonly seed: number;
+  readonly outcome: Outcome;
+  /** In ISO 8601. */
+  readonly startedAt: string;
+  /** The same moment on the clock of the history. */
+  readonly startMs: number;
+  readonly durationMs: number;
+  /** What ran: `bundled`, `remote` or the path of an etcd, and its version. */
+  readonly etcd: { readonly program: string; readonly version: string };
+  readonly members: readonly string[];
+  /** The machine, with the features that the run used. Absent if the scenario could not run. */
+  readonly platform?: Platform;
+  readonly steps: readonly StepResult[];
+  /** Everything that was expected of the cluster and of the application. */
+  readonly checks: readonly CheckResult[];
+  /** What each probe has seen. Its verdict is among the checks. Absent if the scenario could not run. */
+  readonly probes?: readonly ProbeResult[];
+  /** The faults in the order in which they began. Absent if the scenario could not run. */
+  readonly faults?: readonly FaultPeriod[];
+  /** The last lines of the processes that may explain the outcome. Empty or absent if the scenario passed. */
+  readonly output?: readonly ProcessOutput[];
+  /** After a failure: the size of each process's log at the verdict, in bytes. The rest is from the shutdown. */
+  readonly logSizes?: Readonly<Record<string, number>>;
+  /** After a failure: the size of each process's log when the trial of `calls` began. */
+  readonly logStarts?: Readonly<Record<string, number>>;
+  /** The traced data folders. Absent if there are none. */
+  readonly disks?: readonly DiskResult[];
+  /** The given command-line arguments that select the cluster. */
+  readonly flags?: readonly string[];
+  /** The calls of the last action that ran `under` faults. */
+  readonly calls?: CallSequence;
+  /** The warnings of the run. Absent if there were none. */
+  readonly warnings?: readonly string[];
+  /** Who has called whom. Only a scenario with `fair: true` has it. */
+  readonly topology?: ReportedTopology;
+}
+
+export interface ProcessOutput {
+  readonly name: string;
+  readonly lines: readonly string[];
+}
+
+/** A time on the clock of the history. */
+export interface Span {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** A fault, from its injection until it was over. */
+export interface FaultPeriod extends Span {
+  /** The verb of its command, such as `kill`. */
+  readonly type: string;
+  /** The arguments that inject it, such as `kill etcd1`. */
+  readonly command: string;
+  /** What it did, for people. */
+  readonly text: string;
+}
+
+/** A probe, and the time in which it ran. */
+export interface ProbeResult extends Span {
+  readonly name: string;
+  /** The processes whose ports or ready check it uses. Absent for a probe of output. */
+  readonly processes?: readonly string[];
+  /** Its outages, slow responses or forbidden lines. If there are very many, adjacent ones are merged. */
+  readonly bad: readonly Span[];
+  /** Absent if there were none, or if the probe sets `invariant`. */
+  readonly excused?: WrongAnswers | undefined;
+}
+
+/** An executed step. Repeated and random steps have one result per execution. */
+export interface StepResult {
+  /** The step as a person would type it: `fault kill leader --for 3s`. */
+  readonly text: string;
+  /** The step without its random choices, so that CI systems can track it across runs. */
+  readonly name: string;
+  /** The line of the scenario that it comes from. */
+  readonly line: number;
+  /** `pause` is a wait for a time. Absent for a group of steps. */
+  readonly action?: 'fault' | 'pause' | 'wait' | 'run' | 'etcdctl' | 'action';
+  /** What a `wait` waited for. */
+  readonly until?: Milestone;
+  /** On the clock of the history. */
+  readonly startMs: number;
+  /** When the step was done and, if it was a fault, healed. */
+  readonly endMs: number;
+  readonly outcome: Outcome;
+  /** What happened: `etcd2 is killed (after 4 ms)`, or why it failed. */
+  readonly detail: string;
+  /** The time that decided the outcome, if that is not all of the step. */
+  readonly when?: Span | undefined;
+}
+
+export type CheckKind =
+  // The stages of a run or a search.
+  | 'run'
+  | 'start'
+  | 'cluster'
+  | 'heal'
+  | 'load'
+  | 'recovery'
+  | 'search'
+  | 'trial'
+  // What is watched throughout a run.
+  | 'probe'
+  | 'action'
+  | 'atomic'
+  | 'process'
+  | 'application'
+  | 'assertion'
+  | 'assertions'
+  | 'history'
+  // The keys of `expect`.
+  | 'http'
+  | 'port'
+  | 'command'
+  | 'majority'
+  | 'minority'
+  | 'leaderless'
+  | 'one-leader';
+
+/** Why a check has not passed. */
+export type CheckCode =
+  // Inconclusive.
+  | 'undecided'
+  | 'too-little-evidence'
+  | 'machine-stalled'
+  | 'ended-early'
+  // Failed.
+  | FailureCode
+  | AtomicCode
+  | 'crashed'
+  | 'hangs'
+  | 'crash-loop'
+  | 'not-recovered'
+  | 'assertion-failed'
+  | 'expectation-unmet'
+  | 'forbidden-line'
+  | 'outage'
+  | 'too-slow'
+  | 'no-leader'
+  | 'two-leaders';
+
+interface CheckDetails {
+  /** For people. Programs read the other fields. */
+  readonly detail: string;
+  /** The few operations that contradict each other, in their order. */
+  readonly witness?: readonly WitnessEntry[];
+  /** The attempt that has made a probe or an expectation fail. */
+  readonly failure?: AttemptFailure | undefined;
+  /** What an atomic action has written and left out. */
+  readonly writes?: WriteComparison | undefined;
+  /** How long after the heal a probe was back, if it was back too late. */
+  readonly backAfterMs?: number;
+  /** Set if a probe was watched well past its limit, and did not come back. */
+  readonly staysDown?: true;
+  /** The first line of output that a `never` probe has matched. */
+  readonly line?: string;
+  /** The time that decided the outcome. Absent if that is the whole run. */
+  readonly when?: Span | undefined;
+}
+
+/** What a check has found. `passed` only means that it found no violation: `judge` decides whether that is enough. */
+export type Conclusion = CheckDetails &
+  (
+    | { readonly outcome: 'passed'; readonly coverage: Coverage }
+    | { readonly outcome: 'failed' | 'inconclusive'; readonly code: CheckCode }
+  );
+
+export type CheckReport = Conclusion & { readonly kind: CheckKind; readonly subject?: string | undefined };
+
+export interface CheckResult extends CheckDetails {
+  /** `lost writes`, `http http://localhost:3000/health`… */
+  readonly name: string;
+  readonly kind: CheckKind;
+  /** The probe, process, URL, command or property that was checked. Null if the kind says it all. */
+  readonly subject: string | null;
+  readonly outcome: Outcome;
+  /** Null if the check has passed. */
+  readonly code: CheckCode | null;
+  /** What the check has observed. Empty if it has failed, or could not be carried out. */
+  readonly coverage: readonly Count[];
+  readonly witness: readonly WitnessEntry[];
+}
+
+/** Returns the detail of a check, followed by its counts. */
+export function checkText({ detail, coverage }: Pick<CheckResult, 'detail' | 'coverage'>): string {
+  return coverage.length === 0 ? detail : `${detail} [${countsText(coverage)}]`.trimStart();
+}
+
+export function moment(atMs: number): Span {
+  return { fromMs: atMs, toMs: atMs };
+}
+
+/** Returns the time from the first call to the last return. Undefined if there are no operations. */
+export function spanOf(witness: readonly WitnessEntry[]): Span | undefined {
+  const moments = witness.flatMap(({ callMs, returnMs }) => [callMs, returnMs ?? callMs]);
+  return moments.length === 0 ? undefined : { fromMs: Math.min(...moments), toMs: Math.max(...moments) };
+}
+
+const bySeverity: readonly Outcome[] = ['failed', 'inconclusive', 'passed'];
+
+/** Returns the outcome of a whole from those of its parts. */
+export function severest(outcomes: readonly Outcome[]): Outcome {
+  return bySeverity.find((outcome) => outcomes.includes(outcome)) ?? 'passed';
+}
+
+/** Returns operations with their times since the start of the run, as people want to read them. */
+export function sinceStart(
+  witness: readonly WitnessEntry[],
+  { startMs }: Pick<ScenarioResult, 'startMs'>,
+): readonly WitnessEntry[] {
+  return withTimes(witness, (ms) => ms - startMs);
+}
+
+/** Returns the result with the times of its operations on another clock. */
+export function onClock<Check extends CheckDetails>(check: Check, toClock: (ms: number) => number): Check {
+  return { ...check, witness: withTimes(check.witness ?? [], toClock) };
+}
+
+function withTimes(witness: readonly WitnessEntry[], timeOf: (ms: number) => number): readonly WitnessEntry[] {
+  return witness.map((entry) => {
+    const { callMs, returnMs } = entry;
+    return { ...entry, callMs: timeOf(callMs), returnMs: returnMs === null ? null : timeOf(returnMs) };
+  });
+}

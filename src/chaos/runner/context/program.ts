@@ -1,0 +1,80 @@
+/** A command of the user beside the cluster: a step, a check, or a load of their own. */
+
+import { closeSync, fstatSync, openSync } from 'node:fs';
+import { withDeadline } from '../../../base/deadline.ts';
+import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import { ok } from '../../../base/result.ts';
+import { runShell, type Shell } from '../../../base/shell.ts';
+import { endStrays } from '../../../supervisor/process/end-strays.ts';
+import { taggedEnvironment } from '../../../supervisor/process/group.ts';
+import type { Exit } from '../../../supervisor/process/machine.ts';
+import { gistOf, gistSourceLines, lastLinesOf } from '../logs/log-tail.ts';
+
+export interface ProgramOptions {
+  /** A line for the shell. */
+  readonly command: string;
+  readonly cwd: string;
+  readonly env: EnvironmentVariables;
+  /** The file that gets its output. */
+  readonly log: string;
+  /** Marks everything that the program starts, so that it can be ended. */
+  readonly tag: string;
+}
+
+export class Program {
+  readonly command: string;
+  /** The file with its output. */
+  readonly log: string;
+  /** The byte of that file at which its output begins. */
+  readonly logStart: number;
+  /** Resolves when the program has exited. */
+  readonly ended: Promise<Exit>;
+  readonly tag: string;
+  readonly #shell: Shell;
+  #exit: Exit | null = null;
+
+  /** Starts the program in a process group of its own, so that a Ctrl-C in the terminal leaves it to `end`. */
+  constructor({ command, cwd, env, log, tag }: ProgramOptions) {
+    this.command = command;
+    this.log = log;
+    this.tag = tag;
+    const output = openSync(log, 'a');
+    this.logStart = fstatSync(output).size;
+    this.#shell = runShell(command, { cwd, env: taggedEnvironment(env, tag), stdio: ['ignore', output, output] });
+    closeSync(output);
+    this.ended = this.#shell.exited.then((exit) => {
+      this.#exit = exit;
+      return exit;
+    });
+  }
+
+  /** How the program ended, or null while it runs. */
+  get exit(): Exit | null {
+    return this.#exit;
+  }
+
+  /** Resolves to how the program has ended, or to null if it still runs after this time or when `signal` aborts. */
+  async endedWithin(ms: number, signal: AbortSignal): Promise<Exit | null> {
+    await withDeadline(ms, signal, async () => ok(await this.ended));
+    return this.#exit;
+  }
+
+  /** Asks the program to end. Resolves when nothing of it is alive: to false if that took the whole grace period, and SIGKILL. */
+  async end(graceMs: number): Promise<boolean> {
+    if (this.#exit === null) this.#shell.kill('SIGTERM');
+    const hurry = new AbortController();
+    const timer = setTimeout(() => {
+      if (this.#exit === null) this.#shell.kill('SIGKILL');
+      hurry.abort();
+    }, graceMs);
+    await this.ended;
+    await endStrays(this.tag, graceMs, hurry.signal);
+    clearTimeout(timer);
+    return !hurry.signal.aborted;
+  }
+}
+
+/** Returns the last lines that a program has written, as one. */
+export function lastWords({ log, logStart }: Pick<Program, 'log' | 'logStart'>): string {
+  return gistOf(lastLinesOf(log, gistSourceLines, logStart));
+}

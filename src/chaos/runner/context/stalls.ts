@@ -1,0 +1,91 @@
+/**
+ * Measures when the machine stood still, by how late a timer of this process fires. A time limit that was missed then says nothing about the
+ * application.
+ */
+import type { Clock, Timer } from '../../../base/ports.ts';
+import { durationText } from '../../../supervisor/observe/event-text.ts';
+import type { CheckReport, CheckResult, Span } from '../../result/result.ts';
+
+const tickMs = 20;
+/** A timer may be this late on any machine. */
+const lateMs = 50;
+/** Nobody knows how much longer a wait that has run out would have taken. It proves nothing if stalls took this share of it. */
+const spoilingShare = 0.25;
+
+type Judged = Pick<CheckResult, 'outcome' | 'detail' | 'when'>;
+
+export class Stalls {
+  readonly #spans: Span[] = [];
+  #totalMs = 0;
+  #tickedMs = 0;
+  /** Null while nothing is measured. */
+  #timer: Timer | null = null;
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  start(): void {
+    this.#tickedMs = this.#clock.monotonicMs();
+    this.#timer = this.#clock.every(tickMs, () => this.#tick());
+  }
+
+  close(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+  }
+
+  /** Returns how long the machine stood still within this time, in milliseconds. */
+  within({ fromMs, toMs }: Span): number {
+    // After a stall, the timer of the caller may fire before ours.
+    this.#tick();
+    const recent = this.#spans.slice(this.#spans.findLastIndex((span) => span.toMs <= fromMs) + 1);
+    return recent.reduce(
+      (sum, span) => sum + Math.max(0, Math.min(toMs, span.toMs) - Math.max(fromMs, span.fromMs)),
+      0,
+    );
+  }
+
+  /** Returns a past moment, or the present one, on a clock that stops during stalls. */
+  runningMs(atMs = this.#clock.monotonicMs()): number {
+    const laterMs = this.within({ fromMs: atMs, toMs: Number.POSITIVE_INFINITY });
+    return atMs - (this.#totalMs - laterMs);
+  }
+
+  /** Whether stalls explain that this time was longer than `limitMs`. Without a limit, it is that of a wait that has run out. */
+  explain(span: Span, limitMs = (1 - spoilingShare) * (span.toMs - span.fromMs)): boolean {
+    const stalledMs = this.within(span);
+    return stalledMs > 0 && span.toMs - span.fromMs - stalledMs <= limitMs;
+  }
+
+  /** Returns the result of a time limit, which is inconclusive instead of failed if stalls explain it. */
+  excuse<T extends Judged>(result: T, limitMs?: number): T {
+    const { outcome, when } = result;
+    if (outcome !== 'failed' || when === undefined || !this.explain(when, limitMs)) return result;
+    return blameMachine(result, this.within(when));
+  }
+
+  #tick(): void {
+    if (this.#timer === null) return;
+    const [dueMs, nowMs] = [this.#tickedMs + tickMs, this.#clock.monotonicMs()];
+    this.#tickedMs = nowMs;
+    if (nowMs - dueMs <= lateMs) return;
+    this.#spans.push({ fromMs: dueMs, toMs: nowMs });
+    this.#totalMs += nowMs - dueMs;
+  }
+}
+
+/** Makes a failure inconclusive, and says why. */
+export function blameMachine<T extends Judged>(result: T, stalledMs: number): T {
+  const why = `the machine stood still for ${durationText(stalledMs)}, which may explain it: run again when it is less busy`;
+  return { ...result, outcome: 'inconclusive', code: 'machine-stalled', detail: `${result.detail}; but ${why}` };
+}
+
+/** Returns a check of the history. A gap between two acknowledged writes is inconclusive if it is too long only because of stalls. */
+export function excuseWriteGap(check: CheckReport, limitMs: number | null, stalls: Stalls): CheckReport {
+  if (check.outcome !== 'failed' || check.code !== 'write-gap') return check;
+  const returns = (check.witness ?? []).flatMap(({ returnMs }) => returnMs ?? []);
+  if (limitMs === null || returns.length < 2) return check;
+  return stalls.excuse({ ...check, when: { fromMs: Math.min(...returns), toMs: Math.max(...returns) } }, limitMs);
+}

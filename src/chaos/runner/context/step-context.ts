@@ -1,0 +1,220 @@
+/** What the steps of a scenario act on: the cluster, and programs beside it. */
+
+import { join } from 'node:path';
+import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import type { Scope } from '../../../base/expand.ts';
+import { pause } from '../../../base/pause.ts';
+import { pollUntil } from '../../../base/poll-until.ts';
+import type { Clock } from '../../../base/ports.ts';
+import { err, ok, type Result } from '../../../base/result.ts';
+import type { ShellPlace } from '../../../base/shell.ts';
+import type { MemberEndpoint } from '../../../etcd/member-endpoint.ts';
+import type { Run } from '../../../run/run.ts';
+import { besideRunEnv, withVariables } from '../../../run/variables.ts';
+import type { Observation } from '../../../supervisor/observe/model.ts';
+import { etcdHealth } from '../../../supervisor/ready/attempt.ts';
+import type { Scenario } from '../../scenario/scenario.ts';
+import { AssertionFiles } from '../assertions/assertion-files.ts';
+import { FaultWatch } from './fault-watch.ts';
+import { IdleGate } from './idle-gate.ts';
+import { ListeningPorts } from './listening-ports.ts';
+import { Program } from './program.ts';
+import { Stalls } from './stalls.ts';
+
+/** The timeout for member status requests. A paused or partitioned member does not respond. */
+const pollTimeoutMs = 300;
+const healthTimeoutMs = 2_000;
+/** The longest time between two polls of the cluster. */
+const pollMs = 250;
+const baselineTimeoutMs = 10_000;
+/** The grace period before a program is killed. */
+const graceMs = 5_000;
+
+export interface StepContextOptions {
+  readonly run: Run;
+  readonly clock: Clock;
+  /** The folder of the run's clusters. */
+  readonly stateDir: string;
+  /** The folder in which programs of the user run: that of the scenario. */
+  readonly cwd: string;
+  /** The folder for their output. */
+  readonly logs: string;
+  /** Aborted when the steps should stop. */
+  readonly interrupted: AbortSignal;
+  readonly scenario: Scenario;
+  /** Whether the first violation aborts `interrupted`. */
+  readonly failsFast?: boolean;
+}
+
+export class StepContext {
+  readonly run: Run;
+  readonly clock: Clock;
+  readonly faults: FaultWatch;
+  readonly stalls: Stalls;
+  readonly idleGate: IdleGate;
+  readonly ports: ListeningPorts;
+  readonly assertions: AssertionFiles;
+  readonly interrupted: AbortSignal;
+  readonly isFair: boolean;
+  /** The start of each polled probe's last attempt, by name. Null unless that attempt succeeded. */
+  readonly goodMs = new Map<string, number | null>();
+  /** The probes that have had no successful attempt yet, and have not failed. */
+  readonly unprovenProbes = new Set<string>();
+  /** The variables that describe the last action to commands and URLs. */
+  actionVariables: Readonly<Record<string, string>> = {};
+  readonly #violated = new AbortController();
+  readonly #options: StepContextOptions;
+  readonly #programs = new Set<Program>();
+  /** How many programs of each name there have been. */
+  readonly #started = new Map<string, number>();
+
+  constructor(options: StepContextOptions) {
+    this.run = options.run;
+    this.clock = options.clock;
+    this.stalls = new Stalls(this.clock);
+    this.idleGate = new IdleGate(this.clock);
+    this.interrupted = AbortSignal.any([options.interrupted, this.#violated.signal]);
+    this.ports = new ListeningPorts(options.run, options.cwd, options.scenario.cluster.readyWithinMs, this.interrupted);
+    this.isFair = options.scenario.isFair;
+    this.faults = new FaultWatch(options.run.observer, this.clock);
+    this.assertions = new AssertionFiles(options.logs, () => this.noteViolation());
+    this.#options = options;
+    this.stalls.start();
+  }
+
+  /** Call this as soon as a check is certain to fail. */
+  noteViolation(): void {
+    if (this.#options.failsFast) this.#violated.abort();
+  }
+
+  /** Where clients reach the members, by name. */
+  get members(): ReadonlyMap<string, MemberEndpoint> {
+    const all = this.run.everybody;
+    return new Map(
+      all.flatMap(({ spec: { name, endpoint } }) => (endpoint === null ? [] : [[name, endpoint] as const])),
+    );
+  }
+
+  /** The prefix of the keys that checks write. Null if they may write none. */
+  get prefix(): string | null {
+    return this.run.remote === null ? '' : this.run.remote.prefix;
+  }
+
+  /** Replaces `$CLUSTERCTL_…` in an address, and `$PORT` with that of the application. */
+  expand(url: string): string {
+    return withVariables(url, this.#variables());
+  }
+
+  /** Looks up a variable in the environment of the scenario's commands. */
+  readonly variable: Scope = (name) => this.run.sharedEnvironment(this.#variables())[name];
+
+  #variables(): Readonly<Record<string, string>> {
+    const specs = this.run.everybody.map(({ spec }) => spec);
+    const { stateDir } = this.#options;
+    const user = process.env['ETCDCTL_USER'];
+    const port = this.run.application?.spec.port ?? null;
+    return {
+      ...besideRunEnv(specs, stateDir),
+      ...this.ports.variables,
+      CLUSTERCTL_STATE_DIR: stateDir,
+      ...this.actionVariables,
+      // The login of the run wins over one in `.env`, whose user the setup may have yet to add.
+      ...(user !== undefined && { ETCDCTL_USER: user }),
+      ...(port !== null && { PORT: String(port) }),
+    };
+  }
+
+  /** Where programs of the user run, the folder for their output, and the variables that they get. */
+  get place() {
+    return { cwd: this.#options.cwd, logs: this.#options.logs, variables: this.#variables() };
+  }
+
+  poll(): Promise<Observation> {
+    return this.run.observer.poll(pollTimeoutMs);
+  }
+
+  /** Gives the probes time for their first successful attempts. Only the first fault waits for that. */
+  async untilBaseline(): Promise<void> {
+    const problemOf = () => (this.unprovenProbes.size === 0 ? null : 'a probe has no good answer yet');
+    if (problemOf() !== null) await this.until(baselineTimeoutMs, problemOf);
+    this.unprovenProbes.clear();
+  }
+
+  /** Polls the cluster until `problemOf` finds no problem. Fails with the last problem when the time is up. */
+  async until(
+    withinMs: number,
+    problemOf: (observation: Observation) => string | null,
+    signal = this.interrupted,
+  ): Promise<Result<void, string>> {
+    const { observer } = this.run;
+    let wake = () => {};
+    // A poll costs every member some requests, so the next one comes early only if the latest state looks promising.
+    const leave = observer.subscribe(() => {
+      if (problemOf(observer.observation()) === null) wake();
+    });
+    const poll = async () => {
+      const problem = problemOf(await this.poll());
+      return problem === null ? ok(undefined) : err(problem);
+    };
+    const untilNews = () =>
+      new Promise<void>((resolve) => {
+        wake = resolve;
+        void pause(pollMs, signal, this.clock).then(resolve);
+      });
+    try {
+      return await pollUntil(poll, { timeoutMs: withinMs, pause: untilNews, signal, clock: this.clock });
+    } finally {
+      leave();
+    }
+  }
+
+  /** Resolves to the problem that a running but unready member reports, in brackets. Empty if there is none. */
+  async memberTrouble(): Promise<string> {
+    const unready = this.run.supervisor.processes.find(
+      ({ spec, state, ready, paused }) => spec.endpoint !== null && state.type === 'running' && !ready && !paused,
+    );
+    if (unready?.spec.endpoint == null) return '';
+    const health = await etcdHealth(unready.spec.endpoint, healthTimeoutMs);
+    if (health.ok) return '';
+    return health.error.includes('NOSPACE')
+      ? ' (the cluster has the alarm NOSPACE and refuses writes: raise quota-backend-bytes in cluster.flags, or compact, defrag and run etcdctl alarm disarm)'
+      : ` (${health.error})`;
+  }
+
+  /** Starts a program of the user. Its log file gets this name, with a number if it is taken. */
+  start(command: string, name: string, env: EnvironmentVariables = {}): Program {
+    const number = (this.#started.get(name) ?? 0) + 1;
+    this.#started.set(name, number);
+    return this.startAppending(command, `${name}${number === 1 ? '' : `-${number}`}`, env);
+  }
+
+  /** Starts a program that appends its output to the log file of this name. `place` replaces the scenario's. */
+  startAppending(command: string, name: string, env: EnvironmentVariables = {}, place?: ShellPlace): Program {
+    const { run, cwd, logs } = this.#options;
+    const tag = run.supervisor.newTag();
+    const program = new Program({
+      command,
+      cwd: place?.cwd ?? cwd,
+      env: { ...(place?.env ?? run.sharedEnvironment(this.#variables())), ...this.assertions.open(name, tag), ...env },
+      log: join(logs, `${name}.log`),
+      tag,
+    });
+    this.#programs.add(program);
+    return program;
+  }
+
+  /** Stops a program, and resolves when all its processes have exited. */
+  async end(program: Program): Promise<void> {
+    await program.end(graceMs);
+    this.assertions.finish(program.tag);
+    this.#programs.delete(program);
+  }
+
+  /** Stops all programs. */
+  async close(): Promise<void> {
+    this.faults.close();
+    this.stalls.close();
+    this.assertions.close();
+    await Promise.all([...this.#programs].map((program) => this.end(program)));
+  }
+}

@@ -1,0 +1,72 @@
+/** Makes one attempt at a check within a scenario: responses are read to their end, and commands have a log file. */
+
+import { invariant } from '../../../base/assert.ts';
+import { expand } from '../../../base/expand.ts';
+import { type AttemptContext, attempt, defaultBodyBytesMax } from '../../../supervisor/ready/attempt.ts';
+import type { AttemptResult, Check } from '../../../supervisor/ready/check.ts';
+import type { CommandRunner } from '../../../supervisor/ready/command.ts';
+import { lastWords, type Program } from './program.ts';
+import type { StepContext } from './step-context.ts';
+
+/** Times are on the clock of the history. */
+export interface TimedAttempt {
+  readonly askedMs: number;
+  /** When the response arrived, or the attempt timed out. */
+  readonly answeredMs: number;
+  readonly result: AttemptResult;
+}
+
+interface AttemptOptions extends Pick<AttemptContext, 'acceptsStatus' | 'variable'> {
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+  start(command: string): Program;
+}
+
+/** Resolves when nothing of a command is alive any more. That cleanup is not part of the measured time. */
+export async function timedAttempt(
+  written: Check<string | number>,
+  context: Pick<StepContext, 'clock' | 'expand' | 'end' | 'variable'>,
+  { timeoutMs, signal, start, ...options }: AttemptOptions,
+): Promise<TimedAttempt> {
+  const check = expandCheck(written, context);
+  const { variable } = context;
+  const askedMs = context.clock.monotonicMs();
+  // This is outside of the attempt, so that a log file that cannot be opened is not blamed on the application.
+  const program = check.type === 'exec' ? start(check.command) : null;
+  let exitedMs: number | undefined;
+  const run: CommandRunner = async () => {
+    invariant(program !== null, 'only an exec check runs a command');
+    const exit = await program.endedWithin(timeoutMs, signal);
+    exitedMs = context.clock.monotonicMs();
+    await context.end(program);
+    return { exit, output: lastWords(program) };
+  };
+  const result = await attempt(check, {
+    variable,
+    ...options,
+    timeoutMs,
+    signal,
+    run,
+    bodyBytesMax: defaultBodyBytesMax,
+  });
+  return { askedMs, answeredMs: exitedMs ?? context.clock.monotonicMs(), result };
+}
+
+function expandCheck(check: Check<string | number>, context: Pick<StepContext, 'expand'>): Check {
+  if (check.type === 'port') return { ...check, port: Number(context.expand(String(check.port))) };
+  if (check.type !== 'http') return check;
+  // Any other variable may be text that the response really contains.
+  const fill = (text: string) =>
+    expand(text, (name) => (name.startsWith('CLUSTERCTL_ACTION') ? context.expand(`$${name}`) : undefined));
+  const { url, contains, json } = check;
+  const values = Object.entries(json ?? {}).map(([path, value]) => [
+    path,
+    typeof value === 'string' ? fill(value) : value,
+  ]);
+  return {
+    ...check,
+    url: context.expand(url),
+    ...(contains && { contains: fill(contains) }),
+    ...(json && { json: Object.fromEntries(values) }),
+  };
+}

@@ -1,0 +1,267 @@
+/** Detects and judges process exits that no step or fault requested. */
+
+import { setMaxListeners } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
+import { groupBy } from '../../../base/group-by.ts';
+import type { Clock } from '../../../base/ports.ts';
+import { injectionOf } from '../../../faults/planning/check-command.ts';
+import { kindOf } from '../../../faults/table.ts';
+import type { Run } from '../../../run/run.ts';
+import type { RunEvent } from '../../../supervisor/observe/model.ts';
+import { describeExit, type Exit } from '../../../supervisor/process/machine.ts';
+import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
+import { isDone } from '../../../supervisor/process/process-status.ts';
+import { fromUnixMs, historyClock } from '../../clock.ts';
+import { type CheckReport, moment, type Span } from '../../result/result.ts';
+import { watcherReportingCrash } from '../logs/crash-error.ts';
+import type { LogFiles } from '../logs/log-files.ts';
+import { crashGraceMs, isCrashLoop, lastHealMs, requiredUptimeMs } from './crash-loop.ts';
+
+/** An exit that the supervisor did not request. */
+export interface Crash {
+  readonly name: string;
+  readonly isMember: boolean;
+  /** The command, if the process is the application of `run:`. */
+  readonly application?: string;
+  readonly exit: Exit;
+  /** The file watcher that has outlived the crashed program. The exit status is then unknown. */
+  readonly watcher?: string;
+  /** When the instance started and exited, as Unix time in milliseconds. */
+  readonly startedMs: number;
+  readonly atMs: number;
+  /** Whether its restart policy starts it again. */
+  readonly restarts: boolean;
+  /** Its last lines of output. */
+  readonly words: string;
+}
+
+/** How far a restarted process is from having recovered. */
+export interface Stability {
+  readonly name: string;
+  /** Counted from the last heal at the earliest. */
+  readonly uptimeMs: number;
+  readonly requiredMs: number;
+  readonly isLooping: boolean;
+}
+
+/** The part of a run in which crashes show. */
+export interface WatchedRun extends Pick<Run, 'application' | 'onExit' | 'listen'> {
+  readonly supervisor: Pick<Run['supervisor'], 'processes'>;
+  readonly observer: Pick<Run['observer'], 'observation'>;
+}
+
+/** Resolves to true if the run itself has caused the first exit of a process, and has started the process again. */
+type ExcuseFirstExit = (process: SupervisedProcess) => Promise<boolean>;
+
+export class Crashes {
+  readonly #run: WatchedRun;
+  readonly #logs: Pick<LogFiles, 'lastWords'>;
+  /** Each resolves when the output of its process has been read, or to null if the exit is excused. */
+  readonly #crashes: Promise<Crash | null>[] = [];
+  readonly #excuse: ExcuseFirstExit | undefined;
+  readonly #fatal = new AbortController();
+  /** The processes that were running when the steps began, and are not declared as tasks. */
+  #services: readonly SupervisedProcess[] = [];
+  readonly #judged = new AbortController();
+  readonly #clock: Clock;
+  readonly #startMs: number;
+  /** When `stability` was first called. */
+  #stepsEndMs: number | undefined;
+
+  constructor(run: WatchedRun, logs: Pick<LogFiles, 'lastWords'>, clock: Clock, excuse?: ExcuseFirstExit) {
+    this.#excuse = excuse;
+    this.#clock = clock;
+    this.#startMs = clock.monotonicMs();
+    this.#run = run;
+    this.#logs = logs;
+    run.onExit((process, exit) => {
+      const isMember = process.spec.endpoint !== null;
+      // A member exits with 0 when a step removes it from the cluster. The application is never a task.
+      const isService = process === run.application || this.#services.includes(process);
+      const isOrderly = isMember ? exit.code === 0 : !isService && isDone(process.spec, exit);
+      if (process.state.type === 'running' && !isOrderly && !this.#judged.signal.aborted)
+        this.#crashes.push(this.#crashOf(process, exit));
+    });
+  }
+
+  /** Aborted when a process other than a member has crashed for good, so that the remaining steps could not test it. */
+  get fatal(): AbortSignal {
+    return this.#fatal.signal;
+  }
+
+  /**
+   * Called before the first step. Until then, a process without a ready check may turn out to be a task by exiting with
+   * 0.
+   */
+  start(): void {
+    this.#services = this.#run.supervisor.processes.filter(
+      ({ isDown, spec }) => !isDown && spec.ready.type !== 'finished',
+    );
+    setMaxListeners(0, this.#judged.signal);
+    this.#run.listen((name, block) => this.#onOutput(name, block), this.#judged.signal);
+  }
+
+  /** A file watcher keeps running after its program has crashed, so only its output shows the crash. */
+  #onOutput(name: string, block: Buffer): void {
+    const process = this.#services.find(({ spec }) => spec.name === name && spec.endpoint === null);
+    const watcher =
+      process?.state.type === 'running' && process.settled ? watcherReportingCrash(block.toString()) : null;
+    if (watcher === null) return;
+    const atMs = this.#clock.now();
+    const crash = {
+      name,
+      isMember: false,
+      exit: { code: null, signal: null },
+      watcher,
+      startedMs: atMs,
+      atMs,
+      restarts: false,
+    };
+    // The log file may receive this block after this listener.
+    this.#crashes.push(setImmediate().then(() => this.#abortIfFatal({ ...crash, words: this.#logs.lastWords(name) })));
+  }
+
+  /** Resolves to a check for each process that has crashed so far. Later exits belong to the end of the run. */
+  async checks(stability: readonly Stability[] = []): Promise<readonly CheckReport[]> {
+    this.#judged.abort();
+    return crashChecks(await this.#unexplained(), stability, this.#clock);
+  }
+
+  /** Resolves to the state of each process that its policy has restarted. Call it only after the last heal. */
+  async stability(faults: readonly Span[]): Promise<readonly Stability[]> {
+    this.#stepsEndMs ??= this.#clock.monotonicMs();
+    const stepsEndMs = this.#stepsEndMs;
+    const healMs = lastHealMs(faults, this.#startMs);
+    const byName = groupBy(await this.#unexplained(), ({ name }) => name);
+    return this.#run.supervisor.processes.flatMap((process) => {
+      const { name } = process.spec;
+      const all = byName.get(name) ?? [];
+      // A job that exits with 0 without any fault is restarted by design.
+      const isPeriodic = all.some(
+        ({ exit, atMs }) => exit.code === 0 && faults.every(({ fromMs }) => fromUnixMs(atMs, this.#clock) < fromMs),
+      );
+      const crashes = all.filter(({ exit }) => !isPeriodic || exit.code !== 0);
+      if (process.isDown || crashes.length === 0) return [];
+      const lives = crashes.map(({ startedMs, atMs }) => ({
+        fromMs: fromUnixMs(startedMs, this.#clock),
+        toMs: fromUnixMs(atMs, this.#clock),
+      }));
+      // Such a job has recovered when it has succeeded again.
+      if (isPeriodic && all.at(-1)?.exit.code === 0) return [];
+      return {
+        name,
+        uptimeMs: Math.max(0, this.#clock.monotonicMs() - Math.max(healMs, upSinceMs(process, this.#clock))),
+        requiredMs: requiredUptimeMs(lives, faults),
+        isLooping: isCrashLoop(lives, healMs, stepsEndMs),
+      };
+    });
+  }
+
+  async #unexplained(): Promise<readonly Crash[]> {
+    const crashes = await Promise.all(this.#crashes);
+    const { events } = this.#run.observer.observation();
+    return crashes.filter((crash) => crash !== null).filter((crash) => !isCausedByFault(crash, events));
+  }
+
+  async #crashOf(process: SupervisedProcess, exit: Exit): Promise<Crash | null> {
+    const { spec, starts, startedAt } = process;
+    const atMs = this.#clock.now();
+    let restarts = false;
+    await process.until(() => {
+      restarts = process.state.type === 'waiting' && process.state.for === 'delay';
+      return restarts || process.isDown || process.starts > starts;
+    });
+    if (starts === 1 && !restarts && (await this.#excuse?.(process))) return null;
+    const { name, endpoint } = spec;
+    const crash = {
+      name,
+      isMember: endpoint !== null,
+      exit,
+      startedMs: startedAt?.getTime() ?? atMs,
+      atMs,
+      restarts,
+      words: this.#logs.lastWords(name),
+      ...(process === this.#run.application && { application: spec.command }),
+    };
+    return this.#abortIfFatal(crash);
+  }
+
+  #abortIfFatal(crash: Crash): Crash {
+    if (!crash.restarts && !crash.isMember && !isCausedByFault(crash, this.#run.observer.observation().events))
+      this.#fatal.abort();
+    return crash;
+  }
+}
+
+/** Returns when the running instance started, or the current time if there is none. */
+export function upSinceMs({ state, settled, startedAt }: SupervisedProcess, clock: Clock): number {
+  // The state is `running` before the spawn, while `startedAt` is still that of the previous instance.
+  return state.type === 'running' && settled && startedAt !== null
+    ? fromUnixMs(startedAt.getTime(), clock)
+    : clock.monotonicMs();
+}
+
+/** Whether a fault explains the crash. */
+export function isCausedByFault({ name, isMember, atMs }: Crash, events: readonly RunEvent[]): boolean {
+  const healedBefore = events.flatMap((event) =>
+    event.type === 'fault-healed' && event.atMs < atMs ? [event.id] : [],
+  );
+  return events.some((event) => {
+    if (event.type !== 'fault-injected') return false;
+    const { id, targets, injectedMs } = event.fault;
+    if (!targets.includes(name) || injectedMs > atMs) return false;
+    const injection = injectionOf(event.fault);
+    if (injection === null) return false;
+    return kindOf(injection).explainsExit?.({ isMember, isHealed: healedBefore.includes(id) }, injection) === true;
+  });
+}
+
+/** Returns a check for each process. It passes if the restart policy has brought it back, and it has stayed up. */
+export function crashChecks(
+  crashes: readonly Crash[],
+  stability: readonly Stability[] = [],
+  clock = historyClock,
+): readonly CheckReport[] {
+  const lastOfEach = new Map(crashes.map((crash) => [crash.name, crash]));
+  return [...lastOfEach].map(([name, last]) => {
+    const own = crashes.filter((crash) => crash.name === name);
+    const fatal = own.find(({ restarts }) => !restarts);
+    const count = own.filter(({ restarts }) => restarts).length;
+    const restarted = `was restarted ${count === 1 ? 'once' : `${count} times`}`;
+    const { application, exit, watcher, words, isMember, atMs } = fatal ?? last;
+    const mayBeTask = exit.code === 0 && application === undefined && !isMember;
+    const hint = mayBeTask ? ' (a task needs ready: finished in clusterctl.yaml)' : '';
+    const ending = watcher === undefined ? describeExit(exit) : `crashed under ${watcher}`;
+    const what =
+      fatal === undefined
+        ? `${restarted}, last after it ${ending}`
+        : `${count === 0 ? '' : `${restarted}, and then `}${ending} before the end${hint}`;
+    const detail = `${application ?? name} ${what}${words === '' ? '' : `: ${words}`}`;
+    const kind = application === undefined ? 'process' : 'application';
+    const report = { kind, subject: name, detail, when: moment(fromUnixMs(atMs, clock)) } as const;
+    if (fatal !== undefined) return { ...report, outcome: 'failed', code: 'crashed' };
+    const restarts = {
+      what: 'restarts',
+      phase: 'run',
+      required: own.length,
+      seen: count,
+      advice: 'set restart',
+    } as const;
+    const state = stability.find((process) => process.name === name);
+    if (state === undefined) return { ...report, outcome: 'passed', coverage: [restarts] };
+    if (state.isLooping && exit.code !== 0)
+      return {
+        ...report,
+        outcome: 'failed',
+        code: 'crash-loop',
+        detail: `still crashes after ${crashGraceMs / 1_000} s without a fault: ${detail}`,
+      };
+    const advice =
+      exit.code === 0
+        ? 'if it exits with 0 by design, let it do so once before the first fault'
+        : 'lower restart.max, or raise settle';
+    const [required, seen] = [Math.floor(state.requiredMs / 1_000), Math.floor(state.uptimeMs / 1_000)];
+    const coverage = [restarts, { what: 'seconds of uptime', phase: 'after', required, seen, advice }] as const;
+    return { ...report, outcome: 'passed', coverage };
+  });
+}

@@ -1,0 +1,88 @@
+/** Finds out whether one etcd member acknowledges writes. A slow login must not look like a refusal. */
+import { withDeadline } from '../../../base/deadline.ts';
+import { deferred } from '../../../base/deferred.ts';
+import { err, ok, type Result } from '../../../base/result.ts';
+import { type CallFailure, errorText, isAboutRights } from '../../../etcd/client/call-failure.ts';
+import { environmentUser } from '../../../etcd/client/environment-user.ts';
+import { EtcdClient } from '../../../etcd/client/etcd-client.ts';
+import type { User } from '../../../etcd/client/login.ts';
+import { targetOf } from '../../../etcd/client/member-socket.ts';
+import type { MemberEndpoint } from '../../../etcd/member-endpoint.ts';
+import { clockMs } from '../../recording/recorder.ts';
+
+/** A write without a response for this long counts as refused. */
+const writeMs = 1_500;
+/** A shorter wait proves nothing. */
+const writeMinMs = 300;
+/** Limits how many writes are pending during a long fault. */
+const pendingMaxMs = 15_000;
+
+export const faultTooShort = 'the fault ended before this could be checked: increase its `for`';
+
+export class MemberWrites {
+  readonly #endpoint: MemberEndpoint;
+  readonly #key: Buffer;
+  readonly #signal: AbortSignal;
+  readonly #acknowledged = deferred();
+
+  /** The caller must abort `signal` when it is done. That cancels pending writes and closes their connections. */
+  constructor(endpoint: MemberEndpoint, key: string, signal: AbortSignal) {
+    this.#endpoint = endpoint;
+    this.#key = Buffer.from(key);
+    this.#signal = signal;
+  }
+
+  /**
+   * Sends another write, and succeeds if this or an earlier one is acknowledged. A request may have been lost with a
+   * leader, so the attempt fails after `writeMs`. It may also only be slow, so it stays pending for up to `leftMs`.
+   */
+  attempt(leftMs: number): Promise<Result<void, string>> {
+    const write = async () => {
+      const response = await this.#put(environmentUser(), Math.min(leftMs, pendingMaxMs));
+      if (!response.ok) return err(response.error.message);
+      this.#acknowledged.resolve();
+      return ok(undefined);
+    };
+    return withDeadline<void>(writeMs, this.#signal, () =>
+      Promise.race([this.#acknowledged.promise.then(ok), write()]),
+    );
+  }
+
+  /**
+   * Resolves to whether the member refuses a write, or to why that is unknown by `endMs`. The first write is anonymous:
+   * etcd checks permissions when it applies a write, so a member without a quorum refuses it without any login.
+   */
+  async refuses(endMs: number, user: User | null = null): Promise<Result<boolean, string>> {
+    const leftMs = endMs - clockMs();
+    if (leftMs < writeMinMs) return err(faultTooShort);
+    const response = await this.#put(user, Math.min(writeMs, leftMs));
+    if (response.ok || !isAboutRights(response.error)) return ok(!response.ok);
+    const credentials = environmentUser();
+    if (user !== null || credentials === null) return credentialsError(response.error);
+    const { name, password } = credentials;
+    const limit = { timeoutMs: endMs - clockMs(), signal: this.#signal };
+    const login = await this.#withClient(null, (client) =>
+      client.call('/etcdserverpb.Auth/Authenticate', { name, password }, limit),
+    );
+    if (login.ok) return this.refuses(endMs, { name, password, token: login.value.token });
+    if (isAboutRights(login.error)) return credentialsError(login.error);
+    if (login.error.origin === 'server') return ok(true);
+    return err(`cannot log in to test a write: ${errorText(login.error)}: increase the \`for\` of the fault`);
+  }
+
+  #put(user: User | null, timeoutMs: number) {
+    const request = { key: this.#key, value: Buffer.from(String(clockMs())) };
+    return this.#withClient(user, (client) =>
+      client.call('/etcdserverpb.KV/Put', request, { timeoutMs, signal: this.#signal }),
+    );
+  }
+
+  #withClient<T>(user: User | null, call: (client: EtcdClient) => Promise<T>): Promise<T> {
+    const client = new EtcdClient({ endpoints: [this.#endpoint.url], tls: targetOf(this.#endpoint).tls, user });
+    return call(client).finally(() => client.close());
+  }
+}
+
+function credentialsError(failure: CallFailure): Result<never, string> {
+  return err(`cannot test a write: ${errorText(failure)}: set ETCDCTL_USER to a user with write permission`);
+}

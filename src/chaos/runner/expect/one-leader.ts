@@ -1,0 +1,100 @@
+/** Judges `expect.oneLeader` from what the members of a cluster have said during a run. Pure. */
+import { Claims, type RoleSample } from '../../../supervisor/observe/claims.ts';
+import { durationText, inTerm } from '../../../supervisor/observe/event-text.ts';
+import { type Conclusion, moment } from '../../result/result.ts';
+import type { OneLeader } from '../../scenario/scenario.ts';
+
+/** A running member that is silent for longer than this may have been an unobserved leader. */
+export const silenceMaxMs = 5_000;
+
+/** The tally of one cluster. All times are on the monotonic clock. */
+export class OneLeaderTally {
+  readonly #claims = new Claims();
+  /** When each member that is awake was last heard. */
+  readonly #heardMs: Map<string, number>;
+  readonly #heard = new Set<string>();
+  readonly #leadersByTerm = new Map<number, string>();
+  #answers = 0;
+  #hasLed = false;
+  /** The first findings of each kind. */
+  #together: Conclusion | null = null;
+  #sameTerm: Conclusion | null = null;
+  #termless: string | null = null;
+  #silence: string | null = null;
+
+  /** `awake` are the members that run at `startMs`. */
+  constructor(awake: readonly string[], startMs: number) {
+    this.#heardMs = new Map(awake.map((name) => [name, startMs]));
+  }
+
+  onSample(sample: RoleSample): void {
+    const { process, cluster, leads, term, heardMs } = sample;
+    this.#noteSilence(process, heardMs);
+    this.#heardMs.set(process, heardMs);
+    this.#heard.add(process);
+    this.#answers++;
+    this.#claims.add(sample);
+    if (!leads) return;
+    this.#hasLed = true;
+    const failure = (detail: string): Conclusion => ({
+      outcome: 'failed',
+      code: 'two-leaders',
+      detail,
+      when: moment(heardMs),
+    });
+    const rivals = this.#claims.rivalsOf(cluster).map((rival) => `${rival.process}${inTerm(rival.term)}`);
+    if (rivals.length > 0) this.#together ??= failure(`${rivals.join(' and ')} claimed to lead at the same time`);
+    if (term === null) this.#termless ??= process;
+    else {
+      const first = this.#leadersByTerm.get(term) ?? process;
+      this.#leadersByTerm.set(term, first);
+      if (first !== process) this.#sameTerm ??= failure(`${first} and ${process} both claimed to lead in term ${term}`);
+    }
+  }
+
+  /** Records that a member has exited or is suspended. Its silence is excused until it responds again. */
+  asleep(process: string, atMs: number): void {
+    this.#noteSilence(process, atMs);
+    this.#heardMs.delete(process);
+    this.#claims.forget(process);
+  }
+
+  /** Notes that the cluster counts its terms from the beginning, as after a restore. */
+  forgetTerms(): void {
+    this.#leadersByTerm.clear();
+  }
+
+  /** `awake` are the members that run at `endMs`. */
+  judge(rule: OneLeader, awake: readonly string[], endMs: number): Conclusion {
+    const broken = rule === 'always' ? (this.#together ?? this.#sameTerm) : this.#sameTerm;
+    if (broken !== null) return broken;
+    for (const name of awake) this.#noteSilence(name, endMs);
+    const doubt = this.#doubt(rule, awake);
+    if (doubt !== null) return { outcome: 'inconclusive', code: 'undecided', detail: doubt };
+    const when = rule === 'always' ? 'at the same time' : 'in the same term';
+    const names = [...this.#heard].sort().join(', ');
+    return {
+      outcome: 'passed',
+      detail: `no two of ${names} claimed to lead ${when}, in ${this.#answers} answers`,
+      coverage: [
+        { what: 'members with a role', phase: 'run', required: 2, seen: this.#heard.size, advice: 'add a member' },
+      ],
+    };
+  }
+
+  /** Returns why two leaders could not have been seen, or null. */
+  #doubt(rule: OneLeader, awake: readonly string[]): string | null {
+    const unheard = awake.find((name) => !this.#heardMs.has(name) || !this.#heard.has(name));
+    if (unheard !== undefined) return `${unheard} has not reported its role, so a second leader cannot be ruled out`;
+    if (!this.#hasLed) return 'no member ever claimed to lead: check the role query of the cluster in clusterctl.yaml';
+    if (rule === 'per-term' && this.#termless !== null)
+      return `${this.#termless} claimed to lead without a term: configure term, or use oneLeader: always`;
+    return this.#silence;
+  }
+
+  #noteSilence(process: string, atMs: number): void {
+    const ms = atMs - (this.#heardMs.get(process) ?? atMs);
+    if (ms > silenceMaxMs)
+      this.#silence ??= `${process} did not report its role for ${durationText(ms)}, so a second leader cannot be ruled out`;
+  }
+}

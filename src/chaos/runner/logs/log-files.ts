@@ -1,0 +1,57 @@
+/** Keeps what the processes of a run print, in a file for each. */
+import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Run } from '../../../run/run.ts';
+import { gistOf, gistSourceLines, lastLinesOf, shortLine, textLines } from './log-tail.ts';
+
+export class LogFiles {
+  readonly #run: Pick<Run, 'allUnfinished'>;
+  readonly #folder: string;
+  readonly #files = new Map<string, number>();
+  readonly #listening = new AbortController();
+
+  /** `folder` exists. A log that cannot be written ends there, because the scenario is worth more. */
+  constructor(run: Pick<Run, 'listen' | 'allUnfinished'>, folder: string) {
+    this.#run = run;
+    this.#folder = folder;
+    const write = (name: string, block: Buffer) => {
+      const file = this.#files.get(name) ?? openSync(this.#pathOf(name), 'a');
+      this.#files.set(name, file);
+      writeSync(file, block);
+    };
+    run.listen((name, block) => {
+      try {
+        write(name, block);
+      } catch {
+        this.#listening.abort();
+      }
+    }, this.#listening.signal);
+  }
+
+  /** Returns the last lines of a process, as one. Empty if it has printed nothing. */
+  lastWords(name: string): string {
+    return gistOf(this.lastLines(name, gistSourceLines));
+  }
+
+  /** Returns the last lines of a process. There are none if it has printed nothing. */
+  lastLines(name: string, count: number): readonly string[] {
+    const whole = this.#files.has(name) ? lastLinesOf(this.#pathOf(name), count) : [];
+    const unfinished = this.#run.allUnfinished().filter((line) => line.name === name);
+    return [...whole, ...unfinished.flatMap(({ bytes }) => textLines(bytes.toString()).map(shortLine))].slice(-count);
+  }
+
+  /** Returns the size of each process's log, in bytes. */
+  sizes(): Readonly<Record<string, number>> {
+    return Object.fromEntries([...this.#files].map(([name, file]) => [name, fstatSync(file).size]));
+  }
+
+  #pathOf(name: string): string {
+    return join(this.#folder, `${encodeURIComponent(name)}.log`);
+  }
+
+  close(): void {
+    this.#listening.abort();
+    for (const file of this.#files.values()) closeSync(file);
+    this.#files.clear();
+  }
+}

@@ -1,0 +1,44 @@
+/** Reads the output of programs as lines for people. */
+
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { stripVTControlCharacters } from 'node:util';
+import { abridged } from '../../../base/shortened.ts';
+import { crashErrorOf } from './crash-error.ts';
+
+/** The most that is read from the end of a log, regardless of its size. */
+const tailBytesMax = 256 * 1024;
+/** Longer lines are cut. */
+const lineLengthMax = 1_000;
+/** How many trailing lines `gistOf` scans for the start of a stack trace, and how many it quotes otherwise. */
+export const gistSourceLines = 5_000;
+const gistLines = 3;
+
+/** Returns the last `count` lines of a file, of those between the byte offsets `from` and `to`. */
+export function lastLinesOf(path: string, count: number, from = 0, to = Number.POSITIVE_INFINITY): readonly string[] {
+  const file = openSync(path, 'r');
+  try {
+    const size = Math.min(to, fstatSync(file).size);
+    const bytes = Buffer.alloc(Math.max(0, Math.min(tailBytesMax, size - from)));
+    const length = readSync(file, bytes, 0, bytes.length, size - bytes.length);
+    const lines = textLines(bytes.toString('utf8', 0, length));
+    const startsMidLine = size - bytes.length > from && lines.length > 1;
+    return (startsMidLine ? lines.slice(1) : lines).slice(-count).map(shortLine);
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** Returns the error of a crash, or else the last lines, as one line. */
+export function gistOf(lines: readonly string[]): string {
+  return crashErrorOf(lines) ?? lines.slice(-gistLines).join('\n').trim().replaceAll('\n', ' / ');
+}
+
+/** Splits output into lines, without newlines and colours. */
+export function textLines(text: string): readonly string[] {
+  const lines = stripVTControlCharacters(text).split(/\r?\n/);
+  return lines.at(-1) === '' ? lines.slice(0, -1) : lines;
+}
+
+export function shortLine(line: string): string {
+  return abridged(line, lineLengthMax);
+}

@@ -1,0 +1,75 @@
+/** Collects the secrets of a scenario from the plan of its run. */
+
+import { unescape as decodePercents } from 'node:querystring';
+import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import { Redactor } from '../../../base/redactor.ts';
+import { passwordsIn } from '../../../base/shown-url.ts';
+import { tryOr } from '../../../base/try-or.ts';
+import { headlessOptions } from '../../../run/headless.ts';
+import { planRun, type RunPlan } from '../../../run/plan.ts';
+import { processSettings, settingsEnv } from '../../../run/process-settings.ts';
+import { filledIn } from '../../../supervisor/env-file/template.ts';
+import { requestSecrets } from '../../../supervisor/ready/request.ts';
+import { scenarioPasswords } from '../../evidence/scenario-copy.ts';
+import { checksIn } from '../../scenario/references.ts';
+import type { ScenarioFile } from '../../scenario-file.ts';
+import { plannedEnvironment } from './request-variables.ts';
+import { type ClusterFlags, runOptionsOf } from './run-options.ts';
+
+/** A shorter value could be an ordinary word. */
+export const credentialLengthMin = 10;
+const credentialName = /token|secret|key|passw|passphrase|credential|_(?:pass|pwd|auth)$/i;
+
+/** Resolves to null if the files have problems, which `lint` and the run report. */
+export async function quietPlan({ scenario, file }: ScenarioFile, flags: ClusterFlags): Promise<RunPlan | null> {
+  const options = { ...headlessOptions(runOptionsOf(scenario, file, flags)), stateDir: '' };
+  const plan = await planRun(options, { report: () => {}, checkKeys: () => [] });
+  return plan.ok ? plan.value : null;
+}
+
+export function redactorOf({ scenario, text }: ScenarioFile, plan: RunPlan | null): Redactor {
+  const shared = plan === null ? process.env : plannedEnvironment(plan);
+  const specs = plan?.planned.specs ?? [];
+  const checks = [scenario.app?.ready, ...checksIn(scenario).map(({ check }) => check)];
+  const sent = checks.flatMap((check) => (check?.type === 'http' ? requestSecrets(check, (name) => shared[name]) : []));
+  const credentials = [
+    ...[process.env, shared, scenario.app?.env ?? {}, ...(plan === null ? [] : environmentsOf(plan))].flatMap(
+      credentialsIn,
+    ),
+    ...specs.flatMap(({ command }) => [...passwordsIn(command), ...credentialsIn(assignmentsIn(command))]),
+    ...scenarioPasswords(text),
+    plan?.options.remote?.password ?? '',
+  ].filter(({ length }) => length >= credentialLengthMin);
+  // Results refer to these by name, as to a process `postgres` whose user has the same name.
+  const names = [...specs, ...(plan?.services ?? []), ...scenario.probes, ...scenario.actions].map(({ name }) => name);
+  return new Redactor([...sent, ...credentials].filter((secret) => !names.some((name) => name.includes(secret))));
+}
+
+function environmentsOf({ planned, config, options, environment }: RunPlan): readonly EnvironmentVariables[] {
+  const own = planned.specs.flatMap((spec) => [
+    spec.env,
+    filledIn(settingsEnv(processSettings(spec, config, options).all, environment), {}),
+  ]);
+  return [environment, ...own];
+}
+
+/** Returns the values of variables that are named like credentials, also each of a list, and the passwords in all values. */
+function credentialsIn(env: EnvironmentVariables): readonly string[] {
+  return Object.entries(env).flatMap(([name, value = '']) => [
+    ...(credentialName.test(name) ? [value, ...value.split(/[,;\s]+/)] : []),
+    ...credentialFieldsIn(value),
+    ...passwordsIn(`${name}=${value}`).flatMap((password) => [password, decodePercents(password)]),
+  ]);
+}
+
+/** Returns the strings of a JSON document whose keys are named like credentials. */
+function credentialFieldsIn(json: string): readonly string[] {
+  return [...json.matchAll(/"([\w-]+)":\s*("(?:[^"\\]|\\.)*")/g)].flatMap(([, key = '', literal = '']) =>
+    credentialName.test(key) ? tryOr(() => String(JSON.parse(literal)), '') : [],
+  );
+}
+
+function assignmentsIn(command: string): EnvironmentVariables {
+  const assignments = command.matchAll(/(?:^|\s)([A-Z_][A-Z\d_]*)=["']?([^\s"'$;]+)/g);
+  return Object.fromEntries([...assignments].map(([, name = '', value]) => [name, value]));
+}

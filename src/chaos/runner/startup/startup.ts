@@ -1,0 +1,202 @@
+/** Starts the processes of a scenario in their order: etcds, the setup, other processes, and the application. */
+import { dirname } from 'node:path';
+import { err, ok, type Result } from '../../../base/result.ts';
+import { firstCluster } from '../../../run/first-cluster.ts';
+import { readinessNow, untilReady } from '../../../run/ready.ts';
+import type { Run } from '../../../run/run.ts';
+import { leaderProblem, withClusters } from '../../../supervisor/observe/cluster-progress.ts';
+import { leaderless, type Observation } from '../../../supervisor/observe/model.ts';
+import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
+import type { CheckReport } from '../../result/result.ts';
+import type { Step } from '../../scenario/scenario.ts';
+import type { StepContext } from '../context/step-context.ts';
+import { inconclusive } from '../judge.ts';
+import { runOptionsOf } from '../options/run-options.ts';
+import type { ScenarioRequest } from '../request.ts';
+import { enableAuth } from './auth.ts';
+
+interface Setup {
+  run(steps: readonly Step[]): Promise<void>;
+  awaitAimedKills(): Promise<void>;
+  hasFailed(): boolean;
+}
+
+export class Startup {
+  /** The process that failed before it was ready, if any. */
+  failedProcess: SupervisedProcess | undefined;
+  /** Whether a kill has interrupted the first start of a process. A failure to start is then a failure to recover. */
+  wasInterrupted = false;
+  readonly #run: Run;
+  readonly #request: ScenarioRequest;
+  readonly #context: StepContext;
+  readonly #setup: Setup;
+  readonly #tlsRestarts = new Map<SupervisedProcess, Promise<boolean>>();
+
+  constructor(request: ScenarioRequest, context: StepContext, setup: Setup) {
+    this.#run = context.run;
+    this.#request = request;
+    this.#context = context;
+    this.#setup = setup;
+  }
+
+  /** Resolves to what has not started, or to null. Stops early, with null, after an interrupt or a failed setup. */
+  async start(): Promise<CheckReport | null> {
+    const { interrupted } = this.#request;
+    // Stopping the run ends every wait for its processes.
+    const stop = () => this.#run.stop();
+    interrupted.addEventListener('abort', stop);
+    try {
+      if (interrupted.aborted) return null;
+      const ready = await this.#startCluster();
+      const started = ready.ok && !this.#setup.hasFailed() ? await this.#untilLed() : ready;
+      if (interrupted.aborted) return null;
+      if (!started.ok) return inconclusive('start', started.error);
+      return this.#setup.hasFailed() ? null : await this.#startApplication();
+    } finally {
+      interrupted.removeEventListener('abort', stop);
+    }
+  }
+
+  /**
+   * Call this when the first instance of a process has exited. If the relay has declined the TLS that it requires, and no
+   * fault has been injected, this starts it again and resolves to true. Never rejects.
+   */
+  restartWithTls(process: SupervisedProcess): Promise<boolean> {
+    const restart = this.#tlsRestarts.get(process) ?? this.#restartIfDeclined(process);
+    this.#tlsRestarts.set(process, restart);
+    return restart;
+  }
+
+  async #restartIfDeclined(process: SupervisedProcess): Promise<boolean> {
+    const [{ relay, supervisor }, { name }] = [this.#run, process.spec];
+    const recordsWrites = this.#request.scenario.actions.some(({ atomic }) => atomic);
+    if (relay === null || !recordsWrites || this.#context.faults.periods.length > 0) return false;
+    // A failure of the relay is reported by the next step that needs it.
+    const fallbacks = await relay.calls.tlsFallbacks().catch(() => []);
+    if (!fallbacks.some(({ caller }) => caller === name)) return false;
+    await supervisor.execute({ command: 'start', names: [name] });
+    return process.starts > 1;
+  }
+
+  /**
+   * Starts all processes but the application. Only the etcds and what they wait for start before authentication and the
+   * setup.
+   */
+  async #startCluster(): Promise<Result<void, string>> {
+    const { scenario, progress } = this.#request;
+    const { supervisor, application } = this.#run;
+    const all = supervisor.processes.filter((candidate) => candidate !== application);
+    progress.begin(this.#run.remote === null ? 'start the cluster' : 'reach the cluster', 0);
+    const { auth } = scenario.cluster;
+    if (scenario.setup.length === 0 && auth === null) {
+      await this.#run.start(all);
+      return this.#untilReady(all);
+    }
+    const etcds = all.filter(({ spec }) => spec.endpoint !== null);
+    const early = scenario.setup.filter(isAimedAtStart);
+    const later = scenario.setup.filter((step) => !early.includes(step));
+    await this.#run.start(early.length === 0 ? etcds : []);
+    if (early.length > 0) {
+      await this.#setup.run(early);
+      if (this.#setup.hasFailed()) return ok(undefined);
+      const started = await this.#startNew(etcds);
+      if (!started.ok || this.#setup.hasFailed()) return started;
+    }
+    const ready = await this.#untilReady(
+      all.filter((candidate) => candidate.starts > 0 || !candidate.isDown || etcds.includes(candidate)),
+    );
+    if (!ready.ok) return ready;
+    const secured = auth === null ? ready : await enableAuth(await firstCluster(this.#run), auth);
+    if (!secured.ok) return secured;
+    await this.#setup.run(later);
+    if (this.#setup.hasFailed()) return ready;
+    const others = all.filter((candidate) => candidate.starts === 0 && !candidate.dormant);
+    const started = await this.#startNew(others);
+    return started.ok && !this.#setup.hasFailed() ? this.#untilReady(others) : started;
+  }
+
+  /** Starts those that have never run. If a kill is aimed at the start of one, waits for the kill and heals it. */
+  async #startNew(processes: readonly SupervisedProcess[]): Promise<Result<void, string>> {
+    const { supervisor, faults } = this.#run;
+    const names = processes.flatMap(({ starts, dormant, spec }) => (starts === 0 && !dormant ? spec.name : []));
+    if (names.length === 0) return ok(undefined);
+    const ids = faults
+      .faults()
+      .filter(
+        ({ type, effectiveMs, targets }) =>
+          type === 'kill' && effectiveMs === null && targets.some((name) => names.includes(name)),
+      )
+      .map(({ id }) => id);
+    const starting = supervisor.execute({ command: 'start', names });
+    if (ids.length === 0) return starting.then((started) => (started.ok ? ok(undefined) : started));
+    await this.#setup.awaitAimedKills();
+    this.wasInterrupted = !this.#setup.hasFailed();
+    const healed = await faults.execute({ type: 'heal', ids });
+    await starting;
+    // Those that waited for the killed process may have given up.
+    return healed.ok ? this.#startNew(processes) : healed;
+  }
+
+  async #untilReady(processes: readonly SupervisedProcess[]): Promise<Result<void, string>> {
+    const ready = await untilReady(this.#run, this.#request.scenario.cluster.readyWithinMs, processes);
+    if (ready.ok) return ready;
+    const { type, reason, words } = ready.error;
+    if (type === 'late') return err(`${reason} (cluster.readyWithin sets the limit)`);
+    const readiness = readinessNow(processes);
+    const failed = processes.find(({ spec }) => readiness.type === 'failed' && spec.name === readiness.name);
+    if (failed?.starts === 1 && (await this.restartWithTls(failed))) return this.#untilReady(processes);
+    this.failedProcess = failed;
+    return err(`${reason}${this.#folderHint()}${words === '' ? '' : `: ${words}`}`);
+  }
+
+  /**
+   * A process that does not find its files may expect to run in the folder of its Procfile, as commands run in that of
+   * the scenario.
+   */
+  #folderHint(): string {
+    const { scenario, file, flags } = this.#request;
+    const { procfile } = runOptionsOf(scenario, file, flags);
+    const spec = this.failedProcess?.spec;
+    if (procfile == null || spec?.endpoint !== null || spec.cwd !== process.cwd()) return '';
+    return spec.cwd === dirname(procfile)
+      ? ''
+      : ` (it runs in ${spec.cwd}, not beside the Procfile; clusterctl.yaml can set its cwd)`;
+  }
+
+  /**
+   * Waits until the declared clusters have a leader, and one that runs elsewhere is whole. An etcd here has a leader
+   * when it is ready.
+   */
+  async #untilLed(): Promise<Result<void, string>> {
+    const { observer, remote } = this.#run;
+    if (observer.observation().clusters === undefined && remote === null) return ok(undefined);
+    const { readyWithinMs } = this.#request.scenario.cluster;
+    const problemOf = (now: Observation) => {
+      const away = now.processes.find((candidate) => candidate.remote !== undefined && !candidate.ready);
+      if (away === undefined) return leaderProblem(withClusters(now));
+      return `${away.name} is not ready at ${away.member?.clientUrl}: ${away.member?.clientError ?? leaderless}`;
+    };
+    const led = await this.#context.until(readyWithinMs, problemOf);
+    return led.ok ? led : err(`${led.error} (cluster.readyWithin sets the limit)`);
+  }
+
+  async #startApplication(): Promise<CheckReport | null> {
+    const { scenario, progress } = this.#request;
+    const { application } = this.#run;
+    if (application === undefined || scenario.app === null) return null;
+    const { ready: check, readyWithinMs } = scenario.app;
+    progress.begin(check === null ? 'start the application' : 'wait until the application is ready', 0);
+    const started = await this.#run.supervisor.execute({ command: 'start', names: [application.spec.name] });
+    if (started.ok && check === null) return null;
+    const ready = await untilReady(this.#run, readyWithinMs, [application]);
+    if (ready.ok) return null;
+    const { type, reason } = ready.error;
+    const detail = type === 'late' ? `${reason} (run.readyWithin sets the limit)` : reason;
+    return inconclusive('application', detail);
+  }
+}
+
+/** Such a step of the setup runs even before the etcds start. */
+function isAimedAtStart({ action }: Step): boolean {
+  return action.type === 'fault' && action.command.type === 'kill' && action.command.before?.during === 'start';
+}

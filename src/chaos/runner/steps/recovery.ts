@@ -1,0 +1,163 @@
+/** Checks that the cluster and the application come back after the last heal. */
+
+import { readinessNow } from '../../../run/ready.ts';
+import { durationText } from '../../../supervisor/observe/event-text.ts';
+import type { Observation } from '../../../supervisor/observe/model.ts';
+import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
+import type { CheckReport } from '../../result/result.ts';
+import { settledAtMs } from '../../scenario/ending.ts';
+import type { StepContext } from '../context/step-context.ts';
+import { lastHealMs, uptimeMinMs } from '../crashes/crash-loop.ts';
+import { type Crashes, type Stability, upSinceMs, type WatchedRun } from '../crashes/crashes.ts';
+import { inconclusive } from '../judge.ts';
+import type { Probes } from '../probes/probes.ts';
+import type { ScenarioRequest } from '../request.ts';
+import { checkOf, hasCluster, type StepRunner } from './steps.ts';
+
+const recoveryTimeoutMs = 30_000;
+/** Enough for three crashes, each after the longest uptime that is required. */
+const stabilityTimeoutMs = 120_000;
+const stabilityPollMs = 200;
+
+type RecoveryRequest = Pick<ScenarioRequest, 'scenario' | 'progress' | 'interrupted'>;
+
+interface RecoveryContext
+  extends Pick<StepContext, 'clock' | 'stalls' | 'faults' | 'interrupted' | 'until' | 'memberTrouble'> {
+  readonly run: Pick<WatchedRun, 'supervisor' | 'observer'>;
+}
+
+export interface Watchers {
+  readonly crashes: Crashes;
+  readonly probes: Pick<Probes, 'settle'>;
+  readonly steps: Pick<StepRunner, 'hasStopped'>;
+}
+
+/** Waits until everything is ready, gives the application time to show late harm, and checks again. */
+export async function checkRecovery(
+  request: RecoveryRequest,
+  context: RecoveryContext,
+  watchers: Watchers,
+): Promise<CheckReport> {
+  const report = await watchRecovery(request, context, watchers);
+  // The crash fails a check of its own. Only a cluster can have recovered regardless.
+  return report.outcome === 'passed' &&
+    watchers.crashes.fatal.aborted &&
+    !hasCluster(context.run.observer.observation())
+    ? inconclusive('recovery', 'not checked, because a process has crashed')
+    : report;
+}
+
+async function watchRecovery(
+  request: RecoveryRequest,
+  context: RecoveryContext,
+  watchers: Watchers,
+): Promise<CheckReport> {
+  const { crashes, probes, steps } = watchers;
+  // The time that processes take to become ready is not part of `settle`.
+  const settleLeftMs = settledAtMs(context.faults.periods, request.scenario.settleMs) - context.clock.monotonicMs();
+  const report = await untilRecovered(request, context, crashes);
+  if (report.outcome !== 'passed' || steps.hasStopped) return report;
+  const leftMs = request.scenario.settleMs === 0 ? 0 : Math.max(settleLeftMs, missingUptimeMs(context));
+  const isSettling = leftMs > 0 && applicationProcesses(context).length > 0;
+  if (isSettling) {
+    request.progress.begin(`watch the application for another ${durationText(leftMs)}`, 0);
+    await probes.settle(leftMs);
+  }
+  const restarted = await untilStable(request, context, watchers);
+  const looping = restarted.find(({ isLooping }) => isLooping);
+  // The check of that process says whether this is a failure.
+  if (looping !== undefined)
+    return inconclusive('recovery', `${looping.name} keeps exiting after its restarts: see its log`);
+  const hasWaited = isSettling || restarted.length > 0;
+  return hasWaited && !context.interrupted.aborted ? untilRecovered(request, context, crashes) : report;
+}
+
+/**
+ * Returns how much longer to watch the processes that have a restart policy and have started since the first fault.
+ * Such an instance may be the first of a crash loop, so it needs the same minimum uptime as one that follows a crash.
+ */
+function missingUptimeMs(context: RecoveryContext): number {
+  const firstFaultMs = context.faults.periods[0]?.fromMs ?? Infinity;
+  const startsMs = applicationProcesses(context)
+    .filter(({ spec }) => spec.restart.when !== 'no')
+    .map((process) => upSinceMs(process, context.clock))
+    .filter((startMs) => startMs >= firstFaultMs);
+  return Math.max(0, ...startsMs.map((startMs) => startMs + uptimeMinMs - context.clock.monotonicMs()));
+}
+
+/** Waits until each restarted process has stayed up, or one is in a crash loop. Empty if the run has ended early. */
+export async function untilStable(
+  { progress }: RecoveryRequest,
+  context: RecoveryContext,
+  { crashes, probes, steps }: Watchers,
+): Promise<readonly Stability[]> {
+  const endMs = context.clock.monotonicMs() + stabilityTimeoutMs;
+  while (!context.interrupted.aborted && !steps.hasStopped) {
+    const restarted = await crashes.stability(context.faults.periods);
+    const unstable = restarted.find(({ uptimeMs, requiredMs }) => uptimeMs < requiredMs);
+    if (unstable === undefined || restarted.some(({ isLooping }) => isLooping) || context.clock.monotonicMs() > endMs)
+      return restarted;
+    progress.begin(`wait until ${unstable.name} stays up for ${durationText(unstable.requiredMs)}`, 0);
+    await probes.settle(stabilityPollMs);
+  }
+  return [];
+}
+
+/** Waits until all members have caught up and all other processes are ready, except those that have exited. */
+async function untilRecovered(
+  { progress, interrupted }: RecoveryRequest,
+  context: RecoveryContext,
+  crashes: Crashes,
+): Promise<CheckReport> {
+  const { observer } = context.run;
+  const goal = hasCluster(observer.observation()) ? 'all members have caught up' : 'all processes are ready';
+  const clusterProblem = checkOf('caught-up');
+  const problemOf = (now: Observation) => {
+    const readiness = readinessNow(applicationProcesses(context));
+    return (hasCluster(now) ? clusterProblem(now) : null) ?? (readiness.type === 'ready' ? null : readiness.reason);
+  };
+  progress.begin(`wait until ${goal}`, 0);
+  const fromMs = context.clock.monotonicMs();
+  const recovered = await context.until(recoveryTimeoutMs, problemOf, interrupted);
+  if (!recovered.ok) {
+    const when = { fromMs, toMs: context.clock.monotonicMs() };
+    const detail = `not within ${recoveryTimeoutMs / 1_000} s: ${recovered.error}${await context.memberTrouble()}`;
+    return context.stalls.excuse<CheckReport>({
+      kind: 'recovery',
+      outcome: 'failed',
+      code: 'not-recovered',
+      detail,
+      when,
+    });
+  }
+  const seen = observer.observation().processes.filter(({ ready }) => ready).length;
+  // A crash has a check of its own.
+  const required = crashes.fatal.aborted || context.faults.periods.length === 0 ? 0 : 1;
+  const watchedMs = context.clock.monotonicMs() - lastHealMs(context.faults.periods, 0);
+  const watched = {
+    what: 'seconds watched',
+    phase: 'after',
+    required: 0,
+    seen: Math.floor(watchedMs / 1_000),
+    advice: '',
+  } as const;
+  return {
+    kind: 'recovery',
+    outcome: 'passed',
+    detail: goal,
+    coverage: [
+      {
+        what: 'ready processes',
+        phase: 'after',
+        required,
+        seen,
+        advice: 'restart the stopped processes in the last step',
+      },
+      ...(required > 0 && applicationProcesses(context).length > 0 ? [watched] : []),
+    ],
+  };
+}
+
+function applicationProcesses({ run }: RecoveryContext): readonly SupervisedProcess[] {
+  return run.supervisor.processes.filter(({ spec, isDown }) => spec.endpoint === null && !isDown);
+}

@@ -1,0 +1,438 @@
+/** Executes the steps of a scenario, and records the result of each. */
+
+import { join } from 'node:path';
+import { invariant, unreachable } from '../../../base/assert.ts';
+import { deferred } from '../../../base/deferred.ts';
+import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import { pause } from '../../../base/pause.ts';
+import { ok, type Result } from '../../../base/result.ts';
+import { shellWord } from '../../../base/shell-word.ts';
+import { ledClustersOf, retarget, targetsOf } from '../../../faults/planning/plan.ts';
+import { isInjection, verbOf } from '../../../faults/table.ts';
+import { bundledFolders } from '../../../run/bundled-folders.ts';
+import { etcdCluster } from '../../../supervisor/config/clusters.ts';
+import { endpointsValue, endpointsVariable } from '../../../supervisor/etcd/endpoint.ts';
+import {
+  followedLeaders,
+  leaderProblem,
+  milestoneCheck,
+  withClusters,
+} from '../../../supervisor/observe/cluster-progress.ts';
+import { durationText, inTerm } from '../../../supervisor/observe/event-text.ts';
+import { type FaultFacts, isMember, type Observation } from '../../../supervisor/observe/model.ts';
+import { describeExit } from '../../../supervisor/process/machine.ts';
+import { clockMs } from '../../recording/recorder.ts';
+import type { CheckReport, StepResult } from '../../result/result.ts';
+import { addresseesOf } from '../../scenario/addressees.ts';
+import { recoveredWithinMs } from '../../scenario/parse-steps.ts';
+import type { Addressee, Milestone } from '../../scenario/scenario.ts';
+import type { PlannedStep, Task } from '../../scenario/schedule.ts';
+import { sidesOf } from '../../scenario/sides.ts';
+import type { Actions } from '../actions/actions.ts';
+import { lastWords } from '../context/program.ts';
+import type { StepContext } from '../context/step-context.ts';
+import { checkAnswers, expectWithinMs } from '../expect/answers.ts';
+import { Rechecks } from '../expect/rechecks.ts';
+import { judge } from '../judge.ts';
+import type { AroundFault } from '../loads/load.ts';
+import type { ProgressListener } from '../request.ts';
+import { untilFired } from './aimed-kills.ts';
+import { readinessProblem, recoveredCheck } from './recovered.ts';
+
+const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
+const userFlag = /(?:^|[\s'"])--user(?:$|[\s=])/;
+/** How long a fault that depends on the leader waits for an election. */
+const leaderWithinMs = 10_000;
+/** How long it may take until the effect of a fault is seen. A fault without an observed effect proves nothing. */
+const effectWithinMs = 30_000;
+
+type Verdict = Pick<StepResult, 'outcome' | 'detail' | 'when'>;
+
+/** The result of a step. */
+interface Done extends Verdict {
+  /** The ids of the faults that stay active after the step, if any. */
+  readonly faults?: readonly string[];
+  /** When these heal by themselves, or a little earlier. */
+  readonly healsMs?: number;
+}
+
+type Single = Exclude<Task, { type: 'sequence' | 'parallel' }>;
+
+export class StepRunner {
+  readonly #context: StepContext;
+  readonly #progress: ProgressListener;
+  readonly #aroundFault: AroundFault;
+  readonly #untilStarted: () => Promise<void>;
+  readonly #actions: Actions | undefined;
+  readonly #rechecks: Rechecks;
+  readonly #results: StepResult[] = [];
+  /** Resolve when the faults that last longer than their step are healed. */
+  readonly #lasting = new Set<Promise<void>>();
+  /**
+   * The members that `random` stands for in faults that have not taken effect yet. Parallel faults choose others if
+   * they can.
+   */
+  readonly #chosen = new Set<string>();
+  /** The kills that wait for a file call, by id, each with the index of its result. */
+  readonly #aimed = new Map<string, number>();
+  #hasStopped = false;
+
+  constructor(
+    context: StepContext,
+    progress: ProgressListener,
+    aroundFault: AroundFault = (_command, execute) => execute(),
+    untilStarted = async () => {},
+    actions?: Actions,
+  ) {
+    this.#untilStarted = untilStarted;
+    this.#actions = actions;
+    this.#aroundFault = aroundFault;
+    this.#context = context;
+    this.#progress = progress;
+    this.#rechecks = new Rechecks(context);
+  }
+
+  /**
+   * The results of the steps, in the order in which they began. Faults that are not healed yet have no final result.
+   */
+  get results(): readonly StepResult[] {
+    return this.#results;
+  }
+
+  /** True once a step has not passed. */
+  get hasStopped(): boolean {
+    return this.#hasStopped || this.#actions?.violation != null;
+  }
+
+  /** Executes the steps in order, and stops at the first failure. */
+  async carryOut(steps: readonly PlannedStep[]): Promise<void> {
+    const { interrupted } = this.#context;
+    const startMs = clockMs();
+    for (const step of steps) {
+      if (step.atMs !== null) await pause(startMs + step.atMs - clockMs(), interrupted);
+      if (this.#hasStopped || interrupted.aborted) return;
+      const { task } = step;
+      if ('steps' in task) this.#rechecks.replace(step.expect);
+      if (task.type === 'sequence') await this.carryOut(task.steps);
+      else if (task.type === 'parallel') await Promise.all(task.steps.map((branch) => this.carryOut([branch])));
+      else {
+        await this.#single(step, task);
+        continue;
+      }
+      await this.#expectAfter(step);
+    }
+  }
+
+  /**
+   * Lets the faults last for the time that they were given, and heals all that are left then. Returns early if
+   * `stopped` aborts, because the run heals everything as it closes.
+   */
+  async heal(stopped: AbortSignal): Promise<Result<void, string>> {
+    const { run, interrupted } = this.#context;
+    await this.awaitAimedKills();
+    // An expired fault can still be active if undoing it needs members that another fault keeps down.
+    const isLasting = () => run.faults.faults().some(({ healsMs }) => healsMs !== null && healsMs > Date.now());
+    while (!this.#hasStopped && isLasting() && !interrupted.aborted) {
+      await Promise.race([run.changed(1_000), ...this.#lasting]);
+    }
+    if (!this.#hasStopped) await this.#rechecks.beforeHeal();
+    await this.close();
+    if (stopped.aborted) return ok(undefined);
+    const { promise: calledOff, resolve: stop } = deferred();
+    stopped.addEventListener('abort', stop);
+    const healed = await Promise.race([run.faults.execute({ type: 'heal', ids: 'all' }), calledOff]);
+    stopped.removeEventListener('abort', stop);
+    if (healed?.ok === false) return healed;
+    // A fault that could not be healed would never end.
+    if (healed !== undefined) await Promise.all(this.#lasting);
+    return ok(undefined);
+  }
+
+  /** Completes the result of each step that has aimed a kill, when its file call has come or is overdue. */
+  async awaitAimedKills(): Promise<void> {
+    for (const [id, at] of this.#aimed) {
+      if (this.#hasStopped) return;
+      const fired = await untilFired(id, this.#context);
+      const result = this.#results[at];
+      if (!this.#aimed.delete(id) || result === undefined) continue;
+      if (fired.ok) this.#note({ ...result, detail: fired.value }, at);
+      else if (!this.#context.interrupted.aborted)
+        this.#note({ ...result, outcome: 'inconclusive', detail: fired.error }, at);
+    }
+  }
+
+  /** Resolves when no expectation is being checked. */
+  close(): Promise<void> {
+    return this.#rechecks.close();
+  }
+
+  async #single(step: PlannedStep, task: Single): Promise<void> {
+    const startMs = clockMs();
+    this.#progress.begin(step.text, step.line);
+    if (task.type === 'fault')
+      await (isInjection(task.command) ? this.#rechecks.beforeFault() : this.#rechecks.beforeHeal());
+    const { text, name, line, expect } = step;
+    this.#rechecks.replace(expect);
+    const done = await this.#do(task);
+    const endMs = done.healsMs ?? clockMs() + expectWithinMs;
+    const answers = done.outcome === 'passed' ? await checkAnswers(expect, this.#context, endMs) : [];
+    if (this.#context.interrupted.aborted) return;
+    const at = this.#results.length;
+    const action = { action: task.type, ...(task.type === 'wait' && { until: task.until }) };
+    this.#note({ text, name, line, ...action, startMs, endMs: clockMs(), ...withAnswers(done, answers) });
+    const { faults = [], healsMs = Number.POSITIVE_INFINITY } = done;
+    const { isArmed, defers } = task.type === 'fault' ? verbOf(task.command) : {};
+    for (const id of faults) {
+      this.#follow(at, id, isArmed && !defers);
+      if (defers) this.#aimed.set(id, at);
+    }
+    if (task.type === 'fault' && verbOf(task.command).lasts && task.idleMs === undefined && !this.#hasStopped)
+      this.#rechecks.add({ expect, answers, faults, healsMs, onBroken: (answer) => this.#revoke(at, done, answer) });
+  }
+
+  /** Changes the result of a fault whose expectation was met at first, but no longer is. */
+  #revoke(at: number, done: Done, answer: CheckReport): void {
+    const result = this.#results[at];
+    if (result === undefined || result.outcome === 'failed') return;
+    const later = { ...answer, detail: `met at first, but not later in the fault: ${answer.detail}` };
+    this.#note({ ...result, ...withAnswers(done, [later]) }, at);
+  }
+
+  /** Checks what is expected after a group of steps. */
+  async #expectAfter(step: PlannedStep): Promise<void> {
+    const { majority, minority, checks } = step.expect;
+    if (majority === null && minority === null && checks.length === 0) return;
+    if (this.#hasStopped) return;
+    const startMs = clockMs();
+    const answers = await checkAnswers(step.expect, this.#context, startMs + expectWithinMs);
+    if (this.#context.interrupted.aborted) return;
+    const done = withAnswers({ outcome: 'passed', detail: '' }, answers);
+    const { text, name, line } = step;
+    this.#note({ text, name, line, startMs, endMs: clockMs(), ...done });
+  }
+
+  #note(result: StepResult, at = this.#results.length): void {
+    this.#results[at] = result;
+    this.#hasStopped ||= result.outcome !== 'passed';
+    this.#progress.end(result);
+  }
+
+  /** Completes the result of a fault when it is over. */
+  #follow(at: number, id: string, isArmed = false): void {
+    const completed = this.#context.faults.healed(id).then(async () => {
+      const hadEffect = !isArmed || (await this.#context.faults.effect(id)) !== null;
+      const result = this.#results[at];
+      if (result !== undefined) this.#results[at] = { ...result, endMs: clockMs() };
+      // An armed fault passes its step before it has had an effect.
+      if (!hadEffect && result?.outcome === 'passed' && !this.#context.interrupted.aborted)
+        this.#note({ ...result, outcome: 'inconclusive', detail: `no call was hit: ${result.detail}` }, at);
+      this.#lasting.delete(completed);
+    });
+    this.#lasting.add(completed);
+  }
+
+  async #do(task: Single): Promise<Done> {
+    switch (task.type) {
+      case 'fault':
+        await this.#context.untilBaseline();
+        await this.#untilStarted();
+        await this.#actions?.beforeFault();
+        return task.idleMs === undefined ? this.#inject(task) : this.#injectWhileIdle(task, task.idleMs);
+      case 'action':
+        invariant(this.#actions !== undefined, 'a scenario with actions passes them to its steps');
+        return this.#actions.step(task.name, task.faults);
+      case 'pause':
+        await pause(task.ms, this.#context.interrupted);
+        return { outcome: 'passed', detail: '' };
+      case 'wait':
+        if (this.#aimed.size > 0) {
+          await this.awaitAimedKills();
+          if (this.#hasStopped)
+            return { outcome: 'inconclusive', detail: 'skipped, because an earlier step has not passed' };
+        }
+        return this.#wait(task.until, task.withinMs + (task.afterFaults ? this.#faultsLeftMs() : 0));
+      case 'run':
+      case 'etcdctl':
+        return this.#commandOn(task);
+      default:
+        return unreachable(task);
+    }
+  }
+
+  #injectWhileIdle(task: Extract<Task, { type: 'fault' }>, idleMs: number): Promise<Done> {
+    const { idleGate, run, interrupted } = this.#context;
+    return idleGate.idle(async () => {
+      const { outcome, detail } = await this.#inject(task);
+      if (outcome !== 'passed') return { outcome, detail };
+      const startMs = clockMs();
+      const caughtUp = checkOf('caught-up');
+      const withinMs = recoveredWithinMs + this.#faultsLeftMs();
+      const ready = await this.#context.until(withinMs, (now) => caughtUp(now) ?? readinessProblem(run));
+      if (!ready.ok) return this.#late(startMs, `${detail}; not ready within ${withinMs} ms: ${ready.error}`);
+      await pause(idleMs, interrupted);
+      return { outcome, detail: `${detail}; then idle for ${durationText(idleMs)}` };
+    });
+  }
+
+  async #inject({ command, order }: Extract<Task, { type: 'fault' }>): Promise<Done> {
+    for (const cluster of ledClustersOf(command)) {
+      const problemOf = (now: Observation) =>
+        leaderProblem(withClusters(now, cluster === null ? undefined : [cluster]));
+      const led = await this.#context.until(leaderWithinMs, problemOf);
+      if (!led.ok)
+        return { outcome: 'inconclusive', detail: `this fault requires a leader, but none was elected: ${led.error}` };
+    }
+    const { run } = this.#context;
+    const running = run.everybody
+      .map((process) => process.status(new Date()))
+      .filter(({ state, paused }) => state === 'running' && !paused);
+    const able = order.filter((name) => running.some((process) => process.name === name));
+    const names = [...able.filter((name) => !this.#chosen.has(name)), ...able.filter((name) => this.#chosen.has(name))];
+    const healsMs = command.forMs === undefined || verbOf(command).defers ? {} : { healsMs: clockMs() + command.forMs };
+    const chosen = names.slice(0, targetsOf(command).filter((target) => target === 'random').length);
+    for (const name of chosen) this.#chosen.add(name);
+    // If too few members run, `random` stays, and the fault says what is wrong.
+    const aimed = retarget(command, (target) => (target === 'random' ? (names.shift() ?? target) : target));
+    const done = await this.#aroundFault(aimed, () => run.faults.execute(aimed));
+    for (const name of chosen) this.#chosen.delete(name);
+    if (!done.ok) return { outcome: 'inconclusive', detail: done.error };
+    const { faults, text, hint, doubt } = done.value;
+    if (doubt !== undefined) return { outcome: 'inconclusive', detail: doubt };
+    if (faults.length === 0 || !isInjection(command)) return { outcome: 'passed', detail: text.replaceAll('\n', '; ') };
+    if (verbOf(command).isArmed)
+      return { outcome: 'passed', detail: text, faults: faults.map(({ id }) => id), ...healsMs };
+    const effects = await Promise.all(faults.map((fault) => this.#effectOf(fault)));
+    const unseen = faults[effects.indexOf(null)];
+    if (unseen !== undefined)
+      return {
+        outcome: 'inconclusive',
+        detail: `${unseen.text}: no effect was observed${hint === undefined ? '' : `: ${hint}`}`,
+      };
+    const detail = faults.map((fault, at) => `${fault.text} (after ${Math.round(effects[at] ?? 0)} ms)`).join('; ');
+    return { outcome: 'passed', detail, faults: faults.map(({ id }) => id), ...healsMs };
+  }
+
+  /**
+   * Resolves to the milliseconds that a fault took to show its effect, or to null if it shows none. Some show only with
+   * the next write.
+   */
+  async #effectOf({ id, injectedMs, effectiveMs }: FaultFacts): Promise<number | null> {
+    if (effectiveMs !== null) return effectiveMs - injectedMs;
+    const late = pause(effectWithinMs, this.#context.interrupted).then(() => null);
+    return Promise.race([this.#context.faults.effect(id), late]);
+  }
+
+  /** Returns how long it takes until the last fault with a time is due to heal. */
+  #faultsLeftMs(): number {
+    return Math.max(0, ...this.#context.run.faults.faults().map(({ healsMs }) => (healsMs ?? 0) - Date.now()));
+  }
+
+  async #wait(until: Milestone, withinMs: number): Promise<Done> {
+    const startMs = clockMs();
+    const problemOf = until === 'recovered' ? recoveredCheck(this.#context, checkOf('caught-up')) : checkOf(until);
+    const waited = await this.#context.until(withinMs, problemOf);
+    const tookMs = Math.round(clockMs() - startMs);
+    if (!waited.ok)
+      return this.#late(startMs, `not within ${withinMs} ms: ${waited.error}${await this.#context.memberTrouble()}`);
+    return {
+      outcome: 'passed',
+      detail: `after ${tookMs} ms${reached(until, this.#context.run.observer.observation())}`,
+    };
+  }
+
+  /** Returns the result of a step that has run out of time. */
+  #late(startMs: number, detail: string): Done {
+    return this.#context.stalls.excuse<Done>({ outcome: 'failed', detail, when: { fromMs: startMs, toMs: clockMs() } });
+  }
+
+  /** Runs a command with the endpoints of the members that it is meant for. */
+  async #commandOn(task: Extract<Task, { type: 'run' | 'etcdctl' }>): Promise<Done> {
+    const { members } = this.#context;
+    const names = task.on === undefined ? ok([...members.keys()]) : await this.#addressees(task.on);
+    if (!names.ok) return { outcome: 'inconclusive', detail: names.error };
+    const endpoints = endpointsValue(names.value.flatMap((name) => members.get(name)?.url ?? []));
+    const env = task.on === undefined ? {} : { [endpointsVariable]: endpoints };
+    if (task.type === 'run') return this.#command(task.command, task.withinMs, env);
+    const bundled = bundledFolders();
+    if (!bundled.ok) return { outcome: 'inconclusive', detail: bundled.error };
+    const etcdctl = join(bundled.value.last, 'etcdctl');
+    const done = await this.#command(`exec ${shellWord(etcdctl)} ${task.line}`, task.withinMs, {
+      ...env,
+      // etcdctl refuses a flag if its variable is set as well.
+      ETCDCTL_ENDPOINTS: endpointsFlag.test(task.line) ? undefined : endpoints,
+      ...(userFlag.test(task.line) && { ETCDCTL_USER: undefined }),
+    });
+    if (done.outcome === 'passed' || task.on !== undefined || endpointsFlag.test(task.line)) return done;
+    const { minority } = sidesOf(await this.#context.poll());
+    const advice = `it may have asked ${minority.join(' or ')}, which is cut off: add on: majority to the step`;
+    return minority.length === 0 ? done : { ...done, detail: `${done.detail} (${advice})` };
+  }
+
+  async #addressees(on: Addressee): Promise<Result<readonly string[], string>> {
+    let names: Result<readonly string[], string> = ok([]);
+    await this.#context.until(on === 'minority' ? 0 : leaderWithinMs, (now) => {
+      names = addresseesOf(on, withClusters(now, [etcdCluster]));
+      return names.ok ? null : names.error;
+    });
+    return names;
+  }
+
+  async #command(command: string, withinMs: number, env: EnvironmentVariables): Promise<Done> {
+    const startMs = clockMs();
+    const program = this.#context.start(command, 'commands', env);
+    const exit = await program.endedWithin(withinMs, this.#context.interrupted);
+    await this.#context.end(program);
+    if (exit === null) return this.#late(startMs, `not done within ${withinMs} ms (within sets the timeout)`);
+    const output = lastWords(program);
+    return { outcome: exit.code === 0 ? 'passed' : 'failed', detail: output === '' ? describeExit(exit) : output };
+  }
+}
+
+/** Returns the verdict on a step together with its expectations. */
+function withAnswers(done: Verdict, reports: readonly CheckReport[]): Verdict {
+  const answers = reports.map(judge);
+  const bad =
+    answers.find(({ outcome }) => outcome === 'failed') ?? answers.find(({ outcome }) => outcome !== 'passed');
+  const output = bad === undefined ? answers.map(({ detail }) => detail) : [`expected ${bad.name}: ${bad.detail}`];
+  const { outcome, when } = bad ?? done;
+  return { outcome, detail: [done.detail, ...output].filter((text) => text !== '').join('; '), when };
+}
+
+/**
+ * Returns a function that says why the cluster has not reached this state, or null once it has. Use each function for
+ * one wait.
+ */
+export function checkOf(until: Exclude<Milestone, 'recovered'>): (now: Observation) => string | null {
+  if (until === 'healed')
+    return ({ faults: [fault] }) => (fault === undefined ? null : `a fault is still active: ${fault.text}`);
+  const problemOf = milestoneCheck(until);
+  if (until !== 'caught-up') return problemOf;
+  return (now) => absentProblem(now) ?? (hasCluster(now) ? problemOf(now) : null);
+}
+
+export function hasCluster({ processes }: Observation): boolean {
+  return processes.some(isMember);
+}
+
+/**
+ * Returns which member is not running and ready yet, or null. Without a cluster, all processes count that have not
+ * finished. Those that a fault keeps down for good are not waited for.
+ */
+function absentProblem(now: Observation): string | null {
+  const { processes, faults } = now;
+  const timed = faults.find(({ healsMs }) => healsMs !== null);
+  if (timed !== undefined) return `a fault is still active: ${timed.text}`;
+  const awaited = processes.filter(({ member, state, exit }) =>
+    hasCluster(now) ? member !== null : state !== 'stopped' || (exit !== null && exit.code !== 0),
+  );
+  const away = awaited.find(
+    ({ name, state, ready }) =>
+      !(state === 'running' && ready) && !faults.some(({ targets }) => targets.includes(name)),
+  );
+  return away === undefined ? null : `${away.name} is not running and ready yet`;
+}
+
+function reached(until: Milestone, now: Observation): string {
+  const leaders = followedLeaders(now).map(({ name, term }) => `${name} leads${inTerm(term)}`);
+  return leaders.length === 0 || until === 'healed' ? '' : `: ${leaders.join(', ')}`;
+}

@@ -1,0 +1,183 @@
+/** The active faults of a run. Reports their changes as events and log lines; the controller decides on them. */
+import type { Turns } from '../../base/turns.ts';
+import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
+import { effectiveAt } from '../../supervisor/observe/upgrade.ts';
+import type { FaultKind } from '../model/kind.ts';
+import type { FaultProcesses } from '../model/processes.ts';
+import { findProcess, type Outcome } from '../model/tools.ts';
+import { allTarget } from '../planning/all-target.ts';
+import { formatFault } from '../planning/parse.ts';
+import { type FaultPlan, targetsOf } from '../planning/plan.ts';
+import { carrierOf, type Injection } from '../table.ts';
+import { Flapping } from './flapping.ts';
+import { HealTimer } from './heal-timer.ts';
+import { bringsBack, type Injected } from './lifting.ts';
+
+export interface ActiveFault extends Injected {
+  facts: FaultFacts;
+  /** The command as it was given, with words such as `leader`. */
+  readonly request: Injection;
+  readonly kind: FaultKind<Injection>;
+  /** How often its process had been started before the fault. */
+  readonly starts: number;
+  /** Aborted when the fault has ended or is being healed. */
+  readonly lifetime: AbortController;
+  /** Null if the fault needs an explicit heal. */
+  readonly timer: HealTimer | null;
+  /** Null if the fault stays for as long as it is active. */
+  readonly flapping: Flapping | null;
+  /**
+   * Resolves when the process has exited, the links have been checked once, or that has timed out. A timed heal waits
+   * for it, because a fault would count as ineffective if that takes longer than `--for`.
+   */
+  checked?: Promise<unknown>;
+  /** The id of the fault that this one has deferred, once that is injected. */
+  successor?: string;
+}
+
+export interface ActiveFaultsOptions {
+  readonly processes: FaultProcesses;
+  /** Returns the Unix time in milliseconds. */
+  now(): number;
+  readonly onEvent: (event: RunEvent) => void;
+  /** The changes of faults. */
+  readonly turns: Turns;
+  /** Aborted when the run is ending. */
+  readonly signal: AbortSignal;
+  /** Heals an expired fault. */
+  heal(id: string): Promise<Outcome>;
+  /** Called whenever a fault comes or goes for a while. */
+  flap(): Promise<void>;
+}
+
+export class ActiveFaults {
+  readonly #options: ActiveFaultsOptions;
+  readonly #byId = new Map<string, ActiveFault>();
+  #lastId = 0;
+
+  constructor(options: ActiveFaultsOptions) {
+    this.#options = options;
+  }
+
+  /** All of them, oldest first. */
+  get all(): readonly ActiveFault[] {
+    return [...this.#byId.values()];
+  }
+
+  /** What they are to do now, without those that are absent for a while or being healed. */
+  get plans(): readonly FaultPlan[] {
+    return this.all.flatMap(({ plan, kind, flapping, lifetime }) => {
+      const isLifted = lifetime.signal.aborted && kind.lastsUntilUndone !== true;
+      return isLifted || flapping?.isAbsent === true ? [] : [plan];
+    });
+  }
+
+  get(id: string): ActiveFault | null {
+    return this.#byId.get(id) ?? null;
+  }
+
+  /** Whether there has ever been a fault with this id. */
+  wasInjected(id: string): boolean {
+    const [, number] = /^f(\d+)$/.exec(id) ?? [];
+    return number !== undefined && Number(number) >= 1 && Number(number) <= this.#lastId;
+  }
+
+  /** Adds a fault that is about to be applied. An instantaneous fault is not listed. */
+  add(plan: FaultPlan, request: Injection): ActiveFault {
+    const { command, text, targets, links = [] } = plan;
+    const { type, flapMs } = command;
+    const kind = carrierOf(plan);
+    const forMs = kind.defers ? undefined : command.forMs;
+    const injectedMs = this.#options.now();
+    const facts: FaultFacts = {
+      id: `f${++this.#lastId}`,
+      type,
+      command: formatFault(command),
+      injection: command,
+      delayMs: links[0]?.delayMs || null,
+      text,
+      targets,
+      links: links.map(({ mode, jitterMs, isRelayed, refuses, bytesPerSecond, cutAfterBytes, ...link }) => link),
+      ...(kind.isSuspending && { isSuspending: true }),
+      ...(flapMs !== undefined && { isFlapping: true }),
+      injectedMs,
+      ...effectiveAt(null),
+      healsMs: forMs === undefined ? null : injectedMs + forMs,
+    };
+    const process = findProcess(plan.process, this.#options);
+    const isRestarting = process?.state === 'changing' && process.isWanted;
+    const wasRunning =
+      process !== undefined &&
+      (process.state === 'running' || isRestarting || this.all.some((fault) => bringsBack(fault, process)));
+    const timer = forMs === undefined ? null : this.#timerOf(facts, forMs);
+    const flapping = flapMs === undefined ? null : new Flapping(flapMs, () => this.#options.flap());
+    const lifetime = new AbortController();
+    const active = { facts, request, plan, kind, starts: process?.starts ?? 0, wasRunning, lifetime, timer, flapping };
+    if (targetsOf(request).includes(allTarget)) {
+      // All processes may be down, but a heal is expected.
+      const release = this.#options.processes.hold();
+      lifetime.signal.addEventListener('abort', () => void this.#options.turns.done.then(release));
+    }
+    if (kind.lasts) this.#byId.set(facts.id, active);
+    return active;
+  }
+
+  #timerOf(facts: FaultFacts, forMs: number): HealTimer {
+    const { heal, signal, processes } = this.#options;
+    const onDelayed = (problem: string) => this.#note(facts, `healing is incomplete: ${problem}`);
+    return new HealTimer(forMs, { heal: () => heal(facts.id), onDelayed, signal }, processes);
+  }
+
+  /** Removes a fault that could not be applied. It has not been announced yet. */
+  withdraw({ facts, lifetime, timer, flapping }: ActiveFault): void {
+    this.#byId.delete(facts.id);
+    if (facts.id === `f${this.#lastId}`) this.#lastId--;
+    lifetime.abort();
+    timer?.end(this.#options.turns.done);
+    flapping?.end();
+  }
+
+  /** Reports that a fault has been applied, and what it misses. */
+  injected(active: ActiveFault, gaps: readonly string[] = []): void {
+    active.facts = { ...active.facts, text: [active.facts.text, ...gaps].join('; ') };
+    const { facts } = active;
+    this.#note(facts, facts.text);
+    this.#options.onEvent({ type: 'fault-injected', atMs: facts.injectedMs, fault: facts });
+  }
+
+  /** Reports that the effect of a fault has been observed. */
+  markEffective(active: ActiveFault): void {
+    const { id, injectedMs } = active.facts;
+    const atMs = Math.max(this.#options.now(), injectedMs);
+    active.facts = { ...active.facts, ...effectiveAt(atMs) };
+    this.#options.onEvent({ type: 'fault-effective', atMs, id, afterMs: atMs - injectedMs });
+  }
+
+  /** Adds to the text of a fault why it has had no effect. */
+  misfired(active: ActiveFault, reason: string): void {
+    active.facts = { ...active.facts, text: `${active.plan.text}; ${reason}` };
+    this.#note(active.facts, reason);
+  }
+
+  /** Reports that a fault is about to be undone, which may take a while. */
+  healing({ facts, lifetime }: ActiveFault): void {
+    lifetime.abort();
+    this.#note(facts, 'is being healed');
+  }
+
+  /** Ends a fault and reports it as healed. Its effect is undone by others. Safe to repeat. */
+  end(active: ActiveFault): void {
+    const { id, command } = active.facts;
+    if (!this.#byId.delete(id) && active.kind.lasts) return;
+    active.lifetime.abort();
+    active.flapping?.end();
+    // This turn may still start what the fault has ended.
+    active.timer?.end(this.#options.turns.done);
+    if (active.kind.lasts) this.#note(active.facts, 'healed');
+    this.#options.onEvent({ type: 'fault-healed', atMs: this.#options.now(), id, command });
+  }
+
+  #note({ id, targets }: FaultFacts, text: string): void {
+    for (const name of targets) this.#options.processes.note(name, `fault ${id}: ${text}`);
+  }
+}

@@ -1,0 +1,40 @@
+/** Finds TCP connections between two participants that do not pass the relay. */
+
+import type { Connection } from '../../base/system/api.ts';
+import { system } from '../../base/system/system.ts';
+import type { Address, Participant } from '../../supervisor/participant.ts';
+import { isLocalhost } from '../../supervisor/services/connection-string.ts';
+import type { Link } from '../model/link-backend.ts';
+import type { ProcessHandle } from '../model/processes.ts';
+
+/**
+ * Returns the links that have such a connection now. Takes some milliseconds. Between two processes, `counts` gets the
+ * end of the connection at `from`.
+ */
+export function directLinks(
+  links: readonly Link[],
+  processes: readonly Pick<ProcessHandle, 'name' | 'pids'>[],
+  services: readonly Pick<Participant, 'name' | 'addresses'>[],
+  counts = (_end: Connection) => true,
+): readonly Link[] {
+  const meant = processes.filter(({ name }) => links.some(({ from, to }) => name === from || name === to));
+  const owners = new Map(meant.flatMap(({ name, pids }) => pids().map((pid) => [pid, name] as const)));
+  const ends = system.connections([...owners.keys()]);
+  const endsOf = (name: string) => ends.filter(({ pid }) => owners.get(pid) === name);
+  const isDirect = ({ from, to }: Link) => {
+    const theirs = new Set(endsOf(to).map(({ localPort, remotePort }) => `${remotePort} ${localPort}`));
+    return endsOf(from)
+      .filter(counts)
+      .some(({ localPort, remotePort }) => theirs.has(`${localPort} ${remotePort}`));
+  };
+  const callsService = (caller: string, server: string) =>
+    services
+      .flatMap(({ name, addresses }) => (name === server ? addresses : []))
+      .some((address) => endsOf(caller).some((connection) => leadsTo(address, connection)));
+  return links.filter((link) => isDirect(link) || callsService(link.from, link.to) || callsService(link.to, link.from));
+}
+
+/** The name of another host is not resolved, so any connection to its port counts. */
+function leadsTo({ host, port }: Address, { remoteHost, remotePort }: Connection): boolean {
+  return remotePort === port && (!isLocalhost(host) || isLocalhost(remoteHost));
+}

@@ -1,0 +1,86 @@
+import { err } from '../../base/result.ts';
+import type { Command, FaultKind, Immediate, Plan, Stepwise, Traits, Verb } from '../model/kind.ts';
+import type { Link } from '../model/link-backend.ts';
+import { endsOf, namesOf } from '../model/link-resolver.ts';
+import { isAwake } from '../model/live-state.ts';
+import { firstFailure, type LinkTools, type Outcome, success } from '../model/tools.ts';
+import { composeLinks } from './compose.ts';
+
+/** Defines a fault on links. Its `plan` returns the rules, and everything else is the same for all such faults. */
+export function defineLinkFault<C extends Command>(
+  kind: Verb<C> & Omit<Traits<C, LinkTools>, 'admit'> & Pick<Immediate<C, LinkTools>, 'whyUnseen'>,
+): FaultKind<C> {
+  return {
+    family: 'link',
+    requires: [],
+    lasts: true,
+    flaps: true,
+    whyUnseen: 'there has been no traffic on these links',
+    hint,
+    gaps,
+    admit,
+    watch,
+    apply: setLinks,
+    lift: setLinks,
+    ...kind,
+  };
+}
+
+/** Defines a fault on single connections or calls in the relay. It is refused while a connection bypasses the relay. */
+export function defineRelayFault<C extends Command>(
+  kind: Verb<C> & Omit<Traits<C, LinkTools>, 'admit'> & Stepwise<C, LinkTools>,
+): FaultKind<C> {
+  return {
+    ...kind,
+    family: 'link',
+    requires: ['relayed-link', ...(kind.requires ?? [])],
+    gaps,
+    admit({ links = [] }, tools) {
+      const bypass = tools.links.bypass?.(links) ?? null;
+      return bypass === null ? success : err(bypass);
+    },
+  };
+}
+
+function admit({ links: rules = [] }: Plan, { links }: LinkTools): Outcome {
+  const unsupported = rules.filter(({ to, isRelayed }) => !isRelayed && !links.supports(to).ok);
+  return firstFailure(unsupported.map(({ from }) => links.supports(from)));
+}
+
+async function gaps({ links: rules = [] }: Plan, { links }: LinkTools): Promise<readonly string[]> {
+  const relayed = rules.filter(({ isRelayed }) => isRelayed);
+  return relayed.length === 0 ? [] : (links.gaps?.(relayed) ?? []);
+}
+
+function hint({ links: rules = [] }: Plan, { links }: LinkTools): string | null {
+  const relayed = rules.filter(({ isRelayed }) => isRelayed);
+  if (relayed.length === 0) return null;
+  return links.bypass?.(relayed) ?? links.whyUnused?.(relayed) ?? null;
+}
+
+function setLinks(_: Plan, { links }: LinkTools, active: readonly Plan[]): Promise<Outcome> {
+  return links.setLinks(composeLinks(active));
+}
+
+/**
+ * The effect shows when every link that can be probed has lost or delayed a message. One is enough if losses are rare
+ * or nothing can be sent. Links of the relay cannot be probed, so one of them is enough as well, unless a connection
+ * bypasses the relay.
+ */
+async function watch({ links: rules = [] }: Plan, { processes, links }: LinkTools): Promise<() => Promise<boolean>> {
+  const hits = async () =>
+    new Map((await links.observed(new Set(endsOf(rules)))).map(({ from, to, hit }) => [`${from}>${to}`, hit]));
+  const before = await hits();
+  return async () => {
+    const awake = namesOf(processes.all().filter(isAwake));
+    const live = rules.filter(({ from, to, isRelayed }) => !isRelayed && awake.includes(from) && awake.includes(to));
+    const probed = (await links.probe?.(live)) ?? [];
+    const now = await hits();
+    const isHit = ({ from, to }: Link) => (now.get(`${from}>${to}`) ?? 0) > (before.get(`${from}>${to}`) ?? 0);
+    const relayed = rules.filter(({ isRelayed }) => isRelayed);
+    if (relayed.length > 0 && (!relayed.some(isHit) || links.bypass?.(relayed) != null)) return false;
+    if (relayed.length === rules.length) return true;
+    const isRare = live.some(({ cut, delayMs }) => !cut && delayMs === 0);
+    return isRare || probed.length === 0 ? live.some(isHit) : probed.every(isHit);
+  };
+}

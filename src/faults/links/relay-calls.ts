@@ -1,0 +1,62 @@
+/** The supervisor's handle on the calls in the relay: it arms faults, passes on their hits, and reads traces. */
+import type { Result } from '../../base/result.ts';
+import type { TlsFallback } from '../calls/recording.ts';
+import type { CallFault, TracedCall } from '../model/call.ts';
+import type { Link } from '../model/link-backend.ts';
+import type { Steps } from '../model/tools.ts';
+import type { ProxyThread } from '../proxy/thread.ts';
+
+export class RelayCalls {
+  readonly #proxy: ProxyThread;
+  #lastId = 0;
+
+  constructor(proxy: ProxyThread) {
+    this.#proxy = proxy;
+  }
+
+  /** Returns the steps that arm and disarm a fault. */
+  steps(fault: CallFault, links: readonly Link[]): Steps {
+    const id = ++this.#lastId;
+    const proxy = this.#proxy;
+    return {
+      begin(_signal, trigger) {
+        if (trigger !== undefined) proxy.triggers.set(id, trigger);
+        return proxy.ask('addCallRule', { ...fault, id, links });
+      },
+      end: () => proxy.ask('removeCallRule', id).finally(() => proxy.triggers.delete(id)),
+    };
+  }
+
+  /** Keeps these values out of labels. Rejects if the relay has failed. */
+  async hideCredentials(values: readonly string[]): Promise<void> {
+    valueOrThrow(await this.#proxy.ask('hideCredentials', [...new Set(values)]));
+  }
+
+  /**
+   * Adds `CallWrites` to the traced calls of all later connections, and declines PostgreSQL's optional TLS on loopback,
+   * except for `tlsCallers`. The ids of actions count up from `firstActionId`. Rejects if the relay has failed.
+   */
+  async recordWrites(firstActionId: number, tlsCallers: readonly string[] = []): Promise<void> {
+    valueOrThrow(await this.#proxy.ask('recordWrites', firstActionId, tlsCallers));
+  }
+
+  /** Rejects if the relay has failed. */
+  async tlsFallbacks(): Promise<readonly TlsFallback[]> {
+    return valueOrThrow(await this.#proxy.ask('tlsFallbacks'));
+  }
+
+  /** Resolves to the previous trace. Rejects if the relay has failed. */
+  async startTrace(): Promise<readonly TracedCall[]> {
+    return valueOrThrow(await this.#proxy.ask('startTrace'));
+  }
+
+  /** Resolves to the calls since `startTrace`. Rejects if the relay has failed. */
+  async trace(): Promise<readonly TracedCall[]> {
+    return valueOrThrow(await this.#proxy.ask('trace'));
+  }
+}
+
+function valueOrThrow<T>(result: Result<T, string>): T {
+  if (!result.ok) throw new Error(result.error);
+  return result.value;
+}

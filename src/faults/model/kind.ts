@@ -1,0 +1,224 @@
+/** The definition of a fault kind: syntax, planning and execution. Only functions that take tools are impure. */
+import type { Fields } from '../../base/json-check.ts';
+import { ok, type Result } from '../../base/result.ts';
+import type { LinkRule } from './link-backend.ts';
+import type { ProcessHandle } from './processes.ts';
+import type { Requirement, Requires } from './requirements.ts';
+import type { Target, TargetResolver } from './target-resolver.ts';
+import type { Applied, FaultTools, Outcome, ProcessTools, Steps } from './tools.ts';
+import type { Flags, Words } from './words.ts';
+
+export interface Timed {
+  /** The fault heals by itself after this time. */
+  readonly forMs?: number;
+  /** The fault comes and goes: it is there for this time, then absent for as long, and so on. */
+  readonly flapMs?: number;
+}
+
+export interface Command extends Timed {
+  /** The verb. */
+  readonly type: string;
+}
+
+/** The command of a fault that hits one process. */
+export interface CommandOn<Type extends string> {
+  readonly type: Type;
+  readonly target: Target;
+}
+
+/** A subcommand of `clusterctl fault`, and its arguments. */
+export interface Verb<C extends Command> {
+  readonly type: C['type'];
+  /** The verb and its operands, as in `kill NAME`. */
+  readonly usage: string;
+  readonly summary: string;
+  /** Example arguments for the help. By default, `usage` with a member's name. */
+  readonly example?: string;
+  /** What completion offers after the verb: targets, ids of active faults, or flags. */
+  readonly operands?: 'targets' | 'faults' | 'flags';
+  /** The operand may be `all`. */
+  readonly takesAll?: true;
+  readonly flags?: Flags;
+  /** The fault stays until it is healed, and takes `--for`. Without this, it is over as soon as its steps are done. */
+  readonly lasts?: true;
+  /** The fault waits for a call. Its command returns once it is armed, and a `Trigger` reports the effect. */
+  readonly isArmed?: true;
+  /** The armed fault only postpones the one that it sets off. That one gets its `--for`, and both end together. */
+  readonly defers?: true;
+  /** Returns another kind with the same words, if that carries out this command. */
+  variantFor?(command: C): FaultKind<C> | undefined;
+  /** Returns the words of the fault that this one injects when it hits a call. `caller` is absent before that. */
+  setsOff?(command: C, caller?: string): string | null;
+  /** The fault takes `--flap`. Only the rules of links can come and go. */
+  readonly flaps?: true;
+  /** The error is a sentence that says what is possible. */
+  parse(words: Words): Result<C, string>;
+  /** Returns the arguments after the verb that `parse` reads as this command. */
+  format(command: C): readonly string[];
+  /** The checks of the command as JSON. docs/reference/control-protocol.md describes its fields. */
+  readonly fields: Fields<Omit<C, keyof Command>>;
+  /** Checks what depends on several fields. */
+  checkTogether?(command: C): Outcome;
+  /** Replaces each target of the command. Needed only for targets that are not in the field `target`. */
+  retarget?(command: C, replace: (target: Target) => Target): C;
+  /** Whether the command can be planned only while a member leads, even if none of its targets is `leader`. */
+  needsLeader?(command: C): boolean;
+}
+
+/** A kind as the controller sees it. Kinds are written with one of the `define…Fault` functions. */
+export type FaultKind<C extends Command> = Definition<C, FaultTools> &
+  ProcessEffects<C> &
+  ClusterEffects & { readonly family: 'process' | 'link' | 'etcd'; readonly requires: Requires<C> };
+
+type Definition<C extends Command, Tools> = Verb<C> & Traits<C, Tools> & (Immediate<C, Tools> | Stepwise<C, Tools>);
+
+/** Defines a fault on any process of the run. */
+export function defineProcessFault<C extends Command>(
+  kind: Definition<C, ProcessTools> & ProcessEffects<C>,
+): FaultKind<C> {
+  return { ...kind, family: 'process', requires: ['supervised', ...(kind.requires ?? [])] };
+}
+
+/** Defines a fault on etcd members or on their cluster. */
+export function defineEtcdFault<C extends Command>(
+  kind: Definition<C, FaultTools> & ProcessEffects<C> & ClusterEffects,
+): FaultKind<C> {
+  return { ...kind, family: 'etcd', requires: ['etcd', ...(kind.requires ?? [])] };
+}
+
+/** A planned fault. Targets such as `leader` are resolved and no longer change. */
+export interface Plan<C extends Command = Command> {
+  /** The command that injects the same fault, whoever leads by then. */
+  readonly command: C;
+  /** A human-readable description of the fault. */
+  readonly text: string;
+  /** Names of processes. */
+  readonly targets: readonly string[];
+  /** The process that the fault is about. Absent if it is about several. */
+  readonly process?: string;
+  readonly links?: readonly LinkRule[];
+  /** Why the fault may have hit an unintended process. Its text includes this warning. */
+  readonly doubt?: string;
+  /** It hits a member that runs elsewhere, so the user's commands carry it out. */
+  readonly isRemote?: true;
+}
+
+/** An entry of the dashboard's palette. `question` is asked first, if the fault cannot be undone. */
+export type Offer<C extends Command> = readonly [label: string, command: C, question?: string];
+
+/** What a fault does to the processes or links that it hits, as their clients see it. */
+export type Harm = 'stops' | 'stops-in-turn' | 'stops-cluster' | 'slows' | 'resets' | 'none';
+
+/**
+ * A way in which `chaos explore` tries a fault. Rank 1 is the likeliest to find a bug. `words` follow the verb, and
+ * `says` is a clause for people. In both, PROCESS stands for any process, MEMBER for one of a cluster, and CALLER and
+ * SERVER for the ends of a link that is in use. `behind` is another sample, with its verb, during which this one is
+ * also tried on the same processes.
+ */
+export type Sample = readonly [rank: 1 | 2 | 3, words: string, says?: string, behind?: string];
+
+export interface Traits<C extends Command, Tools> {
+  /** What its targets and links must be. Lint, refusals, the search and the manual's tables follow from this. */
+  readonly requires?: Requires<C>;
+  /** Returns the closest fault that works where a requirement is not met, as words. */
+  alternative?(target: string): Partial<Record<Requirement, string>>;
+  /** A command of the user can carry it out on a member that runs elsewhere, whose responses show the effect. */
+  readonly worksRemotely?: true;
+  /** Decides what the fault does, given who runs and who leads now. The error says what is possible instead. */
+  plan(command: C, resolver: TargetResolver): Result<Plan<C>, string>;
+  /** Returns the palette's entries for one member. */
+  memberOffers?(target: string): readonly Offer<C>[];
+  /** The palette's entries for a cluster. */
+  readonly clusterOffers?: readonly Offer<C>[];
+  /** If absent, `chaos explore` tries the palette's entries, or else the verb with a process, with a link or alone. */
+  readonly samples?: readonly Sample[];
+  /** The samples for traced data folders. Disk faults in `samples` are only for bundled members. */
+  readonly dataSamples?: readonly Sample[];
+  /** If absent, the fault stops what it hits. */
+  harm?(command: C): Harm;
+  /** Refuses a fault that is impossible in the current state of the run, or beside the active ones. */
+  admit?(plan: Plan<C>, tools: Tools, active: readonly Plan[]): Outcome;
+  /** Resolves to a clause for everything that the fault misses. The clauses become a part of its text. */
+  gaps?(plan: Plan<C>, tools: Tools): Promise<readonly string[]>;
+}
+
+interface ProcessEffects<C extends Command> {
+  /** Whether the fault ends its process, at once or at a write. Healing another fault does not restart it. */
+  keepsDown?(command: C): boolean;
+  /** Whether healing starts the process again if it is down. If absent: whether the fault keeps it down. */
+  bringsBack?(command: C, process: ProcessHandle): boolean;
+  /** Whether the fault was undone without a heal. `hasStarted`: the process has restarted, or left the run. */
+  isUndone?(hasStarted: boolean, process: ProcessHandle | undefined): boolean;
+  /** The fault reaches an etcd only through its process. `silences`: the etcd stops responding. */
+  readonly onProcess?: 'silences' | 'hinders';
+  /** Processes may exit because of the fault, although it does not keep them down. */
+  readonly causesExits?: true;
+  /** Whether the fault explains an unrequested exit of its process. By default, such an exit is a crash. */
+  explainsExit?(exit: { readonly isMember: boolean; readonly isHealed: boolean }, command: C): boolean;
+  /** The fault suspends and resumes its process all the time, which must not be shown as paused. */
+  readonly isSuspending?: true;
+  /** The fault is healed before others, because its member cannot be told to lift them until then. */
+  readonly healsFirst?: true;
+  /** The member carries out the fault itself, and could not lift it after becoming another kind of etcd. */
+  readonly isTiedToEtcd?: true;
+}
+
+interface ClusterEffects {
+  /** The fault deliberately discards the writes since the fault with this verb. */
+  readonly goesBackTo?: string;
+  /** The fault changes the whole cluster, and is refused while another one with this trait is in progress. */
+  readonly isExclusive?: true;
+  /** The members have to agree before the fault is undone. */
+  readonly needsQuorum?: true;
+  /** The fault has its effect until it is undone completely, not only until healing begins. */
+  readonly lastsUntilUndone?: true;
+  /** The cluster keeps the fault in its data, so it has to be undone before the members end. */
+  readonly outlastsRun?: true;
+  /** A new member takes the place of the old one. It has another id, which the rules of links must name. */
+  readonly bringsNewMember?: true;
+}
+
+/** A fault that is applied at once, and polled until its effect shows. `active` lists the faults in force. */
+export interface Immediate<C extends Command, Tools> {
+  /** Called before `apply`. Resolves to a function that tells whether the effect has shown since. */
+  watch(plan: Plan<C>, tools: Tools): Promise<() => boolean | Promise<boolean>>;
+  apply(plan: Plan<C>, tools: Tools, active: readonly Plan[]): Promise<Applied>;
+  /** In one heal, it is called once for each kind and process, and once for all link faults. */
+  lift?(plan: Plan<C>, tools: Tools, active: readonly Plan[]): Promise<Outcome>;
+  /** How long the command waits for the effect, if not 3 s. The supervisor keeps watching afterwards. */
+  readonly effectTimeoutMs?: number;
+  /** The likely reason if no effect has shown by then. */
+  readonly whyUnseen?: string;
+  /** Returns what keeps the fault from having any effect in this run, if that is known. */
+  hint?(plan: Plan<C>, tools: Tools): string | null;
+}
+
+/** A fault whose steps run concurrently with other faults. It observes its own effect, with its own timeouts. */
+export interface Stepwise<C extends Command, Tools> {
+  steps(plan: Plan<C>, tools: Tools): Steps;
+  /** Names what the steps change. They begin only when no fault with the same subject is being undone. */
+  subject?(command: C): string;
+  /** Faults with the same subject make one change together, which the last of them undoes. */
+  readonly isShared?: true;
+}
+
+/** Returns the plan of a fault on the process `name`. `text` is a sentence about it. */
+export function planOn<C extends CommandOn<string>>(name: string, command: C, text: string): Plan<C> {
+  return { command: { ...command, target: name }, text, targets: [name], process: name };
+}
+
+/** Plans a fault on all members of the only cluster. */
+export function planOnCluster<C extends Command>(
+  resolver: TargetResolver,
+  command: C,
+  text: string,
+): Result<Plan<C>, string> {
+  const cluster = resolver.cluster();
+  return cluster.ok ? ok({ command, text, targets: cluster.value.map(({ name }) => name) }) : cluster;
+}
+
+/** Returns the commands of the faults that are of the same kind as this one, and about the same process. */
+export function alike<C extends Command>({ command, process }: Plan<C>, plans: readonly Plan[]): readonly C[] {
+  const isAlike = (plan: Plan): plan is Plan<C> => plan.command.type === command.type && plan.process === process;
+  return plans.filter(isAlike).map((plan) => plan.command);
+}

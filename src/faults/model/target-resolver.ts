@@ -1,0 +1,241 @@
+/** Resolves the targets of a fault to processes at injection time. Pure. */
+
+import type { Random } from '../../base/ports.ts';
+import { quorumOf } from '../../base/quorum.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { etcdCluster } from '../../supervisor/config/clusters.ts';
+import { clusterNames, declaredClusters, isClient, isEtcd, isInCluster } from '../../supervisor/participant.ts';
+import { isAwake, type LiveParticipant } from './live-state.ts';
+
+/** The name of a process, or one of the `roleTargets`, or `leader:CLUSTER`, `follower:CLUSTER` or `used-by:NAME`. */
+export type Target = string;
+
+/**
+ * Words that stand for a member of the main cluster: the one that `clusterctl.yaml` declares, or else that of the
+ * etcds. Without a cluster, `random` is any process. A process with such a name has priority.
+ */
+export const roleTargets = ['leader', 'follower', 'random'] as const;
+
+export interface RoleTarget {
+  readonly role: (typeof roleTargets)[number];
+  /** The name of a declared cluster, or `etcd`. Null for the main cluster. */
+  readonly cluster: string | null;
+}
+
+/** Returns what a target such as `leader` or `follower:db` stands for, or null if it is none of these. */
+export function roleIn(target: Target): RoleTarget | null {
+  const [, word = target, cluster = null] = /^(leader|follower):(.+)$/.exec(target) ?? [];
+  const role = roleTargets.find((candidate) => candidate === word);
+  return role === undefined ? null : { role, cluster };
+}
+
+/** Returns NAME if the target is `used-by:NAME`, which stands for the member that this process uses. Otherwise null. */
+export function userIn(target: Target): string | null {
+  return /^used-by:(.+)$/.exec(target)?.[1] ?? null;
+}
+
+export const needsRelay = 'start the run with --links, or startCluster({ links: true })';
+
+export class TargetResolver {
+  /** All participants but clients, which only faults on links can name. */
+  readonly #targets: readonly LiveParticipant[];
+  readonly everybody: readonly LiveParticipant[];
+  readonly #random: Random;
+
+  constructor(participants: readonly LiveParticipant[], random: Random) {
+    this.#targets = participants.filter((participant) => !isClient(participant));
+    this.everybody = participants;
+    this.#random = random;
+  }
+
+  /** Returns the process that is meant, whatever it is. */
+  process(target: Target): Result<LiveParticipant, string> {
+    const named = this.#targets.find(({ name }) => name === target);
+    if (named !== undefined) return ok(named);
+    const role = roleIn(target);
+    if (role !== null) return this.#byRole(role);
+    const user = userIn(target);
+    if (user !== null) return this.#usedBy(user);
+    const [member, other] = this.#targets.filter(({ etcd }) => etcd?.name === target);
+    if (member !== undefined)
+      return other === undefined
+        ? ok(member)
+        : err(`${member.name} and ${other.name} are both called ${target}: name one of them`);
+    const processes = this.#targets.flatMap(({ name, isService }) => (isService ? [] : name));
+    const services = this.#targets.flatMap(({ name, isService }) => (isService ? name : []));
+    const known = `processes: ${processes.join(', ')}${services.length === 0 ? '' : `; services: ${services.join(', ')}`}`;
+    return err(`there is no process ${target} (${known}; or leader, follower, random)`);
+  }
+
+  /** Resolves one end of a link: a process, a client, all instances of an entry, or for `etcd` all members. */
+  ends(target: Target): Result<readonly LiveParticipant[], string> {
+    const named = this.everybody.filter(({ name }) => name === target);
+    if (named.length > 0) return ok(named);
+    const instances = this.#targets.filter(({ entry }) => entry === target);
+    if (instances.length > 0) return ok(instances);
+    if (target === 'etcd' && this.members().length > 0) return ok(this.members());
+    const found = this.process(target);
+    return found.ok ? ok([found.value]) : found;
+  }
+
+  /** Returns the etcd that is meant, whether it runs or not. */
+  member(target: Target): Result<LiveParticipant, string> {
+    const found = this.process(target);
+    if (!found.ok || isEtcd(found.value)) return found;
+    const names = this.members().map(({ name }) => name);
+    const others = [...names, ...(found.value.cluster === undefined ? [] : [`or leader:${etcdCluster}`])].join(', ');
+    return err(
+      `${found.value.name} is not an etcd member${names.length === 0 ? ', and the run has none' : ` (members: ${others})`}`,
+    );
+  }
+
+  /** Returns the process that is meant, if it runs. It may be paused. */
+  running(target: Target): Result<LiveParticipant, string> {
+    const found = this.process(target);
+    return !found.ok || found.value.state === 'running' ? found : err(`${found.value.name} is not running`);
+  }
+
+  /** Returns the name of the target etcd, if it can respond. */
+  awakeMember(target: Target): Result<string, string> {
+    const found = this.member(target);
+    if (!found.ok) return found;
+    return isAwake(found.value) ? ok(found.value.name) : err(`${found.value.name} is not running`);
+  }
+
+  /** Returns the name of the etcd that is meant, if the others are a quorum without it, or the fault is forced. */
+  expendable(target: Target, isForced: boolean): Result<string, string> {
+    const found = this.member(target);
+    if (!found.ok) return found;
+    const { name } = found.value;
+    const { size, quorum, others } = this.#without(name);
+    return isForced || others.length >= quorum
+      ? ok(name)
+      : err(
+          `without ${name}, ${others.length} of ${size} members run, but a quorum is ${quorum}: start the others first`,
+        );
+  }
+
+  /** Like `expendable`, but another member must also reach a quorum, which a membership change needs. */
+  removable(target: Target, isForced: boolean): Result<string, string> {
+    const found = this.expendable(target, isForced);
+    if (!found.ok || isForced) return found;
+    const { quorum, others } = this.#without(found.value);
+    return others.some(({ cutFrom }) => others.filter((other) => cutFrom?.has(other.name) !== true).length >= quorum)
+      ? found
+      : err(`without ${found.value}, no member reaches a quorum: heal the links between the others first`);
+  }
+
+  #without(name: string) {
+    const cluster = this.clusterOf(name);
+    const others = cluster.filter((member) => member.name !== name && isAwake(member));
+    return { size: cluster.length, quorum: quorumOf(cluster.length), others };
+  }
+
+  /** Returns the etcds. */
+  members(): readonly LiveParticipant[] {
+    return this.#targets.filter(isEtcd);
+  }
+
+  /** Returns the processes that run and are not paused, whatever they are. */
+  awake(): readonly LiveParticipant[] {
+    return this.#targets.filter((participant) => participant.process !== undefined && isAwake(participant));
+  }
+
+  /** Returns all members of the cluster that this one belongs to, in the order of the processes. */
+  clusterOf(name: string): readonly LiveParticipant[] {
+    const own = this.#targets.find((participant) => participant.name === name);
+    if (own?.cluster !== undefined && !isEtcd(own)) return this.#membersOf(own.cluster);
+    // Members that have not reported a cluster id belong to the only cluster there is.
+    if (this.#etcdClusterCount() < 2) return this.members();
+    return this.members().filter(
+      (member) => member === own || (member.clusterId !== undefined && member.clusterId === own?.clusterId),
+    );
+  }
+
+  /** Returns the members of the only etcd cluster. */
+  cluster(): Result<readonly LiveParticipant[], string> {
+    if (this.members().length === 0)
+      return err('the run has no etcd cluster: start it with --members 3, or add etcd to the Procfile');
+    const count = this.#etcdClusterCount();
+    return count < 2 ? ok(this.members()) : err(`there are ${count} clusters: name the members`);
+  }
+
+  #etcdClusterCount(): number {
+    return new Set(this.members().flatMap(({ clusterId }) => clusterId ?? [])).size;
+  }
+
+  /** Returns the members of the cluster that the `roleTargets` are about. */
+  mainCluster(): Result<readonly LiveParticipant[], string> {
+    const names = declaredClusters(this.#targets);
+    const [only = etcdCluster] = names;
+    if (names.length < 2) return this.#clusterCalled(only);
+    return err(`the run has several clusters (${names.join(', ')}): name a member or a cluster, as in leader:${only}`);
+  }
+
+  /** Whether any process is a member of a cluster. */
+  get hasCluster(): boolean {
+    return this.#targets.some(isInCluster);
+  }
+
+  #membersOf(name: string): readonly LiveParticipant[] {
+    return this.#targets.filter(({ cluster }) => cluster === name);
+  }
+
+  #clusterCalled(name: string): Result<readonly LiveParticipant[], string> {
+    if (name === etcdCluster) return this.cluster();
+    const known = clusterNames(this.#targets);
+    if (known.includes(name)) return ok(this.#membersOf(name));
+    return err(
+      `there is no cluster ${name} (${known.length === 0 ? 'clusterctl.yaml can declare one' : `clusters: ${known.join(', ')}`})`,
+    );
+  }
+
+  /**
+   * Returns a warning if the target is `used-by:NAME`, and that process uses several members. Otherwise returns null.
+   */
+  doubtAbout(target: Target): string | null {
+    const user = this.everybody.find(({ name }) => name === userIn(target));
+    const names = user === undefined ? [] : this.#membersUsedBy(user).map(({ name }) => name);
+    if (names.length < 2) return null;
+    return `${user?.name} uses several members (${names.join(', ')}), and ${target} is only the busiest: name each member in a fault of its own`;
+  }
+
+  #membersUsedBy({ relay }: LiveParticipant): readonly LiveParticipant[] {
+    return relay?.used.flatMap((server) => this.members().filter(({ name }) => name === server)) ?? [];
+  }
+
+  #usedBy(name: string): Result<LiveParticipant, string> {
+    const user = this.everybody.find((participant) => participant.name === name);
+    if (user === undefined) return err(`used-by:${name}: there is no process ${name}`);
+    if (user.relay === undefined) return err(`used-by:${name} needs the relay: ${needsRelay}`);
+    const [member] = this.#membersUsedBy(user);
+    return member === undefined
+      ? err(`${name} has no open connection to a member at the addresses in its CLUSTERCTL_ENDPOINTS`)
+      : ok(member);
+  }
+
+  #byRole({ role, cluster: name }: RoleTarget): Result<LiveParticipant, string> {
+    if (role === 'random' && !this.hasCluster)
+      return this.#anyOf(this.awake(), 'no process is running: start one, or heal the active faults');
+    if (name === null && !this.hasCluster)
+      return err(
+        `there is no ${role}, because the run has no cluster: name a process, or declare clusters in clusterctl.yaml`,
+      );
+    const cluster = name === null ? this.mainCluster() : this.#clusterCalled(name);
+    if (!cluster.ok) return cluster;
+    const running = cluster.value.filter(isAwake);
+    if (role === 'random') return this.#anyOf(running, 'no member is running: start one, or heal the active faults');
+    const member = running.find((candidate) => candidate.role === role);
+    if (member !== undefined) return ok(member);
+    return err(
+      role === 'leader'
+        ? 'the cluster has no leader: wait for an election, or name a member'
+        : 'no follower is running: name a member instead',
+    );
+  }
+
+  #anyOf(processes: readonly LiveParticipant[], ifNone: string): Result<LiveParticipant, string> {
+    const chosen = processes.length === 0 ? undefined : processes[this.#random.below(processes.length)];
+    return chosen === undefined ? err(ifNone) : ok(chosen);
+  }
+}

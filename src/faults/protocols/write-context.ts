@@ -1,0 +1,61 @@
+/** The state that the readers of all connections share. It reduces values to what a `Write` may contain. Pure. */
+import { createHash } from 'node:crypto';
+import { plainText } from '../../base/plain-text.ts';
+import type { Digest, Write } from '../model/write.ts';
+import { keyPattern } from './labels.ts';
+import { remember } from './remember.ts';
+
+const actionIdRange = 1_000_000;
+const actionIdsMax = 16;
+const nameCharsMax = 200;
+
+/** All texts are in Latin-1, with one character for each byte. */
+export class WriteContext {
+  readonly #salt: string;
+  readonly #firstActionId: number;
+  readonly #hideCredentials: (text: string) => string;
+  readonly #idempotencyKeys = new Map<Digest, true>();
+  #lastTransaction = 0;
+
+  constructor(salt: string, firstActionId: number, hideCredentials: (text: string) => string) {
+    this.#salt = salt;
+    this.#firstActionId = firstActionId;
+    this.#hideCredentials = hideCredentials;
+  }
+
+  digest(values: readonly string[]): Digest {
+    const text = values.map((value) => `${value.length}:${value}`).join('');
+    return createHash('sha256').update(this.#salt).update(text, 'latin1').digest('base64url');
+  }
+
+  /** Returns the ids of actions that occur in these values, after the `known` ones. */
+  actionIdsIn(values: readonly string[], known: readonly number[] = []): Pick<Write, 'actionIds'> {
+    const ids = new Set(known);
+    for (const [digits] of values.join(' ').matchAll(/\d+/g)) {
+      const offset = Number(digits) - this.#firstActionId;
+      if (offset >= 0 && offset < actionIdRange && ids.size < actionIdsMax) ids.add(Number(digits));
+    }
+    return ids.size === 0 ? {} : { actionIds: [...ids] };
+  }
+
+  /** Returns a printable copy of a name. A substring would keep its whole statement in memory. */
+  name(text: string): string {
+    return plainText(this.#hideCredentials(Buffer.from(text, 'latin1').toString()).slice(0, nameCharsMax));
+  }
+
+  /** Describes a key of etcd or Redis. */
+  key(key: string): Pick<Write, 'target' | 'key'> {
+    return { target: keyPattern(this.name(key)), key: this.digest([key]) };
+  }
+
+  nextTransaction(): number {
+    return ++this.#lastTransaction;
+  }
+
+  /** Returns false if a request with this `Idempotency-Key` has succeeded before. */
+  claimIdempotencyKey(key: Digest): boolean {
+    const isNew = !this.#idempotencyKeys.has(key);
+    remember(this.#idempotencyKeys, key, true);
+    return isNew;
+  }
+}

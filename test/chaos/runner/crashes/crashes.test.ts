@@ -1,0 +1,125 @@
+/** Which exits fail a scenario, and what its report says about them. */
+
+import { describe, expect, it } from 'vitest';
+import { isCrashLoop, requiredUptimeMs } from '../../../../src/chaos/runner/crashes/crash-loop.ts';
+import { type Crash, Crashes, crashChecks, isCausedByFault } from '../../../../src/chaos/runner/crashes/crashes.ts';
+import { judge } from '../../../../src/chaos/runner/judge.ts';
+import { parseFault } from '../../../../src/faults/planning/parse.ts';
+import type { Run } from '../../../../src/run/run.ts';
+import type { RunEvent } from '../../../../src/supervisor/observe/model.ts';
+import { ManualClock } from '../../../support/manual-clock.ts';
+
+const exit = { code: 1, signal: null };
+const crash: Crash = {
+  name: 'worker',
+  isMember: false,
+  exit,
+  startedMs: 0,
+  atMs: 50,
+  restarts: false,
+  words: 'no space',
+};
+const restarted = { ...crash, restarts: true };
+
+function fault(words: string, target: string, injectedMs: number, healedMs: number): readonly RunEvent[] {
+  const [type = '', ...flags] = words.split(' ');
+  const command = [type, target, ...flags].join(' ');
+  const parsed = parseFault(command.split(' '));
+  const injection = parsed.ok ? parsed.value : expect.unreachable();
+  const facts = { id: 'f1', injection, type, command, text: '', delayMs: null, targets: [target], links: [] };
+  return [
+    { type: 'fault-injected', atMs: injectedMs, fault: { ...facts, injectedMs, effectiveMs: null, healsMs: null } },
+    { type: 'fault-healed', atMs: healedMs, id: 'f1', command },
+  ];
+}
+
+describe('a process that exits unexpectedly', () => {
+  it.each([
+    [[crash], 'failed', 'worker exited with code 1 before the end: no space'],
+    [[restarted, restarted], 'passed', 'worker was restarted 2 times, last after it exited with code 1: no space'],
+    [[restarted, crash], 'failed', 'worker was restarted once, and then exited with code 1 before the end: no space'],
+    [[crash, restarted], 'failed', expect.any(String)],
+  ])('fails the run unless its policy restarts it every time: %#', (crashes, outcome, detail) => {
+    expect(crashChecks(crashes)).toMatchObject([{ kind: 'process', subject: 'worker', outcome, detail }]);
+  });
+
+  it('is excused only by an active fault that can make it exit', () => {
+    expect(isCausedByFault(crash, fault('limit --memory=1M', 'worker', 10, 90))).toBe(true);
+    expect(isCausedByFault(crash, fault('limit --memory=1M', 'worker', 10, 20))).toBe(false);
+    expect(isCausedByFault(crash, fault('limit --memory=1M', 'worker', 60, 90))).toBe(false);
+    expect(isCausedByFault(crash, fault('limit --memory=1M', 'web', 10, 90))).toBe(false);
+    expect(isCausedByFault(crash, fault('pause', 'worker', 10, 90))).toBe(false);
+  });
+
+  it('is not excused by a fault that only hinders it', () => {
+    const member = { ...crash, name: 'etcd1', isMember: true };
+    expect(isCausedByFault(crash, fault('limit --files', 'worker', 10, 90))).toBe(false);
+    expect(isCausedByFault(member, fault('disk --slow 1s', 'etcd1', 10, 90))).toBe(false);
+    expect(isCausedByFault(member, fault('disk --full', 'etcd1', 10, 90))).toBe(true);
+  });
+
+  it('is not excused by the restart that it has not survived', () => {
+    expect(isCausedByFault(crash, fault('restart', 'worker', 10, 90))).toBe(false);
+    expect(isCausedByFault(crash, fault('kill', 'worker', 10, 90))).toBe(false);
+  });
+
+  it('is excused by an earlier fault too if it is a member, which may need several starts to rejoin', () => {
+    const member = { ...crash, name: 'etcd1', isMember: true };
+    expect(isCausedByFault(member, fault('replace', 'etcd1', 10, 20))).toBe(true);
+    expect(isCausedByFault(member, fault('kill', 'etcd1', 10, 90))).toBe(true);
+    expect(isCausedByFault(member, fault('kill', 'etcd1', 10, 20))).toBe(false);
+  });
+});
+
+describe('a restarted process', () => {
+  const seconds = (from: number, to: number) => ({ fromMs: from * 1_000, toMs: to * 1_000 });
+
+  it.each([
+    [0, 15, 5_000],
+    [0, 24, 8_000],
+    [30, 37, 14_000],
+    [30, 90, 30_000],
+  ])('that lived from %i s to %i s, with a heal at 20 s, must stay up for %i ms', (from, to, expected) => {
+    expect(requiredUptimeMs([seconds(from, to)], [seconds(10, 20)])).toBe(expected);
+  });
+
+  it.each([
+    [[1, 2, 31], 0, true],
+    [[1, 2, 29], 0, false],
+    [[-1, 2, 31], 0, false],
+    [[1, 2, 31], 40_000, false],
+  ])('with crashes %j s after the heal and steps until %i ms is looping: %s', (times, stepsEndMs, expected) => {
+    const lives = times.map((time) => seconds(time, time));
+    expect(isCrashLoop(lives, 0, stepsEndMs)).toBe(expected);
+  });
+
+  it.each([
+    [5_000, false, 'passed'],
+    [4_000, false, 'inconclusive'],
+    [0, true, 'failed'],
+  ])('with %i ms of uptime (looping: %s) is %s', (uptimeMs, isLooping, outcome) => {
+    expect(
+      crashChecks([restarted], [{ name: 'worker', uptimeMs, requiredMs: 5_000, isLooping }]).map(judge),
+    ).toMatchObject([{ outcome }]);
+  });
+});
+
+it('does not count the time since the previous start as uptime while a restart is pending', async () => {
+  const worker = {
+    spec: { name: 'worker', endpoint: null },
+    state: { type: 'running' },
+    settled: false,
+    startedAt: new Date(0),
+    until: async () => {},
+  };
+  const run = {
+    application: worker,
+    supervisor: { processes: [worker] },
+    observer: { observation: () => ({ events: [] }) },
+    onExit: (listener: (...args: unknown[]) => void) => listener(worker, exit),
+  };
+  const clock = new ManualClock();
+  const crashes = new Crashes(run as unknown as Run, { lastWords: () => '' }, clock);
+  await clock.advance(60_000);
+  expect(await crashes.stability([])).toMatchObject([{ uptimeMs: 0 }]);
+});

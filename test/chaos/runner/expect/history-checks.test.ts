@@ -1,0 +1,42 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { historyChecks } from '../../../../src/chaos/runner/expect/history-checks.ts';
+import { judge } from '../../../../src/chaos/runner/judge.ts';
+import type { PromiseName } from '../../../../src/chaos/scenario/scenario.ts';
+import { inTurn } from '../../history/judge.ts';
+import type { Line } from '../../history/model.ts';
+
+interface Expected {
+  readonly promises?: Readonly<Partial<Record<PromiseName, boolean>>>;
+  readonly writeGapMs?: number;
+}
+
+/** Returns the name and the outcome of each check of a history. */
+function outcomesOf(lines: readonly Line[], { promises = {}, writeGapMs }: Expected = {}) {
+  const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
+  const file = join(folder, 'history.jsonl');
+  writeFileSync(file, lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+  const output = new Map(Object.entries(promises) as [PromiseName, boolean][]); // the keys are typed above
+  const results = historyChecks(file, { promises: output, writeGapMs: writeGapMs ?? null }).map(judge);
+  rmSync(folder, { recursive: true });
+  return results.map(({ name, outcome }) => [name, outcome]);
+}
+
+it('a write gap limit is inconclusive without writers', () => {
+  const get = { type: 'get', key: 'x', value: null, revision: 1 };
+  expect(outcomesOf([{ version: 1 }, ...inTurn([get])], { writeGapMs: 3000 })).toEqual([
+    ['serializability', 'passed'],
+    ['write gap', 'inconclusive'],
+  ]);
+  expect(outcomesOf([{ version: 1 }, ...inTurn([get])])).toEqual([['serializability', 'passed']]);
+});
+
+it('a history that lacks the lease grants of its locks is inconclusive, unless the scenario excludes locks', () => {
+  const lock = { type: 'lock', name: 'm', client: 'A', lease: 'a', createRevision: 2 };
+  const lines = [{ version: 1 }, ...inTurn([lock, { ...lock, client: 'B', lease: 'b', createRevision: 3 }])];
+  expect(outcomesOf(lines)).toEqual([['locks', 'inconclusive']]);
+  expect(outcomesOf(lines, { promises: { locks: true } })).toEqual([['locks', 'inconclusive']]);
+  expect(outcomesOf(lines, { promises: { locks: false } })).toEqual([]);
+});

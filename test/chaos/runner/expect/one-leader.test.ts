@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest';
+import { OneLeaderTally, silenceMaxMs } from '../../../../src/chaos/runner/expect/one-leader.ts';
+import type { OneLeader } from '../../../../src/chaos/scenario/scenario.ts';
+
+/** Judges answers that come 100 ms apart: `A` claims to lead, `a` does not, `A2` claims term 2, `-a` ends, and a number lets time pass. */
+function judge(rule: OneLeader, answers: string): string {
+  const tally = new OneLeaderTally(['a', 'b'], 0);
+  let nowMs = 0;
+  for (const word of answers.split(' ')) {
+    nowMs += Number(word) || 100;
+    const [, ends, name, term] = /^(-?)([a-z])(\d*)$/i.exec(word) ?? [];
+    if (name === undefined) continue;
+    const process = name.toLowerCase();
+    const sample = { process, cluster: 'db', leads: name !== process, term: term ? Number(term) : null };
+    if (ends) tally.asleep(process, nowMs);
+    else tally.onSample({ ...sample, askedMs: nowMs - 10, heardMs: nowMs });
+  }
+  const { outcome, detail } = tally.judge(rule, ['a', 'b'], nowMs);
+  return `${outcome}: ${detail}`;
+}
+
+it.each([
+  ['always', 'A b A B B a', 'passed: no two of a, b claimed to lead at the same time, in 6 answers'],
+  ['always', 'A B A B a', 'failed: a and b claimed to lead at the same time'],
+  ['always', 'A -a B B A a', 'passed'],
+  ['per-term', 'A1 B2 A1 B2', 'passed'],
+  ['per-term', 'A2 a2 b2 B2', 'failed: a and b both claimed to lead in term 2'],
+  ['per-term', 'A b', 'inconclusive: a claimed to lead without a term: configure term, or use oneLeader: always'],
+  [
+    'always',
+    'a b a b',
+    'inconclusive: no member ever claimed to lead: check the role query of the cluster in clusterctl.yaml',
+  ],
+  ['always', 'A A A', 'inconclusive: b has not reported its role'],
+  ['always', 'A b -b A', 'inconclusive: b has not reported its role'],
+  ['always', `A b ${silenceMaxMs - 200} A b`, 'passed'],
+  ['always', `A b ${silenceMaxMs - 199} A b`, 'inconclusive: a did not report its role for 5 s'],
+  ['always', 'A b -b 4000 A 4000 A b', 'passed'],
+] as const)('oneLeader: %s with %s', (rule, answers, verdict) => expect(judge(rule, answers)).toContain(verdict));

@@ -1,0 +1,20 @@
+import { expect, it } from 'vitest';
+import { gistOf } from '../../../../src/chaos/runner/logs/log-tail.ts';
+
+const fields = '  field: null,\n'.repeat(300);
+
+it.each([
+  ['a.js:3\n  throw e;\n  ^\n\n', 'error: shutting down', `\n    at f (a.js:3) {\n${fields}}\n\nNode.js v22.1.0`],
+  ['a.js:3\n  throw "gone";\n  ^\n', 'gone', '\n(Use `node --trace-uncaught`)\n\nNode.js v22.1.0\nnpm error code 1'],
+  ['ready\n', 'panic: nil map', '\n\ngoroutine 1 [running]:\nmain.main()\n\t/a/main.go:9 +0x1d\nexit status 2'],
+  ['Traceback (most recent call last):\n  File "a.py", line 1, in f\n    g()\n', 'OSError: closed', ''],
+  ['ready\n', 'Exception in thread "main" java.io.EOFException', '\n\tat A.f(A.java:1)'.repeat(30)],
+  ['ready\n', "a.rb:1:in `f': closed (IOError)", "\n\tfrom a.rb:2:in `<main>'"],
+])('quotes the error of a crash (%#)', (before, error, after) => {
+  expect(gistOf((before + error + after).split('\n'))).toBe(error);
+});
+
+it('does not treat a handled error as the only cause', () => {
+  expect(gistOf(['Error: busy', '    at f (a.js:1)', 'giving up'])).toBe('Error: busy / giving up');
+  expect(gistOf(['Error: busy', '    at f (a.js:1)', ...'abcdefghijkl'])).toBe('j / k / l');
+});

@@ -1,0 +1,87 @@
+import { expect, it } from 'vitest';
+import { StatementParser } from '../../../../src/faults/protocols/sql/statement.ts';
+import type { Dialect } from '../../../../src/faults/protocols/sql/tokens.ts';
+import { WriteContext } from '../../../../src/faults/protocols/write-context.ts';
+import { actionId } from '../../calls/recorded.ts';
+
+/** Returns the last statement. */
+function read(sql: string, parameters: readonly string[] = [], dialect: Dialect = 'postgres') {
+  const parser = new StatementParser(dialect, new WriteContext('salt', actionId, String));
+  return parser.bind(parser.parse(sql).at(-1) ?? expect.fail(), () => parameters);
+}
+
+it.each<[Dialect, string, string]>([
+  ['postgres', "/* a /* ; */ ; */ INSERT INTO \"public\".\"Order\" VALUES ($a$;$a$, E'\\';', '\\')", 'insert Order'],
+  ['postgres', 'insert into shop.a select * from b for update on conflict do nothing', 'insert shop.a'],
+  ['postgres', 'insert into a values (1) on conflict (id) do update set n = excluded.n', 'put a'],
+  ['postgres', 'with old (id) as (select id from b for update) delete from only a using old', 'delete a'],
+  ['postgres', 'prepare p (int) as update a set n = $1; execute p (2)', 'update a'],
+  ['postgres', 'copy a (id) from stdin', 'insert a'],
+  ['mysql', '# ;\ninsert ignore `a` set n = "\\";"', 'insert a'],
+  ['mysql', 'delete x from a as x join b on x.id = b.id', 'delete a'],
+  ['mysql', 'update a join b on a.id = b.id set a.n = b.n', 'update a'],
+  ['mysql-verbatim', "select '\\'; replace into a values (1)", 'put a'],
+])('in %s, %s is read as %s', (dialect, sql, expected) => {
+  const { verb, target } = read(sql, [], dialect).change?.fields ?? {};
+  expect(`${verb} ${target}`).toBe(expected);
+});
+
+it.each([
+  ['update a set m = 1, "n" = ("a"."n" - $1)', true],
+  ['update a set n = coalesce(n, 0) + 1', true],
+  ["update a set log = log || 'x'", true],
+  ['insert into a values (1) on conflict (id) do update set n = a.n + excluded.n', true],
+  ['insert into a values (1) on duplicate key update n = values(n) + 1', undefined],
+  ['update a set n = coalesce($1, n), m = n + 1 where m = m + 0', undefined],
+])('%s is relative: %s', (sql, expected) => {
+  expect(read(sql).change?.fields.isRelative).toBe(expected);
+});
+
+it.each([
+  ['seen = now(), updated_at = 1700000000', '', true],
+  ['seen = $1', '2026-01-02T03:04:05.678Z', true],
+  ['seen = now(), state = $1', 'paid', undefined],
+  ['seen = null', '', undefined],
+])('an update of %s with %j is a touch: %s', (assignments, parameter, expected) => {
+  expect(read(`update a set ${assignments} where id = 1`, [parameter]).change?.fields.isTouch).toBe(expected);
+});
+
+it('the digests of an update depend on its row and its values, but not on timestamps', () => {
+  const fields = (...parameters: string[]) =>
+    read('update a set n = $1, at = $2 where id = $3', parameters).change?.fields;
+  const first = fields('1', '2026-01-01 00:00:00', '7');
+  const equality = (other: typeof first) => [other?.key === first?.key, other?.value === first?.value];
+  expect(equality(fields('1', '2026-01-01 00:00:09', '7'))).toEqual([true, true]);
+  expect(equality(fields('2', '2026-01-01 00:00:00', '7'))).toEqual([true, false]);
+  expect(equality(fields('1', '2026-01-01 00:00:00', '8'))).toEqual([false, true]);
+});
+
+it('a write has the ids of actions in its literals and parameters, and no other number', () => {
+  const { change } = read(`insert into a values ('p${actionId}', 999999999, $1)`, [`${actionId + 1}@example.org`]);
+  expect(change?.fields.actionIds).toEqual([actionId, actionId + 1]);
+});
+
+it.each([
+  ['call place_order(1)', 'the procedure place_order'],
+  ['select to_char(1), to_archive(1)', 'the function to_archive'],
+  ['select * from place_order(1)', 'the function place_order'],
+  ['with gone as (delete from a returning id) select count(*) from gone', 'a write to a in a with clause'],
+  ['update a, b set b.n = 1', 'a write to joined tables'],
+  ['select * into archive from a', 'the statement select into'],
+  ['with b as (select 1) select * into table archive from b', 'the statement select into'],
+  ['select * into temp from a', 'the statement select into'],
+  ['select 1 as into, a.into from a', undefined],
+  ['select * into local temp table t from a; insert into t values (1)', undefined],
+  ['truncate a', 'the statement truncate'],
+  ["commit prepared 'x'", 'a two-phase commit'],
+  ['select pg_advisory_lock(1), count(*)::numeric(9) from unnest($1) as t (n)', undefined],
+  ['create temp table t (n int); insert into t values (1)', undefined],
+  ['copy (select 1 from a) to stdout', undefined],
+])('%s has no counted change, and is unchecked as: %s', (sql, what) => {
+  const { change, unchecked } = read(sql);
+  expect([change, unchecked?.what]).toEqual([undefined, what]);
+});
+
+it('a select into a variable of MySQL is a read', () => {
+  expect(read('select n into @n from a', [], 'mysql').unchecked).toBeUndefined();
+});
