@@ -3,7 +3,6 @@
 import { effectText } from '../../faults/calls/call-words.ts';
 import { type CallPhase, phaseOf } from '../../faults/model/call.ts';
 import { type CallSite, isCommit } from '../call-sites.ts';
-import { isKnownRead } from '../reads.ts';
 import { type WriteComparison, writesText } from './write-comparison.ts';
 
 export interface CallSequence {
@@ -50,7 +49,8 @@ export function sequenceOf(
   const calls = sites.filter(isShown).map((site): SequenceCall => {
     const { caller, server, label, responseBytes, effect, committed = [], executed = [] } = site.call;
     const transaction = transactions.get(site);
-    const isRead = isKnownRead(site.call) && !transactionStart.test(label) && executed.length + committed.length === 0;
+    const isRead =
+      site.call.access === 'read' && !transactionStart.test(label) && executed.length + committed.length === 0;
     return {
       number: site.number,
       caller,

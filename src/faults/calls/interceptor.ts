@@ -2,12 +2,12 @@
 
 import type { CallHead, CallRecord, CallRule } from '../model/call.ts';
 import type { Direction } from '../model/link-backend.ts';
-import { type Command, type CommandReader, commandReaderFor } from '../protocols/command-reader.ts';
-import type { CallDecoder, Mark } from '../protocols/decoder.ts';
+import type { CallDecoder, Command, CommandReader, Mark } from '../protocols/decoder.ts';
 import { Http1Decoder } from '../protocols/http/http1-decoder.ts';
 import { isHttp1 } from '../protocols/http/http1-messages.ts';
 import { Http2Decoder, isHttp2 } from '../protocols/http/http2-decoder.ts';
 import { sslRefusal } from '../protocols/postgres/optional-tls.ts';
+import { commandReaderFor } from '../protocols/recognize.ts';
 import { TurnDecoder } from '../protocols/turn-decoder.ts';
 import type { CallLedger } from './ledger.ts';
 import type { WriteRecorder } from './recorder.ts';

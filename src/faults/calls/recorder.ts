@@ -2,14 +2,15 @@
 import { HpackError } from '../../server/http2/hpack-decoder.ts';
 import type { CallRecord } from '../model/call.ts';
 import type { Unchecked } from '../model/write.ts';
-import { isMysql, isPostgres } from '../protocols/command-reader.ts';
 import type { OpenExchange } from '../protocols/http/exchange.ts';
 import { isHttp1 } from '../protocols/http/http1-messages.ts';
 import { Http1Reader } from '../protocols/http/http1-writes.ts';
 import { isHttp2 } from '../protocols/http/http2-decoder.ts';
 import { Http2Reader } from '../protocols/http/http2-writes.ts';
 import { openExchange } from '../protocols/http/requests.ts';
+import { isMysql } from '../protocols/mysql/packets.ts';
 import { MysqlReader } from '../protocols/mysql/writes.ts';
+import { isPostgres } from '../protocols/postgres/messages.ts';
 import type { OptionalTls } from '../protocols/postgres/optional-tls.ts';
 import { PostgresReader } from '../protocols/postgres/writes.ts';
 import { isRedis, RedisReader } from '../protocols/redis/writes.ts';

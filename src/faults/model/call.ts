@@ -4,17 +4,21 @@ import type { CallWrites } from './write.ts';
 
 export type CallPhase = 'request' | 'response';
 
-/** What a decoder knows about a call. It contains no payload. */
-export interface CallHead {
+/** What a request does. It contains no payload. */
+export interface Operation {
   /** Such as `POST /charge` or `insert into orders`. */
   readonly label: string;
+  /** `unknown` includes unreadable requests, the upkeep of a session, and waits for a job. */
+  readonly access: 'read' | 'write' | 'unknown';
+}
+
+/** What a decoder knows about a call. */
+export interface CallHead extends Operation {
   /** The size of the first part of the request. It only serves to tell calls apart. */
   readonly requestBytes: number;
   readonly isHttp1?: true;
   /** Commands that the label may omit, such as the `commit` of a batch. Later chunks of the request can add to them. */
   readonly commands?: readonly string[];
-  /** The label looks like a read, but the request calls an unknown function or has a further statement. */
-  readonly hidesWrite?: true;
   /** A message within a turn. It has no response. Without `commands`, only a filter that names its label selects it. */
   readonly isMessage?: true;
 }

@@ -1,6 +1,5 @@
 /** Finds the calls in the bytes of one connection. A decoder never changes or buffers them. Pure. */
 import type { CallHead } from '../model/call.ts';
-import type { Command } from './command-reader.ts';
 
 /** `offset` is where the message begins in the chunk, or 0 if an incomplete part came in an earlier chunk. */
 export type Mark = { readonly offset: number } & (
@@ -22,4 +21,23 @@ export interface CallDecoder {
   readonly partialHeadBytes?: number;
   /** Whether the responses to all earlier calls are complete. */
   isNext?(call: CallHead): boolean;
+}
+
+export interface Command {
+  /** Such as `commit` or `PUB`. Like a label, it contains no payload. Absent if no filter selects the command. */
+  readonly name?: string;
+  /** Its label looks like a read, but it may write. */
+  readonly hidesWrite?: true;
+  /** Present if the command is a call of its own, because the server need not respond. */
+  readonly message?: { readonly label: string; readonly offset: number; readonly bytes: number };
+}
+
+/**
+ * Finds the commands that the label of a turn can miss: prepared statements, the end of a transaction in a batch, and
+ * messages without a response. It follows its connection from the first byte, even while no call is counted.
+ */
+export interface CommandReader {
+  /** Unless `isCounted`, the reader only has to keep its state. */
+  up(chunk: Buffer, isCounted: boolean): readonly Command[];
+  down?(chunk: Buffer): void;
 }

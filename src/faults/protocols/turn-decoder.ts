@@ -2,10 +2,9 @@
  * The decoder for any protocol: a call begins when the caller sends after the server has. Messages within such a turn
  * are further calls. Pure.
  */
-import type { CallHead } from '../model/call.ts';
-import type { Command } from './command-reader.ts';
-import type { CallDecoder, Mark } from './decoder.ts';
-import { RequestLabeller } from './request-labeller.ts';
+import type { CallHead, Operation } from '../model/call.ts';
+import type { CallDecoder, Command, Mark } from './decoder.ts';
+import { operationOf } from './recognize.ts';
 
 /** RFC 8446 §5.1. */
 const recordType = { changeCipherSpec: 20, handshake: 22, applicationData: 23 } as const;
@@ -14,11 +13,11 @@ const recordHeaderBytes = 5;
 const alertBytes = 19;
 
 export class TurnDecoder implements CallDecoder {
-  readonly #labeller = new RequestLabeller();
+  readonly #prepared = new Map<string, Operation>();
   readonly #epoch: () => number;
   /** The epoch in which the caller last sent. */
   #sentEpoch: number | null = null;
-  #pending: (CallHead & { readonly commands: string[]; hidesWrite?: true }) | null = null;
+  #pending: (CallHead & { readonly commands: string[]; access: Operation['access'] }) | null = null;
   #isCallersTurn: boolean;
   /** Whether the next encrypted record is the Finished message of TLS 1.3. */
   #awaitsFinished = false;
@@ -37,17 +36,18 @@ export class TurnDecoder implements CallDecoder {
       marks.push({
         type: 'request',
         offset: 0,
-        call: { label: 'message', requestBytes: chunk.length, isMessage: true },
+        call: { label: 'message', access: 'unknown', requestBytes: chunk.length, isMessage: true },
       });
     this.#sentEpoch = this.#epoch();
     for (const { name, message, hidesWrite } of commands ?? []) {
-      if (hidesWrite && this.#pending !== null) this.#pending.hidesWrite = true;
+      if (hidesWrite && this.#pending?.access === 'read') this.#pending.access = 'unknown';
       if (name === undefined) continue;
       if (message !== undefined) {
         const { label, offset, bytes } = message;
         // A filter that selects the turn must not count its first message again.
         const names = beginsTurn && offset === 0 ? [] : [name];
-        marks.push({ type: 'request', offset, call: { label, requestBytes: bytes, isMessage: true, commands: names } });
+        const call = { label, access: 'write', requestBytes: bytes, isMessage: true, commands: names } as const;
+        marks.push({ type: 'request', offset, call });
       } else if (this.#pending?.commands.includes(name) === false) this.#pending.commands.push(name);
     }
     return marks;
@@ -55,8 +55,8 @@ export class TurnDecoder implements CallDecoder {
 
   #readTurn(chunk: Buffer): readonly Mark[] {
     if (isTlsRecord(chunk, 0)) return this.#readRecords(chunk);
-    const label = this.#labeller.labelOf(chunk);
-    return label === null ? [] : [this.#begin(0, { label, requestBytes: chunk.length })];
+    const operation = operationOf(chunk, this.#prepared);
+    return operation === null ? [] : [this.#begin(0, { ...operation, requestBytes: chunk.length })];
   }
 
   down(chunk: Buffer): readonly Mark[] {
@@ -80,7 +80,7 @@ export class TurnDecoder implements CallDecoder {
         this.#awaitsFinished = false;
         marks.push({ type: 'handshake', offset: end });
       } else if (isData && requestBytes !== alertBytes)
-        return [...marks, this.#begin(offset, { label: 'TLS', requestBytes })];
+        return [...marks, this.#begin(offset, { label: 'TLS', access: 'unknown', requestBytes })];
       offset = end;
     }
     return marks;

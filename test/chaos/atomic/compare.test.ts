@@ -12,7 +12,14 @@ import type { Write } from '../../../src/faults/model/write.ts';
 /** A call of the run with this id. */
 type Call = (id: number) => TracedCall;
 
-const anyCall = { previous: null, requestBytes: 1, responseBytes: 1, atMs: 0, wasPending: false };
+const anyCall = {
+  previous: null,
+  access: 'write' as const,
+  requestBytes: 1,
+  responseBytes: 1,
+  atMs: 0,
+  wasPending: false,
+};
 const noLists: AtomicPlan = { accept: [], require: [] };
 
 function write(verb: Write['verb'], target: string, fields: Partial<Write> = {}, caller = 'web'): Call {

@@ -9,6 +9,7 @@ import type { Program } from '../../../src/chaos/runner/context/program.ts';
 import { Stalls } from '../../../src/chaos/runner/context/stalls.ts';
 import { CallLedger } from '../../../src/faults/calls/ledger.ts';
 import type { CallEffect, CallRecord } from '../../../src/faults/model/call.ts';
+import { sqlOperation } from '../../../src/faults/protocols/sql/calls.ts';
 import type { FaultCommand } from '../../../src/faults/table.ts';
 import type { FaultFacts, RunEvent } from '../../../src/supervisor/observe/model.ts';
 import { liveProcess } from '../../support/participants.ts';
@@ -184,6 +185,7 @@ export class SimulatedShop {
       caller: 'web',
       server: 'db',
       label,
+      access: sqlOperation(label).access,
       previous: null,
       requestBytes: 9,
       responseBytes: null,

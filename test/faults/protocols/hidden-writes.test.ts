@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { commandReaderFor } from '../../../src/faults/protocols/command-reader.ts';
+import { commandReaderFor } from '../../../src/faults/protocols/recognize.ts';
 import { TurnDecoder } from '../../../src/faults/protocols/turn-decoder.ts';
 
 function postgresMessage(type: string, body: string): Buffer {
@@ -24,6 +24,6 @@ describe.each([
   ])('%s may hide a write: %s', (sql, hidesWrite) => {
     const chunk = encode(sql);
     const marks = new TurnDecoder().up(chunk, commandReaderFor(chunk, null)?.up(chunk, true));
-    expect(marks.map((mark) => mark.type === 'request' && mark.call.hidesWrite === true)).toEqual([hidesWrite]);
+    expect(marks.map((mark) => mark.type === 'request' && mark.call.access !== 'read')).toEqual([hidesWrite]);
   });
 });

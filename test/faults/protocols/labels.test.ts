@@ -1,9 +1,11 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import type { Operation } from '../../../src/faults/model/call.ts';
 import { Http1Decoder } from '../../../src/faults/protocols/http/http1-decoder.ts';
 import { Http2Decoder } from '../../../src/faults/protocols/http/http2-decoder.ts';
-import { httpLabel, sqlLabel } from '../../../src/faults/protocols/labels.ts';
-import { RequestLabeller } from '../../../src/faults/protocols/request-labeller.ts';
+import { httpLabel } from '../../../src/faults/protocols/labels.ts';
+import { operationOf } from '../../../src/faults/protocols/recognize.ts';
+import { sqlOperation } from '../../../src/faults/protocols/sql/calls.ts';
 import { TurnDecoder } from '../../../src/faults/protocols/turn-decoder.ts';
 
 const bytes = (text: string) => Buffer.from(text, 'latin1');
@@ -22,7 +24,7 @@ it.each([
   ["ALTER USER bob PASSWORD 'secret'", 'alter'],
   ['secret', 'query'],
 ])('labels the statement %s as %s', (statement, label) => {
-  expect(sqlLabel(statement)).toBe(label);
+  expect(sqlOperation(statement).label).toBe(label);
 });
 
 it.each([
@@ -45,15 +47,15 @@ it.each([
   ['PUB secret 1\r\n', 'PUB'],
   ['SECRET word\r\n', 'data'],
 ])('labels the request %j as %s', (request, label) => {
-  expect(new RequestLabeller().labelOf(bytes(request))).toBe(label);
+  expect(labelOf(bytes(request))).toBe(label);
 });
 
 it('remembers the label of a prepared statement', () => {
-  const labeller = new RequestLabeller();
-  expect(labeller.labelOf(bytes(postgres('P', 's1\0update stock set n = $1\0') + postgres('S', '')))).toBe(
+  const prepared = new Map<string, Operation>();
+  expect(labelOf(bytes(postgres('P', 's1\0update stock set n = $1\0') + postgres('S', '')), prepared)).toBe(
     'prepare update stock',
   );
-  expect(labeller.labelOf(bytes(postgres('B', '\0s1\0secret')))).toBe('update stock');
+  expect(labelOf(bytes(postgres('B', '\0s1\0secret')), prepared)).toBe('update stock');
 });
 
 it('gives a query one label, however many of its messages are in the first chunk', () => {
@@ -64,7 +66,7 @@ it('gives a query one label, however many of its messages are in the first chunk
     postgres('S', ''),
   ];
   for (let count = 1; count <= messages.length; count++)
-    expect(new RequestLabeller().labelOf(bytes(messages.slice(0, count).join('')))).toBe('select from links');
+    expect(labelOf(bytes(messages.slice(0, count).join('')))).toBe('select from links');
 });
 
 it('finds the same HTTP/1.1 requests wherever the bytes are split', () => {
@@ -95,3 +97,22 @@ it('no decoder throws, or marks a position outside its chunk', () => {
     ),
   );
 });
+
+it.each([
+  ['*2\r\n$3\r\nget\r\n$1\r\na\r\n', 'read'],
+  ['*2\r\n$3\r\nget\r\n$1\r\na\r\n*2\r\n$4\r\nincr\r\n$1\r\na\r\n', 'write'],
+  ['*2\r\n$5\r\nblpop\r\n$1\r\na\r\n', 'unknown'],
+  [`*2\r\n$3\r\nget\r\n$9000\r\n${'a'.repeat(9_000)}\r\n`, 'unknown'],
+  ['\x10\0\0\0\x03select * from a', 'read'],
+  ['\x0b\0\0\0\x03select f()', 'unknown'],
+  ['\x0e\0\0\0\x03delete from a', 'write'],
+  ['\x0e\0\0\0\x16delete from a', 'read'],
+  ['PUB a 0\r\n', 'write'],
+  ['anything', 'unknown'],
+])('reports whether request %# reads or writes', (request, access) => {
+  expect(operationOf(bytes(request), new Map())?.access).toBe(access);
+});
+
+function labelOf(request: Buffer, prepared = new Map<string, Operation>()): string | null {
+  return operationOf(request, prepared)?.label ?? null;
+}

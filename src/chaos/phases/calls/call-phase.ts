@@ -6,7 +6,6 @@ import type { Bypass } from '../../../faults/links/bypasses.ts';
 import { phaseOf } from '../../../faults/model/call.ts';
 import { delayMaxMs, formatMs } from '../../../faults/model/words.ts';
 import { callNames, type Profile } from '../../call-sites.ts';
-import { isKnownRead, isKnownWrite } from '../../reads.ts';
 import { type CallSequence, sequenceOf } from '../../result/call-sequence.ts';
 import type { AtomicScope } from '../../runner/actions/atomic-check.ts';
 import { cleanRuns } from '../../runner/actions/learn.ts';
@@ -108,7 +107,7 @@ export class CallPhase implements LivePhase<CallMove> {
     for (const bypass of await stack.bypasses()) this.#addGap(bypass, '');
     // A worker that the action wakes also polls sooner, so only the process that handles the action counts.
     for (const call of profile.disguised ?? []) {
-      if (!isKnownWrite(call.label) || call.caller !== profile.sites[0]?.call.caller) continue;
+      if (call.access !== 'write' || call.caller !== profile.sites[0]?.call.caller) continue;
       const text = `${this.#action} makes the call ${callNames([call])}, which looks like one of the background: turn that work off for the search`;
       this.#addGap({ ...call, text }, call.label);
     }
@@ -221,7 +220,7 @@ export class CallPhase implements LivePhase<CallMove> {
     const isInStretch = ({ place, faults }: CallMove): boolean =>
       place?.role !== 'write' &&
       place?.stretch === done.place?.stretch &&
-      (isAtomic || faults.every(({ site }) => isKnownRead(site.call)));
+      (isAtomic || faults.every(({ site }) => site.call.access === 'read'));
     return (isUnmet || isAtomic) && done.times === 1 && isInStretch(done) && isInStretch(move)
       ? `skipped: ${finding.file} is a finding between the same writes`
       : null;

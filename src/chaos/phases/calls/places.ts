@@ -1,6 +1,5 @@
 /** Locates the calls of an action relative to its writes. Pure. */
 import { type CallSite, isCommit } from '../../call-sites.ts';
-import { isKnownRead } from '../../reads.ts';
 
 export interface Place {
   /**
@@ -19,7 +18,7 @@ export function placesOf(sites: readonly CallSite[], areWritesKnown: boolean): R
   const committed = new Set(sites.flatMap(({ call }) => call.committed ?? []).map(({ target }) => target));
   const isWrite = (site: CallSite): boolean => {
     const { unchecked = [], executed = [] } = site.call;
-    if (!areWritesKnown || unchecked.length > 0) return isCommit(site) || !isKnownRead(site.call);
+    if (!areWritesKnown || unchecked.length > 0) return isCommit(site) || site.call.access !== 'read';
     // A statement stands in for a commit that looks like one of the background.
     return isCommit(site) || executed.some(({ target }) => !committed.has(target));
   };

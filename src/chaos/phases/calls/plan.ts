@@ -5,10 +5,9 @@ import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import { type CallEffect, phaseOf, type TracedCall } from '../../../faults/model/call.ts';
 import { delayMaxMs } from '../../../faults/model/words.ts';
 import { faultWords, formatFault } from '../../../faults/planning/parse.ts';
-import { connectLabel } from '../../../faults/protocols/request-labeller.ts';
+import { connect } from '../../../faults/protocols/operation.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
 import { type CallSite, callName, faultAt, isCommit, sitesOf } from '../../call-sites.ts';
-import { isKnownRead } from '../../reads.ts';
 import type { WrittenStep } from '../../search/lab.ts';
 import type { Proposal } from '../../search/phase.ts';
 import type { Terms } from '../../search/selection.ts';
@@ -99,7 +98,7 @@ export class SweepPlan {
       const [loss] = faults;
       const isEssential = (fault: AimedFault): boolean => {
         if (checks !== 'expect' && place?.role === 'write') return isLoss(fault);
-        return checks !== 'atomic' && fault === loss && !isKnownRead(call);
+        return checks !== 'atomic' && fault === loss && call.access !== 'read';
       };
       const single = (fault: AimedFault, times = 1): Proposal<CallMove> => {
         const proposal = proposalOf({ faults: [fault], times, waitMs, place });
@@ -125,11 +124,11 @@ export class SweepPlan {
     if (first === undefined || second !== undefined || move.times > 1 || victimOf(first) !== null) return [];
     const hitAt = sites.findIndex(({ call }) => call.effect !== undefined);
     const isWanted = (site: CallSite): boolean =>
-      !this.#clean.has(site.id) && (checks !== 'atomic' || isCommit(site) || site.call.label === connectLabel);
+      !this.#clean.has(site.id) && (checks !== 'atomic' || isCommit(site) || site.call.label === connect.label);
     return sampled(sites.slice(hitAt + 1).filter(isWanted)).flatMap((site) => {
       // A login is the same whichever call has broken the connection. A retry depends on whether the server has acted.
       const key =
-        site.call.label === connectLabel ? site.id : `${site.id} ${first.site.id} ${phaseOf(first.command.effect)}`;
+        site.call.label === connect.label ? site.id : `${site.id} ${first.site.id} ${phaseOf(first.command.effect)}`;
       if (this.#followedUp.has(key)) return [];
       this.#followedUp.add(key);
       return this.#faultsAt(site, losses).map((fault) => proposalOf({ ...move, faults: [first, fault] }));
@@ -142,6 +141,7 @@ export class SweepPlan {
       caller,
       server,
       label,
+      access: 'unknown',
       isHttp1: true,
       previous: null,
       requestBytes: 0,
@@ -183,7 +183,9 @@ function proposalOf(move: CallMove): Proposal<CallMove> {
   // These come after the kills, unless they begin with a slower fault.
   const rank = Math.max(...ranks, isCompound ? order.indexOf('kill-caller') + (move.times > 1 ? 0.75 : 0.5) : 0);
   // The first call takes the connection from the pool, so that is where a leak is likeliest.
-  const readsOnly = move.faults.every(({ site }) => isKnownRead(site.call) && (move.times === 1 || site.number > 1));
+  const readsOnly = move.faults.every(
+    ({ site }) => site.call.access === 'read' && (move.times === 1 || site.number > 1),
+  );
   return { trial: [move], kind: 'call', rank: rank + (readsOnly ? readPenalty : 0), mayMiss: isCompound };
 }
 
@@ -230,7 +232,7 @@ function sampled(sites: readonly CallSite[]): readonly CallSite[] {
   const sampleLoop = (group: readonly CallSite[]) => (group.length > loopMin ? spread(group, loopSamples) : group);
   const byNumber = (a: CallSite, b: CallSite) => a.number - b.number;
   const chosen = [...groupBy(sites, ({ call }) => callName(call)).values()].flatMap((group) => {
-    if (group.every(({ call }) => isKnownRead(call))) return sampleLoop(group);
+    if (group.every(({ call }) => call.access === 'read')) return sampleLoop(group);
     const bySize = [...groupBy(group, ({ call }) => call.requestBytes).values()];
     return spread(bySize.flatMap(sampleLoop).sort(byNumber), writeSamplesMax);
   });

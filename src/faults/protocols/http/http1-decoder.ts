@@ -1,7 +1,7 @@
 /** The decoder for HTTP/1.1 without TLS: a call is a request. */
 import type { CallHead } from '../../model/call.ts';
 import type { CallDecoder, Mark } from '../decoder.ts';
-import { httpLabel } from '../labels.ts';
+import { httpOperation } from '../labels.ts';
 import { MessageReader, switchingProtocols } from './http1-messages.ts';
 
 export class Http1Decoder implements CallDecoder {
@@ -13,7 +13,7 @@ export class Http1Decoder implements CallDecoder {
 
   readonly #requests = new MessageReader('REQUEST', {
     onHead: ({ offset, method, url, bytes }) => {
-      const call = { label: httpLabel(method, url), requestBytes: bytes, isHttp1: true } as const;
+      const call = { ...httpOperation(method, url), requestBytes: bytes, isHttp1: true } as const;
       this.#pending.push(call);
       this.#marks.push({ type: 'request', offset, call });
       return true;

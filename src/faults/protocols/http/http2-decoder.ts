@@ -1,13 +1,14 @@
 /** The decoder for HTTP/2 without TLS: a call is a stream. It must see the connection from its first byte. Pure. */
 import { clientPreface, frameFlag, frameType } from '../../../server/http2/frame.ts';
 import { HpackError } from '../../../server/http2/hpack-decoder.ts';
-import type { CallHead } from '../../model/call.ts';
+import type { CallHead, Operation } from '../../model/call.ts';
 import type { CallDecoder, Mark } from '../decoder.ts';
-import { httpLabel } from '../labels.ts';
+import { httpOperation } from '../labels.ts';
 import { type Frame, FrameScanner, HeaderReader } from './http2-frames.ts';
 
 /** Streams that stay open, and do not belong to any one request of the application. */
 const subscription = /^(?:Watch\/Watch|Lease\/LeaseKeepAlive|Election\/Observe|Health\/Watch)$/;
+const readMethod = /^(?:KV\/Range|Lease\/LeaseTimeToLive|Cluster\/MemberList|Maintenance\/Status|Health\/Check)$/;
 
 export function isHttp2(firstChunk: Buffer): boolean {
   return firstChunk.toString('latin1', 0, 5) === clientPreface.slice(0, 5);
@@ -19,8 +20,8 @@ export class Http2Decoder implements CallDecoder {
   readonly #responses = new FrameScanner(0);
   readonly #headers = new HeaderReader();
   readonly #isCounted: () => boolean;
-  /** The labels of gRPC calls whose message has not come yet, by stream. */
-  readonly #opened = new Map<number, string>();
+  /** The gRPC calls whose message has not come yet, by stream. */
+  readonly #opened = new Map<number, Operation>();
   readonly #pending = new Map<number, CallHead>();
 
   /** While `isCounted` returns false, the decoder only follows the frames and the header table. */
@@ -61,9 +62,9 @@ export class Http2Decoder implements CallDecoder {
     const { type, stream, length } = frame;
     if (type === frameType.rstStream) this.#forget(stream);
     if (type === frameType.data) {
-      const label = this.#opened.get(stream);
+      const operation = this.#opened.get(stream);
       this.#opened.delete(stream);
-      return label === undefined ? null : { label, requestBytes: length };
+      return operation === undefined ? null : { ...operation, requestBytes: length };
     }
     const headers = this.#headers.read(frame);
     if (headers === null) return null;
@@ -72,8 +73,9 @@ export class Http2Decoder implements CallDecoder {
     const isGrpc = headers.get('content-type')?.startsWith('application/grpc') === true;
     const method = isGrpc ? /\b\w{1,64}\/\w{1,64}$/.exec(path)?.[0] : undefined;
     if (method === undefined)
-      return { label: httpLabel(headers.get(':method') ?? '', path), requestBytes: path.length };
-    if (!subscription.test(method)) this.#opened.set(stream, method);
+      return { ...httpOperation(headers.get(':method') ?? '', path), requestBytes: path.length };
+    if (!subscription.test(method))
+      this.#opened.set(stream, { label: method, access: readMethod.test(method) ? 'read' : 'write' });
     return null;
   }
 

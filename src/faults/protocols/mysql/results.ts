@@ -1,10 +1,7 @@
-/** Splits a MySQL connection into packets, and reduces the packets of a response to its results. Pure. */
-import { FrameReader } from '../frame-reader.ts';
 import { Cursor } from '../sql/cursor.ts';
+import type { Packet } from './packets.ts';
+import { fullPacketBytes, headerBytes } from './packets.ts';
 
-export const headerBytes = 4;
-/** A packet of this size continues in the next one. */
-const fullPacketBytes = headerBytes + 0xff_ffff;
 const marker = { ok: 0, localFile: 0xfb, eof: 0xfe, error: 0xff } as const;
 /** MariaDB reports progress in an error packet with this code. */
 const progressCode = 0xffff;
@@ -14,26 +11,6 @@ export const serverStatus = {
   cursorExists: 0x40,
   noBackslashEscapes: 0x200,
 } as const;
-
-export interface Packet {
-  /** Includes the header. */
-  readonly head: Buffer;
-  readonly bytes: number;
-}
-
-/** Returns a function that returns the packets of a chunk, without those that continue a full packet. */
-export function packetReader(headBytes: number): (chunk: Buffer) => readonly Packet[] {
-  const frames = new FrameReader((bytes, start) =>
-    bytes.length - start < headerBytes ? 'incomplete' : { bytes: headerBytes + bytes.readUIntLE(start, 3), headBytes },
-  );
-  let previousBytes = 0;
-  return (chunk) =>
-    frames.read(chunk).filter(({ bytes }) => {
-      const isContinuation = previousBytes === fullPacketBytes;
-      previousBytes = bytes;
-      return !isContinuation;
-    });
-}
 
 /** What a command gets: results, rows without columns, a prepared statement, a login dialogue, or one packet. */
 export type ResponseShape = 'results' | 'rows' | 'prepared' | 'login' | 'packet';

@@ -12,8 +12,9 @@ import {
   UnreadableError,
   type WriteReader,
 } from '../write-reader.ts';
+import { command, headerBytes, lastStatementId, packetReader } from './packets.ts';
 import { type ParameterState, readParameters } from './parameters.ts';
-import { headerBytes, packetReader, type ResponseShape, ResultReader, type Success, serverStatus } from './results.ts';
+import { type ResponseShape, ResultReader, type Success, serverStatus } from './results.ts';
 
 const capability = {
   compress: 0x20,
@@ -22,21 +23,6 @@ const capability = {
   zstd: 1 << 26,
   queryAttributes: 1 << 27,
 } as const;
-const command = {
-  quit: 1,
-  query: 3,
-  fieldList: 4,
-  changeUser: 17,
-  prepare: 22,
-  execute: 23,
-  sendLongData: 24,
-  close: 25,
-  fetch: 28,
-  resetConnection: 31,
-  bulkExecute: 250,
-} as const;
-/** In MariaDB, this id means the statement that was prepared last. */
-const lastStatementId = 0xffff_ffff;
 const syntaxError = 1064;
 /** A changed snapshot, a full lock table and a deadlock. Other errors undo only their statement. */
 const rollbackErrors = [1020, 1206, 1213];

@@ -15,6 +15,7 @@ import {
   UnreadableError,
   type WriteReader,
 } from '../write-reader.ts';
+import { headerBytes, messageAt, negotiationVersion } from './messages.ts';
 
 interface Portal {
   statement: Statement;
@@ -26,10 +27,7 @@ type Request = { readonly call: CallLog } & (
   | { readonly type: 'query'; readonly statements: Statement[]; readonly settle: (() => void) | null }
 );
 
-const headerBytes = 5;
 const shortBytes = 256;
-/** The major version in an SSLRequest, a GSSENCRequest and a CancelRequest. */
-const negotiationVersion = 1234;
 const nullLength = 0xffff_ffff;
 /** Microseconds since 2000, for about the years 2020 to 2050. The types of parameters are not always sent. */
 const plausibleTimestamps = { from: 630_000_000_000_000n, to: 1_580_000_000_000_000n } as const;
@@ -142,14 +140,13 @@ export class PostgresReader implements WriteReader {
   }
 }
 
-/** Reports the messages of these types. Those before the login have no type, and begin with NUL. */
+/** Reports the messages of these types. */
 function measure(types: string, headBytes: number): MeasureFrame {
   return (bytes, start) => {
-    if (bytes.length - start < headerBytes) return 'incomplete';
-    const type = String.fromCharCode(bytes.readUInt8(start));
-    const size = type === '\0' ? bytes.readUInt32BE(start) : 1 + bytes.readUInt32BE(start + 1);
-    if (size < headerBytes || (type !== '\0' && (type < '1' || type > 'z'))) throw new UnreadableError();
-    return { bytes: size, headBytes: types.includes(type) ? headBytes : 0 };
+    const message = messageAt(bytes, start);
+    if (message === 'invalid') throw new UnreadableError();
+    if (message === 'incomplete') return message;
+    return { bytes: message.bytes, headBytes: types.includes(message.type) ? headBytes : 0 };
   };
 }
 

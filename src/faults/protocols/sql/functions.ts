@@ -1,5 +1,6 @@
 /** Finds calls of stored functions, whose writes no response reports. Pure. */
-import { readOnlyNames } from '../labels.ts';
+
+import { readOnlyNames } from './calls.ts';
 import { is, isName, type Tokens } from './tokens.ts';
 
 /** Further keywords and built-in functions. Some change a sequence, a lock or a setting, but none changes a table. */

@@ -6,12 +6,14 @@ import { sequenceOf } from '../../../../src/chaos/result/call-sequence.ts';
 import type { ExplorePlan } from '../../../../src/chaos/scenario/scenario.ts';
 import { Selection } from '../../../../src/chaos/search/selection.ts';
 import type { TracedCall } from '../../../../src/faults/model/call.ts';
+import { sqlOperation } from '../../../../src/faults/protocols/sql/calls.ts';
 
 function call(label: string, fields: Partial<TracedCall> = {}): TracedCall {
   return {
     caller: 'web',
     server: 'db',
     label,
+    access: sqlOperation(label).access,
     previous: null,
     requestBytes: 10,
     responseBytes: 5,
@@ -92,18 +94,17 @@ describe('the plan', () => {
   });
 
   it.each([
-    ...['insert into a', 'commit', 'select', 'POST /a', 'GET, SET', 'GET, TTL, HGET', 'KV/Txn', 'TLS', 'data'].map(
-      (label) => [label, 1] as const,
-    ),
-    ...['select from a', 'begin', 'prepare insert into a', 'GET /a', 'GET, TTL', 'KV/Range'].map(
-      (label) => [label, 0] as const,
-    ),
-  ])('gives the call "%s" %i essential trials', (label, count) => {
-    expect(planOf([call(label)]).proposals.filter(({ essential }) => essential)).toHaveLength(count);
+    ['read', 0],
+    ['write', 1],
+    ['unknown', 1],
+  ] as const)('gives a call with the access %s %i essential trials', (access, count) => {
+    expect(planOf([call('select from a', { access })]).proposals.filter(({ essential }) => essential)).toHaveLength(
+      count,
+    );
   });
 
   it('gives a select that may hide a write an essential trial', () => {
-    const { proposals } = planOf([call('select from a', { hidesWrite: true })]);
+    const { proposals } = planOf([call('select from a', { access: 'unknown' })]);
     expect(proposals.filter(({ essential }) => essential)).toHaveLength(1);
   });
 

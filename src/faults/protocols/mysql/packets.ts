@@ -1,0 +1,46 @@
+/** The packets and command codes of MySQL and MariaDB. Pure. */
+import { FrameReader } from '../frame-reader.ts';
+
+export const headerBytes = 4;
+/** A packet of this size continues in the next one. */
+export const fullPacketBytes = headerBytes + 0xff_ffff;
+export const command = {
+  quit: 1,
+  query: 3,
+  fieldList: 4,
+  ping: 14,
+  changeUser: 17,
+  prepare: 22,
+  execute: 23,
+  sendLongData: 24,
+  close: 25,
+  fetch: 28,
+  resetConnection: 31,
+  bulkExecute: 250,
+} as const;
+/** In MariaDB, this id means the statement that was prepared last. */
+export const lastStatementId = 0xffff_ffff;
+
+export function isMysql(greeting: Buffer): boolean {
+  return greeting.toString('latin1', 1, 5) === '\0\0\0\n';
+}
+
+export interface Packet {
+  /** Includes the header. */
+  readonly head: Buffer;
+  readonly bytes: number;
+}
+
+/** Returns a function that returns the packets of a chunk, without those that continue a full packet. */
+export function packetReader(headBytes: number): (chunk: Buffer) => readonly Packet[] {
+  const frames = new FrameReader((bytes, start) =>
+    bytes.length - start < headerBytes ? 'incomplete' : { bytes: headerBytes + bytes.readUIntLE(start, 3), headBytes },
+  );
+  let previousBytes = 0;
+  return (chunk) =>
+    frames.read(chunk).filter(({ bytes }) => {
+      const isContinuation = previousBytes === fullPacketBytes;
+      previousBytes = bytes;
+      return !isContinuation;
+    });
+}

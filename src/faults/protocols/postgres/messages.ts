@@ -1,0 +1,22 @@
+/** The framing of version 3 of PostgreSQL's protocol. Pure. */
+
+export const headerBytes = 5;
+/** The major version in an SSLRequest, a GSSENCRequest and a CancelRequest. */
+export const negotiationVersion = 1234;
+
+/** Whether the chunk begins with a StartupMessage of version 3, an SSLRequest, or a query. */
+export function isPostgres(chunk: Buffer): boolean {
+  const start = chunk.toString('latin1', 0, 6);
+  return (start.startsWith('\0\0') && ['\0\x03', '\x04\xd2'].includes(start.slice(4))) || /^[PQ]\0\0/.test(start);
+}
+
+/** Messages before the login have no type, and begin with NUL. Any other control character begins a TLS record. */
+export function messageAt(
+  bytes: Buffer,
+  start: number,
+): { readonly type: string; readonly bytes: number } | 'incomplete' | 'invalid' {
+  if (bytes.length - start < headerBytes) return 'incomplete';
+  const type = String.fromCharCode(bytes.readUInt8(start));
+  const size = type === '\0' ? bytes.readUInt32BE(start) : 1 + bytes.readUInt32BE(start + 1);
+  return size < headerBytes || (type !== '\0' && (type < '1' || type > 'z')) ? 'invalid' : { type, bytes: size };
+}
