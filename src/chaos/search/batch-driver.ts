@@ -41,7 +41,7 @@ export class BatchDriver implements Driver {
   async plan(topology: ReportedTopology): Promise<void> {
     const added = this.ledger.add(await this.phase.propose(topology));
     this.isPlanned = true;
-    this.#options.onPlan(this.phase.announce(added));
+    this.#options.onPlan(this.phase.wording.announce(added));
   }
 
   hasWork(tier: Tier): boolean {
@@ -74,7 +74,7 @@ export class BatchDriver implements Driver {
 
   status(): string {
     const { confirming } = this.#findings;
-    return `${this.phase.progress(this.ledger.entries)}; ${this.#running.size} running${confirming === 0 ? '' : `, ${confirming} to confirm`}`;
+    return `${this.phase.wording.progress(this.ledger.entries)}; ${this.#running.size} running${confirming === 0 ? '' : `, ${confirming} to confirm`}`;
   }
 
   #start(work: Promise<void>): void {

@@ -32,7 +32,7 @@ export async function confirm(sighting: Sighting, repeater: Repeater): Promise<F
     variants.countSighting(trial);
     return variants.shrunk(trial);
   }
-  const amplified = repeater.phase.amplified?.(sighting) ?? null;
+  const amplified = repeater.phase.shrinking.amplified?.(sighting) ?? null;
   return variants.shrunk(
     amplified !== null && (await variants.fails(amplified)) ? amplified : await variants.halved(history),
   );
@@ -72,7 +72,7 @@ class Variants {
 
   async shrunk(trial: Trial): Promise<Failure> {
     const failure = await this.#shortened(trial);
-    for (const plain of this.#repeater.phase.plainer?.(failure.trial) ?? []) {
+    for (const plain of this.#repeater.phase.shrinking.plainer?.(failure.trial) ?? []) {
       const other = (await this.#failsInTime(plain)) ? await this.#measured(plain) : null;
       if (other !== null && other.failures === other.runs) return other;
     }
@@ -98,7 +98,7 @@ class Variants {
   async #withMilderMoves(trial: Trial): Promise<Trial> {
     let best = trial;
     for (const [at, original] of trial.entries())
-      for (const { move, proof } of this.#repeater.phase.milder?.(original) ?? []) {
+      for (const { move, proof } of this.#repeater.phase.shrinking.milder?.(original) ?? []) {
         if (!(await this.#failsInTime(best.with(at, proof)))) break;
         best = best.with(at, move);
       }
@@ -130,7 +130,7 @@ class Variants {
   }
 
   #subset(trial: Trial, keeps: (at: number) => boolean): Trial {
-    return this.#repeater.phase.subset?.(trial, keeps) ?? trial.filter((_, at) => keeps(at));
+    return this.#repeater.phase.shrinking.subset?.(trial, keeps) ?? trial.filter((_, at) => keeps(at));
   }
 
   #recordOf(trial: Trial): Failure {

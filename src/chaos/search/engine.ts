@@ -127,6 +127,7 @@ export class Engine {
   async #run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
     const ran = await this.#options.lab.run(script, purpose, drive);
     if (ran === null) return null;
+    for (const phase of this.#options.phases) phase.observe?.(ran);
     this.#totals = addRun(this.#totals, ran.result);
     const known = this.topology;
     this.topology = withLaterRun(known, ran.result.topology ?? known);

@@ -71,7 +71,7 @@ export class Findings {
   }
 
   async #blame(sighting: Sighting): Promise<Result<Blame, string>> {
-    const [cause] = this.#repeater.phase.causesOf(sighting.symptom, sighting.trial);
+    const [cause] = this.#repeater.phase.shrinking.causesOf(sighting.symptom, sighting.trial);
     while (this.#confirming.has(cause)) await this.#confirming.get(cause);
     const known = this.#reportedLike(sighting);
     if (known !== undefined && this.#explains(known.failure, sighting))
@@ -94,7 +94,7 @@ export class Findings {
   }
 
   #isReliable({ isRepeated, failures, runs }: Failure): boolean {
-    return isRepeated && (failures === runs || !this.#repeater.phase.isDeterministic);
+    return isRepeated && (failures === runs || !this.#repeater.phase.shrinking.isDeterministic);
   }
 
   async #confirm(sighting: Sighting, cause: string, others: Sighting[]): Promise<Result<Blame, string>> {
@@ -104,7 +104,7 @@ export class Findings {
       ? undefined
       : this.#listener.sighted(unconfirmed(sighting, sighting.trial), phase);
     const failure = await confirm(sighting, { ...this.#repeater, onOther: (other) => others.push(other) });
-    const control = phase.control?.(failure) ?? null;
+    const control = phase.shrinking.control?.(failure) ?? null;
     const controlled = control && (await this.#repeater.repeat(control.trial));
     end?.();
     const failedStep = controlled?.result.steps.find(({ outcome }) => outcome === 'failed');
@@ -121,12 +121,12 @@ export class Findings {
     const known = this.#reportedLike(failure) ?? alike;
     if (known !== undefined && (this.#isReliable(known.failure) || !this.#isReliable(failure))) return known;
     const reported = { failure, finding: this.#listener.found(failure, phase) };
-    this.#byCause.set(phase.causesOf(failure.symptom, failure.trial)[0], reported);
+    this.#byCause.set(phase.shrinking.causesOf(failure.symptom, failure.trial)[0], reported);
     return reported;
   }
 
   #reportedLike({ symptom, trial }: Sighting | Failure): Reported | undefined {
-    const alike = this.#repeater.phase.causesOf(symptom, trial).map((cause) => this.#byCause.get(cause));
+    const alike = this.#repeater.phase.shrinking.causesOf(symptom, trial).map((cause) => this.#byCause.get(cause));
     return alike.findLast((reported) => reported?.failure.isRepeated) ?? alike[0];
   }
 }
@@ -135,7 +135,7 @@ export class Findings {
 export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string) => string): Finding {
   const { trial, symptom, ran, runs, failures, isRepeated } = failure;
   const { check, detail, type, kind, writes } = symptom;
-  const { name, ...text } = phase.explain(failure);
+  const { name, ...text } = phase.wording.explain(failure);
   // A busy machine can make an application miss a time limit once. It does not explain a crash or wrong data.
   const mayBeSlowness =
     type === 'outage' ||
@@ -148,7 +148,7 @@ export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string)
     outcome: isRepeated || !mayBeSlowness ? 'failed' : 'inconclusive',
     check,
     detail,
-    faults: phase.describe(trial).faults,
+    faults: phase.wording.describe(trial).faults,
     runs,
     failures,
     repeated: isRepeated,

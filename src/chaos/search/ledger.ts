@@ -45,7 +45,7 @@ export class Ledger {
     );
     return named.length > 0 || planned.length === 0
       ? named
-      : [{ name: `a trial of ${this.#phase.name}`, entries: planned }];
+      : [{ name: `a trial of ${this.#phase.wording.name}`, entries: planned }];
   }
 
   /** The next trial for each essential that has no verdict and no running trial. */

@@ -89,7 +89,7 @@ export class LiveDriver implements Driver {
 
   unfinished(): readonly string[] {
     if (this.problem !== null || this.ledger.entries.some(({ finding }) => finding !== undefined)) return [];
-    if (!this.isPlanned) return [this.phase.name];
+    if (!this.isPlanned) return [this.phase.wording.name];
     return this.#hasWatched ? [] : [this.phase.watchName];
   }
 
@@ -104,7 +104,7 @@ export class LiveDriver implements Driver {
   }
 
   status(): string {
-    return [this.phase.progress(this.ledger.entries), this.#activity].filter((text) => text !== '').join('; ');
+    return [this.phase.wording.progress(this.ledger.entries), this.#activity].filter((text) => text !== '').join('; ');
   }
 
   async #runStack(turn: Turn | null, purpose: Purpose): Promise<void> {
@@ -135,7 +135,7 @@ export class LiveDriver implements Driver {
     const added = this.ledger.add(await this.phase.learn(stack));
     if (this.isPlanned || stack.hasEnded) return;
     this.isPlanned = true;
-    this.#options.onPlan(this.phase.announce(added));
+    this.#options.onPlan(this.phase.wording.announce(added));
   }
 
   async #drive(stack: LiveStack, snapshot: Snapshot, turn: Turn, journal: Journal): Promise<void> {
@@ -170,7 +170,7 @@ export class LiveDriver implements Driver {
     this.#activity = `watching for ${this.phase.watchName}`;
     const added = this.ledger.add(await this.phase.watch(stack));
     this.#hasWatched = !stack.hasEnded;
-    if (added.length > 0) this.#options.onPlan(this.phase.announce(added));
+    if (added.length > 0) this.#options.onPlan(this.phase.wording.announce(added));
   }
 
   async #perform(stack: LiveStack, snapshot: Snapshot, entry: Entry, journal: Journal): Promise<void> {
@@ -242,7 +242,7 @@ export class LiveDriver implements Driver {
     this.isStackBroken = this.ledger.entries.some(isTried);
     const what = this.isStackBroken
       ? 'stopped, because a fresh stack is still broken'
-      : `${this.phase.name} were not swept`;
+      : `${this.phase.wording.name} were not swept`;
     this.#startProblem = `${what}: ${causeText(ran)} (${ran.evidence})`;
     return false;
   }

@@ -5,6 +5,8 @@
  * A trial is a list of `Move`s, a type that only its phase understands. The engine joins trials into the history of a
  * stack, and removes moves to shrink a failure, so every list of moves must be a valid trial.
  */
+
+import type { CallSequence } from '../result/call-sequence.ts';
 import type { CheckReport, Outcome } from '../result/result.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { LiveStack, Ran, Script } from './lab.ts';
@@ -77,21 +79,12 @@ export interface Control<Move> {
   problem(detail: string): string;
 }
 
-interface CommonPhase<Move> {
-  /** Completes "a trial of", as in "a single fault". */
-  readonly name: string;
+/** How a failure is grouped with others, and reduced to its cause. */
+export interface Shrinking<Move> {
   /** Most of its trials fail always or never, so a finding that fails only sometimes does not stand for later ones. */
   readonly isDeterministic?: true;
-  termsOf(move: Move): Terms;
-  scriptOf(trial: readonly Move[]): Script;
-  /** Estimates its duration, without the start and the end of its stack. */
-  expectedMs(trial: readonly Move[]): number;
-  describe(trial: readonly Move[]): Pick<TrialResult, 'faults' | 'target' | 'description'>;
-  explain(failure: Failure<Move>): FailureText;
   /** Returns a key that is equal for failures that probably have one cause, then the keys of more general causes. */
   causesOf(symptom: Symptom, trial: readonly Move[]): readonly [string, ...string[]];
-  /** Returns why a trial that has not passed makes another one needless, or null. */
-  supersedes(done: Entry<Move>, trial: readonly Move[]): string | null;
   /** Replaces `filter`, if a move refers to its neighbour. */
   subset?(trial: readonly Move[], keeps: (at: number) => boolean): readonly Move[];
   /** Returns milder forms of one move, each with the still milder form that must fail for it to be taken. */
@@ -101,10 +94,43 @@ interface CommonPhase<Move> {
   /** Returns a stronger form of a trial that has failed only after others, or null. */
   amplified?(sighting: Sighting<Move>): readonly Move[] | null;
   control?(failure: Failure<Move>): Control<Move> | null;
+}
+
+/** What people read about the trials of a phase. */
+export interface Wording<Move> {
+  /** Completes "a trial of", as in "a single fault". */
+  readonly name: string;
+  describe(trial: readonly Move[]): Pick<TrialResult, 'faults' | 'target' | 'description'>;
+  explain(failure: Failure<Move>): FailureText;
   /** Returns the lines that introduce newly planned trials. */
   announce(added: readonly Entry<Move>[]): readonly string[];
   progress(entries: readonly Entry<Move>[]): string;
   summary(entries: readonly Entry<Move>[]): string;
+}
+
+/** What a phase could not test. Each text includes its remedy. */
+export interface Limits {
+  /** Reasons against a pass. */
+  readonly doubts?: readonly string[];
+  /** What it cannot see or fail. */
+  readonly gaps?: readonly string[];
+  /** What it has left out or cannot decide. */
+  readonly caveats?: readonly string[];
+}
+
+/** The members of a phase itself plan its trials. */
+interface CommonPhase<Move> {
+  readonly shrinking: Shrinking<Move>;
+  readonly wording: Wording<Move>;
+  /** Is called with each run of the search, also those of other phases. */
+  observe?(ran: Ran): void;
+  limits?(entries: readonly Entry<Move>[]): Limits;
+  termsOf(move: Move): Terms;
+  scriptOf(trial: readonly Move[]): Script;
+  /** Estimates its duration, without the start and the end of its stack. */
+  expectedMs(trial: readonly Move[]): number;
+  /** Returns why a trial that has not passed makes another one needless, or null. */
+  supersedes(done: Entry<Move>, trial: readonly Move[]): string | null;
 }
 
 /** Its trials are known before their stack starts, so several stacks can run side by side. */
@@ -134,6 +160,8 @@ export interface Queue<Move> {
 /** It learns its trials from a running stack, which serves trial after trial until a check fails. */
 export interface LivePhase<Move = unknown> extends CommonPhase<Move> {
   readonly type: 'live';
+  /** The calls of a run without faults. Null until they are known. */
+  readonly sequence: CallSequence | null;
   /** Is called at the start of each stack. Resolves to the new trials. */
   learn(stack: LiveStack): Promise<readonly Proposal<Move>[]>;
   /** Looks for further trials, which takes `watchMs`. Is called once, after the essential trials. A pass requires it. */
@@ -144,10 +172,6 @@ export interface LivePhase<Move = unknown> extends CommonPhase<Move> {
   perform(stack: LiveStack, trial: readonly Move[]): Promise<Performed<Move>>;
   /** Estimates how long a stack takes after these moves, to watch and check for late damage. */
   closingMs(history: readonly Move[]): number;
-  /** Returns what it cannot see or fail, each with the remedy. Any gap prevents a pass. */
-  gaps(): readonly string[];
-  /** Returns what it has left out or cannot decide. A caveat does not prevent a pass. */
-  caveats?(): readonly string[];
 }
 
 export interface Performed<Move> {

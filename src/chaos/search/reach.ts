@@ -4,8 +4,9 @@ import type { UndeclaredAddress } from '../../supervisor/observe/model.ts';
 import { groupOf } from '../../supervisor/participant.ts';
 import { isLocalhost } from '../../supervisor/services/connection-string.ts';
 import { undeclaredLines } from '../../supervisor/services/undeclared.ts';
-import type { ExplorePlan } from '../scenario/scenario.ts';
+import type { ExplorePlan, Scenario } from '../scenario/scenario.ts';
 import type { ReportedTopology } from '../topology.ts';
+import { triesOnlyCalls } from './selection.ts';
 
 /** Adds the calls and addresses that only a later run has shown. Returns `known` if there are none. */
 export function withLaterRun(known: ReportedTopology, later: ReportedTopology): ReportedTopology {
@@ -47,10 +48,7 @@ export function missedServers(topology: ReportedTopology, explore: ExplorePlan):
 }
 
 /** Returns the declared services that were not seen to be called, and are not left out. */
-export function uncalledServices(
-  { participants, calls }: ReportedTopology,
-  { except }: ExplorePlan,
-): readonly string[] {
+function uncalledServices({ participants, calls }: ReportedTopology, { except }: ExplorePlan): readonly string[] {
   const services = participants.flatMap(({ name, isService }) => (isService ? name : []));
   return services.filter((name) => !except.includes(name) && !calls.some(({ server }) => server === name));
 }
@@ -96,4 +94,14 @@ export function reachDoubts(topology: ReportedTopology, explore: ExplorePlan): r
     ...uncalledServices(topology, explore).map((name) => `${name} (never called)`),
   ];
   return missed.length === 0 ? [] : [`no faults on ${listed(missed, 'and')}`];
+}
+
+/** A search of nothing but the calls of atomic actions can pass although they do not use every service. */
+export function unusedServices(scenario: Scenario, topology: ReportedTopology): readonly string[] {
+  const isAtomic = triesOnlyCalls(scenario) && scenario.actions.every(({ atomic }) => atomic !== null);
+  return isAtomic && topology.calls.length > 0 ? uncalledServices(topology, scenario.explore) : [];
+}
+
+export function reachOf(scenario: Scenario, topology: ReportedTopology): Scenario['explore'] {
+  return { ...scenario.explore, except: [...scenario.explore.except, ...unusedServices(scenario, topology)] };
 }

@@ -1,7 +1,7 @@
 /** Applies `only`, `except` and `--shard` to the trials of all phases. Pure. */
 import { crc32 } from '../../base/crc32.ts';
 import { suggest } from '../../base/suggest.ts';
-import type { ExplorePlan } from '../scenario/scenario.ts';
+import type { ExplorePlan, Scenario } from '../scenario/scenario.ts';
 
 /** The ways to name a fault. A pattern matches if one of these texts has all its words. */
 export type Terms = readonly string[];
@@ -62,4 +62,14 @@ function matches(terms: Terms, pattern: string): boolean {
 
 function wordsOf(text: string): readonly string[] {
   return text.replaceAll("'", '').trim().split(/\s+/);
+}
+
+export function triesOnlyCalls(scenario: Scenario): boolean {
+  const { only, except } = scenario.explore;
+  return only.length > 0 && only.every((pattern) => isCallPattern(pattern, scenario)) && !except.includes('call');
+}
+
+/** Whether a pattern of `only` or `except` is about calls, which are not known before the sweep. */
+export function isCallPattern(pattern: string, { actions }: Scenario): boolean {
+  return actions.length > 0 && pattern.split(/\s+/).includes('call');
 }

@@ -5,7 +5,7 @@ import { severest } from '../result/result.ts';
 import type { Deadline } from './deadline.ts';
 import type { Driver } from './driver.ts';
 import { type Essential, isTried } from './ledger.ts';
-import type { Failure } from './phase.ts';
+import type { Failure, Limits } from './phase.ts';
 import type { Exploration, Finding, TrialResult } from './result.ts';
 import type { Shard } from './selection.ts';
 import type { Totals } from './totals.ts';
@@ -45,11 +45,12 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, doub
   ];
   const problems = [...stops, ...drivers.flatMap(({ problem }) => problem ?? [])];
   const enoughMs = unreached.length > 0 && problems.length === 0 ? enoughMsOf(drivers, deadline) : undefined;
-  const gaps = drivers.flatMap(({ phase }) => (phase.type === 'live' ? phase.gaps() : []));
+  const limits = drivers.map(({ phase, ledger }) => phase.limits?.(ledger.entries));
+  const limitsOf = (kind: keyof Limits) => limits.flatMap((limit) => limit?.[kind] ?? []);
   const objections = [
     ...problems,
     ...doubts,
-    ...(gaps.length === 0 ? [] : ['the sweep could not see or fail all calls']),
+    ...new Set(limitsOf('doubts')),
     ...(unreached.length === 0 ? [] : [unreachedText(unreached, enoughMs)]),
     ...(findings.length > 0 ? [] : untried.filter((essential) => !isWaiting(essential)).map(futileText)),
   ];
@@ -63,7 +64,7 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, doub
     outcome: severest([...findings.map(({ outcome }) => outcome), hasPassed ? 'passed' : 'inconclusive']),
     summary: [
       ...(shard ? [`shard ${shard.index}/${shard.count}`] : []),
-      ...drivers.map(({ phase, ledger }) => phase.summary(ledger.entries)),
+      ...drivers.map(({ phase, ledger }) => phase.wording.summary(ledger.entries)),
       ...(notes.length === 0 ? [] : [counted(notes.length, 'note')]),
       ...objections,
     ].join('; '),
@@ -74,8 +75,8 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, doub
       essentialTried: essentials.length - untried.length,
     },
     ...(enoughMs !== undefined && { enoughMs }),
-    gaps,
-    caveats: drivers.flatMap(({ phase }) => (phase.type === 'live' ? (phase.caveats?.() ?? []) : [])),
+    gaps: [...new Set(limitsOf('gaps'))],
+    caveats: limitsOf('caveats'),
     findings,
     ...(notes.length > 0 && { notes }),
     scenarios: [...found]
@@ -112,7 +113,7 @@ function futileText({ name, entries }: Essential): string {
 function trialsOf({ phase, ledger }: Driver): readonly TrialResult[] {
   const essential = new Set(ledger.essentials.flatMap(({ entries }) => entries.find(isTried) ?? entries[0] ?? []));
   return [...new Set([...essential, ...ledger.entries])].map((entry) => ({
-    ...phase.describe(entry.trial),
+    ...phase.wording.describe(entry.trial),
     phase: entry.kind,
     essential: essential.has(entry),
     outcome: entry.outcome,

@@ -74,7 +74,10 @@ it('a search tells the violations of expect apart by their words, and not by num
   const texts = { check: '', subject: '', says: '', key: 'audit', manner: '', detail: '' };
   const causeOf = (body: string) => {
     const failure = { type: 'wrong', code: 'exit', message: '', body } as const;
-    return phase.causesOf({ ...texts, type: 'promise', kind: 'command', code: 'expectation-unmet', failure }, []);
+    return phase.shrinking.causesOf(
+      { ...texts, type: 'promise', kind: 'command', code: 'expectation-unmet', failure },
+      [],
+    );
   };
   expect(causeOf('order 1 has no items, failed')).toEqual(causeOf('order 2 has no items, succeeded'));
   expect(causeOf('order 1 has no items')).not.toEqual(causeOf('order 1 is stored twice'));

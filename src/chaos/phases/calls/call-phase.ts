@@ -1,6 +1,5 @@
 /** The phase of a search that fails each call of one action in turn. Pure. */
 
-import { counted } from '../../../base/english.ts';
 import type { Clock } from '../../../base/ports.ts';
 import type { Bypass } from '../../../faults/links/bypasses.ts';
 import { phaseOf } from '../../../faults/model/call.ts';
@@ -8,26 +7,14 @@ import { delayMaxMs, formatMs } from '../../../faults/model/words.ts';
 import { callNames, type Profile } from '../../call-sites.ts';
 import { type CallSequence, sequenceOf } from '../../result/call-sequence.ts';
 import type { AtomicScope } from '../../runner/actions/atomic-check.ts';
-import { cleanRuns } from '../../runner/actions/learn.ts';
-import { failureWords } from '../../runner/actions/recheck.ts';
+import { overwrittenNote, recheckedRuns } from '../../runner/actions/recheck.ts';
 import type { ActionPlan, Scenario } from '../../scenario/scenario.ts';
 import type { LiveStack, Script } from '../../search/lab.ts';
-import type {
-  Control,
-  Entry,
-  Failure,
-  FailureText,
-  LivePhase,
-  Performed,
-  Proposal,
-  Sighting,
-} from '../../search/phase.ts';
-import type { TrialResult } from '../../search/result.ts';
+import type { Entry, Limits, LivePhase, Performed, Proposal, Shrinking, Wording } from '../../search/phase.ts';
 import type { Selection } from '../../search/selection.ts';
-import type { Symptom } from '../../search/symptom.ts';
-import { leakRepetitions } from '../../search/timing.ts';
-import { type CallMove, type CallTrial, type DataChecks, SweepPlan, stepOf, termsOf } from './plan.ts';
-import { actionPhrase, failureTitle, missText, profileText, sweepSummary, trialClause, trialWords } from './words.ts';
+import { type CallMove, type CallTrial, type DataChecks, runsOf, SweepPlan, stepOf, termsOf } from './plan.ts';
+import { callShrinking } from './shrinking.ts';
+import { actionPhrase, callWording, missText, trialClause } from './wording.ts';
 
 export interface CallPhaseOptions {
   readonly scenario: Scenario;
@@ -46,11 +33,11 @@ const guessMs = 2_000;
 
 export class CallPhase implements LivePhase<CallMove> {
   readonly type = 'live';
-  readonly name: string;
+  readonly shrinking: Shrinking<CallMove>;
+  readonly wording: Wording<CallMove>;
   readonly watchName: string;
   readonly watchMs: number;
   readonly termsOf = termsOf;
-  /** The calls of a run without faults. Null until they are known. */
   sequence: CallSequence | null = null;
   readonly #action: string;
   readonly #options: CallPhaseOptions;
@@ -70,7 +57,14 @@ export class CallPhase implements LivePhase<CallMove> {
   constructor({ name, settleWithinMs }: ActionPlan, options: CallPhaseOptions) {
     this.#action = name;
     this.#options = options;
-    this.name = `the calls of ${name}`;
+    this.shrinking = callShrinking(name);
+    this.wording = callWording(name, options.scenario, () => ({
+      profile: this.#profile,
+      skipped: this.#plan?.skipped ?? 0,
+      hasWatched: this.#hasWatched,
+      scope: this.#scope,
+      gaps: this.#gaps(),
+    }));
     this.watchName = `late calls of ${name} (settleWithin is ${formatMs(settleWithinMs)})`;
     this.watchMs = settleWithinMs;
   }
@@ -167,7 +161,13 @@ export class CallPhase implements LivePhase<CallMove> {
     return settleMs + (runsOf(history) * checksMs) / Math.max(1, runs);
   }
 
-  gaps(): readonly string[] {
+  limits(entries: readonly CallEntry[]): Limits {
+    const gaps = this.#gaps();
+    const doubts = gaps.length === 0 ? [] : ['the sweep could not see or fail all calls'];
+    return { doubts, gaps: [...gaps, ...overwriteGaps(entries)], caveats: this.#caveats() };
+  }
+
+  #gaps(): readonly string[] {
     const unseen = [...this.#unseen.values()];
     const subject = `${actionPhrase(this.#action)}${this.#hasWatched ? '' : ' without its late calls'}`;
     if (this.#scope?.problem) unseen.push(`atomic cannot judge ${subject}: ${this.#scope.problem}`);
@@ -178,7 +178,7 @@ export class CallPhase implements LivePhase<CallMove> {
     ];
   }
 
-  caveats(): readonly string[] {
+  #caveats(): readonly string[] {
     const prefix = this.#options.scenario.actions.length > 1 ? `${this.#action}: ` : '';
     const { holdMs } = this.#options.scenario.explore;
     const limits = [...(this.#scope?.limits ?? [])];
@@ -200,14 +200,6 @@ export class CallPhase implements LivePhase<CallMove> {
     };
   }
 
-  /** The missing or doubled writes tell bugs apart, or else the words of the user's check, or else the server. */
-  causesOf({ key, writes, code, failure }: Symptom, trial: CallTrial): readonly [string] {
-    if (writes !== undefined) return [key];
-    const words = code === 'expectation-unmet' && failure !== undefined ? failureWords(failure) : [];
-    const telling = new Set(words.filter((word) => !['', 'succeeded', 'failed'].includes(word)));
-    return [`${key} ${[...telling].join(' ') || trial.at(-1)?.faults.at(-1)?.site.call.server}`];
-  }
-
   /** A further violation at the same call, or at a read between the same writes, would show the same bug. */
   supersedes({ outcome, symptom, finding, trial: [done] }: CallEntry, [move]: CallTrial): string | null {
     if (outcome !== 'failed' || finding === undefined || done?.faults.length !== 1 || move === undefined) return null;
@@ -225,71 +217,6 @@ export class CallPhase implements LivePhase<CallMove> {
       ? `skipped: ${finding.file} is a finding between the same writes`
       : null;
   }
-
-  /** An action that stops working only after several trials may leak something in each. */
-  amplified({ symptom, trial: [move] }: Sighting<CallMove>): CallTrial | null {
-    return symptom.kind === 'action' && move?.times === 1 ? [{ ...move, times: leakRepetitions }] : null;
-  }
-
-  /** Or it may have run into a rate limit. */
-  control({ symptom, trial }: Failure<CallMove>): Control<CallMove> | null {
-    if (symptom.kind !== 'action' || runsOf(trial) < 2) return null;
-    // Beside the runs that learn the calls, each run under a fault is followed by one without.
-    const times = 2 * (1 + cleanRuns + runsOf(trial));
-    return {
-      trial: [{ faults: [], times, waitMs: 0 }],
-      problem: (detail) =>
-        `${this.#action} cannot be repeated ${times} times: it ${detail}: the failure is not a finding; lift rate limits and quotas for the search`,
-    };
-  }
-
-  describe(trial: CallTrial): Pick<TrialResult, 'faults' | 'target' | 'description'> {
-    const description = trial.map((move) => trialClause(this.#action, move)).join(', then ');
-    return { faults: trialWords(this.#action, trial), target: this.#action, description };
-  }
-
-  explain(failure: Failure<CallMove>): FailureText {
-    const { code, writes } = failure.symptom;
-    const hint = 'if the response reports the error in its body, let the action fail on that, as with grep';
-    return {
-      name: this.#action,
-      title: failureTitle(this.#action, failure),
-      takesBackData: false,
-      ...(code === 'not-done' && writes?.written.length === 0 && { hint }),
-    };
-  }
-
-  announce(added: readonly CallEntry[]): readonly string[] {
-    if (this.#profile === null || this.#plan === null) return [];
-    const { sites, idle, irregular } = this.#profile;
-    const { skipped } = this.#plan;
-    const calls = profileText(this.#action, sites);
-    if (this.#hasWatched) return [`with its late calls, ${calls}.  ${counted(added.length, 'more trial')} planned`];
-    return [
-      ...(sites.length === 0 ? [] : [`${calls}.  ${counted(added.length, 'trial')} planned`]),
-      ...(this.#scope?.required ? [`  all or nothing: ${this.#scope.required}`] : []),
-      ...(skipped === 0 ? [] : [`  left out: ${counted(skipped, 'call')} in the middle of loops`]),
-      ...(idle.length === 0 ? [] : [`  left out as heartbeats or polling: ${callNames(idle)}`]),
-      ...(irregular.length === 0
-        ? []
-        : [`  left out, because only one run made them: ${callNames(irregular.map(({ call }) => call))}`]),
-      ...this.gaps(),
-      ...(this.#scope?.problem ? this.#scope.limits.map((limit) => `  ${limit}`) : []),
-    ];
-  }
-
-  progress(entries: readonly CallEntry[]): string {
-    const begun = entries.filter(({ state, outcome }) => state !== 'waiting' || outcome === 'passed').length;
-    return `${this.#action}: ${this.#plan === null ? 'learning its calls' : `trial ${begun} of ${entries.length}`}`;
-  }
-
-  summary(entries: readonly CallEntry[]): string {
-    return `${this.#options.scenario.actions.length > 1 ? `${this.#action}: ` : ''}${sweepSummary(entries)}`;
-  }
-}
-
-function runsOf(trial: CallTrial): number {
-  return trial.reduce((sum, { times }) => sum + times, 0);
 }
 
 /** Returns how much longer than usual one run of this move takes. */
@@ -298,4 +225,12 @@ function addedMs({ faults, waitMs }: CallMove): number {
     if (effect.type === 'late') return sum + effect.delayMs;
     return sum + (effect.type === 'kill-caller' || effect.type === 'before' ? guessMs : 0);
   }, waitMs);
+}
+
+/** These do not prevent a pass, because an update is meant to overwrite. */
+function overwriteGaps(entries: readonly CallEntry[]): readonly string[] {
+  return entries
+    .flatMap(({ checks }) => checks)
+    .filter(({ coverage }) => coverage.some(({ what, seen }) => what === recheckedRuns && seen === 0))
+    .map(({ name }) => `${name}: ${overwrittenNote}. To notice late retries, let each run write data of its own`);
 }

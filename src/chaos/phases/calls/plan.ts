@@ -243,3 +243,7 @@ function spread<T>(items: readonly T[], count: number): readonly T[] {
   const kept = new Set(Array.from({ length: count }, (_, at) => Math.round((at * (items.length - 1)) / (count - 1))));
   return items.filter((_, at) => kept.has(at));
 }
+
+export function runsOf(trial: CallTrial): number {
+  return trial.reduce((sum, { times }) => sum + times, 0);
+}

@@ -2,9 +2,8 @@
 import { groupOf, selectorsOf } from '../../../supervisor/participant.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import type { Failure, FailureText } from '../../search/phase.ts';
-import type { Symptom } from '../../search/symptom.ts';
 import { calledBy, groupsOf, peersIn } from '../../topology.ts';
-import { isPermanent, isPlain, type Trial, type TrialFault, takesBackData, trialSentence } from './trial.ts';
+import { isPermanent, type TrialFault, takesBackData, trialSentence } from './trial.ts';
 
 type Failed = Failure<TrialFault>;
 
@@ -16,21 +15,6 @@ export function failureText(failed: Failed, scenario: Scenario): FailureText {
     hint: silenceHint(failed) ?? needsHint(failed, scenario) ?? slownessHint(failed, scenario),
     takesBackData: takesBackData(trial),
   };
-}
-
-/**
- * Returns a key that is equal for failures that probably have one cause. An outage or a crash looks the same for many
- * bugs, so its key includes the targets of the faults, and whether one fault was enough.
- */
-export function causeOf(
-  { key, type, manner, isLate }: Symptom,
-  trial: Trial,
-  takesBack = takesBackData(trial),
-): string {
-  const groups = [...new Set(trial.map(({ candidate }) => candidate.aim.group))].sort();
-  // A missing timeout, a stale connection and a leak each cause outages like those of a missing reconnect.
-  const situation = type === 'outage' && [trial.some(isPermanent), trial.every(isPlain), isLate];
-  return JSON.stringify([key, manner, takesBack, situation, type !== 'promise' && [groups, trial.length > 1]]);
 }
 
 /** A silent connection causes no error that a finding could quote. */

@@ -1,31 +1,18 @@
-/** The phase of a search with faults on processes and links: single faults, then pairs, then sequences. Pure. */
-import { counted } from '../../../base/english.ts';
 import type { Random } from '../../../base/ports.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import type { Ran, Script } from '../../search/lab.ts';
-import type { BatchPhase, Failure, FailureText, Proposal, Queue } from '../../search/phase.ts';
-import { learnedText, type TrialResult } from '../../search/result.ts';
+import type { BatchPhase, Proposal, Queue, Shrinking, Wording } from '../../search/phase.ts';
+import { learnedText } from '../../search/result.ts';
 import type { Shard, Terms } from '../../search/selection.ts';
-import type { Symptom } from '../../search/symptom.ts';
 import { holdOf, judgesInTheEnd } from '../../search/timing.ts';
 import type { Topology } from '../../topology.ts';
 import { type Batching, batchOf, type FaultEntry, isLong } from './batches.ts';
 import { type Candidate, candidatesOf, samples, termsOf } from './candidates.ts';
-import { causeOf, failureText } from './failure-text.ts';
 import { planOf, sequenceOf } from './plan.ts';
+import { faultShrinking } from './shrinking.ts';
 import { lostDependency, rolesOf } from './singles.ts';
-import { progressText, summaryText } from './summary.ts';
-import {
-  expectedMs,
-  isPlain,
-  isTimed,
-  recoveriesOf,
-  stepsOf,
-  type Trial,
-  type TrialFault,
-  trialSentence,
-  trialWords,
-} from './trial.ts';
+import { expectedMs, isPlain, recoveriesOf, stepsOf, type Trial, type TrialFault, trialWords } from './trial.ts';
+import { faultWording } from './wording.ts';
 
 interface FaultPhaseOptions {
   readonly scenario: Scenario;
@@ -41,15 +28,11 @@ interface FaultPhaseOptions {
 const ranks = { pair: 1, sequence: 2, excluded: 3 } as const;
 /** So many sequences are drawn to find one that fits into the remaining time. */
 const drawsMax = 20;
-/** No shorter time is tried. A fault might not even take effect in it. */
-const timeMinMs = 750;
-
 export class FaultPhase implements BatchPhase<TrialFault> {
   readonly type = 'batch';
-  readonly name = 'a single fault';
   readonly expectedMs = expectedMs;
-  readonly progress = progressText;
-  readonly summary = summaryText;
+  readonly shrinking: Shrinking<TrialFault>;
+  readonly wording: Wording<TrialFault>;
   readonly #options: FaultPhaseOptions;
   readonly #batching: Batching;
   readonly #allowed: Candidate[] = [];
@@ -60,6 +43,8 @@ export class FaultPhase implements BatchPhase<TrialFault> {
 
   constructor(options: FaultPhaseOptions) {
     this.#options = options;
+    this.shrinking = faultShrinking(this.#knownFaults);
+    this.wording = faultWording(options.scenario, options.shard, () => this.#learned);
     this.#batching = { holdMs: holdOf(options.scenario), sharesClusters: !judgesInTheEnd(options.scenario) };
   }
 
@@ -162,54 +147,11 @@ export class FaultPhase implements BatchPhase<TrialFault> {
     return hasMissed && fault.ms === holdMs && isPlain(fault) ? detail : null;
   }
 
-  subset(trial: Trial, keeps: (at: number) => boolean): Trial {
-    return trial.flatMap((fault, at) => (keeps(at) ? { ...fault, isBehind: fault.isBehind && keeps(at - 1) } : []));
-  }
-
-  /** Halves a time for as long as a quarter would do. A time that is just long enough would fail only now and then. */
-  milder(fault: TrialFault): readonly { readonly move: TrialFault; readonly proof: TrialFault }[] {
-    if (!isTimed(fault) || fault.ms / 4 < timeMinMs) return [];
-    const move = { ...fault, ms: Math.round(fault.ms / 2) };
-    return [{ move, proof: { ...fault, ms: Math.round(fault.ms / 4) } }, ...this.milder(move)];
-  }
-
-  /** A power failure is blamed only if a plain kill does not fail alike. */
-  plainer(trial: Trial): readonly Trial[] {
-    const plain = trial.map((fault) => {
-      const candidate = this.#knownFaults.get(fault.candidate.words.replace(/ --lose-unsynced$/, ''));
-      return candidate === undefined || candidate === fault.candidate ? fault : { ...fault, candidate };
-    });
-    return plain.some((fault, at) => fault !== trial[at]) ? [plain] : [];
-  }
-
   termsOf({ candidate }: TrialFault): Terms {
     return termsOf(candidate);
   }
 
   scriptOf(trial: Trial): Script {
     return { steps: stepsOf(trial) };
-  }
-
-  /** A failure that also occurs without data loss is unrelated to the data that a trial discards. */
-  causesOf(symptom: Symptom, trial: Trial): readonly [string, string] {
-    return [causeOf(symptom, trial), causeOf(symptom, trial, false)];
-  }
-
-  describe(trial: Trial): Pick<TrialResult, 'faults' | 'target' | 'description'> {
-    const targets = trial.map(({ candidate: { aim } }) =>
-      aim.server === null ? aim.process : `${aim.process} → ${aim.server}`,
-    );
-    return { faults: trialWords(trial), target: [...new Set(targets)].join(', '), description: trialSentence(trial) };
-  }
-
-  explain(failure: Failure<TrialFault>): FailureText {
-    return failureText(failure, this.#options.scenario);
-  }
-
-  announce(added: readonly FaultEntry[]): readonly string[] {
-    const { shard } = this.#options;
-    const singles = added.filter(({ kind }) => kind === 'single').length;
-    const counts = `${counted(singles, 'single fault')} and ${counted(added.length - singles, 'pair')}`;
-    return [`${this.#learned}.  ${counts} planned${shard ? ` for shard ${shard.index}/${shard.count}` : ''}`];
   }
 }

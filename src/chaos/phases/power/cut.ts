@@ -23,6 +23,8 @@ export interface Cut {
   readonly loss: Loss;
 }
 
+export type Trial = readonly Cut[];
+
 const downtime = '100ms';
 const healed: WrittenStep = { wait: 'healed' };
 const healAll: WrittenStep = { fault: 'heal --all' };
@@ -80,4 +82,10 @@ export function cutSentence({ process, aim, loss }: Cut): string {
   if (aim === null && loss === 'none') return `${process} is restarted`;
   const when = aim === null ? 'after a clean stop' : aimText(aim).replace(/its start$/, 'its first start');
   return `${process} ${loss === 'none' ? 'is killed' : 'loses power'} ${when}${losses[loss].clause}`;
+}
+
+/** Returns why a failure of this trial is only a note, or null. */
+export function leniencyOf(trial: Trial): string | null {
+  if (trial.some(isInFirstStart)) return 'no write had been acknowledged yet';
+  return trial.some(({ loss }) => loss === 'strict') ? 'POSIX allows this state, but ext4 guards against it' : null;
 }

@@ -5,16 +5,80 @@ import { groupBy } from '../../../base/group-by.ts';
 import { abridged } from '../../../base/shortened.ts';
 import type { CallEffect } from '../../../faults/model/call.ts';
 import { formatMs } from '../../../faults/model/words.ts';
-import { type CallSite, isCommit } from '../../call-sites.ts';
+import type { Profile } from '../../call-sites.ts';
+import { type CallSite, callNames, isCommit } from '../../call-sites.ts';
+import type { AtomicScope } from '../../runner/actions/atomic-check.ts';
 import { soleActionName } from '../../scenario/from-commands.ts';
+import type { Scenario } from '../../scenario/scenario.ts';
 import { actionText } from '../../scenario/schedule.ts';
 import { isTried } from '../../search/ledger.ts';
-import type { Entry, Failure } from '../../search/phase.ts';
+import type { Entry, Failure, FailureText, Wording } from '../../search/phase.ts';
+import type { TrialResult } from '../../search/result.ts';
 import { type CallMove, type CallTrial, faultsOf } from './plan.ts';
 
 const subjectCharsMax = 60;
 
-export function trialWords(action: string, trial: CallTrial): string {
+/** What the sweep knows about its action so far. */
+interface Learned {
+  readonly profile: Profile | null;
+  /** How many calls in loops get no trials. */
+  readonly skipped: number;
+  readonly hasWatched: boolean;
+  readonly scope: AtomicScope | undefined;
+  readonly gaps: readonly string[];
+}
+
+export function callWording(action: string, scenario: Scenario, learned: () => Learned): Wording<CallMove> {
+  return {
+    name: `the calls of ${action}`,
+
+    describe(trial: CallTrial): Pick<TrialResult, 'faults' | 'target' | 'description'> {
+      const description = trial.map((move) => trialClause(action, move)).join(', then ');
+      return { faults: trialWords(action, trial), target: action, description };
+    },
+
+    explain(failure: Failure<CallMove>): FailureText {
+      const { code, writes } = failure.symptom;
+      const hint = 'if the response reports the error in its body, let the action fail on that, as with grep';
+      return {
+        name: action,
+        title: failureTitle(action, failure),
+        takesBackData: false,
+        ...(code === 'not-done' && writes?.written.length === 0 && { hint }),
+      };
+    },
+
+    announce(added: readonly Entry<CallMove>[]): readonly string[] {
+      const { profile, skipped, hasWatched, scope, gaps } = learned();
+      if (profile === null) return [];
+      const { sites, idle, irregular } = profile;
+      const calls = profileText(action, sites);
+      if (hasWatched) return [`with its late calls, ${calls}.  ${counted(added.length, 'more trial')} planned`];
+      return [
+        ...(sites.length === 0 ? [] : [`${calls}.  ${counted(added.length, 'trial')} planned`]),
+        ...(scope?.required ? [`  all or nothing: ${scope.required}`] : []),
+        ...(skipped === 0 ? [] : [`  left out: ${counted(skipped, 'call')} in the middle of loops`]),
+        ...(idle.length === 0 ? [] : [`  left out as heartbeats or polling: ${callNames(idle)}`]),
+        ...(irregular.length === 0
+          ? []
+          : [`  left out, because only one run made them: ${callNames(irregular.map(({ call }) => call))}`]),
+        ...gaps,
+        ...(scope?.problem ? scope.limits.map((limit) => `  ${limit}`) : []),
+      ];
+    },
+
+    progress(entries: readonly Entry<CallMove>[]): string {
+      const begun = entries.filter(({ state, outcome }) => state !== 'waiting' || outcome === 'passed').length;
+      return `${action}: ${learned().profile === null ? 'learning its calls' : `trial ${begun} of ${entries.length}`}`;
+    },
+
+    summary(entries: readonly Entry<CallMove>[]): string {
+      return `${scenario.actions.length > 1 ? `${action}: ` : ''}${sweepSummary(entries)}`;
+    },
+  };
+}
+
+function trialWords(action: string, trial: CallTrial): string {
   return trial
     .map(
       (move) =>
@@ -28,7 +92,7 @@ function timesText({ times }: CallMove): string {
   return times === 1 ? '' : `, ${times} times`;
 }
 
-export function failureTitle(action: string, failure: Failure<CallMove>): string {
+function failureTitle(action: string, failure: Failure<CallMove>): string {
   const { type, kind, code, check, writes } = failure.symptom;
   const checked = failure.ran.result.checks.find(({ name }) => name === check)?.subject ?? check;
   const subject = abridged(
@@ -88,7 +152,7 @@ function effectClause(effect: CallEffect, caller: string): string {
 }
 
 /** Returns a sentence such as "order makes 6 calls to db and 1 to payments". */
-export function profileText(action: string, sites: readonly CallSite[]): string {
+function profileText(action: string, sites: readonly CallSite[]): string {
   const counts = [...groupBy(sites, ({ call }) => call.server)].map(
     ([server, { length }], at) => `${at === 0 ? counted(length, 'call') : length} to ${server}`,
   );
@@ -106,7 +170,7 @@ export function missText({ faults }: CallMove, miss: string): string {
 }
 
 /** Accounts for every trial, so that the numbers add up to those that were announced. */
-export function sweepSummary(entries: readonly Entry<CallMove>[]): string {
+function sweepSummary(entries: readonly Entry<CallMove>[]): string {
   const unlessZero = (count: number, text: string) => (count === 0 ? '' : `, ${count} ${text}`);
   const added = entries.filter(({ trial }) => trial.some(({ faults }) => faults.length > 1)).length;
   const untried = entries.filter((entry) => !isTried(entry));

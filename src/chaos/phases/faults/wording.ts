@@ -1,0 +1,60 @@
+/** Puts single faults, pairs and sequences into words, and says how many a search has tried. Pure. */
+import { counted } from '../../../base/english.ts';
+import type { Scenario } from '../../scenario/scenario.ts';
+import type { Wording } from '../../search/phase.ts';
+import type { TrialResult } from '../../search/result.ts';
+import type { Shard } from '../../search/selection.ts';
+import type { FaultEntry } from './batches.ts';
+import { failureText } from './failure-text.ts';
+import type { Trial, TrialFault } from './trial.ts';
+import { trialSentence, trialWords } from './trial.ts';
+
+/** `learned` describes the application as it is known so far. */
+export function faultWording(scenario: Scenario, shard: Shard | undefined, learned: () => string): Wording<TrialFault> {
+  return {
+    name: 'a single fault',
+    progress: progressText,
+    summary: summaryText,
+    explain: (failure) => failureText(failure, scenario),
+
+    describe(trial: Trial): Pick<TrialResult, 'faults' | 'target' | 'description'> {
+      const targets = trial.map(({ candidate: { aim } }) =>
+        aim.server === null ? aim.process : `${aim.process} → ${aim.server}`,
+      );
+      return { faults: trialWords(trial), target: [...new Set(targets)].join(', '), description: trialSentence(trial) };
+    },
+
+    announce(added: readonly FaultEntry[]): readonly string[] {
+      const singles = added.filter(({ kind }) => kind === 'single').length;
+      const counts = `${counted(singles, 'single fault')} and ${counted(added.length - singles, 'pair')}`;
+      return [`${learned()}.  ${counts} planned${shard ? ` for shard ${shard.index}/${shard.count}` : ''}`];
+    },
+  };
+}
+
+function progressText(entries: readonly FaultEntry[]): string {
+  const tried = (kind: FaultEntry['kind']) =>
+    entries.filter((entry) => entry.kind === kind && entry.outcome !== 'not-tried').length;
+  const singles = entries.filter(({ kind, exclusion }) => kind === 'single' && exclusion === undefined).length;
+  return `${tried('single')} of ${counted(singles, 'single fault')} tried, ${counted(tried('pair'), 'pair')}, ${counted(tried('sequence'), 'sequence')}`;
+}
+
+/** Says how many trials were not tried, and which kinds of faults never. */
+function summaryText(all: readonly FaultEntry[]): string {
+  const entries = all.filter(({ exclusion }) => exclusion === undefined);
+  const leftOut = all.length - entries.length;
+  const verbsOf = (some: readonly FaultEntry[]) =>
+    new Set(some.flatMap(({ trial }) => trial.map(({ candidate }) => candidate.verb)));
+  const tried = verbsOf(entries.filter(({ outcome }) => outcome !== 'not-tried'));
+  const untried = [...verbsOf(all)].filter((verb) => !tried.has(verb)).sort();
+  const undecided = entries.filter(({ outcome }) => outcome === 'inconclusive').length;
+  const missed = (kind: FaultEntry['kind']) =>
+    entries.filter((entry) => entry.kind === kind && entry.outcome === 'not-tried').length;
+  return [
+    progressText(entries),
+    ...(undecided === 0 ? [] : [`${undecided} inconclusive`]),
+    `not tried: ${counted(missed('single'), 'single fault')} and ${counted(missed('pair'), 'pair')}`,
+    ...(leftOut === 0 ? [] : [`${counted(leftOut, 'more single fault')} left out of the plan`]),
+    ...(untried.length === 0 ? [] : [`never tried: ${untried.join(', ')}`]),
+  ].join('; ');
+}

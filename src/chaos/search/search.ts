@@ -1,0 +1,51 @@
+/** A search, and how each kind of phase joins it. */
+
+import type { Complaint } from '../../base/files/checked-yaml.ts';
+import type { Redacted } from '../../base/redactor.ts';
+import type { Scenario } from '../scenario/scenario.ts';
+import type { ReportedTopology } from '../topology.ts';
+import type { Deadline } from './deadline.ts';
+import type { Ran } from './lab.ts';
+import type { Phase } from './phase.ts';
+import type { LabOptions, ProcessLab } from './process-lab.ts';
+import type { Finding } from './result.ts';
+import type { Selection, Shard } from './selection.ts';
+
+export interface SearchRequest extends LabOptions {
+  /** With 0, the search only plans. */
+  readonly forMs: number;
+  /** The folder for the scenarios that are found. */
+  readonly out: string;
+  readonly shard?: Shard | undefined;
+  readonly interrupted: AbortSignal;
+  readonly listener: SearchListener;
+}
+
+export interface SearchListener {
+  /** From now on, `status` returns the progress. */
+  watch(status: () => string): void;
+  note(text: string): void;
+  found(finding: Redacted<Finding>): void;
+}
+
+/** A search whose run without faults has passed. */
+export interface Search {
+  readonly request: SearchRequest;
+  readonly lab: ProcessLab;
+  readonly deadline: Deadline;
+  readonly selection: Selection;
+  readonly baseline: Ran;
+  readonly topology: ReportedTopology;
+  readonly note: (text: string) => void;
+}
+
+export interface PhaseKind {
+  /** Whether a pattern of `only` or `except` is about trials that are known only after a further run. */
+  ownsPattern?(pattern: string, scenario: Scenario): boolean;
+  /** Whether such a pattern deserves a warning if it matches no planned trial. */
+  mustMatch?(pattern: string, key: 'only' | 'except'): boolean;
+  /** Finds the patterns that match nothing. `isOtherwiseValid` is true for those of other kinds. */
+  complaints?(search: Search, isOtherwiseValid: (pattern: string) => boolean): Iterable<Complaint>;
+  /** `spared` are the groups that must not be killed. */
+  phasesOf(search: Search, spared: readonly string[]): readonly Phase[] | Promise<readonly Phase[]>;
+}
