@@ -587,6 +587,15 @@ describe('the source tree', () => {
     expect(violations).toEqual([]);
   });
 
+  it('has a runner that takes all time from the clock of its run', () => {
+    const realTime =
+      /\b(?:set(?:Timeout|Interval)|Date\.now|new Date\(\)|performance\.(?:now|timeOrigin)|hrtime|clockMs|(?:history|node)Clock|AbortSignal\.timeout|base\/(?:pause|poll-until|deadline|within))/;
+    const readers = filesBelow('src/chaos/runner').filter((file) =>
+      realTime.test(readFileSync(join(root, file), 'utf8')),
+    );
+    expect(readers.map((file) => posix.basename(file)).sort()).toEqual(['run-scenario.ts', 'waits.ts']);
+  });
+
   it('has no barrels, default exports or unfinished business', () => {
     const violations: string[] = [];
     for (const file of sources) {

@@ -1,4 +1,7 @@
 /** Limits how long a caller waits for a piece of work. */
+
+import { timers } from './pause.ts';
+import type { Clock } from './ports.ts';
 import { timerMsMax } from './ports.ts';
 import { err, type Result } from './result.ts';
 import { messageOf } from './thrown.ts';
@@ -14,11 +17,12 @@ export function withDeadline<T>(
   timeoutMs: number,
   signal: AbortSignal | null,
   work: (limit: AbortSignal) => Promise<Result<T, string>>,
+  clock: Pick<Clock, 'after'> = timers,
 ): Promise<Result<T, string>> {
   return new Promise((resolve) => {
     const limit = new AbortController();
     const finish = (result: Result<T, string>) => {
-      clearTimeout(timer);
+      timer.cancel();
       signal?.removeEventListener('abort', cancel);
       resolve(result);
     };
@@ -28,7 +32,7 @@ export function withDeadline<T>(
     };
     const cancel = () => giveUp('called off');
     const late = `no answer within ${Math.round(timeoutMs) / 1000} s`;
-    const timer = setTimeout(giveUp, Math.max(0, Math.min(timeoutMs, timerMsMax)), late);
+    const timer = clock.after(Math.max(0, Math.min(timeoutMs, timerMsMax)), () => giveUp(late));
     if (signal?.aborted === true) return cancel();
     signal?.addEventListener('abort', cancel);
     const start = async () => work(limit.signal);

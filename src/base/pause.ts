@@ -15,7 +15,7 @@ export function pause(ms: number, signal: AbortSignal, clock: Pick<Clock, 'after
 }
 
 /** `nodeClock` would make every command load `node:crypto`. */
-const timers: Pick<Clock, 'after'> = {
+export const timers: Pick<Clock, 'after'> = {
   after(ms, callback) {
     const handle = setTimeout(callback, ms);
     return { cancel: () => clearTimeout(handle) };

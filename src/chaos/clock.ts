@@ -20,9 +20,14 @@ export function runClock(startMs: number, originMs = hrtimeOriginMs()): (ms: num
 }
 
 /** Puts a Unix time, as events have it, on the clock of the run. The two drift apart when the system sets its clock or sleeps. */
-export function fromUnixMs(ms: number, clock = historyClock): number {
+export function fromUnixMs(ms: number, clock: Clock): number {
   return ms + clock.monotonicMs() - clock.now();
 }
 
+/** Puts a time of `performance.now()`, as the samples of roles have it, on the clock of the run. */
+export function fromUptimeMs(ms: number): number {
+  return performance.timeOrigin + ms;
+}
+
 /** Its monotonic time is that of histories, recordings and results. */
-export const historyClock: Clock = { ...nodeClock, monotonicMs: () => performance.timeOrigin + performance.now() };
+export const historyClock: Clock = { ...nodeClock, monotonicMs: () => fromUptimeMs(performance.now()) };

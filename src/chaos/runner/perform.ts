@@ -2,14 +2,13 @@
 
 import { join } from 'node:path';
 import { warning } from '../../base/notice.ts';
-import { pause } from '../../base/pause.ts';
+import type { Clock } from '../../base/ports.ts';
 import type { Redacted } from '../../base/redactor.ts';
 import type { Run } from '../../run/run.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
-import { historyClock } from '../clock.ts';
-import { clockMs, openRecording } from '../recording/recorder.ts';
+import { openRecording } from '../recording/recorder.ts';
 import {
   type CheckReport,
   type CheckResult,
@@ -43,6 +42,7 @@ import { StepRunner } from './steps/steps.ts';
 import { Disks, unusedFolderWarnings } from './usage/disks.ts';
 import { findIdleCuts } from './usage/idle-cuts.ts';
 import { openFilesOf } from './usage/open-files.ts';
+import { pause } from './waits.ts';
 
 /** The timeout for the application to respond as expected at the end of the run. */
 const answerMs = 10_000;
@@ -58,9 +58,10 @@ export async function perform(
   stateDir: string,
   logs: LogFiles,
   request: ScenarioRequest,
+  clock: Clock,
 ): Promise<Redacted<ScenarioResult> | null> {
   const { folder, program, interrupted, redactor } = request;
-  const startMs = clockMs();
+  const startMs = clock.monotonicMs();
   const recording = await openRecording({
     file: join(folder, 'recording.jsonl'),
     observer: run.observer,
@@ -78,7 +79,7 @@ export async function perform(
     },
     check: (result) => request.progress.check(result),
   };
-  const performance = new ScenarioRun(run, stateDir, logs, { ...request, progress }, startMs);
+  const performance = new ScenarioRun(run, stateDir, logs, { ...request, progress }, clock, startMs);
   try {
     await performance.perform();
     return interrupted.aborted ? null : redactor.redact(performance.result());
@@ -108,16 +109,16 @@ class ScenarioRun {
   /** Who called whom in a fair scenario, while the connections were still open. */
   #topology: ReportedTopology | null = null;
 
-  constructor(run: Run, stateDir: string, logs: LogFiles, request: ScenarioRequest, startMs: number) {
+  constructor(run: Run, stateDir: string, logs: LogFiles, request: ScenarioRequest, clock: Clock, startMs: number) {
     this.#run = run;
     this.#request = request;
     this.#logs = logs;
     this.#startMs = startMs;
-    this.#crashes = new Crashes(run, logs, historyClock, (process) => this.#startup.restartWithTls(process));
+    this.#crashes = new Crashes(run, logs, clock, (process) => this.#startup.restartWithTls(process));
     this.#disks = new Disks(run, request.scenario.listsFileCalls === true);
     this.#context = new StepContext({
       run,
-      clock: historyClock,
+      clock,
       stateDir,
       cwd: folderOf(request.scenario, request.file),
       logs: join(request.folder, 'logs'),
@@ -147,7 +148,7 @@ class ScenarioRun {
       ...(endpoint === null && this.#probes.reads(name) && unbuffered?.(env)),
       ...this.#context.assertions.open(name),
     });
-    this.#leaders = new LeaderChecks(run.observer, request.scenario.expect);
+    this.#leaders = new LeaderChecks(run.observer, request.scenario.expect, clock);
   }
 
   async perform(): Promise<void> {
@@ -170,7 +171,7 @@ class ScenarioRun {
   /** Checks the output of the processes. Stops them first, because they may buffer output until they exit. */
   async #judgeOutput(): Promise<void> {
     const { assertions } = this.#context;
-    const stopMs = clockMs();
+    const stopMs = this.#context.clock.monotonicMs();
     await this.#stop((process) => process === this.#run.application);
     // The others stay for now, so that these have no reason to complain.
     await this.#stop(({ spec }) => this.#probes.reads(spec.name));
@@ -239,7 +240,7 @@ class ScenarioRun {
     const ms = holdMs(scenario, untimed);
     if (ms === 0 || this.#steps.hasStopped) return;
     progress.begin(`keep the last fault for ${durationText(ms)}, so that the probes can notice it`, 0);
-    await pause(ms, this.#context.interrupted);
+    await pause(ms, this.#context.interrupted, this.#context.clock);
   }
 
   /** Starts the processes and the load. Returns false if the steps cannot begin, after reporting why. */
@@ -256,7 +257,7 @@ class ScenarioRun {
         outcome: 'failed',
         code: 'not-recovered',
         detail: failure.detail,
-        when: { fromMs: this.#startMs, toMs: clockMs() },
+        when: { fromMs: this.#startMs, toMs: this.#context.clock.monotonicMs() },
       });
     if (failure.kind !== 'start') await this.#checkCrashes();
     // A crash of the application already explains why it is not ready.
@@ -300,7 +301,7 @@ class ScenarioRun {
       outcome,
       startedAt: new Date(this.#startMs).toISOString(),
       startMs: this.#startMs,
-      durationMs: clockMs() - this.#startMs,
+      durationMs: this.#context.clock.monotonicMs() - this.#startMs,
       etcd: { program: programOf(this.#request), version },
       members: [...this.#context.members.keys()],
       platform: this.#run.platform,
@@ -368,7 +369,7 @@ class ScenarioRun {
     }
     this.#check(await checkRecovery(this.#request, this.#context, watchers));
     if (!this.#actions.hasEnded) {
-      const nowMs = clockMs();
+      const nowMs = this.#context.clock.monotonicMs();
       const answers = await checkAnswers(expect, this.#context, nowMs + answerMs, nowMs + commandMs);
       for (const answer of answers) this.#check(answer);
       for (const check of await this.#actions.checkAtomicity(this.#request.drive === undefined)) this.#check(check);

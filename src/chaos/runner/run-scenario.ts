@@ -9,6 +9,7 @@ import { messageOf } from '../../base/thrown.ts';
 import { closeQuickly, withHeadlessRun } from '../../run/headless.ts';
 import { type Refusal, reportAll } from '../../run/report.ts';
 import type { Run } from '../../run/run.ts';
+import { historyClock } from '../clock.ts';
 import { copyData } from '../evidence/copy-data.ts';
 import { makeDataFolder } from '../evidence/folder.ts';
 import type { ScenarioResult } from '../result/result.ts';
@@ -35,7 +36,7 @@ async function runHeadless(request: ScenarioRequest): Promise<Ran> {
       members === undefined ? [] : await lintScenario(request.scenario, request.file, request.flags, members);
     reportAll(mistakes, request.report);
     if (mistakes.length > 0) return err('usage' as const);
-    const result = await withLogs(run, request, (logs) => perform(run, stateDir, logs, request));
+    const result = await withLogs(run, request, (logs) => perform(run, stateDir, logs, request, historyClock));
     if (result === null)
       return err(run.remote?.faults.unhealed.length ? ('failed' as const) : ('interrupted' as const));
     if (result.outcome !== 'passed' && run.remote === null && !request.discardsData) keepData(stateDir, request);

@@ -59,6 +59,15 @@ describe('a search of an action', () => {
     expect(findings).toMatchObject([{ title: 'web crashes when db is restarted' }]);
   });
 
+  it('finds by a probe that web does not reconnect, and passes a web that does', async () => {
+    const draw = { isProbed: true, explore: 'only: [call, restart db]', forMs: 240_000 };
+    expect((await search({ ...draw, variant: 'no-reconnect' })).findings[0]).toMatchObject({
+      check: 'probe health',
+      faults: expect.stringContaining('restart db'),
+    });
+    expect(await search(draw)).toMatchObject({ outcome: 'passed' });
+  });
+
   it('ends soon after --for when settleWithin is longer, and names a --for that is enough', async () => {
     const short = await search({ settleWithinMs: 120_000, forMs: 40_000 });
     expect(short).toMatchObject({
@@ -83,8 +92,8 @@ describe('a search of an action', () => {
     ['wipe', 'db "insert into a"'],
     ['late-worker', `db "${workerCall}"`],
   ] as const)('finds the defect %s, and names its call', async (variant, call) => {
-    const { findings } = await search({ variant });
-    expect(findings).toMatchObject([{ title: expect.stringContaining(call), failures: 3, runs: 3 }]);
+    const { findings, summary } = await search({ variant });
+    expect(findings, summary).toMatchObject([{ title: expect.stringContaining(call), failures: 3, runs: 3 }]);
   });
 
   it('finds late damage from a stack that another bug has ended', async () => {

@@ -1,31 +1,29 @@
 /**
- * Searches a simulated shop with the real engine, phases, actions and judge. Faults on processes and links are only
- * modelled: they take their time, and one of them may crash web.
+ * Searches a simulated shop with the real engine, phases, steps, probes, actions and judge. Faults on processes and
+ * links are only modelled: they take their time, and a restart of db may break web.
  */
 
+import { stringify } from 'yaml';
 import { pause } from '../../../src/base/pause.ts';
 import { seededRandom } from '../../../src/base/prng.ts';
 import { CallPhase } from '../../../src/chaos/phases/calls/call-phase.ts';
 import { FaultPhase } from '../../../src/chaos/phases/faults/fault-phase.ts';
-import {
-  type CheckReport,
-  type ScenarioResult,
-  type Span,
-  type StepResult,
-  severest,
-} from '../../../src/chaos/result/result.ts';
+import { type CheckReport, type ScenarioResult, type Span, severest } from '../../../src/chaos/result/result.ts';
 import { Actions } from '../../../src/chaos/runner/actions/actions.ts';
 import { checkAnswers } from '../../../src/chaos/runner/expect/answers.ts';
 import { judge } from '../../../src/chaos/runner/judge.ts';
+import { Probes } from '../../../src/chaos/runner/probes/probes.ts';
+import { StepRunner } from '../../../src/chaos/runner/steps/steps.ts';
 import { settledAtMs } from '../../../src/chaos/scenario/ending.ts';
 import type { Scenario } from '../../../src/chaos/scenario/scenario.ts';
+import type { PlannedStep } from '../../../src/chaos/scenario/schedule.ts';
+import { scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
 import { Deadline } from '../../../src/chaos/search/deadline.ts';
 import { Engine } from '../../../src/chaos/search/engine.ts';
 import { findingOf } from '../../../src/chaos/search/findings.ts';
-import type { Drive, Lab, Purpose, Ran, Script, WrittenStep } from '../../../src/chaos/search/lab.ts';
+import type { Drive, Lab, Purpose, Ran, Script } from '../../../src/chaos/search/lab.ts';
 import { Selection } from '../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../src/chaos/search/symptom.ts';
-import { durationMs } from '../../../src/supervisor/config/value-schemas.ts';
 import { call, scenarioOf } from '../phases/faults/shop.ts';
 import { correctVariants, defects, participants, type Shop, SimulatedShop } from './simulated-shop.ts';
 import { VirtualClock } from './virtual-clock.ts';
@@ -37,6 +35,7 @@ export interface SearchDraw extends Shop {
   readonly settleWithinMs: number;
   /** The contents of the key `explore`. */
   readonly explore: string;
+  readonly isProbed?: boolean;
 }
 
 export const defaultForMs = 600_000;
@@ -73,6 +72,7 @@ export async function simulateSearch(draw: SearchDraw) {
   const scenario =
     scenarioOf(`actions: { order: { exec: order, timeout: 10s, settleWithin: ${draw.settleWithinMs}ms, atomic: ${'commits' in draw} } }
 ${'commits' in draw ? '' : 'expect: { exec: audit }'}
+${draw.isProbed ? 'probes: { health: { exec: health } }' : ''}
 explore: { ${draw.explore} }`);
   const clock = new VirtualClock(draw.stalls);
   const deadline = new Deadline(clock, draw.forMs, new AbortController().signal);
@@ -101,7 +101,6 @@ explore: { ${draw.explore} }`);
 
 type Observed = Pick<ScenarioResult, 'steps' | 'faults' | 'calls'> & { readonly reports: readonly CheckReport[] };
 
-const anyStep = { text: '', name: '', line: 1, startMs: 0, endMs: 0, outcome: 'passed', detail: '' } as const;
 const anyResult = {
   version: 1,
   name: '',
@@ -142,56 +141,51 @@ class SimulatedLab implements Lab {
   async #run(script: Script, signal: AbortSignal, drive?: Drive): Promise<Ran | null> {
     await pause(this.#draw.startupMs, signal, this.#deadline.clock);
     if (signal.aborted) return null;
-    const observed = await (script.isQuiet ? this.#sweep(script, signal, drive) : this.#inject(script, signal));
+    const observed = await this.#perform(script, signal, drive);
     return signal.aborted ? null : ranOf(observed);
   }
 
-  async #sweep(script: Script, signal: AbortSignal, drive?: Drive): Promise<Observed> {
+  async #perform(script: Script, signal: AbortSignal, drive?: Drive): Promise<Observed> {
     const { clock } = this.#deadline;
-    const shop = new SimulatedShop(this.#draw, clock, signal);
+    const scenario = this.#scenario;
+    const shop = new SimulatedShop(this.#draw, scenario, clock, signal);
     const { context } = shop;
-    const actions = new Actions(this.#scenario, context);
-    const steps: StepResult[] = [];
-    await drive?.(actions, (violation) =>
-      ranOf({ steps, reports: violation === null ? [] : [violation], faults: context.faults.periods }),
-    );
-    const written = drive
-      ? []
-      : scenarioOf(JSON.stringify({ actions: { order: { exec: 'order' } }, steps: unrolled(script.steps) })).steps;
-    for (const { action } of written)
-      if (action.type === 'action' && !signal.aborted && steps.every(({ outcome }) => outcome === 'passed'))
-        steps.push({ ...anyStep, action: 'action', ...(await actions.step('order', action.faults)) });
+    const actions = new Actions(scenario, context);
+    const runner = new StepRunner(context, { begin() {}, end() {}, check() {} }, undefined, undefined, actions);
+    const probes = new Probes(script.isQuiet ? [] : scenario.probes, context, clock.monotonicMs());
+    const observe = (reports: readonly CheckReport[]) => ({
+      steps: runner.results,
+      reports,
+      faults: context.faults.periods,
+    });
+    await probes.start();
+    await (drive?.(actions, (violation) => ranOf(observe(violation === null ? [] : [violation]))) ??
+      runner.carryOut(stepsOf(script)));
+    await runner.heal(signal);
     const reports = actions.violation === null ? [] : [actions.violation];
-    if (!actions.hasEnded) {
-      await pause(settledAtMs(context.faults.periods, script.settleMs ?? null) - clock.monotonicMs(), signal, clock);
+    if (shop.hasCrashed)
+      reports.push({ kind: 'process', subject: 'web', outcome: 'failed', code: 'crashed', detail: '' });
+    if (script.isQuiet && !actions.hasEnded) {
+      await probes.settle(settledAtMs(context.faults.periods, script.settleMs ?? null) - clock.monotonicMs());
       reports.push(
-        ...(await checkAnswers(this.#scenario.expect, context, clock.monotonicMs() + 10_000, Number.MAX_SAFE_INTEGER)),
+        ...(await checkAnswers(scenario.expect, context, clock.monotonicMs() + 10_000, Number.MAX_SAFE_INTEGER)),
       );
       reports.push(...(await actions.checkAtomicity(drive === undefined)));
       if (reports.every(({ outcome }) => outcome === 'passed')) reports.push(...(await actions.checkRecovery()));
     }
-    shop.close();
-    return {
-      steps,
-      reports,
-      faults: context.faults.periods,
-      ...(actions.shownTrial && { calls: actions.shownTrial.calls }),
-    };
+    reports.push(...(await probes.judgeAnswers()));
+    await probes.close();
+    await shop.close();
+    return { ...observe(reports), ...(actions.shownTrial && { calls: actions.shownTrial.calls }) };
   }
+}
 
-  async #inject(script: Script, signal: AbortSignal): Promise<Observed> {
-    const steps: StepResult[] = [];
-    for (const step of unrolled(script.steps)) {
-      if (this.#draw.variant === 'restart-crash' && /^(?:restart|kill) db/.test(String(step['fault'])))
-        return {
-          steps,
-          reports: [{ kind: 'process', subject: 'web', outcome: 'failed', code: 'crashed', detail: '' }],
-        };
-      await pause(durationMs(String(step['for'] ?? '2s')), signal, this.#deadline.clock);
-      if (step['wait'] === 'recovered') steps.push({ ...anyStep, until: 'recovered' });
-    }
-    return { steps, reports: [] };
-  }
+function stepsOf({ steps }: Script): readonly PlannedStep[] {
+  const text = stringify(
+    { actions: { order: { exec: 'order' } }, steps },
+    { schema: 'failsafe', aliasDuplicateObjects: false },
+  );
+  return scheduleOf(scenarioOf(text), 1, []);
 }
 
 function ranOf({ reports, ...observed }: Observed): Ran {
@@ -199,14 +193,4 @@ function ranOf({ reports, ...observed }: Observed): Ran {
   const outcome = severest([...checks, ...observed.steps].map((result) => result.outcome));
   const result = { ...anyResult, ...observed, checks, outcome };
   return { result, symptoms: symptomsOf(result), logs: [], evidence: null };
-}
-
-function unrolled(steps: readonly (WrittenStep | string)[]): readonly WrittenStep[] {
-  return steps.flatMap((step) => {
-    if (typeof step === 'string') return [];
-    const body = step['do'];
-    return typeof body === 'object'
-      ? Array.from({ length: Number(step['repeat']) }, () => unrolled(body)).flat()
-      : step;
-  });
 }

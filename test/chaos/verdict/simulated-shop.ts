@@ -3,16 +3,16 @@
 import { pause } from '../../../src/base/pause.ts';
 import type { Clock, Timer } from '../../../src/base/ports.ts';
 import { ok } from '../../../src/base/result.ts';
-import type { ActionContext } from '../../../src/chaos/runner/actions/action.ts';
-import { FaultWatch } from '../../../src/chaos/runner/context/fault-watch.ts';
-import type { Program } from '../../../src/chaos/runner/context/program.ts';
-import { Stalls } from '../../../src/chaos/runner/context/stalls.ts';
+import type { Scenario } from '../../../src/chaos/scenario/scenario.ts';
 import { CallLedger } from '../../../src/faults/calls/ledger.ts';
 import type { CallEffect, CallRecord } from '../../../src/faults/model/call.ts';
+import { targetsOf } from '../../../src/faults/planning/plan.ts';
 import { sqlOperation } from '../../../src/faults/protocols/sql/calls.ts';
 import type { FaultCommand } from '../../../src/faults/table.ts';
-import type { FaultFacts, RunEvent } from '../../../src/supervisor/observe/model.ts';
+import { isInjection } from '../../../src/faults/table.ts';
+import type { FaultFacts, Observation, RunEvent } from '../../../src/supervisor/observe/model.ts';
 import { liveProcess } from '../../support/participants.ts';
+import { SimulatedContext, type SimulatedRun } from './simulated-context.ts';
 
 /** All but `leak` show in an essential trial. */
 export const defects = [
@@ -30,6 +30,7 @@ export interface Shop {
   readonly variant:
     | (typeof defects)[number]
     | (typeof correctVariants)[number]
+    | 'no-reconnect'
     | 'bypass'
     | 'overwrites-and-late-retry'
     | 'disguised-write'
@@ -52,10 +53,12 @@ export interface Shop {
 
 export const participants = ['web', 'db'].map((name) => liveProcess(name));
 export const workerCall = 'insert into mails';
+const restartMs = 2_000;
 const poolSize = 10;
 
 export class SimulatedShop {
-  readonly context: ActionContext;
+  readonly context: SimulatedContext;
+  hasCrashed = false;
   readonly #shop: Shop;
   readonly #clock: Clock;
   readonly #ledger: CallLedger;
@@ -63,75 +66,63 @@ export class SimulatedShop {
   readonly #ids: string[] = [];
   readonly #damaged = new Set<string>();
   readonly #timers: Timer[] = [];
-  #emit = (_event: RunEvent) => {};
+  readonly #listeners = new Set<(event: RunEvent) => void>();
+  #isDisconnected = false;
   #faults = 0;
   #leaked = 0;
 
-  constructor(shop: Shop, clock: Clock, interrupted: AbortSignal) {
+  constructor(shop: Shop, scenario: Scenario, clock: Clock, interrupted: AbortSignal) {
     const ledger = new CallLedger({ below: () => 0 }, () => clock.monotonicMs());
     this.#shop = shop;
     this.#clock = clock;
     this.#ledger = ledger;
-    const follow = (listener: (event: RunEvent) => void) => {
-      this.#emit = listener;
-      return () => {};
-    };
-    const start = (command: string) => this.#start(command);
-    this.context = {
-      clock,
-      interrupted,
-      stalls: new Stalls(clock),
-      faults: new FaultWatch({ follow }, clock),
-      actionVariables: {},
-      members: new Map(),
-      ports: { until: async () => ok(undefined) },
-      prefix: '',
-      expand: String,
-      variable: () => undefined,
-      poll: () => Promise.reject(new Error('the shop has no cluster')),
-      untilBaseline: async () => {},
-      start,
-      startAppending: start,
-      end: async () => {},
-      run: {
-        participants,
-        supervisor: { processes: [] },
-        faults: {
-          faults: () => [...this.#armed.values()],
-          execute: async (command) => ok({ text: '', faults: this.#execute(command) }),
+    const observation = () =>
+      ({ processes: [], events: [], faults: [...this.#armed.values()] }) as unknown as Observation;
+    const run: SimulatedRun = {
+      participants,
+      everybody: [],
+      remote: null,
+      supervisor: { processes: [] },
+      changed: (timeoutMs) => pause(timeoutMs, interrupted, clock),
+      observer: {
+        observation,
+        poll: async () => observation(),
+        subscribe: () => () => {},
+        follow: (listener) => {
+          this.#listeners.add(listener);
+          return () => this.#listeners.delete(listener);
         },
-        relay: {
-          bypasses: async () =>
-            shop.variant === 'bypass' ? [{ caller: 'web', server: 'pay', text: 'web bypasses the relay' }] : [],
-          calls: {
-            startTrace: async () => ledger.startTrace(),
-            trace: async () => ledger.trace(),
-            hideCredentials: async () => {},
-            recordWrites: async () => {},
-            tlsFallbacks: async () => [],
-          },
+      },
+      faults: {
+        faults: () => [...this.#armed.values()],
+        execute: async (command) => ok({ text: '', faults: this.#execute(command) }),
+      },
+      relay: {
+        bypasses: async () =>
+          shop.variant === 'bypass' ? [{ caller: 'web', server: 'pay', text: 'web bypasses the relay' }] : [],
+        calls: {
+          startTrace: async () => ledger.startTrace(),
+          trace: async () => ledger.trace(),
+          hideCredentials: async () => {},
+          recordWrites: async () => {},
+          tlsFallbacks: async () => [],
         },
       },
     };
-    this.context.stalls.start();
+    this.context = new SimulatedContext(run, { clock, interrupted, scenario }, (command) => this.#exitCodeOf(command));
     if (shop.variant === 'disguised-write') this.#timers.push(clock.every(300, () => this.#call(shop.culprit)));
     if (shop.heartbeatMs !== null) this.#timers.push(clock.every(shop.heartbeatMs, () => this.#call('ping')));
   }
 
-  close(): void {
-    this.context.stalls.close();
+  close(): Promise<void> {
     for (const timer of this.#timers) timer.cancel();
+    return this.context.close();
   }
 
-  #start(command: string): Program {
+  async #exitCodeOf(command: string): Promise<number> {
+    if (command === 'health') return Number(this.#isDisconnected);
     const id = this.context.actionVariables['CLUSTERCTL_ACTION_ID'] ?? '';
-    const endedWithin = async (timeoutMs: number) => {
-      const endMs = this.#clock.monotonicMs() + timeoutMs;
-      const code = command === 'order' ? Number(!(await this.#order(id))) : await this.#audit(id);
-      return this.#clock.monotonicMs() > endMs ? null : { code, signal: null };
-    };
-    // An attempt uses no more of a program than this.
-    return { endedWithin, log: '/dev/null', logStart: 0 } as unknown as Program;
+    return command === 'order' ? Number(!(await this.#order(id))) : this.#audit(id);
   }
 
   async #order(id: string): Promise<boolean> {
@@ -203,17 +194,40 @@ export class SimulatedShop {
   }
 
   #execute(command: FaultCommand): readonly FaultFacts[] {
-    if (command.type !== 'call') {
+    if (!isInjection(command)) {
       for (const id of this.#armed.keys()) this.#heal(id);
       return [];
     }
-    const id = ++this.#faults;
-    const times = { injectedMs: this.#clock.now(), effectiveMs: null, healsMs: null, delayMs: null };
-    const fault: FaultFacts = { id: String(id), type: 'call', command: '', text: '', targets: [], links: [], ...times };
-    this.#ledger.add({ ...command, id });
+    const [id, injectedMs] = [++this.#faults, this.#clock.now()];
+    const { type, forMs = restartMs } = command;
+    const times =
+      type === 'call' ? { effectiveMs: null, healsMs: null } : { effectiveMs: injectedMs, healsMs: injectedMs + forMs };
+    const targets = targetsOf(command);
+    const fault: FaultFacts = {
+      id: String(id),
+      type,
+      command: '',
+      text: '',
+      targets,
+      links: [],
+      injectedMs,
+      delayMs: null,
+      ...times,
+    };
+    if (command.type === 'call') this.#ledger.add({ ...command, id });
+    else this.#timers.push(this.#clock.after(forMs, () => this.#heal(fault.id)));
+    if ((type === 'restart' || type === 'kill') && targets.includes('db')) {
+      this.hasCrashed ||= this.#shop.variant === 'restart-crash';
+      this.#isDisconnected ||= this.#shop.variant === 'no-reconnect';
+      if (this.hasCrashed) this.context.noteViolation();
+    }
     this.#armed.set(fault.id, fault);
     this.#emit({ type: 'fault-injected', fault } as RunEvent);
     return [fault];
+  }
+
+  #emit(event: RunEvent): void {
+    for (const listener of this.#listeners) listener(event);
   }
 
   #heal(id: string): void {

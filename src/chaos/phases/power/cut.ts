@@ -63,7 +63,7 @@ export function scriptOf(trial: readonly Cut[], { actions, probes, load }: Scena
   };
 }
 
-export function isInFirstStart({ aim }: Cut): boolean {
+function isInFirstStart({ aim }: Cut): boolean {
   return aim?.during === 'start';
 }
 

@@ -1,7 +1,5 @@
 /** Runs one action of a scenario, tells the checks its outcome, and traces its calls. */
 
-import { pause } from '../../../base/pause.ts';
-import { pollUntil } from '../../../base/poll-until.ts';
 import type { Result } from '../../../base/result.ts';
 import { quoted } from '../../../base/shortened.ts';
 import type { Run } from '../../../run/run.ts';
@@ -15,6 +13,7 @@ import { type ActionPlan, actionVariables, type ExpectedCheck, nothingExpected }
 import type { StepContext } from '../context/step-context.ts';
 import { timedAttempt } from '../context/timed-attempt.ts';
 import { checkAnswers, type ExpectContext } from '../expect/answers.ts';
+import { pause, pollUntil } from '../waits.ts';
 import type { CallTracer, TracedRun } from './tracer.ts';
 
 const retryMs = 100;
@@ -110,7 +109,11 @@ export class ScenarioAction {
     if (ports?.ok !== false && isFirst && plan.check.type === 'http') {
       const check = { ...plan.check, ...defaultTiming, url: expandRequest(plan.check, context.variable).url };
       const signal = context.interrupted;
-      await pollUntil(() => stillListens(check, signal), { timeoutMs: plan.timeoutMs, signal });
+      await pollUntil(() => stillListens(check, signal), {
+        timeoutMs: plan.timeoutMs,
+        signal,
+        clock: this.context.clock,
+      });
     }
     const tlsFallbacks = await this.tracer.tlsFallbackCount();
     const result = await this.run();
@@ -135,7 +138,13 @@ export class ScenarioAction {
     const timeoutMs = this.plan.settleWithinMs;
     const { attempt, hang } = await pollUntil(
       () => this.run().then((result) => ({ ...result, ok: result.attempt.type === 'passed' || result.hang !== null })),
-      { timeoutMs, signal, pause: () => pause(retryMs, signal, this.context.clock), nowMs: () => stalls.runningMs() },
+      {
+        timeoutMs,
+        signal,
+        clock: this.context.clock,
+        pause: () => pause(retryMs, signal, this.context.clock),
+        nowMs: () => stalls.runningMs(),
+      },
     );
     if (attempt.type === 'passed') return null;
     const detail = `does not work again within ${durationText(timeoutMs)}: ${outcomeText(attempt)}`;

@@ -1,6 +1,5 @@
 /** The check `atomic` of one action on one stack: waits for the writes of its runs, and reports how they differ. */
-import { pause } from '../../../base/pause.ts';
-import { pollUntil } from '../../../base/poll-until.ts';
+
 import { type Baseline, baselineOf, requiredOf, withOptional } from '../../atomic/baseline.ts';
 import { compare, type Difference, optionalDoubt } from '../../atomic/compare.ts';
 import { reassignLateWrites, type StackRun } from '../../atomic/late-writes.ts';
@@ -11,6 +10,7 @@ import type { CheckReport } from '../../result/result.ts';
 import { acceptingLine, comparisonKey, comparisonLines } from '../../result/write-comparison.ts';
 import type { AtomicPlan } from '../../scenario/scenario.ts';
 import { inconclusive } from '../judge.ts';
+import { pause, pollUntil } from '../waits.ts';
 import type { ActionRun, ScenarioAction } from './action.ts';
 import type { DatabaseFiles } from './bypasses.ts';
 
@@ -194,6 +194,7 @@ export class AtomicCheck {
     await pollUntil(() => tracer.read().then(isDone), {
       timeoutMs: plan.settleWithinMs,
       signal,
+      clock,
       pause: () => pause(pollMs, signal, clock),
       nowMs: () => stalls.runningMs(),
     });

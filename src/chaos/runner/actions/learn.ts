@@ -1,10 +1,10 @@
 /** Learns the calls of an action from a few runs without faults. */
 import { groupBy } from '../../../base/group-by.ts';
-import { pause } from '../../../base/pause.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { type CallSite, callName, type Profile, regularSites, sitesOf, type Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { judge } from '../judge.ts';
+import { pause } from '../waits.ts';
 import { outcomeText, type ScenarioAction } from './action.ts';
 
 export const cleanRuns = 3;

@@ -1,7 +1,5 @@
 /** Runs an action under faults at its calls, heals them, and checks what must hold afterwards. */
 
-import { pause } from '../../../base/pause.ts';
-import { pollUntil } from '../../../base/poll-until.ts';
 import { err, ok } from '../../../base/result.ts';
 import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import { matchesCall } from '../../../faults/model/call.ts';
@@ -10,6 +8,7 @@ import { readinessNow } from '../../../run/ready.ts';
 import { type Participant, selectorsOf } from '../../../supervisor/participant.ts';
 import { type CallSite, callNames, type Profile, sitesOf, type Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../result/result.ts';
+import { pause, pollUntil } from '../waits.ts';
 import { type ActionContext, type ActionRun, briefOutcome, type ScenarioAction } from './action.ts';
 import type { AtomicCheck } from './atomic-check.ts';
 

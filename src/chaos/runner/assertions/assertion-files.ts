@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
-import { clockMs } from '../../recording/recorder.ts';
+import type { Clock, Timer } from '../../../base/ports.ts';
 import { AssertionFile } from './assertion-file.ts';
 import { AssertionTally } from './assertion-tally.ts';
 
@@ -15,9 +15,12 @@ export class AssertionFiles {
   readonly #onBroken: () => void;
   readonly #files = new Map<string, AssertionFile>();
   readonly #starts = new Map<string, number>();
-  readonly #timer = setInterval(() => this.read(), pollMs).unref();
+  readonly #timer: Timer;
+  readonly #clock: Clock;
 
-  constructor(folder: string, onBroken: () => void) {
+  constructor(folder: string, clock: Clock, onBroken: () => void) {
+    this.#clock = clock;
+    this.#timer = clock.every(pollMs, () => this.read());
     this.#onBroken = onBroken;
     this.#folder = folder;
   }
@@ -30,7 +33,7 @@ export class AssertionFiles {
     const path = resolve(this.#folder, `${encodeURIComponent(program)}.assertions-${start}.jsonl`);
     const file = new AssertionFile(path, {
       onLine: (line) => {
-        this.tally.add(program, line, clockMs());
+        this.tally.add(program, line, this.#clock.monotonicMs());
         if (this.tally.culprits.length > 0) this.#onBroken();
       },
       onError: (message) => this.tally.doubt(`the assertions of ${program} cannot be read: ${message}`),
@@ -51,7 +54,7 @@ export class AssertionFiles {
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    this.#timer.cancel();
     for (const key of this.#files.keys()) this.finish(key);
   }
 }

@@ -1,8 +1,7 @@
 /** Waits for the ports that an action uses, because a process without a ready check may not listen yet. */
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { pause } from '../../../base/pause.ts';
-import { pollUntil } from '../../../base/poll-until.ts';
+import type { Clock } from '../../../base/ports.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { shellWords } from '../../../base/shell-word.ts';
 import { system } from '../../../base/system/system.ts';
@@ -10,6 +9,7 @@ import { tryOr } from '../../../base/try-or.ts';
 import type { Run } from '../../../run/run.ts';
 import { portVariablesOf } from '../../../run/variables.ts';
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
+import { pause, pollUntil } from '../waits.ts';
 
 const pollMs = 100;
 /** A server may open another port, as for metrics, this long before its own. */
@@ -27,9 +27,11 @@ export class ListeningPorts {
   readonly #signal: AbortSignal;
   /** For each text, the sum of the processes' starts at its last wait. */
   readonly #awaited = new Map<string, number>();
+  readonly #clock: Clock;
 
   /** A process that has run for `startMaxMs` is not waited for. */
-  constructor(run: Run, cwd: string, startMaxMs: number, signal: AbortSignal) {
+  constructor(run: Run, cwd: string, startMaxMs: number, signal: AbortSignal, clock: Clock) {
+    this.#clock = clock;
     this.#cwd = cwd;
     this.#run = run;
     this.#startMaxMs = startMaxMs;
@@ -67,17 +69,17 @@ export class ListeningPorts {
     const { observer } = this.#run;
     const { name, port: assigned } = process.spec;
     let port = assigned;
-    let silentMs = performance.now();
+    let silentMs = this.#clock.monotonicMs();
     await this.#poll(async () => {
       if (assigned !== null && (await system.listening([assigned])).length > 0) return true;
       await observer.ports.scan();
       const { listening = [] } = observer.observation().processes.find((other) => other.name === name) ?? {};
       const chosen = listening.find((address) => address.port !== inspectorPort);
       if (chosen === undefined) {
-        silentMs = performance.now();
+        silentMs = this.#clock.monotonicMs();
         return !this.#isStarting(process);
       }
-      if (assigned !== null && performance.now() - silentMs < otherPortMs) return false;
+      if (assigned !== null && this.#clock.monotonicMs() - silentMs < otherPortMs) return false;
       port = chosen.port;
       return true;
     });
@@ -85,12 +87,17 @@ export class ListeningPorts {
   }
 
   #isStarting({ isDown, startedAt }: SupervisedProcess): boolean {
-    return !isDown && Date.now() - (startedAt?.getTime() ?? Date.now()) < this.#startMaxMs;
+    return !isDown && this.#clock.now() - (startedAt?.getTime() ?? this.#clock.now()) < this.#startMaxMs;
   }
 
   async #poll(isDone: () => Promise<boolean>): Promise<void> {
     const signal = this.#signal;
-    await pollUntil(isDone, { timeoutMs: this.#startMaxMs, signal, pause: () => pause(pollMs, signal) });
+    await pollUntil(isDone, {
+      timeoutMs: this.#startMaxMs,
+      signal,
+      clock: this.#clock,
+      pause: () => pause(pollMs, signal, this.#clock),
+    });
   }
 }
 

@@ -1,14 +1,15 @@
 /** A command of the user beside the cluster: a step, a check, or a load of their own. */
 
 import { closeSync, fstatSync, openSync } from 'node:fs';
-import { withDeadline } from '../../../base/deadline.ts';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import type { Clock } from '../../../base/ports.ts';
 import { ok } from '../../../base/result.ts';
 import { runShell, type Shell } from '../../../base/shell.ts';
 import { endStrays } from '../../../supervisor/process/end-strays.ts';
 import { taggedEnvironment } from '../../../supervisor/process/group.ts';
 import type { Exit } from '../../../supervisor/process/machine.ts';
 import { gistOf, gistSourceLines, lastLinesOf } from '../logs/log-tail.ts';
+import { withDeadline } from '../waits.ts';
 
 export interface ProgramOptions {
   /** A line for the shell. */
@@ -32,9 +33,11 @@ export class Program {
   readonly tag: string;
   readonly #shell: Shell;
   #exit: Exit | null = null;
+  readonly #clock: Clock;
 
   /** Starts the program in a process group of its own, so that a Ctrl-C in the terminal leaves it to `end`. */
-  constructor({ command, cwd, env, log, tag }: ProgramOptions) {
+  constructor({ command, cwd, env, log, tag }: ProgramOptions, clock: Clock) {
+    this.#clock = clock;
     this.command = command;
     this.log = log;
     this.tag = tag;
@@ -55,7 +58,7 @@ export class Program {
 
   /** Resolves to how the program has ended, or to null if it still runs after this time or when `signal` aborts. */
   async endedWithin(ms: number, signal: AbortSignal): Promise<Exit | null> {
-    await withDeadline(ms, signal, async () => ok(await this.ended));
+    await withDeadline(ms, signal, async () => ok(await this.ended), this.#clock);
     return this.#exit;
   }
 
@@ -63,13 +66,13 @@ export class Program {
   async end(graceMs: number): Promise<boolean> {
     if (this.#exit === null) this.#shell.kill('SIGTERM');
     const hurry = new AbortController();
-    const timer = setTimeout(() => {
+    const timer = this.#clock.after(graceMs, () => {
       if (this.#exit === null) this.#shell.kill('SIGKILL');
       hurry.abort();
-    }, graceMs);
+    });
     await this.ended;
     await endStrays(this.tag, graceMs, hurry.signal);
-    clearTimeout(timer);
+    timer.cancel();
     return !hurry.signal.aborted;
   }
 }

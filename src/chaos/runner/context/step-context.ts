@@ -3,8 +3,6 @@
 import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import type { Scope } from '../../../base/expand.ts';
-import { pause } from '../../../base/pause.ts';
-import { pollUntil } from '../../../base/poll-until.ts';
 import type { Clock } from '../../../base/ports.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import type { ShellPlace } from '../../../base/shell.ts';
@@ -15,6 +13,7 @@ import type { Observation } from '../../../supervisor/observe/model.ts';
 import { etcdHealth } from '../../../supervisor/ready/attempt.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { AssertionFiles } from '../assertions/assertion-files.ts';
+import { pause, pollUntil } from '../waits.ts';
 import { FaultWatch } from './fault-watch.ts';
 import { IdleGate } from './idle-gate.ts';
 import { ListeningPorts } from './listening-ports.ts';
@@ -74,10 +73,16 @@ export class StepContext {
     this.stalls = new Stalls(this.clock);
     this.idleGate = new IdleGate(this.clock);
     this.interrupted = AbortSignal.any([options.interrupted, this.#violated.signal]);
-    this.ports = new ListeningPorts(options.run, options.cwd, options.scenario.cluster.readyWithinMs, this.interrupted);
+    this.ports = new ListeningPorts(
+      options.run,
+      options.cwd,
+      options.scenario.cluster.readyWithinMs,
+      this.interrupted,
+      this.clock,
+    );
     this.isFair = options.scenario.isFair;
     this.faults = new FaultWatch(options.run.observer, this.clock);
-    this.assertions = new AssertionFiles(options.logs, () => this.noteViolation());
+    this.assertions = new AssertionFiles(options.logs, this.clock, () => this.noteViolation());
     this.#options = options;
     this.stalls.start();
   }
@@ -192,13 +197,20 @@ export class StepContext {
   startAppending(command: string, name: string, env: EnvironmentVariables = {}, place?: ShellPlace): Program {
     const { run, cwd, logs } = this.#options;
     const tag = run.supervisor.newTag();
-    const program = new Program({
-      command,
-      cwd: place?.cwd ?? cwd,
-      env: { ...(place?.env ?? run.sharedEnvironment(this.#variables())), ...this.assertions.open(name, tag), ...env },
-      log: join(logs, `${name}.log`),
-      tag,
-    });
+    const program = new Program(
+      {
+        command,
+        cwd: place?.cwd ?? cwd,
+        env: {
+          ...(place?.env ?? run.sharedEnvironment(this.#variables())),
+          ...this.assertions.open(name, tag),
+          ...env,
+        },
+        log: join(logs, `${name}.log`),
+        tag,
+      },
+      this.clock,
+    );
     this.#programs.add(program);
     return program;
   }

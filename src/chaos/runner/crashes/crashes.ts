@@ -11,7 +11,7 @@ import type { RunEvent } from '../../../supervisor/observe/model.ts';
 import { describeExit, type Exit } from '../../../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
 import { isDone } from '../../../supervisor/process/process-status.ts';
-import { fromUnixMs, historyClock } from '../../clock.ts';
+import { fromUnixMs } from '../../clock.ts';
 import { type CheckReport, moment, type Span } from '../../result/result.ts';
 import { watcherReportingCrash } from '../logs/crash-error.ts';
 import type { LogFiles } from '../logs/log-files.ts';
@@ -219,8 +219,8 @@ export function isCausedByFault({ name, isMember, atMs }: Crash, events: readonl
 /** Returns a check for each process. It passes if the restart policy has brought it back, and it has stayed up. */
 export function crashChecks(
   crashes: readonly Crash[],
-  stability: readonly Stability[] = [],
-  clock = historyClock,
+  stability: readonly Stability[],
+  clock: Clock,
 ): readonly CheckReport[] {
   const lastOfEach = new Map(crashes.map((crash) => [crash.name, crash]));
   return [...lastOfEach].map(([name, last]) => {

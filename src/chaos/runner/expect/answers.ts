@@ -2,7 +2,6 @@
 
 import { setMaxListeners } from 'node:events';
 import { invariant } from '../../../base/assert.ts';
-import { pause } from '../../../base/pause.ts';
 import type { Clock } from '../../../base/ports.ts';
 import { type AttemptFailure, type AttemptResult, type Check, targetOf } from '../../../supervisor/ready/check.ts';
 import type { CheckReport } from '../../result/result.ts';
@@ -12,6 +11,7 @@ import type { Stalls } from '../context/stalls.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { timedAttempt } from '../context/timed-attempt.ts';
 import { inconclusive } from '../judge.ts';
+import { pause } from '../waits.ts';
 import { faultTooShort, MemberWrites } from './member-writes.ts';
 
 /** How long expectations may take to come true after a step without a time of its own. */
@@ -90,7 +90,7 @@ async function checkSide(
       const problem =
         endpoint === undefined
           ? null
-          : await ask(name, new MemberWrites(endpoint, prefix + probeKey, done.signal), {
+          : await ask(name, new MemberWrites(endpoint, prefix + probeKey, done.signal, context.clock), {
               endMs,
               signal: done.signal,
               failures,

@@ -1,10 +1,11 @@
 /** Follows who leads during a scenario, and judges `expect.leaderless` and `expect.oneLeader`. */
 
+import type { Clock } from '../../../base/ports.ts';
 import { clustersOf, isRestore, withClusters } from '../../../supervisor/observe/cluster-progress.ts';
 import { LeaderTimeline } from '../../../supervisor/observe/leader-timeline.ts';
 import type { Member } from '../../../supervisor/observe/model.ts';
 import type { Observer } from '../../../supervisor/observe/observer.ts';
-import { fromUnixMs } from '../../clock.ts';
+import { fromUnixMs, fromUptimeMs } from '../../clock.ts';
 import { type CheckReport, moment } from '../../result/result.ts';
 import type { Expectations, LeaderlessLimit } from '../../scenario/scenario.ts';
 import type { Stalls } from '../context/stalls.ts';
@@ -18,9 +19,11 @@ export class LeaderChecks {
   /** One for each cluster that `oneLeader` is about. */
   #tallies: readonly { readonly names: readonly string[]; readonly tally: OneLeaderTally }[] = [];
   readonly #leave: (() => void)[];
+  readonly #clock: Clock;
 
   /** Create it before the processes start. */
-  constructor(observer: Observer, expect: Pick<Expectations, 'leaderless' | 'oneLeader'>) {
+  constructor(observer: Observer, expect: Pick<Expectations, 'leaderless' | 'oneLeader'>, clock: Clock) {
+    this.#clock = clock;
     this.#observer = observer;
     this.#expect = expect;
     this.#leave = [
@@ -36,13 +39,18 @@ export class LeaderChecks {
     if (this.#expect.oneLeader === null) return;
     this.#tallies = clustersOf(this.#members(null)).map((members) => {
       const names = members.map(({ name }) => name);
-      return { names, tally: new OneLeaderTally(this.#awake(names), performance.now()) };
+      return { names, tally: new OneLeaderTally(this.#awake(names), this.#clock.monotonicMs()) };
     });
     const tallyOf = (process: string) => this.#tallies.find(({ names }) => names.includes(process))?.tally;
     this.#leave.push(
       this.#observer.followRoles({
-        onSample: (sample) => tallyOf(sample.process)?.onSample(sample),
-        onAsleep: (process) => tallyOf(process)?.asleep(process, performance.now()),
+        onSample: (sample) =>
+          tallyOf(sample.process)?.onSample({
+            ...sample,
+            askedMs: fromUptimeMs(sample.askedMs),
+            heardMs: fromUptimeMs(sample.heardMs),
+          }),
+        onAsleep: (process) => tallyOf(process)?.asleep(process, this.#clock.monotonicMs()),
       }),
     );
   }
@@ -51,8 +59,8 @@ export class LeaderChecks {
     const { leaderless, oneLeader } = this.#expect;
     const ofClusters = this.#tallies.flatMap(({ names, tally }) => {
       if (oneLeader === null) return [];
-      const { when, ...conclusion } = tally.judge(oneLeader, this.#awake(names), performance.now());
-      return { kind: 'one-leader' as const, ...conclusion, when: when && moment(performance.timeOrigin + when.fromMs) };
+      const { when, ...conclusion } = tally.judge(oneLeader, this.#awake(names), this.#clock.monotonicMs());
+      return { kind: 'one-leader' as const, ...conclusion, when: when && moment(when.fromMs) };
     });
     return [
       ...leaderless.map((limit) => ({ ...this.#leaderless(limit, stalls), subject: limit.cluster ?? undefined })),
@@ -79,7 +87,7 @@ export class LeaderChecks {
         'leaderless',
         'the cluster ID changed, so the time without a leader cannot be measured: remove expect.leaderless from scenarios with a restore',
       );
-    const longestMs = this.#timeline.longestLeaderlessMs(Date.now(), ids);
+    const longestMs = this.#timeline.longestLeaderlessMs(this.#clock.now(), ids);
     const detail = `at most ${Math.round(longestMs)} ms without a leader`;
     if (longestMs <= limitMs) {
       const seen = this.#timeline.periods.filter((period) => ids.includes(period.cluster)).length;
@@ -87,9 +95,9 @@ export class LeaderChecks {
       return { kind: 'leaderless', outcome: 'passed', detail, coverage };
     }
     const tooLong = this.#timeline
-      .leaderless(Date.now(), ids)
+      .leaderless(this.#clock.now(), ids)
       .filter(({ fromMs, toMs }) => toMs - fromMs > limitMs)
-      .map(({ fromMs, toMs }) => ({ fromMs: fromUnixMs(fromMs), toMs: fromUnixMs(toMs) }));
+      .map(({ fromMs, toMs }) => ({ fromMs: fromUnixMs(fromMs, this.#clock), toMs: fromUnixMs(toMs, this.#clock) }));
     const when = tooLong.find((span) => !stalls.explain(span, limitMs)) ?? tooLong[0];
     return stalls.excuse(
       { kind: 'leaderless', outcome: 'failed', code: 'no-leader', detail: `${detail}, more than ${limitMs} ms`, when },

@@ -1,6 +1,7 @@
 /** Finds out whether one etcd member acknowledges writes. A slow login must not look like a refusal. */
-import { withDeadline } from '../../../base/deadline.ts';
+
 import { deferred } from '../../../base/deferred.ts';
+import type { Clock } from '../../../base/ports.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { type CallFailure, errorText, isAboutRights } from '../../../etcd/client/call-failure.ts';
 import { environmentUser } from '../../../etcd/client/environment-user.ts';
@@ -8,7 +9,7 @@ import { EtcdClient } from '../../../etcd/client/etcd-client.ts';
 import type { User } from '../../../etcd/client/login.ts';
 import { targetOf } from '../../../etcd/client/member-socket.ts';
 import type { MemberEndpoint } from '../../../etcd/member-endpoint.ts';
-import { clockMs } from '../../recording/recorder.ts';
+import { withDeadline } from '../waits.ts';
 
 /** A write without a response for this long counts as refused. */
 const writeMs = 1_500;
@@ -24,9 +25,11 @@ export class MemberWrites {
   readonly #key: Buffer;
   readonly #signal: AbortSignal;
   readonly #acknowledged = deferred();
+  readonly #clock: Clock;
 
   /** The caller must abort `signal` when it is done. That cancels pending writes and closes their connections. */
-  constructor(endpoint: MemberEndpoint, key: string, signal: AbortSignal) {
+  constructor(endpoint: MemberEndpoint, key: string, signal: AbortSignal, clock: Clock) {
+    this.#clock = clock;
     this.#endpoint = endpoint;
     this.#key = Buffer.from(key);
     this.#signal = signal;
@@ -43,8 +46,11 @@ export class MemberWrites {
       this.#acknowledged.resolve();
       return ok(undefined);
     };
-    return withDeadline<void>(writeMs, this.#signal, () =>
-      Promise.race([this.#acknowledged.promise.then(ok), write()]),
+    return withDeadline<void>(
+      writeMs,
+      this.#signal,
+      () => Promise.race([this.#acknowledged.promise.then(ok), write()]),
+      this.#clock,
     );
   }
 
@@ -53,14 +59,14 @@ export class MemberWrites {
    * etcd checks permissions when it applies a write, so a member without a quorum refuses it without any login.
    */
   async refuses(endMs: number, user: User | null = null): Promise<Result<boolean, string>> {
-    const leftMs = endMs - clockMs();
+    const leftMs = endMs - this.#clock.monotonicMs();
     if (leftMs < writeMinMs) return err(faultTooShort);
     const response = await this.#put(user, Math.min(writeMs, leftMs));
     if (response.ok || !isAboutRights(response.error)) return ok(!response.ok);
     const credentials = environmentUser();
     if (user !== null || credentials === null) return credentialsError(response.error);
     const { name, password } = credentials;
-    const limit = { timeoutMs: endMs - clockMs(), signal: this.#signal };
+    const limit = { timeoutMs: endMs - this.#clock.monotonicMs(), signal: this.#signal };
     const login = await this.#withClient(null, (client) =>
       client.call('/etcdserverpb.Auth/Authenticate', { name, password }, limit),
     );
@@ -71,7 +77,7 @@ export class MemberWrites {
   }
 
   #put(user: User | null, timeoutMs: number) {
-    const request = { key: this.#key, value: Buffer.from(String(clockMs())) };
+    const request = { key: this.#key, value: Buffer.from(String(this.#clock.monotonicMs())) };
     return this.#withClient(user, (client) =>
       client.call('/etcdserverpb.KV/Put', request, { timeoutMs, signal: this.#signal }),
     );

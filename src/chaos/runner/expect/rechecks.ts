@@ -2,13 +2,12 @@
 
 import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
-import { pause } from '../../../base/pause.ts';
 import { targetOf } from '../../../supervisor/ready/check.ts';
-import { clockMs } from '../../recording/recorder.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { nothingExpected, type StepExpectations } from '../../scenario/scenario.ts';
 import { blameMachine } from '../context/stalls.ts';
 import type { StepContext } from '../context/step-context.ts';
+import { pause } from '../waits.ts';
 import { checkAnswers, expectWithinMs } from './answers.ts';
 
 /**
@@ -64,9 +63,9 @@ export class Rechecks {
   add(step: MetStep): void {
     for (const [at, question] of questionsOf(step.expect).entries()) {
       const under = this.#context.run.faults.faults().map(({ id }) => id);
-      const pending = { ...question, step, under, answeredMs: clockMs(), asking: null };
+      const pending = { ...question, step, under, answeredMs: this.#context.clock.monotonicMs(), asking: null };
       const { fromMs = 0, toMs = 0 } = step.answers[at]?.when ?? {};
-      const leftMs = step.healsMs - clockMs();
+      const leftMs = step.healsMs - this.#context.clock.monotonicMs();
       const leadMs = Math.max(leadMinMs + 2 * (toMs - fromMs), Math.min(leadMaxMs, leftMs / 5));
       if (leftMs <= leadMs) continue;
       this.#pending.add(pending);
@@ -91,7 +90,7 @@ export class Rechecks {
   /** May be the last chance, since rechecks pause during a later fault. Expected refusals are too slow to wait for. */
   async beforeFault(): Promise<void> {
     const due = [...this.#pending].filter(
-      (pending) => pending.wanted !== 'refuses' && clockMs() - pending.answeredMs > freshMs,
+      (pending) => pending.wanted !== 'refuses' && this.#context.clock.monotonicMs() - pending.answeredMs > freshMs,
     );
     await Promise.all(due.map((pending) => this.#ask(pending)));
   }
@@ -104,7 +103,7 @@ export class Rechecks {
   }
 
   async #askLast(pending: Pending, afterMs: number): Promise<void> {
-    await pause(afterMs, this.#closing.signal);
+    await pause(afterMs, this.#closing.signal, this.#context.clock);
     await this.#ask(pending);
     this.#pending.delete(pending);
   }
@@ -119,15 +118,17 @@ export class Rechecks {
   async #check(pending: Pending): Promise<void> {
     if (!this.#applies(pending)) return;
     const { expect, step } = pending;
-    const endMs = Math.min(step.healsMs - marginMs, clockMs() + expectWithinMs);
+    const endMs = Math.min(step.healsMs - marginMs, this.#context.clock.monotonicMs() + expectWithinMs);
     // Only a stall delays the recheck until no time is left for it.
     const missedMs =
-      clockMs() < endMs ? 0 : this.#context.stalls.within({ fromMs: pending.answeredMs, toMs: clockMs() });
+      this.#context.clock.monotonicMs() < endMs
+        ? 0
+        : this.#context.stalls.within({ fromMs: pending.answeredMs, toMs: this.#context.clock.monotonicMs() });
     const [answer] = await checkAnswers(expect, this.#context, endMs);
-    pending.answeredMs = clockMs();
+    pending.answeredMs = this.#context.clock.monotonicMs();
     if (answer === undefined || answer.outcome === 'passed' || this.#context.interrupted.aborted) return;
     // Other steps may have changed the faults meanwhile. A heal that was due does not count as a change.
-    if (!this.#applies(pending) && clockMs() < step.healsMs) return;
+    if (!this.#applies(pending) && this.#context.clock.monotonicMs() < step.healsMs) return;
     if (this.#pending.delete(pending)) step.onBroken(missedMs > 0 ? blameMachine(answer, missedMs) : answer);
   }
 

@@ -6,7 +6,6 @@ import { firstCluster } from '../../../run/first-cluster.ts';
 import { programsFolder } from '../../../run/programs.ts';
 import type { LoadPlan } from '../../load/etcd/api.ts';
 import { LoadThread } from '../../load/etcd/load-thread.ts';
-import { clockMs } from '../../recording/recorder.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { historyChecks } from '../expect/history-checks.ts';
 import { inconclusive } from '../judge.ts';
@@ -37,9 +36,9 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
     aroundFault: ({ type }, execute) => (type === 'restore' && thread ? thread.aroundRestore(execute) : execute()),
     async finish() {
       invariant(thread !== undefined, 'a load is started before it is finished');
-      const fromMs = clockMs();
+      const fromMs = context.clock.monotonicMs();
       const regression = await thread.finish();
-      const check = { kind: 'load', subject: 'recovery', when: { fromMs, toMs: clockMs() } } as const;
+      const check = { kind: 'load', subject: 'recovery', when: { fromMs, toMs: context.clock.monotonicMs() } } as const;
       // `finish` rejects unless every member has responded.
       const coverage = [
         { what: 'responding members', phase: 'after', required: 1, seen: memberCount, advice: '' },

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { messageOf } from '../../../base/thrown.ts';
 import { isRestore } from '../../../supervisor/observe/cluster-progress.ts';
 import { runClock } from '../../clock.ts';
-import { clockMs } from '../../recording/recorder.ts';
 import { type CheckReport, onClock } from '../../result/result.ts';
 import type { LoadChoice } from '../../scenario/scenario.ts';
 import { excuseWriteGap } from '../context/stalls.ts';
@@ -52,7 +51,7 @@ export class ScenarioLoad {
     const { scenario, seed, folder, progress } = this.#request;
     this.#load = createLoad(scenario.load, { context: this.#context, seed, history: join(folder, 'history.jsonl') });
     if (this.#load === null) return null;
-    this.#startMs = clockMs();
+    this.#startMs = this.#context.clock.monotonicMs();
     progress.begin('start the load, without faults', 0);
     return this.#load.start().then(() => null, reportError);
   }
@@ -78,7 +77,7 @@ export class ScenarioLoad {
     if (error !== null) return [error];
     const toRunClock = runClock(this.#startMs);
     const counts = new HistoryCoverage(
-      { fromMs: this.#startMs, toMs: clockMs() },
+      { fromMs: this.#startMs, toMs: this.#context.clock.monotonicMs() },
       this.#context.faults.periods,
       toRunClock,
     );

@@ -21,7 +21,6 @@ import { type ClientProgram, LineConnection } from '../../load/workloads/line-co
 import type { StoreNode, WorkloadPlan } from '../../load/workloads/plan.ts';
 import type { Regression } from '../../load/workloads/survey.ts';
 import { WorkloadRun } from '../../load/workloads/workload-run.ts';
-import { clockMs } from '../../recording/recorder.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { lastWords } from '../context/program.ts';
 import type { StepContext } from '../context/step-context.ts';
@@ -39,7 +38,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
   });
   return {
     async start() {
-      const runningMs = () => context.stalls.runningMs(clockMs());
+      const runningMs = () => context.stalls.runningMs();
       workload = new WorkloadRun({ plan, runningMs, seed, history, nodes: await storeNodes(plan, context) });
       if (context.interrupted.aborted) workload.cancel();
       context.interrupted.addEventListener('abort', () => workload?.cancel());
@@ -49,9 +48,9 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
       workload && isInjection(command) ? workload.aroundInjection(execute) : execute(),
     async finish() {
       invariant(workload !== undefined, 'a load is started before it is finished');
-      const fromMs = clockMs();
+      const fromMs = context.clock.monotonicMs();
       const regression = await workload.finish();
-      const report = { ...recoveryReport(regression, workload), when: { fromMs, toMs: clockMs() } };
+      const report = { ...recoveryReport(regression, workload), when: { fromMs, toMs: context.clock.monotonicMs() } };
       recovery = [regression?.isTimeout ? context.stalls.excuse(report) : report];
     },
     check({ writeGapMs }) {

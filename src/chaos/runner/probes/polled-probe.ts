@@ -1,6 +1,5 @@
 /** Polls one probe while a scenario runs. */
 
-import { pause } from '../../../base/pause.ts';
 import { messageOf } from '../../../base/thrown.ts';
 import { unavailableExitCode } from '../../../supervisor/ready/check.ts';
 import type { Conclusion, FaultPeriod, ProbeResult } from '../../result/result.ts';
@@ -8,6 +7,7 @@ import type { PolledProbe } from '../../scenario/scenario.ts';
 import { IdleGate } from '../context/idle-gate.ts';
 import { blameMachine, type Stalls } from '../context/stalls.ts';
 import type { StepContext } from '../context/step-context.ts';
+import { pause } from '../waits.ts';
 import type { BoundProbe } from './bound-probe.ts';
 import type { Excuse } from './fairness.ts';
 import { ProbeCoverage } from './probe-coverage.ts';

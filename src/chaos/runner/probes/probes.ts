@@ -1,11 +1,11 @@
 /** Runs the probes of a scenario beside its steps. */
 
 import { setMaxListeners } from 'node:events';
-import { pause } from '../../../base/pause.ts';
 import type { Run } from '../../../run/run.ts';
 import type { CheckReport, ProbeResult } from '../../result/result.ts';
 import { isInstanceOf, type Probe } from '../../scenario/scenario.ts';
 import type { StepContext } from '../context/step-context.ts';
+import { pause } from '../waits.ts';
 import { type BoundProbe, bindProbe, type ProbeContext } from './bound-probe.ts';
 import { followFaults, type ObservedRun } from './excuses.ts';
 import { LogWatch } from './log-probe.ts';

@@ -1,10 +1,10 @@
 /** `awaitCalls`: a process without a ready check counts as started once it has made or received a call. */
 import type { Complaint } from '../../../base/files/checked-yaml.ts';
-import { pause } from '../../../base/pause.ts';
 import type { RunPlan } from '../../../run/plan.ts';
 import type { Observation } from '../../../supervisor/observe/model.ts';
 import { isInstanceOf, type Scenario } from '../../scenario/scenario.ts';
 import type { StepContext } from '../context/step-context.ts';
+import { pause } from '../waits.ts';
 
 /** After this uptime, a process counts as started without a call. */
 const startMaxMs = 10_000;
@@ -26,14 +26,14 @@ export function callWaiter(names: Scenario['awaitCalls'], context: StepContext):
     if (starting.length === 0 || context.run.faults.faults().length > 0) return;
     await context.until(startMaxMs, ({ calls = [] }: Observation) => {
       const silent = starting.find(({ spec: { name }, starts, startedAt, isDown }) => {
-        if (isDown || Date.now() - (startedAt?.getTime() ?? 0) > startMaxMs) return false;
+        if (isDown || context.clock.now() - (startedAt?.getTime() ?? 0) > startMaxMs) return false;
         // After a restart, a closed connection may be one of the previous instance.
         const current = calls.filter(({ connections }) => starts === 1 || connections > 0);
         return !current.some(({ caller, server }) => caller === name || server === name);
       });
       return silent === undefined ? null : `${silent.spec.name} has made no call yet`;
     });
-    await pause(handshakeMs, context.interrupted);
+    await pause(handshakeMs, context.interrupted, context.clock);
     for (const { spec, starts } of starting) awaitedStarts.set(spec.name, starts);
   };
 }

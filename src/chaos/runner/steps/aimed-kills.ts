@@ -1,7 +1,8 @@
 /** Waits for the kills that steps have aimed at file calls. */
-import { pollUntil } from '../../../base/poll-until.ts';
+
 import { err, type Result } from '../../../base/result.ts';
 import type { StepContext } from '../context/step-context.ts';
+import { pollUntil } from '../waits.ts';
 
 /** How long a ready process has to make the call. A start can take as long as `startTimeoutMs`. */
 const callTimeoutMs = 10_000;
@@ -9,7 +10,7 @@ const startTimeoutMs = 120_000;
 
 /** Resolves to the text of the kill, or to why it has not counted. */
 export async function untilFired(id: string, context: StepContext): Promise<Result<string, string>> {
-  const { run, stalls, interrupted: signal } = context;
+  const { run, clock, stalls, interrupted: signal } = context;
   const active = () => run.faults.faults().find((fault) => fault.id === id);
   let readyMs = stalls.runningMs();
   const isDecided = () => {
@@ -19,7 +20,7 @@ export async function untilFired(id: string, context: StepContext): Promise<Resu
       active() === undefined || run.faults.firingOf(id) !== undefined || stalls.runningMs() > readyMs + callTimeoutMs
     );
   };
-  await pollUntil(isDecided, { timeoutMs: startTimeoutMs, signal });
+  await pollUntil(isDecided, { timeoutMs: startTimeoutMs, signal, clock });
   const reason = active() === undefined ? 'before the heal' : `within ${callTimeoutMs / 1_000} s`;
   return (
     run.faults.firingOf(id) ??

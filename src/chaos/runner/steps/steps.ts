@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { invariant, unreachable } from '../../../base/assert.ts';
 import { deferred } from '../../../base/deferred.ts';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
-import { pause } from '../../../base/pause.ts';
+import type { Clock } from '../../../base/ports.ts';
 import { ok, type Result } from '../../../base/result.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { ledClustersOf, retarget, targetsOf } from '../../../faults/planning/plan.ts';
@@ -21,7 +21,6 @@ import {
 import { durationText, inTerm } from '../../../supervisor/observe/event-text.ts';
 import { type FaultFacts, isMember, type Observation } from '../../../supervisor/observe/model.ts';
 import { describeExit } from '../../../supervisor/process/machine.ts';
-import { clockMs } from '../../recording/recorder.ts';
 import type { CheckReport, StepResult } from '../../result/result.ts';
 import { addresseesOf } from '../../scenario/addressees.ts';
 import { recoveredWithinMs } from '../../scenario/parse-steps.ts';
@@ -36,6 +35,7 @@ import { Rechecks } from '../expect/rechecks.ts';
 import { judge } from '../judge.ts';
 import type { AroundFault } from '../loads/load.ts';
 import type { ProgressListener } from '../request.ts';
+import { pause } from '../waits.ts';
 import { untilFired } from './aimed-kills.ts';
 import { readinessProblem, recoveredCheck } from './recovered.ts';
 
@@ -76,6 +76,7 @@ export class StepRunner {
   /** The kills that wait for a file call, by id, each with the index of its result. */
   readonly #aimed = new Map<string, number>();
   #hasStopped = false;
+  readonly #clock: Clock;
 
   constructor(
     context: StepContext,
@@ -84,6 +85,7 @@ export class StepRunner {
     untilStarted = async () => {},
     actions?: Actions,
   ) {
+    this.#clock = context.clock;
     this.#untilStarted = untilStarted;
     this.#actions = actions;
     this.#aroundFault = aroundFault;
@@ -107,9 +109,9 @@ export class StepRunner {
   /** Executes the steps in order, and stops at the first failure. */
   async carryOut(steps: readonly PlannedStep[]): Promise<void> {
     const { interrupted } = this.#context;
-    const startMs = clockMs();
+    const startMs = this.#clock.monotonicMs();
     for (const step of steps) {
-      if (step.atMs !== null) await pause(startMs + step.atMs - clockMs(), interrupted);
+      if (step.atMs !== null) await pause(startMs + step.atMs - this.#clock.monotonicMs(), interrupted, this.#clock);
       if (this.#hasStopped || interrupted.aborted) return;
       const { task } = step;
       if ('steps' in task) this.#rechecks.replace(step.expect);
@@ -131,7 +133,7 @@ export class StepRunner {
     const { run, interrupted } = this.#context;
     await this.awaitAimedKills();
     // An expired fault can still be active if undoing it needs members that another fault keeps down.
-    const isLasting = () => run.faults.faults().some(({ healsMs }) => healsMs !== null && healsMs > Date.now());
+    const isLasting = () => run.faults.faults().some(({ healsMs }) => healsMs !== null && healsMs > this.#clock.now());
     while (!this.#hasStopped && isLasting() && !interrupted.aborted) {
       await Promise.race([run.changed(1_000), ...this.#lasting]);
     }
@@ -167,19 +169,27 @@ export class StepRunner {
   }
 
   async #single(step: PlannedStep, task: Single): Promise<void> {
-    const startMs = clockMs();
+    const startMs = this.#clock.monotonicMs();
     this.#progress.begin(step.text, step.line);
     if (task.type === 'fault')
       await (isInjection(task.command) ? this.#rechecks.beforeFault() : this.#rechecks.beforeHeal());
     const { text, name, line, expect } = step;
     this.#rechecks.replace(expect);
     const done = await this.#do(task);
-    const endMs = done.healsMs ?? clockMs() + expectWithinMs;
+    const endMs = done.healsMs ?? this.#clock.monotonicMs() + expectWithinMs;
     const answers = done.outcome === 'passed' ? await checkAnswers(expect, this.#context, endMs) : [];
     if (this.#context.interrupted.aborted) return;
     const at = this.#results.length;
     const action = { action: task.type, ...(task.type === 'wait' && { until: task.until }) };
-    this.#note({ text, name, line, ...action, startMs, endMs: clockMs(), ...withAnswers(done, answers) });
+    this.#note({
+      text,
+      name,
+      line,
+      ...action,
+      startMs,
+      endMs: this.#clock.monotonicMs(),
+      ...withAnswers(done, answers),
+    });
     const { faults = [], healsMs = Number.POSITIVE_INFINITY } = done;
     const { isArmed, defers } = task.type === 'fault' ? verbOf(task.command) : {};
     for (const id of faults) {
@@ -203,12 +213,12 @@ export class StepRunner {
     const { majority, minority, checks } = step.expect;
     if (majority === null && minority === null && checks.length === 0) return;
     if (this.#hasStopped) return;
-    const startMs = clockMs();
+    const startMs = this.#clock.monotonicMs();
     const answers = await checkAnswers(step.expect, this.#context, startMs + expectWithinMs);
     if (this.#context.interrupted.aborted) return;
     const done = withAnswers({ outcome: 'passed', detail: '' }, answers);
     const { text, name, line } = step;
-    this.#note({ text, name, line, startMs, endMs: clockMs(), ...done });
+    this.#note({ text, name, line, startMs, endMs: this.#clock.monotonicMs(), ...done });
   }
 
   #note(result: StepResult, at = this.#results.length): void {
@@ -222,7 +232,7 @@ export class StepRunner {
     const completed = this.#context.faults.healed(id).then(async () => {
       const hadEffect = !isArmed || (await this.#context.faults.effect(id)) !== null;
       const result = this.#results[at];
-      if (result !== undefined) this.#results[at] = { ...result, endMs: clockMs() };
+      if (result !== undefined) this.#results[at] = { ...result, endMs: this.#clock.monotonicMs() };
       // An armed fault passes its step before it has had an effect.
       if (!hadEffect && result?.outcome === 'passed' && !this.#context.interrupted.aborted)
         this.#note({ ...result, outcome: 'inconclusive', detail: `no call was hit: ${result.detail}` }, at);
@@ -242,7 +252,7 @@ export class StepRunner {
         invariant(this.#actions !== undefined, 'a scenario with actions passes them to its steps');
         return this.#actions.step(task.name, task.faults);
       case 'pause':
-        await pause(task.ms, this.#context.interrupted);
+        await pause(task.ms, this.#context.interrupted, this.#clock);
         return { outcome: 'passed', detail: '' };
       case 'wait':
         if (this.#aimed.size > 0) {
@@ -264,12 +274,12 @@ export class StepRunner {
     return idleGate.idle(async () => {
       const { outcome, detail } = await this.#inject(task);
       if (outcome !== 'passed') return { outcome, detail };
-      const startMs = clockMs();
+      const startMs = this.#clock.monotonicMs();
       const caughtUp = checkOf('caught-up');
       const withinMs = recoveredWithinMs + this.#faultsLeftMs();
       const ready = await this.#context.until(withinMs, (now) => caughtUp(now) ?? readinessProblem(run));
       if (!ready.ok) return this.#late(startMs, `${detail}; not ready within ${withinMs} ms: ${ready.error}`);
-      await pause(idleMs, interrupted);
+      await pause(idleMs, interrupted, this.#clock);
       return { outcome, detail: `${detail}; then idle for ${durationText(idleMs)}` };
     });
   }
@@ -284,11 +294,14 @@ export class StepRunner {
     }
     const { run } = this.#context;
     const running = run.everybody
-      .map((process) => process.status(new Date()))
+      .map((process) => process.status(new Date(this.#clock.now())))
       .filter(({ state, paused }) => state === 'running' && !paused);
     const able = order.filter((name) => running.some((process) => process.name === name));
     const names = [...able.filter((name) => !this.#chosen.has(name)), ...able.filter((name) => this.#chosen.has(name))];
-    const healsMs = command.forMs === undefined || verbOf(command).defers ? {} : { healsMs: clockMs() + command.forMs };
+    const healsMs =
+      command.forMs === undefined || verbOf(command).defers
+        ? {}
+        : { healsMs: this.#clock.monotonicMs() + command.forMs };
     const chosen = names.slice(0, targetsOf(command).filter((target) => target === 'random').length);
     for (const name of chosen) this.#chosen.add(name);
     // If too few members run, `random` stays, and the fault says what is wrong.
@@ -318,20 +331,20 @@ export class StepRunner {
    */
   async #effectOf({ id, injectedMs, effectiveMs }: FaultFacts): Promise<number | null> {
     if (effectiveMs !== null) return effectiveMs - injectedMs;
-    const late = pause(effectWithinMs, this.#context.interrupted).then(() => null);
+    const late = pause(effectWithinMs, this.#context.interrupted, this.#clock).then(() => null);
     return Promise.race([this.#context.faults.effect(id), late]);
   }
 
   /** Returns how long it takes until the last fault with a time is due to heal. */
   #faultsLeftMs(): number {
-    return Math.max(0, ...this.#context.run.faults.faults().map(({ healsMs }) => (healsMs ?? 0) - Date.now()));
+    return Math.max(0, ...this.#context.run.faults.faults().map(({ healsMs }) => (healsMs ?? 0) - this.#clock.now()));
   }
 
   async #wait(until: Milestone, withinMs: number): Promise<Done> {
-    const startMs = clockMs();
+    const startMs = this.#clock.monotonicMs();
     const problemOf = until === 'recovered' ? recoveredCheck(this.#context, checkOf('caught-up')) : checkOf(until);
     const waited = await this.#context.until(withinMs, problemOf);
-    const tookMs = Math.round(clockMs() - startMs);
+    const tookMs = Math.round(this.#clock.monotonicMs() - startMs);
     if (!waited.ok)
       return this.#late(startMs, `not within ${withinMs} ms: ${waited.error}${await this.#context.memberTrouble()}`);
     return {
@@ -342,7 +355,11 @@ export class StepRunner {
 
   /** Returns the result of a step that has run out of time. */
   #late(startMs: number, detail: string): Done {
-    return this.#context.stalls.excuse<Done>({ outcome: 'failed', detail, when: { fromMs: startMs, toMs: clockMs() } });
+    return this.#context.stalls.excuse<Done>({
+      outcome: 'failed',
+      detail,
+      when: { fromMs: startMs, toMs: this.#clock.monotonicMs() },
+    });
   }
 
   /** Runs a command with the endpoints of the members that it is meant for. */
@@ -378,7 +395,7 @@ export class StepRunner {
   }
 
   async #command(command: string, withinMs: number, env: EnvironmentVariables): Promise<Done> {
-    const startMs = clockMs();
+    const startMs = this.#clock.monotonicMs();
     const program = this.#context.start(command, 'commands', env);
     const exit = await program.endedWithin(withinMs, this.#context.interrupted);
     await this.#context.end(program);

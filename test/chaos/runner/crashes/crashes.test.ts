@@ -1,6 +1,7 @@
 /** Which exits fail a scenario, and what its report says about them. */
 
 import { describe, expect, it } from 'vitest';
+import { historyClock } from '../../../../src/chaos/clock.ts';
 import { isCrashLoop, requiredUptimeMs } from '../../../../src/chaos/runner/crashes/crash-loop.ts';
 import { type Crash, Crashes, crashChecks, isCausedByFault } from '../../../../src/chaos/runner/crashes/crashes.ts';
 import { judge } from '../../../../src/chaos/runner/judge.ts';
@@ -40,7 +41,9 @@ describe('a process that exits unexpectedly', () => {
     [[restarted, crash], 'failed', 'worker was restarted once, and then exited with code 1 before the end: no space'],
     [[crash, restarted], 'failed', expect.any(String)],
   ])('fails the run unless its policy restarts it every time: %#', (crashes, outcome, detail) => {
-    expect(crashChecks(crashes)).toMatchObject([{ kind: 'process', subject: 'worker', outcome, detail }]);
+    expect(crashChecks(crashes, [], historyClock)).toMatchObject([
+      { kind: 'process', subject: 'worker', outcome, detail },
+    ]);
   });
 
   it('is excused only by an active fault that can make it exit', () => {
@@ -99,7 +102,7 @@ describe('a restarted process', () => {
     [0, true, 'failed'],
   ])('with %i ms of uptime (looping: %s) is %s', (uptimeMs, isLooping, outcome) => {
     expect(
-      crashChecks([restarted], [{ name: 'worker', uptimeMs, requiredMs: 5_000, isLooping }]).map(judge),
+      crashChecks([restarted], [{ name: 'worker', uptimeMs, requiredMs: 5_000, isLooping }], historyClock).map(judge),
     ).toMatchObject([{ outcome }]);
   });
 });

@@ -57,7 +57,10 @@ function stageWith(url: string, interrupted = never): Parameters<typeof checkAns
     expand: (address) => address,
     poll: async () => ({ ...calm, processes: [facts(0)] }),
     start: (command) =>
-      new Program({ command, cwd: folder, env: process.env, log: join(folder, 'log'), tag: 'answers-test' }),
+      new Program(
+        { command, cwd: folder, env: process.env, log: join(folder, 'log'), tag: 'answers-test' },
+        historyClock,
+      ),
     end: async (program) => void (await program.end(1_000)),
   };
 }

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { shellWord } from '../../../../src/base/shell-word.ts';
+import { historyClock } from '../../../../src/chaos/clock.ts';
 import { Program } from '../../../../src/chaos/runner/context/program.ts';
 import type { StepContext } from '../../../../src/chaos/runner/context/step-context.ts';
 import { commandLoad } from '../../../../src/chaos/runner/loads/command-load.ts';
@@ -17,7 +18,10 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 function contextIn(cwd: string): StepContext {
   return {
     start: (command: string, name: string, env: Readonly<Record<string, string>>) =>
-      new Program({ command, cwd, env: { ...process.env, ...env }, log: join(folder, name), tag: 'user-load-test' }),
+      new Program(
+        { command, cwd, env: { ...process.env, ...env }, log: join(folder, name), tag: 'user-load-test' },
+        historyClock,
+      ),
     end: (program: Program) => program.end(1_000),
   } as unknown as StepContext;
 }

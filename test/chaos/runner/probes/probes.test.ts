@@ -129,7 +129,10 @@ describe('a probe that runs a command', () => {
     variable: () => undefined,
     expand: (address) => address,
     startAppending: (command, name) =>
-      new Program({ command, cwd: folder, env: process.env, log: join(folder, name), tag: `probes-${process.pid}` }),
+      new Program(
+        { command, cwd: folder, env: process.env, log: join(folder, name), tag: `probes-${process.pid}` },
+        historyClock,
+      ),
     end: async (program) => void (await program.end(1_000)),
   };
 

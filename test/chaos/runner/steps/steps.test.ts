@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { EnvironmentVariables } from '../../../../src/base/environment-variables.ts';
 import { err, ok, type Result } from '../../../../src/base/result.ts';
+import { historyClock } from '../../../../src/chaos/clock.ts';
 import type { StepContext } from '../../../../src/chaos/runner/context/step-context.ts';
 import { StepRunner } from '../../../../src/chaos/runner/steps/steps.ts';
 import type { PlannedStep } from '../../../../src/chaos/scenario/schedule.ts';
@@ -64,6 +65,7 @@ async function afterAlarm(healAll: () => Promise<Result<FaultReply, string>>): P
     },
   };
   const context = {
+    clock: historyClock,
     untilBaseline: async () => {},
     run,
     interrupted: never,
@@ -104,7 +106,9 @@ describe('a fault whose target is chosen at run time', () => {
   async function carriedOut(...steps: readonly PlannedStep[]): Promise<readonly string[]> {
     const done: string[] = [];
     const context = {
+      clock: historyClock,
       interrupted: never,
+      clock: historyClock,
       untilBaseline: async () => {},
       until: async () => {
         done.push('leader');
@@ -159,6 +163,7 @@ describe('an etcdctl step', () => {
     const log = '/dev/null';
     const program = { log, endedWithin: async () => ({ code: 0, signal: null }) };
     const context = {
+      clock: historyClock,
       interrupted: never,
       members: new Map(['http://a:1', 'http://b:2'].map((url) => [url, plainEndpoint(url)])),
       start: (_command: string, _name: string, env: EnvironmentVariables) => {
