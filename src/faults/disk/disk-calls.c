@@ -17,23 +17,10 @@ enum { WRITE_BYTES_MAX = 0x7ffff000 };
 #define RWF_NOAPPEND 0x20
 #endif
 
-Disk disk;
-/* The calls that are changing a file now. */
-static Call *running;
-
-int begin_change(Call *call, enum Change change, FileId file) {
-  call->change = change;
-  call->file = file;
-  call->next_running = running;
-  running = call;
-  forget_mapping_snapshot(&file);
-  return PROCEED;
-}
-
 /* Call this when a call has returned, or its thread has died. */
 void end_call(Call *call) {
   if (call->change == UNCHANGED) return;
-  Call **entry = &running;
+  Call **entry = &running_calls;
   while (*entry != call) entry = &(*entry)->next_running;
   *entry = call->next_running;
   if (call->change == BUFFERED || call->change == DIRECT) stamp_file(call->file);
@@ -43,23 +30,6 @@ void end_call(Call *call) {
   if (call->change == DURABLE || call->change == PERMANENT) commit_journal();
   if (call->change == JOURNALED) end_entry(call->entry);
   call->change = UNCHANGED;
-}
-
-bool is_changing(FileId file) {
-  for (const Call *call = running; call != NULL; call = call->next_running)
-    if (is_same_file(call->file, file)) return true;
-  return false;
-}
-
-/* Whether a change of a name or a length is running. Others wait for it, and so do writes. */
-bool is_journaling(void) {
-  for (const Call *call = running; call != NULL; call = call->next_running)
-    if (call->change == JOURNALED) return true;
-  return false;
-}
-
-void check_untraced_change(const struct stat *status) {
-  if (!is_changing(id_of(status))) check_stamp(status);
 }
 
 static int go_blind(const char *reason) {
@@ -117,7 +87,7 @@ static int sync_file(Call *call, Link link) {
   if (decision != PROCEED || !(S_ISREG(status.st_mode) || S_ISDIR(status.st_mode))) return decision;
   forget_file(id);
   log_mapping_sync(&id);
-  if (name != NULL || may_share_file_system(link.path, &status)) commit_journal();
+  if (name != NULL || may_share_journal(link.path, &status)) commit_journal();
   return PROCEED;
 }
 
@@ -142,7 +112,7 @@ static int sync_file_system(Call *call, Link link) {
   struct stat status, folder;
   if (!inspect(call, link, &status)) return PROCEED;
   if (stat(data_folder, &folder) == 0 && folder.st_dev == status.st_dev) return sync_everything(call);
-  if (is_in_folder(link) || may_share_file_system(link.path, &status)) forget_all();
+  if (is_in_folder(link) || may_share_journal(link.path, &status)) forget_all();
   else forget_mapping_snapshot(NULL);
   return PROCEED;
 }
@@ -237,7 +207,7 @@ static int write_file(Call *call, int descriptor, off_t start, uint64_t length, 
     /* The thread may just have been killed, and then writes nothing. */
     if (name != NULL && !inspect(call, link, &(struct stat){0})) return PROCEED;
     forget_file(id_of(&status));
-    if (is_synchronous && may_share_file_system(link.path, &status)) commit_journal();
+    if (is_synchronous && may_share_journal(link.path, &status)) commit_journal();
     return PROCEED;
   }
   bool is_append = ((flags & O_APPEND) && !(options & RWF_NOAPPEND)) || (options & RWF_APPEND);

@@ -67,7 +67,7 @@ static bool has_several_devices(const struct statfs *mount) {
 bool may_share_file_system(const char *path, const struct stat *status) {
   struct stat folder;
   struct statfs own, other;
-  if (stat(data_folder, &folder) < 0 || folder.st_dev == status->st_dev || has_files_on(status->st_dev)) return true;
+  if (stat(data_folder, &folder) < 0 || folder.st_dev == status->st_dev) return true;
   if (statfs(data_folder, &own) < 0 || statfs(path, &other) < 0) return true;
   bool is_in_memory = other.f_blocks == 0 || other.f_type == 0x01021994 /* tmpfs */;
   return !is_in_memory && (has_several_devices(&own) || has_several_devices(&other));

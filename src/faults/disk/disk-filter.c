@@ -20,6 +20,7 @@
 
 /* Filters this process and its descendants. Without a tracer, the stopped calls fail with ENOSYS. */
 void install_filter(void) {
+  /* clang-format off */
   struct sock_filter code[] = {
       LOAD(arch), BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ARCH, 1, 0), RETURN(SECCOMP_RET_TRACE),
       LOAD(nr), IF(BPF_JGE, X32_CALLS, 1), RETURN(SECCOMP_RET_TRACE),
@@ -42,6 +43,7 @@ void install_filter(void) {
       IF(BPF_JEQ, SYS_ioctl, 5), LOAD(args[1]), STOP(FICLONE), STOP(FICLONERANGE),
       RETURN(SECCOMP_RET_ALLOW),
   };
+  /* clang-format on */
   struct sock_fprog program = {sizeof code / sizeof *code, code};
   if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0) fail("no_new_privs");
   /* This is not a sandbox, so the kernel need not slow the process down against speculation. */

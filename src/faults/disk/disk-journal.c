@@ -33,13 +33,12 @@ void free_entry(Entry *entry) {
   free(entry);
 }
 
-/* Takes ownership of the entry of a call that has succeeded. */
-void append_entry(Entry *entry) {
+/* Takes ownership of the entry of a call that has succeeded. If it returns false, the caller must commit the journal. */
+bool append_entry(Entry *entry) {
   /* A commit during the call may have included it. */
   if (entry->commits != commits || journal_space() < 0) {
     free_entry(entry);
-    commit_journal();
-    return;
+    return false;
   }
   entry->present_id = entry->id;
   entry->older = newest;
@@ -47,6 +46,7 @@ void append_entry(Entry *entry) {
   appended_entries++;
   entry_count++;
   byte_count += entry->before.size + entry->replaced.size;
+  return true;
 }
 
 static void drop_newest(void) {
@@ -57,10 +57,10 @@ static void drop_newest(void) {
   free_entry(entry);
 }
 
-void commit_journal(void) {
+/* The part of `commit_journal` that is not about the content of files. */
+void clear_journal(void) {
   commits++;
   while (newest != NULL) drop_newest();
-  write_back_at_commit();
 }
 
 /* Closes `writable`, which is -1 if the file could not be opened. */

@@ -45,7 +45,7 @@ static bool is_temporary(const char *path) {
 static int remove_outside(Call *call, const char *path) {
   struct stat status;
   if (is_temporary(path) || lstat(path, &status) < 0 || S_ISSOCK(status.st_mode)) return PROCEED;
-  if (!may_share_file_system(path, &status)) return PROCEED;
+  if (!may_share_journal(path, &status)) return PROCEED;
   return has_reached_aim() ? WAIT : begin_commit(call);
 }
 
@@ -179,5 +179,5 @@ void end_entry(Entry *entry) {
   if (entry->type == ATTRIBUTES) stamp_file(entry->id);
   if (entry->type == RESIZING) log_resize(entry->id, entry->length);
   if (entry->replaces) log_replacement(entry->id, id_of(&entry->old_status));
-  append_entry(entry);
+  if (!append_entry(entry)) commit_journal();
 }

@@ -46,9 +46,12 @@ static Thread **entry_of(pid_t id) {
 
 static Thread *find_or_add_thread(pid_t id) {
   Thread **entry = entry_of(id);
-  if (*entry == NULL && (*entry = calloc(1, sizeof(Thread))) == NULL) fail("calloc");
-  (*entry)->id = id;
-  return *entry;
+  if (*entry != NULL) return *entry;
+  Thread *thread = calloc(1, sizeof(Thread));
+  if (thread == NULL) fail("calloc");
+  thread->id = id;
+  *entry = thread;
+  return thread;
 }
 
 static void remove_thread(pid_t id) {

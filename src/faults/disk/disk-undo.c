@@ -58,8 +58,6 @@ static size_t file_count, page_count;
 /* Whether a file was left out of the log. */
 static bool has_missed_files;
 
-static off_t min(off_t a, off_t b) { return a < b ? a : b; }
-static off_t max(off_t a, off_t b) { return a > b ? a : b; }
 static off_t page_of(off_t offset) { return offset - offset % PAGE_BYTES; }
 
 static File *find_file(FileId id) {
@@ -114,17 +112,32 @@ static void write_back_replacement(File *file) {
 }
 
 /* close() is not traced, so each commit assumes that the rewritten files have been closed. */
-void write_back_at_commit(void) {
+void commit_journal(void) {
+  clear_journal();
   for (File *file = files; file < files + file_count; file++) {
     if (file->is_rewritten) write_back_replacement(file);
     else if (file->flush == FLUSHED) write_back_content(file, file->kept_reason);
   }
 }
 
-bool has_files_on(dev_t device) {
+int begin_change(Call *call, enum Change change, FileId file) {
+  call->change = change;
+  call->file = file;
+  call->next_running = running_calls;
+  running_calls = call;
+  forget_mapping_snapshot(&file);
+  return PROCEED;
+}
+
+void check_untraced_change(const struct stat *status) {
+  if (!is_changing(id_of(status))) check_stamp(status);
+}
+
+/* Returns false only if a sync of the file certainly commits nothing in the data folder. */
+bool may_share_journal(const char *path, const struct stat *status) {
   for (const File *file = files; file < files + file_count; file++)
-    if (file->id.device == device) return true;
-  return false;
+    if (file->id.device == status->st_dev) return true;
+  return may_share_file_system(path, status);
 }
 
 static File *find_or_add_file(Link link, const struct stat *status) {
@@ -310,15 +323,6 @@ void forget_all(void) {
   commit_journal();
 }
 
-/* Also opens a file that the program has made read-only. */
-int open_for_writing(const char *path, mode_t mode) {
-  int writable = open(path, O_WRONLY);
-  if (writable >= 0 || errno != EACCES || chmod(path, (mode & 07777) | S_IWUSR) < 0) return writable;
-  writable = open(path, O_WRONLY);
-  chmod(path, mode & 07777);
-  return writable;
-}
-
 static void keep_first_page(File *file, off_t length) {
   off_t first = page_of(file->dirty.start);
   for (Page *page = file->pages; page != NULL; page = page->next)
@@ -335,31 +339,6 @@ static void keep_later_pages(File *file) {
   if (save_page(file, first)) memcpy(file->pages->image, image, PAGE_BYTES);
 }
 
-/* Returns the number of nonzero bytes in a range, or -1 with errno. Zeroes them, unless `writable` is -1. */
-off_t restore_zeros(int descriptor, int writable, off_t offset, off_t end) {
-  static const char zeros[PAGE_BYTES];
-  off_t lost = 0;
-  while ((offset = lseek(descriptor, offset, SEEK_DATA)) >= 0 && offset < end) {
-    char present[PAGE_BYTES];
-    ssize_t size = pread(descriptor, present, min(PAGE_BYTES, end - offset), offset), changed = 0;
-    for (ssize_t i = 0; i < size; i++) changed += present[i] != 0;
-    if (size <= 0 || (changed > 0 && writable >= 0 && pwrite(writable, zeros, size, offset) != size)) return -1;
-    lost += changed;
-    offset += size;
-  }
-  return lost;
-}
-
-/* Writes back at most a page of `image`. Returns the number of changed bytes, or -1 with errno. */
-off_t restore_page(int descriptor, int writable, const char *image, off_t offset, off_t length) {
-  char present[PAGE_BYTES];
-  ssize_t size = pread(descriptor, present, max(0, min(PAGE_BYTES, length)), offset), changed = 0;
-  if (size < 0) return -1;
-  for (ssize_t i = 0; i < size; i++) changed += present[i] != image[i];
-  errno = ENOSPC; /* A short write sets no errno. */
-  return changed > 0 && pwrite(writable, image, size, offset) != size ? -1 : changed;
-}
-
 /* Returns the number of bytes that were removed or changed, or -1 with errno. Never grows the file. */
 static off_t restore(const File *file, int writable, off_t length) {
   off_t appended = max(0, length - file->durable_length);
@@ -372,12 +351,6 @@ static off_t restore(const File *file, int writable, off_t length) {
     lost = changed < 0 ? -1 : lost + changed;
   }
   return lost < 0 ? -1 : lost + appended;
-}
-
-/* `lost` is a number of bytes, or -1 with errno. */
-void print_loss(const char *name, off_t lost) {
-  if (lost < 0) printf("failed %d %s%c", errno, name, '\0');
-  if (lost > 0) printf("lost %ld %s%c", lost, name, '\0');
 }
 
 /* A callback of nftw(3). */

@@ -1,6 +1,6 @@
 /*
  * The disk tracer gives an unmodified program power failures and disk errors. It needs Linux 5.3, and no privileges.
- * docs/internals/design/0013-disk-tracer.md has the design.
+ * docs/internals/design/0013-disk-tracer.md has the design. Each file uses only those that are declared before it.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -45,6 +45,9 @@ static inline _Noreturn void fail(const char *what) {
   _exit(error == ENOENT ? 127 : 126);
 }
 
+static inline off_t min(off_t a, off_t b) { return a < b ? a : b; }
+static inline off_t max(off_t a, off_t b) { return a > b ? a : b; }
+
 /* disk-filter.c: which system calls stop. */
 void install_filter(void);
 
@@ -70,34 +73,14 @@ int open_path(pid_t thread, int folder, uint64_t address, int flags);
 bool resolve_parent(const char *path, char resolved[PATH_MAX]);
 bool resolve_name(pid_t thread, int folder, uint64_t address, char resolved[PATH_MAX]);
 
-/* disk-undo.c: the undo log, for the content of files. */
+/* disk-restore.c: writing durable content back. */
 enum { PAGE_BYTES = 4096 };
 /* The durable content of a file from `start` on: `size` bytes, and then zeros up to `length`. */
 typedef struct { off_t start, size, length; char *bytes; } Snapshot;
-/* Which unsynced pages of each file survive a power failure. */
-enum Keep { KEEP_NONE, KEEP_FIRST, KEEP_LATER };
-/* What a power failure could do now: tear a file, empty a replaced file if it is strict, or rewind the journal. */
-enum Risk { TEARABLE = 1, REPLACED = 2, UNCOMMITTED = 4 };
-void log_write(Link link, const struct stat *status, off_t start, off_t end, bool is_append);
-void log_flush(FileId id, off_t start, off_t length, unsigned flags);
-void log_resize(FileId id, off_t length);
-void log_rewrite(Link link, const struct stat *status);
-void log_replacement(FileId id, FileId replaced);
-off_t first_unsynced_offset(const struct stat *status);
-bool take_snapshot(Link link, const struct stat *status, off_t start, off_t size_max, Snapshot *snapshot);
-void write_back_at_commit(void);
-bool has_files_on(dev_t device);
-int risks_of(const FileId *id);
-void stamp_file(FileId id);
-void check_stamp(const struct stat *status);
-void forget_file(FileId id);
-void forget_deleted(void);
-void forget_all(void);
 int open_for_writing(const char *path, mode_t mode);
 off_t restore_zeros(int descriptor, int writable, off_t offset, off_t end);
 off_t restore_page(int descriptor, int writable, const char *image, off_t offset, off_t length);
 void print_loss(const char *name, off_t lost);
-void undo_all(bool is_strict, enum Keep keep);
 
 /* disk-journal.c: the uncommitted changes of names, lengths and attributes. */
 typedef struct Entry {
@@ -123,19 +106,11 @@ bool has_uncommitted_entries(void);
 off_t journal_space(void);
 Entry *new_entry(enum EntryType type, const char *path, const char *old_path);
 void free_entry(Entry *entry);
-void append_entry(Entry *entry);
-void commit_journal(void);
+bool append_entry(Entry *entry);
+void clear_journal(void);
 void rewind_journal(void);
 
-/* disk-mappings.c: the files with a writable shared mapping. */
-enum { MAPPINGS_MAX = 128 };
-void log_mapping(Link link, const struct stat *status);
-void log_mapping_sync(const FileId *id);
-void forget_mapping_snapshot(const FileId *id);
-void check_mappings(void);
-void undo_mappings(void);
-
-/* disk-calls.c: what each call means for the undo log, and what the active faults do to it. */
+/* disk-state.c: the active faults, and the calls that are changing a file now. */
 typedef struct { int32_t delay_ms, sync_error, is_full, writes_short; } Rule;
 typedef struct {
   Rule rule;
@@ -174,23 +149,41 @@ typedef struct Call {
 } Call;
 /* `begin_call` returns one of these, or the errno with which the call must fail. HOLD is for the delay of a sync. */
 enum { PROCEED = 0, HOLD = -1, WAIT = -2 };
-int begin_call(Call *call);
-void end_call(Call *call);
-int begin_change(Call *call, enum Change change, FileId file);
+extern Call *running_calls;
 bool is_changing(FileId file);
 bool is_journaling(void);
-void check_untraced_change(const struct stat *status);
 
-/* disk-names.c: the part of `begin_call` and `end_call` for names, lengths and attributes. */
-/* BASIC attributes are the mode, the owner and the times. */
-enum Attributes { BASIC, EXTENDED };
-int change_attributes(Call *call, enum Attributes attributes, Link link);
-int create_name(Call *call, int folder, uint64_t address);
-int link_name(Call *call, int folder, uint64_t address);
-int delete_name(Call *call, int folder, uint64_t address);
-int rename_name(Call *call, int old_folder, uint64_t old_address, int folder, uint64_t address, unsigned flags);
-int resize_file(Call *call, Link link, const struct stat *status, off_t length);
-void end_entry(Entry *entry);
+/* disk-mappings.c: the files with a writable shared mapping. */
+enum { MAPPINGS_MAX = 128 };
+void log_mapping(Link link, const struct stat *status);
+void log_mapping_sync(const FileId *id);
+void forget_mapping_snapshot(const FileId *id);
+void check_mappings(void);
+void undo_mappings(void);
+
+/* disk-undo.c: the undo log, for the content of files. */
+/* Which unsynced pages of each file survive a power failure. */
+enum Keep { KEEP_NONE, KEEP_FIRST, KEEP_LATER };
+/* What a power failure could do now: tear a file, empty a replaced file if it is strict, or rewind the journal. */
+enum Risk { TEARABLE = 1, REPLACED = 2, UNCOMMITTED = 4 };
+void log_write(Link link, const struct stat *status, off_t start, off_t end, bool is_append);
+void log_flush(FileId id, off_t start, off_t length, unsigned flags);
+void log_resize(FileId id, off_t length);
+void log_rewrite(Link link, const struct stat *status);
+void log_replacement(FileId id, FileId replaced);
+off_t first_unsynced_offset(const struct stat *status);
+bool take_snapshot(Link link, const struct stat *status, off_t start, off_t size_max, Snapshot *snapshot);
+void commit_journal(void);
+bool may_share_journal(const char *path, const struct stat *status);
+int risks_of(const FileId *id);
+void stamp_file(FileId id);
+void check_stamp(const struct stat *status);
+void forget_file(FileId id);
+void forget_deleted(void);
+void forget_all(void);
+void undo_all(bool is_strict, enum Keep keep);
+int begin_change(Call *call, enum Change change, FileId file);
+void check_untraced_change(const struct stat *status);
 
 /* disk-aim.c: the list of file calls, and the call that a fault waits for. */
 enum CallType { WRITE, SYNC, RENAME, TRUNCATE, DELETE };
@@ -204,6 +197,21 @@ void note_failed_call(void);
 void list_calls_until_failure(void);
 void list_new_calls(void);
 void list_recent_calls(bool is_power_failure);
+
+/* disk-names.c: the part of `begin_call` and `end_call` for names, lengths and attributes. */
+/* BASIC attributes are the mode, the owner and the times. */
+enum Attributes { BASIC, EXTENDED };
+int change_attributes(Call *call, enum Attributes attributes, Link link);
+int create_name(Call *call, int folder, uint64_t address);
+int link_name(Call *call, int folder, uint64_t address);
+int delete_name(Call *call, int folder, uint64_t address);
+int rename_name(Call *call, int old_folder, uint64_t old_address, int folder, uint64_t address, unsigned flags);
+int resize_file(Call *call, Link link, const struct stat *status, off_t length);
+void end_entry(Entry *entry);
+
+/* disk-calls.c: what each call means for the undo log, and what the active faults do to it. */
+int begin_call(Call *call);
+void end_call(Call *call);
 
 /* disk-threads.c: ptrace. */
 int64_t now_ms(void);

@@ -106,7 +106,6 @@ describe('a fault whose target is chosen at run time', () => {
   async function carriedOut(...steps: readonly PlannedStep[]): Promise<readonly string[]> {
     const done: string[] = [];
     const context = {
-      clock: historyClock,
       interrupted: never,
       clock: historyClock,
       untilBaseline: async () => {},
