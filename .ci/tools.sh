@@ -18,6 +18,8 @@ tools() {
   apt strace procps lsof iproute2 busybox-static zsh fish || return
   # `clusterctl init` is compared with this.
   apt ruby-foreman || return
+  # Other versions format the C helpers differently.
+  apt clang-format-14 || return
   # This packs the wheel.
   apt zip || return
   # The client libraries for Python and Java are installed with these.

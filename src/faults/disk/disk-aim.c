@@ -5,7 +5,12 @@
 
 enum { RECORDS_MAX = 32768, RECENT_MAX = 8 };
 
-typedef struct { enum CallType type; off_t bytes; int risks; char *name; } Record;
+typedef struct {
+  enum CallType type;
+  off_t bytes;
+  int risks;
+  char *name;
+} Record;
 
 static Record records[RECORDS_MAX], held;
 /* The number of all calls, and that number at the last listing, the last power failure, and a rule's first error. */
@@ -56,8 +61,7 @@ static void print_record(const char *kind, const Record *record) {
 }
 
 static void print_calls(size_t from, size_t to, size_t count_max) {
-  for (size_t i = to - from > count_max ? to - count_max : from; i < to; i++)
-    print_record("call", &records[i % RECORDS_MAX]);
+  for (size_t i = to - from > count_max ? to - count_max : from; i < to; i++) print_record("call", &records[i % RECORDS_MAX]);
 }
 
 void note_failed_call(void) {

@@ -167,8 +167,7 @@ static off_t offset_at(const Call *call, uint64_t address) {
 static uint64_t copy_length(const Call *call, int source, uint64_t offset_address, uint64_t length) {
   struct stat status;
   unsigned flags;
-  if (!disk.rule.is_full || !inspect(call, link_to(call->thread, source), &status) || !S_ISREG(status.st_mode))
-    return length;
+  if (!disk.rule.is_full || !inspect(call, link_to(call->thread, source), &status) || !S_ISREG(status.st_mode)) return length;
   off_t start = offset_at(call, offset_address);
   if (start < 0 && !read_position(call->thread, source, &start, &flags)) return length;
   uint64_t available = start >= 0 && start < status.st_size ? status.st_size - start : 0;
@@ -318,8 +317,7 @@ int begin_call(Call *call) {
     case SYS_pwritev2: return write_file(call, args[0], args[3], vector_length(call, args[2]), args[5]);
     case SYS_sendfile: return write_file(call, args[0], AT_POSITION, copy_length(call, args[1], args[2], args[3]), 0);
     case SYS_splice:
-    case SYS_copy_file_range:
-      return write_file(call, args[2], offset_at(call, args[3]), copy_length(call, args[0], args[1], args[4]), 0);
+    case SYS_copy_file_range: return write_file(call, args[2], offset_at(call, args[3]), copy_length(call, args[0], args[1], args[4]), 0);
     case SYS_mmap: return map_file(call, link_to(call->thread, args[4]), args[2], args[3]);
     case SYS_fsync:
     case SYS_fdatasync: return is_path_descriptor(call, args[0]) ? PROCEED : sync_file(call, first);

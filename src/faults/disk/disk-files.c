@@ -39,9 +39,7 @@ const char *below_folder(const char *path) {
 }
 
 /* Sets `path` to the real path of a file, and returns the result of `below_folder`. */
-const char *name_in_folder(Link link, char path[PATH_MAX]) {
-  return read_link(link, path) ? below_folder(path) : NULL;
-}
+const char *name_in_folder(Link link, char path[PATH_MAX]) { return read_link(link, path) ? below_folder(path) : NULL; }
 
 bool has_path(FileId id, const char *path) {
   struct stat status;
@@ -75,8 +73,8 @@ bool may_share_file_system(const char *path, const struct stat *status) {
 
 /* Whether writes become durable without a sync call: by `mount -o sync`, by `chattr +S`, or on a server at close(). */
 bool syncs_implicitly(int descriptor) {
-  static const uint32_t remote_types[] = {
-      0x6969 /* NFS */, 0xff534d42 /* CIFS */, 0xfe534d42 /* SMB2 */, 0x01021997 /* 9p */, 0x65735546 /* FUSE */};
+  static const uint32_t remote_types[] = {0x6969 /* NFS */, 0xff534d42 /* CIFS */, 0xfe534d42 /* SMB2 */, 0x01021997 /* 9p */,
+                                          0x65735546 /* FUSE */};
   struct statfs mount;
   long attributes = 0;
   if (fstatfs(descriptor, &mount) < 0) return false;

@@ -105,11 +105,10 @@ static bool is_confined(const char *path) {
 /* Sets errno on failure. ESTALE means that an untraced process has changed the file or its name. */
 static bool undo_entry(const Entry *entry) {
   struct stat status;
-  bool is_intact = is_confined(entry->path) && lstat(entry->path, &status) == 0 &&
-                   is_same_file(id_of(&status), entry->present_id) && (S_ISDIR(status.st_mode) || status.st_nlink == 1);
+  bool is_intact = is_confined(entry->path) && lstat(entry->path, &status) == 0 && is_same_file(id_of(&status), entry->present_id) &&
+                   (S_ISDIR(status.st_mode) || status.st_nlink == 1);
   if (is_intact && entry->type == CREATION) is_intact = !S_ISREG(status.st_mode) || status.st_size == 0;
-  if (is_intact && entry->type == RENAMING)
-    is_intact = is_confined(entry->old_path) && lstat(entry->old_path, &(struct stat){0}) < 0;
+  if (is_intact && entry->type == RENAMING) is_intact = is_confined(entry->old_path) && lstat(entry->old_path, &(struct stat){0}) < 0;
   errno = ESTALE;
   if (!is_intact) return false;
   if (entry->type == CREATION) return remove(entry->path) == 0;
@@ -126,8 +125,7 @@ static bool undo_entry(const Entry *entry) {
 
 /* Call this after the unsynced writes were taken back. Prints the records described in disk-main.c. */
 void rewind_journal(void) {
-  static const char *const verbs[] = {
-      [CREATION] = "create", [RENAMING] = "rename", [RESIZING] = "truncate", [ATTRIBUTES] = "setattr"};
+  static const char *const verbs[] = {[CREATION] = "create", [RENAMING] = "rename", [RESIZING] = "truncate", [ATTRIBUTES] = "setattr"};
   for (; newest != NULL; drop_newest()) {
     const char *name = below_folder(newest->path);
     if (name == NULL) return;

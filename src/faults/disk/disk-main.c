@@ -22,7 +22,12 @@
 #include <sys/wait.h>
 
 enum Operation { STATUS, SET_RULE, HOLD_SYNCS, CUT_POWER, SET_AIM, LIST_CALLS };
-typedef struct { int32_t operation; Rule rule; int32_t is_strict, keep; Aim aim; } Request;
+typedef struct {
+  int32_t operation;
+  Rule rule;
+  int32_t is_strict, keep;
+  Aim aim;
+} Request;
 
 /* How often the log releases deleted files. */
 enum { SWEEP_MS = 1000 };
@@ -96,8 +101,7 @@ static bool handle_request(void) {
     undo_all(request.is_strict, request.keep);
     disk.holds_syncs = false;
   }
-  printf("status %lu %lu %lu %lu %s%c", disk.writes, disk.delayed_syncs, disk.failed_syncs, disk.refused_writes,
-         blindness(), '\0');
+  printf("status %lu %lu %lu %lu %s%c", disk.writes, disk.delayed_syncs, disk.failed_syncs, disk.refused_writes, blindness(), '\0');
   return fflush(stdout) == 0;
 }
 

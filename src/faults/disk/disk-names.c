@@ -11,7 +11,10 @@
 enum { OUTSIDE_NAMES_MAX = 256 };
 
 /* The last names that the program has created outside the folder, each with the number of commits at that time. */
-static struct { char *path; unsigned long commits; } outside_names[OUTSIDE_NAMES_MAX];
+static struct {
+  char *path;
+  unsigned long commits;
+} outside_names[OUTSIDE_NAMES_MAX];
 
 static int begin_entry(Call *call, Entry *entry) {
   call->entry = entry;
@@ -98,8 +101,7 @@ static bool has_attributes(const char *path) {
 
 int rename_name(Call *call, int old_folder, uint64_t old_address, int folder, uint64_t address, unsigned flags) {
   char old_path[PATH_MAX], path[PATH_MAX];
-  if (!resolve_name(call->thread, old_folder, old_address, old_path) || !resolve_name(call->thread, folder, address, path))
-    return PROCEED;
+  if (!resolve_name(call->thread, old_folder, old_address, old_path) || !resolve_name(call->thread, folder, address, path)) return PROCEED;
   const char *old_name = below_folder(old_path), *name = below_folder(path);
   if (old_name == NULL && name == NULL) return is_temporary(old_path) ? create_outside(path) : remove_outside(call, old_path);
   if (is_journaling()) return WAIT;
@@ -115,8 +117,7 @@ int rename_name(Call *call, int old_folder, uint64_t old_address, int folder, ui
   bool is_reversible = old_name != NULL && name != NULL && (flags & ~RENAME_NOREPLACE) == 0;
   /* A replacement writes the source back, so the undo log forgets its overwritten pages. */
   off_t start = replaces ? first_unsynced_offset(&source) : source.st_size;
-  if (is_reversible && (replaces || !S_ISDIR(source.st_mode)))
-    is_reversible = snapshot_path(old_path, &source, start, &entry->before);
+  if (is_reversible && (replaces || !S_ISDIR(source.st_mode))) is_reversible = snapshot_path(old_path, &source, start, &entry->before);
   if (is_reversible && replaces) is_reversible = !has_attributes(path) && snapshot_path(path, &target, 0, &entry->replaced);
   if (!is_reversible) commit_journal();
   return begin_entry(call, entry);

@@ -40,4 +40,3 @@ void print_loss(const char *name, off_t lost) {
   if (lost < 0) printf("failed %d %s%c", errno, name, '\0');
   if (lost > 0) printf("lost %ld %s%c", lost, name, '\0');
 }
-

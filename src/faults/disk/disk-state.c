@@ -16,4 +16,3 @@ bool is_journaling(void) {
     if (call->change == JOURNALED) return true;
   return false;
 }
-

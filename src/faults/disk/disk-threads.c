@@ -46,12 +46,9 @@ static Thread **entry_of(pid_t id) {
 
 static Thread *find_or_add_thread(pid_t id) {
   Thread **entry = entry_of(id);
-  if (*entry != NULL) return *entry;
-  Thread *thread = calloc(1, sizeof(Thread));
-  if (thread == NULL) fail("calloc");
-  thread->id = id;
-  *entry = thread;
-  return thread;
+  if (*entry == NULL && (*entry = calloc(1, sizeof(Thread))) == NULL) fail("calloc");
+  (*entry)->id = id;
+  return *entry;
 }
 
 static void remove_thread(pid_t id) {
@@ -79,8 +76,8 @@ static void skip_call(pid_t id, long result) {
   trace(PTRACE_POKEUSR, id, offsetof(struct pt_regs, orig_rax), -1);
   trace(PTRACE_POKEUSR, id, offsetof(struct pt_regs, rax), result);
 #else
-  trace(PTRACE_SETREGSET, id, NT_ARM_SYSTEM_CALL, (uintptr_t)&(struct iovec){&(int){-1}, sizeof(int)});
-  trace(PTRACE_SETREGSET, id, NT_PRSTATUS, (uintptr_t)&(struct iovec){&result, sizeof result}); /* Sets only x0. */
+  trace(PTRACE_SETREGSET, id, NT_ARM_SYSTEM_CALL, (uintptr_t) & (struct iovec){&(int){-1}, sizeof(int)});
+  trace(PTRACE_SETREGSET, id, NT_PRSTATUS, (uintptr_t) & (struct iovec){&result, sizeof result}); /* Sets only x0. */
 #endif
 }
 
@@ -124,9 +121,7 @@ static void handle_stop(Thread *thread) {
   }
 }
 
-static bool is_group_stop(int stop) {
-  return stop >> 8 == PTRACE_EVENT_STOP && (stop & 0xff) != SIGTRAP;
-}
+static bool is_group_stop(int stop) { return stop >> 8 == PTRACE_EVENT_STOP && (stop & 0xff) != SIGTRAP; }
 
 /* Takes the exit or stop that waitid() has announced. */
 static void collect_event(const siginfo_t *event) {

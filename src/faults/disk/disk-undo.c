@@ -29,7 +29,9 @@ typedef struct {
   /* The durable content has zeros from `data_length` on, where a truncation or an allocation has extended the file. */
   off_t data_length, durable_length;
   /* Encloses the unsynced writes. `end` is 0 if there are none. */
-  struct { off_t start, end; } dirty;
+  struct {
+    off_t start, end;
+  } dirty;
   /* An unsynced write has begun beyond the end of the file. */
   bool has_hole;
   /* FLUSHED writes are in the cache of the device, which the next commit empties. */
@@ -40,7 +42,10 @@ typedef struct {
   Page *pages;
   void *index;
   /* The file after its last traced change. A difference reveals an untraced one. */
-  struct { off_t length; struct timespec modified; } stamp;
+  struct {
+    off_t length;
+    struct timespec modified;
+  } stamp;
   /* It was emptied and is being written again. ext4 writes such a file back when it is closed. */
   bool is_rewritten;
   /* The number of commits when it was emptied. */
@@ -81,8 +86,7 @@ static void stamp(File *file) {
 /* Treats the present content as durable. */
 static void mark_durable(File *file, const char *reason) {
   tdestroy(file->index, free_page);
-  *file = (File){.id = file->id, .descriptor = file->descriptor, .stamp = file->stamp, .names = file->names,
-                 .kept_reason = reason};
+  *file = (File){.id = file->id, .descriptor = file->descriptor, .stamp = file->stamp, .names = file->names, .kept_reason = reason};
   stamp(file);
   file->data_length = file->durable_length = file->stamp.length;
 }

@@ -52,9 +52,14 @@ static inline off_t max(off_t a, off_t b) { return a > b ? a : b; }
 void install_filter(void);
 
 /* disk-files.c: the data folder, and the files and memory of traced threads. */
-typedef struct { dev_t device; ino_t inode; } FileId;
+typedef struct {
+  dev_t device;
+  ino_t inode;
+} FileId;
 /* A path in /proc that leads to the file of a descriptor. */
-typedef struct { char path[48]; } Link;
+typedef struct {
+  char path[48];
+} Link;
 extern const char *data_folder;
 static inline FileId id_of(const struct stat *status) { return (FileId){status->st_dev, status->st_ino}; }
 static inline bool is_same_file(FileId a, FileId b) { return a.inode == b.inode && a.device == b.device; }
@@ -76,7 +81,10 @@ bool resolve_name(pid_t thread, int folder, uint64_t address, char resolved[PATH
 /* disk-restore.c: writing durable content back. */
 enum { PAGE_BYTES = 4096 };
 /* The durable content of a file from `start` on: `size` bytes, and then zeros up to `length`. */
-typedef struct { off_t start, size, length; char *bytes; } Snapshot;
+typedef struct {
+  off_t start, size, length;
+  char *bytes;
+} Snapshot;
 int open_for_writing(const char *path, mode_t mode);
 off_t restore_zeros(int descriptor, int writable, off_t offset, off_t end);
 off_t restore_page(int descriptor, int writable, const char *image, off_t offset, off_t length);
@@ -111,7 +119,9 @@ void clear_journal(void);
 void rewind_journal(void);
 
 /* disk-state.c: the active faults, and the calls that are changing a file now. */
-typedef struct { int32_t delay_ms, sync_error, is_full, writes_short; } Rule;
+typedef struct {
+  int32_t delay_ms, sync_error, is_full, writes_short;
+} Rule;
 typedef struct {
   Rule rule;
   /* A power failure is imminent, so no sync completes. */
@@ -188,7 +198,10 @@ void check_untraced_change(const struct stat *status);
 /* disk-aim.c: the list of file calls, and the call that a fault waits for. */
 enum CallType { WRITE, SYNC, RENAME, TRUNCATE, DELETE };
 /* `types` has a bit for each CallType. `pattern` is for fnmatch(3). */
-typedef struct { int32_t types, nth, awaits_start; char pattern[1024]; } Aim;
+typedef struct {
+  int32_t types, nth, awaits_start;
+  char pattern[1024];
+} Aim;
 void set_aim(const Aim *aim);
 void start_aim(void);
 bool has_reached_aim(void);

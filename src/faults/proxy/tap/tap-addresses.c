@@ -18,13 +18,9 @@ static bool is_loopback(Host host) {
   return host.family == AF_INET ? host.bytes[0] == 127 : memcmp(host.bytes, &in6addr_loopback, 16) == 0;
 }
 
-bool is_any(Host host) {
-  return memcmp(host.bytes, &in6addr_any, host.size) == 0;
-}
+bool is_any(Host host) { return memcmp(host.bytes, &in6addr_any, host.size) == 0; }
 
-void set_loopback(Host host) {
-  memcpy(host.bytes, host.family == AF_INET ? (const void *)"\177\0\0\1" : &in6addr_loopback, host.size);
-}
+void set_loopback(Host host) { memcpy(host.bytes, host.family == AF_INET ? (const void *)"\177\0\0\1" : &in6addr_loopback, host.size); }
 
 /* Whether the address belongs to this machine. Servers that listen everywhere often advertise that of a network card. */
 bool is_local(Host host) {
@@ -42,12 +38,20 @@ bool is_local(Host host) {
 /* Returns the inode of the socket that would get a TCP packet with these addresses, or 0 if there is none. See sock_diag(7). */
 static unsigned receiver_of(Address *from, Address *to) {
   Host host = host_of(to);
-  struct { struct nlmsghdr head; struct inet_diag_req_v2 body; } question = {
-      {.nlmsg_len = sizeof question, .nlmsg_type = SOCK_DIAG_BY_FAMILY, .nlmsg_flags = NLM_F_REQUEST},
-      {.sdiag_family = host.family, .sdiag_protocol = IPPROTO_TCP,
-       .id = {.idiag_sport = to->v4.sin_port, .idiag_dport = from->v4.sin_port, .idiag_if = 1,
-              .idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}}}};
-  struct { struct nlmsghdr head; struct inet_diag_msg body; } answer;
+  struct {
+    struct nlmsghdr head;
+    struct inet_diag_req_v2 body;
+  } question = {{.nlmsg_len = sizeof question, .nlmsg_type = SOCK_DIAG_BY_FAMILY, .nlmsg_flags = NLM_F_REQUEST},
+                {.sdiag_family = host.family,
+                 .sdiag_protocol = IPPROTO_TCP,
+                 .id = {.idiag_sport = to->v4.sin_port,
+                        .idiag_dport = from->v4.sin_port,
+                        .idiag_if = 1,
+                        .idiag_cookie = {INET_DIAG_NOCOOKIE, INET_DIAG_NOCOOKIE}}}};
+  struct {
+    struct nlmsghdr head;
+    struct inet_diag_msg body;
+  } answer;
   memcpy(question.body.id.idiag_src, host.bytes, host.size);
   memcpy(question.body.id.idiag_dst, host_of(from).bytes, host.size);
   if (send(diagnostics, &question, sizeof question, 0) < 0 || recv(diagnostics, &answer, sizeof answer, 0) < 0) return 0;
@@ -79,4 +83,3 @@ int choose_source(Address *to, unsigned *listener) {
   *listener = receiver_of(&from, to);
   return ntohs(from.v4.sin_port);
 }
-

@@ -53,9 +53,7 @@ void restore_user(void) {
   has_other_user = false;
 }
 
-pid_t process_of(pid_t thread) {
-  return status_of(thread, "\nTgid:", 10);
-}
+pid_t process_of(pid_t thread) { return status_of(thread, "\nTgid:", 10); }
 
 static ino_t inode_at(const char *path) {
   struct stat file;
@@ -86,11 +84,7 @@ static ino_t inode_below(pid_t thread, const char *name) {
   return inode_at(path);
 }
 
-bool is_hidden(pid_t thread) {
-  return inode_below(thread, "ns/net") == 0 && errno == EACCES;
-}
+bool is_hidden(pid_t thread) { return inode_below(thread, "ns/net") == 0 && errno == EACCES; }
 
 /* Each network namespace has its own inode for this table, which even a hidden thread shows. */
-bool shares_network(pid_t thread) {
-  return inode_below(thread, "net/tcp") == inode_below(getpid(), "net/tcp");
-}
+bool shares_network(pid_t thread) { return inode_below(thread, "net/tcp") == inode_below(getpid(), "net/tcp"); }

@@ -4,7 +4,6 @@
 /* IPPROTO_MPTCP, which old headers lack. Go listens with it. */
 enum { MPTCP = 262 };
 
-
 int calls, loans = -1;
 /* The socket of the call that is being answered, and that of the last call whose caller has missed its EINPROGRESS. */
 static ino_t answering, unanswered;
@@ -47,9 +46,7 @@ static int borrow(pid_t process, int descriptor) {
   return borrowed;
 }
 
-bool can_borrow_all(void) {
-  return close(borrow(getpid(), diagnostics)) == 0 && !is_restricted_root();
-}
+bool can_borrow_all(void) { return close(borrow(getpid(), diagnostics)) == 0 && !is_restricted_root(); }
 
 /*
  * Begins a connection without waiting for it, and returns the result of the call. A blocking call then continues in the kernel, which
@@ -71,9 +68,7 @@ static bool reroute(Address *to) {
 }
 
 /* False if the caller was interrupted or has died. Its pid may then be another's. */
-static bool is_waiting(struct seccomp_notif *call) {
-  return ioctl(calls, SECCOMP_IOCTL_NOTIF_ID_VALID, &call->id) == 0;
-}
+static bool is_waiting(struct seccomp_notif *call) { return ioctl(calls, SECCOMP_IOCTL_NOTIF_ID_VALID, &call->id) == 0; }
 
 static bool is_unconnected(int own) {
   struct tcp_info info;
@@ -187,7 +182,9 @@ static int handle_call(struct seccomp_notif *call) {
   }
   if (loans >= 0) receive_loans(loans);
   assume_user_of(call->pid);
-  int result = call->data.nr == SYS_connect ? handle_connect(call) : call->data.nr == SYS_listen ? handle_listen(call) : handle_socket(call);
+  int result = call->data.nr == SYS_connect  ? handle_connect(call)
+               : call->data.nr == SYS_listen ? handle_listen(call)
+                                             : handle_socket(call);
   restore_user();
   return result;
 }
@@ -203,4 +200,3 @@ void answer_call(void) {
   /* Before Linux 5.19, a signal can restart a call that has been carried out already. */
   if (ioctl(calls, SECCOMP_IOCTL_NOTIF_SEND, &answer) < 0 && result == -EINPROGRESS) unanswered = answering;
 }
-

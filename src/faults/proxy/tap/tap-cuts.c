@@ -29,7 +29,9 @@ enum { SIGNATURE = 0x74617021 };
 enum { FILTER_MAX = 16 + 2 * sizeof(Cuts) };
 
 /* An IPv6 socket has the options of both versions, because it can carry both. */
-static const struct { int family, level, ttl, least_ttl; } versions[] = {
+static const struct {
+  int family, level, ttl, least_ttl;
+} versions[] = {
     {AF_INET, IPPROTO_IP, IP_TTL, IP_MINTTL},
     {AF_INET6, IPPROTO_IPV6, IPV6_UNICAST_HOPS, IPV6_MINHOPCOUNT},
 };
@@ -42,13 +44,9 @@ static int get(int own, int level, int option) {
   return getsockopt(own, level, option, &value, &(socklen_t){sizeof value}) == 0 ? value : -1;
 }
 
-static bool set(int own, int level, int option, int value) {
-  return setsockopt(own, level, option, &value, sizeof value) == 0;
-}
+static bool set(int own, int level, int option, int value) { return setsockopt(own, level, option, &value, sizeof value) == 0; }
 
-static int version_count(int own) {
-  return get(own, SOL_SOCKET, SO_DOMAIN) == AF_INET6 ? 2 : 1;
-}
+static int version_count(int own) { return get(own, SOL_SOCKET, SO_DOMAIN) == AF_INET6 ? 2 : 1; }
 
 static bool set_mark(int own) {
   bool is_marked = true;
@@ -111,9 +109,7 @@ static void ignore_mute_peer(int own, bool ignores) {
       set(own, versions[at].level, versions[at].least_ttl, ignores ? ABOVE_MUTE : 0);
 }
 
-void prepare_for_cuts(int own) {
-  ignore_mute_peer(own, true);
-}
+void prepare_for_cuts(int own) { ignore_mute_peer(own, true); }
 
 static void sweep_descriptor(int pid, int process, int descriptor, Sweep *sweep) {
   char path[64], name[32] = {0};
@@ -172,6 +168,4 @@ Sweep apply_cuts(const Cuts *next) {
   return sweep;
 }
 
-bool has_cuts(void) {
-  return cuts.mark != 0;
-}
+bool has_cuts(void) { return cuts.mark != 0; }

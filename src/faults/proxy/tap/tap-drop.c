@@ -17,9 +17,7 @@
 enum { DEAF = 1, MUTE = 2 };
 enum { FIRST_DESCRIPTOR = 3, DEFAULT_TTL = -1 };
 
-static bool set(int own, int level, int option, int value) {
-  return setsockopt(own, level, option, &value, sizeof value) == 0;
-}
+static bool set(int own, int level, int option, int value) { return setsockopt(own, level, option, &value, sizeof value) == 0; }
 
 static bool set_state(int own, int state) {
   int family, required = state & DEAF ? 255 : 0, sent = state & MUTE ? 1 : DEFAULT_TTL;

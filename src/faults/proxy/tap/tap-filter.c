@@ -43,7 +43,8 @@ static int install_filter(void) {
   /* From Linux 5.19 on, signals can be kept from interrupting a call that is being answered. Go sends itself many. */
   int listener = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags | SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, &program);
   if (listener < 0 && errno == EINVAL) listener = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags, &program);
-  if (listener < 0) fail(errno == EBUSY ? "another tap, a sandbox or WSL's mirrored networking already intercepts system calls" : "seccomp");
+  if (listener < 0)
+    fail(errno == EBUSY ? "another tap, a sandbox or WSL's mirrored networking already intercepts system calls" : "seccomp");
   return listener;
 }
 
@@ -72,4 +73,3 @@ pid_t fork_filtered(bool has_terminal) {
   close(pair[0]);
   return child;
 }
-

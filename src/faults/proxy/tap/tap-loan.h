@@ -7,7 +7,14 @@
 /* The library announces a later loan with this value in the upper half of socket()'s protocol, which the kernel ignores. */
 enum { WILL_LEND = 0x74617021 };
 
-typedef union { struct sockaddr any; struct sockaddr_in v4; struct sockaddr_in6 v6; } Address;
+typedef union {
+  struct sockaddr any;
+  struct sockaddr_in v4;
+  struct sockaddr_in6 v6;
+} Address;
 
 /* The datagram that carries a socket (SCM_RIGHTS). Only as many bytes of the address are sent as connect() was given. */
-typedef struct { int descriptor; Address to; } Loan;
+typedef struct {
+  int descriptor;
+  Address to;
+} Loan;

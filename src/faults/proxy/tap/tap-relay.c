@@ -84,4 +84,3 @@ int report_missed(void) {
   warn("the tap needs CAP_SYS_PTRACE for this socket");
   return CONTINUE;
 }
-

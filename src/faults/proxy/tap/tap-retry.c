@@ -64,12 +64,19 @@ static int tcp_state(int own) {
 /* Sends a Loan. After a failure, the launcher finds no socket for the call. */
 static void lend(int own, const struct sockaddr *to, socklen_t size) {
   if (launcher.sun_family == 0 || tcp_state(own) == NOT_TCP) return;
-  struct { _Alignas(long) char header[CMSG_LEN(0)]; int own; } rights = {.own = own};
+  struct {
+    _Alignas(long) char header[CMSG_LEN(0)];
+    int own;
+  } rights = {.own = own};
   struct cmsghdr header = {.cmsg_len = CMSG_LEN(sizeof own), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
   memcpy(rights.header, &header, sizeof header);
   struct iovec loan[] = {{&own, sizeof own}, {(void *)to, size < sizeof(Address) ? size : sizeof(Address)}};
-  struct msghdr message = {.msg_name = &launcher, .msg_namelen = sizeof launcher, .msg_iov = loan, .msg_iovlen = 2,
-                           .msg_control = &rights, .msg_controllen = sizeof rights};
+  struct msghdr message = {.msg_name = &launcher,
+                           .msg_namelen = sizeof launcher,
+                           .msg_iov = loan,
+                           .msg_iovlen = 2,
+                           .msg_control = &rights,
+                           .msg_controllen = sizeof rights};
   long channel = syscall(SYS_socket, AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   retrying_call(SYS_sendmsg, channel, (long)&message, MSG_NOSIGNAL);
   syscall(SYS_close, channel);
@@ -115,9 +122,7 @@ int socket(int family, int type, int protocol) {
 }
 
 int retrying_bind(int own, const struct sockaddr *address, socklen_t size) __asm__("bind");
-int retrying_bind(int own, const struct sockaddr *address, socklen_t size) {
-  return retrying_call(SYS_bind, own, (long)address, size);
-}
+int retrying_bind(int own, const struct sockaddr *address, socklen_t size) { return retrying_call(SYS_bind, own, (long)address, size); }
 
 int listen(int own, int backlog) {
   int before = errno;
@@ -127,6 +132,4 @@ int listen(int own, int backlog) {
 }
 
 /* Without this, a program with GCC's address sanitizer refuses to start behind a preloaded library. */
-const char *__asan_default_options(void) {
-  return "verify_asan_link_order=0";
-}
+const char *__asan_default_options(void) { return "verify_asan_link_order=0"; }

@@ -2,24 +2,17 @@
  * The tap's launcher runs a command, and sends its TCP connections to other processes of the run through the relay. It needs Linux 5.9, and
  * no privileges.
  *
- *   tap SOCKET LIBRARY NAME FILE ARGV0 [ARG...]   runs FILE as the process NAME, with tap-retry.c preloaded from the path LIBRARY; the relay
- *                                                 listens at the abstract unix socket SOCKET
- *   tap --check                                   prints "borrows" or "shares" (see tap-sockets.c), or fails and says what the kernel refuses
+ *   tap SOCKET LIBRARY NAME FILE ARGV0 [ARG...]   runs FILE as the process NAME, with tap-retry.c preloaded from the path LIBRARY; the
+ * relay listens at the abstract unix socket SOCKET tap --check                                   prints "borrows" or "shares" (see
+ * tap-sockets.c), or fails and says what the kernel refuses
  *
  * A seccomp filter stops each connect() of the command and its descendants, and each socket() for UDP: see seccomp_unotify(2). The command
  * leads a session of its own, so signals, pauses and limits reach it as they would without the launcher, and never reach the launcher.
  *
- * The launcher is two processes, both named "tap:PID" after the command. The first ends when and how the command does. Its child answers the
- * calls, and stays the ancestor of all that the command leaves behind, because Yama lets nobody else look into a process.
+ * The launcher is two processes, both named "tap:PID" after the command. The first ends when and how the command does. Its child answers
+ * the calls, and stays the ancestor of all that the command leaves behind, because Yama lets nobody else look into a process.
  */
 #include "tap.h"
-
-
-
-
-
-
-
 
 /* Waits for the next cuts, applies them, and sends the line "swept MISSED-TCP MISSED-UDP DROPPED". Without a relay, nothing is cut. */
 static void take_order(void) {

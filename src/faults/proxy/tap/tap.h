@@ -47,7 +47,11 @@ static inline _Noreturn void fail(const char *what) {
 
 /* tap-addresses.c */
 /* Points into an Address. An IPv4 address counts as such in an IPv6 socket too. */
-typedef struct { int family; unsigned char *bytes; size_t size; } Host;
+typedef struct {
+  int family;
+  unsigned char *bytes;
+  size_t size;
+} Host;
 /* The netlink socket for sock_diag(7). */
 extern int diagnostics;
 Host host_of(Address *address);
@@ -81,4 +85,3 @@ void answer_call(void);
 
 /* tap-filter.c */
 pid_t fork_filtered(bool has_terminal);
-

@@ -1,0 +1,19 @@
+#!/usr/bin/env bash
+# Compiles the C helpers with GCC's static analyzer, and fails if the files of a folder use each other in a circle.
+set -euo pipefail
+objects=$(mktemp -d)
+trap 'rm -rf "$objects"' EXIT
+
+# symbols FLAG…: prints "SYMBOL FILE" for the objects in the current folder. The preloaded library replaces functions of libc.
+symbols() { nm --print-file-name --portability "$@" ./*.o | awk '!/tap-retry/ { print $2, $1 }' | sort -k 1b,1; }
+
+for folder in "$PWD"/src/faults/{disk,proxy/tap}; do
+  cd "$(mktemp -d -p "$objects")"
+  for file in "$folder"/*.c; do
+    flags=(-O2 -Wall -Wextra -Wpedantic -Wshadow -Werror -fanalyzer)
+    # GCC 12 reports a node that is appended to a list through a pointer to its last link as a leak.
+    [[ $file != */disk-threads.c ]] || flags+=(-Wno-analyzer-malloc-leak)
+    gcc "${flags[@]}" -c "$file"
+  done
+  join -o 1.2,2.2 <(symbols --undefined-only) <(symbols --defined-only --extern-only) | tsort > /dev/null
+done
