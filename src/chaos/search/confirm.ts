@@ -14,7 +14,7 @@ export interface Repeater {
 
 type Trial = readonly unknown[];
 
-const runsWanted = 3;
+export const runsWanted = 3;
 /** Removing one move at a time takes a stack for each move, so a longer history is only halved. */
 const removalMax = 8;
 

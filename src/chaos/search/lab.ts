@@ -29,7 +29,7 @@ export interface Script {
 
 export type LiveStack = Pick<
   Actions,
-  'participants' | 'hasEnded' | 'profile' | 'lateProfile' | 'trial' | 'bypasses' | 'atomicScope'
+  'participants' | 'hasEnded' | 'profile' | 'lateProfile' | 'trial' | 'bypasses' | 'atomicCheck'
 >;
 
 /** Returns the last trial of a running stack as a run of its own, with this violation or with none. */

@@ -3,13 +3,16 @@
  * late damage, so the trials stop early enough for those. Pure: the `Lab` runs the stacks.
  */
 import { invariant } from '../../base/assert.ts';
+import { groupBy } from '../../base/group-by.ts';
 import { Turns } from '../../base/turns.ts';
 import type { Span } from '../result/result.ts';
+import type { Repeater } from './confirm.ts';
+import { runsWanted } from './confirm.ts';
 import { causeText, type Driver, type DriverOptions, type Tier, type Turn } from './driver.ts';
 import { Findings } from './findings.ts';
 import { hadNoFault, type LiveStack, type Purpose, type Ran, type Snapshot } from './lab.ts';
 import { isTried, Ledger } from './ledger.ts';
-import type { Entry, LivePhase } from './phase.ts';
+import type { Entry, LivePhase, Performed } from './phase.ts';
 import type { Symptom } from './symptom.ts';
 import { passedCounts } from './totals.ts';
 
@@ -17,16 +20,28 @@ import { passedCounts } from './totals.ts';
 const failedStartsMax = 2;
 /** A guess at the time for the essential trials of a phase that has not planned any yet. */
 const unplannedMs = 30_000;
+/** Trials go on for this share of a wait before it begins, which delays their first finding. */
+const gatheringShare = 0.25;
+/** If the watch sees late calls, it takes up to so many periods to learn them. */
+const watchPeriodsMax = 6;
 
 /** What has happened on one stack. */
 interface Journal {
   /** How many trials have ended, in any way. */
   performed: number;
-  readonly survived: (Span & { readonly entry: Entry; readonly detail: string })[];
+  readonly survived: Attempt[];
   /** These get their second try on another stack. */
   readonly missed: Set<Entry>;
   /** The trial during which the stack has ended. */
   current: Entry | null;
+  /** The trials that share the next wait for repairs, or whose wait the end of the stack has prevented. */
+  readonly pending: Attempt[];
+}
+
+interface Attempt extends Span, Performed<unknown> {
+  readonly entry: Entry;
+  /** Its violation as a run of its own, or null. */
+  readonly failed: Ran | null;
 }
 
 export class LiveDriver implements Driver {
@@ -39,11 +54,13 @@ export class LiveDriver implements Driver {
   #startProblem: string | null = null;
   #failedStarts = 0;
   #hasWatched = false;
+  /** Is false once a repair has come late. */
+  #sharesWaits = true;
   /** How long the last stack took until it could run a trial. */
   #openingMs = 0;
   #activity = '';
   /** Is set while a failure is repeated on the stack that has shown it. */
-  #repeatInPlace: ((trial: readonly unknown[]) => Promise<Ran | null>) | null = null;
+  #repeatInPlace: Repeater['repeat'] | null = null;
 
   constructor(phase: LivePhase, options: DriverOptions) {
     const { lab, deadline, selection, listener } = options;
@@ -110,7 +127,7 @@ export class LiveDriver implements Driver {
   async #runStack(turn: Turn | null, purpose: Purpose): Promise<void> {
     const { phase, ledger } = this;
     const { lab, deadline } = this.#options;
-    const journal: Journal = { performed: 0, survived: [], missed: new Set(), current: null };
+    const journal: Journal = { performed: 0, survived: [], missed: new Set(), current: null, pending: [] };
     const startMs = deadline.elapsedMs();
     this.#activity = 'starting a stack';
     const ran = await lab.run(phase.scriptOf([]), purpose, async (stack, snapshot) => {
@@ -140,17 +157,36 @@ export class LiveDriver implements Driver {
 
   async #drive(stack: LiveStack, snapshot: Snapshot, turn: Turn, journal: Journal): Promise<void> {
     const { deadline } = this.#options;
-    const { watchMs } = this.phase;
     const startMs = deadline.elapsedMs();
     while (!stack.hasEnded && deadline.leftMs() > 0) {
       const entry = this.#next(turn, journal);
-      // After the last trial, the watch overlaps with the wait for late damage. A long plan must not crowd it out.
-      const isWatchDue =
-        entry === undefined || deadline.elapsedMs() - startMs > watchMs || deadline.leftMs() < 3 * watchMs;
-      if (!this.#hasWatched && isWatchDue && this.ledger.urgent.length === 0) await this.#watch(stack);
+      if (this.#isWaitDue(journal, entry)) await this.#waitForPending(stack, snapshot, journal);
+      else if (journal.pending.length === 0 && this.#isWatchDue(entry, deadline.elapsedMs() - startMs))
+        await this.#watch(stack);
       else if (entry === undefined) return;
       else await this.#perform(stack, snapshot, entry, journal);
     }
+    if (journal.pending.length > 0) await this.#waitForPending(stack, snapshot, journal);
+  }
+
+  #isWaitDue({ pending: [first] }: Journal, next: Entry | undefined): boolean {
+    const { phase } = this;
+    const { deadline } = this.#options;
+    if (first === undefined) return false;
+    if (next === undefined || !phase.canShareWait(next.trial) || deadline.leftMs() < phase.watchMs) return true;
+    return deadline.clock.monotonicMs() + phase.expectedMs(next.trial) - first.toMs > gatheringShare * phase.watchMs;
+  }
+
+  /**
+   * After the last trial, the watch overlaps with the wait for late damage. It comes earlier only if the plan would use
+   * up the time that late calls need.
+   */
+  #isWatchDue(next: Entry | undefined, drivenMs: number): boolean {
+    const { phase, ledger } = this;
+    if (this.#hasWatched || ledger.urgent.length > 0) return false;
+    const leftMs = this.#options.deadline.leftMs();
+    const isCrowded = phase.expectedMs(ledger.waiting.flatMap(({ trial }) => trial)) + drivenMs > leftMs / 4;
+    return next === undefined || (isCrowded && drivenMs > phase.watchMs && leftMs > watchPeriodsMax * phase.watchMs);
   }
 
   #next(turn: Turn, journal: Journal): Entry | undefined {
@@ -180,28 +216,78 @@ export class LiveDriver implements Driver {
     ledger.start(entry);
     journal.current = entry;
     const fromMs = clock.monotonicMs();
-    const { hasMissed, detail, followUps, violation } = await this.phase.perform(stack, entry.trial);
-    if (violation !== undefined && !stack.hasEnded)
-      await this.#confirmInPlace(stack, snapshot, entry, snapshot(violation));
+    const performed = await this.phase.perform(
+      stack,
+      entry.trial,
+      this.#sharesWaits && this.phase.canShareWait(entry.trial),
+    );
+    if (stack.hasEnded) return;
+    const failed = performed.violation === undefined ? null : snapshot(performed.violation);
+    const attempt = { ...performed, entry, failed, fromMs, toMs: clock.monotonicMs() };
+    if (attempt.isPending) journal.pending.push(attempt);
+    else await this.#record(attempt, journal, (trial) => this.#repeat(stack, snapshot, trial, false));
     if (stack.hasEnded) return;
     journal.current = null;
     journal.performed++;
-    if (violation !== undefined) return;
+  }
+
+  /** Repeats each new failure, and then waits once without faults. If anything has changed, each trial gets its own wait. */
+  async #waitForPending(stack: LiveStack, snapshot: Snapshot, journal: Journal): Promise<void> {
+    const attempts = journal.pending.splice(0);
+    const repetitions = new Map<Attempt, (Ran | null)[]>();
+    const keyOf = (ran: Ran | null) => ran?.symptoms[0]?.key;
+    this.#activity = 'repeating a failure';
+    for (const [key, [first]] of groupBy(attempts, ({ failed }) => keyOf(failed))) {
+      if (key === undefined || first === undefined || stack.hasEnded) continue;
+      const runs: (Ran | null)[] = [];
+      while (1 + runs.length < runsWanted) runs.push(await this.#repeat(stack, snapshot, first.entry.trial, true));
+      repetitions.set(first, runs);
+      if (stack.hasEnded) journal.current = first.entry;
+    }
+    const isRepeatable = [...repetitions].every(([{ failed }, runs]) =>
+      runs.every((ran) => keyOf(ran) === keyOf(failed)),
+    );
+    this.#activity = 'waiting for repairs';
+    this.#sharesWaits = !stack.hasEnded && (await this.phase.settle(stack, isRepeatable)) && !stack.hasEnded;
+    for (const attempt of attempts) {
+      const { entry, violation } = attempt;
+      if (this.#sharesWaits)
+        await this.#record(
+          attempt,
+          journal,
+          async (trial) => repetitions.get(attempt)?.shift() ?? this.#repeat(stack, snapshot, trial, false),
+        );
+      else {
+        // Without the time for another run, an unconfirmed violation must still prevent a pass.
+        if (violation)
+          this.ledger.settle(entry, { outcome: 'inconclusive', detail: `not confirmed: ${violation.detail}` });
+        this.ledger.putBack([entry]);
+        if (stack.hasEnded && entry !== journal.current) journal.pending.push(attempt);
+      }
+    }
+  }
+
+  async #repeat(stack: LiveStack, snapshot: Snapshot, trial: Entry['trial'], sharesWait: boolean): Promise<Ran | null> {
+    const performed = stack.hasEnded ? null : await this.phase.perform(stack, trial, sharesWait);
+    return performed === null || performed.hasMissed || stack.hasEnded ? null : snapshot(performed.violation ?? null);
+  }
+
+  async #record(attempt: Attempt, journal: Journal, repeat: Repeater['repeat']): Promise<void> {
+    const { ledger } = this;
+    const { entry, failed, followUps, hasMissed, detail } = attempt;
+    if (failed !== null) return this.#confirmInPlace(entry, failed, repeat);
     ledger.add(followUps);
-    if (!hasMissed) return void journal.survived.push({ entry, detail, fromMs, toMs: clock.monotonicMs() });
+    if (!hasMissed) return void journal.survived.push(attempt);
     journal.missed.add(entry);
     if (entry.mayMiss) ledger.settle(entry, { outcome: 'not-tried', detail, hasMissed });
     else ledger.retry(entry, { outcome: entry.isRetried ? 'inconclusive' : 'not-tried', detail, hasMissed });
   }
 
-  async #confirmInPlace(stack: LiveStack, snapshot: Snapshot, entry: Entry, ran: Ran): Promise<void> {
+  async #confirmInPlace(entry: Entry, ran: Ran, repeat: Repeater['repeat']): Promise<void> {
     const [symptom] = ran.symptoms;
     invariant(symptom !== undefined, 'a violation is a failed check');
     this.#activity = 'repeating a failure';
-    this.#repeatInPlace = async (trial) => {
-      const performed = stack.hasEnded ? null : await this.phase.perform(stack, trial);
-      return performed === null || performed.hasMissed || stack.hasEnded ? null : snapshot(performed.violation ?? null);
-    };
+    this.#repeatInPlace = repeat;
     try {
       await this.#findings.followUp(
         { trial: entry.trial, history: entry.trial, symptom, ran, isDelayed: false },
@@ -248,8 +334,8 @@ export class LiveDriver implements Driver {
   }
 }
 
-function begunIn({ survived, current }: Journal): readonly Entry[] {
-  return [...survived.map(({ entry }) => entry), ...(current === null ? [] : [current])];
+function begunIn({ survived, pending, current }: Journal): readonly Entry[] {
+  return [...[...survived, ...pending].map(({ entry }) => entry), ...(current === null ? [] : [current])];
 }
 
 function historyOf(journal: Journal): readonly unknown[] {

@@ -169,7 +169,12 @@ export interface LivePhase<Move = unknown> extends CommonPhase<Move> {
   readonly watchMs: number;
   /** What `watch` looks for. */
   readonly watchName: string;
-  perform(stack: LiveStack, trial: readonly Move[]): Promise<Performed<Move>>;
+  /** With `sharesWait`, it does not wait for the application to repair its data. */
+  perform(stack: LiveStack, trial: readonly Move[], sharesWait?: boolean): Promise<Performed<Move>>;
+  /** Whether a trial may run while earlier ones wait for their repairs. */
+  canShareWait(trial: readonly Move[]): boolean;
+  /** Waits once for all pending trials, for up to `watchMs`. Resolves to whether their results stand. */
+  settle(stack: LiveStack, isRepeatable: boolean): Promise<boolean>;
   /** Estimates how long a stack takes after these moves, to watch and check for late damage. */
   closingMs(history: readonly Move[]): number;
 }
@@ -180,5 +185,7 @@ export interface Performed<Move> {
   readonly detail: string;
   /** A violation that leaves the stack usable, so that the trial is repeated there. */
   readonly violation?: CheckReport;
+  /** This result, or an earlier one, is provisional until `settle`. */
+  readonly isPending?: boolean;
   readonly followUps: readonly Proposal<Move>[];
 }

@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { CallPhase } from '../../../src/chaos/phases/calls/call-phase.ts';
 import { Selection } from '../../../src/chaos/search/selection.ts';
+import { sweep } from '../../support/sweep.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
 import { defaultForMs, drawSearch, type SearchDraw, simulateSearch } from './simulated-search.ts';
 import { workerCall } from './simulated-shop.ts';
@@ -81,4 +82,56 @@ it('a search tells the violations of expect apart by their words, and not by num
   };
   expect(causeOf('order 1 has no items, failed')).toEqual(causeOf('order 2 has no items, succeeded'));
   expect(causeOf('order 1 has no items')).not.toEqual(causeOf('order 1 is stored twice'));
+});
+
+it('drawn searches give no wrong verdict when repairs and damage come late across shared waits', {
+  timeout: 120_000,
+}, async () => {
+  const commits = [orders, items, notes];
+  for (let seed = 1; seed <= sweep(16); seed++) {
+    const shop = {
+      commits,
+      calls: commits,
+      culprit: items,
+      storesIds: seed % 2 === 0,
+      stalls: [],
+      explore: 'only: [call], except: [call times]',
+    };
+    const blamed = async (fields: Partial<SearchDraw>) => {
+      const { outcome, findings } = await search(seed, { ...shop, ...fields });
+      return [
+        outcome,
+        ...new Set(
+          findings.filter(({ repeated }) => repeated).map(({ faults }) => /insert into \w+/.exec(faults)?.[0]),
+        ),
+      ];
+    };
+    expect.soft(await blamed({ repairs: 'all' }), `seed ${seed}`).toEqual(['passed']);
+    expect.soft(await blamed({ repairs: 'all-but-culprit' }), `seed ${seed}`).toEqual(['failed', items]);
+    expect.soft(await blamed({ repairs: 'all', variant: 'late-retry' }), `seed ${seed}`).toEqual(['failed', items]);
+  }
+});
+
+describe('a search with the default settleWithin', () => {
+  const fast = { settleWithinMs: 10_000, callMs: 10, startupMs: 1_000, stalls: [], heartbeatMs: null };
+
+  it('waits once for all repairs, and once for late calls and late damage', async () => {
+    const commits = [orders, items, notes];
+    const { outcome, tookMs } = await search(1, {
+      ...fast,
+      commits,
+      calls: commits,
+      explore: 'only: [call], except: [call --late]',
+    });
+    expect(outcome).toBe('failed');
+    expect(tookMs).toBeLessThan(35_000);
+  });
+
+  it('tries all quick faults within --for 30s', async () => {
+    const { outcome, trials } = await search(1, { ...fast, commits: [orders], forMs: 30_000 });
+    expect(outcome).toBe('passed');
+    expect(trials.filter((trial) => trial.outcome !== 'passed' && /(--lose-\w+|--close)$/.test(trial.faults))).toEqual(
+      [],
+    );
+  });
 });

@@ -6,6 +6,7 @@ import { ok } from '../../../src/base/result.ts';
 import type { Scenario } from '../../../src/chaos/scenario/scenario.ts';
 import { CallLedger } from '../../../src/faults/calls/ledger.ts';
 import type { CallEffect, CallRecord } from '../../../src/faults/model/call.ts';
+import { phaseOf } from '../../../src/faults/model/call.ts';
 import { targetsOf } from '../../../src/faults/planning/plan.ts';
 import { sqlOperation } from '../../../src/faults/protocols/sql/calls.ts';
 import type { FaultCommand } from '../../../src/faults/table.ts';
@@ -45,6 +46,8 @@ export interface Shop {
   readonly commits?: readonly string[];
   /** Whether the rows contain the id of their run. */
   readonly storesIds?: boolean;
+  /** After a failed call, web makes the remaining commits `lateMs` later, unless it is killed first. */
+  readonly repairs?: 'all' | 'all-but-culprit';
   readonly callMs: number;
   /** When a retry or a worker's call comes. */
   readonly lateMs: number;
@@ -70,6 +73,7 @@ export class SimulatedShop {
   #isDisconnected = false;
   #faults = 0;
   #leaked = 0;
+  #kills = 0;
 
   constructor(shop: Shop, scenario: Scenario, clock: Clock, interrupted: AbortSignal) {
     const ledger = new CallLedger({ below: () => 0 }, () => clock.monotonicMs());
@@ -138,6 +142,8 @@ export class SimulatedShop {
       if (effect.type === 'lose-response' && label === this.#shop.leaksAt) this.#leaked++;
       if (effect.type === 'kill-caller') this.#leaked = 0;
       if (effect.type === 'lose-response' && label === culprit) this.#misbehave(id);
+      if (effect.type === 'kill-caller') this.#kills++;
+      this.#repair(label, effect, id);
       return false;
     }
     if (variant.endsWith('worker'))
@@ -146,6 +152,15 @@ export class SimulatedShop {
           this.#call(workerCall, id)?.type === 'lose-response' && variant === 'late-worker' && this.#damaged.add(id),
       );
     return true;
+  }
+
+  #repair(failed: string, effect: CallEffect, id: string): void {
+    const { repairs, calls, culprit } = this.#shop;
+    if (repairs === undefined || (repairs === 'all-but-culprit' && failed === culprit)) return;
+    const [kills, done] = [this.#kills, calls.indexOf(failed) + Number(phaseOf(effect) === 'response')];
+    this.#later(() => {
+      if (done > 0 && kills === this.#kills) for (const label of calls.slice(done)) this.#call(label, id);
+    });
   }
 
   #misbehave(id: string): void {

@@ -12,7 +12,16 @@ import type { ActionPlan, Scenario } from '../../scenario/scenario.ts';
 import type { LiveStack, Script } from '../../search/lab.ts';
 import type { Entry, Limits, LivePhase, Performed, Proposal, Shrinking, Wording } from '../../search/phase.ts';
 import type { Selection } from '../../search/selection.ts';
-import { type CallMove, type CallTrial, type DataChecks, runsOf, SweepPlan, stepOf, termsOf } from './plan.ts';
+import {
+  type CallMove,
+  type CallTrial,
+  type DataChecks,
+  runsOf,
+  SweepPlan,
+  stepOf,
+  termsOf,
+  victimOf,
+} from './plan.ts';
 import { callShrinking } from './shrinking.ts';
 import { actionPhrase, callWording, missText, trialClause } from './wording.ts';
 
@@ -48,7 +57,8 @@ export class CallPhase implements LivePhase<CallMove> {
   #scope: AtomicScope | undefined;
   /** Only the watch shows all writes, so each stack needs it. */
   #hasLateWrites = false;
-  #essentials: readonly Proposal<CallMove>[] = [];
+  #firstProposals: readonly Proposal<CallMove>[] = [];
+  readonly #performed = new Set<CallTrial>();
   /** The first trial with each difference that may be harmless. */
   readonly #doubts = new Map<string, CallMove>();
   /** The time of the runs under faults so far, without `addedMs`, and of one check of `expect` in each. */
@@ -71,32 +81,33 @@ export class CallPhase implements LivePhase<CallMove> {
 
   async learn(stack: LiveStack): Promise<readonly Proposal<CallMove>[]> {
     const profile = await (this.#hasLateWrites ? stack.lateProfile(this.#action) : stack.profile(this.#action));
-    const scope = stack.atomicScope(this.#action);
+    const scope = stack.atomicCheck(this.#action)?.scope;
     // A later stack that has nothing to compare would pass every trial.
     if (scope?.problem) this.#scope = scope;
     if (!profile.ok || stack.hasEnded || this.#plan !== null) return [];
     this.#plan = new SweepPlan(stack.participants, this.#options.scenario.explore.holdMs, this.#options.spared);
-    const proposals = await this.#propose(stack, profile.value, 0);
-    this.#essentials = proposals.filter(({ essential }) => essential !== undefined);
-    return proposals;
+    this.#firstProposals = await this.#propose(stack, profile.value, 0);
+    return this.#firstProposals;
   }
 
   async watch(stack: LiveStack): Promise<readonly Proposal<CallMove>[]> {
-    const earlyScope = stack.atomicScope(this.#action);
+    const earlyScope = stack.atomicCheck(this.#action)?.scope;
     const profile = await stack.lateProfile(this.#action);
     if (!profile.ok || stack.hasEnded) return [];
     this.#hasWatched = true;
-    this.#hasLateWrites = stack.atomicScope(this.#action) !== earlyScope;
-    const again = (this.#hasLateWrites ? this.#essentials : []).map((proposal) => ({
-      ...proposal,
-      essential: `${proposal.essential}, compared with the late writes`,
-    }));
+    this.#hasLateWrites = stack.atomicCheck(this.#action)?.scope !== earlyScope;
+    const again = this.#firstProposals
+      .filter(({ trial }) => this.#hasLateWrites && this.#performed.has(trial))
+      .map((proposal) => ({
+        ...proposal,
+        essential: proposal.essential && `${proposal.essential}, compared with the late writes`,
+      }));
     return [...again, ...(await this.#propose(stack, profile.value, this.watchMs + profile.value.tailMs))];
   }
 
   async #propose(stack: LiveStack, profile: Profile, waitMs: number): Promise<readonly Proposal<CallMove>[]> {
     this.#profile = profile;
-    this.#scope = stack.atomicScope(this.#action);
+    this.#scope = stack.atomicCheck(this.#action)?.scope;
     if (profile.sites.length > 0) this.sequence = sequenceOf(this.#action, profile.sites, 'succeeded');
     for (const bypass of await stack.bypasses()) this.#addGap(bypass, '');
     // A worker that the action wakes also polls sooner, so only the process that handles the action counts.
@@ -126,7 +137,22 @@ export class CallPhase implements LivePhase<CallMove> {
       );
   }
 
-  async perform(stack: LiveStack, trial: CallTrial): Promise<Performed<CallMove>> {
+  /** A kill would end the repairs that a process keeps in memory, and a late call needs a wait of its own. */
+  canShareWait(trial: CallTrial): boolean {
+    return trial.every((move) => move.waitMs === 0 && move.faults.every((fault) => victimOf(fault) === null));
+  }
+
+  async settle(stack: LiveStack, isRepeatable: boolean): Promise<boolean> {
+    return (await stack.atomicCheck(this.#action)?.settlePending(isRepeatable)) ?? true;
+  }
+
+  async perform(stack: LiveStack, trial: CallTrial, sharesWait = false): Promise<Performed<CallMove>> {
+    this.#performed.add(trial);
+    const performed = await this.#perform(stack, trial, sharesWait);
+    return { ...performed, isPending: stack.atomicCheck(this.#action)?.hasPending === true };
+  }
+
+  async #perform(stack: LiveStack, trial: CallTrial, sharesWait: boolean): Promise<Performed<CallMove>> {
     const { clock } = this.#options;
     const followUps: Proposal<CallMove>[] = [];
     let detail = '';
@@ -135,6 +161,7 @@ export class CallPhase implements LivePhase<CallMove> {
       const report = await stack.trial(
         this.#action,
         move.faults.map(({ command }) => command),
+        sharesWait,
       );
       if (!report.ok || stack.hasEnded) break;
       const { miss, reported, sites, checkMs, atomic } = report.value;

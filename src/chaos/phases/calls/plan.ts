@@ -201,7 +201,7 @@ function isLoss({ command }: AimedFault): boolean {
 }
 
 /** Returns the group in which a fault kills a process, or null. */
-function victimOf({ site: { call }, command: { effect } }: AimedFault): string | null {
+export function victimOf({ site: { call }, command: { effect } }: AimedFault): string | null {
   if (effect.type === 'kill-caller') return call.caller;
   return effect.type === 'before' ? call.server : null;
 }

@@ -16,7 +16,7 @@ import { lastHealMs } from '../crashes/crash-loop.ts';
 import { judge } from '../judge.ts';
 import { credentialLengthMin } from '../options/secrets.ts';
 import { type ActionContext, outcomeText, ScenarioAction } from './action.ts';
-import { AtomicCheck, type AtomicScope, type AtomicVerdict } from './atomic-check.ts';
+import { AtomicCheck, type AtomicVerdict } from './atomic-check.ts';
 import { bypassesOf, databaseFilesOf } from './bypasses.ts';
 import { learnLateCalls, learnProfile } from './learn.ts';
 import { overwrittenNote, recheckedRuns, recheckFaultedRuns } from './recheck.ts';
@@ -123,8 +123,8 @@ export class Actions {
   }
 
   /** Is undefined unless the action is atomic, and its profile is known. */
-  atomicScope(name: string): AtomicScope | undefined {
-    return this.#atomicChecks.get(name)?.scope;
+  atomicCheck(name: string): Pick<AtomicCheck, 'scope' | 'hasPending' | 'settlePending'> | undefined {
+    return this.#atomicChecks.get(name);
   }
 
   /** Watches for all of `settleWithin`. Resolves to a profile that also has the calls which come that late. */
@@ -150,19 +150,19 @@ export class Actions {
     return bypassesOf(this.#context.run);
   }
 
-  /** Fails if the action does not work even without faults. */
-  async trial(name: string, faults: readonly CallCommand[]): Promise<Result<JudgedTrial, string>> {
+  /** Fails if the action does not work even without faults. With `sharesWait`, its verdict may be pending. */
+  async trial(name: string, faults: readonly CallCommand[], sharesWait = false): Promise<Result<JudgedTrial, string>> {
     const profile = await this.profile(name);
     if (!profile.ok) return profile;
     await this.#context.untilBaseline();
     const fromMs = this.#context.clock.monotonicMs();
     const logStarts = this.#logSizes();
     const check = this.#atomicChecks.get(name);
-    const report = await runTrial(this.#named(name), profile.value, faults, check);
+    const report = await runTrial(this.#named(name), profile.value, faults, check, sharesWait);
     this.#record(report.violation);
     for (const site of check?.takeUntestedSites(report.run) ?? []) {
       const loss = faultAt(site, { type: 'lose-request' }, this.participants);
-      if (loss !== null && !this.hasEnded) await this.trial(name, [loss]);
+      if (loss !== null && !this.hasEnded) await this.trial(name, [loss], sharesWait);
     }
     const atomic = check?.verdictOf(report.run);
     const calls = sequenceOf(name, report.sites, report.reported, atomic?.violation?.writes);

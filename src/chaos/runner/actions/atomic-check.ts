@@ -47,6 +47,12 @@ export class AtomicCheck {
   readonly #closed = new Set<ActionRun>();
   readonly #reportedKeys = new Set<string>();
   readonly #testedKinds = new Set<string>();
+  /** The trials whose wait is put off, each with the key of its difference. */
+  readonly #pending = new Map<ActionRun, string>();
+  /** When the last trial has recovered, on the clock that stops during stalls. */
+  #recoveredMs = 0;
+  /** The application repairs some differences, so one that has lasted says nothing about the next. */
+  #hasRepaired = false;
   #baseline: Baseline;
 
   constructor(action: ScenarioAction, plan: AtomicPlan, profile: Profile, files: DatabaseFiles) {
@@ -67,23 +73,61 @@ export class AtomicCheck {
     };
   }
 
-  /** Waits until the writes of a run are atomic, at most for `settleWithin`. Resolves to the difference, or null. */
-  async settle(run: ActionRun): Promise<Difference | null> {
+  /**
+   * Waits until the writes of a run are atomic, at most for `settleWithin`. Resolves to the difference, or null. With
+   * `sharesWait`, it waits only briefly, and leaves the rest to `settlePending`.
+   */
+  async settle(run: ActionRun, sharesWait = false): Promise<Difference | null> {
     const { stalls } = this.#action.context;
     const { tailMs, windowMs } = this.#profile;
-    const shortEndMs = stalls.runningMs() + (tailMs > 0 ? 2 * windowMs : pollMs);
+    this.#recoveredMs = stalls.runningMs();
+    const shortEndMs = this.#recoveredMs + (tailMs > 0 ? 2 * windowMs : pollMs);
     const current = (): Difference | null => compare(this.#baseline, this.#stackRun(run));
-    const waitsFor = (difference: Difference): number => this.#fullWaits.get(this.#keyOf(difference)) ?? 0;
     await this.#poll(() => {
       const difference = current();
-      return (
-        difference === null ||
-        (waitsFor(difference) >= fullWaitsMax[difference.code] && stalls.runningMs() >= shortEndMs)
-      );
+      return difference === null || ((sharesWait || this.#isLasting(difference)) && stalls.runningMs() >= shortEndMs);
     });
     const difference = current();
-    if (difference !== null) this.#fullWaits.set(this.#keyOf(difference), waitsFor(difference) + 1);
+    if (difference === null) return null;
+    if (!sharesWait) this.#countWait(this.#keyOf(difference));
+    // While other runs are pending, this difference may be the repair of one of them.
+    else if (this.hasPending || !this.#isLasting(difference)) this.#pending.set(run, this.#keyOf(difference));
     return difference;
+  }
+
+  get hasPending(): boolean {
+    return this.#pending.size > 0;
+  }
+
+  /**
+   * Gives the pending runs `settleWithin` from the last trial on. Resolves to whether each still has its difference.
+   * Otherwise a write has come late, and may have been counted for the wrong run. That is also likely unless the
+   * differences were `isRepeatable`.
+   */
+  async settlePending(isRepeatable: boolean): Promise<boolean> {
+    const { runs, plan, context } = this.#action;
+    const pending = [...this.#pending];
+    const since = runs.slice(runs.findIndex((run) => this.#pending.has(run)));
+    const leftMs = this.#recoveredMs + plan.settleWithinMs - context.stalls.runningMs();
+    await this.#poll(() => [...this.#differencesOf(since).keys()].every((run) => !this.#pending.has(run)), leftMs);
+    this.#pending.clear();
+    const keys = new Map([...this.#differencesOf(since)].map(([run, difference]) => [run, this.#keyOf(difference)]));
+    const isSteady = isRepeatable && pending.every(([run, key]) => keys.get(run) === key);
+    this.#hasRepaired ||= !isSteady;
+    if (!isSteady) for (const run of since) this.#trials.delete(run);
+    for (const [run, key] of isSteady ? pending : []) {
+      this.#countWait(key);
+      this.verdictOf(run);
+    }
+    return isSteady;
+  }
+
+  #isLasting(difference: Difference): boolean {
+    return !this.#hasRepaired && (this.#fullWaits.get(this.#keyOf(difference)) ?? 0) >= fullWaitsMax[difference.code];
+  }
+
+  #countWait(key: string): void {
+    this.#fullWaits.set(key, (this.#fullWaits.get(key) ?? 0) + 1);
   }
 
   /**
@@ -126,8 +170,10 @@ export class AtomicCheck {
       this.#baseline = withOptional(this.#baseline, kinds);
     }
     if (difference.doubt !== null) return { violation: null, note: noteText(difference) };
-    this.#closed.add(run);
-    this.#reportedKeys.add(this.#keyOf(difference));
+    if (!this.#pending.has(run)) {
+      this.#closed.add(run);
+      this.#reportedKeys.add(this.#keyOf(difference));
+    }
     return { violation: this.#violationOf(difference, run), note: null };
   }
 
@@ -188,11 +234,11 @@ export class AtomicCheck {
   }
 
   /** Stalls of the machine do not count towards `settleWithin`. */
-  async #poll(isDone: () => boolean): Promise<void> {
-    const { tracer, plan, context } = this.#action;
+  async #poll(isDone: () => boolean, timeoutMs = this.#action.plan.settleWithinMs): Promise<void> {
+    const { tracer, context } = this.#action;
     const { interrupted: signal, stalls, clock } = context;
     await pollUntil(() => tracer.read().then(isDone), {
-      timeoutMs: plan.settleWithinMs,
+      timeoutMs,
       signal,
       clock,
       pause: () => pause(pollMs, signal, clock),

@@ -36,6 +36,7 @@ export async function runTrial(
   profile: Profile,
   faults: readonly CallCommand[],
   atomic: AtomicCheck | undefined,
+  sharesWait: boolean,
 ): Promise<TrialReport> {
   const { context } = action;
   const controller = context.run.faults;
@@ -81,7 +82,7 @@ export async function runTrial(
     miss:
       refusal ??
       (missed === undefined ? null : `no call was hit (${missed}); the calls were: ${callNames(trace) || 'none'}`),
-    violation: hang ?? (await checkAftermath(action, profile, run, atomic)),
+    violation: hang ?? (await checkAftermath(action, profile, run, atomic, sharesWait)),
     checkMs: action.checkMs,
   };
 }
@@ -112,11 +113,12 @@ async function checkAftermath(
   profile: Profile,
   run: ActionRun,
   atomic: AtomicCheck | undefined,
+  sharesWait: boolean,
 ): Promise<CheckReport | null> {
   const unready = await untilReady(action);
   if (unready !== null) return unready;
   await action.untilListening();
-  const [violation] = await Promise.all([action.unmetExpectation(), atomic?.settle(run)]);
+  const [violation] = await Promise.all([action.unmetExpectation(), atomic?.settle(run, sharesWait)]);
   if (violation !== null) return violation;
   const read = await action.startTrace();
   const failure = await action.runUntilSuccess();
