@@ -7,6 +7,8 @@ import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { launch } from '../base/launch/handover.ts';
 import { ignoring } from '../base/launch/ignoring.ts';
 import { reasonOf } from '../base/thrown.ts';
+import { defaultGraceMs } from '../run/options.ts';
+import { GroupStop } from '../supervisor/process/stop-group.ts';
 import { complain } from './complain.ts';
 import { signalCode } from './exit-codes.ts';
 
@@ -18,6 +20,7 @@ export interface ForegroundCommand {
   readonly ended: Promise<number>;
   /** Undefined if it could not be started. */
   readonly pid: number | undefined;
+  /** The first SIGTERM stops the program behind any wrappers, such as npm, and then the wrappers. */
   kill(signal: NodeJS.Signals): void;
 }
 
@@ -38,13 +41,31 @@ export function runInForeground(
     cleanup: false,
     forceKillAfterDelay: false,
   });
-  const ended = child.then(({ exitCode, signal, code, cause }) => {
+  let stop: GroupStop | null = null;
+  const ended = child.then(async ({ exitCode, signal, code, cause }) => {
+    await stop?.done;
     if (exitCode !== undefined) return exitCode;
     if (signal !== undefined) return signalCode(signal);
     complain(`cannot run ${program}: ${whyNot(program, cwd, code, cause)}`);
     return code === 'ENOENT' ? 127 : 126;
   });
-  return { ended, pid: child.pid, kill: (signal) => child.kill(signal) };
+  const kill = (signal: NodeJS.Signals) => {
+    if (stop?.signal(signal)) return;
+    const isRunning = child.exitCode === null && child.signalCode === null;
+    if (signal === 'SIGTERM' && isRunning && child.pid !== undefined) stop = stopTree(child.pid);
+    else child.kill(signal);
+  };
+  return { ended, pid: child.pid, kill };
+}
+
+/** Never sends SIGKILL. The grace period only limits how long a wrapper waits for its turn. */
+function stopTree(pid: number): GroupStop {
+  const grace = setTimeout(() => stop.expire(), defaultGraceMs).unref();
+  const stop: GroupStop = new GroupStop(
+    { pid, scope: 'tree', signal: 'SIGTERM', settings: { signalChildren: false } },
+    { onTurn: () => grace.refresh(), onOverdue() {}, onStuck() {} },
+  );
+  return stop;
 }
 
 function whyNot(program: string, cwd: string, code: string | undefined, cause: unknown): string {

@@ -5,6 +5,7 @@ import { trySignal } from '../supervisor/process/alive.ts';
 import { programsBehind, receiversOf } from '../supervisor/process/behind-shell.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
 import { signalCode } from './exit-codes.ts';
+import type { ForegroundCommand } from './foreground.ts';
 import { hasTerminal } from './terminal-use.ts';
 
 /** A second signal within this time is a duplicate: npm forwards the Ctrl-C that the terminal has already sent. */
@@ -59,7 +60,8 @@ export function abortOnSignal(controller: AbortController): () => number {
 }
 
 /** Passes signals on to a command in the foreground, which may be a shell with the program behind it. */
-export function passSignalsOn(pid: number): void {
+export function passSignalsOn({ pid, kill }: ForegroundCommand): void {
+  if (pid === undefined) return;
   const pass = (signal: Signal, receivers: () => Iterable<number>) =>
     process.on(signal, () => {
       for (const receiver of receivers()) trySignal(receiver, signal);
@@ -68,8 +70,8 @@ export function passSignalsOn(pid: number): void {
   process.on('SIGINT', () => {});
   for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) pass(signal, () => receiversOf(pid, signal));
   // The shell must exit too, or it would run the rest of its command line.
-  for (const signal of ['SIGTERM', 'SIGHUP'] as const)
-    pass(signal, () => new Set([pid, ...programsBehind(pid, signal)]));
+  pass('SIGHUP', () => new Set([pid, ...programsBehind(pid, 'SIGHUP')]));
+  process.on('SIGTERM', () => kill('SIGTERM'));
 }
 
 /** Removes a run's folders on a signal during setup. Call the returned function once the run handles signals. */

@@ -30,7 +30,7 @@ export interface ProcessSettings extends Ports {
   /** An absolute path. */
   readonly cwd: string;
   readonly graceMs: number;
-  /** Null if only the option for all processes decides. */
+  /** Null if the user has not chosen a signal. */
   readonly stopSignal: Signal | null;
 }
 
@@ -44,7 +44,8 @@ export function processSettings(spec: Instance, config: Config, options: RunOpti
     cwd: all.cwd === null ? process.cwd() : resolve(dirname(configFile(options)), all.cwd),
     ...portsOf(config, spec),
     graceMs: own.graceMs ?? options.graceMs ?? config.defaults.graceMs ?? defaultGraceMs,
-    stopSignal: own.stopSignal ?? (options.stopSignal === null ? config.defaults.stopSignal : null),
+    stopSignal:
+      own.stopSignal ?? (options.stopSignal === 'same' ? null : (options.stopSignal ?? config.defaults.stopSignal)),
   };
 }
 

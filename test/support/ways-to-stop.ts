@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { type IPty, spawn } from '@lydell/node-pty';
 import { execa } from 'execa';
 import { expect, onTestFinished } from 'vitest';
+import { isAlive } from '../../src/supervisor/process/alive.ts';
 import { processesWith } from './processes.ts';
 import { until } from './until.ts';
 
@@ -114,6 +115,18 @@ export class StoppedRun {
 
   async command(...args: string[]): Promise<void> {
     await execa(bin, args, { cwd: this.cwd, env: this.#env, extendEnv: false });
+  }
+
+  get screen(): string {
+    return this.#screen;
+  }
+
+  /** Signals the supervisor, and waits until it has exited. */
+  async endBy(signal: NodeJS.Signals): Promise<void> {
+    await this.until(() => this.read('supervisor.pid') !== '');
+    const pid = Number(this.read('supervisor.pid'));
+    process.kill(pid, signal);
+    await this.until(() => !isAlive(pid));
   }
 
   type(keys: string): void {

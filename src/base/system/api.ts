@@ -22,6 +22,11 @@ export interface System {
   openFile(pid: number, descriptor: number): string;
   /** Like `openFile` for these processes, but also on macOS, where it blocks while `lsof` runs. */
   openFiles(pids: readonly number[]): OpenFiles;
+  /**
+   * Opens a pipe of another process for writing, so that its reader sees no end of file. Returns the function that closes
+   * it, or null if that is impossible, as it always is on macOS.
+   */
+  holdPipe(pid: number, descriptor: number): (() => void) | null;
   /** Returns the paths that these processes have open for writing. On macOS this blocks while `lsof` runs. */
   writableFiles(pids: readonly number[]): readonly string[];
   /** Kills a process and its descendants, including those in other sessions. Never rejects. */
@@ -89,8 +94,20 @@ export interface ProgramTable {
   program(pid: number): RunningProgram;
 }
 
-/** Returns the target of a descriptor, or '' if it is unknown. Both ends of a pipe have the same name, `pipe:[ID]`. */
-export type OpenFiles = (pid: number, descriptor: number) => string;
+export interface OpenFiles {
+  /** Returns the target of a descriptor, or '' if it is unknown. */
+  target(pid: number, descriptor: number): string;
+  /** Returns the descriptors that refer to pipes, named or not. */
+  pipes(pid: number): readonly PipeEnd[];
+}
+
+export interface PipeEnd {
+  readonly descriptor: number;
+  /** `pipe:[ID]`, which is the same for both ends. */
+  readonly pipe: string;
+  /** Null if it is open for both, or the system does not tell. */
+  readonly access: 'read' | 'write' | null;
+}
 
 export interface ProcessTable {
   /** Empty only if the system does not tell, as in a sandbox. */

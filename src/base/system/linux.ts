@@ -12,10 +12,12 @@ import { bindError } from './bind.ts';
 import { claimName, lock } from './linux-locks.ts';
 import {
   filesOf,
+  holdPipe,
   liveTaskOf,
   numbersIn,
   openFile,
   parseHost,
+  pipesOf,
   readProc,
   readStatus,
   tcpListeners,
@@ -44,7 +46,8 @@ export const linux: System = {
   environments: async () => table,
   environmentsNow: () => table,
   openFile,
-  openFiles: () => openFile,
+  openFiles: () => ({ target: openFile, pipes: pipesOf }),
+  holdPipe,
   writableFiles: (pids) => pids.flatMap(writableFilesOf),
   killTree,
   searchScript,

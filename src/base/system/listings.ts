@@ -1,5 +1,5 @@
 /** Parses what ps(1) and lsof(8) print on macOS. Pure. */
-import type { Connection, Listener, ListenerTable, OpenFiles, ProcessStatus } from './api.ts';
+import type { Connection, Listener, ListenerTable, OpenFiles, PipeEnd, ProcessStatus } from './api.ts';
 
 export interface ListedProcess extends ProcessStatus {
   readonly residentBytes: number;
@@ -67,21 +67,43 @@ export function parseLsofListeners(text: string): ListenerTable {
 }
 
 /**
- * Parses the output of `lsof -Fpftdin`. Each end of a PIPE has its own address in `d`, and that of the other end in `n`,
- * as in `n->0x1f`. Both ends of a FIFO have the inode `i`.
+ * Parses the output of `lsof -Fpfatdin`. Each end of a PIPE has its own address in `d`, and that of the other end in `n`,
+ * as in `n->0x1f`. Both ends of a FIFO have the inode `i`. A PIPE has no access mode in `a`, so its direction is
+ * known only if one of its ends is a standard stream.
  */
 export function parseLsofFiles(text: string): OpenFiles {
   const files = new Map<string, string>();
+  const ends: (Omit<PipeEnd, 'access'> & { readonly pid: number; readonly key: string })[] = [];
+  // The keys are the access mode of a FIFO, or the address of a PIPE's end.
+  const accesses = new Map<string, PipeEnd['access']>([
+    ['r', 'read'],
+    ['w', 'write'],
+  ]);
   let pid = '';
   for (const record of text.split(/^(?=[pf])/m)) {
     const fields = new Map(record.split('\n').map((line) => [line[0], line.slice(1)]));
     pid = fields.get('p') ?? pid;
     let name = decodeLsofName(fields.get('n') ?? '');
-    if (fields.get('t') === 'PIPE') name = `pipe:[${[fields.get('d'), name.replace('->', '')].sort().join()}]`;
-    if (fields.get('t') === 'FIFO') name = `pipe:[${fields.get('i') ?? name}]`;
-    files.set(`${pid} ${fields.get('f')}`, name);
+    const descriptor = Number(fields.get('f'));
+    if (fields.get('t') === 'PIPE') {
+      const [own, peer] = [fields.get('d') ?? '', name.replace('->', '')];
+      name = `pipe:[${[own, peer].sort().join()}]`;
+      ends.push({ pid: Number(pid), descriptor, pipe: name, key: own });
+      if (descriptor === 0) accesses.set(own, 'read').set(peer, 'write');
+      else if (descriptor <= 2) accesses.set(own, 'write').set(peer, 'read');
+    } else if (fields.get('t') === 'FIFO') {
+      name = `pipe:[${fields.get('i') ?? name}]`;
+      ends.push({ pid: Number(pid), descriptor, pipe: name, key: fields.get('a') ?? 'u' });
+    }
+    files.set(`${pid} ${descriptor}`, name);
   }
-  return (owner, descriptor) => files.get(`${owner} ${descriptor}`) ?? '';
+  return {
+    target: (owner, descriptor) => files.get(`${owner} ${descriptor}`) ?? '',
+    pipes: (owner) =>
+      ends
+        .filter((end) => end.pid === owner)
+        .map(({ descriptor, pipe, key }) => ({ descriptor, pipe, access: accesses.get(key) ?? null })),
+  };
 }
 
 /** In the C locale, lsof escapes each byte outside ASCII. */

@@ -1,11 +1,21 @@
 /** Reads proc(5). An unreadable file counts as empty, since its process may have exited or belong to another user. */
 
-import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  lstatSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  statSync,
+} from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { SocketAddress } from 'node:net';
 import { errnoCode } from '../go/errno.ts';
 import { tryOr } from '../try-or.ts';
-import type { Listener, ProcessStatus } from './api.ts';
+import type { Listener, PipeEnd, ProcessStatus } from './api.ts';
 
 /** Linux reports CPU time in hundredths of a second, whatever its clock. */
 const ticksPerSecond = 100;
@@ -14,6 +24,13 @@ const ptraceEventStop = 128;
 const sigtrap = 5;
 /** The kernel's numbers for the states of TCP sockets. */
 const socketStates = { established: '01', connecting: '02', listening: '0A' } as const;
+/** The permissions of a descriptor's link show how its file was opened. */
+const linkAccess: Readonly<Record<number, PipeEnd['access']>> = {
+  [constants.S_IRUSR]: 'read',
+  [constants.S_IWUSR]: 'write',
+};
+/** Shells use no higher descriptor, whereas a server may have thousands. */
+const shellDescriptorMax = 255;
 
 interface InetSocket {
   /** What a descriptor of the socket refers to, such as `socket:[42]`. */
@@ -49,6 +66,24 @@ export function writableFilesOf(pid: number): string[] {
   return descriptorLinks(pid)
     .map((link) => tryOr(() => (lstatSync(link).mode & 0o200 ? readlinkSync(link) : ''), ''))
     .filter((file) => file.startsWith('/'));
+}
+
+export function pipesOf(pid: number): PipeEnd[] {
+  const endOf = (descriptor: number): PipeEnd[] => {
+    const link = `/proc/${pid}/fd/${descriptor}`;
+    const file = statSync(link, { bigint: true });
+    if (!file.isFIFO()) return [];
+    const access = linkAccess[lstatSync(link).mode & 0o600] ?? null;
+    return [{ descriptor, pipe: `pipe:[${file.dev}:${file.ino}]`, access }];
+  };
+  return numbersIn(`${pid}/fd`)
+    .filter((descriptor) => descriptor <= shellDescriptorMax)
+    .flatMap((descriptor) => tryOr(() => endOf(descriptor), []));
+}
+
+export function holdPipe(pid: number, descriptor: number): (() => void) | null {
+  const held = tryOr(() => openSync(`/proc/${pid}/fd/${descriptor}`, constants.O_WRONLY | constants.O_NONBLOCK), null);
+  return held === null ? null : () => closeSync(held);
 }
 
 function descriptorLinks(pid: number): string[] {

@@ -130,7 +130,7 @@ export async function exec(
   const cwd = ofEntry === null ? here : ownFolder;
   const { runInForeground } = await import('../foreground.ts');
   const child = runInForeground(file, rest, env, cwd);
-  if (child.pid !== undefined) passSignalsOn(child.pid);
+  passSignalsOn(child);
   const code = await child.ended;
   etcd.value.close();
   return code;

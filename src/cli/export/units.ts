@@ -53,8 +53,6 @@ function portableUnit(
   path = added['PATH'] ?? systemPath,
 ): Unit {
   const { all, cwd, ports: named, graceMs, stopSignal } = processSettings(spec, config, options);
-  // An init system has no signal of its own that could be passed on.
-  const ofAll = options.stopSignal === null || options.stopSignal === 'same' ? 'SIGTERM' : options.stopSignal;
   const finishes = (other: Spec) => processSettings(other, config, options).all.ready?.type === 'finished';
   const needed = dependenciesOf(config, spec, specs);
   // It gets only the ports that its command mentions. Otherwise every new entry would change the files of all others.
@@ -73,7 +71,8 @@ function portableUnit(
     ports: named,
     fromEnvFiles: [...Object.keys(added).filter(keepsValue), ...(all.fromEnvFiles ?? [])],
     cwd,
-    stopSignal: stopSignal ?? ofAll,
+    // An init system has no signal of its own that could be passed on.
+    stopSignal: stopSignal ?? 'SIGTERM',
     graceMs,
     restart: restartPolicy(all),
     maxRestarts: all.restart?.maxRestarts,

@@ -39,7 +39,7 @@ const processSchema = z.object({
   availability: maybe(
     z.object({ restart: maybe(z.enum(['no', 'on_failure', 'always'])), backoff_seconds: count, max_restarts: count }),
   ),
-  shutdown: maybe(z.object({ command: text, signal: count, timeout_seconds: count })),
+  shutdown: maybe(z.object({ command: text, signal: count, timeout_seconds: count, parent_only: maybe(z.boolean()) })),
   watch: maybe(z.object({ paths: z.array(z.object({ path: z.string(), exclude: texts })), debounce: text })),
 });
 type Process = z.output<typeof processSchema>;
@@ -116,6 +116,7 @@ function carried(key: string, given: Process, project: Project, note: Note): Sta
     tty: process.is_tty || process.is_interactive || process.is_foreground,
     stop: shutdown?.command && shellLine(shutdown.command, process, file),
     stopSignal: shutdown?.signal && (signals[shutdown.signal] ?? shutdown.signal),
+    signalChildren: shutdown?.parent_only ? false : undefined,
     grace: seconds(shutdown?.timeout_seconds),
     watch: watch && {
       paths: watch.paths.map(({ path }) => inFolder(path)),

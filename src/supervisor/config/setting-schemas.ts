@@ -84,7 +84,9 @@ const signalError = 'expected TERM, INT, HUP, QUIT, USR1 or USR2';
 const names = ['TERM', 'INT', 'HUP', 'QUIT', 'USR1', 'USR2'] as const;
 export const stopSignal = z
   .enum([...names, ...names.map((name) => `SIG${name}` as const)], { error: signalError })
-  .describe('Asks the process to end (default: the signal that ends the supervisor, or else TERM)')
+  .describe(
+    'Asks the process to end (default: that of a known server, the signal that ends the supervisor, or else TERM)',
+  )
   .transform((name) => name.replace(/^(?:SIG)?/, 'SIG') as Signal);
 
 export const env = z

@@ -31,6 +31,11 @@ const settingTable = {
   ready: { schema: (from) => from.ready, reload: 'derived' },
   restart: { schema: (from) => from.restart, merge: mergeRestart, reload: 'derived' },
   stopSignal: { schema: (from) => from.stopSignal, reload: 'derived' },
+  signalChildren: {
+    schema: (from) =>
+      from.flag("Whether the program's children get the stop signal too (default: true, except for known servers)"),
+    reload: 'adjust',
+  },
   graceMs: {
     key: 'grace',
     schema: (from) => from.milliseconds('From the stop signal to SIGKILL (default 10s)'),

@@ -1,7 +1,7 @@
 /** Finds the program behind a shell. A shell passes no signal on: it dies of one for which it has no trap. */
 import { constants } from 'node:os';
 import { system } from '../../base/system/system.ts';
-import { shellCommand } from './stop-plan.ts';
+import { shellCommand } from './stop-tree.ts';
 
 /** Returns the processes that a signal for `pid` is meant for. Of a pipeline, these are the programs that catch it, or else the first one. */
 export function receiversOf(pid: number, signal: NodeJS.Signals): readonly number[] {

@@ -93,7 +93,7 @@ export class Daemon {
   end(signal: Signal): void {
     const { stop = null } = this.#instance.spec;
     this.#told = signal;
-    if (stop === null || signal === 'SIGKILL') this.#instance.group.stop(signal);
+    if (stop === null || signal === 'SIGKILL') this.#instance.group.stop(signal, this.#instance.spec);
     else this.#runStop(stop, signal);
     this.#lookIn(0);
   }
@@ -119,7 +119,7 @@ export class Daemon {
       this.#stop = exit.code === 0 ? 'done' : 'failed';
       if (exit.code !== 0) {
         log.note(`the stop command has failed (${describeExit(exit)}): sending ${signal}`);
-        group.stop(signal);
+        group.stop(signal, spec);
       }
       this.#lookIn(0);
     };
@@ -159,7 +159,7 @@ export class Daemon {
       group.follow(pid);
       this.#events.onDaemon(pid);
       // It has missed the signal.
-      if (this.#told !== null && this.#stop !== 'running' && this.#stop !== 'done') group.stop(this.#told);
+      if (this.#told !== null && this.#stop !== 'running' && this.#stop !== 'done') group.stop(this.#told, spec);
     }
     this.#events.onChanged();
   }

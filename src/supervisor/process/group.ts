@@ -9,6 +9,7 @@ import { system } from '../../base/system/system.ts';
 import { reasonOf } from '../../base/thrown.ts';
 import { trySignal } from './alive.ts';
 import { receiversOf } from './behind-shell.ts';
+import { groupMembers, nameOf } from './inspect.ts';
 import { commandOf, type Program } from './launcher.ts';
 import type { GroupLeader, TerminalSize } from './leader.ts';
 import type { Exit, Signal } from './machine.ts';
@@ -17,8 +18,9 @@ import { startOnTerminal, type TerminalLeader } from './on-terminal.ts';
 import { partsOf, type RunningInstance, sharedTable } from './parts.ts';
 import type { Pipes } from './pipes.ts';
 import { groupExists, type Leftovers, outputsOf, type ProcessScan, tagVariable } from './scan.ts';
+import { type StopSettings, stopMethod } from './servers.ts';
 import type { ProcessSpec } from './spec.ts';
-import { stopGroup } from './stop-group.ts';
+import { GroupStop, type StopEvents } from './stop-group.ts';
 
 /** The explanation of the system error E2BIG. */
 const tooLong =
@@ -99,11 +101,9 @@ export class ProcessGroup {
   #daemon: number | null = null;
   /** The group has no member any more, so the system may give its id to another one. */
   #isGone = false;
-  /** Resolves when the programs have exited. Null until `stop` is called. */
-  #stopped: Promise<void> | null = null;
-  readonly #killed = new AbortController();
-  /** Called during a stop, when the grace period of a later program begins. */
-  onTurn: () => void = () => {};
+  /** Null until `stop` is called. */
+  #stop: GroupStop | null = null;
+  stopEvents: StopEvents = { onTurn() {}, onOverdue() {}, onStuck() {} };
 
   constructor(
     leader: GroupLeader,
@@ -199,26 +199,44 @@ export class ProcessGroup {
   /** Calls `listener` when the leader has exited. During a stop, it also waits for the programs behind the leader. */
   onExit(listener: (exit: Exit) => void): void {
     this.leader.once('exit', (code, signal) => {
-      if (this.#stopped === null) listener({ code, signal });
-      else void this.#stopped.then(() => listener({ code, signal }));
+      if (this.#stop === null) listener({ code, signal });
+      else
+        void this.#stop.done.then(() =>
+          listener(this.#stop?.isOverdue ? { code: null, signal: 'SIGKILL' } : { code, signal }),
+        );
     });
   }
 
   /** Sends the stop signal to each process once: programs first, then the readers of their output, then wrappers. */
-  stop(signal: Signal): void {
-    if (signal === 'SIGKILL' || this.#origin === null || this.#isGone) {
+  stop(signal: Signal, settings: StopSettings): void {
+    if (signal === 'SIGKILL' || this.#origin === null) {
       this.signal(signal);
       return;
     }
     this.resume();
-    this.#stopped ??= stopGroup(this.id, { signal, killed: this.#killed.signal, onTurn: () => this.onTurn() });
-    this.#sendToDaemon(signal);
+    if (!this.#isGone)
+      this.#stop ??= new GroupStop({ pid: this.id, scope: 'group', signal, settings }, this.stopEvents);
+    if (this.#daemon === null) return;
+    const method = stopMethod(nameOf(this.#daemon), settings);
+    this.#sendToDaemon(method.signal ?? signal, method.signalChildren);
+  }
+
+  /** Ends the current grace period. Returns true if a stop is in progress, which then raises one of `stopEvents`. */
+  expireGrace(): boolean {
+    return this.#stop?.expire() ?? false;
+  }
+
+  /** Returns the processes that may still run: the daemon, the members of the group, and strays. */
+  survivors(): readonly number[] {
+    if (this.#origin === null) return [];
+    const members = this.#isGone ? [] : groupMembers(this.id);
+    return [...new Set([...(this.#daemon === null ? [] : [this.#daemon]), ...members, ...this.#strays])];
   }
 
   /** Sends a signal to all processes of the group at once. */
   signal(signal: Signal): void {
-    if (signal === 'SIGKILL') this.#killed.abort();
     this.#send(signal);
+    if (signal === 'SIGKILL') this.#stop?.signal(signal);
     if (signal === 'SIGKILL') for (const pid of this.#livingOutsiders()) trySignal(pid, signal);
     this.resume(); // a suspended process reacts to no signal but SIGKILL
   }
@@ -233,10 +251,10 @@ export class ProcessGroup {
     this.#sendToDaemon(signal);
   }
 
-  #sendToDaemon(signal: NodeJS.Signals): void {
+  #sendToDaemon(signal: NodeJS.Signals, signalChildren = true): void {
     const daemon = this.#daemon;
     if (daemon !== null && daemon !== this.id && system.status(daemon)?.groupId !== this.id)
-      trySignal(groupExists(daemon) ? -daemon : daemon, signal);
+      trySignal(signalChildren && groupExists(daemon) ? -daemon : daemon, signal);
   }
 
   signalStrays(signal: Signal): void {

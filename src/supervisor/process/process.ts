@@ -11,7 +11,7 @@ import { findPriorListeners, type PriorListener, type PriorServers } from '../re
 import { Readiness } from '../ready/readiness.ts';
 import { Daemon } from './daemon.ts';
 import { type ProcessGroup, type Streams, startGroup, taggedEnvironment } from './group.ts';
-import { Hints } from './hints.ts';
+import { Hints, overdueHint } from './hints.ts';
 import { InProcessGroup } from './in-process-group.ts';
 import { describeExit, type Effect, type Exit, type Input, idle, type Signal, type State, step } from './machine.ts';
 import { needsPipes, type PipePool } from './pipes.ts';
@@ -330,7 +330,7 @@ export class SupervisedProcess {
           this.#feed({ type: 'exited', exit: { code: null, signal: effect.signal } });
         } else if (effect.target === 'strays') this.#group?.signalStrays(effect.signal);
         else if (this.#led === null) this.#group?.signal(effect.signal);
-        else if (this.#daemon === null) this.#led.stop(effect.signal);
+        else if (this.#daemon === null) this.#led.stop(effect.signal, this.#spec);
         else this.#daemon.end(effect.signal);
         return;
       case 'armGrace':
@@ -433,7 +433,11 @@ export class SupervisedProcess {
     if (group === null) return;
     this.#group = group;
     this.#led = group;
-    group.onTurn = () => this.#led === group && this.#grace?.refresh();
+    group.stopEvents = {
+      onTurn: () => this.#led === group && this.#grace?.refresh(),
+      onOverdue: (pids) => this.#noteOverdue(pids),
+      onStuck: () => this.#led === group && this.#feed({ type: 'graceElapsed' }),
+    };
     this.terminal.replace(group.terminal);
     this.#events.onStarted(group.id, group.outputs);
     const { stdout, stderr } = group.leader;
@@ -485,8 +489,15 @@ export class SupervisedProcess {
   }
 
   #graceElapsed(): void {
-    this.#log.note(`still running after ${this.#spec.graceMs / 1000} s: killing ${this.#group?.describe()}`);
+    if (this.#led?.expireGrace()) return;
+    this.#noteOverdue(this.#group?.survivors() ?? []);
     this.#feed({ type: 'graceElapsed' });
+  }
+
+  #noteOverdue(pids: readonly number[]): void {
+    this.#log.note(`still running after ${this.#spec.graceMs / 1000} s: killing ${this.#group?.describe()}`);
+    const hint = overdueHint(pids);
+    if (hint !== null) this.#log.note(hint);
   }
 
   #abandoned(): void {

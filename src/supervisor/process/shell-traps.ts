@@ -1,39 +1,101 @@
-/** Reads the traps of a shell script from its text, without running it. Pure. */
+/**
+ * Guesses from the text of a shell script when its traps should run. The system reports at most that a handler exists.
+ * A trap runs whatever the guess is: see stop-progress.ts. Pure.
+ */
 import type { Signal } from './machine.ts';
 
-/**
- * - `none`: the script has no trap.
- * - `other`: it has traps, but not for this signal.
- * - `deferrable`: the trap begins by exiting or by forwarding SIGTERM, so it can run after the children have exited.
- * - `own`: the trap does something else, which the children may need in order to exit.
- */
-export type TrapKind = 'none' | 'other' | 'deferrable' | 'own';
-
-/** The numbers that `trap` accepts on every system. */
-const trapNumbers: Partial<Record<Signal, number>> = { SIGHUP: 1, SIGINT: 2, SIGQUIT: 3, SIGTERM: 15 };
-const killChildren = /^kill(?: -(?:s )?(?:SIG)?TERM)?(?: --)?(?: (?:0|-\$\$|\$!|\$\{?\w+\}?|\$\(jobs -p\)))+$/;
-
-export function trapKind(script: string, signal: Signal): TrapKind {
-  const code = script.replace(/^[ \t]*#.*/gm, '');
-  if (!/\btrap\s/.test(code)) return 'none';
-  const name = signal.slice('SIG'.length);
-  const mention = new RegExp(`\\s["']?(?:SIG)?${name}\\b(?!=)|\\btrap\\s.*\\s${trapNumbers[signal] ?? name}\\b`, 'i');
-  if (!mention.test(code)) return 'other';
-  const definitions = code.matchAll(/\b(\w+) *\(\)\s*\{((?:\$\{\w+\}|[^{}])*)\}/g);
-  const functions = new Map([...definitions].map(([, called, body]) => [called, body]));
-  const rest = code
-    .replace(/\btrap (?:(['"])(.*?)\1|(\w+|-))[\w ]*/g, (trap, _, quoted?: string, word?: string) => {
-      const action = quoted ?? word ?? '';
-      return action === '-' || isDeferrable(functions.get(action) ?? action) ? '' : trap;
-    })
-    .replace(/^[ \t]*(?:echo|kill) [^;&\n]*/gm, '');
-  return mention.test(rest) ? 'own' : 'deferrable';
+export interface Traps {
+  /** What the script traps: the signal, only `other` conditions such as EXIT, or `unknown` ones in a sourced file. */
+  readonly condition: 'signal' | 'other' | 'unknown' | 'none';
+  /** A trap must run while the children are alive: they may need it in order to exit, or it fails without them. */
+  readonly needsChildren: boolean;
+  /** A trap sends SIGTERM to children. */
+  readonly forwards: boolean;
 }
 
-function isDeferrable(action: string): boolean {
-  const commands = action.replace(/"| *2> *\/dev\/null| *\|\| true/g, '').split(/;|&&|\n/);
-  const first = commands
-    .map((command) => command.trim())
-    .find((command) => !/^(?:echo [^>|]*$|trap - |$)/.test(command));
-  return /^exit\b/.test(action) || killChildren.test(first ?? '');
+/** The numbers that `trap` accepts on every system. */
+const trapNumbers: Partial<Record<Signal, string>> = { SIGHUP: '1', SIGINT: '2', SIGQUIT: '3', SIGTERM: '15' };
+/** The groups are the action and the conditions. */
+const trapCommand = /\btrap[ \t]+(?:-- +)?((?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s;'"\\])+)([^;&|\n#)}]*)/gs;
+const forwarding =
+  /^kill(?: -(?:s )?(?:(?:SIG)?TERM|15))?(?: --)?(?: (?:0|-\$\$|\$!|\$\{?\w+(?:\[@\])?\}?|\$\(jobs -p\)))+(?: *(?:&&|\|\|).*)?$/;
+const killing = /\bkill -(?:s )?(?:9|(?:SIG)?KILL)\b/;
+const errexit = /(?:\bset|sh)(?: -\w+| pipefail| nounset)* (?:-[a-z]*e|-o errexit)/;
+
+/** `command` is the command line of the shell, which may have options. */
+export function readTraps(command: string, script: string, signal: Signal): Traps {
+  const code = script.replace(/^[ \t]*#.*/gm, '');
+  const traps = [...code.matchAll(trapCommand)]
+    .filter(([, action]) => action !== '-')
+    .map(([, action = '', conditions = '']) => ({
+      commands: commandsOf(action).flatMap((one) => commandsOf(functionBody(code, one) ?? one)),
+      isForSignal: namesSignal(conditions, signal),
+    }));
+  const exitsOnError = errexit.test(`${command}\n${code}`);
+  const withoutTrap = sourcedPaths(code).length > 0 ? 'unknown' : 'none';
+  const handlers = traps.filter(({ commands }) => commands.length > 0);
+  const withTrap = handlers.some(({ isForSignal }) => isForSignal) ? 'signal' : 'other';
+  return {
+    condition: handlers.length === 0 ? withoutTrap : withTrap,
+    needsChildren: traps.some(
+      ({ commands, isForSignal }) => dependsOnKill(commands, exitsOnError) || (isForSignal && !isDeferrable(commands)),
+    ),
+    forwards: traps.some(({ commands }) => commands.some((one) => forwarding.test(one))),
+  };
+}
+
+/** Returns the paths that a script sources. Of `"$(dirname "$0")/lib.sh"`, that is the part after the expansion. */
+export function sourcedPaths(script: string): readonly string[] {
+  const commands = script.matchAll(/(?:^|-c|[;&|{]|\bthen|\bdo)[ \t]*(?:source|\.) ([^;&|\n#]+)/gm);
+  return [...commands].map(([, path = '']) =>
+    path
+      .replace(/["']/g, '')
+      .replace(/^.*(?:[)}]|\$\w+)\//, '')
+      .trim(),
+  );
+}
+
+/** A variable may name any signal. */
+function namesSignal(conditions: string, signal: Signal): boolean {
+  const words = conditions.toUpperCase().match(/\w+|\$/g) ?? [];
+  return words.some((word) => [signal, signal.slice('SIG'.length), trapNumbers[signal], '$'].includes(word));
+}
+
+/** Splits a list into commands, without quotes. A command keeps the `&&` that follows it. */
+function commandsOf(list: string): readonly string[] {
+  return list
+    .replace(/["']| *[2&]?> *(?:\/dev\/null|&1)/g, '')
+    .split(/[;\n]|(?<=&&)/)
+    .map((command) => command.trim().replace(/^(?:then|do) +/, ''))
+    .filter((command) => command !== '');
+}
+
+/** Returns the body of the function that `command` calls, or null. */
+function functionBody(code: string, command: string): string | null {
+  const [name] = /^[\w-]+/.exec(command) ?? [];
+  const head = name === undefined ? null : new RegExp(`\\b(?:function +${name}|${name} *\\(\\))\\s*\\{`).exec(code);
+  if (head === null) return null;
+  const rest = code.slice(head.index + head[0].length);
+  let depth = 1;
+  for (const { 0: brace, index } of rest.matchAll(/[{}]/g)) {
+    depth += brace === '{' ? 1 : -1;
+    if (depth === 0) return rest.slice(0, index);
+  }
+  return null;
+}
+
+/** Whether a trap begins by exiting or forwarding SIGTERM, or would cut a grace period short with SIGKILL. */
+function isDeferrable(commands: readonly string[]): boolean {
+  const first = commands.find((command) => !/^(?:echo [^>|]*$|trap |sleep )/.test(command)) ?? '';
+  return /^exit\b/.test(commands[0] ?? '') || forwarding.test(first) || commands.some((one) => killing.test(one));
+}
+
+/** Whether a trap skips work if `kill` fails, as it does for a child that has exited. */
+function dependsOnKill(commands: readonly string[], exitsOnError: boolean): boolean {
+  const at = commands.findIndex(
+    (command) => /^(?:if )?kill .*(?<!-\$?)\$[^|]*$/.test(command) && (exitsOnError || /^if |&&$/.test(command)),
+  );
+  const rest = at < 0 ? [] : commands.slice(at + 1);
+  const skipped = commands[at]?.startsWith('if ') ? rest.slice(0, rest.indexOf('fi')) : rest;
+  return skipped.some((command) => !/^(?:kill|wait|sleep|exit|fi|done)\b/.test(command));
 }

@@ -56,7 +56,7 @@ export interface ProcessSpec extends CopiedSettings {
   readonly restart: RestartPolicy;
   /** Whether it runs on a pseudo-terminal of its own. */
   readonly tty: boolean;
-  /** The stop signal. Null means the run's default. */
+  /** The stop signal that the user has chosen. Null means that of servers.ts, or else the run's. */
   readonly stopSignal: Signal | null;
   /** The files whose changes restart it, if any. */
   readonly watch?: WatchSettings;

@@ -1,144 +1,179 @@
-/** Delivers the stop signal to a process group, in the order that stop-plan.ts decides. */
-import { statSync } from 'node:fs';
-import { constants } from 'node:os';
+/** Delivers the stop signal to the processes of a command, in the order that stop-plan.ts decides. */
 import { pause } from '../../base/pause.ts';
-import { pollUntil } from '../../base/poll-until.ts';
-import type { EnvironmentTable, ProgramTable } from '../../base/system/api.ts';
+import type { EnvironmentTable, ProcessStatus } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
-import { tryOr } from '../../base/try-or.ts';
 import { isAlive, trySignal } from './alive.ts';
-import { startOf } from './direct-command.ts';
+import { groupMembers, inspect, sharedPrograms, treeMembers } from './inspect.ts';
 import type { Signal } from './machine.ts';
-import { type GroupProcess, planStop, type StopStep, shellCommand } from './stop-plan.ts';
+import type { StopSettings } from './servers.ts';
+import { planStop, type StopStep } from './stop-plan.ts';
+import { StopProgress } from './stop-progress.ts';
 
-/** How long the reader of a pipeline may take to exit at end of file, before it is signalled. */
-const drainMs = 2_000;
-/** How long a wrapper may outlive another stop signal, before it gets SIGTERM. */
-const wrapperExitMs = 500;
-/** The polling interval doubles from the first value to the second. */
+/** The polling interval doubles from the first value to the second, and starts over after each signal. */
 const pollMs = { min: 2, max: 50 };
-/** Where bash, dash and zsh keep their script open. */
-const scriptDescriptors = [255, 10, 11];
-const scriptBytesMax = 256 * 1024;
 
-export interface GroupStop {
+export interface StopRequest {
+  /** The first process of the command. */
+  readonly pid: number;
+  /** `group`: it leads a process group. `tree`: it shares a group with others, so only its descendants count. */
+  readonly scope: 'group' | 'tree';
   readonly signal: Signal;
-  /** Aborts when the group has been killed. */
-  readonly killed: AbortSignal;
-  /** Called when the turn of a later program has come. Its grace period begins then. */
-  onTurn(): void;
+  readonly settings: StopSettings;
 }
 
-/** Groups that stop together share the listings, each of which runs `ps` on macOS. */
-let snapshot: ProgramTable | null = null;
+export interface StopEvents {
+  /** The turn of a process has come. Restart the grace period, and call `expire` when it is over. */
+  onTurn(): void;
+  /** Every process has had its grace period, and these still run. Called at most once, and only for a `group`. */
+  onOverdue(pids: readonly number[]): void;
+  /** Follows `onOverdue` once no trap is left to run: kill the group. */
+  onStuck(): void;
+}
+
+/** Groups that stop together share this listing, which runs `ps` on macOS. */
 let pendingTable: Promise<EnvironmentTable> | null = null;
 
-/**
- * Sends the first signals before it returns. Resolves when the programs have exited and their wrappers have been
- * signalled, or at once if the group has a single process or cannot be listed.
- */
-export async function stopGroup(groupId: number, { signal, killed, onTurn }: GroupStop): Promise<void> {
-  const steps = planStop(inspect(groupId, signal), groupId, signal);
-  const isOrdered = steps.some((step) => step.after.length > 0 || step.wraps.length > 0);
-  const progress = new StopProgress(isOrdered ? steps : [], onTurn);
-  if (!isOrdered) trySignal(-groupId, signal);
-  let programs = steps.filter((step) => step.isAwaited);
-  for (let delayMs = pollMs.min; programs.length > 0; delayMs = Math.min(2 * delayMs, pollMs.max)) {
-    progress.advance(new Set(programs.map(({ pid }) => pid)));
-    await pause(delayMs, killed);
-    programs = await stillRunning(programs);
-    if (killed.aborted) return;
-  }
-  if (!isOrdered) return;
-  for (const step of progress.unsignalled)
-    if (!step.isAwaited && step.signal !== signal) trySignal(step.pid, step.signal);
-  // This reaches the other wrappers, and processes that were forked after the listing.
-  const groups = new Set(steps.map((step) => step.groupId));
-  for (const id of groups) {
-    trySignal(-id, signal);
-    trySignal(-id, 'SIGCONT');
-  }
-  if (signal === 'SIGTERM') return;
-  // bash discards SIGINT if its child has exited normally, and continues with the next command.
-  const wrappers = steps.filter((step) => step.wraps.length > 0);
-  const haveExited = async () => (await stillRunning(wrappers)).length === 0;
-  if (!(await pollUntil(haveExited, { timeoutMs: wrapperExitMs, signal: killed })))
-    for (const id of groups) trySignal(-id, 'SIGTERM');
-}
+export class GroupStop {
+  /** Resolves when the programs and their wrappers have exited or were killed, or at once for a single process. */
+  readonly done: Promise<void>;
+  readonly #request: StopRequest;
+  readonly #events: StopEvents;
+  readonly #steps: readonly StopStep[];
+  readonly #progress: StopProgress;
+  readonly #killed = new AbortController();
+  readonly #suspended = new Set<number>();
+  /** The functions that close the pipes held for each pid. */
+  readonly #heldPipes = new Map<number, readonly (() => void)[]>();
+  /** False if all processes get the same signal at once. */
+  readonly #isOrdered: boolean;
+  /** Null before the first poll, and if the system does not tell. */
+  #table: EnvironmentTable | null = null;
+  #delayMs = pollMs.min;
+  #isExpired = false;
+  #isOverdue = false;
+  #isDone = false;
 
-class StopProgress {
-  readonly unsignalled: Set<StopStep>;
-  /** When each step whose turn has come is due, on the clock of `performance.now`. */
-  readonly #dueMs = new Map<StopStep, number>();
-  readonly #onTurn: () => void;
-
-  constructor(steps: readonly StopStep[], onTurn: () => void) {
-    this.unsignalled = new Set(steps);
-    this.#onTurn = onTurn;
+  /** Sends the first signals before it returns. */
+  constructor(request: StopRequest, events: StopEvents) {
+    const { pid, scope, signal, settings } = request;
+    const { all } = sharedPrograms();
+    const processes = inspect(scope === 'group' ? groupMembers(pid) : treeMembers(pid, all), signal);
+    this.#request = request;
+    this.#events = events;
+    this.#steps = planStop(processes, all.get(pid)?.groupId ?? pid, signal, settings).map((step) => this.#hold(step));
+    this.#isOrdered = this.#steps.some(
+      (step) => scope === 'tree' || step.signal !== signal || step.after.length + step.wraps.length + step.holdMs > 0,
+    );
+    this.#progress = new StopProgress(this.#isOrdered || processes.length > 1 ? this.#steps : [], {
+      suspend: (step) => {
+        this.#suspended.add(step.pid);
+        trySignal(step.pid, 'SIGSTOP');
+      },
+      signal: (step, sent) => this.#signal(step, sent),
+      onTurn: () => {
+        this.#isExpired = false;
+        events.onTurn();
+      },
+    });
+    if (!this.#isOrdered) trySignal(scope === 'group' ? -pid : pid, signal);
+    this.done = this.#run().finally(() => {
+      this.#isDone = true;
+      for (const step of this.#steps) this.#closePipes(step);
+    });
   }
 
-  /** Executes the steps that are due, given the programs that have not exited. */
-  advance(programs: ReadonlySet<number>): void {
-    const nowMs = performance.now();
-    const anyRuns = (pids: readonly number[]) => pids.some((pid) => programs.has(pid));
-    for (const step of this.unsignalled) {
-      if (anyRuns(step.after) || (step.isAwaited && !programs.has(step.pid))) continue;
-      const dueMs = this.#dueMs.get(step) ?? nowMs + (step.isReader ? drainMs : 0);
-      this.#dueMs.set(step, dueMs);
-      if (step.isAwaited && step.after.length > 0) this.#onTurn();
-      if (nowMs < dueMs) continue;
-      if (!anyRuns(step.wraps)) {
-        this.unsignalled.delete(step);
-        trySignal(step.pid, step.signal);
-        if (step.wraps.length > 0) trySignal(step.pid, 'SIGCONT');
-      } else if (!step.isRelay) trySignal(step.pid, 'SIGSTOP');
+  /** True if a process has outlived all grace periods, and so has needed SIGKILL. */
+  get isOverdue(): boolean {
+    return this.#isOverdue;
+  }
+
+  /** Ends the current grace period. Returns false if the stop is done; otherwise an event follows. */
+  expire(): boolean {
+    this.#isExpired = true;
+    this.#progress.expire();
+    return !this.#isDone;
+  }
+
+  /** Sends a further signal at once, which skips workers unless it is SIGKILL. Returns false if the stop is done. */
+  signal(signal: NodeJS.Signals): boolean {
+    if (this.#isDone) return false;
+    if (signal === 'SIGKILL') this.#killed.abort();
+    for (const step of this.#steps)
+      if (this.#isRunning(step) && (signal === 'SIGKILL' || !step.isWorker)) trySignal(step.pid, signal);
+    return true;
+  }
+
+  async #run(): Promise<void> {
+    for (;;) {
+      const state = this.#progress.advance((step) => this.#isRunning(step), performance.now());
+      if (state === 'done') break;
+      if (state === 'stuck' && this.#request.scope === 'group') this.#escalate();
+      if (!(await this.#poll())) return;
     }
+    if (this.#request.scope === 'tree') return;
+    // A trap may have left its clean-up running in the background.
+    if (this.#steps.some(({ trap }) => trap === 'signal' || trap === 'other'))
+      while (!this.#isExpired && this.#unlisted().size > 0) if (!(await this.#poll())) return;
+    // After any other signal, machine.ts sends SIGTERM to the leftovers.
+    if (this.#isOrdered && this.#request.signal === 'SIGTERM') trySignal(-this.#request.pid, 'SIGTERM');
+    if (this.#isExpired) this.#events.onTurn();
   }
-}
 
-/** Returns the processes of a group and of the groups that its descendants lead, or none if there are too few for an order. */
-function inspect(groupId: number, signal: Signal): readonly GroupProcess[] {
-  if (snapshot === null) queueMicrotask(() => (snapshot = null));
-  snapshot ??= system.programs();
-  const { all, program } = snapshot;
-  const groups = new Set([groupId]);
-  for (const id of groups)
-    for (const [pid, status] of all)
-      if (status.groupId === pid && all.get(status.parentId)?.groupId === id) groups.add(pid);
-  const members = [...all].flatMap(([pid, status]) =>
-    groups.has(status.groupId) ? { pid, status, ...program(pid) } : [],
-  );
-  if (members.length < 2) return [];
-  const fileOf = system.openFiles(members.map(({ pid }) => pid));
-  return members.map(({ pid, status, command, catches, ignores }) => ({
-    pid,
-    parentId: status.parentId,
-    groupId: status.groupId,
-    command,
-    script: scriptOf(command, (descriptor) => fileOf(pid, descriptor)),
-    catches: catches(constants.signals[signal]),
-    ignores: ignores(constants.signals[signal]),
-    stdin: fileOf(pid, 0),
-    stdout: fileOf(pid, 1),
-    stderr: fileOf(pid, 2),
-  }));
-}
+  #escalate(): void {
+    if (!this.#isOverdue) this.#events.onOverdue(this.#progress.overdue.map(({ pid }) => pid));
+    this.#isOverdue = true;
+    if (!this.#progress.unblockTraps(performance.now())) this.#events.onStuck();
+  }
 
-function scriptOf(command: string, fileOf: (descriptor: number) => string): string | null {
-  const [shell, withString] = shellCommand.exec(command) ?? [];
-  if (shell === undefined) return null;
-  // On macOS, ps escapes line feeds.
-  if (withString !== undefined) return command.replaceAll('\\012', '\n');
-  const file = scriptDescriptors.map(fileOf).find((path) => tryOr(() => statSync(path).isFile(), false));
-  return file === undefined ? null : (startOf(file, scriptBytesMax)?.toString() ?? null);
-}
+  /** Waits, and reads the process table. Resolves to false if the processes have been killed. */
+  async #poll(): Promise<boolean> {
+    await pause(this.#delayMs, this.#killed.signal);
+    this.#delayMs = Math.min(2 * this.#delayMs, pollMs.max);
+    pendingTable ??= system.environments().finally(() => {
+      pendingTable = null;
+    });
+    const table = await pendingTable;
+    this.#table = table.status(process.pid) === null ? null : table;
+    return !this.#killed.signal.aborted;
+  }
 
-/** This needs the process table: the child of a suspended wrapper stays a zombie, which `isAlive` misses on macOS. */
-async function stillRunning(steps: readonly StopStep[]): Promise<StopStep[]> {
-  pendingTable ??= system.environments().finally(() => {
-    pendingTable = null;
-  });
-  const table = await pendingTable;
-  const hasFailed = table.status(process.pid) === null;
-  return steps.filter(({ pid, groupId }) => (hasFailed ? isAlive(pid) : table.status(pid)?.groupId === groupId));
+  /** This needs the process table: the child of a suspended wrapper stays a zombie, which `isAlive` misses on macOS. */
+  #isRunning({ pid, groupId }: StopStep): boolean {
+    return this.#table === null ? isAlive(pid) : this.#table.status(pid)?.groupId === groupId;
+  }
+
+  #signal(step: StopStep, signal: Signal): void {
+    if (!this.#isOrdered && signal !== 'SIGKILL') return;
+    // A shell runs its trap only after its current command, which may be newer than the plan.
+    const hasCommands = step.role === 'wrapper' || (step.role === 'script' && step.signalChildren);
+    for (const pid of hasCommands ? treeMembers(step.pid, this.#unlisted()) : [step.pid]) trySignal(pid, signal);
+    if (this.#suspended.delete(step.pid)) trySignal(step.pid, 'SIGCONT');
+    this.#closePipes(step);
+    this.#delayMs = pollMs.min;
+  }
+
+  /** Returns the members of the steps' groups that have no step, because they were forked after the listing. */
+  #unlisted(): ReadonlyMap<number, ProcessStatus> {
+    const groups = new Set(this.#steps.map(({ groupId }) => groupId));
+    const unlisted = new Map<number, ProcessStatus>();
+    for (const pid of this.#table?.ids() ?? []) {
+      const status = this.#table?.status(pid);
+      if (status && groups.has(status.groupId)) unlisted.set(pid, status);
+    }
+    for (const { pid } of this.#steps) unlisted.delete(pid);
+    return unlisted;
+  }
+
+  /** Holds the step's pipes open. Where the system cannot, a trap runs only if its signal precedes end of file. */
+  #hold(step: StopStep): StopStep {
+    const closers = step.heldDescriptors.flatMap((descriptor) => system.holdPipe(step.pid, descriptor) ?? []);
+    this.#heldPipes.set(step.pid, closers);
+    const wouldMissTrap = closers.length < step.heldDescriptors.length && step.trap === 'signal';
+    return wouldMissTrap ? { ...step, after: [], wraps: [], drainMs: 0 } : step;
+  }
+
+  #closePipes({ pid }: StopStep): void {
+    for (const close of this.#heldPipes.get(pid) ?? []) close();
+    this.#heldPipes.delete(pid);
+  }
 }

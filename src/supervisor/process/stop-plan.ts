@@ -5,169 +5,143 @@
  * time, or exits and hangs up the terminal. The reader of a pipeline exits and breaks the program's output.
  */
 import type { Signal } from './machine.ts';
-import { trapKind } from './shell-traps.ts';
+import { type StopSettings, serverSignals, stopMethod } from './servers.ts';
+import type { Traps } from './shell-traps.ts';
+import {
+  type GroupProcess,
+  inputsFrom,
+  isBackgroundJob,
+  isRelayed,
+  readersOf,
+  shellCommand,
+  type TreeNode,
+  treeOf,
+  withAncestors,
+} from './stop-tree.ts';
 
-export interface GroupProcess {
-  readonly pid: number;
-  readonly parentId: number;
-  readonly groupId: number;
-  /** The arguments, joined by spaces. */
-  readonly command: string;
-  /** The command string or script of a shell. Null for other programs, and if the script cannot be read. */
-  readonly script: string | null;
-  /** Whether it catches, and whether it ignores, the stop signal. Null if the system does not tell. */
-  readonly catches: boolean | null;
-  readonly ignores: boolean | null;
-  /** Its standard streams, as `System.openFiles` names them. */
-  readonly stdin: string;
-  readonly stdout: string;
-  readonly stderr: string;
-}
+/** How long a reader may take to finish its input: any reader, and a shell that only collects a `$(…)`. */
+const drainMs = { reader: 2_000, substitution: 100 };
+/** How long a trap may take to forward the signal. */
+const forwardMs = 200;
 
-export interface StopStep {
-  readonly pid: number;
-  readonly groupId: number;
+export interface StopStep extends Pick<TreeNode, 'pid' | 'groupId' | 'role'> {
+  readonly ancestors: readonly number[];
+  readonly trap: Traps['condition'];
   readonly signal: Signal;
+  readonly signalChildren: boolean;
   /** The step begins when these processes have exited. */
   readonly after: readonly number[];
-  /** It reads the output of `after`, so it gets time to exit at end of file. */
-  readonly isReader: boolean;
+  /** How long it then gets to read their output. 0 unless it is a reader. */
+  readonly drainMs: number;
+  /**
+   * How long it is suspended before it is signalled. If a trap forwards the same signal meanwhile, the kernel merges the
+   * two. 0 unless it is a background job of a script.
+   */
+  readonly holdMs: number;
   /** It is suspended until these processes have exited, and is signalled only then. Empty unless it is a wrapper. */
   readonly wraps: readonly number[];
   /** The wrapper is not suspended, because it relays the output of its children, as `pnpm --parallel` does. */
   readonly isRelay: boolean;
+  /** The pipes of a shell that must not reach end of file before the signal, or its script would continue. */
+  readonly heldDescriptors: readonly number[];
+  /** Its main process stops it, so it is signalled only if it outlives that process. */
+  readonly isWorker: boolean;
   /** The stop lasts until it has exited. */
   readonly isAwaited: boolean;
 }
 
-/** Matches the command of a shell. The group is present if a command string follows. */
-export const shellCommand = /^(?:\S*\/)?(?:a|ba|da|k|z)?sh ((?:-\S+ (?:pipefail )?)*?-\w*c )?/;
-/** Programs that only run a command, and forward signals to it. */
-const runnerCommand =
-  /^(?:\S*node )?(?:\S*\/)?(?:(?:p?np[mx]|yarn|corepack|cross-env|dotenv)(?:(?:-[\d.]+|-cli)?\.[cm]?js)?|g?make|g?timeout|setsid|uvx?|node(?: -\S+)*? --run)(?: |$)/;
-
-interface TreeNode extends GroupProcess {
-  /** From the top of the group down to the parent. */
-  readonly ancestors: readonly TreeNode[];
-  /** A `script` is a shell that handles the signal itself. */
-  readonly role: 'wrapper' | 'script' | 'other';
-}
-
 /** Returns a step for each process to signal, parents first. `processes` may include children outside the group. */
-export function planStop(processes: readonly GroupProcess[], groupId: number, signal: Signal): readonly StopStep[] {
-  const nodes = treeOf(processes, groupId, signal);
+export function planStop(
+  processes: readonly GroupProcess[],
+  groupId: number,
+  signal: Signal,
+  settings: StopSettings = {},
+): readonly StopStep[] {
+  const nodes = treeOf(processes, groupId, signal, settings);
+  const mainOf = ({ ancestors }: TreeNode) =>
+    ancestors.find(({ role, name }) => role !== 'wrapper' && !stopMethod(name, settings).signalChildren);
   // Background jobs ignore SIGINT, so they get SIGTERM last. Below a script, that is left to the trap.
   const jobs = nodes.filter((node) =>
     isBackgroundJob(withAncestors(node).find(({ role }) => role !== 'wrapper') ?? node, signal),
   );
-  const programs = nodes.filter((node) => node.role !== 'wrapper' && (jobs.includes(node) || isProgram(node, signal)));
-  const writersOf = (node: TreeNode) =>
-    programs.filter((program) => feeds(program, node, nodes) && !feeds(node, program, nodes));
-  const foreground = programs.filter((node) => !jobs.includes(node) && writersOf(node).length === 0);
-  const trapOf = ({ role, script }: TreeNode) => (role === 'wrapper' ? trapKind(script ?? '', signal) : 'none');
-  // The trap of a wrapper may clean up, so it is awaited too.
-  const awaited = nodes.filter((node) => programs.includes(node) || trapOf(node) !== 'none');
-  const ids = (some: readonly TreeNode[]) => some.map(({ pid }) => pid);
+  // A trap runs only after the foreground command, which shares the script's input.
+  const forwardsAtOnce = ({ pid, stdin, traps }: TreeNode) =>
+    traps.forwards && !nodes.some((child) => child.parentId === pid && child.stdin === stdin);
+  const getsSigterm = (node: TreeNode) =>
+    jobs.includes(node) ||
+    mainOf(node) !== undefined ||
+    // SIGINT would not merge with the SIGTERM that the trap forwards.
+    (signal === 'SIGINT' && !settings.stopSignal && !node.ignores && scriptsAbove(node).some(forwardsAtOnce)) ||
+    // bash discards SIGINT if its child has exited normally.
+    (node.role === 'wrapper' && node.traps.condition === 'other');
+  const awaited = nodes.filter((node) => getsSigterm(node) || serverSignals.has(node.name) || respondsTo(node, signal));
+  const readers = new Map(nodes.map((node) => [node, readersOf(node, nodes)]));
+  const feeds = (writer: TreeNode, reader: TreeNode) =>
+    readers.get(writer)?.has(reader) === true && readers.get(reader)?.has(writer) === false;
+  const writersOf = (node: TreeNode) => awaited.filter((writer) => feeds(writer, node) && mainOf(writer) !== node);
+  const foreground = awaited.filter(
+    (node) => node.role !== 'wrapper' && !jobs.includes(node) && writersOf(node).length === 0,
+  );
+
   return nodes.map((node) => {
+    const { pid, role, traps } = node;
+    const main = mainOf(node);
+    const method = stopMethod(node.name, settings);
     const writers = writersOf(node);
-    const isLast = programs.includes(node) && jobs.includes(node);
+    const isLast = role !== 'wrapper' && jobs.includes(node) && writers.length === 0;
+    const below = awaited.filter(({ ancestors }) => ancestors.includes(node));
+    const heldDescriptors = heldInputs(node, writers);
+    const isSubstitution = heldDescriptors.length > 0 && !heldDescriptors.includes(0);
     return {
-      pid: node.pid,
+      pid,
       groupId: node.groupId,
-      // bash discards SIGINT if its child has exited normally.
-      signal: jobs.includes(node) || (signal === 'SIGINT' && trapOf(node) === 'other') ? 'SIGTERM' : signal,
-      after: ids(writers.length === 0 && isLast ? foreground : writers),
-      isReader: writers.length > 0,
-      wraps: node.role === 'wrapper' ? ids(awaited.filter(({ ancestors }) => ancestors.includes(node))) : [],
-      isRelay:
-        !shellCommand.test(node.command) &&
-        nodes.some(({ parentId, stdout }) => parentId === node.pid && isRelayed(stdout, node.stdout)),
+      role,
+      ancestors: ids(node.ancestors),
+      trap: traps.condition,
+      signal: method.signal ?? (getsSigterm(node) ? 'SIGTERM' : signal),
+      signalChildren: method.signalChildren,
+      after: ids([...(isLast ? foreground : writers), ...(main === undefined ? [] : [main])]),
+      drainMs: writers.length === 0 ? 0 : drainMs[isSubstitution ? 'substitution' : 'reader'],
+      holdMs: writers.length === 0 && main === undefined ? forwardMs * scriptsAbove(node).length : 0,
+      wraps: role === 'wrapper' ? ids(below.filter((other) => !feeds(node, other))) : [],
+      isRelay: role === 'wrapper' && relays(node, below, writers),
+      heldDescriptors,
+      isWorker: main?.role === 'other',
       isAwaited: awaited.includes(node),
     };
   });
 }
 
-function treeOf(processes: readonly GroupProcess[], groupId: number, signal: Signal): readonly TreeNode[] {
-  const visit = (one: GroupProcess, ancestors: readonly TreeNode[]): readonly TreeNode[] => {
-    const children = processes.filter(({ parentId }) => parentId === one.pid);
-    const node: TreeNode = { ...one, ancestors, role: roleOf({ ...one, ancestors }, children, signal) };
-    return [node, ...signalledChildren(node, children).flatMap((child) => visit(child, [...ancestors, node]))];
-  };
-  const pids = new Set(processes.map(({ pid }) => pid));
-  return processes
-    .filter((one) => one.groupId === groupId && !pids.has(one.parentId))
-    .flatMap((root) => visit(root, []));
-}
-
-/** Children outside the group are left alone, unless a wrapper's command has made a group of its own, as `timeout` does. */
-function signalledChildren(node: TreeNode, children: readonly GroupProcess[]): readonly GroupProcess[] {
-  const inGroup = children.filter(({ groupId }) => groupId === node.groupId);
-  if (withAncestors(node).some(({ role }) => role !== 'wrapper')) return inGroup;
-  // An interactive shell ignores the signal, and exits when its terminal hangs up.
-  const isCommand = ({ command }: GroupProcess) =>
-    inGroup.length === 0 ? !/^\S*sh(?: -\S+)* ?$/.test(command) : runnerCommand.test(command);
-  return children.filter((child) => inGroup.includes(child) || isCommand(child));
-}
-
-function roleOf(one: Omit<TreeNode, 'role'>, children: readonly GroupProcess[], signal: Signal): TreeNode['role'] {
-  // A program manages its own children, whatever they run.
-  if (children.length === 0 || one.ancestors.at(-1)?.role === 'other') return 'other';
-  if (shellCommand.test(one.command))
-    return hasTrap(one, isBackgroundJob(one, signal) ? 'SIGTERM' : signal) ? 'script' : 'wrapper';
-  return runnerCommand.test(one.command) ? 'wrapper' : 'other';
-}
-
-/** A handler alone does not prove a trap: shells always catch SIGINT, and bash catches all signals for an EXIT trap. */
-function hasTrap({ command, script, catches, ignores }: GroupProcess, signal: Signal): boolean {
-  if (catches === false && ignores === false) return false;
-  if (script === null) return true;
-  const kind = trapKind(script, signal);
-  const isInteractive = /^\S+(?: -\S+)* -[a-z]*i/.test(command);
-  // A sourced file may have set the trap.
-  return kind === 'none' ? catches === true && signal !== 'SIGINT' && !isInteractive : kind === 'own';
-}
-
-/** A shell starts a background job with SIGINT and SIGQUIT ignored, and with /dev/null as its input. */
-function isBackgroundJob({ ancestors, ignores, stdin }: Omit<TreeNode, 'role'>, signal: Signal): boolean {
-  if (ancestors.length === 0 || (signal !== 'SIGINT' && signal !== 'SIGQUIT')) return false;
-  return (
-    ignores ?? (stdin === '/dev/null' && ancestors.some(({ script }) => /(?<![&<>|])&(?![&>])/.test(script ?? '')))
-  );
-}
-
 /** A program's child counts too, because its parent may be an unknown wrapper, unless the child ignores the signal. */
-function isProgram(node: TreeNode, signal: Signal): boolean {
+function respondsTo(node: TreeNode, signal: Signal): boolean {
   const parent = node.ancestors.at(-1);
   if (parent !== undefined && parent.role !== 'other') return !isBackgroundJob(node, signal);
   return node.pid === node.groupId || !(node.ignores ?? signal !== 'SIGTERM');
 }
 
-/** Whether the output of `writer` is piped into `reader`, or into the command that `reader` is a part of. */
-function feeds(writer: TreeNode, reader: TreeNode, nodes: readonly TreeNode[]): boolean {
-  if (isRelayedPipeline(writer, reader)) return true;
-  const pipes = new Set([writer.stdout, writer.stderr]);
-  for (const pipe of pipes) {
-    if (!pipe.startsWith('pipe:')) continue;
-    if (withAncestors(reader).some(({ stdin }) => stdin === pipe)) return true;
-    for (const { stdin, stdout } of nodes) if (stdin === pipe) pipes.add(stdout);
-  }
-  return false;
+/** Returns the scripts that run the process in the background, where it does not share their input. */
+function scriptsAbove(node: TreeNode): readonly TreeNode[] {
+  const path = withAncestors(node);
+  return node.ancestors.filter(({ role }, at) => role === 'script' && path[at + 1]?.stdin === '/dev/null');
 }
 
-/** The shell of Yarn 4 copies between the commands of a pipeline, so they share no pipe. */
-function isRelayedPipeline(writer: TreeNode, reader: TreeNode): boolean {
-  const runner = reader.ancestors.findLast((ancestor) => writer.ancestors.includes(ancestor));
-  if (runner?.role !== 'wrapper' || shellCommand.test(runner.command)) return false;
-  const [source, target] = [writer, reader].map((node) => withAncestors(node)[runner.ancestors.length + 1]);
-  if (source === undefined || target === undefined || source === target) return false;
-  return isRelayed(source.stdout, runner.stdout) && isRelayed(target.stdin, runner.stdin);
+function heldInputs(node: TreeNode, writers: readonly TreeNode[]): readonly number[] {
+  if (!shellCommand.test(node.command)) return [];
+  const sources = writers.filter(({ ancestors }) => ancestors.includes(node) || node.traps.condition === 'signal');
+  return [...new Set(sources.flatMap((writer) => inputsFrom(writer, node)))];
 }
 
-/** Whether a child's stream leads to its parent: it is not inherited, and is not a file. */
-function isRelayed(stream: string, parentStream: string): boolean {
-  return stream !== parentStream && !stream.startsWith('/');
+/** A shell is suspended only after its `writers` have exited, so it relays only for a coprocess, which it also feeds. */
+function relays(wrapper: TreeNode, below: readonly TreeNode[], writers: readonly TreeNode[]): boolean {
+  if (shellCommand.test(wrapper.command))
+    return below.some((node) => !writers.includes(node) && inputsFrom(node, wrapper).includes(0));
+  return below.some(
+    ({ parentId, stdout, stderr }) =>
+      parentId === wrapper.pid &&
+      [stdout, stderr].some((stream) => isRelayed(stream, wrapper.stdout) && isRelayed(stream, wrapper.stderr)),
+  );
 }
 
-function withAncestors(node: TreeNode): readonly TreeNode[] {
-  return [...node.ancestors, node];
+function ids(nodes: readonly TreeNode[]): readonly number[] {
+  return nodes.map(({ pid }) => pid);
 }

@@ -31,7 +31,13 @@ it('reads connections from lsof', () => {
 
 it('parseLsofFiles gives both ends of a pipe the same name', () => {
   const writer = 'p1 f1 tPIPE d0xb n->0xa f2 tPIPE d0xc n->0xd f255 tREG i7 n/caf\\xc3\\xa9.sh';
-  const fileOf = parseLsofFiles(`${writer} p2 f0 tPIPE d0xa n->0xb `.replaceAll(' ', '\n'));
+  const { target: fileOf } = parseLsofFiles(`${writer} p2 f0 tPIPE d0xa n->0xb `.replaceAll(' ', '\n'));
   expect([fileOf(1, 1), fileOf(2, 0), fileOf(1, 2)]).toEqual(['pipe:[0xa,0xb]', 'pipe:[0xa,0xb]', 'pipe:[0xc,0xd]']);
   expect([fileOf(1, 255), fileOf(2, 1)]).toEqual(['/café.sh', '']);
+});
+
+it('infers the direction of a pipe from the end that is a standard stream', () => {
+  const listed = 'p1 f3 tPIPE d0xa n->0xb f4 tPIPE d0xc n->0xd f5 aw tFIFO i7 n/fifo p2 f1 tPIPE d0xb n->0xa ';
+  const { pipes } = parseLsofFiles(listed.replaceAll(' ', '\n'));
+  expect(pipes(1).map(({ access }) => access)).toEqual(['read', null, 'write']);
 });

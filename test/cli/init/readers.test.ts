@@ -26,7 +26,7 @@ x-shared: &shared { namespace: api }
 environment: [VERSION=1.10]
 vars: { AT: 8080 }
 processes:
-  db: { command: db, ready_log_line: up (v1), shutdown: { signal: 2, timeout_seconds: 3 } }
+  db: { command: db, ready_log_line: up (v1), shutdown: { signal: 2, parent_only: true, timeout_seconds: 3 } }
   db:migrate: { command: migrate, depends_on: { db: { condition: process_log_ready } } }
   api:
     <<: *shared
@@ -47,6 +47,7 @@ processes:
         env: { PC_PROC_NAME: 'db', PC_REPLICA_NUM: '0' },
         ready: { log: String.raw`up \(v1\)` },
         stopSignal: 'INT',
+        signalChildren: false,
         grace: '3s',
       },
       'db-migrate': { dependsOn: ['db'], ready: 'finished' },
@@ -95,7 +96,7 @@ processes:
     replicas: many
     liveness_probe: { exec: { command: alive } }
     depends_on: { empty: {} }
-    shutdown: { signal: 9, parent_only: true }
+    shutdown: { signal: 9 }
 `,
     );
     expect(notCarriedOver).toEqual([
@@ -105,7 +106,6 @@ processes:
       expect.stringContaining('in.yaml:3: processes.web: stopSignal cannot be 9'),
       'in.yaml:5: processes.web.replicas',
       'in.yaml:6: processes.web.liveness_probe',
-      'in.yaml:8: processes.web.shutdown.parent_only',
     ]);
   });
 });

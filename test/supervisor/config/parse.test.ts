@@ -65,6 +65,7 @@ processes:
       dependsOn: ['api', 'etcd'],
       restart: { initialMs: 1_000, maxRestarts: 3 },
       stopSignal: 'SIGINT',
+      signalChildren: null,
       graceMs: null,
       env: { LOG: 'debug', LEVEL: '3', ON: 'true' },
       replicas: null,
@@ -152,7 +153,7 @@ processes:
     ['processes:\n  web: {ready: {prot: 80}}', '2:17: web.ready: unknown key prot'],
     [
       'processes:\n  web:\n    retsart: always',
-      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, tty, etcd, dependsOn, replicas, port, ports)',
+      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, signalChildren, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, tty, etcd, dependsOn, replicas, port, ports)',
     ],
     [
       'proceses: {}',
@@ -192,7 +193,7 @@ processes:
     ['processes:\n  web:\n', '2:3: web: expected settings, as in { restart: on-failure }'],
     [
       'defaults: {dependsOn: [web]}',
-      '1:12: defaults: unknown key dependsOn (known are ready, restart, stopSignal, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, tty, etcd, ports)',
+      '1:12: defaults: unknown key dependsOn (known are ready, restart, stopSignal, signalChildren, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, tty, etcd, ports)',
     ],
     ['processes:\n  web: {\n', '3:1: Flow map in block collection must be sufficiently indented and end with a }'],
     [
@@ -269,6 +270,7 @@ processes:
       'ready',
       'replicas',
       'restart',
+      'signalChildren',
       'stop',
       'stopSignal',
       'tty',

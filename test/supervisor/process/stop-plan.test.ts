@@ -1,10 +1,21 @@
 import { expect, it } from 'vitest';
 import type { Signal } from '../../../src/supervisor/process/machine.ts';
-import { type GroupProcess, planStop } from '../../../src/supervisor/process/stop-plan.ts';
+import { planStop } from '../../../src/supervisor/process/stop-plan.ts';
+import type { GroupProcess } from '../../../src/supervisor/process/stop-tree.ts';
 
 /** The pids count from 1, which is the leader and the default parent. Handlers are hidden, as on macOS. */
 function plan(signal: Signal, ...processes: Partial<GroupProcess>[]) {
-  const defaults = { command: 'worker', script: null, catches: null, ignores: null, stdin: '', stdout: '', stderr: '' };
+  const defaults = {
+    command: 'worker',
+    name: 'worker',
+    pipes: [],
+    script: null,
+    catches: null,
+    ignores: null,
+    stdin: '',
+    stdout: '',
+    stderr: '',
+  };
   return planStop(
     processes.map((one, at) => ({ ...defaults, pid: at + 1, parentId: Math.min(at, 1), groupId: 1, ...one })),
     1,
@@ -43,6 +54,11 @@ it.each<[Partial<GroupProcess>, boolean]>([
   [shell("trap '' TERM"), false],
   [{ command: 'bash --norc -ic worker', script: 'worker', catches: true }, true],
   [shell(null), false],
+  [shell("trap 'rm term.lock' EXIT\ntouch term.lock"), true],
+  [shell("trap 'rm lock; kill -9 $p' TERM"), true],
+  [shell("set -eu\ntrap 'kill $p; rm lock' EXIT"), false],
+  [shell("set -eu\ntrap 'kill $p || true; rm lock' EXIT"), true],
+  [shell("trap 'kill $p && rm lock' TERM"), false],
 ])('%j is suspended until its child has exited: %s', (leader, isWrapper) => {
   expect(plan('SIGTERM', leader, {})).toMatchObject([{ wraps: isWrapper ? [2] : [] }, { after: [], isAwaited: true }]);
 });

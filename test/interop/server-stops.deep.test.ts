@@ -1,0 +1,90 @@
+/** Real servers that have work in progress stop as their manuals describe. */
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { chmodSync, existsSync, readdirSync } from 'node:fs';
+import { connect } from 'node:net';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import { expect, it, onTestFinished } from 'vitest';
+import { commandForms, StoppedRun, ways } from '../support/ways-to-stop.ts';
+
+const python = '/usr/bin/python3';
+const versions = '/usr/lib/postgresql';
+const postgres = existsSync(versions) ? join(versions, readdirSync(versions).at(-1) ?? '', 'bin') : '';
+const hasServers = spawnSync('which', [`${postgres}/initdb`, 'nginx', 'gunicorn', 'celery']).status === 0;
+const asUser = process.getuid?.() === 0 ? 'setpriv --reuid 65534 --regid 65534 --clear-groups' : '';
+const asMacos = fileURLToPath(new URL('../macos/run.sh', import.meta.url));
+
+const files = {
+  'work.py': `import pathlib, time, celery
+def work(name):
+    pathlib.Path(name + '.started').write_text('yes')
+    while not pathlib.Path('release').exists(): time.sleep(0.05)
+    time.sleep(1)
+def web(environ, respond):
+    work('request')
+    respond('200 OK', [])
+    return [b'finished']
+app = celery.Celery(broker='filesystem://')
+app.conf.update(broker_transport_options={'data_folder_in': 'queue', 'data_folder_out': 'queue'}, worker_enable_remote_control=False)
+pathlib.Path('queue').mkdir(exist_ok=True)
+@app.task
+def task():
+    work('task')
+    pathlib.Path('task.finished').write_text('yes')
+`,
+  'nginx.conf': `daemon off; pid nginx.pid; error_log nginx.log notice; events {}
+http { access_log off; server { listen unix:nginx.sock; location / { proxy_pass http://unix:web.sock; } } }`,
+};
+const commands = {
+  db: `${asUser} ${postgres}/postgres -D data -k . --listen_addresses= --fsync=off`,
+  web: 'gunicorn -b unix:web.sock --error-logfile web.log work:web',
+  proxy: 'nginx -p . -e nginx.log -c nginx.conf',
+  worker: `${python} -m celery -A work worker -c 1`,
+};
+const forms = Object.values(commandForms);
+const cases = Object.entries(ways)
+  .filter(([name]) => ['restart', 'SIGTERM', 'Ctrl-C'].includes(name))
+  .flatMap(([name, way]) => ['Linux', 'macOS'].map((system) => ({ name, way, system })));
+
+for (const [row, { name, way, system }] of cases.entries())
+  it(`PostgreSQL, nginx, gunicorn and Celery stop cleanly after ${name} on ${system}`, async ({ skip }) => {
+    skip(!hasServers, 'needs postgresql, nginx-light, gunicorn and celery');
+    const entries = Object.entries(commands).map(([entry, command], column) => [
+      entry,
+      { command: forms[(row + column) % forms.length]?.(command), dependsOn: entry === 'db' ? ['init'] : [] },
+    ]);
+    const init = { command: `[ -d data ] || ${asUser} ${postgres}/initdb -N -U app -A trust data`, ready: 'finished' };
+    const run = new StoppedRun(
+      way,
+      { init, ...Object.fromEntries(entries) },
+      files,
+      system === 'macOS' ? [asMacos] : [],
+    );
+    const { cwd } = run;
+    chmodSync(cwd, 0o777);
+    onTestFinished(() => run.write({ release: '' }));
+    await run.until(() => run.read('data/postmaster.pid').includes('ready') && run.read('nginx.pid') !== '');
+    await run.until(() => run.read('web.log').includes('Booting worker'));
+
+    const client = spawn(`${postgres}/psql`, ['-XAt', '-h', join(cwd, 'data'), '-U', 'app', 'postgres']);
+    onTestFinished(() => void client.kill());
+    client.stdin.write('select 1;\n');
+    await once(client.stdout, 'data');
+    const request = connect(join(cwd, 'nginx.sock'));
+    request.write('GET / HTTP/1.0\r\n\r\n');
+    const response = text(request);
+    execFileSync(python, ['-m', 'celery', '-A', 'work', 'call', 'work.task'], { cwd });
+    await run.until(() => run.read('request.started') !== '' && run.read('task.started') !== '');
+
+    const stopped = way.stop(run);
+    await run.until(
+      () => run.read('web.log').includes('Handling signal') && run.read('nginx.log').includes('received'),
+    );
+    run.write({ release: '' });
+    expect(await response).toMatch(/200 OK.*finished/s);
+    await run.until(() => run.read('task.finished') !== '');
+    await run.until(() => run.screen.includes('database system is shut down'));
+    await stopped;
+  });
