@@ -20,8 +20,8 @@ export interface ForegroundCommand {
   readonly ended: Promise<number>;
   /** Undefined if it could not be started. */
   readonly pid: number | undefined;
-  /** The first SIGTERM stops the program behind any wrappers, such as npm, and then the wrappers. */
-  kill(signal: NodeJS.Signals): void;
+  /** The first SIGTERM stops the program behind any wrappers, such as npm, and then the wrappers, after `waitMs` at most. */
+  kill(signal: NodeJS.Signals, waitMs?: number): void;
 }
 
 /** Starts the command in the process group of this process, so that the terminal sends its signals to both. `cwd` is its folder. */
@@ -49,18 +49,18 @@ export function runInForeground(
     complain(`cannot run ${program}: ${whyNot(program, cwd, code, cause)}`);
     return code === 'ENOENT' ? 127 : 126;
   });
-  const kill = (signal: NodeJS.Signals) => {
+  const kill = (signal: NodeJS.Signals, waitMs = defaultGraceMs) => {
     if (stop?.signal(signal)) return;
     const isRunning = child.exitCode === null && child.signalCode === null;
-    if (signal === 'SIGTERM' && isRunning && child.pid !== undefined) stop = stopTree(child.pid);
+    if (signal === 'SIGTERM' && isRunning && child.pid !== undefined) stop = stopTree(child.pid, waitMs);
     else child.kill(signal);
   };
   return { ended, pid: child.pid, kill };
 }
 
-/** Never sends SIGKILL. The grace period only limits how long a wrapper waits for its turn. */
-function stopTree(pid: number): GroupStop {
-  const grace = setTimeout(() => stop.expire(), defaultGraceMs).unref();
+/** Never sends SIGKILL. */
+function stopTree(pid: number, waitMs: number): GroupStop {
+  const grace = setTimeout(() => stop.expire(), waitMs).unref();
   const stop: GroupStop = new GroupStop(
     { pid, scope: 'tree', signal: 'SIGTERM', settings: { signalChildren: false } },
     { onTurn: () => grace.refresh(), onOverdue() {}, onStuck() {} },

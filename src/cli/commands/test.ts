@@ -149,7 +149,8 @@ class CommandTask implements RunTask {
 
   /** Null means that the command already has its signal. */
   #endCommand(signal: Signal | null): void {
-    if (signal !== null) this.#command?.kill(signal);
+    // A suspended wrapper needs time for its trap before SIGKILL.
+    if (signal !== null) this.#command?.kill(signal, this.#graceMs / 2);
     setTimeout(() => this.kill(), this.#graceMs).unref();
   }
 

@@ -39,7 +39,7 @@ const processSchema = z.object({
   availability: maybe(
     z.object({ restart: maybe(z.enum(['no', 'on_failure', 'always'])), backoff_seconds: count, max_restarts: count }),
   ),
-  shutdown: maybe(z.object({ command: text, signal: count, timeout_seconds: count, parent_only: maybe(z.boolean()) })),
+  shutdown: maybe(z.object({ command: text, signal: count, timeout_seconds: count, parent_only: flag })),
   watch: maybe(z.object({ paths: z.array(z.object({ path: z.string(), exclude: texts })), debounce: text })),
 });
 type Process = z.output<typeof processSchema>;

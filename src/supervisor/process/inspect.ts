@@ -66,6 +66,7 @@ export function inspect(pids: readonly number[], signal: Signal): readonly Group
       script: scriptOf(command, fileOf),
       catches: catches(constants.signals[signal]),
       ignores: ignores(constants.signals[signal]),
+      catchesSigterm: catches(constants.signals.SIGTERM),
       stdin: fileOf(0),
       stdout: fileOf(1),
       stderr: fileOf(2),

@@ -495,9 +495,9 @@ export class SupervisedProcess {
   }
 
   #noteOverdue(pids: readonly number[]): void {
-    this.#log.note(`still running after ${this.#spec.graceMs / 1000} s: killing ${this.#group?.describe()}`);
+    const killing = `still running after ${this.#spec.graceMs / 1000} s: killing ${this.#group?.describe()}`;
     const hint = overdueHint(pids);
-    if (hint !== null) this.#log.note(hint);
+    this.#log.note(hint === null ? killing : `${killing}; ${hint}`);
   }
 
   #abandoned(): void {

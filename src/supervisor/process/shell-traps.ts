@@ -84,10 +84,17 @@ function functionBody(code: string, command: string): string | null {
   return null;
 }
 
-/** Whether a trap begins by exiting or forwarding SIGTERM, or would cut a grace period short with SIGKILL. */
+/**
+ * Whether a trap should run after the children have exited. It begins by exiting or forwarding SIGTERM, or it would harm
+ * them: with SIGKILL, with a signal too late to merge with ours, or with one that also ends their readers.
+ */
 function isDeferrable(commands: readonly string[]): boolean {
-  const first = commands.find((command) => !/^(?:echo [^>|]*$|trap |sleep )/.test(command)) ?? '';
-  return /^exit\b/.test(commands[0] ?? '') || forwarding.test(first) || commands.some((one) => killing.test(one));
+  if (/^exit\b/.test(commands[0] ?? '') || commands.some((one) => killing.test(one))) return true;
+  const forward = commands.find((one) => forwarding.test(one));
+  if (forward === undefined) return false;
+  const before = commands.slice(0, commands.indexOf(forward));
+  const isFirst = before.every((one) => /^(?:echo [^>|]*$|trap )/.test(one));
+  return isFirst || before.some((one) => one.startsWith('sleep ')) || / (?:0|-\$\$)/.test(forward);
 }
 
 /** Whether a trap skips work if `kill` fails, as it does for a child that has exited. */

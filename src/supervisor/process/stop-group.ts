@@ -11,6 +11,8 @@ import { StopProgress } from './stop-progress.ts';
 
 /** The polling interval doubles from the first value to the second, and starts over after each signal. */
 const pollMs = { min: 2, max: 50 };
+/** A process of another user cannot be suspended, so the wait for that is bounded. */
+const suspendPollsMax = 15;
 
 export interface StopRequest {
   /** The first process of the command. */
@@ -51,6 +53,7 @@ export class GroupStop {
   #delayMs = pollMs.min;
   #isExpired = false;
   #isOverdue = false;
+  #hasSignalledUnlisted = false;
   #isDone = false;
 
   /** Sends the first signals before it returns. */
@@ -65,10 +68,7 @@ export class GroupStop {
       (step) => scope === 'tree' || step.signal !== signal || step.after.length + step.wraps.length + step.holdMs > 0,
     );
     this.#progress = new StopProgress(this.#isOrdered || processes.length > 1 ? this.#steps : [], {
-      suspend: (step) => {
-        this.#suspended.add(step.pid);
-        trySignal(step.pid, 'SIGSTOP');
-      },
+      suspend: (step) => this.#suspend(step),
       signal: (step, sent) => this.#signal(step, sent),
       onTurn: () => {
         this.#isExpired = false;
@@ -104,6 +104,11 @@ export class GroupStop {
   }
 
   async #run(): Promise<void> {
+    // A process takes a pending SIGTERM before a pending SIGSTOP, so no trap may run until the jobs are suspended.
+    const jobs = this.#steps.filter(({ holdMs, after }) => holdMs > 0 && after.length === 0);
+    for (const job of jobs) this.#suspend(job);
+    const isAwake = ({ pid }: StopStep) => this.#table === null || this.#table.status(pid)?.isSuspended === false;
+    for (let polls = 0; polls < suspendPollsMax && jobs.some(isAwake); polls++) if (!(await this.#poll())) return;
     for (;;) {
       const state = this.#progress.advance((step) => this.#isRunning(step), performance.now());
       if (state === 'done') break;
@@ -111,8 +116,8 @@ export class GroupStop {
       if (!(await this.#poll())) return;
     }
     if (this.#request.scope === 'tree') return;
-    // A trap may have left its clean-up running in the background.
-    if (this.#steps.some(({ trap }) => trap === 'signal' || trap === 'other'))
+    // A late command keeps its grace period, as does a clean-up that a trap has left running in the background.
+    if (this.#hasSignalledUnlisted || this.#steps.some(({ trap }) => trap === 'signal' || trap === 'other'))
       while (!this.#isExpired && this.#unlisted().size > 0) if (!(await this.#poll())) return;
     // After any other signal, machine.ts sends SIGTERM to the leftovers.
     if (this.#isOrdered && this.#request.signal === 'SIGTERM') trySignal(-this.#request.pid, 'SIGTERM');
@@ -142,11 +147,18 @@ export class GroupStop {
     return this.#table === null ? isAlive(pid) : this.#table.status(pid)?.groupId === groupId;
   }
 
+  #suspend({ pid }: StopStep): void {
+    this.#suspended.add(pid);
+    trySignal(pid, 'SIGSTOP');
+  }
+
   #signal(step: StopStep, signal: Signal): void {
     if (!this.#isOrdered && signal !== 'SIGKILL') return;
     // A shell runs its trap only after its current command, which may be newer than the plan.
     const hasCommands = step.role === 'wrapper' || (step.role === 'script' && step.signalChildren);
-    for (const pid of hasCommands ? treeMembers(step.pid, this.#unlisted()) : [step.pid]) trySignal(pid, signal);
+    const pids = hasCommands ? treeMembers(step.pid, this.#unlisted()) : [step.pid];
+    for (const pid of pids) trySignal(pid, signal);
+    this.#hasSignalledUnlisted ||= pids.length > 1;
     if (this.#suspended.delete(step.pid)) trySignal(step.pid, 'SIGCONT');
     this.#closePipes(step);
     this.#delayMs = pollMs.min;

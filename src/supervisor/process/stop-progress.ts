@@ -8,7 +8,7 @@ import type { Signal } from './machine.ts';
 import type { StopStep } from './stop-plan.ts';
 
 /** How long a wrapper without a trap may outlive its signal. */
-const wrapperExitMs = 500;
+const wrapperExitMs = 2_000;
 
 export interface StopActions {
   suspend(step: StopStep): void;

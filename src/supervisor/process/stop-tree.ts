@@ -17,6 +17,7 @@ export interface GroupProcess {
   /** Whether it catches, and whether it ignores, the stop signal. Null if the system does not tell. */
   readonly catches: boolean | null;
   readonly ignores: boolean | null;
+  readonly catchesSigterm: boolean | null;
   /** Its standard streams, as `System.openFiles` names them. */
   readonly stdin: string;
   readonly stdout: string;
@@ -88,7 +89,9 @@ function trapsOf(one: Descendant, stopSignal: Signal): Traps {
   const none: Traps = { condition: 'none', needsChildren: false, forwards: false };
   if (!shellCommand.test(command) || (catches === false && ignores === false)) return none;
   const isInteractive = /^\S+(?: -\S+)* -[a-z]*i/.test(command);
-  const hasHandler = catches === true && signal !== 'SIGINT' && !isInteractive;
+  // A subshell has no script to read, but a trap for SIGINT usually names SIGTERM too.
+  const isTelling = signal !== 'SIGINT' || (script === null && one.catchesSigterm === true);
+  const hasHandler = catches === true && isTelling && !isInteractive;
   const hidden: Traps = { condition: hasHandler ? 'signal' : 'unknown', needsChildren: true, forwards: false };
   if (script === null) return hidden;
   const traps = readTraps(command, script, signal);

@@ -55,8 +55,8 @@ it('a trap runs after the grace period of a program that does not exit, and befo
   await run.endBy('SIGTERM');
   for (const name of Object.keys(scripts)) expect(eventsOf(name), name).toMatch(/^up signal saved .*cleaned$/);
   expect(run.lines.filter((line) => line.includes('held up'))).toEqual([
-    expect.stringMatching(/leaving +\| perl \(pid \d+\) held up the stop: set stopSignal, signalChildren or grace/),
-    expect.stringMatching(/foreground +\| perl \(pid \d+\) held up/),
+    expect.stringMatching(/leaving +\| .*; perl \(pid \d+\) held up the stop: set stopSignal, signalChildren or grace/),
+    expect.stringMatching(/foreground +\| .*; perl \(pid \d+\) held up/),
   ]);
 });
 
