@@ -56,6 +56,8 @@ export interface RunFaultsOptions {
   readonly remote: { readonly faults: RemoteFaults } | null;
   /** Writes a line into the log of a process, or of a member that runs elsewhere. */
   readonly note: FaultProcesses['note'];
+  /** True for `test`, a scenario or the library, whose clients are not processes of the run. */
+  readonly isTest: boolean;
   readonly onEvent: (event: RunEvent) => void;
   /** What only the run can do, because it knows its files. */
   readonly ofRun: Pick<FaultTools, 'chooseRelease' | 'newCertificates' | 'giveNewAddress'>;
@@ -71,6 +73,7 @@ export function newRunFaults({
   relay,
   remote,
   note,
+  isTest,
   onEvent,
   ofRun,
 }: RunFaultsOptions): FaultController {
@@ -118,6 +121,7 @@ export function newRunFaults({
     ...tools,
     ...(remote !== null && { adopt: (plan: FaultPlan) => remote.faults.adopt(plan) }),
     standIns,
+    mayTestApplication: () => isTest || supervisor.processes.some(({ spec }) => spec.endpoint === null),
     membersWithDefaultRecovery: () =>
       supervisor.processes.flatMap(({ spec: { name, adminSocket, env, command } }) =>
         adminSocket === null || env[recoveryVariable] || command.includes(recoveryVariable) ? [] : [name],

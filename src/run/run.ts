@@ -212,6 +212,7 @@ export class Run {
       relay: resources.relay,
       remote,
       note: (name, text) => this.#channels.get(name)?.note(text),
+      isTest: options.isIsolated,
       onEvent: (event) => this.observer.record(event),
       ofRun: {
         chooseRelease: (name, release) => resources.etcds.chooseRelease(name, release, this.supervisor.processes),

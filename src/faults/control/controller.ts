@@ -47,6 +47,8 @@ export interface FaultOptions extends FaultTools {
   readonly standIns?: StandIns;
   /** Returns the bundled members for which the user has chosen no recovery. */
   membersWithDefaultRecovery?(): readonly string[];
+  /** False if the run has only etcd members and is not a test, so that advice about their recovery would not apply. */
+  readonly mayTestApplication?: () => boolean;
   /** Returns the running processes and the current leader of each cluster. */
   participants(): Promise<readonly LiveParticipant[]>;
   readonly random: Random;
@@ -244,7 +246,8 @@ export class FaultController {
     const gaps = faults.flatMap((fault) => fault.gaps);
     const isPowerFailure = faults.some(({ lostWrites }) => lostWrites !== undefined);
     const members = this.#options.membersWithDefaultRecovery?.() ?? [];
-    const isMilder = all.some(({ plan }) => dependsOnRecovery(plan, members));
+    const isMilder =
+      this.#options.mayTestApplication?.() === true && all.some(({ plan }) => dependsOnRecovery(plan, members));
     if (isMilder) this.note = recoveryNote;
     return ok({
       text,
