@@ -22,12 +22,15 @@ export function runOptions(
     fileBytes: flags['history-size'] ?? defaultHistoryLimits.fileBytes,
     files: flags['history-files'] ?? defaultHistoryLimits.files,
   };
+  const { members } = flags;
+  const etcdFlags = flags['etcd-flags'] ?? '';
+  const isBesideProcfile = members !== null && flags.procfile !== null;
   return {
     names,
     procfile: flags.procfile ?? (ofFile === defaultProcfile || remote !== null ? null : ofFile),
-    members: flags.members,
-    etcdFlags: flags['etcd-flags'] ?? '',
-    procfileCluster: null,
+    members: isBesideProcfile ? null : members,
+    etcdFlags,
+    procfileCluster: isBesideProcfile ? { members, flags: etcdFlags } : null,
     remote,
     application: null,
     formation: flags.formation,

@@ -33,7 +33,7 @@ export async function withHeadlessRun<T>(
   }
 }
 
-/** Completes the options. Unlike on the command line, `members`, `etcdFlags` and `tls` may come with a Procfile. */
+/** Completes the options. With a Procfile, `members`, `etcdFlags` and `tls` describe the cluster beside it. */
 export function headlessOptions(wanted: Partial<RunOptions>): RunOptions {
   const options = { ...defaultOptions, ...wanted, isIsolated: true };
   const { procfile, members, etcdFlags: flags, tls } = options;

@@ -116,9 +116,8 @@ function withApplication(planned: Planned, options: RunOptions): Planned {
 }
 
 function planCluster(options: RunOptions, members: number, report: Report): Result<Planned, Refusal> {
-  const clash = (['procfile', 'formation'] as const).find((option) => options[option] !== null);
-  if (clash !== undefined) {
-    report(`--members makes a cluster without a Procfile: leave out --${clash}, or use -m etcd=${members}`);
+  if (options.formation !== null) {
+    report('--members alone reads no Procfile: add -f Procfile, or leave out --formation');
     return err('usage');
   }
   const all = planMembers(members, options.etcdFlags);

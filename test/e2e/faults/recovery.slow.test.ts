@@ -53,6 +53,18 @@ it.each([
   expect([exitCode, stderr.split(recoveryNote).length - 1]).toEqual([0, notes]);
 });
 
+it.each([
+  ['--members 1', 'etcd1', 0],
+  ['--members 1 -f Procfile', 'web\netcd1', 1],
+])('start %s runs %j, and points to real etcd only with an application', async (flags, names, notes) => {
+  const script = `"$0" start --detach ${flags} >&2 && "$0" run list && "$0" fault pause etcd1 >&2; "$0" stop >&2`;
+  const { stdout, stderr } = await clusterctl(['exec', 'sh', '-c', script, program], {
+    Procfile: 'web: sleep 1000',
+    'clusterctl.yaml': 'basePort: none',
+  });
+  expect([stdout, stderr.split(recoveryNote).length - 1]).toEqual([names, notes]);
+});
+
 it('the result of a scenario without a setting points to real etcd', async () => {
   const scenario = 'cluster: { members: 1 }\nload: false\nsteps: [{ fault: restart etcd1 }]';
   const { stdout } = await clusterctl(['chaos', 'run', 's.yaml', '--json'], { 's.yaml': scenario });

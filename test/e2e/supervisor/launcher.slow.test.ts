@@ -48,7 +48,7 @@ describe('other commands', () => {
     [['list'], 2, '', 'clusterctl: unknown command list\nDid you mean run list?\n'],
     [['strat'], 2, '', 'clusterctl: unknown command strat\nDid you mean start?\n'],
     [['start', '--mebmers', '3'], 2, '', 'clusterctl: unknown flag --mebmers: did you mean --members?\n'],
-    [['start', '--members', '3', '-f', 'x'], 2, '', 'clusterctl: --members makes a cluster without a Procfile'],
+    [['start', '--members', '3', '-m', 'x=1'], 2, '', 'clusterctl: --members alone reads no Procfile'],
   ])('%j', async (args, code, stdout, stderr) => {
     const run = clusterctl(...args);
     expect((await run.ended).code).toBe(code);
