@@ -31,8 +31,8 @@ const folders = ['cli', 'library', 'ui', 'chaos', 'run', 'faults', 'supervisor',
 /** The files of `src/etcd` that say what a member is, for those who only watch it. */
 const aboutMembers = ['admin-protocol', 'member-endpoint', 'member-status'].map((file) => `src/etcd/${file}.ts`);
 
-/** The releases and recoveries that a member can have. Everything above `src/base` may import them. */
-const memberChoices = ['src/etcd/releases.ts', 'src/etcd/recovery.ts'];
+/** The releases, recoveries and alarms that a member can have. Everything above `src/base` may import them. */
+const memberChoices = ['src/etcd/releases.ts', 'src/etcd/recovery.ts', 'src/etcd/alarms.ts'];
 
 /**
  * The longest matching prefix decides a file's layer. A layer may import itself and the layers listed for it. The

@@ -87,9 +87,9 @@ export type AdminRequest =
   /**
    * Answered with the current state, or with an error while the member is still reading its log. `everyMs` also requests pushes at this
    * interval, with 0 for none. If it is not 0, there is also a push on each change of leader, term or role, and as soon as there is a
-   * state.
+   * state. With `log`, each status on this connection includes the Raft log.
    */
-  | { readonly id: number; readonly op: 'status'; readonly everyMs: number }
+  | { readonly id: number; readonly op: 'status'; readonly everyMs: number; readonly log?: boolean | undefined }
   /** Answered when the other member leads. It is an error if this member does not lead, or if the other one does not take over in time. */
   | { readonly id: number; readonly op: 'move-leader'; readonly to: string }
   /** Begins or ends reports of Raft messages (`AdminMessage`) over this connection. They cost nothing while nobody asks for them. */
@@ -130,6 +130,13 @@ export interface AdminLink extends HeldCounters {
   readonly inProbes: number;
 }
 
+/** The terms of the last entries of a Raft log. */
+export interface AdminLog {
+  readonly lastIndex: number;
+  /** The first known entry of each of the last terms, oldest first. Nothing is reported about earlier entries. */
+  readonly terms: readonly { readonly index: number; readonly term: number }[];
+}
+
 export interface AdminStatus {
   readonly name: string;
   readonly memberId: string;
@@ -158,6 +165,10 @@ export interface AdminStatus {
   /** The time of day by the member's own clock. `atMs` is the real one. */
   readonly clockMs: number;
   readonly links: readonly AdminLink[];
+  /** The cluster's active alarms, such as `NOSPACE`. Absent from older members. */
+  readonly alarms?: readonly string[];
+  /** Present only on request. */
+  readonly log?: AdminLog;
 }
 
 /**

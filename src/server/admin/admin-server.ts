@@ -26,7 +26,7 @@ export interface AdminHandler {
   /** Answers a request. Never rejects. */
   answer(request: AdminRequest): Promise<AdminAnswer>;
   /** Returns null as long as there is nothing to report. */
-  status(): AdminStatus | null;
+  status(withLog: boolean): AdminStatus | null;
 }
 
 interface Client {
@@ -34,6 +34,7 @@ interface Client {
   pushing: NodeJS.Timeout | null;
   /** Whether it wants to hear of Raft messages. */
   wantsMessages: boolean;
+  wantsLog: boolean;
 }
 
 export class AdminServer {
@@ -100,7 +101,7 @@ export class AdminServer {
   }
 
   #serve(socket: Socket): void {
-    const client: Client = { socket, pushing: null, wantsMessages: false };
+    const client: Client = { socket, pushing: null, wantsMessages: false, wantsLog: false };
     this.#clients.add(client);
     let pending = '';
     socket.unref();
@@ -132,6 +133,7 @@ export class AdminServer {
       client.wantsMessages = request.value.on && !client.socket.destroyed;
       this.#countSubscribers();
     }
+    if (request.value.op === 'status') client.wantsLog = request.value.log === true;
     this.#send(client, await this.#handler.answer(request.value));
     if (request.value.op === 'status') this.#schedule(client, request.value.everyMs);
   }
@@ -154,7 +156,7 @@ export class AdminServer {
   }
 
   #push(client: Client): void {
-    const status = this.#handler.status();
+    const status = this.#handler.status(client.wantsLog);
     if (status === null || client.socket.writableLength > unreadBytesMax) return;
     this.#send(client, { event: 'status', status });
   }

@@ -2,6 +2,7 @@
  * What a supervisor can do to this member beyond etcd's own interfaces, if CLUSTERCTL_ADMIN_SOCKET names a socket: see its state
  * immediately, transfer leadership, and inject faults into its links and its disk. Without the variable none of this is even loaded.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { unreachable } from '../../base/assert.ts';
@@ -14,6 +15,7 @@ import {
   type AdminStatus,
   adminOrdersSuffix,
 } from '../../etcd/admin-protocol.ts';
+import { alarmNames } from '../../etcd/alarms.ts';
 import { formatId, parseId } from '../cluster/ids.ts';
 import type { Logger } from '../log/logger.ts';
 import type { LocalMember } from '../member/member.ts';
@@ -23,6 +25,7 @@ import type { WalOptions } from '../storage/wal/options.ts';
 import { AdminServer } from './admin-server.ts';
 import { FaultyClock } from './faulty-clock.ts';
 import { LinkFaults, parsePeers, probeMessage } from './link-faults.ts';
+import { logTerms } from './log-terms.ts';
 import { MessageFeed } from './message-feed.ts';
 import { parseAdminOrders } from './request.ts';
 import { SyncLatency } from './sync-latency.ts';
@@ -91,7 +94,7 @@ export class Admin {
     this.#server = null;
     this.#server = await AdminServer.listen(this.#options.path, {
       answer: (request) => this.#answer(request),
-      status: () => this.#status(),
+      status: (withLog) => this.#status(withLog),
     });
     this.#executeOrders();
   }
@@ -157,7 +160,7 @@ export class Admin {
   async #answer(request: AdminRequest): Promise<AdminAnswer> {
     const { id } = request;
     if (request.op === 'status') {
-      const status = this.#status();
+      const status = this.#status(request.log === true);
       return status === null ? { id, ...notStarted } : { id, ok: true, status };
     }
     if (request.op === 'lose-power') {
@@ -210,11 +213,12 @@ export class Admin {
     return ok(undefined);
   }
 
-  #status(): AdminStatus | null {
+  #status(withLog: boolean): AdminStatus | null {
     if (this.#subject === null) return null;
     const { clock, name } = this.#options;
     const { member, transport } = this.#subject;
-    const { role, term, leader, firstIndex, lastIndex, committed } = member.raftView();
+    const raft = member.raftView();
+    const { role, term, leader, firstIndex, lastIndex, committed } = raft;
     const size = member.databaseSize();
     return {
       name,
@@ -236,6 +240,8 @@ export class Admin {
       syncP99Ms: this.#latency.p99Ms(),
       syncsHit: this.diskFaults.hits,
       clockMs: this.clock.now(),
+      alarms: [...new Set(member.alarms().map(({ alarm }) => alarmNames[alarm] ?? String(alarm)))],
+      ...(withLog && { log: logTerms(raft) }),
       links: transport.peerIds().map((peer) => ({
         peer: formatId(peer),
         active: transport.activeSince(peer) !== null && !this.linkFaults.isSevered(peer),

@@ -50,17 +50,22 @@ export class MessageFeed {
 
   /** Called for each message that leaves, with what faults do to it. */
   readonly sent = (message: Message, verdict: FaultVerdict): void => {
-    if (!this.#subscribers.hasSubscribers()) return;
-    if (this.#isTold('sent', message)) this.#add('sent', message, fateOf(verdict));
+    if (this.#subscribers.hasSubscribers() && this.#isTold('sent', message))
+      this.#add('sent', message, fateOf(verdict));
     // A leader that steps down has missed no leader until then.
-    if (fromLeaders.has(message.type)) this.#leaderMs = performance.now();
+    this.#noteLeader(message);
   };
 
   /** Called for each message that Raft gets from another member. */
   received(message: Message): void {
-    if (!this.#subscribers.hasSubscribers()) return;
-    if (this.#isTold('received', message)) this.#add('received', message, null);
-    if (fromLeaders.has(message.type)) this.#leaderMs = performance.now();
+    if (this.#subscribers.hasSubscribers() && this.#isTold('received', message)) this.#add('received', message, null);
+    this.#noteLeader(message);
+  }
+
+  /** Heartbeats count even without subscribers, because one may join during the silence. Probes have no term. */
+  #noteLeader({ type, term }: Message): void {
+    const counts = type === messageType.heartbeat || (this.#subscribers.hasSubscribers() && fromLeaders.has(type));
+    if (counts && term > 0) this.#leaderMs = performance.now();
   }
 
   #isTold(seen: AdminMessage['seen'], { type, from, to, term }: Message): boolean {

@@ -39,7 +39,11 @@ const requests: Readonly<Record<AdminRequest['op'], Check<AdminRequest>>> = {
   'set-disk': atLeast({ ...head('set-disk'), rule: diskRule }),
   'set-clock': atLeast({ ...head('set-clock'), rule: clockRule }),
   'lose-power': atLeast(head('lose-power')),
-  status: atLeast({ ...head('status'), everyMs: orElse(integerFrom(0, Number.MAX_SAFE_INTEGER), 0) }),
+  status: atLeast({
+    ...head('status'),
+    everyMs: orElse(integerFrom(0, Number.MAX_SAFE_INTEGER), 0),
+    log: orElse(flag, undefined),
+  }),
   'move-leader': atLeast({ ...head('move-leader'), to: anyText }),
   messages: atLeast({ ...head('messages'), on: flag }),
   probe: atLeast({ ...head('probe'), peers: anyListOf(anyText) }),

@@ -18,6 +18,8 @@ export interface RaftView {
   readonly successor: bigint;
   /** Returns the last index that this leader knows a member to have on disk. */
   matchOf(id: bigint): number;
+  /** Returns the term of an entry, or null if the entry is not in memory. */
+  termAt(index: number): number | null;
 }
 
 /** Times in milliseconds, as exact as a heartbeat interval. */
@@ -39,5 +41,6 @@ export function raftView({ role, term, leader, log, configuration, leadership }:
     voters: configuration.voters,
     successor: leadership?.successor ?? 0n,
     matchOf: leadership?.matchOf ?? (() => 0),
+    termAt: (index) => log.termAt(index),
   };
 }

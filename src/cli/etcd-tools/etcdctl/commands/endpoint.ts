@@ -2,6 +2,7 @@
 
 import type { FlagValues } from '../../../../base/cobra/flags.ts';
 import { Duration } from '../../../../base/duration.ts';
+import { alarmNames } from '../../../../etcd/alarms.ts';
 import { errorText } from '../../../../etcd/client/call-failure.ts';
 import { alarmAction } from '../../../../etcd/proto/etcdserverpb-maintenance.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
@@ -15,7 +16,6 @@ import {
   healthOutput,
   statusText,
 } from '../printers/endpoints.ts';
-import { alarmNames } from '../printers/text.ts';
 import type { Session } from '../session.ts';
 
 export async function health(session: Session): Promise<void> {

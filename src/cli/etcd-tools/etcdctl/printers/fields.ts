@@ -1,10 +1,12 @@
 /** Prints answers as lines of names and values. Pure. */
+
 import { goQuote, goQuoteBytes } from '../../../../base/go/quote.ts';
+import { alarmNames } from '../../../../etcd/alarms.ts';
 import type { ResponseHeader } from '../../../../etcd/proto/etcdserverpb-kv.ts';
 import type { ResponseOf } from '../../../../etcd/proto/methods.ts';
 import type { KeyValue } from '../../../../etcd/proto/mvccpb.ts';
 import type { AnswerPrinter, Pieces, Style } from './answer-printer.ts';
-import { alarmNames, eventNames, hex16, nameOfValue, permissionNames, quoted } from './text.ts';
+import { eventNames, hex16, nameOfValue, permissionNames, quoted } from './text.ts';
 
 /** An answer of which only the header is shown. */
 const onlyHeader = ({ header }: { readonly header: ResponseHeader | null }, _request: unknown, style: Style): string =>

@@ -1,12 +1,14 @@
 /** Prints answers for people, as etcdctl does by default. Pure. */
+
 import { textOfBytes } from '../../../../base/byte-text.ts';
+import { alarmNames } from '../../../../etcd/alarms.ts';
 import { prefixEnd } from '../../../../etcd/client/key-range.ts';
 import type { Permission } from '../../../../etcd/proto/authpb.ts';
 import type { ResponseOf } from '../../../../etcd/proto/methods.ts';
 import type { KeyValue } from '../../../../etcd/proto/mvccpb.ts';
 import type { AnswerPrinter, Pieces, Style } from './answer-printer.ts';
 import { memberRow } from './table.ts';
-import { alarmNames, eventNames, hex16, hexEscaped, nameOfValue } from './text.ts';
+import { eventNames, hex16, hexEscaped, nameOfValue } from './text.ts';
 
 const lineFeed = Buffer.from('\n');
 

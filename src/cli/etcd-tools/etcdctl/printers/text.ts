@@ -23,7 +23,6 @@ export function quoted(bytes: Uint8Array): string {
 }
 
 export const eventNames = ['PUT', 'DELETE'];
-export const alarmNames = ['NONE', 'NOSPACE', 'CORRUPT'];
 export const permissionNames = ['READ', 'WRITE', 'READWRITE'];
 
 /** Returns the name of an enum's value, or its number if it has none. */
