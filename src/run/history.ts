@@ -16,6 +16,8 @@ export interface RunHistory {
   readonly takenBy: number | null;
   /** Returns the writer for a process, which is the same each time. Null if there is no history. */
   writerOf(name: string): HistoryWriter | null;
+  /** Returns why some output cannot be written at the moment, if so. */
+  error(): string | undefined;
   close(): Promise<void>;
 }
 
@@ -41,28 +43,38 @@ export function openHistory(source: Source, limits: HistoryLimits | null, report
   }
 }
 
-const none: RunHistory = { folder: null, takenBy: null, writerOf: () => null, close: async () => {} };
+const none: RunHistory = {
+  folder: null,
+  takenBy: null,
+  writerOf: () => null,
+  error: () => undefined,
+  close: async () => {},
+};
 
 function writing(folder: string, limits: HistoryLimits, release: () => void, report: Report): RunHistory {
   const writers = new Map<string, HistoryWriter>();
   const pool = new BlockPool();
-  let broken = false;
+  let openError: unknown;
   return {
     folder,
     takenBy: null,
     writerOf(name) {
       const known = writers.get(name);
-      if (known !== undefined || broken) return known ?? null;
+      if (known !== undefined || openError !== undefined) return known ?? null;
       try {
         const writer = new HistoryWriter(folder, name, limits, pool);
-        writer.onFailed = (error) => report(warning(`the log history of ${name} ends here: ${messageOf(error)}`));
+        writer.onFailed = (error) => report(warning(`the log history of ${name} is interrupted: ${messageOf(error)}`));
         writers.set(name, writer);
         return writer;
       } catch (error) {
-        broken = true;
+        openError = error;
         cannot(error, report);
         return null;
       }
+    },
+    error() {
+      const error = openError ?? [...writers.values()].find((writer) => writer.error !== undefined)?.error;
+      return error === undefined ? undefined : messageOf(error);
     },
     async close() {
       await Promise.all([...writers.values()].map((writer) => writer.close()));

@@ -1,17 +1,42 @@
 /** Writes the log history of a process. */
-import { closeSync, fstatSync, ftruncateSync, openSync, renameSync, unlink } from 'node:fs';
+
+import {
+  closeSync,
+  existsSync,
+  fstatSync,
+  ftruncateSync,
+  openSync,
+  renameSync,
+  rmSync,
+  unlink,
+  writeFileSync,
+} from 'node:fs';
+import { messageOf } from '../../base/thrown.ts';
 import { makeFolder } from '../make-folder.ts';
 import { fileOutput } from '../output/open-output.ts';
 import type { Output } from '../output/output.ts';
 import { BlockPool } from '../output/text-blocks.ts';
 import { agesOf, defaultHistoryLimits, type HistoryLimits, historyFile, olderFile } from './files.ts';
-import { type HistoryStream, headerText } from './format.ts';
+import { type HistoryRecord, type HistoryStream, headerText } from './format.ts';
 import { endOfRecords } from './tail.ts';
 import { type ProcessStream, readUnfinished, removeUnfinished, writeUnfinished } from './unfinished.ts';
 
 const flushTimeoutMs = 1_000;
 /** How long output is gathered before it is written. Readers look less often than this, and a flood is cheaper in larger pieces. */
 const gatherMs = 10;
+/** The interval between two attempts to write again after a failure. */
+const retryMs = 1_000;
+/** How much of the newest output waits in memory during a failure. */
+const backlogBytesMax = 256 * 1024;
+/** The free space that ends a failure, besides that for the backlog. A full disk still takes the rest of a file's last block. */
+const spareBytes = 16 * 1024;
+
+interface Failure {
+  readonly error: Error;
+  readonly sinceMs: number;
+  readonly backlog: HistoryRecord[];
+  backlogBytes: number;
+}
 
 export class HistoryWriter {
   readonly #folder: string;
@@ -28,9 +53,10 @@ export class HistoryWriter {
   #ending = false;
   /** Called when the disk does not keep up (true), and when it has caught up (false). */
   onCongestion: (congested: boolean) => void = () => {};
-  /** Called once when the files cannot be written any more (the disk is full, the folder is gone). What comes after that is dropped. */
+  /** Called when the files cannot be written (the disk is full, the folder is gone). The writer resumes as soon as they can. */
   onFailed: (error: Error) => void = () => {};
-  #failed = false;
+  #failure: Failure | null = null;
+  #retry: NodeJS.Timeout | undefined;
 
   /** Opens the files and appends to what is there. Throws if that fails. Several writers may share a `pool`. */
   constructor(folder: string, name: string, limits = defaultHistoryLimits, pool = new BlockPool()) {
@@ -40,16 +66,19 @@ export class HistoryWriter {
     this.#limits = limits;
     this.#pool = pool;
     this.#file = historyFile(folder, name);
-    this.#descriptor = openSync(this.#file, 'a+', 0o600);
-    this.#bytes = endOfRecords(this.#descriptor);
-    // Readers would take what comes next for the rest of a record that was cut short.
-    if (this.#bytes < fstatSync(this.#descriptor).size) ftruncateSync(this.#descriptor, this.#bytes);
+    this.#descriptor = openAfterRecords(this.#file);
+    this.#bytes = fstatSync(this.#descriptor).size;
     this.#output = this.#open(null);
     // A supervisor that was killed has left these.
     for (const { timeMs, stream, block } of this.#bytes === 0 ? [] : readUnfinished(folder, name)) {
       this.append(timeMs, stream, block);
       if (stream !== 'n') this.dropUnfinished(stream);
     }
+  }
+
+  /** Why the files cannot be written at the moment, if so. */
+  get error(): Error | undefined {
+    return this.#failure?.error;
   }
 
   /** Lets readers see a line that is not complete yet, until `dropUnfinished` is called. `block` is that line with a newline. */
@@ -64,7 +93,6 @@ export class HistoryWriter {
   /** Appends a block of whole lines. The caller may change the block afterwards. */
   append(timeMs: number, stream: HistoryStream, block: Buffer): void {
     let rest = block;
-    if (this.#failed) return;
     for (let cut = this.#cutOf(rest); cut > 0; cut = this.#cutOf(rest)) {
       this.#add(timeMs, stream, rest.subarray(0, cut));
       rest = rest.subarray(cut);
@@ -82,6 +110,10 @@ export class HistoryWriter {
   }
 
   #add(timeMs: number, stream: HistoryStream, block: Buffer): void {
+    if (this.#failure !== null) {
+      addToBacklog(this.#failure, { timeMs, stream, block: Buffer.from(block) });
+      return;
+    }
     const header = headerText(timeMs, stream, block.length);
     this.#output.writeLatin1(header);
     this.#output.writeCopy(block);
@@ -92,10 +124,12 @@ export class HistoryWriter {
   /** Resolves when everything is written, or when the disk has taken nothing for a second. */
   async close(): Promise<void> {
     this.#ending = true;
-    await this.#retire();
+    clearInterval(this.#retry);
+    if (this.#failure !== null && (await this.#retired) && existsSync(this.#folder)) this.#resume();
+    if (this.#failure === null) await this.#retire();
   }
 
-  /** Starts a new file. If that fails, because the folder is gone, for example, the run continues without a history. */
+  /** Starts a new file. If that fails, because the folder is gone, for example, the run continues. */
   #tryRotate(): void {
     try {
       this.#rotate();
@@ -105,10 +139,35 @@ export class HistoryWriter {
   }
 
   #fail(error: Error): void {
-    if (this.#failed) return;
-    this.#failed = true;
+    if (this.#failure !== null) return;
+    this.#failure = { error, sinceMs: Date.now(), backlog: [], backlogBytes: 0 };
     this.onCongestion(false);
     this.onFailed(error);
+    if (this.#ending) return;
+    void this.#retire().then(() => {
+      if (!this.#ending) this.#retry = setInterval(() => this.#resume(), retryMs).unref();
+    });
+  }
+
+  /** Ends a failure if the disk has room again. All earlier files must be closed. */
+  #resume(): void {
+    if (this.#failure === null) return;
+    const { error, sinceMs, backlog, backlogBytes } = this.#failure;
+    const note = Buffer.from(
+      `lines may be missing here, because the log history could not be written: ${messageOf(error)}\n`,
+    );
+    try {
+      makeFolder(this.#folder, 0o700);
+      requireSpace(`${this.#file}.probe`, backlogBytes + spareBytes);
+      this.#descriptor = openAfterRecords(this.#file, `${headerText(sinceMs, 'n', note.length)}${note}`);
+    } catch {
+      return; // the failure has been reported, and lasts
+    }
+    clearInterval(this.#retry);
+    this.#failure = null;
+    this.#bytes = fstatSync(this.#descriptor).size;
+    this.#output = this.#open(null);
+    for (const { timeMs, stream, block } of backlog) this.#add(timeMs, stream, block);
   }
 
   #rotate(): void {
@@ -146,7 +205,7 @@ export class HistoryWriter {
     if (congested) this.#congested.add(output);
     else this.#congested.delete(output);
     const now = this.#congested.size > 0;
-    if (now !== before && !this.#failed) this.onCongestion(now);
+    if (now !== before && this.#failure === null) this.onCongestion(now);
   }
 
   /** The timeout of a file begins after its predecessor is complete, because nothing is written to it before. */
@@ -162,4 +221,34 @@ export class HistoryWriter {
     closeSync(descriptor);
     return true;
   }
+}
+
+/** Opens a file to append after its last whole record, and writes `record` there. Throws the OS error. */
+function openAfterRecords(file: string, record?: string): number {
+  const descriptor = openSync(file, 'a+', 0o600);
+  try {
+    const end = endOfRecords(descriptor);
+    // Readers would take what comes next for the rest of a record that was cut short.
+    if (end < fstatSync(descriptor).size) ftruncateSync(descriptor, end);
+    if (record !== undefined) writeFileSync(descriptor, record);
+    return descriptor;
+  } catch (error) {
+    closeSync(descriptor);
+    throw error;
+  }
+}
+
+/** Throws unless a file of this size can be written. Unlike statfs, that also respects quotas. */
+function requireSpace(file: string, bytes: number): void {
+  try {
+    writeFileSync(file, Buffer.alloc(bytes), { mode: 0o600 });
+  } finally {
+    rmSync(file, { force: true });
+  }
+}
+
+function addToBacklog(failure: Failure, record: HistoryRecord): void {
+  failure.backlog.push(record);
+  failure.backlogBytes += record.block.length;
+  while (failure.backlogBytes > backlogBytesMax) failure.backlogBytes -= failure.backlog.shift()?.block.length ?? 0;
 }

@@ -26,7 +26,7 @@ describe('clusterctl start', () => {
     const run = runIn({ XDG_STATE_HOME: join(place.cwd, 'state') }, 'start', '--history-size', '64K');
     await run.seen(/2000/);
     rmSync(join(place.cwd, 'state'), { recursive: true });
-    await run.complained(/warning: the log history of web ends here: \S+: no such file or directory/);
+    await run.complained(/warning: the log history of web is interrupted: \S+: no such file or directory/);
     expect(await run.endBy('SIGINT')).toMatchObject({ code: 0 });
   });
 

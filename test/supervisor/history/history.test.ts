@@ -18,6 +18,7 @@ import { decodeRecords, type HistoryRecord, headerText } from '../../../src/supe
 import { HistoryWriter } from '../../../src/supervisor/history/history.ts';
 import { lockHistory } from '../../../src/supervisor/history/lock.ts';
 import { HistoryReader } from '../../../src/supervisor/history/reader.ts';
+import { until } from '../../support/until.ts';
 
 const historyBytesMax = defaultHistoryLimits.fileBytes;
 
@@ -88,12 +89,24 @@ describe('a history that cannot go on', () => {
 
   it.runIf(existsSync('/dev/full'))('says so when the disk is full (needs /dev/full)', async () => {
     symlinkSync('/dev/full', historyFile(folder, 'a'));
-    const failed = new Promise<Error>((resolve) => {
-      const writer = new HistoryWriter(folder, 'a');
-      writer.onFailed = resolve;
-      writer.append(1, 'o', Buffer.from('x\n'));
-    });
-    expect((await failed).message).toContain('ENOSPC');
+    const writer = new HistoryWriter(folder, 'a');
+    writer.append(1, 'o', Buffer.from('x\n'));
+    expect((await until(() => writer.error)).message).toContain('ENOSPC');
+    await writer.close();
+  });
+
+  it('resumes after the last whole record, with a note and the output that has waited', async () => {
+    const writer = new HistoryWriter(folder, 'a', { fileBytes: 1_000, files: 2 });
+    rmSync(folder, { recursive: true });
+    writer.append(1, 'o', Buffer.from(`${'x'.repeat(999)}\n`));
+    writer.append(2, 'o', Buffer.from('during\n'));
+    mkdirSync(folder);
+    writeFileSync(historyFile(folder, 'a'), '#0 o 7\nbefore\n#1 o 1000\nxx');
+    await until(() => writer.error === undefined);
+    writer.append(3, 'o', Buffer.from('after\n'));
+    await writer.close();
+    const lines = new HistoryReader(folder, 'a').read().map(({ block }) => block.toString());
+    expect(lines.join('')).toMatch(/^before\nlines may be missing here.*\nduring\nafter\n$/);
   });
 
   it('is refused where a lock cannot be removed, instead of trying for ever', () => {
