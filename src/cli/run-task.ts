@@ -1,7 +1,9 @@
 /** The task for which a run is started: to report readiness to a parent, or to run a test command. */
+import { warning } from '../base/notice.ts';
 import { err, type Result } from '../base/result.ts';
 import { untilReady } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
+import { alarmWarnings } from '../supervisor/observe/cluster-progress.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import { complain, quoteOutput } from './complain.ts';
@@ -16,14 +18,19 @@ export interface RunTask {
   kill(): void;
 }
 
-/** Resolves when the processes are ready, by default all. On failure, prints the reason and the output, and returns the exit code. */
+const statusTimeoutMs = 1_000;
+
+/** Resolves when the processes are ready, by default all, and warns of alarms. On failure, prints the reason and the output, and returns the exit code. */
 export async function becomeReady(
   run: Run,
   timeoutMs: number,
   only?: readonly SupervisedProcess[],
 ): Promise<Result<void, number>> {
   const ready = await untilReady(run, timeoutMs, only);
-  if (ready.ok) return ready;
+  if (ready.ok) {
+    for (const text of alarmWarnings(await run.observer.pollRoles(statusTimeoutMs))) complain(warning(text));
+    return ready;
+  }
   const { type, reason, words } = ready.error;
   complain(reason);
   quoteOutput(words);

@@ -5,7 +5,7 @@ import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { portIn } from '../supervisor/config/ports.ts';
 import { defaultTiming, type ReadyCheck } from '../supervisor/ready/check.ts';
 import { resolveReady } from '../supervisor/ready/setting.ts';
-import type { RunOptions } from './options.ts';
+import { type RunOptions, stateDirOf } from './options.ts';
 import { endpointOf } from './process-endpoint.ts';
 import type { ProcessSettings } from './process-settings.ts';
 
@@ -29,8 +29,11 @@ export async function readyCheckOf(
   const found = await endpointOf({ command, env, cwd, settings: all.etcd, port }, options);
   if (!found.ok) return found;
   const endpoint = found.value;
-  if (own.ready === null && endpoint !== null)
-    return ok({ endpoint, ready: { type: 'etcd', endpoint, ...defaultTiming } });
+  if (own.ready === null && endpoint !== null) {
+    // For a test or a scenario, a cluster with an alarm has not recovered.
+    const alarms = options.isIsolated ? {} : { toleratesAlarms: { stateDir: stateDirOf(options) } };
+    return ok({ endpoint, ready: { type: 'etcd', endpoint, ...alarms, ...defaultTiming } });
+  }
   const ready =
     all.ready === null ? ok({ type: 'started' } as const) : resolveReady(all.ready, port, { ...env, ...all.env });
   if (!ready.ok) return ready;

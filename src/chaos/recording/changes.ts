@@ -55,12 +55,13 @@ function processFields({
   };
 }
 
-/** The timers of elections change all the time, and follow from the messages. */
+/** The timers of elections change all the time, and follow from the messages. Raft logs are known only while a dashboard shows them. */
 function memberFields({
   lag,
   updatedMs: _,
   heardMs: __,
   campaignInMs: ___,
+  log: ____,
   ...facts
 }: MemberFacts): Omit<MemberRecord, 'type' | 'at' | 'name'> {
   const { commitsPerSecond, syncP99Ms } = facts;

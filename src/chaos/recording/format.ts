@@ -123,6 +123,7 @@ const member = z.object({
   dbBytes: number.nullable().optional(),
   dbInUseBytes: number.nullable().optional(),
   syncP99Ms: number.nullable().optional(),
+  alarms: names.optional(),
   clientUrl: text.optional(),
   healthMs: number.nullable().optional(),
   clientError: text.nullable().optional(),

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { plainText } from '../../base/plain-text.ts';
 import { askSupervisor } from '../../supervisor/control/client.ts';
 import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
+import { alarmWarnings } from '../../supervisor/observe/cluster-progress.ts';
 import { rivalsText } from '../../supervisor/observe/event-text.ts';
 import { bytesText, countText, latencyText } from '../../supervisor/observe/format.ts';
 import {
@@ -164,12 +165,14 @@ function declaredLines({ processes, clusters = [] }: Observation): string[] {
   ];
 }
 
-function etcdLines({ processes }: Observation): string[] {
+function etcdLines(observation: Observation): string[] {
+  const { processes } = observation;
   const etcds = processes.filter(isEtcd);
   if (etcds.length === 0) return [];
   const names = new Map(processes.map(({ name, member }) => [member?.memberId ?? '', name]));
   return [
     ...tableLines([columns, ...etcds.map((process) => memberRow(process, process.member, names))]),
+    ...alarmWarnings(observation),
     ...etcds.flatMap(silenceOf),
     ...processes.flatMap(({ name, state, proxy }) =>
       proxy === undefined ? [] : [`${name}: a proxy at ${proxy}, ${state}`],

@@ -2,6 +2,7 @@
 
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
+import { alarmsIn } from '../alarms.ts';
 import { httpEndpoint, type MemberEndpoint } from '../member-endpoint.ts';
 import { type MemberFailure, type MemberStatus, needsRoot } from '../member-status.ts';
 import { memberListResponse } from '../proto/etcdserverpb-cluster.ts';
@@ -62,21 +63,28 @@ export class MemberProbe {
   }
 
   /**
-   * Succeeds if an etcd takes part in its cluster. Its /health page says so too, but logs two lines
+   * Succeeds if an etcd takes part in its cluster, with a line for each of its alarms. Its /health page says so too, but logs two lines
    * each time that it does not. A program that waits for a leader asks often, and these lines would bury those about the election.
    */
-  async takesPart(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<void, string>> {
+  async takesPart(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<readonly string[], string>> {
     const status = await this.status(endpoint, timeoutMs);
-    if (!status.ok) {
-      // With authentication, only root gets the status. The page answers everybody.
-      const asked = needsRoot(status.error) ? await this.#askedHealth(endpoint, timeoutMs) : err(status.error.text);
-      return asked.ok ? ok(undefined) : err(`${endpoint.url}: ${asked.error}`);
-    }
-    const { leader, errors } = status.value;
-    if (leader === '0') return err(`${endpoint.url} does not know a leader`);
-    if (errors.length > 0) return err(`${endpoint.url}: ${errors.join(', ').trim()}`);
+    if (status.ok && status.value.leader === '0') return err(`${endpoint.url} does not know a leader`);
+    if (status.ok && status.value.errors.length > 0) return ok(status.value.errors);
+    if (!status.ok && !needsRoot(status.error)) return err(`${endpoint.url}: ${status.error.text}`);
+    if (!status.ok) return this.#takesPartByPage(endpoint, timeoutMs);
     const health = await this.health(endpoint, timeoutMs);
-    return health.ok ? ok(undefined) : err(`${endpoint.url}: ${health.error}`);
+    return health.ok ? ok([]) : err(`${endpoint.url}: ${health.error}`);
+  }
+
+  /** With authentication, only root gets the status. The page answers everybody, but checks nothing else once it has found an alarm. */
+  async #takesPartByPage(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<readonly string[], string>> {
+    const page = await getPage(httpEndpoint(endpoint), '/health', timeoutMs);
+    if (!page.ok) return err(`${endpoint.url}: ${page.error}`);
+    if (page.value.status === 200) return ok([]);
+    const alarms = alarmsIn([page.value.body]);
+    if (alarms.length === 0) return err(`${endpoint.url}: /health answers ${page.value.status}`);
+    const rest = await this.page(endpoint, '/health?exclude=NOSPACE&exclude=CORRUPT', timeoutMs);
+    return rest.ok ? ok(alarms.map((alarm) => `alarm:${alarm}`)) : err(`${endpoint.url}: ${rest.error}`);
   }
 
   /** Measures the health where only users may read. The etcd then makes the read itself. */

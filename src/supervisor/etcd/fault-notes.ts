@@ -4,7 +4,7 @@
  */
 import { closeSync, existsSync, openSync, renameSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { tryOr } from '../../base/try-or.ts';
-import { readIfThere, removeIfThere } from '../small-files.ts';
+import { namesIn, readIfThere, removeIfThere } from '../small-files.ts';
 
 export type FaultNote =
   /** These changes have to be undone before the member runs without the fault. */
@@ -72,6 +72,11 @@ export function writeAlarmNote(dataDir: string, memberId: bigint): void {
 export function readAlarmNote(dataDir: string): bigint | null {
   const text = readIfThere(alarmNoteOf(dataDir));
   return /^\d+$/.test(text) ? BigInt(text) : null;
+}
+
+/** Whether a fault has raised an alarm on a member whose data directory is in this folder. */
+export function hasAlarmNotes(stateDir: string): boolean {
+  return namesIn(stateDir).some((name) => name.endsWith(alarmNoteOf('')));
 }
 
 export function removeAlarmNote(dataDir: string): void {

@@ -2,7 +2,9 @@
  * Reads from an observation who leads each cluster, and who has caught up. Faults, waits and the library all ask here. The timeline of
  * leaders comes from `leadership.ts`, which also has to judge reports that arrive late. Pure.
  */
+
 import { quorumOf } from '../../base/quorum.ts';
+import { alarmAdvice } from '../../etcd/alarms.ts';
 import { etcdCluster } from '../config/clusters.ts';
 import { inTerm, rivalsText } from './event-text.ts';
 import {
@@ -201,6 +203,22 @@ export function declaredOf(
   { clusters }: Pick<Observation, 'clusters'>,
 ): ClusterFacts | undefined {
   return clusters?.find(({ name }) => name === first?.member.clusterId);
+}
+
+/** Returns a cluster's alarms as its most advanced running member reports them, because an isolated member misses changes. */
+export function alarmsOf(members: readonly Member[]): readonly string[] | undefined {
+  const reporting = members.filter((one) => isAlive(one) && one.member.alarms !== undefined);
+  return reporting.sort((a, b) => (b.member.appliedIndex ?? 0) - (a.member.appliedIndex ?? 0))[0]?.member.alarms;
+}
+
+/** Returns a sentence for each cluster that has an alarm. It names the members if the run has several clusters. */
+export function alarmWarnings({ processes }: Observation): readonly string[] {
+  const clusters = clustersOf(processes);
+  return clusters.flatMap((members) => {
+    const alarms = alarmsOf(members) ?? [];
+    const prefix = clusters.length > 1 ? `${members.map(({ name }) => name).join(', ')}: ` : '';
+    return alarms.length === 0 ? [] : prefix + alarmAdvice(alarms);
+  });
 }
 
 /** Returns the members of a cluster that have a vote. Learners have none, nor have members that a fault has removed. */

@@ -1,9 +1,12 @@
 /** Keeps the facts about one member up to date, wherever they come from. Pure. */
+
 import type { AdminStatus } from '../../etcd/admin-protocol.ts';
+import { alarmsIn } from '../../etcd/alarms.ts';
 import type { MemberStatus } from '../../etcd/member-status.ts';
 import type { Claim } from './leadership.ts';
 import { type MetricsReading, quantile } from './metrics-text.ts';
 import type { MemberFacts } from './model.ts';
+import { logAfter } from './raft-log.ts';
 
 /** The facts about a member, and what the next ones are compared with. */
 export interface TrackedMember {
@@ -77,7 +80,7 @@ export function ended(record: TrackedMember): TrackedMember {
     healthMs: null,
     clientError: null,
   };
-  const over = { ...unknown, heardMs: null, campaignInMs: null };
+  const over = { ...unknown, heardMs: null, campaignInMs: null, log: undefined };
   return { ...record, facts: { ...record.facts, ...over }, base: null };
 }
 
@@ -103,6 +106,8 @@ export function withAdmin(record: TrackedMember, status: AdminStatus): TrackedMe
     campaignInMs: status.election?.campaignInMs ?? null,
     raftIndex: status.committed,
     appliedIndex: status.applied,
+    alarms: alarmsAfter(record.facts, status.alarms),
+    log: logAfter(record.facts, status),
     source: 'admin',
     updatedMs: atMs,
   };
@@ -121,7 +126,16 @@ export function withPolled(
   const inUse = { dbInUseBytes: dbInUseBytes === 0 ? null : dbInUseBytes };
   // A member that no longer belongs to a cluster reports no version.
   const version = rest.version === '' ? counted.facts.version : rest.version;
-  return { ...counted, facts: { ...counted.facts, ...rest, ...inUse, version, role, source: 'poll', updatedMs: atMs } };
+  const alarms = alarmsAfter(record.facts, alarmsIn(status.errors));
+  return {
+    ...counted,
+    facts: { ...counted.facts, ...rest, ...inUse, version, alarms, role, source: 'poll', updatedMs: atMs },
+  };
+}
+
+/** An unchanged list keeps its identity, so that a recording does not repeat it. */
+function alarmsAfter({ alarms }: MemberFacts, reported: MemberFacts['alarms']): MemberFacts['alarms'] {
+  return alarms?.join() === reported?.join() ? alarms : reported;
 }
 
 /** Adds what a line of the member's log says. */

@@ -5,7 +5,7 @@
  * Timestamps named `…Ms` are Unix time in milliseconds, unless the name says monotonic. Ids are unpadded hex.
  */
 
-import type { AdminMessage } from '../../etcd/admin-protocol.ts';
+import type { AdminLog, AdminMessage } from '../../etcd/admin-protocol.ts';
 import type { Address } from '../participant.ts';
 import type { Exit } from '../process/machine.ts';
 
@@ -37,6 +37,10 @@ export interface MemberFacts {
   readonly heardMs: number | null;
   /** How soon the member would campaign. */
   readonly campaignInMs: number | null;
+  /** The cluster's active alarms, such as `NOSPACE`. Absent if the member has not reported them. */
+  readonly alarms?: readonly string[] | undefined;
+  /** Only bundled members report their Raft log, and only while a dashboard shows it. */
+  readonly log?: RaftLogFacts | undefined;
   /** Empty in a declared cluster. */
   readonly clientUrl: string;
   /** The latency of the last health check. Null if it failed or none was made. */
@@ -50,6 +54,11 @@ export interface MemberFacts {
   /** Bundled members push over their admin socket, and other etcds are polled. The rest serve declared clusters. */
   readonly source: 'admin' | 'poll' | 'exec' | 'http' | 'log';
   readonly updatedMs: number;
+}
+
+export interface RaftLogFacts extends AdminLog {
+  /** The first and last index of the uncommitted entries that the member was seen to discard, and its term then. */
+  readonly replaced?: { readonly from: number; readonly to: number; readonly inTerm: number } | undefined;
 }
 
 /** A process that is a member of a cluster. */
@@ -276,6 +285,8 @@ export interface Observation {
   readonly calls?: readonly CallFacts[];
   /** Absent if none is declared. */
   readonly services?: readonly ServiceFacts[];
+  /** Why output does not reach the log history. Absent while it does. */
+  readonly historyError?: string | undefined;
   readonly faults: readonly FaultFacts[];
   /** The last `eventsMax` events of the run, oldest first. New ones are appended, and `atMs` never decreases. */
   readonly events: readonly RunEvent[];

@@ -10,7 +10,9 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { abridged } from '../../base/shortened.ts';
 import { onLoopback } from '../../base/system/loopback.ts';
 import { messageOf } from '../../base/thrown.ts';
+import { alarmAdvice, alarmsIn } from '../../etcd/alarms.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
+import { hasAlarmNotes } from '../etcd/fault-notes.ts';
 import { durationText } from '../observe/event-text.ts';
 import { describeExit } from '../process/machine.ts';
 import {
@@ -72,9 +74,8 @@ async function request(
   limit: AbortSignal,
 ): Promise<AttemptResult> {
   if (check.type === 'http') return getEither(check, context, limit);
-  const result = await (check.type === 'port'
-    ? connects(check.port, limit)
-    : takesPart(check.endpoint, context.timeoutMs, limit));
+  if (check.type === 'etcd') return checkEtcd(check, context.timeoutMs, limit);
+  const result = await connects(check.port, limit);
   return result.ok ? { type: 'passed', body: '' } : noResponse(result.error);
 }
 
@@ -103,9 +104,26 @@ async function get(check: HttpCheck, context: AttemptContext, signal: AbortSigna
   return classifyResponse(acceptsStatus?.(status) ? { ...check, status } : check, status, body, mask);
 }
 
-/** Succeeds if the etcd is healthy, which it is only while it knows a leader. */
+/** Succeeds if the etcd is healthy, which it is only while it knows a leader and has no alarm. */
 export function etcdHealth(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<void, string>> {
-  return withDeadline(timeoutMs, null, (limit) => takesPart(endpoint, timeoutMs, limit));
+  return withDeadline(timeoutMs, null, async (limit) => {
+    const result = await checkEtcd({ type: 'etcd', endpoint }, timeoutMs, limit);
+    return result.type === 'passed' ? ok(undefined) : err(result.message);
+  });
+}
+
+async function checkEtcd(
+  { endpoint, toleratesAlarms }: EtcdCheck,
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<AttemptResult> {
+  const result = await takesPart(endpoint, timeoutMs, signal);
+  if (!result.ok) return noResponse(result.error);
+  if (result.value.length === 0) return { type: 'passed', body: '' };
+  const alarms = alarmsIn(result.value);
+  return alarms.length > 0 && toleratesAlarms !== undefined && !hasAlarmNotes(toleratesAlarms.stateDir)
+    ? { type: 'passed', body: '', warning: alarmAdvice(alarms) }
+    : noResponse(`${endpoint.url}: ${result.value.join(', ').trim()}`);
 }
 
 /** Resolves to whether the server of an HTTP check accepts a connection. Sends no request. */
@@ -146,7 +164,7 @@ async function takesPart(
   endpoint: MemberEndpoint,
   timeoutMs: number,
   signal: AbortSignal,
-): Promise<Result<void, string>> {
+): Promise<Result<readonly string[], string>> {
   const { MemberProbe } = await import('../../etcd/client/member-probe.ts');
   const member = new MemberProbe();
   const close = () => member.close();

@@ -34,6 +34,11 @@ export interface HttpCheck {
 export interface EtcdCheck {
   readonly type: 'etcd';
   readonly endpoint: MemberEndpoint;
+  /**
+   * If set, an alarm is only a warning, because only a running cluster can disarm it. An alarm that a fault has noted in this state
+   * folder still fails the check: the run disarms that one itself.
+   */
+  readonly toleratesAlarms?: { readonly stateDir: string };
 }
 
 export type PolledCheck = (Check | EtcdCheck) & Timing;
@@ -53,7 +58,9 @@ export function isEventCheck(check: { readonly type: ReadyCheck['type'] }): chec
   return check.type === 'started' || check.type === 'finished' || check.type === 'log';
 }
 
-export type AttemptResult = { readonly type: 'passed'; readonly body: string } | AttemptFailure;
+export type AttemptResult =
+  | { readonly type: 'passed'; readonly body: string; readonly warning?: string }
+  | AttemptFailure;
 
 export interface AttemptFailure {
   /** `unavailable`: no response, or one that says to retry later. `wrong`: the response contradicts the check. */
@@ -106,6 +113,6 @@ export function describeCheck(check: ReadyCheck): string {
     case 'exec':
       return `\`${check.command}\` to exit with 0`;
     case 'etcd':
-      return `${check.endpoint.url} to know a leader`;
+      return `${check.endpoint.url} to know a leader${check.toleratesAlarms ? '' : ' and have no alarm'}`;
   }
 }

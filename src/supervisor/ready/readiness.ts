@@ -83,6 +83,7 @@ export class Readiness {
           const afterMs = Math.round(performance.now() - lostMs);
           this.#change(true, `ready again after ${afterMs / 1000} s`, { type: 'process-ready-again', afterMs });
         },
+        onWarning: (warning) => this.#log.note(warning),
         onSlow: (reason) => this.#log.note(`not ready yet: ${reason}`),
       },
     );

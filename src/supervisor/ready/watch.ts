@@ -37,6 +37,8 @@ export interface ReadyEvents {
   onRegained(): void;
   /** The process takes long to be ready. `reason` says what its check waits for. */
   onSlow(reason: string): void;
+  /** The check passes, but has a new warning. */
+  onWarning?(warning: string): void;
 }
 
 export class ReadyWatch {
@@ -46,6 +48,7 @@ export class ReadyWatch {
   /** Why the last attempt failed. */
   #reason: string;
   #conflict: string | null = null;
+  #warning: string | undefined;
 
   constructor(check: Exclude<ReadyCheck, { type: 'started' | 'finished' }>, watched: Watched, events: ReadyEvents) {
     this.#events = events;
@@ -72,10 +75,15 @@ export class ReadyWatch {
     this.#events.onReady();
   }
 
-  #attempt(check: PolledCheck, place: ShellPlace): Promise<AttemptResult> {
+  async #attempt(check: PolledCheck, place: ShellPlace): Promise<AttemptResult> {
     const { signal } = this.#abort;
     const variable = (name: string) => place.env[name];
-    return attempt(check, { timeoutMs: check.timeoutMs, signal, run: shellRunner(place), variable });
+    const result = await attempt(check, { timeoutMs: check.timeoutMs, signal, run: shellRunner(place), variable });
+    if (result.type === 'passed' && result.warning !== this.#warning && !signal.aborted) {
+      this.#warning = result.warning;
+      if (result.warning !== undefined) this.#events.onWarning?.(result.warning);
+    }
+    return result;
   }
 
   async #poll(check: PolledCheck, watched: Watched): Promise<void> {

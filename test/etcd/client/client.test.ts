@@ -188,7 +188,7 @@ describe('MemberProbe', () => {
     const probe = new MemberProbe();
     closers.push(() => probe.close());
     const healthy = await guardedEtcd(code, `etcdserver: ${refusal}`, '200 OK');
-    expect(await probe.takesPart(plainEndpoint(healthy.url), 5_000)).toEqual({ ok: true });
+    expect(await probe.takesPart(plainEndpoint(healthy.url), 5_000)).toEqual({ ok: true, value: [] });
     expect(healthy.paths).toEqual(['/health']);
     const { url } = await guardedEtcd(code, `etcdserver: ${refusal}`, '503 Service Unavailable');
     expect(await probe.takesPart(plainEndpoint(url), 5_000)).toMatchObject({ error: `${url}: /health answers 503` });
