@@ -4,7 +4,7 @@ import { setMaxListeners } from 'node:events';
 import { pollUntil } from '../base/poll-until.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
-import { OutputExcerpt } from '../supervisor/output/excerpt.ts';
+import type { OutputExcerpt } from '../supervisor/output/excerpt.ts';
 import { describeExit } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import { outcomeOf } from '../supervisor/process/process-status.ts';
@@ -12,6 +12,7 @@ import { describeCheck } from '../supervisor/ready/check.ts';
 import { type RunReadiness, readinessOf } from '../supervisor/ready/run-readiness.ts';
 import { describeDependencies, describeService, isUnset } from '../supervisor/services/service.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
+import { excerptFor } from './member-excerpt.ts';
 
 /** The part of a `Run` that waiting for its processes needs. */
 export interface WatchedRun {
@@ -43,7 +44,8 @@ export async function untilReady(
   const listening = new AbortController();
   setMaxListeners(0, listening.signal); // one for each process
   const onOutput = (name: string, block: Buffer) => {
-    if (!outputs.has(name)) outputs.set(name, new OutputExcerpt());
+    if (!outputs.has(name))
+      outputs.set(name, excerptFor(run.supervisor.processes.find(({ spec }) => spec.name === name)?.spec));
     outputs.get(name)?.add(block);
   };
   run.listen(onOutput, listening.signal);

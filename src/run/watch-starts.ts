@@ -1,13 +1,15 @@
 /** Watches the processes that a request starts, so that the reply can name those that fail at once. */
+
 import { setMaxListeners } from 'node:events';
 import { pollUntil } from '../base/poll-until.ts';
 import { ok, type Result } from '../base/result.ts';
 import type { ControlWarning } from '../supervisor/control/protocol.ts';
-import { OutputExcerpt } from '../supervisor/output/excerpt.ts';
+import type { OutputExcerpt } from '../supervisor/output/excerpt.ts';
 import { describeExit } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import { isDone, outcomeOf } from '../supervisor/process/process-status.ts';
 import { steadyMs } from '../supervisor/ready/run-readiness.ts';
+import { excerptFor } from './member-excerpt.ts';
 import { describeWait, type WatchedRun } from './ready.ts';
 
 /** Uptime after which a process without a ready check counts as started. It allows for a launcher such as npm. */
@@ -34,7 +36,7 @@ export async function watchStarts(
   run.listen((name, block) => {
     const process = supervisor.processes.find(({ spec }) => spec.name === name);
     if (process === undefined || !hasStarted(process)) return;
-    if (!outputs.has(process)) outputs.set(process, new OutputExcerpt());
+    if (!outputs.has(process)) outputs.set(process, excerptFor(process.spec));
     outputs.get(process)?.add(block);
   }, listening.signal);
   const release = supervisor.hold();
