@@ -121,7 +121,7 @@ tmux('-f', '/dev/null', 'new-session', '-d', '-x', `${columns}`, '-y', `${rows}`
 try {
   const frames = [];
   await record([], /3 of 3 connected/, 1_000);
-  tmux('send-keys', '+', 'w');
+  tmux('send-keys', '2', '+', 'w');
   await record([], /load/, 4_000);
   await record(frames, /load/, 2_000);
   tmux('send-keys', 'K');

@@ -84,6 +84,7 @@ function dashboardSource(target: ControlTarget, connection: DashboardConnection)
     observation,
     // The supervisor observes for as long as the connection is open.
     subscribe: () => () => {},
+    watchRaftLogs: connection.watchRaftLogs,
     history: status.history === null ? null : historyIn(status.history, connection),
     terminals,
     load: new RunLoad({

@@ -4,8 +4,10 @@ import { stripVTControlCharacters } from 'node:util';
 import { parseObject } from '../base/json-check.ts';
 import { plainText } from '../base/plain-text.ts';
 import { abridged } from '../base/shortened.ts';
+import { MemberExcerpt } from '../run/member-excerpt.ts';
 import type { Run } from '../run/run.ts';
 import { HistoryReader } from '../supervisor/history/reader.ts';
+import { isEtcd, type Observation } from '../supervisor/observe/model.ts';
 import { lastLines } from '../supervisor/output/last-lines.ts';
 import { describeExit, type Exit } from '../supervisor/process/machine.ts';
 
@@ -13,6 +15,8 @@ import { describeExit, type Exit } from '../supervisor/process/machine.ts';
 const linesMax = 12;
 /** If more processes have failed, the rest are only counted. */
 const processesMax = 3;
+/** How many of an etcd's last lines are searched for the cause of its exit. */
+const causeLinesMax = 200;
 /** A longer line is cut. */
 const lineLengthMax = 300;
 
@@ -31,15 +35,28 @@ export function watchFailures(run: Pick<Run, 'supervisor' | 'onExit'>): Readonly
   return failures;
 }
 
-/** Says how each of them has ended, with its last lines since `sinceMs` in the log history, if there is one. */
-export function lastWords(failures: ReadonlyMap<string, Exit>, history: string | null, sinceMs: number): string {
+/** Says how each of them has ended, with its last lines of this run in the log history, if there is one. */
+export function lastWords(
+  failures: ReadonlyMap<string, Exit>,
+  history: string | null,
+  { processes, startedMs }: Observation,
+): string {
   const shown = [...failures].slice(0, processesMax);
   const lines = shown.flatMap(([name, exit]) => {
-    const output = history === null ? [] : linesOf(history, name, sinceMs, Math.floor(linesMax / shown.length));
+    const count = Math.floor(linesMax / shown.length);
+    const member = processes.filter(isEtcd).find((process) => process.name === name);
+    const read = member === undefined ? linesOf : causeOf;
+    const output = history === null ? [] : read(history, name, startedMs, count);
     return [`clusterctl: ${name} ${describeExit(exit)}`, ...output.map((line) => `  ${readableLine(line)}`)];
   });
   if (failures.size > shown.length) lines.push(`clusterctl: ${failures.size - shown.length} more have failed`);
   return plainText(lines.map((line) => `${line}\n`).join(''));
+}
+
+function causeOf(history: string, name: string, sinceMs: number, count: number): string[] {
+  const excerpt = new MemberExcerpt();
+  for (const line of linesOf(history, name, sinceMs, causeLinesMax)) excerpt.add(Buffer.from(`${line}\n`));
+  return excerpt.text.split('\n').filter(Boolean).slice(0, count);
 }
 
 function linesOf(history: string, name: string, sinceMs: number, count: number): string[] {

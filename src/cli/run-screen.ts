@@ -119,6 +119,7 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
           named,
           observation: () => observer.observation(),
           subscribe: (listener) => observer.subscribe(listener),
+          watchRaftLogs: () => observer.watchRaftLogs(),
           onOutput: (listener, signal) => run.listen(listener, signal),
           history: history === null ? null : { folder: history, unfinished: () => run.unfinished() },
           act: (action) => actOn({ supervisor: run, faults: run.faults }, action),
@@ -171,7 +172,7 @@ function closingOutputOf(run: Run, logs: string | null): ClosingOutput {
     needsLines: () => (failures.size === 0 ? areDone() : run.history === null),
     text() {
       const observation = run.observer.observation();
-      return lastWords(failures, run.history, observation.startedMs) + summaryOf(observation, logs);
+      return lastWords(failures, run.history, observation) + summaryOf(observation, logs);
     },
   };
 }

@@ -178,6 +178,7 @@ export class Run {
         void resources.services.refresh(serviceRefreshMs);
         return resources.services.facts;
       },
+      historyError: () => this.#history.error(),
       openProbe: async () => remote?.probe ?? new (await import('../etcd/client/member-probe.ts')).MemberProbe(),
     });
     setMaxListeners(0, this.#observing.signal); // one for each process

@@ -67,6 +67,7 @@ export class Dashboard {
   #escape: NodeJS.Timeout | null = null;
   #warmUp: NodeJS.Timeout | null = null;
   #unsubscribe: () => void = () => {};
+  #unwatchRaftLogs: (() => void) | undefined;
   #lent: Promise<void> | null = null;
 
   constructor(options: DashboardOptions) {
@@ -95,7 +96,10 @@ export class Dashboard {
     const { named = [], isJoined = false, terminals } = source;
     this.#frame = new Frame({ keymap, pane: this.#pane, named, offsetMinutes, isOver, isJoined, texts });
     this.#terminalSync = terminals && new TerminalSync(terminals, this.#scene, this.#pane, () => this.#paintSoon());
-    this.#screen = new Screen(this.#scene, this.#frame, this.#terminal, (layout) => this.#terminalSync?.update(layout));
+    this.#screen = new Screen(this.#scene, this.#frame, this.#terminal, (layout) => {
+      this.#terminalSync?.update(layout);
+      this.#watchRaftLogs(layout.sections.some(({ name }) => name === 'raft'));
+    });
     const parts = { source, keymap, pane: this.#pane, scene: this.#scene, screen: this.#screen };
     this.#effects = new Effects({
       ...parts,
@@ -154,7 +158,16 @@ export class Dashboard {
     clearTimeout(this.#escape ?? undefined);
     clearTimeout(this.#warmUp ?? undefined);
     this.#terminalSync?.close();
+    this.#watchRaftLogs(false);
     this.#unsubscribe();
+  }
+
+  #watchRaftLogs(areShown: boolean): void {
+    if (areShown) this.#unwatchRaftLogs ??= this.#options.source.watchRaftLogs?.();
+    else {
+      this.#unwatchRaftLogs?.();
+      this.#unwatchRaftLogs = undefined;
+    }
   }
 
   /** Runs `work` and closes the dashboard if it throws, because a bug in drawing must not end the run. */

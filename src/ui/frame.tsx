@@ -1,7 +1,7 @@
 /** Draws whole frames. It combines what React draws and what the log pane draws into the rows of the screen. */
 
 import type { WriteFacts } from '../chaos/load/write-facts.ts';
-import { isMember, type Observation } from '../supervisor/observe/model.ts';
+import { isEtcd, isMember, type Observation } from '../supervisor/observe/model.ts';
 import { DialogBox } from './components/dialog.tsx';
 import { type Keymap, keyText } from './input/keymap.ts';
 import type { Pane } from './pane.ts';
@@ -11,15 +11,17 @@ import { overlayRow, padRow, sliceRow, visibleWidth } from './terminal/ansi.ts';
 import { type StyleName, type Theme, themeOf } from './theme.ts';
 import { panelRows, panelView } from './tour/panel.ts';
 import type { Texts } from './tour/texts.ts';
+import { lessonOf } from './tour/tour-state.ts';
 import { abilityOf } from './view-model/ability.ts';
 import { headerLine, type KeyBarView, keyBarView, statusLine, titleLine } from './view-model/chrome.ts';
 import { dialogView } from './view-model/dialog.ts';
-import { type Layout, layoutOf, type Rect, type SectionName, type Size } from './view-model/layout.ts';
+import { type Layout, layoutOf, type Rect, type SectionName, type Size, type ViewName } from './view-model/layout.ts';
 import { type Line, printable, span } from './view-model/line.ts';
 import { linksView } from './view-model/links.ts';
 import { membersView, rowNames } from './view-model/members.ts';
 import { hasCluster } from './view-model/offers.ts';
 import { type ProcessScreen, screenRows } from './view-model/process-screen.ts';
+import { raftLogLines, raftLogsLegend, raftMembers } from './view-model/raft-logs.ts';
 import { placeOf, stepsOf } from './view-model/steps.ts';
 import { timelineTitle, timelineView } from './view-model/timeline.ts';
 import type { Context, UiState } from './view-model/ui-state.ts';
@@ -67,6 +69,7 @@ const noPane: Line = [span('No log lines: this run keeps no history of them.', '
 const titles: Readonly<Record<SectionName, string>> = {
   members: 'Members',
   timeline: 'Leadership',
+  raft: 'Raft logs',
   links: 'Links',
   logs: 'Logs',
 };
@@ -95,9 +98,12 @@ export class Frame {
       processes: rowNames(observation).length,
       members: observation.processes.filter(isMember).length,
       hasLoad: writes.length > 0,
+      // Logs are sampled, so they would contradict the steps of a replay.
+      raftLogs: state.frozen === null ? raftMembers(observation, state.selected).length : 0,
+      hasOnlyEtcds: observation.processes.every(isEtcd),
     };
     const zoomed = state.zoomed ? state.focus : null;
-    const layout = layoutOf(size, state.view, zoomed, contents, state.tour === null ? 0 : panelRows);
+    const layout = layoutOf(size, shownView(state), zoomed, contents, state.tour === null ? 0 : panelRows);
     const place = { observation, newest, writes, processScreen, state, theme };
     const bars = this.#bars(title, place, layout);
     const screen = new Rows(layout);
@@ -223,15 +229,32 @@ export class Frame {
         const all = frozen === null ? [] : stepsOf(newest);
         const steps = frozen === null ? null : { all, at: placeOf(frozen, all) };
         const window = frozen === null ? state.window : { ...state.window, endMs: observation.atMs };
-        const view = timelineView(observation, window, steps, body, this.#setting.offsetMinutes, writes);
+        const view = timelineView(
+          observation,
+          window,
+          steps,
+          body,
+          this.#setting.offsetMinutes,
+          writes,
+          this.#replayKey(state),
+        );
         if (steps !== null) return draw(view.lines, `step ${steps.at + 1} of ${steps.all.length}`, [], 'warn');
         return draw(view.lines, timelineTitle(observation, writes, view.range, width));
       }
+      case 'raft':
+        return draw(raftLogLines(raftMembers(observation, state.selected), body), raftLogsLegend);
       case 'links':
         return draw(linksView(observation, body).lines, 'round trip');
       case 'logs':
         return { rows: this.#processScreen(rect, place) ?? this.#logs(rect, place), shown: [] };
     }
+  }
+
+  /** Null while the key would go to a process or to the log pane. */
+  #replayKey({ focus, typing }: UiState): string | null {
+    const { keymap } = this.#setting;
+    const key = keymap.keysOf('freeze').find((key) => focus !== 'logs' || keymap.logBindingOf(key) === null);
+    return key === undefined || typing !== null ? null : keyText(key);
   }
 
   #processScreen({ width, height }: Rect, { processScreen, state, theme }: Place): readonly string[] | null {
@@ -256,11 +279,12 @@ export class Frame {
     const title = titleLine(titles.logs, [], width, focused);
     const [rule = ''] = this.#line('logs', title, width, theme);
     if (pane === null) return [rule, ...this.#line('no-logs', noPane, width, theme)];
-    const key = `${width},${height},${theme.name},${focused}`;
+    const isBrief = state.view === 'overview' && !state.zoomed;
+    const key = `${width},${height},${theme.name},${focused},${isBrief}`;
     if (this.#paneIsStale || key !== this.#paneKey) {
       const statusWidth = Math.max(1, width - 12);
       // The rows come first, because drawing them settles what the status says about them.
-      const rows = pane.rows(width, height, theme).slice(0, height);
+      const rows = pane.rows(width, height, theme, isBrief).slice(0, height);
       this.#paneKey = key;
       this.#paneIsStale = false;
       this.#paneRows = [withStatus(rule, pane.status(statusWidth, theme), width, theme, focused), ...rows];
@@ -286,6 +310,10 @@ interface Place {
   readonly processScreen: ProcessScreen | null;
   readonly state: UiState;
   readonly theme: Theme;
+}
+
+function shownView({ view, tour }: UiState): ViewName {
+  return view === 'overview' && tour !== null && lessonOf(tour)?.showsRaftLogs ? 'leadership' : view;
 }
 
 /** Input to a process is echoed in the logs. */

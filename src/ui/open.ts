@@ -1,5 +1,7 @@
 /** The way into the dashboard. Everything that React needs is loaded behind it, and only if a dashboard is wanted. */
+
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import { isEtcd, type ProcessFacts } from '../supervisor/observe/model.ts';
 import { Dashboard, type DashboardOptions } from './dashboard.ts';
 import { LogPane } from './logs/log-pane.ts';
 
@@ -17,11 +19,21 @@ export function openDashboard({ environment, ...options }: OpenOptions): Dashboa
       if (history === null) return null;
       const processes = () => {
         const { processes, services = [] } = source.observation();
-        return [...processes, ...services.map(({ name }, index) => ({ name, colourIndex: processes.length + index }))];
+        return [
+          ...processes.map((process) => ({ ...process, notableLevel: notableLevelOf(process) })),
+          ...services.map(({ name }, index) => ({ name, colourIndex: processes.length + index })),
+        ];
       };
-      return new LogPane({ history, host, keymap, named, processes, now: Date.now, environment });
+      const historyError = () => source.observation().historyError;
+      return new LogPane({ history, historyError, host, keymap, named, processes, now: Date.now, environment });
     },
   });
   dashboard.open();
   return dashboard;
+}
+
+/** An etcd warns of every lost peer, which the dashboard shows anyway. Once it has failed, a warning may be the cause. */
+function notableLevelOf(process: ProcessFacts): 'warn' | 'error' | undefined {
+  if (!isEtcd(process)) return undefined;
+  return (process.exit?.code ?? 0) === 0 ? 'error' : 'warn';
 }

@@ -11,8 +11,9 @@ export interface Pane {
   /**
    * Returns at most `height` rows of at most `width` columns. They may contain only SGR sequences, and these are reset at the end of each
    * row. Called after `tick` returned true, after input, and when the size or the theme has changed. Both sizes are at least 1.
+   * `isBrief` leaves out the routine lines of etcds, unless the user has chosen which lines to see.
    */
-  rows(width: number, height: number, theme: Theme): readonly string[];
+  rows(width: number, height: number, theme: Theme, isBrief?: boolean): readonly string[];
   /**
    * Returns the text for the border of the pane, at most `width` columns: what is shown, filters, n/N of the search, "12 new lines". Called
    * after `rows`.

@@ -14,6 +14,8 @@ import { type Notice, settle, type UiState } from './view-model/ui-state.ts';
 const figuresIntervalMs = 400;
 /** The interval if only the uptimes have changed, and no timeline moves: every third notification of the observer. */
 const uptimesIntervalMs = 2_500;
+/** Bundled members report at the same moments, and their reports arrive within this time. */
+const reportSpreadMs = 100;
 /** How long a notice stays if nothing replaces it. */
 const noticeMs = 10_000;
 
@@ -60,7 +62,7 @@ export class Scene {
         ({ state, pid }, index) => state !== processes[index]?.state || pid !== processes[index].pid,
       );
     const isIdle = !hasCluster(newest) && sameFields({ ...newest, atMs: this.#observation.atMs }, this.#observation);
-    const intervalMs = isIdle ? uptimesIntervalMs : figuresIntervalMs;
+    const intervalMs = isIdle ? uptimesIntervalMs : figuresIntervalMs * (isPartial(newest) ? 2 : 1);
     if (hasStateChanged || performance.now() - this.#polledMs >= intervalMs) this.poll(newest);
     this.#expireNotice();
     return hasStateChanged;
@@ -106,4 +108,13 @@ export class Scene {
     const processScreen = isShown ? this.processScreen : null;
     return { title, observation, newest, writes: load?.writes() ?? [], processScreen, state: this.#state, size };
   }
+}
+
+/** Whether only some reports of a moment have arrived. A follower would then seem to be ahead of its leader. */
+function isPartial({ processes, atMs }: Observation): boolean {
+  const times = processes.flatMap(({ state, member }) =>
+    state === 'running' && member?.source === 'admin' ? member.updatedMs : [],
+  );
+  const newestMs = Math.max(...times);
+  return atMs - newestMs < reportSpreadMs && newestMs - Math.min(...times) > reportSpreadMs;
 }

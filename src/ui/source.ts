@@ -49,6 +49,8 @@ export interface DashboardSource {
   subscribe(listener: () => void): () => void;
   /** Calls `listener` when a process prints, until `signal` aborts. A source without this method is polled. */
   onOutput?(listener: () => void, signal: AbortSignal): void;
+  /** Includes the members' Raft logs in observations, until the returned function is called. Missing in a recording. */
+  watchRaftLogs?(): () => void;
   /** Earlier moments, if the run is a recording. Its observation then never changes. */
   readonly past?: Past;
   /** Missing if nothing can be written, as to a recording. */

@@ -10,7 +10,7 @@ import { themeNames } from '../../src/ui/theme.ts';
 import { stepsOf } from '../../src/ui/view-model/steps.ts';
 import { initialState, type UiState } from '../../src/ui/view-model/ui-state.ts';
 import { keymap } from './keymap.ts';
-import { calm, facts, healed, leaderCutOff, leaderKilled, noQuorum, nothingRuns } from './observations.ts';
+import { calm, facts, healed, leaderCutOff, leaderKilled, member, noQuorum, nothingRuns } from './observations.ts';
 
 const output = [
   '12:00:00 etcd1 | ready to serve client requests',
@@ -189,4 +189,9 @@ it.each(sizes)('shows at %s who has crashed, and into whom somebody types', (siz
   const processes = [facts(3, { tty: true }), { ...crashed, cpu: null, rssBytes: null }];
   const observation = { ...calm, processes, links: [], events: [] };
   expectGolden(`typing-${size}`, draw(observation, size, { selected: 'web', logsOf: 'web', typing: 'web' }));
+});
+
+it('does not give the old leader the term of a candidate', () => {
+  const processes = calm.processes.with(1, facts(1, { member: member(1, { role: 'candidate', term: 3 }) }));
+  expect(plainText(draw({ ...calm, processes }, '80x24')[0] ?? '')).toContain('★ etcd1 term 2');
 });

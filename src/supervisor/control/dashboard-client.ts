@@ -22,6 +22,8 @@ export interface DashboardConnection {
   readonly closed: Promise<'ended' | 'disconnected'>;
   /** The newest observation. A responsive supervisor replaces it at least once a second. */
   observation(): Observation;
+  /** Requests the members' Raft logs, until the returned function is called. */
+  watchRaftLogs(): () => void;
   close(): void;
 }
 
@@ -34,12 +36,14 @@ export function connectDashboard(
     let newest: Observation | null = null;
     let hasEnded = false;
     const close = () => void socket.destroy();
+    const watchRaftLogs = () => terminals.watchRaftLogs();
     const { socket, send } = converse(address, { command: 'dashboard' }, (line) => {
       const message = parseLine<ControlReply | DashboardUpdate>(line);
       if (message === null) return;
       if ('delta' in message && setup !== undefined) {
         const observation = applyDelta(newest, message.delta);
-        if (newest === null) resolve(ok({ setup, terminals, closed, observation: () => newest ?? observation, close }));
+        if (newest === null)
+          resolve(ok({ setup, terminals, closed, observation: () => newest ?? observation, watchRaftLogs, close }));
         newest = observation;
       } else if ('screen' in message) terminals.onScreen(message.name, message.screen);
       else if ('ended' in message) hasEnded = true;
@@ -57,10 +61,11 @@ export function connectDashboard(
   });
 }
 
-/** Watches one screen at a time. */
+/** Watches one screen at a time. The same message chooses the screen and the Raft logs. */
 class RemoteTerminals implements Terminals {
   readonly #send: (input: DashboardInput) => void;
   #watched: { readonly name: string; readonly listener: ScreenListener } | null = null;
+  #watchesRaftLogs = false;
 
   constructor(send: (input: DashboardInput) => void) {
     this.#send = send;
@@ -80,11 +85,24 @@ class RemoteTerminals implements Terminals {
 
   watchScreen(name: string, listener: ScreenListener): () => void {
     this.#watched = { name, listener };
-    this.#send({ type: 'watch', name });
+    this.#sendWatch();
     return () => {
       this.#watched = null;
-      this.#send({ type: 'watch', name: null });
+      this.#sendWatch();
     };
+  }
+
+  watchRaftLogs(): () => void {
+    this.#watchesRaftLogs = true;
+    this.#sendWatch();
+    return () => {
+      this.#watchesRaftLogs = false;
+      this.#sendWatch();
+    };
+  }
+
+  #sendWatch(): void {
+    this.#send({ type: 'watch', name: this.#watched?.name ?? null, raftLogs: this.#watchesRaftLogs });
   }
 
   onScreen(name: string, snapshot: ScreenSnapshot): void {

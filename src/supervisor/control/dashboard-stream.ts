@@ -12,7 +12,7 @@ import type { DashboardInput, DashboardUpdate } from './protocol.ts';
 const observationIntervalMs = 100;
 
 export interface DashboardBackend {
-  readonly observer: Pick<Observer, 'observation' | 'subscribe'>;
+  readonly observer: Pick<Observer, 'observation' | 'subscribe' | 'watchRaftLogs'>;
   readonly terminals: Terminals;
 }
 
@@ -27,6 +27,7 @@ export class DashboardStream {
   readonly #sink: DashboardSink;
   readonly #unsubscribe: () => void;
   #unwatchScreen: (() => void) | null = null;
+  #unwatchRaftLogs: (() => void) | null = null;
   #sentObservation: Observation | null = null;
   #unsentScreen: DashboardUpdate | null = null;
   #timer: NodeJS.Timeout | null = null;
@@ -47,7 +48,10 @@ export class DashboardStream {
     const { terminals } = this.#backend;
     if (input.type === 'input') terminals.type(input.name, input.text);
     else if (input.type === 'resize') terminals.resize(input.name, { columns: input.columns, rows: input.rows });
-    else this.#watchScreen(input.name);
+    else {
+      this.#watchScreen(input.name);
+      this.#watchRaftLogs(input.raftLogs === true);
+    }
   }
 
   /** Sends what has changed, unless the sink is full. Call this when the sink has drained. */
@@ -71,6 +75,13 @@ export class DashboardStream {
     clearTimeout(this.#timer ?? undefined);
     this.#unsubscribe();
     this.#watchScreen(null);
+    this.#watchRaftLogs(false);
+  }
+
+  #watchRaftLogs(isWanted: boolean): void {
+    const unwatch = this.#unwatchRaftLogs;
+    this.#unwatchRaftLogs = isWanted ? this.#backend.observer.watchRaftLogs() : null;
+    unwatch?.();
   }
 
   #watchScreen(name: string | null): void {

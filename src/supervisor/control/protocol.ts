@@ -163,8 +163,8 @@ export type DashboardInput =
   | { readonly type: 'input'; readonly name: string; readonly text: string }
   /** A null `name` resizes all terminals. */
   | ({ readonly type: 'resize'; readonly name: string | null } & TerminalSize)
-  /** Chooses the process whose screen is sent, or none. */
-  | { readonly type: 'watch'; readonly name: string | null };
+  /** Chooses the process whose screen is sent, or none, and whether observations include Raft logs. */
+  | { readonly type: 'watch'; readonly name: string | null; readonly raftLogs?: boolean };
 
 /** Lets a process that calls `etcd` find another one from its next start on. */
 export interface EtcdRequest {
@@ -398,7 +398,7 @@ export function parseDashboardInput(line: string): Result<DashboardInput, string
   const input = parseObject(line) ?? {};
   const { type, name, text } = input;
   if (name !== null && typeof name !== 'string') return err('name must be a string or null');
-  if (type === 'watch') return ok({ type, name });
+  if (type === 'watch') return ok({ type, name, ...(input['raftLogs'] === true && { raftLogs: true }) });
   if (type === 'input' && name !== null && typeof text === 'string') return ok({ type, name, text });
   if (type !== 'resize') return err('expected the type watch, resize, or input with a name and a text');
   const resized = atLeast(size)(input, type);

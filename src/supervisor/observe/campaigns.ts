@@ -8,6 +8,8 @@ import { type NameOf, namesIn } from './process-names.ts';
 
 /** Members notice sooner than this that a connection was closed, and later that nothing comes any more. */
 const noticedMs = 500;
+/** The times of messages are converted with a wall clock that has whole milliseconds. */
+const roundingMs = 2;
 
 /** What came of a request for a vote. */
 export type Ballot =
@@ -23,7 +25,9 @@ export interface Campaign {
   /** The term in which the member wants to lead. */
   readonly term: number;
   readonly atMs: number;
-  /** For how long it had heard nothing from a leader. Null if it never had. */
+  /** When its last round of requests began. A member repeats a pre-vote until it wins or finds a leader. */
+  readonly lastRoundMs: number;
+  /** For how long it had heard nothing from a leader. Null if it had heard none since it started. */
   readonly silentMs: number | null;
   /** True if it noticed that the leader's process was gone, before it could miss the leader. */
   readonly isLeaderGone: boolean;
@@ -35,17 +39,29 @@ export interface Campaign {
   readonly ballots: ReadonlyMap<string, Ballot>;
 }
 
-/** Returns the attempt of a member to lead in a term, or null if nobody has reported it. */
-export function campaignIn(
-  observation: Pick<Observation, 'processes' | 'messages' | 'events'>,
-  member: string,
-  term: number,
-): Campaign | null {
+type Observed = Pick<Observation, 'processes' | 'messages' | 'events'>;
+
+/** Returns the attempts of a member to lead in a term, oldest first. Only failed pre-votes and restores let it make several. */
+export function campaignsIn(observation: Observed, member: string, term: number): readonly Campaign[] {
   const nameOf = namesIn(observation);
-  const asked = observation.messages.filter(
-    (one) => asksForVote(one) && one.term === term && nameOf(one.from) === member,
+  const requests = observation.messages.filter((one) => asksForVote(one) && nameOf(one.from) === member);
+  return attemptsOf(requests).flatMap((attempt) =>
+    attempt.asked[0]?.term === term ? campaignOf(attempt, observation, nameOf) : [],
   );
-  return campaignOf(asked, observation, nameOf)[0] ?? null;
+}
+
+/** Returns the campaign that an `election` begins or a `leader-changed` ends. Null if there is none, or nobody has reported it. */
+export function campaignBehind(event: RunEvent, observation: Observed): Campaign | null {
+  if ((event.type !== 'election' && event.type !== 'leader-changed') || event.term === null) return null;
+  const member = namesIn(observation)(event.type === 'election' ? event.member : event.to);
+  const campaigns = campaignsIn(observation, member, event.term).filter(({ atMs }) => atMs < event.atMs + noticedMs);
+  if (event.type === 'election') return campaigns.find(({ atMs }) => atMs > event.atMs - noticedMs) ?? null;
+  const previous = observation.events
+    .filter((other) => other.type === 'leader-changed')
+    .findLast(({ cluster, atMs }) => cluster === event.cluster && atMs < event.atMs);
+  // A leader that was only presumed lost has not been elected again.
+  if (event.from !== null && previous?.term === event.term) return null;
+  return campaigns.findLast(({ isPreVote }) => !isPreVote) ?? null;
 }
 
 function asksForVote({ seen, type }: MessageFacts): boolean {
@@ -53,14 +69,46 @@ function asksForVote({ seen, type }: MessageFacts): boolean {
 }
 
 /** Returns all attempts, in the order in which they began. */
-export function campaignsOf(observation: Pick<Observation, 'processes' | 'messages' | 'events'>): readonly Campaign[] {
+export function campaignsOf(observation: Observed): readonly Campaign[] {
   const nameOf = namesIn(observation);
-  const attempts = groupBy(observation.messages.filter(asksForVote), ({ from, term }) => `${from} ${term}`);
-  return [...attempts.values()].flatMap((asked) => campaignOf(asked, observation, nameOf));
+  return [...groupBy(observation.messages.filter(asksForVote), ({ from }) => from).values()]
+    .flatMap(attemptsOf)
+    .flatMap((attempt) => campaignOf(attempt, observation, nameOf))
+    .sort((a, b) => a.atMs - b.atMs);
+}
+
+/** The requests of one campaign, and when the member's next campaign began. */
+interface Attempt {
+  readonly asked: MessageFacts[];
+  untilMs: number;
+}
+
+/** Splits the requests of one member into its campaigns. */
+function attemptsOf(requests: readonly MessageFacts[]): readonly Attempt[] {
+  const attempts: Attempt[] = [];
+  for (const request of requests) {
+    const current = attempts.at(-1);
+    const previous = current?.asked.at(-1);
+    if (previous !== undefined && continues(previous, request)) current?.asked.push(request);
+    else {
+      if (current !== undefined) current.untilMs = request.atMs;
+      attempts.push({ asked: [request], untilMs: Number.POSITIVE_INFINITY });
+    }
+  }
+  return attempts;
+}
+
+/** Whether two consecutive requests belong to one campaign: between them, the member has neither heard a leader nor restarted. */
+function continues(previous: MessageFacts, request: MessageFacts): boolean {
+  if (request.term !== previous.term) return false;
+  if (request.type === 'MsgVote') return request.contextBytes === previous.contextBytes;
+  if (previous.type === 'MsgVote') return false;
+  if (request.silentMs === null) return previous.silentMs === null;
+  return request.atMs - request.silentMs <= previous.atMs + roundingMs;
 }
 
 function campaignOf(
-  asked: readonly MessageFacts[],
+  { asked, untilMs }: Attempt,
   { messages: all, events }: Pick<Observation, 'messages' | 'events'>,
   nameOf: NameOf,
 ): Campaign[] {
@@ -68,14 +116,27 @@ function campaignOf(
   if (first === undefined) return [];
   const votes = asked.filter(({ type }) => type === 'MsgVote');
   const decisive = votes.length > 0 ? votes : asked;
-  const ballots = decisive.map(({ to }) => [nameOf(to), ballotOf(decisive, to, all, nameOf)] as const);
+  // A response that a fault has held back until long after the victory was not part of the election.
+  const victory = events.find(
+    (event) =>
+      event.type === 'leader-changed' &&
+      event.term === first.term &&
+      event.atMs > first.atMs - noticedMs &&
+      nameOf(event.to) === nameOf(first.from),
+  );
+  const endMs = Math.min(untilMs, (victory?.atMs ?? untilMs) + noticedMs);
+  const during = all.filter(({ atMs }) => atMs < endMs);
+  const voters = new Set(decisive.map(({ to }) => to));
+  const ballots = [...voters].map((to) => [nameOf(to), ballotOf(decisive, to, during, nameOf)] as const);
+  const lastRound = asked.findLast(({ type, to }) => type === first.type && to === first.to) ?? first;
   return [
     {
       member: nameOf(first.from),
       term: first.term,
       atMs: first.atMs,
-      silentMs: first.silentMs,
-      isLeaderGone: hasJustLostLeader(events, first.atMs, nameOf),
+      lastRoundMs: lastRound.atMs,
+      silentMs: (votes.length > 0 ? lastRound : first).silentMs,
+      isLeaderGone: (first.silentMs ?? 0) < noticedMs && hasJustLostLeader(events, first.atMs, nameOf),
       isHandedOver: asked.some(({ contextBytes }) => contextBytes > 0),
       isPreVote: votes.length === 0,
       ballots: new Map(ballots),
@@ -113,6 +174,8 @@ function ballotOf(asked: readonly MessageFacts[], voter: string, all: readonly M
   );
   if (answer === undefined) return { type: 'unanswered' };
   if (!answer.reject) return { type: 'granted' };
+  // A pre-vote can be granted to several members, so a grant to another member does not explain a refusal.
+  if (first.type === 'MsgPreVote') return { type: 'refused', for: null };
   const other = all.find((one) => one.type === type && one.from === voter && one.term === term && !one.reject);
   return { type: 'refused', for: other === undefined ? null : nameOf(other.to) };
 }
@@ -127,7 +190,9 @@ export function isFailed({ ballots }: Campaign): boolean {
 export function reasonText({ silentMs, isHandedOver, isLeaderGone }: Campaign): string {
   if (isHandedOver) return 'it was told to take over';
   if (isLeaderGone) return 'the leader had closed its connections';
-  return silentMs === null ? 'it had never heard a leader' : `it had heard no leader for ${latencyText(silentMs)}`;
+  return silentMs === null
+    ? 'it had heard no leader since it started'
+    : `it had heard no leader for ${latencyText(silentMs)}`;
 }
 
 /** Says who voted how: `etcd1 yes, etcd2 no answer`. */

@@ -95,7 +95,7 @@ interface MemberState {
    * with an older term.
    */
   readonly alive: boolean;
-  /** The highest term for which the member was seen to campaign. */
+  /** The highest term for which the member was seen to campaign, without the pre-votes that it has given up. */
   readonly wanted: number;
   /** The member's current or last candidacy: its term, and when it began. */
   readonly candidacy: { readonly term: number; readonly atMs: number } | null;
@@ -327,7 +327,9 @@ function stateAfter(claim: Claim, old: MemberState | undefined): MemberState {
   const leader = role === 'leader' ? member : isCampaign(role) ? '0' : (claim.leader ?? '0');
   const campaigns = role === 'candidate' ? term : role === 'pre-candidate' ? term + 1 : 0;
   // A member that has lost its data campaigns again for terms that it had campaigned for before.
-  const wanted = old === undefined || term < old.term ? 0 : old.wanted;
+  const before = old === undefined || term < old.term ? 0 : old.wanted;
+  // A failed pre-vote leaves the term unused. Once the member has a leader again or restarts, a campaign for that term is a new one.
+  const wanted = leader !== '0' || old?.alive !== true ? Math.min(before, term) : before;
   const followed = leader === '0' ? (old?.alive === true ? old.followed : 0) : term;
   const { atMs } = claim;
   const isNewCandidate = role === 'candidate' && old?.candidacy?.term !== term;

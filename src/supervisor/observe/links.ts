@@ -28,9 +28,11 @@ export function isSevered({ cut, loss, messages }: FaultLink): boolean {
   return (cut || loss >= 1) && messages === undefined;
 }
 
-/** Returns whether any of the faults severs the direction from one process to another. */
-export function isCut(faults: readonly FaultFacts[], from: string, to: string): boolean {
-  return faults.some(({ links }) => links.some((link) => link.from === from && link.to === to && isSevered(link)));
+/** Returns whether any of the faults severs the direction from one process to another, at least for this type of Raft message. */
+export function isCut(faults: readonly FaultFacts[], from: string, to: string, type?: string): boolean {
+  const severs = (link: FaultLink) =>
+    isSevered(link.messages?.some((name) => name === type) ? { ...link, messages: undefined } : link);
+  return faults.some(({ links }) => links.some((link) => link.from === from && link.to === to && severs(link)));
 }
 
 /** Returns the processes that can lose the leadership the moment the fault begins. Others lead on until that is seen to end. */

@@ -35,6 +35,7 @@ export interface Observed {
   /** Absent if the run has no relay. */
   readonly calls?: readonly CallFacts[] | undefined;
   readonly services?: Observation['services'];
+  readonly historyError?: Observation['historyError'];
   readonly faults: readonly FaultFacts[];
   readonly events: readonly RunEvent[];
   readonly messages: readonly MessageFacts[];
@@ -58,6 +59,7 @@ export function observationOf(before: Observation, observed: Observed): Observat
     links: sharing(before.links, linkFacts(before, observed)),
     ...(calls !== undefined && { calls: unchanged(before.calls ?? [], calls) }),
     ...(services.length > 0 && { services: unchanged(before.services ?? [], services) }),
+    historyError: observed.historyError,
     faults,
     events,
     messages,

@@ -68,6 +68,7 @@ export class ObservedMember implements MemberSource {
   #everyMs = 0;
   /** Whether the admin socket has to report Raft messages. */
   #wantsMessages = false;
+  #wantsLog = false;
   /** True if this instance has reported its status over the admin socket and is still connected. */
   #hasAdminStatus = false;
   #identity: { readonly member: string; readonly cluster: string } | null = null;
@@ -188,9 +189,11 @@ export class ObservedMember implements MemberSource {
     void this.#admin?.send({ op: 'messages', on: this.#wantsMessages }, timeoutMs);
   }
 
-  pushEvery(everyMs: number): void {
-    if (everyMs === this.#everyMs) return;
+  /** With `withLog`, each status includes the Raft log. */
+  pushEvery(everyMs: number, withLog: boolean): void {
+    if (everyMs === this.#everyMs && withLog === this.#wantsLog) return;
     this.#everyMs = everyMs;
+    this.#wantsLog = withLog;
     void this.requestStatusIfConnected();
   }
 
@@ -203,7 +206,10 @@ export class ObservedMember implements MemberSource {
   async requestStatus(): Promise<void> {
     if (this.#admin === null) return;
     const askedMs = performance.now();
-    const reply = await this.#admin.send({ op: 'status', everyMs: this.#everyMs }, timeoutMs);
+    const reply = await this.#admin.send(
+      { op: 'status', everyMs: this.#everyMs, ...(this.#wantsLog && { log: true }) },
+      timeoutMs,
+    );
     if (reply.type === 'answer' && reply.answer.ok && this.#hasAdminStatus) this.#sample(askedMs);
   }
 

@@ -29,6 +29,7 @@ export interface ObserverOptions {
   /** Returns who has connected to whom through the relay, if there is one. */
   calls?(): Observation['calls'];
   services?(): Observation['services'];
+  historyError?(): Observation['historyError'];
   /** Returns the colour of a process by its name. */
   colourIndexOf(name: string): number;
   /** Called when an etcd must be polled for the first time. */
@@ -80,6 +81,7 @@ export class Observer {
   #lease: NodeJS.Timeout | null = null;
   #timer: NodeJS.Timeout | null = null;
   #ticks = 0;
+  readonly #raftLogWatchers = new Set<symbol>();
   #probe: Promise<Probe> | null = null;
   #closed = false;
 
@@ -114,6 +116,7 @@ export class Observer {
         ports: this.ports,
         calls: this.#options.calls?.(),
         services: this.#options.services?.(),
+        historyError: this.#options.historyError?.(),
         faults: this.#events.faults,
         events: this.#events.all,
         messages: this.#messages,
@@ -130,6 +133,17 @@ export class Observer {
     this.#pace();
     return () => {
       this.#listeners.delete(listener);
+      this.#pace();
+    };
+  }
+
+  /** Includes the Raft logs of bundled members in observations, until the returned function is called. */
+  watchRaftLogs(): () => void {
+    const watcher = Symbol();
+    this.#raftLogWatchers.add(watcher);
+    this.#pace();
+    return () => {
+      this.#raftLogWatchers.delete(watcher);
       this.#pace();
     };
   }
@@ -345,7 +359,7 @@ export class Observer {
     const etcd = this.#etcd(spec.name) ?? this.#addEtcd(spec);
     this.#events.step({ type: 'started', process: spec.name });
     etcd.reportMessages(this.#wantsMessages());
-    etcd.pushEvery(this.#pushMs());
+    etcd.pushEvery(this.#pushMs(), this.#raftLogWatchers.size > 0);
     return etcd;
   }
 
@@ -397,7 +411,7 @@ export class Observer {
   /** Starts the measurements that are needed now, and stops the others. */
   #pace(): void {
     for (const member of this.#etcds()) {
-      member.pushEvery(this.#pushMs());
+      member.pushEvery(this.#pushMs(), this.#raftLogWatchers.size > 0);
       member.reportMessages(this.#wantsMessages());
     }
     // No event reports an external SIGCONT, so a paused process is polled until it resumes.

@@ -33,6 +33,12 @@ export function levelOf(bytes: Buffer, from: number, to: number): Level {
   return 'info';
 }
 
+/** Whether the line begins like a record in one of etcd's log formats. A panic or a usage message does not. */
+export function isRecord(bytes: Buffer, from: number): boolean {
+  const first = bytes[from];
+  return first === 0x7b || (first === 0x32 && bytes[from + 4] === 0x2d) || (first === 0x72 && bytes[from + 4] === 0x32);
+}
+
 function jsonLevel(bytes: Buffer, from: number, to: number): Level {
   let at = 1;
   while (at < zapStart.length && bytes[from + at] === zapStart[at]) at++;

@@ -7,6 +7,8 @@ import { factsOf, type LinePlace, type LogProcess, type ShownLines, shownBytesMa
 const keptLinesMax = 1000;
 /** How many columns one step to the side goes. */
 const sideStep = 16;
+/** Enough for a deep path in a stack trace at 80 columns. */
+const lineRowsMax = 4;
 
 export interface Row {
   readonly place: LinePlace;
@@ -54,8 +56,9 @@ export class LineLayout {
     return options.width - prefixWidth(options);
   }
 
-  setWidth(width: number): void {
-    this.#change({ width });
+  /** No line takes more than half of the pane, unless the user wraps all lines. */
+  setSize(width: number, height: number): void {
+    this.#change({ width, rowsMax: Math.min(lineRowsMax, Math.ceil(height / 2)), isBrief: this.#lines.isBrief });
   }
 
   setMembers(members: MemberNames): void {
@@ -84,7 +87,7 @@ export class LineLayout {
 
   /** Returns the number of rows that a line takes. */
   heightOf(place: LinePlace): number {
-    return place.process === null || !this.#options.wrap ? 1 : this.#laidOut(place.process, place.line).ranges.length;
+    return place.process === null ? 1 : this.#laidOut(place.process, place.line).ranges.length;
   }
 
   #laidOut(process: LogProcess, line: number): LineRows {

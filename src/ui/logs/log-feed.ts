@@ -12,8 +12,13 @@ import { ProcessHistory } from './process-history.ts';
 
 export interface FeedOptions {
   readonly history: LogHistory;
-  /** Returns the processes whose lines are shown, in order. Later ones are put behind the others. */
-  readonly processes: () => readonly (NamedProcess & { readonly colourIndex: number })[];
+  /** Returns the processes whose lines are shown, in order. Later ones are put behind the others. Lines below `notableLevel` are routine. */
+  readonly processes: () => readonly (NamedProcess & {
+    readonly colourIndex: number;
+    readonly notableLevel?: 'warn' | 'error' | undefined;
+  })[];
+  /** Returns why new lines do not reach the history, if so. */
+  readonly historyError?: () => string | undefined;
   /** Returns the Unix time in milliseconds. */
   readonly now: () => number;
 }
@@ -89,6 +94,9 @@ export class LogFeed {
   tick(): boolean {
     this.#addProcesses();
     this.#addUnfinished();
+    const historyError = this.#options.historyError?.();
+    this.#changed ||= historyError !== this.#view.historyError;
+    this.#view.historyError = historyError;
     this.goOn();
     const changed = this.#changed;
     this.#changed = false;
@@ -103,6 +111,12 @@ export class LogFeed {
     if (members !== this.#members) {
       this.#members = members;
       this.#view.layout.setMembers(members);
+      this.#changed = true;
+    }
+    if (processes.some(({ name, notableLevel }) => notableLevel !== lines.notableLevels.get(name))) {
+      lines.notableLevels = new Map(
+        processes.flatMap(({ name, notableLevel }) => (notableLevel ? [[name, notableLevel]] : [])),
+      );
       this.#changed = true;
     }
     for (const { name, colourIndex } of processes) {

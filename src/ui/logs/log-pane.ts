@@ -70,7 +70,8 @@ export class LogPane implements Pane {
     return this.#view.layout.textWidth;
   }
 
-  rows(width: number, height: number, theme: Theme): readonly string[] {
+  rows(width: number, height: number, theme: Theme, isBrief = false): readonly string[] {
+    this.#view.lines.prefersBrief = isBrief;
     this.#isColoured = theme.name !== 'mono';
     const bottom = this.#bottomRow(width, theme);
     const room = height - (bottom === null ? 0 : 1);

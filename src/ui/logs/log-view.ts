@@ -23,6 +23,8 @@ export class LogView {
   readonly viewport = new Viewport(this.lines, this.layout, () => this.selection.drop());
   /** Lines that have not ended yet. While the view follows the end, they are below all others. */
   unfinished: readonly LineFacts[] = [];
+  /** Why no new lines arrive, if the history cannot be written. */
+  historyError: string | undefined;
   /** Whether the mouse has extended the selection beyond the screen since the last frame. */
   #isBeyond = false;
 
@@ -40,7 +42,7 @@ export class LogView {
   /** Draws at most `height` rows. `highlight` says whether to look for matches in them. */
   frame(width: number, height: number, theme: Theme, highlight: boolean): readonly string[] {
     const unfinished = this.#unfinishedIn(Math.floor(height / 2));
-    this.layout.setWidth(width);
+    this.layout.setSize(width, height);
     this.#isBeyond = false;
     const rows = this.viewport.fill(height - unfinished.length);
     const selected = this.selection.range(this.lines.shown());
@@ -52,7 +54,7 @@ export class LogView {
       return paintRow(rows, row, options, { highlights, matches, selected: selected?.has(place) ?? false }, theme);
     });
     const plain = { highlights: [], matches: false, selected: false };
-    const oneRow = { ...options, wrap: false };
+    const oneRow = { ...options, wrap: false, rowsMax: 1 };
     return [...whole, ...unfinished.map((facts) => paintRow(lineRows(facts, oneRow), 0, oneRow, plain, theme))];
   }
 

@@ -6,7 +6,7 @@ import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
 import { ClockSteps } from '../../supervisor/history/clock-steps.ts';
 import { agesOf, historyFile, olderFile } from '../../supervisor/history/files.ts';
 import { FileIndex, type StoredLine } from './file-index.ts';
-import { gradeOf, type LevelFilter, levelOf } from './level.ts';
+import { gradeOf, isRecord, type LevelFilter, levelOf } from './level.ts';
 import { AllLines, type LineSelection, LineSet } from './line-set.ts';
 import type { PageCache } from './page-table.ts';
 import type { VisitLine } from './record-walker.ts';
@@ -40,6 +40,8 @@ export class ProcessHistory {
   readonly #levels = { info: new LineSet(), warn: new LineSet(), error: new LineSet() };
   /** The same without repetitions. */
   readonly #folded = { all: new LineSet(), info: new LineSet(), warn: new LineSet(), error: new LineSet() };
+  /** The folded lines of these levels, and all output that is not a log record. */
+  readonly notable = { warn: new LineSet(), error: new LineSet() };
 
   constructor(folder: string, name: string, cache: PageCache) {
     this.name = name;
@@ -121,6 +123,9 @@ export class ProcessHistory {
     this.#folded.info.add(isNew && grade >= infoGrade);
     this.#folded.warn.add(isNew && grade >= warnGrade);
     this.#folded.error.add(isNew && grade >= errorGrade);
+    const isPlain = !isRecord(bytes, from);
+    this.notable.warn.add(isNew && (isPlain || grade >= warnGrade));
+    this.notable.error.add(isNew && (isPlain || grade >= errorGrade));
   };
 
   /** Returns at most `bytesMax` bytes of a line. The line must be kept, so it is between `first` and `end`. */
@@ -186,7 +191,12 @@ export class ProcessHistory {
       oldest.index.close();
       this.#parts.shift();
       [oldest] = this.#parts;
-      for (const set of [...Object.values(this.#levels), ...Object.values(this.#folded), this.repeats])
+      for (const set of [
+        ...Object.values(this.#levels),
+        ...Object.values(this.#folded),
+        ...Object.values(this.notable),
+        this.repeats,
+      ])
         set.dropBefore(this.first);
     }
   }

@@ -22,7 +22,12 @@ import {
 /** How lines are laid out. */
 export interface RowOptions {
   readonly width: number;
+  /** Whether all lines are wrapped in full. */
   readonly wrap: boolean;
+  /** Otherwise, how many rows a line may take before it is cut. The default is 1. */
+  readonly rowsMax?: number;
+  /** Whether routine lines are left out. If not, JSON records below the level `error` keep to one row. */
+  readonly isBrief?: boolean;
   /** Whether zap lines are shown as they were written. */
   readonly raw: boolean;
   /** How many columns of the message are left out on the left. Only for lines that are not wrapped. */
@@ -85,8 +90,28 @@ export function lineRows(facts: LineFacts, options: RowOptions): LineRows {
   const repeats = count > 1 ? [{ text: `×${count} `, style: 'accent' as const, sgr: '' }] : [];
   const body = styledLine([...repeats, ...spans, ...cut]);
   const bodyWidth = options.width - prefixWidth(options);
-  const ranges = options.wrap ? wrapped(body, bodyWidth, bodyWidth) : [visible(body, options.offset, bodyWidth)];
+  const isRoutine = options.isBrief !== true && text.startsWith('{') && level !== 'error';
+  const { wrap, offset, rowsMax = 1 } = options;
+  if (wrap) return { facts, level, body, ranges: wrapped(body, bodyWidth, bodyWidth) };
+  const ranges = isRoutine || offset > 0 ? [visible(body, offset, bodyWidth)] : firstRows(body, bodyWidth, rowsMax);
   return { facts, level, body, ranges };
+}
+
+/** Returns at most `count` rows. They end after a space or a slash in their second half, so that a file's name stays whole. */
+function firstRows(body: StyledLine, width: number, count: number): readonly Range[] {
+  const rows: Range[] = [];
+  // The stack trace of a zap record is not worth another row.
+  const stackStart = body.text.indexOf(' stacktrace=');
+  const end = stackStart < 0 ? body.text.trimEnd().length : stackStart;
+  for (let from = 0; ; ) {
+    const { to } = columnsFrom(body, from, width);
+    if (to >= end || to === from || rows.length + 1 >= count) return [...rows, { from, to }];
+    const row = body.text.slice(from, to);
+    const length = Math.max(row.lastIndexOf(' '), row.lastIndexOf('/')) + 1;
+    const next = length > row.length / 2 ? from + length : to;
+    rows.push({ from, to: next });
+    from = next;
+  }
 }
 
 function visible(body: StyledLine, offset: number, width: number): Range {
@@ -105,7 +130,8 @@ export function paintRow(rows: LineRows, row: number, options: RowOptions, marks
   const range = rows.ranges[row] ?? { from: 0, to: 0 };
   const prefix = prefixWidth(options);
   const paint = marks.selected ? selecting(theme) : theme;
-  const cut = options.wrap ? null : cutRange(rows.body, range, options.width - prefix);
+  const isWrapped = options.wrap || row < rows.ranges.length - 1;
+  const cut = isWrapped ? null : cutRange(rows.body, range, options.width - prefix, row);
   const body =
     cut === null
       ? wrappedBody(rows.body, range, options.width - prefix, marks, paint)
@@ -114,7 +140,9 @@ export function paintRow(rows: LineRows, row: number, options: RowOptions, marks
   if (row > 0) return paint.paint('text', ' '.repeat(prefix)) + body;
   const { timeMs, name, colourIndex } = rows.facts;
   const time = timeText(timeMs, options.width);
-  const isSeen = marks.highlights.some(({ from, to }) => cut === null || (to > cut.from && from < cut.to));
+  const isSeen = marks.highlights.some(
+    ({ from, to }) => to > (cut ?? range).from && from < (cut ?? rows.ranges.at(-1) ?? range).to,
+  );
   const timeStyle = marks.matches && !isSeen ? (marks.highlights[0]?.style ?? 'match') : 'dim';
   return (
     (time === '' ? '' : paint.paint(timeStyle, time.trimEnd()) + paint.paint('text', ' ')) +
@@ -135,8 +163,8 @@ interface CutRange extends Range {
   readonly cutRight: boolean;
 }
 
-function cutRange(body: StyledLine, range: Range, width: number): CutRange {
-  const cutLeft = range.from > 0 && range.to > range.from && width > 2;
+function cutRange(body: StyledLine, range: Range, width: number, row: number): CutRange {
+  const cutLeft = row === 0 && range.from > 0 && range.to > range.from && width > 2;
   const cutRight = range.to < body.text.length;
   let from = cutLeft ? columnsFrom(body, range.from, 1).to : range.from;
   // At the end of a line, a wide character makes room for the ellipsis only as a whole.

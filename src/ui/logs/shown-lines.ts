@@ -40,6 +40,10 @@ export class ShownLines {
   readonly marks = new MarkLines();
   /** Whether repeated lines are folded. A search or a filter shows every line regardless. */
   foldsRepeats = true;
+  /** Whether routine lines are left out while the user has made no other choice. */
+  prefersBrief = false;
+  /** For each etcd, the lowest level that is not routine. */
+  notableLevels: ReadonlyMap<string, 'warn' | 'error'> = new Map();
   readonly #allMarks = new AllLines(() => this.marks.end);
   #processes: LogProcess[] = [];
   #hidden: ReadonlySet<string> = new Set();
@@ -178,7 +182,17 @@ export class ShownLines {
   /** Returns everything that is shown, including marks. */
   shown(): MergedLines {
     if (!this.#isFolded) return this.unfolded();
-    return new MergedLines(this.#lanes(({ history }) => history.foldedAtLevel(this.#level), this.#allMarks));
+    const foldedOf = ({ history }: LogProcess) => {
+      const level = this.isBrief ? this.notableLevels.get(history.name) : undefined;
+      return level === undefined ? history.foldedAtLevel(this.#level) : history.notable[level];
+    };
+    return new MergedLines(this.#lanes(foldedOf, this.#allMarks));
+  }
+
+  /** Whether the routine lines of etcds are left out. */
+  get isBrief(): boolean {
+    const hasChoice = !this.#isFolded || this.#level !== 'all' || this.#alone !== null || this.#hidden.size > 0;
+    return this.prefersBrief && !hasChoice && this.notableLevels.size > 0;
   }
 
   /** Returns how many lines a shown line stands for. */

@@ -1,7 +1,7 @@
 /** Writes what the border of the pane says about it. Pure. */
 import { displayWidth } from '../../base/display-width.ts';
 import type { Theme } from '../theme.ts';
-import { clip, type Span } from '../view-model/line.ts';
+import { clip, printable, type Span } from '../view-model/line.ts';
 import type { LogView } from './log-view.ts';
 import type { Progress, ShownLines } from './shown-lines.ts';
 
@@ -46,6 +46,7 @@ function parts(view: LogView, { note, isWanted }: StatusNotes): readonly Span[] 
           },
         ]),
     ...processParts(lines),
+    ...(lines.isBrief ? [{ text: 'routine etcd lines hidden', style: 'dim' as const }] : []),
     ...(lines.level === 'all'
       ? []
       : [{ text: lines.level === 'error' ? 'errors' : `${lines.level} and up`, style: 'accent' as const }]),
@@ -60,6 +61,7 @@ function parts(view: LogView, { note, isWanted }: StatusNotes): readonly Span[] 
 }
 
 function followPart(view: LogView): Span {
+  if (view.historyError !== undefined) return { text: `stalled: ${printable(view.historyError)}`, style: 'bad' };
   if (view.viewport.isFollowing) return { text: 'following', style: 'good' };
   const count = view.viewport.newLines();
   if (count === 0) return { text: 'paused', style: 'warn' };

@@ -4,7 +4,7 @@
  */
 
 import { quorumOf } from '../../base/quorum.ts';
-import { campaignIn } from '../../supervisor/observe/campaigns.ts';
+import { campaignsIn } from '../../supervisor/observe/campaigns.ts';
 import { countText, latencyText } from '../../supervisor/observe/format.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import {
@@ -26,6 +26,8 @@ export interface Lesson {
   readonly begins: 'whole' | 'stranded';
   /** Whether the gentle load is on from the beginning. */
   readonly hasLoad: boolean;
+  /** Whether the overview shows the members' Raft logs in place of their output. */
+  readonly showsRaftLogs?: true;
   /** Returns what has happened since the task was set, or null while the action has not shown its effect. */
   outcome(begun: Observation, now: Observation): Values | null;
   /** Returns what people can choose from. */
@@ -46,13 +48,14 @@ export const lessons: readonly Lesson[] = [
       const change = changeOf(begun, now);
       if (change === null || memberCalled(change.old, now)?.member.role !== 'follower') return null;
       // A leader that was killed, or was too slow, has handed nothing over.
-      return campaignIn(now, change.new, Number(change.term))?.isHandedOver === true ? change : null;
+      return campaignsIn(now, change.new, Number(change.term)).at(-1)?.isHandedOver === true ? change : null;
     },
     choices: names,
     answer: (now) => leaderIn(now)?.name ?? null,
   },
   {
     name: 'write',
+    showsRaftLogs: true,
     begins: 'whole',
     hasLoad: false,
     outcome(begun, now) {
@@ -94,6 +97,7 @@ export const lessons: readonly Lesson[] = [
   },
   {
     name: 'minority',
+    showsRaftLogs: true,
     begins: 'whole',
     hasLoad: true,
     outcome(begun, now) {
@@ -116,6 +120,7 @@ export const lessons: readonly Lesson[] = [
   },
   {
     name: 'catch-up',
+    showsRaftLogs: true,
     begins: 'stranded',
     hasLoad: true,
     outcome(begun, now) {

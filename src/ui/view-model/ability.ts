@@ -1,11 +1,21 @@
 /** Says in a few words whether a cluster can take writes now, and how many of its members take part. Pure. */
 
 import { quorumOf } from '../../base/quorum.ts';
-import { clustersOf, declaredOf, votersOf } from '../../supervisor/observe/cluster-progress.ts';
+import { alarmsOf, clustersOf, declaredOf, votersOf } from '../../supervisor/observe/cluster-progress.ts';
 import { rivalsText } from '../../supervisor/observe/event-text.ts';
 import { isCut } from '../../supervisor/observe/links.ts';
-import type { ClusterFacts, Member, Observation } from '../../supervisor/observe/model.ts';
+import {
+  type ClusterFacts,
+  type FaultFacts,
+  type FaultLink,
+  leaderless,
+  type Member,
+  type Observation,
+} from '../../supervisor/observe/model.ts';
 import { printable, type Span } from './line.ts';
+
+/** A delay up to this is far from the default timeouts of elections and clients. */
+const harmlessDelayMs = 200;
 
 /** Returns what the cluster can do that is worst off, or null if there is none. */
 export function abilityOf(observation: Observation): Span | null {
@@ -27,23 +37,76 @@ function abilityOfDeclared({ name, leader, rivals }: ClusterFacts, members: read
   return { text, style: leader === null || known < members.length ? 'warn' : 'dim' };
 }
 
+/** Says that writes work only if nothing speaks against it. Where a write would have to be tried, it names the doubt. */
 function abilityOfEtcds(members: readonly Member[], observation: Observation): Span {
-  const voters = votersOf(members, observation.faults);
+  // A flapping fault may be off at the moment.
+  const steady = observation.faults.filter(({ isFlapping }) => isFlapping !== true);
+  const voters = votersOf(members, steady);
   const quorum = quorumOf(voters.length);
-  const connected = voters.map((one) => ({ one, count: reachableFrom(one, voters, observation) }));
-  const most = Math.max(0, ...connected.map(({ count }) => count));
-  // A leader that is cut off believes that it leads until its election time-out is over.
-  const led = connected.filter(({ one, count }) => one.member.role === 'leader' && count >= quorum);
-  const share = `${led[0]?.count ?? most} of ${voters.length} connected`;
-  if (most < quorum) return { text: `No quorum, ${share}: writes wait`, style: 'bad' };
-  if (led.length === 0) return { text: `No leader, ${share}: writes wait`, style: 'warn' };
-  return { text: `${share}: writes work`, style: led[0]?.count === voters.length ? 'dim' : 'warn' };
+  const groups = voters.map((one) => ({ one, reached: reachableFrom(one, voters, steady) }));
+  // A leader believes that it leads until its election timeout is over, or until it hears of a later term.
+  const led = groups.find(
+    ({ one: { member }, reached }) =>
+      member.role === 'leader' &&
+      reached.filter((peer) => (peer.member.term ?? 0) <= (member.term ?? 0)).length >= quorum,
+  );
+  const count = led?.reached.length ?? Math.max(0, ...groups.map(({ reached }) => reached.length));
+  const share = `${count} of ${voters.length} connected`;
+  const alarm = alarmText(members, steady);
+  if (alarm !== null) return { text: `${alarm}, ${share}: writes fail`, style: 'bad' };
+  if (led === undefined) {
+    if (followsOutsider(members)) return { text: `${share}: the leader is outside this run`, style: 'dim' };
+    if (count < quorum) return { text: `No quorum, ${share}: writes wait`, style: 'bad' };
+    if (voters.every(({ member }) => member.role === null))
+      return { text: 'No member has reported its role', style: 'warn' };
+    return { text: `No leader, ${share}: writes wait`, style: 'warn' };
+  }
+  const { one: leader, reached } = led;
+  if (reached.filter((peer) => replicates(leader, peer, steady)).length < quorum)
+    return { text: `No replication, ${share}: writes wait`, style: 'bad' };
+  const obstacles = reached.map((peer) => observation.faults.find((fault) => hinders(fault, leader, peer)));
+  const ids = obstacles.flatMap((fault) => fault?.id ?? []);
+  if (reached.length - ids.length < quorum) return { text: `${share}: ${ids[0]} may hold up writes`, style: 'warn' };
+  // The last health check may be from before the election.
+  if (leader.member.clientError !== null && leader.member.clientError !== leaderless)
+    return { text: `${share}: the leader's last check failed`, style: 'warn' };
+  return { text: `${share}: writes work`, style: count === voters.length ? 'dim' : 'warn' };
 }
 
-/** Counts the members that run and hear this one, and that it hears, with itself. A member that does not run has no company. */
-function reachableFrom(one: Member, voters: readonly Member[], { faults }: Observation): number {
-  if (one.state !== 'running') return 0;
-  const hears = ({ name, state }: Member) =>
-    state === 'running' && (name === one.name || !(isCut(faults, one.name, name) || isCut(faults, name, one.name)));
-  return voters.filter(hears).length;
+/** Members in older recordings report no alarms, so only the faults tell. */
+function alarmText(members: readonly Member[], faults: readonly FaultFacts[]): string | null {
+  const alarms = alarmsOf(members);
+  if (alarms !== undefined) return alarms.length === 0 ? null : printable(`Alarm ${alarms.join(', ')}`);
+  return faults.some(({ type, targets }) => type === 'alarm' && members.some(({ name }) => targets.includes(name)))
+    ? 'Alarm'
+    : null;
+}
+
+function followsOutsider(members: readonly Member[]): boolean {
+  const ids = members.map(({ member }) => member.memberId);
+  const follows = ({ state, member: { leader } }: Member) =>
+    state === 'running' && leader !== null && leader !== '0' && !ids.includes(leader);
+  return !ids.includes(null) && members.some(follows);
+}
+
+/** Returns the members that run and hear this one, and that it hears, with itself. A member that does not run has no company. */
+function reachableFrom(one: Member, voters: readonly Member[], faults: readonly FaultFacts[]): readonly Member[] {
+  if (one.state !== 'running') return [];
+  return voters.filter(
+    ({ name, state }) => state === 'running' && !isCut(faults, one.name, name) && !isCut(faults, name, one.name),
+  );
+}
+
+/** Whether entries reach the peer, and its acknowledgements the leader. Heartbeats alone keep a leader in office. */
+function replicates(leader: Member, peer: Member, faults: readonly FaultFacts[]): boolean {
+  return !isCut(faults, leader.name, peer.name, 'MsgApp') && !isCut(faults, peer.name, leader.name, 'MsgAppResp');
+}
+
+/** Whether the fault acts on one of the two members or on their link. */
+function hinders({ type, targets, links }: FaultFacts, leader: Member, peer: Member): boolean {
+  const ends = [leader.name, peer.name];
+  // The members themselves report whether an alarm is still active.
+  if (links.length === 0) return type !== 'alarm' && targets.some((name) => ends.includes(name));
+  const isHarmless = ({ delayMs }: FaultLink) => type === 'delay' && delayMs <= harmlessDelayMs;
+  return links.some((link) => ends.includes(link.from) && ends.includes(link.to) && !isHarmless(link));
 }

@@ -36,7 +36,9 @@ export function headerLine(title: string, observation: Observation, view: ViewNa
   const facts = [countSpan(processes)];
   if (members.length > 0) {
     const leaders = leadersOf(observation);
-    const term = Math.max(0, ...members.map((process) => process.member.term ?? 0));
+    // A candidate is already in the next term while the old leader still leads its own.
+    const named = leaders.length === 0 ? members : members.filter(({ name }) => leaders.includes(name));
+    const term = Math.max(0, ...named.map((process) => process.member.term ?? 0));
     facts.push(span('  '));
     facts.push(
       leaders.length === 0 ? span('∘ no leader', 'bad') : span(`★ ${printable(leaders.join(', '))}`, 'leader'),
@@ -149,6 +151,7 @@ export interface Situation {
 
 const barOf: Readonly<Record<Exclude<SectionName, 'members'>, readonly AnyBinding[]>> = {
   timeline: ['freeze', 'earlier', 'later', 'load', 'closer', 'wider', 'live', 'first', 'kill-leader', 'heal'],
+  raft: ['load', 'partition', 'kill-leader', 'heal', 'freeze'],
   links: ['partition', 'delay', 'loss', 'heal', 'heal-all', 'undo'],
   logs: namesOf(logBindings).filter(needsNaming),
 };
@@ -312,7 +315,9 @@ const processSigns: readonly Sign[] = [['● … ✓ ○ ✗ ‖', 'running, wai
 const clusterSigns: readonly Sign[] = [
   ['★ ● ▲ △ ◇', 'leader, follower, candidate, pre-candidate, learner'],
   ['‼ ▒', 'claims to lead at the same time as another member'],
-  ['≠', 'links cut'],
+  ['≠', 'cut off from all other members by a fault'],
+  ['0.1s of 1s', 'election timer: heartbeats reset it, or the member campaigns'],
+  ['[2] (2) [?]', 'Raft entry of term 2: committed, uncommitted; term unknown'],
   ['! + ▲ × ↑', 'fault, heal, election, end and start of a member'],
   ['█ ▓ ░ ×', 'leads, leads under a fault, under a fault, down'],
   ['▁ ▅ ×', 'in the row of the load: writes acknowledged, slow, failed'],

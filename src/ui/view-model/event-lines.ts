@@ -1,16 +1,19 @@
 /** The events of the timeline in words, and which of them a short screen shows. Pure. */
 
 import { displayWidth } from '../../base/display-width.ts';
-import { ballotsText, campaignIn, isFailed, reasonText } from '../../supervisor/observe/campaigns.ts';
+import { ballotsText, campaignBehind, isFailed, reasonText } from '../../supervisor/observe/campaigns.ts';
 import { inTerm, rivalsText } from '../../supervisor/observe/event-text.ts';
 import { clockMsText, latencyText } from '../../supervisor/observe/format.ts';
 import type { Observation, RunEvent } from '../../supervisor/observe/model.ts';
 import { type NameOf, namesIn } from '../../supervisor/observe/process-names.ts';
 import type { StyleName } from '../theme.ts';
-import { type Line, printable, span } from './line.ts';
+import { type Line, lineWidth, printable, span } from './line.ts';
 
 /** The rows that explain an election: the new leader, its votes, its campaign, and the cause. */
 export const electionRows = 4;
+
+/** A fault that was healed longer than this before the loss of a leader has not caused it. */
+const aftermathMs = 500;
 
 /** The signs for events. If several fall on the same column, the first one in this list is shown. */
 export const marks: readonly { readonly type: RunEvent['type']; readonly sign: string; readonly style: StyleName }[] = [
@@ -24,21 +27,25 @@ export const marks: readonly { readonly type: RunEvent['type']; readonly sign: s
   { type: 'member-started', sign: '↑', style: 'good' },
 ];
 
-/** Returns at most `count` lines about the last events up to `toMs`, the latest first. */
+/** Returns at most `count` lines about the last events up to `toMs`, the latest first. `replayKey` is offered beside the last election. */
 export function eventLines(
   observation: Observation,
   toMs: number,
   { count, width }: { readonly count: number; readonly width: number },
   offsetMinutes: number,
+  replayKey: string | null = null,
 ): Line[] {
   const nameOf = namesIn(observation);
   const events = observation.events.filter(({ atMs }) => atMs <= toMs).reverse();
   const chosen = new Map<RunEvent, readonly Line[]>();
   let free = count;
+  const lastChange = observation.events.findLast((event) => event.type === 'leader-changed');
   const add = (event: RunEvent) => {
     if (free === 0 || chosen.has(event)) return;
-    const why = explanationOf(event, observation, nameOf, width - explanationIndent);
-    const lines = [[span(`${clockMsText(event.atMs, offsetMinutes)} `, 'dim'), ...eventSpans(event, nameOf)]];
+    const why = explanationOf(event, observation, width - explanationIndent);
+    const line = [span(`${clockMsText(event.atMs, offsetMinutes)} `, 'dim'), ...eventSpans(event, nameOf)];
+    const offer = event === lastChange && replayKey !== null ? [span(`  ${replayKey} replays it`, 'accent')] : [];
+    const lines = [lineWidth([...line, ...offer]) <= width ? [...line, ...offer] : line];
     if (why !== null && free > 1) lines.push([span(' '.repeat(explanationIndent)), span(why, 'dim')]);
     chosen.set(event, lines);
     free -= lines.length;
@@ -70,10 +77,15 @@ function lastElection(events: readonly RunEvent[], nameOf: NameOf): readonly Run
     (event, at) => at > index && event.type === 'leader-changed' && event.cluster === change.cluster,
   );
   const since = previous < 0 ? events : events.slice(0, previous);
+  const lostMs = change.atMs - (change.downtimeMs ?? 0);
+  const healed = since.flatMap((event) =>
+    event.type === 'fault-healed' && event.atMs < lostMs - aftermathMs ? event.id : [],
+  );
+  const causes = since.filter(
+    (event) => isExit(event) || (event.type === 'fault-injected' && !healed.includes(event.fault.id)),
+  );
   const cause =
-    since.find(
-      (event) => isExit(event) || (event.type === 'fault-injected' && event.fault.targets.includes(deposed)),
-    ) ?? since.find(({ type }) => type === 'fault-injected');
+    causes.find((event) => event.type !== 'fault-injected' || event.fault.targets.includes(deposed)) ?? causes[0];
   const campaign = since.find(
     (event) => event.type === 'election' && event.term === change.term && nameOf(event.member) === nameOf(change.to),
   );
@@ -87,11 +99,8 @@ const explanationIndent = 15;
  * Says how a leader was elected, or why a campaign failed. Null if there is nothing to say, or nobody has reported the votes. If not all of it
  * fits, the votes are left, because they decide.
  */
-function explanationOf(event: RunEvent, observation: Observation, nameOf: NameOf, width: number): string | null {
-  if (event.type !== 'leader-changed' && event.type !== 'election') return null;
-  if (event.term === null) return null;
-  const member = nameOf(event.type === 'election' ? event.member : event.to);
-  const campaign = campaignIn(observation, member, event.term);
+function explanationOf(event: RunEvent, observation: Observation, width: number): string | null {
+  const campaign = campaignBehind(event, observation);
   if (campaign === null || (event.type === 'election' && !isFailed(campaign))) return null;
   const votes = printable(ballotsText(campaign));
   if (votes === '') return reasonText(campaign);

@@ -5,7 +5,7 @@
 import { electionRows } from './event-lines.ts';
 import { linksWidth } from './links.ts';
 
-export type SectionName = 'members' | 'timeline' | 'links' | 'logs';
+export type SectionName = 'members' | 'timeline' | 'raft' | 'links' | 'logs';
 export type ViewName = 'overview' | 'leadership' | 'links' | 'logs';
 export const viewNames: readonly ViewName[] = ['overview', 'leadership', 'links', 'logs'];
 
@@ -37,6 +37,10 @@ export interface Contents {
   readonly members: number;
   /** Whether the timeline has a row for the gentle load. */
   readonly hasLoad?: boolean;
+  /** The number of Raft logs that the leadership view shows. */
+  readonly raftLogs?: number;
+  /** Whether all processes are etcds, whose routine lines the overview leaves out. */
+  readonly hasOnlyEtcds?: boolean;
 }
 
 /** A smaller screen is laid out as if it had this size, and then cut off. */
@@ -50,8 +54,12 @@ const sectionMin = 2;
 const logsMin = 3;
 /** On a short screen, more members than this share one lane. */
 const usualLanes = 3;
-/** The most rows that tell what happened last, on a high screen. */
-const eventRowsMax = 8;
+/** The part of the overview below the members that the timeline gets: beside an application's output, and without one. */
+const timelineShare = { shared: 0.55, alone: 0.75 };
+/** Beside an application's output, the timeline needs at most its lanes and these rows, which tell one election in full. */
+const storyRowsMax = 20;
+/** The title, one lane, the load and an event. */
+const timelineBesideRaftMin = 4;
 
 export function layoutOf(
   screen: { readonly width: number; readonly height: number },
@@ -80,7 +88,7 @@ function sectionsOf(view: ViewName, body: Rect, contents: Contents, isTour: bool
     case 'overview':
       return overview(body, contents, isTour);
     case 'leadership':
-      return above('timeline', body, contents);
+      return withRaftLogs(above('timeline', body, contents), contents.raftLogs ?? 0);
     case 'links':
       return above('links', body, contents);
     case 'logs':
@@ -93,18 +101,17 @@ function overview(body: Rect, contents: Contents, isTour: boolean): Layout['sect
   // The tour speaks of the members, and seldom of the logs.
   const members = membersHeight(contents, body.height, timelineMin + (isTour ? 0 : sectionMin));
   const rest = body.height - members;
-  // The timeline wants a title, lanes, the load, marks, the axis, and what happened last.
-  const eventRows = Math.max(electionRows, Math.min(eventRowsMax, Math.floor(rest / 6)));
-  const wanted = timelineMin === 0 ? 0 : contents.members + (contents.hasLoad === true ? 4 : 3) + eventRows;
   // A lane for each member and the last election say more than another line of the log. The tour explains elections itself.
   const lanes = contents.members + 2;
   const election = isTour ? 0 : 1 + Math.min(contents.members, usualLanes) + electionRows;
-  const marks = rest - election > 2 * logsMin ? 1 : 0;
+  // An application's traceback needs the row more than the marks do.
+  const marks = contents.hasOnlyEtcds !== false && rest - election > 2 * logsMin ? 1 : 0;
   const share = Math.max(
-    Math.floor(rest * 0.55),
+    Math.min(Math.floor(rest * timelineShare.shared), contents.members + storyRowsMax),
+    contents.hasOnlyEtcds === true ? Math.min(Math.floor(rest * timelineShare.alone), rest - 2 * logsMin) : 0,
     ...[lanes, election + marks].filter((rows) => rows <= rest - logsMin),
   );
-  const asked = timelineMin === 0 ? 0 : Math.max(timelineMin, Math.min(wanted, share));
+  const asked = timelineMin === 0 ? 0 : Math.max(timelineMin, share);
   const hasLogs = rest - asked >= sectionMin;
   const timeline = hasLogs || asked === 0 ? asked : rest;
   const top = { ...body, height: hasLogs || timeline > 0 ? members : body.height };
@@ -121,6 +128,18 @@ function overview(body: Rect, contents: Contents, isTour: boolean): Layout['sect
     }
   }
   return hasLogs ? [...sections, { name: 'logs', rect: bottom }] : sections;
+}
+
+/** Puts the Raft logs above the timeline: a title, the indexes and a row for each member, as far as there is room. */
+function withRaftLogs(sections: Layout['sections'], count: number): Layout['sections'] {
+  return sections.flatMap(({ name, rect }): Layout['sections'] => {
+    const height = Math.min(count + 2, rect.height - timelineBesideRaftMin);
+    if (name !== 'timeline' || count === 0 || height <= Math.min(count, usualLanes)) return [{ name, rect }];
+    return [
+      { name: 'raft', rect: { ...rect, height } },
+      { name, rect: { ...rect, row: rect.row + height, height: rect.height - height } },
+    ];
+  });
 }
 
 /** Returns the members with one other section below them. */

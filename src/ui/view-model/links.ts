@@ -104,8 +104,9 @@ function cell(link: LinkFacts, faults: readonly FaultFacts[], isWide: boolean): 
         ? span(isWide && link.rttMs !== null ? `● ${latencyText(link.rttMs)}` : '●', 'good')
         : span(isWide ? '✗ down' : '✗', 'bad');
   // For a link that is cut, nothing else matters.
-  const shown = isCut(faults, link.from, link.to) && link.up !== true ? span('≠ cut', 'fault') : state;
-  return signs.length === 0 ? [shown] : [shown, span(` ${signs.join(' ')}`, 'fault')];
+  const cuts = faults.filter((fault) => isCut([fault], link.from, link.to)).map(({ id }) => id);
+  if (cuts.length > 0 && link.up !== true) return [span(`≠ cut by ${cuts.join(' ')}`, 'fault')];
+  return signs.length === 0 ? [state] : [state, span(` ${signs.join(' ')}`, 'fault')];
 }
 
 /**
@@ -136,7 +137,8 @@ function faultLines({ faults, atMs }: Observation, width: number, room: number):
   const shown = faults.slice(-room);
   let spare = room - shown.length;
   return shown.flatMap((fault): Line[] => {
-    const id = span(`${fault.id} `, 'fault');
+    // With its sign, the line is the legend of the cells.
+    const id = span(`${fault.links.length > 0 ? faultSign(fault) : ''}${fault.id} `, 'fault');
     const what = span(printable(fault.text));
     const effect =
       fault.effectiveMs === null

@@ -67,7 +67,7 @@ const columns: readonly Column[] = [
     priority: 99,
     // `≠ cut off, no leader` is the longest role that members often have.
     widthMin: 20,
-    widthMax: 24,
+    widthMax: 25,
     cell: (process, observation) => roleSpan(roleAmong(process, observation)),
     serviceCell: (service, observation) => roleSpan(serviceRole(service, observation)),
   },
@@ -122,7 +122,7 @@ const columns: readonly Column[] = [
     cell: rateCell((member) => latency(member.syncP99Ms, slowSyncMs)),
   },
   {
-    title: 'HEARD/CAMPAIGN',
+    title: 'ELECTION TIMER',
     align: 'right',
     priority: 68,
     widthMax: 14,
@@ -131,7 +131,7 @@ const columns: readonly Column[] = [
       const { heardMs = null, campaignInMs = null } =
         process.state === 'running' && process.member !== null ? process.member : {};
       if (heardMs === null || campaignInMs === null) return nothing;
-      const text = `${(heardMs / 1000).toFixed(1)}s/${(campaignInMs / 1000).toFixed(1)}s`;
+      const text = `${(heardMs / 1000).toFixed(1)}s of ${((heardMs + campaignInMs) / 1000).toFixed(1)}s`;
       return span(text, heardMs > campaignInMs ? 'warn' : 'text');
     },
   },
@@ -208,7 +208,7 @@ const columns: readonly Column[] = [
 ];
 
 /** What cannot be seen of a member that runs elsewhere. */
-const localTitles = ['HEARD/CAMPAIGN', 'CPU', 'RSS', 'UP', 'STARTS', 'PID'];
+const localTitles = ['ELECTION TIMER', 'CPU', 'RSS', 'UP', 'STARTS', 'PID'];
 const plainTitles = ['NAME', 'ROLE', 'CPU', 'RSS', 'UP', 'STARTS', 'PID', 'ENDPOINT'];
 /** Without members, `✗ down, exit 137` is the longest common state, and addresses matter more than usage. */
 const plainColumns = columns

@@ -17,6 +17,7 @@ export type PaletteItem =
 /** What the palette offers besides actions on the run. */
 const offered: readonly Binding[] = [
   'load',
+  'freeze',
   'overview',
   'leadership',
   'links',

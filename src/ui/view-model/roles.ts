@@ -83,7 +83,7 @@ export function serviceRole({ name, isUp }: ServiceFacts, { faults }: Observatio
 
 function withReach(role: RoleView, reach: Reach): RoleView {
   if (reach === 'cut-off') return { badge: '≠', text: `cut off, ${cutOffRole(role)}`, style: 'fault' };
-  return reach === 'partly' ? { ...role, text: `${role.text} ≠` } : role;
+  return reach === 'partly' ? { ...role, text: `${role.text}, link cut` } : role;
 }
 
 /** Returns the role of an isolated member. It campaigns repeatedly, so the role stays the same between campaigns. */

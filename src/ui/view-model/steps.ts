@@ -4,6 +4,7 @@
  */
 
 import { groupBy } from '../../base/group-by.ts';
+import { campaignBehind } from '../../supervisor/observe/campaigns.ts';
 import { clockMsText } from '../../supervisor/observe/format.ts';
 import type { MessageFacts, Observation, RunEvent } from '../../supervisor/observe/model.ts';
 import { type NameOf, namesIn } from '../../supervisor/observe/process-names.ts';
@@ -48,6 +49,20 @@ function identityOf({ type, from, to, term, index, logTerm, reject }: MessageFac
   return [type, from, to, term, index, logTerm, reject].join(' ');
 }
 
+/** Returns the requests for votes, and the responses, of the round that has elected the last leader up to `toMs`. */
+export function winningSteps(observation: Observation, toMs: number): readonly Step[] {
+  const change = observation.events.findLast(({ type, atMs }) => type === 'leader-changed' && atMs <= toMs);
+  const campaign = change === undefined ? null : campaignBehind(change, observation);
+  if (campaign === null) return [];
+  const nameOf = namesIn(observation);
+  const messages = observation.messages.filter(({ type, from, to, term, atMs, reject }) => {
+    const candidate = nameOf(type.endsWith('Resp') ? to : from);
+    const isOfRound = atMs >= campaign.lastRoundMs - skewMs && (reject || term === campaign.term);
+    return type.includes('Vote') && candidate === campaign.member && isOfRound;
+  });
+  return stepsOf({ messages, events: [] }).filter(({ atMs }) => atMs <= (change?.atMs ?? 0) + skewMs);
+}
+
 /** A step that somebody has stopped at: its moment, and its index at that time. */
 export interface Stop {
   readonly atMs: number;
@@ -78,16 +93,21 @@ export function stepLines(
     const isHere = first + index === at;
     const time = span(`${isHere ? '▸' : ' '}${clockMsText(step.atMs, offsetMinutes)} `, isHere ? 'accent' : 'dim');
     if (step.type === 'event') return [time, ...eventLine(step.event, nameOf)];
-    const line = [time, ...messageLine(step, nameOf)];
+    const receiver = observation.processes.find(({ name }) => name === nameOf(step.message.to));
+    const line = [time, ...messageLine(step, nameOf, receiver?.member?.source === 'admin')];
     const named = [...line, span(`  ${step.message.type}`, 'dim')];
     return lineWidth(named) <= width ? named : line;
   });
 }
 
-function messageLine({ message, arrivedMs }: Extract<Step, { type: 'message' }>, nameOf: NameOf): Span[] {
+function messageLine(
+  { message, arrivedMs }: Extract<Step, { type: 'message' }>,
+  nameOf: NameOf,
+  reportsArrivals: boolean,
+): Span[] {
   const { from, to, fate } = message;
   const route = `${printable(nameOf(from))} → ${printable(nameOf(to))} `;
-  const lost = fate !== null ? `  ${fate} by a fault` : arrivedMs === null ? '  did not arrive' : '';
+  const lost = fate !== null ? `  ${fate} by a fault` : arrivedMs === null && reportsArrivals ? '  did not arrive' : '';
   return [span(route), span(meaningOf(message), 'title'), span(lost, 'bad')];
 }
 

@@ -11,7 +11,7 @@ import { type Axis, axisOf, type Cell, columnOf, covered, joined } from './axis.
 import { electionRows, eventLines, eventSpans, marks } from './event-lines.ts';
 import { type Interval, lanesOf, type TimelineLane } from './lanes.ts';
 import { clipLine, type Line, padTo, printable, shortName, span, spread } from './line.ts';
-import { type Step, stepLines } from './steps.ts';
+import { type Step, stepLines, winningSteps } from './steps.ts';
 import { costText, writesLine } from './writes.ts';
 
 /** How many milliseconds of the run are shown at once. Null shows all of it. */
@@ -55,7 +55,7 @@ export interface ShownSteps {
 
 /**
  * `steps` take the place of the events, if somebody goes through them. `offsetMinutes` is local time minus UTC. `writes` are those of the
- * gentle load, which have a row of their own if the window has any.
+ * gentle load, which have a row of their own if the window has any. `replayKey` is the key that shows the steps.
  */
 export function timelineView(
   observation: Observation,
@@ -64,6 +64,7 @@ export function timelineView(
   size: { readonly width: number; readonly height: number },
   offsetMinutes: number,
   writes: readonly WriteFacts[] = [],
+  replayKey: string | null = null,
 ): TimelineView {
   const { width, height } = size;
   const shown = windowOf(window, observation);
@@ -92,12 +93,35 @@ export function timelineView(
   const room = Math.max(1, height - drawn.length - marks.length - scale.length);
   const captions =
     steps === null
-      ? eventLines(observation, shown.toMs, { count: room, width }, offsetMinutes)
+      ? storyLines(observation, shown.toMs, { width, height: room }, offsetMinutes, replayKey)
       : stepLines(steps.all, steps.at, { width, height: room }, observation, offsetMinutes, eventSpans);
   return {
     range,
     lines: [...drawn, ...marks, ...scale, ...captions].slice(0, height).map((line) => clipLine(line, width)),
   };
+}
+
+/** The events keep this many rows before the messages of the last election get any. */
+const eventRowsMin = 7;
+
+/** Returns the last events, and below them the messages of the last election if all of these fit. */
+function storyLines(
+  observation: Observation,
+  toMs: number,
+  { width, height }: { readonly width: number; readonly height: number },
+  offsetMinutes: number,
+  replayKey: string | null,
+): readonly Line[] {
+  const steps = height > eventRowsMin ? winningSteps(observation, toMs) : [];
+  const lines = [
+    [span('The last election, message by message:', 'title')],
+    ...stepLines(steps, -1, { width, height: steps.length }, observation, offsetMinutes, eventSpans),
+  ];
+  const election = steps.length > 0 && lines.length <= height - eventRowsMin ? lines : [];
+  return [
+    ...eventLines(observation, toMs, { count: height - election.length, width }, offsetMinutes, replayKey),
+    ...election,
+  ];
 }
 
 /** The columns of the section's name, the lines around it, and some more, so that they still look like a border. */

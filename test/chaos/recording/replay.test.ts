@@ -40,8 +40,8 @@ it('tells who asked for votes and why, who voted for whom, and who won', () => {
   expect(elections.map(({ term, sentences }) => [term, ...sentences])).toEqual([
     [
       2,
-      'etcd3 asked for votes, because it had never heard a leader: etcd1 no, etcd2 no (for etcd1).',
-      'etcd1 asked for votes, because it had never heard a leader: etcd3 no, etcd2 yes.',
+      'etcd3 asked for votes, because it had heard no leader since it started: etcd1 no, etcd2 no (for etcd1).',
+      'etcd1 asked for votes, because it had heard no leader since it started: etcd3 no, etcd2 yes.',
       'etcd1 leads in term 2.',
     ],
     [

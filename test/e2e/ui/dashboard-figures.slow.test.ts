@@ -85,7 +85,7 @@ it('names who is paused, and says when no quorum is left', async () => {
   await fault('pause', follower);
   await terminal.shows(new RegExp(`2/3 up.*! 1 fault[\\s\\S]*^[ ▸] ${follower} +‖ paused`, 'm'), measuredMs);
   await terminal.shows(/2 of 3 connected: writes work/, measuredMs);
-  await expectSoon(() => figures(follower, ['HEARD/CAMPAIGN', 'COMMIT/S', 'SYNC99']), /^- - -$/);
+  await expectSoon(() => figures(follower, ['ELECTION TIMER', 'COMMIT/S', 'SYNC99']), /^- - -$/);
   await expectSoon(() => figures(follower, ['CPU', 'HEALTH']), /^0% none$/);
   await fault('pause', 'leader');
   await terminal.shows(/No quorum, 1 of 3 connected: writes wait/, measuredMs);
@@ -125,8 +125,8 @@ it('names the new leader and its term, and says how long there was none', async 
 it('counts down to the campaign of a member that hears nothing, and marks its links', async () => {
   const { follower } = await standing();
   await fault('partition', '--isolate', follower);
-  await expectSoon(links, /≠f/);
-  await expectSoon(() => figure(follower, 'HEARD/CAMPAIGN'), /^(?:0\.[4-9]|[1-9]\.\d)s\//);
+  await expectSoon(links, /≠ cut by f/);
+  await expectSoon(() => figure(follower, 'ELECTION TIMER'), /^(?:0\.[4-9]|[1-9]\.\d)s of /);
   await terminal.shows(new RegExp(`^[ ▸] ${follower} +≠ cut off, no leader `, 'm'), measuredMs);
   await expectSoon(() => figures(follower, ['HEALTH', 'COMMIT/S']), /^none 0$/);
 });

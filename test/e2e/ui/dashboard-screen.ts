@@ -39,7 +39,7 @@ const forms: Readonly<Record<string, RegExp>> = {
   'DB/IN USE': /^[\d.]+[BKM]\/[\d.]+[BKM]$/,
   // There is no value if nothing was written lately.
   SYNC99: /^(?:[\d.]+m?s|-)$/,
-  'HEARD/CAMPAIGN': /^[\d.]+s\/[\d.]+s$/,
+  'ELECTION TIMER': /^[\d.]+s of [\d.]+s$/,
   HEALTH: /^(?:[\d.]+m?s|none)$/,
   CPU: /^\d+%$/,
   RSS: /^[\d.]+M$/,
@@ -49,6 +49,8 @@ const forms: Readonly<Record<string, RegExp>> = {
   ENDPOINT: /^127\.0\.0\.1:\d{5}$/,
 };
 
+/** A log line, its continuation, or an empty row. Their numbers depend on the length of paths, and on the selected member. */
+const logRow = /^(?:\d\d:\d\d:\d\d(?:\.\d{3})? etcd\d [ WED*] \S| {17}).*$/;
 const clock = /^\d\d:\d\d:\d\d/;
 
 /** Returns the rows of the table of members by name, with role and term as they are shown. */
@@ -92,7 +94,7 @@ class Mask {
       ...this.#table(rows.slice(2, timeline)),
       ...this.#middle(rows.slice(timeline, logs)),
       this.#logTitle(rows[logs] ?? ''),
-      ...rows.slice(logs + 1, -2).map((row) => this.#logLine(row)),
+      ...rows.slice(logs + 1, -2).map((row) => row.replace(logRow, '…')),
       ...rows.slice(-2).map((row) => row.replace(/(?<=127\.0\.0\.1:)\d{5}/g, '#####')),
     ];
     return `${masked.map((row) => row.trimEnd()).join('\n')}\n`;
@@ -245,12 +247,6 @@ class Mask {
     const text = rows.filter((row) => row !== '').join('\n');
     const apart = text.replace(/(?:\n?) {2,}[\dhms]+, effective after [\d.]+m?s/g, '\n   #, effective after #');
     return this.#said(apart).split('\n');
-  }
-
-  #logLine(row: string): string {
-    return row.replace(/^(\d\d:\d\d:\d\d(?:\.\d{3})?) etcd\d [ WED*] \S.*$/, (_, time: string) => {
-      return `${time.replace(/\d/g, '#')} etcd# …`;
-    });
   }
 }
 

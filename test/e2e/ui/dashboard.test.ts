@@ -119,7 +119,7 @@ describe('the dashboard', () => {
     await terminal.shows(new RegExp(`★ etcd\\d leads in term \\d+, .* after ${first}`));
     terminal.type('3');
     // The overview has the links, too, but only their own page says more about the fault.
-    await terminal.shows(/≠ cut ≠f1[\s\S]*f1 .* is cut off from/);
+    await terminal.shows(/≠ cut by f1[\s\S]*f1 .* is cut off from/);
     terminal.type('H');
     await terminal.shows(/No faults\./);
     await terminal.shows(new RegExp(`${first} +● follower\\s`));

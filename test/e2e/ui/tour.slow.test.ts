@@ -6,7 +6,9 @@ it('teaches on a live cluster, goes back and forth, and leaves nothing behind', 
   await using tour = new TourWalk();
   const { terminal } = tour;
   await tour.take('What a leader is', async () => terminal.type('m1'), leaderAmong);
-  await terminal.shows(/Tour 2\/8: A write and its quorum .*[\s\S]*━━ Members [\s\S]*── Leadership [\s\S]*── Logs /);
+  await terminal.shows(
+    /Tour 2\/8: A write and its quorum .*[\s\S]*━━ Members [\s\S]*── Raft logs [\s\S]*── Leadership /,
+  );
   terminal.type('<');
   await terminal.shows(/Tour 1\/8/);
   terminal.type('>>');

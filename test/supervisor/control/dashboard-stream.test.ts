@@ -15,7 +15,7 @@ function openStream() {
   const unwatch = vi.fn();
   const stream = new DashboardStream(
     {
-      observer: { observation: () => state.observation, subscribe: () => unsubscribe },
+      observer: { observation: () => state.observation, watchRaftLogs: () => () => {}, subscribe: () => unsubscribe },
       terminals: { type: () => true, resize: () => {}, watchScreen: () => unwatch },
     },
     { send: (update) => deltas.push(JSON.parse(JSON.stringify(update)).delta), isFull: () => state.isFull },

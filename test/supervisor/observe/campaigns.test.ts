@@ -63,3 +63,24 @@ it('a leader that hands over is the reason, and an answer to an earlier question
   const old = { ...received('MsgVoteResp', a, b, 6), atMs: 3 };
   expect(told([old, over])).toEqual(['etcd2 in 6, as it was told to take over: etcd1 silent, which is too few']);
 });
+
+it('an election is not explained by an earlier partition, nor that by the later votes', () => {
+  expect(
+    told([
+      sent('MsgPreVote', a, b, 5, { atMs: 2_000, silentMs: 1_400 }),
+      sent('MsgPreVote', a, b, 5, { atMs: 3_000, silentMs: 2_400 }),
+      sent('MsgPreVote', a, b, 5, { atMs: 9_000, silentMs: 30 }),
+      { ...received('MsgPreVoteResp', b, a, 5), atMs: 9_001 },
+      sent('MsgVote', a, b, 5, { atMs: 9_002, silentMs: 32 }),
+      { ...received('MsgVoteResp', b, a, 5), atMs: 9_003 },
+    ]),
+  ).toEqual([
+    'etcd1 in 5, as it had heard no leader for 1.4s: etcd2 silent, which is too few',
+    'etcd1 in 5, as it had heard no leader for 30ms: etcd2 yes',
+  ]);
+});
+
+it('a response that arrives after the heal does not change how the election went', () => {
+  const late = { ...received('MsgVoteResp', b, c, 4, true), atMs: leaderCutOff.atMs };
+  expect(told([...leaderCutOff.messages, late])).toEqual(told(leaderCutOff.messages));
+});

@@ -423,3 +423,9 @@ describe('leadership, of any history delivered in any order', () => {
     );
   });
 });
+
+it('reports a second campaign for a term if the member has followed a leader since the first', () => {
+  const campaign = says('b', 2, 'pre-candidate', null);
+  const { events } = run([...aLeads, campaign, campaign, says('b', 2, 'follower', 'a'), campaign]);
+  expect(brief(events).filter((text) => text === 'b wants 3')).toHaveLength(2);
+});

@@ -19,6 +19,7 @@ class Driver {
   readonly said: string[] = [];
   names = ['etcd1', 'etcd2', 'web'];
   unfinished: { readonly name: string; readonly bytes: Buffer }[] = [];
+  historyError: string | undefined;
   nowMs = localTime(15, 47, 50);
   readonly #folder: string;
   #changed: () => void = () => {};
@@ -35,7 +36,13 @@ class Driver {
       },
       keymap: keymapWith(keys),
       named: ['-f', 'Procfile.dev'],
-      processes: () => this.names.map((name, colourIndex) => ({ name, colourIndex })),
+      processes: () =>
+        this.names.map((name, colourIndex) => ({
+          name,
+          colourIndex,
+          notableLevel: name === 'etcd1' ? 'error' : undefined,
+        })),
+      historyError: () => this.historyError,
       now: () => this.nowMs,
       environment,
     });
@@ -455,7 +462,7 @@ describe('the log pane', () => {
       driver.key('enter');
       await driver.settled();
       expect(driver.status).toContain('the pattern takes too long');
-      expect(await driver.rows()).toHaveLength(1);
+      expect(await driver.rows(2)).toHaveLength(1);
     });
   });
 
@@ -596,3 +603,34 @@ describe('repeated lines', () => {
     }),
   );
 });
+
+it('does not claim to follow while the history cannot be written', () =>
+  withPane(async (driver) => {
+    await driver.settled();
+    driver.historyError = 'no space left on device';
+    expect(driver.pane.tick()).toBe(true);
+    expect(driver.status).toMatch(/^stalled: no space left on device/);
+    driver.historyError = undefined;
+    await driver.settled();
+    expect(driver.status).toMatch(/^following/);
+  }));
+
+it('leaves out only the routine lines of etcds, and only until the user asks for them', () =>
+  withPane(async (driver) => {
+    driver.append('etcd1', 1, '{"level":"info","msg":"routine"}\n{"level":"error","msg":"broken"}\npanic\n');
+    driver.append('web', 2, '{"level":"info","msg":"request"}\n');
+    await driver.settled();
+    const words = (isBrief: boolean) =>
+      driver.pane.rows(80, 9, mono, isBrief).map((row) => plainText(row).split(' ').at(-1));
+    expect(words(true)).toEqual(['broken', 'panic', 'request']);
+    expect(words(false)).toEqual(['routine', 'broken', 'panic', 'request']);
+    driver.pane.showOnly('etcd1');
+    expect(words(true)).toEqual(['routine', 'broken', 'panic']);
+  }));
+
+it('shows the file of a traceback in five rows of 80 columns', () =>
+  withPane(async (driver) => {
+    const frame = '  File "/home/someone/projects/shop/backend/services/order_processing.py", line 7, in total';
+    driver.append('web', 1, `Traceback (most recent call last):\n${frame}\n    1 / 0\nZeroDivisionError\n`);
+    expect((await driver.rows(5)).join('\n')).toContain('order_processing.py", line 7, in total');
+  }));

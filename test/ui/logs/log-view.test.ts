@@ -209,7 +209,7 @@ describe('the view of the log', () => {
   it('goes sideways through lines that are cut, wide characters whole', () => {
     withFolder((folder) => {
       const view = viewOf(folder, { a: [[0, `${'漢字'.repeat(20)}\n\ttab\n`]] });
-      const draw = () => view.frame(26, 5, theme, true).map((row) => plainText(row).trimEnd());
+      const draw = () => view.frame(26, 2, theme, true).map((row) => plainText(row).trimEnd());
       expect(draw()).toEqual(['a   漢字漢字漢字漢字漢字…', 'a           tab']);
       view.layout.side(1);
       expect(draw()).toEqual(['a   …漢字漢字漢字漢字漢字…', 'a']);
@@ -221,7 +221,7 @@ describe('the view of the log', () => {
   it('has no row wider than the pane, emoji included', () => {
     withFolder((folder) => {
       const view = viewOf(folder, { a: [[0, `${'✅❌⚡⭐'.repeat(10)}\n`]] });
-      expect(view.frame(26, 5, theme, true).map((row) => plainText(row).trimEnd())).toEqual([
+      expect(view.frame(26, 2, theme, true).map((row) => plainText(row).trimEnd())).toEqual([
         'a   ✅❌⚡⭐✅❌⚡⭐✅❌…',
       ]);
     });

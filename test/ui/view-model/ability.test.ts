@@ -69,3 +69,23 @@ it('speaks of the cluster that is worst off', () => {
 it('says nothing without etcds', () => {
   expect(output({ ...nothingRuns, processes: [facts(3)] })).toBeUndefined();
 });
+
+it('takes alarms from the member that has applied most', () => {
+  const withAlarm = (appliedIndex: number) => [
+    facts(0, { member: member(0, { role: 'leader', alarms: [], appliedIndex: 5 }) }),
+    facts(1, { member: member(1, { alarms: ['NOSPACE'], appliedIndex }) }),
+  ];
+  expect(output({ ...calm, processes: withAlarm(6) })).toBe('Alarm NOSPACE, 2 of 2 connected: writes fail');
+  expect(output({ ...calm, processes: withAlarm(4) })).toBe('2 of 2 connected: writes work');
+});
+
+it('does not promise writes unless a quorum with the leader is free of faults', () => {
+  const onDisk = (...targets: string[]) => output({ ...calm, faults: [{ ...fault, type: 'disk', targets }] });
+  expect(onDisk('etcd2')).toBe('3 of 3 connected: writes work');
+  expect(onDisk('etcd1')).toBe('3 of 3 connected: f1 may hold up writes');
+  expect(onDisk('etcd2', 'etcd3')).toBe('3 of 3 connected: f1 may hold up writes');
+});
+
+it('does not miss a leader that runs outside the run', () => {
+  expect(output({ ...calm, processes: [facts(1), facts(2)] })).toBe('2 of 2 connected: the leader is outside this run');
+});

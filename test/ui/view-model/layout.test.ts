@@ -38,8 +38,8 @@ describe('the layout', () => {
     const height = (rows: number) =>
       heightOf(layoutOf({ width: 200, height: rows }, 'overview', null, three), 'timeline');
     expect(height(24)).toBe(9);
-    expect(height(60)).toBe(14);
-    expect(height(200)).toBe(14);
+    expect(height(60)).toBe(23);
+    expect(height(200)).toBe(23);
   });
 
   it('puts links beside the timeline where there is room', () => {

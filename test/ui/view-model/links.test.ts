@@ -45,6 +45,6 @@ it('shows who calls whom through the relay, also without members, and says how m
   expect(lines.map((line) => line.map((one) => one.text).join(''))).toEqual([
     'web →  db ×2 ≠f1  cache ×0',
     '2 callers not shown',
-    expect.stringMatching(/^f1 cut/),
+    expect.stringMatching(/^≠f1 cut/),
   ]);
 });

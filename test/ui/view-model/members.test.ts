@@ -26,7 +26,7 @@ describe('the table of members', () => {
         .trim()
         .split(/\s+/);
     expect(titles(200)).toEqual(
-      'NAME ROLE TERM INDEX APPLIED LAG COMMIT/S DB/IN USE SYNC99 HEARD/CAMPAIGN HEALTH CPU RSS UP STARTS PID ENDPOINT VERSION'.split(
+      'NAME ROLE TERM INDEX APPLIED LAG COMMIT/S DB/IN USE SYNC99 ELECTION TIMER HEALTH CPU RSS UP STARTS PID ENDPOINT VERSION'.split(
         ' ',
       ),
     );
@@ -51,7 +51,7 @@ describe('the table of members', () => {
       const processes = [facts(1, { member: { ...member(1), heardMs: 700, campaignInMs: 600 }, ...changes })];
       return text(membersView({ ...calm, processes }, null, 200, 9).rows[0] ?? []);
     };
-    expect(row({})).toContain(' 0.7s/0.6s ');
+    expect(row({})).toContain(' 0.7s of 1.3s ');
     expect(row({ state: 'paused' })).not.toContain('0.7s');
   });
 
@@ -191,13 +191,13 @@ describe('links', () => {
 
   it('show the fault upon each direction, and when it took effect', () => {
     const lines = linksView(leaderCutOff, size).lines.map(text);
-    expect(lines[1]).toMatch(/≠ cut ≠f2/);
-    expect(lines[4]).toBe('f2 etcd2 is cut off from etcd1, etcd3  10s, effective after 9.0ms');
+    expect(lines[1]).toMatch(/≠ cut by f2/);
+    expect(lines[4]).toBe('≠f2 etcd2 is cut off from etcd1, etcd3  10s, effective after 9.0ms');
   });
 
   it('say all of a fault in two rows where one is too narrow for it', () => {
     const lines = linksView(leaderCutOff, { width: 50, height: 7 }).lines.map(text);
-    expect(lines.slice(4)).toEqual(['f2 etcd2 is cut off from etcd1, etcd3', '   10s, effective after 9.0ms']);
+    expect(lines.slice(4)).toEqual(['≠f2 etcd2 is cut off from etcd1, etcd3', '    10s, effective after 9.0ms']);
     expect(linksView(leaderCutOff, { width: 50, height: 5 }).lines).toHaveLength(5);
   });
 

@@ -61,7 +61,7 @@ describe('a member whose sample says that it leads', () => {
 it('says in the key bar that Space leaves the steps', () => {
   const situation = { selected: null, hasFaults: false, isTyping: false, isOver: false };
   const bar = (isFrozen: boolean) => textOf(keyBarView('timeline', { ...situation, isFrozen }, keymap, 80).line);
-  expect(bar(false)).toContain('Space step');
+  expect(bar(false)).toContain('Space replay');
   expect(bar(true)).toMatch(/Space back to now +← step back +→ step on/);
 });
 

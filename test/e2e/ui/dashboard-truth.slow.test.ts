@@ -1,0 +1,172 @@
+/**
+ * Draws sequences of faults, and compares the dashboard's statements with a real put, and with the terms and votes in the members' own logs.
+ * `TRUTH_SEED=N` draws another sequence.
+ */
+
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { expect, it, onTestFinished } from 'vitest';
+import { askSupervisor } from '../../../src/supervisor/control/client.ts';
+import { connectDashboard } from '../../../src/supervisor/control/dashboard-client.ts';
+import { campaignBehind } from '../../../src/supervisor/observe/campaigns.ts';
+import { isMember, type Observation } from '../../../src/supervisor/observe/model.ts';
+import { parseZapLine, type ZapLine } from '../../../src/supervisor/observe/zap.ts';
+import { RecentPast } from '../../../src/ui/past.ts';
+import { isWhole } from '../../../src/ui/tour/cluster-view.ts';
+import { abilityOf } from '../../../src/ui/view-model/ability.ts';
+import { headerLine } from '../../../src/ui/view-model/chrome.ts';
+import { agreedMoment } from '../../../src/ui/view-model/moment.ts';
+import { stepsOf } from '../../../src/ui/view-model/steps.ts';
+import { TestClient } from '../../support/client.ts';
+import { faultOf } from '../../support/fault-words.ts';
+import { until } from '../../support/until.ts';
+import { detachedCluster } from './detached-cluster.ts';
+
+const seed = Number(process.env['TRUTH_SEED'] ?? 1);
+/** Each begins one episode, and one of `sequels` follows it. */
+const faults = [
+  'kill leader',
+  'pause leader',
+  'partition --isolate leader',
+  'partition --isolate leader --messages MsgApp',
+  'alarm leader --nospace',
+];
+const sequels = ['kill follower', 'pause follower', 'partition --isolate follower', 'delay 20ms'];
+const sampleIntervalMs = 50;
+const putTimeoutMs = 500;
+/** Log lines, events and messages have their times from different clocks. */
+const skewMs = 20;
+
+interface Run {
+  /** What a joined dashboard draws. */
+  observation(): Observation;
+  /** Resolves to whether the command has succeeded, once the observation is newer than that. */
+  fault(command: string): Promise<boolean>;
+}
+
+type Logs = ReadonlyMap<string, readonly ZapLine[]>;
+
+it(`says only what is true under the faults of seed ${seed}`, { timeout: 180_000 }, async () => {
+  const [order = []] = fc.sample(fc.shuffledSubarray(faults, { minLength: faults.length }), { seed, numRuns: 1 });
+  const seconds = fc.sample(fc.constantFrom(...sequels), { seed, numRuns: faults.length });
+  const { start, clusterctl, controlFolder } = await detachedCluster(3);
+  await start('--etcd-flags=--heartbeat-interval 40 --election-timeout 400');
+  const run = await joinRun(controlFolder);
+  const past = new RecentPast();
+  const sampling = setInterval(() => past.add(run.observation()), sampleIntervalMs);
+  onTestFinished(() => clearInterval(sampling));
+  for (const [episode, first] of order.entries()) {
+    if (first === 'kill leader') await failPreVotes(run);
+    await inject(run, first);
+    await expectTrueAbility(run);
+    // The first fault may have left it no target.
+    await run.fault(seconds[episode] ?? '');
+    await expectTrueAbility(run);
+    await heal(run);
+  }
+  const observation = run.observation();
+  const logs = new Map<string, readonly ZapLine[]>();
+  for (const { name } of observation.processes) {
+    const { stdout } = await clusterctl('logs', name, '--grep', 'MsgVote|leader');
+    logs.set(
+      name,
+      (stdout.match(/\{.*\}/g) ?? []).flatMap((line) => parseZapLine(line) ?? []),
+    );
+  }
+  expectTrueElections(observation, logs);
+  for (const { atMs } of stepsOf(observation)) expectTrueHeader(agreedMoment(past.observationAt(atMs)), logs);
+});
+
+async function joinRun(controlFolder: string): Promise<Run> {
+  const address = join(controlFolder, readdirSync(controlFolder).find((name) => name.endsWith('.sock')) ?? '');
+  const connection = await connectDashboard(address);
+  if (!connection.ok) throw new Error(connection.error);
+  const { observation, close } = connection.value;
+  onTestFinished(close);
+  return {
+    observation,
+    async fault(command) {
+      const reply = await askSupervisor(address, { command: 'fault', fault: faultOf(command) }, 0);
+      const doneMs = Date.now();
+      await until(() => observation().atMs > doneMs);
+      return reply?.ok === true;
+    },
+  };
+}
+
+/** Retries, because a busy machine can cause an election at any time. */
+async function inject(run: Run, command: string): Promise<void> {
+  await until(() => run.fault(command), { what: command, everyMs: 100 });
+}
+
+async function heal(run: Run): Promise<void> {
+  await inject(run, 'heal --all');
+  await until(() => isWhole(run.observation()));
+}
+
+/** Lets each follower campaign in vain for the next term. */
+async function failPreVotes(run: Run): Promise<void> {
+  const members = () => run.observation().processes.filter(isMember);
+  for (const { name } of members().filter(({ member }) => member.role === 'follower')) {
+    await inject(run, `partition --isolate ${name}`);
+    await until(() => members().some((one) => one.name === name && one.member.role === 'pre-candidate'));
+    await heal(run);
+  }
+}
+
+/** A statement may lag behind the cluster, but a false one lasts as long as its fault. */
+async function expectTrueAbility(run: Run): Promise<void> {
+  const clients = run
+    .observation()
+    .processes.filter(isMember)
+    .map(({ member }) => new TestClient(member.clientUrl));
+  for (const client of clients) onTestFinished(() => client.close());
+  const statement = () => abilityOf(run.observation())?.text ?? '';
+  const agrees = async () => {
+    const before = statement();
+    // None of these faults keeps a quorum from electing a leader.
+    if (before.startsWith('No leader')) return false;
+    const puts = clients.map(async (client) => expect((await client.put('key', 'value', putTimeoutMs)).ok).toBe(true));
+    const works = await Promise.any(puts).then(
+      () => true,
+      () => false,
+    );
+    return before === statement() && (works ? /writes work$/ : /writes (?:wait|fail)$/).test(before);
+  };
+  const active = () => run.observation().faults.map(({ command }) => command);
+  await until(agrees, { what: () => `a put agrees with "${statement()}" under ${active().join('; ')}`, everyMs: 50 });
+}
+
+function linesOf(logs: Logs, name: string, pattern: string): readonly ZapLine[] {
+  return (logs.get(name) ?? []).filter(({ msg }) => new RegExp(pattern).test(msg));
+}
+
+function expectTrueHeader(moment: Observation, logs: Logs): void {
+  const header = headerLine('', moment, 'overview', 160)
+    .map(({ text }) => text)
+    .join('');
+  const [, leader, term] = /★ (\S+) term (\d+)/.exec(header) ?? [];
+  if (leader !== undefined) expect(linesOf(logs, leader, `became leader at term ${term}$`), header).toHaveLength(1);
+}
+
+function expectTrueElections(observation: Observation, logs: Logs): void {
+  const { events, processes } = observation;
+  const campaigns = events.flatMap(
+    (event) => (event.type === 'leader-changed' && campaignBehind(event, observation)) || [],
+  );
+  expect(campaigns.length).toBeGreaterThanOrEqual(3);
+  for (const { member, term, atMs, ballots } of campaigns) {
+    const what = `the election of ${member} in term ${term}`;
+    const id = processes.find(({ name }) => name === member)?.member?.memberId;
+    for (const [voter, { type }] of ballots) {
+      const votes = linesOf(logs, voter, `cast MsgVote for ${id} .* at term ${term}$`);
+      if (type !== 'unanswered') expect(votes, `${voter} in ${what}`).toHaveLength(type === 'granted' ? 1 : 0);
+    }
+    const followedMs = linesOf(logs, member, `elected leader .* at term ${term - 1}$`).at(-1)?.ts ?? 0;
+    const begun = events.findLast(
+      (event) => event.type === 'election' && event.member === member && event.term === term,
+    );
+    expect(Math.min(atMs, begun?.atMs ?? atMs), `the start of ${what}`).toBeGreaterThan(followedMs - skewMs);
+  }
+}
