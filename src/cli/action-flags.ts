@@ -1,9 +1,35 @@
 /** The flags that stand for a scenario with atomic actions. */
-import { listFlag } from './flags.ts';
+
+import { type Answer, answersLine, answerTable, givenAnswers, mapAnswers } from '../chaos/scenario/answers.ts';
+import type { ActionCommands } from '../chaos/scenario/from-commands.ts';
+import { listFlag, textFlag, type Values } from './flags.ts';
+
+const answerFlag = (answer: Answer) => listFlag(`This table or key ${answerTable[answer].meaning}`, 'NAME');
 
 export const actionFlags = {
   action: listFlag('Check that this command is atomic; can be repeated', 'COMMAND'),
-  accept: listFlag('With --action: let this table or key be missing or doubled', 'NAME'),
+  prepare: textFlag('Run this command before each run of an action'),
+  'may-lose': answerFlag('mayLose'),
+  'may-repeat': answerFlag('mayRepeat'),
+  'may-remain': answerFlag('mayRemain'),
+  'comes-later': answerFlag('comesLater'),
+  require: answerFlag('require'),
+  accept: answerFlag('accept'),
 };
 
-export const acceptWithoutAction = '--accept requires --action: in a scenario file, use atomic: { accept: [NAME] }';
+export function actionCommandsOf(flags: Values<typeof actionFlags>): ActionCommands {
+  return {
+    commands: flags.action,
+    prepare: flags.prepare,
+    answers: mapAnswers((answer) => flags[answerTable[answer].flag]),
+  };
+}
+
+export function actionFlagsProblem(flags: Values<typeof actionFlags>): string | null {
+  if (flags.action.length > 0) return null;
+  if (flags.prepare !== null) return '--prepare requires --action: in a scenario file, use prepare: COMMAND';
+  const [answer] = givenAnswers(actionCommandsOf(flags).answers)[0] ?? [];
+  return answer === undefined
+    ? null
+    : `--${answerTable[answer].flag} requires --action: in a scenario file, use ${answersLine({ [answer]: ['NAME'] })}`;
+}

@@ -2,7 +2,7 @@
 import { groupBy } from '../../base/group-by.ts';
 import type { Trace } from '../call-sites.ts';
 import type { AtomicPlan } from '../scenario/scenario.ts';
-import { bookkeepingReason, isNamedLikeQuantity, isNamedLikeQueue } from './bookkeeping.ts';
+import { isIncidental, type Role, type RoleOf, roleByName } from './default-answers.ts';
 import type { RunRecord } from './journal.ts';
 import { amountOf, contentOf, isOverwrite, isSameTarget, type RunWrite, remainingOf, writesIn } from './run-writes.ts';
 
@@ -19,8 +19,12 @@ export interface ExpectedWrite extends RunWrite {
   readonly isDeferred: boolean;
   /** It is half of a creation and a delete that cancel each other in each run, as for a job. Its amounts ignore that. */
   readonly isTransient: boolean;
-  /** It replaces a Redis key or shared data, but not a quantity. It is bookkeeping if the action succeeds without it. */
-  readonly mayBeOptional: boolean;
+  /** Every run overwrites the same keys with it. */
+  readonly isShared: boolean;
+  /** What its name suggests. Null if the user requires it. */
+  readonly role: Role | null;
+  /** The action was seen to fail when its request was lost. */
+  readonly isVital?: true;
   /** The digests of its values. */
   readonly values: ReadonlySet<string | undefined>;
   /** Why it never causes a finding, or null. */
@@ -35,8 +39,8 @@ export interface Baseline {
   /** The kinds of all writes of the runs, including those that cancel each other. */
   readonly kinds: ReadonlySet<string>;
   readonly unchecked: Trace;
-  /** The procedures and statements that every run calls, and whose writes the relay cannot read. */
-  readonly procedures: readonly string[];
+  readonly plan: AtomicPlan;
+  readonly roleOf: RoleOf;
   readonly idle: Trace;
   isBackground(write: RunWrite): boolean;
 }
@@ -50,42 +54,45 @@ const irregular = 'not in every run';
 type Runs = readonly (readonly RunWrite[])[];
 
 /** `idle` has the calls that the processes make by themselves. */
-export function baselineOf(records: readonly RunRecord[], idle: Trace, plan: AtomicPlan): Baseline {
+export function baselineOf(
+  records: readonly RunRecord[],
+  idle: Trace,
+  plan: AtomicPlan,
+  roleOf = roleByName,
+): Baseline {
   const isBackground = backgroundFilter(idle);
-  const runs = records.map(({ writes }) => writes.filter((write) => !isBackground(write)));
+  const runs = records.map(({ writes }) => withExpiries(writes.filter((write) => !isBackground(write))));
   const all = runs.flat();
-  const handlers = new Set(runs.map((run) => run.find((write) => bookkeepingReason(write, false) === null)?.caller));
+  const handlers = new Set(
+    runs.map((run) => run.find((write) => !write.expires && !isIncidental(roleOf(write, false)))?.caller),
+  );
   const isDeferred = ({ caller, isLate }: RunWrite): boolean => isLate || !handlers.has(caller);
   const observed = [...groupBy(all, ({ kind }) => kind).values()].flatMap(
-    (alike) => expectedOf(alike, runs, isDeferred) ?? [],
+    (alike) => expectedOf(alike, runs, isDeferred, roleOf) ?? [],
   );
   const outboxes = outboxesOf(observed, runs, isDeferred);
   const classified = observed.map((write) => ({
     ...write,
-    exemption: write.exemption ?? roleOf(write, observed, outboxes),
+    exemption: write.exemption ?? servingReason(write, observed, outboxes),
   }));
-  const isNeeded = (cleanup: ExpectedWrite): boolean =>
-    plan.require.includes(cleanup.target) ||
-    classified.some((write) => write.exemption === balanced && !isCleanup(write) && isSameTarget(write, cleanup));
-  const writes = withPurpose(classified.filter((write) => !isCleanup(write) || isNeeded(write)));
+  const writes = withPurpose(classified);
   return {
     writes: writes.map((write) => withPlan(write, plan)),
     outboxes: outboxes.filter(({ target }) => !plan.require.includes(target)),
     kinds: new Set(all.map(({ kind }) => kind)),
     unchecked: records.flatMap(({ unchecked }) => unchecked),
-    procedures: proceduresIn(records[0]?.unchecked ?? []).filter(
-      (name) =>
-        !proceduresIn(idle).includes(name) && records.every(({ unchecked }) => proceduresIn(unchecked).includes(name)),
-    ),
+    plan,
+    roleOf,
     idle,
     isBackground,
   };
 }
 
-export function proceduresIn(calls: Trace): readonly string[] {
-  return calls
-    .flatMap(({ unchecked = [] }) => unchecked)
-    .flatMap(({ reason, what }) => (reason === 'procedure' || reason === 'statement' ? what : []));
+/** A key also expires if another command of the run sets its expiry, as after `INCR`. */
+function withExpiries(run: readonly RunWrite[]): readonly RunWrite[] {
+  const keyOf = ({ server, key }: RunWrite): string => `${server} ${key}`;
+  const expiring = new Set(run.filter(({ expires }) => expires).map(keyOf));
+  return run.map((write) => (expiring.has(keyOf(write)) ? { ...write, expires: true } : write));
 }
 
 /** A heartbeat rewrites one key, so a write to another key of its table is not background work. */
@@ -107,6 +114,7 @@ function expectedOf(
   alike: readonly RunWrite[],
   runs: Runs,
   isDeferred: (write: RunWrite) => boolean,
+  roleOf: RoleOf,
 ): ExpectedWrite | null {
   const [first] = alike;
   if (first === undefined) return null;
@@ -118,10 +126,10 @@ function expectedOf(
   const statements = new Set(runs.map((run) => run.filter(({ kind }) => kind === first.kind).length));
   const keys = new Set(alike.map(({ key }) => key));
   const isShared = alike.every(isOverwrite) && keys.size <= min && (first.key !== undefined || !first.hasId);
-  const isConstant = isShared && first.value !== undefined && new Set(alike.map(contentOf)).size === keys.size;
-  const isRedis = first.store === 'redis';
-  const reasons = alike.map((write) => bookkeepingReason(write, isDeferred(write)));
-  const [reason = null] = reasons.includes(null) ? [] : reasons;
+  const isConstant =
+    isShared && !first.isTouch && first.value !== undefined && new Set(alike.map(contentOf)).size === keys.size;
+  const roles = new Set(alike.map((write) => roleOf(write, isDeferred(write))));
+  const [role = null] = roles.size === 1 ? roles : [];
   return {
     ...first,
     hasId: alike.every(({ hasId }) => hasId),
@@ -133,11 +141,10 @@ function expectedOf(
     isSplit: runs.some(
       (run) => new Set(run.flatMap((write) => (write.kind === first.kind ? [write.commit] : []))).size > 1,
     ),
-    mayBeOptional:
-      (isRedis && first.verb === 'delete') ||
-      ((isRedis ? isOverwrite(first) : isShared) && !isNamedLikeQuantity(first)),
+    isShared,
+    role,
     values: new Set(alike.map(({ value }) => value)),
-    exemption: min === 0 ? irregular : (reason ?? (isConstant ? constant : null)),
+    exemption: min === 0 ? irregular : alike.every(({ expires }) => expires) ? 'expires' : isConstant ? constant : null,
   };
 }
 
@@ -148,56 +155,63 @@ function outboxesOf(
   isDeferred: (write: RunWrite) => boolean,
 ): readonly ExpectedWrite[] {
   const candidates = writes.flatMap((write) => {
-    if (write.exemption !== null || isCleanup(write) || (write.verb !== 'insert' && !write.isTransient)) return [];
+    if (
+      write.exemption !== null ||
+      isIncidental(write.role) ||
+      isCleanup(write) ||
+      (write.verb !== 'insert' && !write.isTransient)
+    )
+      return [];
     const progress = runs
       .flatMap((run) => run.slice(run.findIndex(({ kind }) => kind === write.kind)))
       .filter((later) => isSameTarget(later, write) && later.kind !== write.kind);
     const hasWorker = progress.some(isDeferred);
-    return hasWorker || (progress.length > 0 && isNamedLikeQueue(write)) ? { ...write, isDeferred: hasWorker } : [];
+    return hasWorker || (progress.length > 0 && write.role === 'queue') ? { ...write, isDeferred: hasWorker } : [];
   });
-  const queues = candidates.filter((write) => write.isTransient || isNamedLikeQueue(write));
+  const queues = candidates.filter((write) => write.isTransient || write.role === 'queue');
   return queues.length > 0 ? queues : candidates;
 }
 
 /** Returns the exemption of a write that only serves other writes, or null. */
-function roleOf(
+function servingReason(
   write: ExpectedWrite,
   all: readonly ExpectedWrite[],
   outboxes: readonly ExpectedWrite[],
 ): string | null {
   const outbox = outboxes.find((other) => isSameTarget(other, write));
-  if (write.isTransient && outbox === undefined) return balanced;
-  if (write.isTransient && outbox?.isDeferred === false) return 'a queue of the process itself';
-  if (outbox !== undefined && outbox.kind !== write.kind && isNamedLikeQueue(outbox)) return 'state of a job';
-  const isForwarded =
-    write.store === 'http' && all.some(({ caller, exemption }) => caller === write.server && exemption === null);
+  if (isCleanup(write) || (write.isTransient && outbox?.isDeferred !== true)) return balanced;
+  const isForwarded = write.store === 'http' && all.some((other) => other.caller === write.server && isJudged(other));
   return isForwarded ? `the writes of ${write.server} count instead` : null;
 }
 
 /** If everything looks like bookkeeping, the purpose of the action is what contains its id, or sets a fixed value. */
 function withPurpose(writes: readonly ExpectedWrite[]): readonly ExpectedWrite[] {
-  if (writes.some(({ exemption }) => exemption === null)) return writes;
-  const isPurpose = ({ exemption, hasId, min, isTransient }: ExpectedWrite): boolean =>
-    exemption === constant || (hasId && min > 0 && !isTransient && exemption !== 'expires');
-  return writes.map((write) => (isPurpose(write) ? { ...write, exemption: null } : write));
+  if (writes.some(isJudged)) return writes;
+  const isPurpose = ({ exemption, hasId, min, isTransient, role }: ExpectedWrite): boolean =>
+    (exemption === constant && !isIncidental(role)) || (hasId && min > 0 && !isTransient && exemption !== 'expires');
+  return writes.map((write) => (isPurpose(write) ? { ...write, exemption: null, role: null } : write));
 }
 
 function withPlan(write: ExpectedWrite, { accept, require }: AtomicPlan): ExpectedWrite {
   if (accept.includes(write.target)) return { ...write, exemption: accepted };
-  return require.includes(write.target) && write.min > 0 ? { ...write, exemption: null, mayBeOptional: false } : write;
+  return require.includes(write.target) && write.min > 0 ? { ...write, exemption: null, role: null } : write;
 }
 
-/** Returns the baseline in which these kinds of writes cause no finding. */
-export function withOptional(baseline: Baseline, kinds: readonly string[]): Baseline {
-  const exemption = 'the action succeeds without it';
+/** Returns the baseline after the loss of these kinds of writes has failed the action. */
+export function withVital(baseline: Baseline, kinds: readonly string[]): Baseline {
   return {
     ...baseline,
-    writes: baseline.writes.map((write) => (kinds.includes(write.kind) ? { ...write, exemption } : write)),
+    writes: baseline.writes.map((write) => (kinds.includes(write.kind) ? { ...write, isVital: true } : write)),
   };
 }
 
+/** Whether it is readable and compared, and no default answer excuses it. */
+export function isJudged({ exemption, role, verb }: ExpectedWrite): boolean {
+  return exemption === null && !isIncidental(role) && verb !== 'opaque';
+}
+
 export function requiredOf({ writes }: Baseline): readonly ExpectedWrite[] {
-  return writes.filter(({ exemption }) => exemption === null);
+  return writes.filter(({ exemption, role, isVital }) => exemption === null && (isVital || !isIncidental(role)));
 }
 
 /** Whether it is the delete that cancels an earlier write in each run. */

@@ -32,6 +32,11 @@ export class WriteJournal {
     return this.#page.hasRun;
   }
 
+  /** The writes of the current trace belong to no run, unless they have the id of an earlier one. */
+  disown(): void {
+    Object.assign(this.#page, { runId: null, hasRun: true });
+  }
+
   beginRun(runId: number): void {
     this.#runIds.add(runId);
     Object.assign(this.#page, { runId, hasRun: true, endMs: Number.POSITIVE_INFINITY });

@@ -1,6 +1,7 @@
 /** Finds the run that a late write without an id belongs to. Pure. */
+
+import type { ComparedRun } from './amounts.ts';
 import { type Baseline, balanced, type ExpectedWrite, isCleanup, requiredOf } from './baseline.ts';
-import type { ComparedRun } from './compare.ts';
 import { amountOf, contentOf, isOverwrite, type RunWrite, remainingOf } from './run-writes.ts';
 
 export interface StackRun extends ComparedRun {

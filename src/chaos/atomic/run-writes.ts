@@ -1,6 +1,7 @@
 /** The writes of one run of an action, and how they are counted. Pure. */
 import type { Write } from '../../faults/model/write.ts';
 import type { Trace } from '../call-sites.ts';
+import { withOpaqueWrites } from './opaque-writes.ts';
 
 export interface RunWrite extends Write {
   readonly caller: string;
@@ -24,7 +25,7 @@ export function writesIn(trace: Trace, endMs = 0): readonly RunWrite[] {
   // A blocked pop is sent before the push that it takes, and can get its response first.
   const timeOf = ({ atMs, respondedMs = atMs, committed = [] }: Trace[number]): number =>
     committed[0]?.store === 'redis' && committed[0].verb === 'delete' ? respondedMs : atMs;
-  return trace
+  return withOpaqueWrites(trace)
     .toSorted((a, b) => timeOf(a) - timeOf(b))
     .flatMap(({ caller, server, atMs, respondedMs = atMs, committed = [] }) =>
       committed.map((write) => ({
@@ -56,7 +57,8 @@ export function contentOf({ key, value }: Write): string {
 export function amountOf(writes: readonly RunWrite[], kind: string): number {
   const alike = writes.filter((write) => write.kind === kind);
   const isIdempotent = (write: Write): boolean =>
-    isOverwrite(write) || (write.verb === 'delete' && write.store !== 'redis');
+    isOverwrite(write) ||
+    (!write.isRelative && (write.verb === 'opaque' || (write.verb === 'delete' && write.store !== 'redis')));
   return alike
     .filter((write) => !isIdempotent(write))
     .reduce(

@@ -2,10 +2,14 @@
 import { groupBy } from '../../base/group-by.ts';
 import type { Unchecked } from '../../faults/model/write.ts';
 import { sitesOf } from '../call-sites.ts';
+import type { Question } from '../result/write-comparison.ts';
 import { type AtomicCode, type WriteComparison, type WriteCount, writesText } from '../result/write-comparison.ts';
-import type { AtomicPlan } from '../scenario/scenario.ts';
-import { accepted, type Baseline, requiredOf } from './baseline.ts';
-import type { Amount, Difference } from './compare.ts';
+import type { Answers } from '../scenario/answers.ts';
+import { answerKeys, givenAnswers, mergedAnswers } from '../scenario/answers.ts';
+import type { Amount } from './amounts.ts';
+import { accepted, type Baseline, isCleanup, isJudged, requiredOf } from './baseline.ts';
+import type { Difference } from './compare.ts';
+import type { Doubt } from './doubts.ts';
 import { writesIn } from './run-writes.ts';
 
 const titles: Readonly<Record<AtomicCode, string>> = {
@@ -14,17 +18,56 @@ const titles: Readonly<Record<AtomicCode, string>> = {
   'not-done': 'reported but not done',
 };
 
-export function comparisonOf({ code, written, missing, doubled }: Difference, plan: AtomicPlan): WriteComparison {
-  const targetsOf = (amounts: readonly Amount[]): readonly string[] => unique(amounts.map(({ write }) => write.target));
-  const wrong = targetsOf([...missing, ...doubled]);
-  const fewest = code === 'half-done' && targetsOf(written).length < wrong.length ? targetsOf(written) : wrong;
+export function comparisonOf({ code, written, missing, doubled }: Difference, baseline: Baseline): WriteComparison {
+  const stored = baseline.writes.filter((write) => isJudged(write) && write.verb !== 'send');
+  const own = stored.some(({ hasId }) => hasId) ? stored.filter(({ hasId }) => hasId) : stored;
+  const hasOwnData = (amounts: readonly Amount[]): boolean =>
+    amounts.some(({ write }) => own.some(({ kind }) => kind === write.kind));
+  const blamesWritten =
+    code === 'half-done' && !hasOwnData(written) && (hasOwnData(missing) || written.length < missing.length);
+  const blamed = [...(blamesWritten ? written : missing), ...doubled];
+  const answers = {
+    ...(blamesWritten ? { mayRemain: targetsOf(written) } : { mayLose: targetsOf(missing) }),
+    mayRepeat: targetsOf(doubled),
+  };
+  const firstOwn = written.find((amount) => hasOwnData([amount]));
+  const ownCommitAt = written.findIndex(({ write }) => write.commit === firstOwn?.write.commit);
+  const laterTargets = targetsOf([...written.slice(ownCommitAt), ...missing]);
   return {
     title: titles[code],
     written: countsOf(written),
     missing: countsOf(missing),
     doubled: countsOf(doubled),
-    accept: [...plan.accept, ...fewest],
+    accept: [...baseline.plan.accept, ...targetsOf(blamed)],
+    answers: withGiven(answers, baseline),
+    isOwnData: hasOwnData(blamed),
+    preliminary: targetsOf(written.slice(0, Math.max(0, ownCommitAt))).filter(
+      (target) => !laterTargets.includes(target),
+    ),
   };
+}
+
+export function questionOf(
+  action: string,
+  difference: Difference,
+  { text, answers }: Doubt,
+  baseline: Baseline,
+): Question {
+  return {
+    action,
+    text: doubtText(difference, text),
+    harmless: withGiven(answers, baseline),
+    harmful: withGiven({ require: Object.values(answers).flat() }, baseline),
+  };
+}
+
+/** Includes the answers that the user has given, so that the printed line can replace theirs. */
+function withGiven(answers: Partial<Answers>, { plan }: Baseline): Partial<Answers> {
+  return Object.fromEntries(givenAnswers(mergedAnswers(plan, answers)));
+}
+
+function targetsOf(amounts: readonly Amount[]): readonly string[] {
+  return unique(amounts.map(({ write }) => write.target));
 }
 
 function countsOf(amounts: readonly Amount[]): readonly WriteCount[] {
@@ -37,10 +80,15 @@ function countsOf(amounts: readonly Amount[]): readonly WriteCount[] {
   }));
 }
 
-export function noteText({ code, written, missing, doubled, doubt }: Difference): string {
-  if (missing.length + doubled.length === 0) return `written ${writesText(countsOf(written))}, but ${doubt}`;
+export function doubtText({ code, written, missing, doubled, doubt }: Difference, reason: string): string {
+  if (doubt?.answers.mayRemain.length)
+    return `a failed action leaves ${writesText(countsOf(written))} behind, but ${reason}`;
   const [name, amounts] = code === 'done-twice' ? ['doubled', doubled] : ['missing', missing];
-  return `${name} ${writesText(countsOf(amounts))}, but ${doubt}`;
+  return `${name} ${writesText(countsOf(amounts))}, but ${reason}`;
+}
+
+export function defaultsLine(targets: readonly string[]): string {
+  return `default answers: by their names, differences in ${targets.join(', ')} were taken for bookkeeping or jobs; require those that matter`;
 }
 
 /** Lists what the check compares. */
@@ -50,13 +98,12 @@ export function requiredText(baseline: Baseline): string {
 
 /** Returns a line for each thing that the check leaves out. `files` are the databases that bypass the relay. */
 export function limitLines(
-  { writes, unchecked, idle }: Baseline,
-  plan: AtomicPlan,
+  { writes, unchecked, idle, plan }: Baseline,
   files: readonly (Unchecked & { readonly process: string })[],
 ): readonly string[] {
   const exempt = [
     ...writes
-      .filter(({ exemption }) => exemption !== null)
+      .filter((write) => write.exemption !== null && !isCleanup(write))
       .map(({ target, verb, exemption }) => {
         const isPartly = writes.some((other) => other.target === target && other.exemption === null);
         return { target: isPartly ? `some ${verb}s of ${target}` : target, exemption };
@@ -81,20 +128,27 @@ export function limitLines(
   return unique([
     ...(reasons.length === 0 ? [] : [`not compared: ${reasons.join('; ')}`]),
     ...unread.map(({ process, what, remedy }) => `unchecked: ${what} (${process})${remedy ? `: ${remedy}` : ''}`),
-    ...plan.accept
+    ...answerKeys
+      .flatMap((answer) => (answer === 'require' ? [] : plan[answer]))
       .filter((target) => !targets.includes(target))
       .map((target) => `no write matches ${target}: the action writes to ${targets.join(', ') || 'nothing'}`),
   ]);
 }
 
 /** Returns why the check cannot compare what it must, or null. */
-export function problemOf({ writes }: Baseline, plan: AtomicPlan): string | null {
+export function problemOf({ writes, plan }: Baseline): string | null {
   const regular = unique(writes.flatMap(({ target, min }) => (min > 0 ? target : [])));
   const absent = plan.require.filter((target) => !regular.includes(target));
   if (absent.length > 0 && regular.length > 0)
     return `atomic.require lists ${absent.join(', ')}, but every run writes only to ${regular.join(', ')}: correct the name, or remove it`;
-  if (writes.some(({ exemption }) => exemption === null || exemption === accepted)) return null;
-  return regular.length > 0
+  if (
+    writes.some(
+      (write) =>
+        isJudged(write) || write.exemption === accepted || (plan.require.includes(write.target) && write.min > 0),
+    )
+  )
+    return null;
+  return writes.some(({ min, verb }) => min > 0 && verb !== 'opaque')
     ? 'all its writes look like bookkeeping: list those that matter in atomic: { require: [NAME] }, or choose another action'
     : 'the relay can read no write that it makes in every run: let it store new data each time, as with $CLUSTERCTL_ACTION_ID, or check the data with expect';
 }

@@ -2,6 +2,7 @@
 import * as z from 'zod';
 import { duration, durationMs } from '../../supervisor/config/value-schemas.ts';
 import { checkKeys, commandKeys, refineCheck, statusSchema } from '../../supervisor/ready/check-schema.ts';
+import { answerTable, mapAnswers } from './answers.ts';
 import { requestSchema } from './load-schema.ts';
 
 const httpError = 'expected a method and a URL, as in POST http://localhost:$CLUSTERCTL_PORT_WEB/order';
@@ -9,6 +10,7 @@ const { headers, contains, json } = checkKeys('PORT');
 const positiveDuration = (description: string) =>
   duration(description).refine((text) => durationMs(text) >= 100, { error: 'expected a duration of at least 100ms' });
 
+const prepareError = 'expected a command, as in ./create-order.sh $CLUSTERCTL_ACTION_ID';
 const atomicError = 'expected true, false, or lists of tables and keys, as in { accept: [audit], require: [sessions] }';
 const targets = (description: string) =>
   z
@@ -17,8 +19,11 @@ const targets = (description: string) =>
     .describe(description);
 
 export const atomicSchema = z.strictObject({
-  accept: targets('Tables, keys and requests that may be missing or doubled'),
-  require: targets('Tables, keys and requests to compare even if they look like bookkeeping'),
+  ...mapAnswers((answer) => targets(`Tables, keys and requests, each of which ${answerTable[answer].meaning}`)),
+  strict: z
+    .boolean({ error: 'expected true or false' })
+    .optional()
+    .describe('Let chaos run judge as a search does: an open question is inconclusive'),
 });
 
 export const actionSchema = z
@@ -36,6 +41,13 @@ export const actionSchema = z
       contains,
       json,
       ...commandKeys('A command, such as a test. It reports success by exiting with 0'),
+      prepare: z
+        .string({ error: prepareError })
+        .trim()
+        .min(1, { error: prepareError })
+        .describe(
+          'A command that runs before each run, with the same id. It gets no faults, and its writes are not compared',
+        ),
       atomic: z
         .union([z.boolean(), atomicSchema], { error: atomicError })
         .describe('After a fault, all its writes are there once, or it has failed and none remains'),

@@ -1,25 +1,41 @@
 /** Writes the scenario that `--action` stands for. Pure. */
 import { Document } from 'yaml';
+import type { Answers } from './answers.ts';
+import { givenAnswers } from './answers.ts';
 
 /** The name of the action if there is only one. */
 export const soleActionName = 'action';
 /** The file that `chaos init --action` writes by default. */
 export const actionsFile = 'actions.yaml';
 
+export interface ActionCommands {
+  readonly commands: readonly string[];
+  readonly prepare: string | null;
+  readonly answers: Answers;
+}
+
 /** `cwd` leads from the scenario to the folder of the commands, and `procfile` from there to the Procfile. */
 export function scenarioOfCommands(
-  commands: readonly string[],
-  accept: readonly string[],
+  { commands, prepare, answers }: ActionCommands,
   { procfile, cwd = '' }: { readonly procfile: string; readonly cwd?: string },
 ): string {
-  const document = new Document({});
+  const given = givenAnswers(answers);
+  const document = new Document({}, { aliasDuplicateObjects: false });
   const inline = (value: unknown) => document.createNode(value, { flow: true });
   if (cwd !== '') document.set('cwd', cwd);
   document.set('cluster', inline({ procfile }));
   for (const [at, exec] of commands.entries()) {
     const name = soleActionName + (commands.length === 1 ? '' : at + 1);
-    document.setIn(['actions', name], { exec, atomic: accept.length === 0 || inline({ accept }) });
+    document.setIn(['actions', name], {
+      ...(prepare !== null && { prepare }),
+      exec,
+      atomic: given.length === 0 || inline(Object.fromEntries(given)),
+    });
   }
   document.set('explore', inline({ only: ['call'] }));
   return document.toString({ lineWidth: 0 });
+}
+
+export function actionPhrase(action: string): string {
+  return action === soleActionName ? 'the action' : action;
 }

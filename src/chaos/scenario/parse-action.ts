@@ -2,6 +2,7 @@
 import { invariant } from '../../base/assert.ts';
 import { durationMs } from '../../supervisor/config/value-schemas.ts';
 import type { RawAction } from './action-schema.ts';
+import { mergedAnswers } from './answers.ts';
 import { scenarioChecks } from './parse-probes.ts';
 import type { ActionPlan, AtomicPlan } from './scenario.ts';
 
@@ -23,12 +24,13 @@ export function actionOf(name: string, raw: RawAction): ActionPlan {
     hasStatus: status !== undefined,
     timeoutMs: durationMs(timeout),
     settleWithinMs: durationMs(settleWithin),
+    prepare: raw.prepare ?? null,
     atomic: atomicOf(raw.atomic),
   };
 }
 
 function atomicOf(raw: RawAction['atomic'] = false): AtomicPlan | null {
   if (raw === false) return null;
-  const { accept = [], require = [] } = raw === true ? {} : raw;
-  return { accept, require };
+  const { strict = false, ...answers } = raw === true ? {} : raw;
+  return { ...mergedAnswers(answers), isStrict: strict };
 }

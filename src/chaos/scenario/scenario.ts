@@ -12,6 +12,7 @@ import type { Check, Timing } from '../../supervisor/ready/check.ts';
 import type { ReadySetting } from '../../supervisor/ready/setting.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
 import type { WorkloadPlan } from '../load/workloads/plan.ts';
+import type { Answers } from './answers.ts';
 
 export interface Scenario {
   readonly name: string;
@@ -114,15 +115,14 @@ export interface ActionPlan {
   readonly hasStatus: boolean;
   readonly timeoutMs: number;
   readonly settleWithinMs: number;
+  /** A command that runs before each run, with the same id. */
+  readonly prepare: string | null;
   readonly atomic: AtomicPlan | null;
 }
 
-/** Both lists have the targets of writes, such as tables. */
-export interface AtomicPlan {
-  /** These may be missing or doubled. */
-  readonly accept: readonly string[];
-  /** These are compared even if they look like bookkeeping. */
-  readonly require: readonly string[];
+export interface AtomicPlan extends Answers {
+  /** Judges as a search does. Otherwise most questions are notes, on which scenarios of 0.4.0 rely. */
+  readonly isStrict: boolean;
 }
 
 /** Returns the variables that describe an action's last run to checks. The default applies before the first run. */

@@ -1,7 +1,8 @@
-/** The time limit of a search, `--for`. */
+/** The time limit of a search, `--for`, and where its time goes. */
 import { setMaxListeners } from 'node:events';
 import type { Clock, Timer } from '../../base/ports.ts';
 import type { Purpose } from './lab.ts';
+import type { TimeSpent } from './result.ts';
 
 /** The repetitions of a failure, and the last checks of a live stack, may go on for this long after the deadline. */
 const overtimeMs = 10_000;
@@ -13,6 +14,8 @@ export class Deadline {
   /** How long the last stack took until its first step. */
   startupMs = 0;
   readonly #startMs: number;
+  readonly #spentMs = new Map<string, number>();
+  #current = { activity: 'running without faults', sinceMs: 0 };
   readonly #timers: Timer[] = [];
   readonly #signals: Readonly<Record<Purpose, AbortSignal>>;
 
@@ -46,6 +49,19 @@ export class Deadline {
   /** Returns the time that is left for the steps of a stack that starts now. */
   leftForStepsMs(): number {
     return Math.max(0, this.leftMs() - this.startupMs);
+  }
+
+  /** Counts the time from now on towards this activity. */
+  spendOn(activity: string): void {
+    const [last, nowMs] = [this.#current, this.elapsedMs()];
+    this.#spentMs.set(last.activity, (this.#spentMs.get(last.activity) ?? 0) + nowMs - last.sinceMs);
+    this.#current = { activity, sinceMs: nowMs };
+  }
+
+  /** Returns the time of each activity so far, the longest first. */
+  timeSpent(): readonly TimeSpent[] {
+    this.spendOn(this.#current.activity);
+    return [...this.#spentMs].map(([activity, ms]) => ({ activity, ms: Math.round(ms) })).sort((a, b) => b.ms - a.ms);
   }
 
   close(): void {

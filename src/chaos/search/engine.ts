@@ -108,6 +108,8 @@ export class Engine {
       // The end of a turn costs a stack, so a phase goes on if no other phase waits.
       const isAlone = this.#drivers.every((other) => other === driver || !other.hasWork('planned'));
       this.#active = driver;
+      if (driver instanceof BatchDriver)
+        deadline.spendOn(`trials of ${driver.phase.wording.name}, with their repetitions`);
       await driver.work({ tier: isAlone ? 'improvised' : tier, isOver: () => deadline.leftMs() <= reservedMs });
     }
   }

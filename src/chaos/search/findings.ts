@@ -1,7 +1,7 @@
 /** Confirms the failures of one phase, and reports each cause once. Pure. */
 
 import { err, ok, type Result } from '../../base/result.ts';
-import { acceptingLine } from '../result/write-comparison.ts';
+import { answersLine } from '../scenario/answers.ts';
 import { confirm, type Repeater, unconfirmed } from './confirm.ts';
 import type { Ledger } from './ledger.ts';
 import type { Entry, Failure, Phase, Sighting } from './phase.ts';
@@ -154,7 +154,7 @@ export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string)
     repeated: isRepeated,
     file: fileOf(name),
     evidence: ran.evidence,
-    ...(writes && { writes, accept: acceptingLine(writes) }),
+    ...(writes && { writes, accept: answersLine(writes.answers) }),
     ...(ran.result.calls && { calls: ran.result.calls }),
   };
 }

@@ -124,17 +124,24 @@ export class LiveDriver implements Driver {
     return [this.phase.wording.progress(this.ledger.entries), this.#activity].filter((text) => text !== '').join('; ');
   }
 
+  /** An empty `activity` stands for the trials themselves. */
+  #begin(activity: string): void {
+    this.#activity = activity;
+    this.#options.deadline.spendOn(activity || `trials of ${this.phase.wording.name}`);
+  }
+
   async #runStack(turn: Turn | null, purpose: Purpose): Promise<void> {
     const { phase, ledger } = this;
     const { lab, deadline } = this.#options;
     const journal: Journal = { performed: 0, survived: [], missed: new Set(), current: null, pending: [] };
     const startMs = deadline.elapsedMs();
-    this.#activity = 'starting a stack';
+    this.#begin('starting a stack');
     const ran = await lab.run(phase.scriptOf([]), purpose, async (stack, snapshot) => {
+      deadline.spendOn(`learning ${phase.wording.name}`);
       await this.#learn(stack);
       this.#openingMs = deadline.elapsedMs() - startMs;
       if (turn !== null) await this.#drive(stack, snapshot, turn, journal);
-      this.#activity = 'watching for late damage';
+      this.#begin('watching for late damage');
       return phase.scriptOf(historyOf(journal));
     });
     if (ran === null || !this.#hasStarted(ran)) return ledger.putBack(begunIn(journal));
@@ -203,7 +210,7 @@ export class LiveDriver implements Driver {
   }
 
   async #watch(stack: LiveStack): Promise<void> {
-    this.#activity = `watching for ${this.phase.watchName}`;
+    this.#begin(`watching for ${this.phase.watchName}`);
     const added = this.ledger.add(await this.phase.watch(stack));
     this.#hasWatched = !stack.hasEnded;
     if (added.length > 0) this.#options.onPlan(this.phase.wording.announce(added));
@@ -212,7 +219,7 @@ export class LiveDriver implements Driver {
   async #perform(stack: LiveStack, snapshot: Snapshot, entry: Entry, journal: Journal): Promise<void> {
     const { ledger } = this;
     const { clock } = this.#options.deadline;
-    this.#activity = '';
+    this.#begin('');
     ledger.start(entry);
     journal.current = entry;
     const fromMs = clock.monotonicMs();
@@ -236,7 +243,7 @@ export class LiveDriver implements Driver {
     const attempts = journal.pending.splice(0);
     const repetitions = new Map<Attempt, (Ran | null)[]>();
     const keyOf = (ran: Ran | null) => ran?.symptoms[0]?.key;
-    this.#activity = 'repeating a failure';
+    this.#begin('repeating a failure');
     for (const [key, [first]] of groupBy(attempts, ({ failed }) => keyOf(failed))) {
       if (key === undefined || first === undefined || stack.hasEnded) continue;
       const runs: (Ran | null)[] = [];
@@ -247,7 +254,7 @@ export class LiveDriver implements Driver {
     const isRepeatable = [...repetitions].every(([{ failed }, runs]) =>
       runs.every((ran) => keyOf(ran) === keyOf(failed)),
     );
-    this.#activity = 'waiting for repairs';
+    this.#begin('waiting for repairs');
     this.#sharesWaits = !stack.hasEnded && (await this.phase.settle(stack, isRepeatable)) && !stack.hasEnded;
     for (const attempt of attempts) {
       const { entry, violation } = attempt;
@@ -286,7 +293,7 @@ export class LiveDriver implements Driver {
   async #confirmInPlace(entry: Entry, ran: Ran, repeat: Repeater['repeat']): Promise<void> {
     const [symptom] = ran.symptoms;
     invariant(symptom !== undefined, 'a violation is a failed check');
-    this.#activity = 'repeating a failure';
+    this.#begin('repeating a failure');
     this.#repeatInPlace = repeat;
     try {
       await this.#findings.followUp(
@@ -315,7 +322,7 @@ export class LiveDriver implements Driver {
     this.#pass(survived.slice(0, cleared), ran);
     // A violation ends a stack before the checks for late damage, so it could hide a second bug in the earlier trials.
     this.ledger.putBack(current === null ? begun.slice(cleared) : begun);
-    this.#activity = 'repeating a failure on a fresh stack';
+    this.#begin('repeating a failure on a fresh stack');
     const sighting = { trial: suspect?.trial ?? history, history, symptom, ran, isDelayed: current === null };
     await this.#findings.followUp(sighting, suspect ?? begun.at(-1), begun);
   }

@@ -8,6 +8,7 @@
 
 import type { CallSequence } from '../result/call-sequence.ts';
 import type { CheckReport, Outcome } from '../result/result.ts';
+import type { Question } from '../result/write-comparison.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { LiveStack, Ran, Script } from './lab.ts';
 import type { Finding, TrialResult } from './result.ts';
@@ -100,7 +101,7 @@ export interface Shrinking<Move> {
 export interface Wording<Move> {
   /** Completes "a trial of", as in "a single fault". */
   readonly name: string;
-  describe(trial: readonly Move[]): Pick<TrialResult, 'faults' | 'target' | 'description'>;
+  describe(trial: readonly Move[]): Pick<TrialResult, 'faults' | 'target' | 'description' | 'call'>;
   explain(failure: Failure<Move>): FailureText;
   /** Returns the lines that introduce newly planned trials. */
   announce(added: readonly Entry<Move>[]): readonly string[];
@@ -112,6 +113,8 @@ export interface Wording<Move> {
 export interface Limits {
   /** Reasons against a pass. */
   readonly doubts?: readonly string[];
+  /** What the user must answer before the search can pass. */
+  readonly questions?: readonly Question[];
   /** What it cannot see or fail. */
   readonly gaps?: readonly string[];
   /** What it has left out or cannot decide. */

@@ -3,26 +3,32 @@
 import { basename } from 'node:path';
 import { groupBy } from '../../base/group-by.ts';
 import { plainText } from '../../base/plain-text.ts';
+import { shellWord } from '../../base/shell-word.ts';
 import { platformText } from '../../base/system/platform.ts';
 import { callDiagram } from '../evidence/call-diagram.ts';
 import { outputTitle } from '../evidence/causes.ts';
 import { type Content, html, type Markup, trusted } from '../evidence/markup.ts';
 import { reportStyle } from '../evidence/report-style.ts';
-import { comparisonLines } from '../result/write-comparison.ts';
-import { type Exploration, type Finding, rateText, type TrialResult } from './result.ts';
+import type { Question } from '../result/write-comparison.ts';
+import { comparisonLines, questionLines } from '../result/write-comparison.ts';
+import { answersLine } from '../scenario/answers.ts';
+import { actionPhrase } from '../scenario/from-commands.ts';
+import { callGrid, commitLines } from './call-trials.ts';
+import { type Exploration, type Finding, rateText, type TrialResult, trialMarks } from './result.ts';
 import { countsLine, totalsLines } from './totals.ts';
 
-const marks = { passed: '✓', failed: '✗', inconclusive: '?', 'not-tried': '–' } as const;
 const meanings = {
   passed: 'survived',
   failed: 'failed',
   inconclusive: 'inconclusive',
   'not-tried': 'not tried',
 } as const;
+const legend = html`<p class="note">✓ survived · ✗ failed · ? inconclusive · – not tried</p>`;
 
 const style = `
 .not-tried{color:var(--soft)}
 .finding{margin:1.25rem 0;padding-left:1rem;border-left:3px solid var(--bad)}.finding h3{margin-top:0}
+.grid td,.grid th+th{text-align:center}.grid tbody th{font-weight:400}.grid .failed{background:var(--gap)}
 .aims{columns:28rem;column-gap:2rem}.aims section{break-inside:avoid;padding-top:1rem}.aims h3{margin-top:0}
 .aims ul{margin:0;padding:0;list-style:none}.aims li{white-space:normal;font-weight:400}.aims a{text-decoration:none}
 .aims .failed{background:var(--gap)}.aims .passed code{color:var(--ink)}.aims b{display:inline-block;width:1.4em;text-align:center}
@@ -34,7 +40,11 @@ export function explorationHtml(result: Exploration): string {
   const platform = result.platform ?? result.scenarios[0]?.platform;
   const totals = totalsLines(result);
   const output = baselineLines(result);
-  const listed = trials.filter((trial) => trial.outcome !== 'not-tried' || trial.evidence !== null);
+  const commits = commitLines(result);
+  const listed = trials.filter(
+    (trial) =>
+      !(trial.call && trial.outcome === 'passed') && (trial.outcome !== 'not-tried' || trial.evidence !== null),
+  );
   return html`<!doctype html>
 <html lang="en">
 <head>
@@ -54,12 +64,15 @@ export function explorationHtml(result: Exploration): string {
 <main>
 ${output.length === 0 ? null : html`<h2>The run without faults</h2><pre>${output.join('\n')}</pre>`}
 ${findings.length === 0 ? null : html`<h2>Findings</h2>${findings.map((finding, at) => findingSection(finding, at, trials))}`}
+${commits.length === 0 ? null : html`<pre>${commits.join('\n')}</pre>`}
+${result.questions === undefined ? null : html`<h2>Open questions</h2>${result.questions.map((question) => html`<pre>${questionText(question)}</pre>`)}`}
 ${result.notes === undefined ? null : html`<h2>Notes</h2>${result.notes.map((note, at) => findingSection(note, findings.length + at, trials))}`}
 ${gaps.length === 0 ? null : html`<h2>Out of reach</h2>${gaps.map((gap) => html`<pre>${gap}</pre>`)}`}
 ${caveats.length === 0 ? null : html`<h2>Caveats</h2>${caveats.map((note) => html`<p>${note}</p>`)}`}
-${result.actions?.map((sequence) => html`<h2>The calls of ${sequence.action}</h2>${callDiagram(sequence)}`) ?? null}
+${result.actions?.map((sequence) => html`<h2>The calls of ${actionPhrase(sequence.action)}</h2>${callDiagram(sequence)}${callGrid(sequence, trials)}${legend}`) ?? null}
 ${singlesSection(trials.filter(({ phase }) => phase === 'single'))}
 ${totals.length === 0 ? null : html`<h2>Checks</h2><pre>${totals.join('\n')}</pre>`}
+${result.timeSpent === undefined ? null : html`<h2>Where the time went</h2><pre>${result.timeSpent.map(({ activity, ms }) => `${(ms / 1_000).toFixed(1).padStart(7)} s  ${activity}\n`)}</pre>`}
 ${listed.length === 0 ? null : html`<h2>Trials</h2><table><thead><tr><th>Outcome</th><th>Faults</th></tr></thead><tbody>${listed.map(trialRow)}</tbody></table>`}
 </main>
 </body>
@@ -70,19 +83,21 @@ ${listed.length === 0 ? null : html`<h2>Trials</h2><table><thead><tr><th>Outcome
 function singlesSection(singles: readonly TrialResult[]): Markup | null {
   if (singles.length === 0) return null;
   const item = ({ faults, description, outcome, detail, evidence }: TrialResult) =>
-    html`<li class="${outcome}" title="${description}: ${detail || meanings[outcome]}">${linked(evidence, html`<b>${marks[outcome]}</b><code>${faults}</code>`)}</li>\n`;
+    html`<li class="${outcome}" title="${description}: ${detail || meanings[outcome]}">${linked(evidence, html`<b>${trialMarks[outcome]}</b><code>${faults}</code>`)}</li>\n`;
   const byWords = (a: TrialResult, b: TrialResult) => a.faults.localeCompare(b.faults, 'en', { numeric: true });
   const sections = [...groupBy(singles, ({ target }) => target)].map(
     ([aim, entries]) => html`<section><h3>${aim}</h3><ul>${entries.toSorted(byWords).map(item)}</ul></section>`,
   );
   return html`<h2>Single faults</h2>
-<p class="note">✓ survived · ✗ failed · ? inconclusive · – not tried</p>
+${legend}
 <div class="aims">${sections}</div>`;
 }
 
 function findingSection(finding: Finding, at: number, trials: readonly TrialResult[]): Markup {
   const { title, detail, faults, file, evidence } = finding;
-  const alike = trials.flatMap((trial) => (trial.finding === file && trial.faults !== faults ? trial.faults : []));
+  const alike = trials.flatMap((trial) =>
+    trial.finding === file && trial.faults !== faults && !trial.call ? trial.faults : [],
+  );
   const cause = causeLines(finding);
   return html`<section class="finding"><h3 id="finding-${at}">${title}</h3>
 ${finding.writes === undefined ? html`<p>${detail}</p>` : null}
@@ -106,7 +121,7 @@ function causeLines({
   const width = Math.max(0, ...log.map(({ name }) => name.length));
   return [
     ...(writes === undefined ? [] : comparisonLines(writes)),
-    ...(accept === undefined ? [] : [`if that is intended: ${accept}`]),
+    ...(accept === undefined || writes?.isOwnData ? [] : [`if that is intended: ${accept}`]),
     ...(response === undefined || detail.endsWith(`: ${response}`) ? [] : [`response: ${response}`]),
     ...disk,
     ...log.flatMap(({ name, lines }) => lines.map((line) => `${name.padEnd(width)} | ${line}`)),
@@ -130,6 +145,8 @@ export function explorationMarkdown(result: Exploration): string {
     [
       `${project}: ${learned}`,
       ...found,
+      ...commitLines(result),
+      ...(result.questions ?? []).map((question) => questionText(question)),
       ...gaps,
       ...caveats,
       ...totalsLines(result),
@@ -145,8 +162,25 @@ export function baselineLines({ scenarios: [baseline] }: Exploration): readonly 
   return (baseline?.output ?? []).flatMap((log) => [`${outputTitle(log)}:`, ...log.lines.map((line) => `    ${line}`)]);
 }
 
+/** Returns the last lines of a search: what was found, what is open, and what to do next. */
+export function closingLines(result: Exploration, format = answersLine): readonly string[] {
+  const { findings, questions = [] } = result;
+  const files = findings.map(({ file }) => shellWord(file)).join(' ');
+  return [
+    ...commitLines(result),
+    ...findings.map(({ file, title }) => `found: ${title}  ${file}`),
+    ...questions.map((question) => questionText(question, format)),
+    ...(findings.length === 0 ? [] : [`next: fix the application until this passes: clusterctl chaos run ${files}`]),
+    ...(questions.length === 0 ? [] : ['next: search again with one of the two answers to each question']),
+  ];
+}
+
+function questionText(question: Question, format = answersLine): string {
+  return `? ${questionLines(question, format).join('\n  ')}`;
+}
+
 export function findingLine(finding: Finding): string {
-  return `${finding.isNote ? 'note:' : marks[finding.outcome]} ${finding.title}  ${rateText(finding)}  ${finding.file}`;
+  return `${finding.isNote ? 'note:' : trialMarks[finding.outcome]} ${finding.title}  ${rateText(finding)}  ${finding.file}`;
 }
 
 /** Returns the indented lines below the title of a finding. */

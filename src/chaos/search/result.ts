@@ -1,9 +1,11 @@
 /** The result of a search, as `--json` prints it, and its summary in words. Pure. */
 
 import { counted } from '../../base/english.ts';
+import type { CallPhase } from '../../faults/model/call.ts';
 import type { CallSequence } from '../result/call-sequence.ts';
 import type { CheckResult, Outcome, ScenarioResult } from '../result/result.ts';
-import type { WriteComparison } from '../result/write-comparison.ts';
+import type { Question, WriteComparison } from '../result/write-comparison.ts';
+import { questionLines } from '../result/write-comparison.ts';
 import { wrongAnswerLines } from '../result/wrong-answers.ts';
 import { calledBy, type Topology } from '../topology.ts';
 import type { Explanation } from './cause.ts';
@@ -15,7 +17,7 @@ export interface Exploration extends Totals {
   readonly project: string;
   /** What limits the search, such as servers that its faults do not reach. Each may have several lines. */
   readonly gaps: readonly string[];
-  /** What the check `atomic` has left out, and the differences that may be harmless. */
+  /** What the check `atomic` has left out, and the default answers that it has used. */
   readonly caveats: readonly string[];
   readonly outcome: Outcome;
   readonly seed: number;
@@ -24,6 +26,8 @@ export interface Exploration extends Totals {
   /** How far the search got, in words. */
   readonly summary: string;
   readonly extent: Extent;
+  /** Absent if the search has ended with its first run. */
+  readonly timeSpent?: readonly TimeSpent[];
   /** A `--for` that should be enough for the essential trials. Present only if this one was not. */
   readonly enoughMs?: number;
   /** The run without faults, and a failed run for each finding. */
@@ -31,6 +35,8 @@ export interface Exploration extends Totals {
   readonly findings: readonly Finding[];
   /** The failures that do not change the outcome. Absent if there are none. */
   readonly notes?: readonly Finding[];
+  /** The differences that only the user can decide. Any of them prevents a pass. Absent if there are none. */
+  readonly questions?: readonly Question[];
   readonly trials: readonly TrialResult[];
   /** The calls of each action without faults. */
   readonly actions?: readonly CallSequence[];
@@ -58,6 +64,11 @@ export interface Finding extends Explanation {
   readonly evidence: string | null;
 }
 
+export interface TimeSpent {
+  readonly activity: string;
+  readonly ms: number;
+}
+
 interface Extent {
   readonly planned: number;
   readonly tried: number;
@@ -71,6 +82,8 @@ export interface TrialResult {
   readonly target: string;
   /** The faults as a clause for people. */
   readonly description: string;
+  /** For a single fault at a call: the number of the call in `actions`, and the effect. */
+  readonly call?: { readonly number: number; readonly effect: string; readonly phase: CallPhase };
   readonly phase: 'call' | 'single' | 'pair' | 'sequence' | 'power';
   readonly essential: boolean;
   readonly outcome: Outcome | 'not-tried';
@@ -80,6 +93,8 @@ export interface TrialResult {
   /** The file of the finding that its failure belongs to. */
   readonly finding: string | null;
 }
+
+export const trialMarks = { passed: '✓', failed: '✗', inconclusive: '?', 'not-tried': '–' } as const;
 
 export function rateText({ failures, runs, repeated }: Finding): string {
   return `${failures} of ${runs}${repeated ? '' : runs > 1 ? ', did not repeat' : ', not confirmed'}`;
@@ -106,6 +121,7 @@ export function suitesOf({
   summary,
   gaps,
   caveats,
+  questions = [],
   probes,
 }: Exploration): readonly ScenarioResult[] {
   if (first === undefined) return [];
@@ -117,7 +133,13 @@ export function suitesOf({
       name: 'search',
       kind: 'search',
       outcome,
-      detail: [summary, ...gaps, ...caveats, ...wrongAnswerLines(probes)].join('\n'),
+      detail: [
+        summary,
+        ...gaps,
+        ...caveats,
+        ...questions.flatMap((question) => questionLines(question)),
+        ...wrongAnswerLines(probes),
+      ].join('\n'),
     },
     ...survived.map(
       ({ faults, checks }): CheckResult => ({

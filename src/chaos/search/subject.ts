@@ -13,6 +13,7 @@ import { processSettings } from '../../run/process-settings.ts';
 import { runsEtcdMember } from '../../supervisor/etcd/endpoint.ts';
 import { type ClusterFlags, folderOf, runOptionsOf } from '../runner/options/run-options.ts';
 import { polledProcesses } from '../runner/probes/ready-probes.ts';
+import { givenAnswers, mergedAnswers } from '../scenario/answers.ts';
 import { guaranteeKeys } from '../scenario/load-schema.ts';
 import { parseScenario } from '../scenario/parse.ts';
 import { recoveredWithinMs } from '../scenario/parse-steps.ts';
@@ -34,6 +35,8 @@ export interface Additions extends Script {
   readonly seed: number;
   /** The folder of the subject's commands, as seen from the new file. */
   readonly cwd: string;
+  /** Is added to the answers of atomic actions, so that a found scenario is about its own finding. */
+  readonly mayRemain?: readonly string[];
   readonly comment?: readonly string[];
 }
 
@@ -95,7 +98,7 @@ function readyProbes(scenario: Scenario, plan: RunPlan): ReadonlyMap<string, obj
 /** Returns an ordinary scenario. */
 export function scenarioText(
   { text, scenario, awaitCalls = [] }: Subject,
-  { steps, setup = [], listsFileCalls, seed, cwd, settleMs, isQuiet = false, comment = [] }: Additions,
+  { steps, setup = [], listsFileCalls, seed, cwd, settleMs, isQuiet = false, comment = [], mayRemain = [] }: Additions,
 ): string {
   const document = documentOf(text);
   const { contents } = document;
@@ -115,10 +118,13 @@ export function scenarioText(
   for (const step of setup) document.addIn(['setup'], document.createNode(step, { flow: true }));
   if (listsFileCalls) document.set('fileCalls', 'true');
   if (isQuiet) removeTraffic(document, scenario);
-  // The actions of other trials run before and after the faults, so there is nothing to compare.
-  else
-    for (const { name, atomic } of scenario.actions)
-      if (atomic !== null) document.deleteIn(['actions', name, 'atomic']);
+  for (const { name, atomic } of scenario.actions) {
+    if (atomic === null) continue;
+    const strict = { strict: 'true', ...Object.fromEntries(givenAnswers(mergedAnswers(atomic, { mayRemain }))) };
+    // The actions of other trials run before and after the faults, so there is nothing to compare.
+    if (isQuiet) document.setIn(['actions', name, 'atomic'], document.createNode(strict, { flow: true }));
+    else document.deleteIn(['actions', name, 'atomic']);
+  }
   if (settleMs !== undefined && !document.has('settle')) document.set('settle', `${settleMs}ms`);
   if (!isQuiet && (awaitCalls === true || awaitCalls.length > 0) && !document.has('awaitCalls'))
     document.set('awaitCalls', document.createNode(awaitCalls === true ? 'true' : awaitCalls, { flow: true }));

@@ -3,6 +3,7 @@ import type { Platform } from '../../base/system/platform.ts';
 import { countsText, totalCounts } from '../history/coverage.ts';
 import type { CheckResult, ScenarioResult } from '../result/result.ts';
 import { addWrongAnswers, type WrongAnswers, wrongAnswerLines } from '../result/wrong-answers.ts';
+import { soleActionName } from '../scenario/from-commands.ts';
 
 export type CheckCounts = Pick<CheckResult, 'name' | 'coverage'>;
 
@@ -38,7 +39,8 @@ export function passedCounts({ checks }: ScenarioResult): readonly CheckCounts[]
 }
 
 export function countsLine({ name, coverage }: CheckCounts): string {
-  return `${name} [${countsText(coverage)}]`;
+  const shown = name.replace(new RegExp(`(?<=^(?:action|atomic)) ${soleActionName}$`), '');
+  return `${shown} [${countsText(coverage)}]`;
 }
 
 export function totalsLines({ checks, probes }: Totals): readonly string[] {

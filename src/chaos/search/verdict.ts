@@ -5,7 +5,7 @@ import { severest } from '../result/result.ts';
 import type { Deadline } from './deadline.ts';
 import type { Driver } from './driver.ts';
 import { type Essential, isTried } from './ledger.ts';
-import type { Failure, Limits } from './phase.ts';
+import type { Failure } from './phase.ts';
 import type { Exploration, Finding, TrialResult } from './result.ts';
 import type { Shard } from './selection.ts';
 import type { Totals } from './totals.ts';
@@ -13,7 +13,18 @@ import type { Totals } from './totals.ts';
 export type Verdict = Totals &
   Pick<
     Exploration,
-    'outcome' | 'summary' | 'extent' | 'gaps' | 'caveats' | 'findings' | 'notes' | 'scenarios' | 'trials' | 'enoughMs'
+    | 'outcome'
+    | 'summary'
+    | 'extent'
+    | 'gaps'
+    | 'caveats'
+    | 'findings'
+    | 'notes'
+    | 'questions'
+    | 'timeSpent'
+    | 'scenarios'
+    | 'trials'
+    | 'enoughMs'
   >;
 
 interface Searched {
@@ -46,8 +57,10 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, doub
   const problems = [...stops, ...drivers.flatMap(({ problem }) => problem ?? [])];
   const enoughMs = unreached.length > 0 && problems.length === 0 ? enoughMsOf(drivers, deadline) : undefined;
   const limits = drivers.map(({ phase, ledger }) => phase.limits?.(ledger.entries));
-  const limitsOf = (kind: keyof Limits) => limits.flatMap((limit) => limit?.[kind] ?? []);
+  const limitsOf = (kind: 'doubts' | 'gaps' | 'caveats') => limits.flatMap((limit) => limit?.[kind] ?? []);
+  const questions = limits.flatMap((limit) => limit?.questions ?? []);
   const objections = [
+    ...(questions.length === 0 ? [] : [counted(questions.length, 'open question')]),
     ...problems,
     ...doubts,
     ...new Set(limitsOf('doubts')),
@@ -77,7 +90,9 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, doub
     ...(enoughMs !== undefined && { enoughMs }),
     gaps: [...new Set(limitsOf('gaps'))],
     caveats: limitsOf('caveats'),
+    timeSpent: deadline.timeSpent(),
     findings,
+    ...(questions.length > 0 && { questions }),
     ...(notes.length > 0 && { notes }),
     scenarios: [...found]
       .filter(([{ isNote }]) => !isNote)

@@ -6,8 +6,9 @@ import type { Redacted, Redactor } from '../../base/redactor.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { folderName } from '../evidence/folder.ts';
 import { junitXml } from '../evidence/junit.ts';
-import { acceptingLine, comparisonLines } from '../result/write-comparison.ts';
+import { comparisonLines } from '../result/write-comparison.ts';
 import { folderOf } from '../runner/options/run-options.ts';
+import { answersFlags } from '../scenario/answers.ts';
 import { writeDerivedScenario } from '../scenario-file.ts';
 import { explain } from './cause.ts';
 import { findingOf } from './findings.ts';
@@ -36,10 +37,14 @@ export function writeFinding(
   const finding = redactor.redact({
     ...findingOf(failure, phase, (name) => freeScenarioPath(out, name)),
     ...explain(failure, baseline),
-    ...(subject.isFromFlags &&
-      writes && { accept: writes.accept.map((name) => `--accept ${shellWord(name)}`).join(' ') }),
+    ...(subject.isFromFlags && writes && { accept: answersFlags(writes.answers) }),
   });
-  const additions = { ...phase.scriptOf(failure.trial), seed: failure.ran.result.seed, ...headingOf(finding, subject) };
+  const additions = {
+    ...phase.scriptOf(failure.trial),
+    mayRemain: writes?.preliminary ?? [],
+    seed: failure.ran.result.seed,
+    ...headingOf(finding, subject),
+  };
   writeDerivedScenario(finding.file, scenarioText(subject, additions), subject);
   return finding;
 }
@@ -58,9 +63,7 @@ function headingOf(finding: Redacted<Finding>, subject: Subject): Pick<Additions
   const comment = [
     `${finding.title}.`,
     `Failed check: ${finding.check}`,
-    ...(finding.writes === undefined
-      ? []
-      : [...comparisonLines(finding.writes), `If that is intended: ${acceptingLine(finding.writes)}`]),
+    ...(finding.writes === undefined ? [] : comparisonLines(finding.writes)),
     ...(finding.hint === undefined ? [] : [`Hint: ${finding.hint}`]),
     `Failed runs: ${rateText(finding)}. Evidence: ${finding.evidence}`,
     `Run it again: clusterctl chaos run ${[finding.file, ...unwrittenFlags(subject)].map(shellWord).join(' ')}`,

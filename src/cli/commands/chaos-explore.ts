@@ -16,9 +16,10 @@ import { runSearch } from '../../chaos/run-search.ts';
 import { scenarioProblems } from '../../chaos/runner/lint/lint.ts';
 import type { ClusterFlags } from '../../chaos/runner/options/run-options.ts';
 import { quietPlan, redactorOf } from '../../chaos/runner/options/secrets.ts';
+import { answersFlags, answersLine } from '../../chaos/scenario/answers.ts';
 import { actionsFile, scenarioOfCommands } from '../../chaos/scenario/from-commands.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
-import { baselineLines } from '../../chaos/search/report.ts';
+import { baselineLines, closingLines } from '../../chaos/search/report.ts';
 import { type Exploration, extentText, suitesOf } from '../../chaos/search/result.ts';
 import type { Shard } from '../../chaos/search/selection.ts';
 import { completed, type Subject } from '../../chaos/search/subject.ts';
@@ -27,7 +28,7 @@ import { notReached } from '../../chaos/search/verdict.ts';
 import { writeReport } from '../../chaos/search/write.ts';
 import { defaultProcfile } from '../../run/options.ts';
 import { reportAll } from '../../run/report.ts';
-import { acceptWithoutAction, actionFlags } from '../action-flags.ts';
+import { actionCommandsOf, actionFlags, actionFlagsProblem } from '../action-flags.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
@@ -43,8 +44,6 @@ import { exitCodes, ownFlags as runFlags, seedMax, writeJunit } from './chaos-ru
 
 const forDefaultMs = 10 * 60_000;
 const outDefault = 'found';
-/** So many of the trials that failed alike are printed. The report has all. */
-const alikeMax = 4;
 const remoteRefusal =
   'chaos explore does not run on a remote cluster, because it kills members and rolls back data: remove';
 const passwordWarning = `--action contains a credential, which found scenarios mask: to run them, use a variable for it, or write ${actionsFile} with chaos init --action`;
@@ -78,7 +77,8 @@ export const command = defineCommand({
     if (another !== undefined) return misused(`unexpected argument ${another}: chaos explore takes one scenario file`);
     if (file !== undefined && flags.action.length > 0)
       return misused(`unexpected argument ${file}: --action takes one quoted command, and replaces the scenario file`);
-    if (flags.accept.length > 0 && flags.action.length === 0) return misused(acceptWithoutAction);
+    const problem = actionFlagsProblem(flags);
+    if (problem !== null) return misused(problem);
     if (flags.for === 0)
       return misused('invalid --for 0: expected a duration such as 10m; to only print the trials, use --plan');
     if (flags.plan && (flags.report ?? flags.junit) !== null)
@@ -146,7 +146,7 @@ function conclude(
   screen: ExploreScreen,
   flags: OwnValues,
 ): void {
-  const { outcome, summary, findings, trials } = result;
+  const { outcome, summary, trials } = result;
   const isKept = flags.report !== null || outcome !== 'passed' || result.notes !== undefined;
   try {
     if (isKept) writeReport(result, folder);
@@ -159,15 +159,11 @@ function conclude(
       flags.junit,
       suitesOf(result).map((suite) => redactor.redact(suite)),
     );
-  for (const { file } of findings) {
-    const alike = trials.filter(({ finding }) => finding === file).map(({ faults }) => faults);
-    const more = alike.length > alikeMax ? `; and ${alike.length - alikeMax} more` : '';
-    if (alike.length > 1) screen.note(`${file} stands for: ${alike.slice(0, alikeMax).join('; ')}${more}`);
-  }
   for (const trial of trials) if (trial.outcome === 'inconclusive') screen.note(`? ${trial.faults}: ${trial.detail}`);
   for (const line of totalsLines(result)) screen.note(line);
   for (const line of [...result.caveats, ...result.gaps, ...baselineLines(result)]) screen.note(line);
   screen.note(summary);
+  for (const line of closingLines(result, flags.action.length > 0 ? answersFlags : answersLine)) screen.note(line);
   const extent = result.extent.planned === 0 ? '' : `: ${extentText(result.extent)}`;
   screen.note(
     `${outcome}${outcome === 'failed' ? '' : extent}${isKept ? `; the report is ${join(folder, 'report.html')}` : ''}`,
@@ -198,14 +194,14 @@ async function readSubject(
 
 async function procfileSubject(
   flags: ClusterFlags & { readonly procfile: string },
-  { action: commands, accept }: OwnValues,
+  own: OwnValues,
 ): Promise<Result<Subject, readonly string[]>> {
   const { procfile } = flags;
-  const isFromFlags = commands.length > 0;
+  const isFromFlags = own.action.length > 0;
   const advice = isFromFlags ? 'run clusterctl init, or pass' : 'pass a scenario file, or';
   if (!existsSync(procfile)) return err([`${procfile} not found: ${advice} a Procfile with -f`]);
   const file = isFromFlags ? actionsFile : procfile;
-  const text = isFromFlags ? scenarioOfCommands(commands, accept, { procfile }) : 'cluster: {}\n';
+  const text = isFromFlags ? scenarioOfCommands(actionCommandsOf(own), { procfile }) : 'cluster: {}\n';
   const parsed = parseScenario(file, text);
   if (!parsed.ok) return err(parsed.error.map(({ message }) => `--action: ${message}`));
   if (hasPasswords(text)) complain(warning(passwordWarning));

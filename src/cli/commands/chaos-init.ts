@@ -10,7 +10,7 @@ import { actionsFile, scenarioOfCommands } from '../../chaos/scenario/from-comma
 import { scenarioJsonSchema } from '../../chaos/scenario/parse.ts';
 import { defaultProcfile } from '../../run/options.ts';
 import { programsFolder } from '../../run/programs.ts';
-import { acceptWithoutAction, actionFlags } from '../action-flags.ts';
+import { actionCommandsOf, actionFlags, actionFlagsProblem } from '../action-flags.ts';
 import { defineCommand } from '../command.ts';
 import { failed, misused } from '../complain.ts';
 import { textFlag, type Values } from '../flags.ts';
@@ -36,7 +36,8 @@ export const command = defineCommand({
   run({ words, flags }) {
     const hasActions = flags.action.length > 0;
     if (hasActions && flags.from !== null) return misused('--action and --from each write a scenario: pass only one');
-    if (!hasActions && flags.accept.length > 0) return misused(acceptWithoutAction);
+    const problem = actionFlagsProblem(flags);
+    if (problem !== null) return misused(problem);
     const name = flags.from ?? defaultExample;
     const files = ownFilesBelow(examplesFolder);
     const scenarios = files.flatMap((file) => /^([^/]+)\.yaml$/.exec(file)?.[1] ?? []);
@@ -71,7 +72,7 @@ export const command = defineCommand({
 
 function actionsText(file: string, flags: Values<typeof actionFlags> & { readonly procfile: string | null }): string {
   const procfile = flags.procfile ?? flags.fileDefaults.procfile ?? defaultProcfile;
-  const text = scenarioOfCommands(flags.action, flags.accept, { procfile, cwd: relative(dirname(file), '.') });
+  const text = scenarioOfCommands(actionCommandsOf(flags), { procfile, cwd: relative(dirname(file), '.') });
   return `# yaml-language-server: $schema=./${schemaFile}\n${text}`;
 }
 

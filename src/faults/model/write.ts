@@ -12,15 +12,16 @@ export interface Write {
    * - `insert` adds rows, list items or set members, or creates a key on the condition that it is absent.
    * - `put` creates or overwrites: an upsert, a put, `SET`, `PUT`.
    * - `send` cannot be undone: a mail, `POST`, `PATCH`, `PUBLISH`.
+   * - `opaque` stands for whatever an unreadable call may have changed, such as a stored function. No reader reports it.
    */
-  readonly verb: 'insert' | 'update' | 'put' | 'delete' | 'send';
+  readonly verb: 'insert' | 'update' | 'put' | 'delete' | 'send' | 'opaque';
   /** Rows, keys, items or requests. At least 1. */
   readonly count: number;
   /** Identifies what is written: the key, the URL, the recipients, or the `where` clause with its values. */
   readonly key?: Digest;
   /** Identifies what is stored or sent. In SQL, timestamps are left out. */
   readonly value?: Digest;
-  /** The new value depends on the old one, as in `x = x - 1` or `INCR`, so a repetition changes it again. */
+  /** The value or the row depends on stored data, as with `x = x - 1`, `INCR` or `limit 1`, so a repetition changes more. */
   readonly isRelative?: true;
   /** The columns that an SQL `update` or upsert assigns, sorted. */
   readonly columns?: readonly string[];
@@ -51,6 +52,8 @@ export interface CallWrites {
   readonly transaction?: number;
   /** The call has ended its transaction without a commit, or the comparison of its etcd transaction has failed. */
   readonly isRolledBack?: true;
+  /** The call has committed a transaction that contains something `unchecked`. */
+  readonly commitsUnchecked?: true;
   readonly unchecked?: readonly Unchecked[];
   /** The server offers TLS, and the relay has declined it for this connection. */
   readonly isTlsDeclined?: true;

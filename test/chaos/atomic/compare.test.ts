@@ -3,53 +3,13 @@ import { baselineOf } from '../../../src/chaos/atomic/baseline.ts';
 import { compare } from '../../../src/chaos/atomic/compare.ts';
 import { WriteJournal } from '../../../src/chaos/atomic/journal.ts';
 import { reassignLateWrites } from '../../../src/chaos/atomic/late-writes.ts';
-import { writesIn } from '../../../src/chaos/atomic/run-writes.ts';
+import { noteOf } from '../../../src/chaos/atomic/notes.ts';
 import { comparisonOf, limitLines, problemOf } from '../../../src/chaos/atomic/words.ts';
-import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
-import type { TracedCall } from '../../../src/faults/model/call.ts';
-import type { Write } from '../../../src/faults/model/write.ts';
-
-/** A call of the run with this id. */
-type Call = (id: number) => TracedCall;
-
-const anyCall = {
-  previous: null,
-  access: 'write' as const,
-  requestBytes: 1,
-  responseBytes: 1,
-  atMs: 0,
-  wasPending: false,
-};
-const noLists: AtomicPlan = { accept: [], require: [] };
-
-function write(verb: Write['verb'], target: string, fields: Partial<Write> = {}, caller = 'web'): Call {
-  return (id) => {
-    const committed: Write = { store: 'sql', verb, target, count: 1, key: `k${id}`, value: `v${id}`, ...fields };
-    return { ...anyCall, caller, server: committed.store, label: `${verb} ${target}`, committed: [committed] };
-  };
-}
-
-function inOneCommit(first: Call, ...others: readonly Call[]): Call {
-  return (id) => ({ ...first(id), committed: [first, ...others].flatMap((call) => call(id).committed ?? []) });
-}
-
-function recordOf(calls: readonly Call[], id: number) {
-  const trace = calls.map((call) => call(id));
-  return { writes: writesIn(trace), unchecked: trace.filter(({ unchecked }) => unchecked), isTruncated: false };
-}
-
-function learned(clean: readonly Call[], idle: readonly Call[] = [], plan = noLists) {
-  const records = [1, 2, 3].map((id) => recordOf(clean, id));
-  return baselineOf(
-    records,
-    idle.map((call) => call(0)),
-    plan,
-  );
-}
+import { anyCall, type Call, inOneCommit, learned, noLists, recordOf, write } from './runs.ts';
 
 function verdictOf(baseline: ReturnType<typeof learned>, calls: readonly Call[], hasSucceeded: boolean): string {
   const difference = compare(baseline, { ...recordOf(calls, 9), hasSucceeded });
-  return difference === null ? 'atomic' : difference.doubt === null ? difference.code : 'note';
+  return difference === null ? 'atomic' : noteOf(difference) === null ? difference.code : 'note';
 }
 
 const order = write('insert', 'orders');
@@ -74,7 +34,7 @@ const upsert =
   (id) =>
     write('put', 'tokens', { actionIds: [id], value: value + id })(id);
 const paid = write('update', 'orders', { columns: ['paid'], value: 'true' });
-const touch = write('update', 'users', { isTouch: true });
+const touch = write('update', 'users', { isTouch: true, columns: ['updated_at'] });
 const lastSeen = write('update', 'users', { columns: ['lastSeen', 'updated_at'] });
 const customer = write('put', 'customers', { key: 'a', value: 'a' });
 const cached = write('put', 'order::id', { store: 'redis' });
@@ -102,7 +62,7 @@ const uncache: Call = (id) => ({
 const unqueue = write('delete', 'outbox');
 const unanswered: Call = (id) => ({ ...item(id), committed: [], unchecked: [{ reason: 'outcome', what: 'it' }] });
 
-describe('compare', () => {
+describe('compare without strict', () => {
   it.each<[string, string, Call[], Call[]]>([
     ['atomic', 'nothing is written', [order, item], []],
     ['atomic', 'everything is written', [order, item], [order, item]],
@@ -122,7 +82,7 @@ describe('compare', () => {
     ['note', 'a member is added and the old one stays', [order, member, unmember], [order, member]],
     ['half-done', 'only a row remains that every run deletes', [seat, order, unseat], [seat]],
     ['atomic', 'a temporary row is deleted', [seat, order, unseat], [seat, unseat]],
-    ['atomic', 'an outbox row of the same process waits', [order, outbox, unqueue], [order, outbox]],
+    ['note', 'an outbox row of the same process waits', [order, outbox, unqueue], [order, outbox]],
     ['atomic', 'a commit with a temporary key is missing', [order, inOneCommit(cached, uncache)], [order]],
     ['atomic', 'a session remains', [session, order, write('delete', 'django_session')], [session]],
     ['half-done', 'the job is not queued', [order, push, pop], [order]],
@@ -192,7 +152,7 @@ describe('compare', () => {
   ])('passes violation %# with the list that its finding proposes', (trial, hasSucceeded) => {
     const clean = [take, order, item];
     const difference = compare(learned(clean), { ...recordOf(trial, 9), hasSucceeded }) ?? expect.unreachable();
-    const { accept } = comparisonOf(difference, noLists);
+    const { accept } = comparisonOf(difference, learned(clean));
     expect(verdictOf(learned(clean, [], { accept, require: [] }), trial, hasSucceeded)).toBe('atomic');
   });
 
@@ -250,20 +210,20 @@ describe('compare', () => {
 
 describe('the baseline', () => {
   it('has nothing to compare without a write, or with nothing but bookkeeping', () => {
-    expect(problemOf(learned([]), noLists)).toContain('can read no write');
-    expect(problemOf(learned([touch]), noLists)).toContain('bookkeeping');
-    expect(problemOf(learned([order]), noLists)).toBeNull();
+    expect(problemOf(learned([]))).toContain('can read no write');
+    expect(problemOf(learned([touch]))).toContain('bookkeeping');
+    expect(problemOf(learned([order]))).toBeNull();
   });
 
   it('cannot judge if a name in require is not written in every run', () => {
     const requiring = (name: string) => {
-      const plan = { accept: [], require: [name] };
+      const plan = { ...noLists, require: [name] };
       const records = [
         [order, log],
         [order, log, item],
         [order, log],
       ].map(recordOf);
-      return problemOf(baselineOf(records, [], plan), plan);
+      return problemOf(baselineOf(records, [], plan));
     };
     expect(requiring('audit_logs')).toBeNull();
     expect(requiring('oders')).toBe(
@@ -273,8 +233,8 @@ describe('the baseline', () => {
   });
 
   it('lists what it leaves out, and a name that matches nothing', () => {
-    expect(limitLines(learned([touch, order], [item]), { accept: ['oders'], require: [] }, [])).toEqual([
-      'not compared: users (sets only timestamps); items (background work)',
+    expect(limitLines(learned([touch, order], [item], { accept: ['oders'] }), [])).toEqual([
+      'not compared: items (background work)',
       'no write matches oders: the action writes to users, orders',
     ]);
   });

@@ -24,16 +24,19 @@ describe.each([1, 2, 3, 4])('a search of an atomic action with seed %i', (seed) 
     expect(await search(seed, { storesIds, commits: [orders] })).toMatchObject({ outcome: 'passed' });
   });
 
-  it('reports each set of missing writes once, on one stack', async () => {
+  it('reports the gaps between three commits as one finding, on one stack', async () => {
     const commits = [orders, items, notes];
     const calls = [orders, ...reads, items, notes];
     const { findings, stacks } = await search(seed, { storesIds, commits, calls, stalls: [] });
     const missing = findings.map(({ writes, failures }) => [failures, writes?.missing.map(({ target }) => target)]);
-    expect(missing).toEqual([
-      [3, ['items', 'notes']],
-      [3, ['notes']],
-    ]);
+    expect(missing).toEqual([[3, ['items', 'notes']]]);
     expect(stacks).toBe(1);
+  });
+
+  it('finds a missing row in a table that is named like a log, because its loss fails the action', async () => {
+    const commits = [orders, 'insert into ledger_log'];
+    const { findings } = await search(seed, { storesIds, commits, calls: commits });
+    expect(findings).toMatchObject([{ outcome: 'failed', writes: { missing: [{ target: 'ledger_log' }] } }]);
   });
 
   it('blames a late retry on the lost response', async () => {

@@ -11,10 +11,15 @@ const store = `require('http').createServer((q, r) => q.resume().on('end', () =>
 /** It has no ready check, and chooses its own port. */
 const web = `const call = (path, body, method = 'POST') =>
   fetch('http://127.0.0.1:' + process.env.CLUSTERCTL_PORT_STORE + path, { method, body });
+const [drafts, delays] = [new Set(), [1600]];
 const actions = {
   order: async (id) => { await call('/orders', id); await call('/items', id); },
   visit: async (id) => { await call('/users/me', id, 'PUT').catch(() => {}); await call('/orders', id); },
   retry: (id) => call('/orders', id).catch(() => void setTimeout(() => call('/orders', id), 300)),
+  limited: async (id) => { await call('/buckets/me', String(Math.random()), 'PUT'); await call('/orders', id); },
+  create: async (id) => { await call('/drafts', id); await call('/orders', id); drafts.add(id); },
+  remove: (id) => drafts.delete(id) ? call('/orders/' + id, undefined, 'DELETE') : Promise.reject(),
+  cold: async (id) => { actions.poll ??= setInterval(actions.read, 200); await call('/orders', id); setTimeout(() => call('/invoices').catch(() => {}), delays.pop() ?? 0); },
   read: () => call('/prices', undefined, 'GET'),
 };
 require('fs').appendFileSync('starts.log', 'x');
@@ -24,16 +29,17 @@ require('http').createServer(({ url }, response) => {
   actions[name](id).then(() => response.end(), () => { console.log('the store is gone'); response.writeHead(500).end(); });
 }).listen(0, '127.0.0.1');`;
 
-function shop(context: TestContext, action: string, rest: string) {
+function shop(context: TestContext, action: string, rest: string, keys = 'atomic: true') {
   return chaosProject(context, {
     Procfile: 'store: node store.cjs\nweb: node web.cjs\n',
     'clusterctl.yaml': `basePort: none\nprocesses: { store: { port: ${storePort}, ready: port } }`,
     'store.cjs': store,
     'web.cjs': web,
     'order.mjs': `await fetch('http://127.0.0.1:' + process.env.CLUSTERCTL_PORT_WEB + '/order/1');`,
+    'create.mjs': `await fetch('http://127.0.0.1:' + process.env.CLUSTERCTL_PORT_WEB + '/create/' + process.env.CLUSTERCTL_ACTION_ID);`,
     'shop.yaml': `cluster: { procfile: Procfile }
 actions:
-  ${action}: { http: 'POST http://127.0.0.1:$CLUSTERCTL_PORT_WEB/${action}/$CLUSTERCTL_ACTION_ID', atomic: true, settleWithin: 1s }
+  ${action}: { http: 'POST http://127.0.0.1:$CLUSTERCTL_PORT_WEB/${action}/$CLUSTERCTL_ACTION_ID', ${keys}, settleWithin: 1s }
 ${rest}`,
   });
 }
@@ -45,18 +51,20 @@ describe('an atomic action', () => {
   it('gets one finding on one stack, with the log of its trial, when two writes lack a transaction', async (context) => {
     const only = 'explore: { only: [call --lose-response, call --lose-request] }';
     const { chaos, read } = shop(context, 'order', `settle: 0s\n${only}`);
-    expect(await chaos('explore shop.yaml --report report', 1)).toContain('will leave test rows');
+    expect(await chaos('explore shop.yaml --report report', 1)).toMatch(
+      /will leave test rows.*POST \/orders\n +✗ unsafe gap/s,
+    );
     const { findings }: Exploration = JSON.parse(read('report/result.json'));
     expect(findings).toMatchObject([
       {
         title: 'half done when web loses the response to commit 1 of order: store "POST /orders"',
         failures: 3,
-        accept: 'atomic: { accept: ["POST /items"] }',
+        accept: 'atomic: { mayLose: ["POST /items"] }',
         log: [{ name: 'web', lines: ['the store is gone'] }],
       },
     ]);
     expect(read('starts.log')).toBe('xx');
-    expect(read('report/report.html')).toContain('missing: POST /items 1');
+    expect(read('report/report.html')).toContain('missing: POST /items');
     expect(read('report/report.html')).toMatch(/Node [\d.]+(, as root)?; link faults: /);
     expect(await chaos('run found/order-1.yaml', 1)).toContain('half done');
   });
@@ -73,6 +81,34 @@ describe('an atomic action', () => {
   it('is judged under a fault of another step', async (context) => {
     const { chaos } = shop(context, 'order', `settle: 0s\nsteps: [{ fault: ${loss('response')} }, { action: order }]`);
     expect(await chaos('run shop.yaml', 1)).toContain('half done');
+  });
+
+  it('is inconclusive until its question is answered', async (context) => {
+    const rest = 'settle: 0s\nexplore: { only: [call orders --lose-request] }';
+    const output = await shop(context, 'limited', rest).chaos('explore shop.yaml', 3);
+    expect(output).toContain('a failed action leaves PUT /buckets/me behind');
+    await shop(context, 'limited', rest, /harmless: (.*)/.exec(output)?.[1]).chaos('explore shop.yaml', 0);
+    const { chaos } = shop(context, 'limited', rest, /a bug: (.*)/.exec(output)?.[1]);
+    await chaos('explore shop.yaml', 1);
+    await chaos('run found', 1);
+  });
+
+  it('runs prepare with its id, without faults and unjudged', async (context) => {
+    const { chaos } = shop(
+      context,
+      'remove',
+      `settle: 0s\n${trial('remove', 'request')}`,
+      'atomic: true, prepare: node create.mjs',
+    );
+    expect(await chaos('run shop.yaml', 0)).toMatch(
+      /remove failed \(status 500\).*all or nothing of: DELETE \S+ deleted(?!,)/s,
+    );
+  });
+
+  it('does not take the late first job of a worker for background work', async (context) => {
+    expect(await shop(context, 'cold', 'explore: { only: [call] }').chaos('explore shop.yaml --plan', 0)).toContain(
+      'all or nothing: POST /orders, POST /invoices',
+    );
   });
 
   it('is inconclusive when it writes nothing', async (context) => {

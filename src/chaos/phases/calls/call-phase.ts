@@ -4,10 +4,13 @@ import type { Clock } from '../../../base/ports.ts';
 import type { Bypass } from '../../../faults/links/bypasses.ts';
 import { phaseOf } from '../../../faults/model/call.ts';
 import { delayMaxMs, formatMs } from '../../../faults/model/words.ts';
+import { defaultsLine } from '../../atomic/words.ts';
 import { callNames, type Profile } from '../../call-sites.ts';
 import { type CallSequence, sequenceOf } from '../../result/call-sequence.ts';
-import type { AtomicScope } from '../../runner/actions/atomic-check.ts';
+import { distinctQuestions } from '../../result/write-comparison.ts';
+import type { AtomicReview, AtomicScope } from '../../runner/actions/atomic-check.ts';
 import { overwrittenNote, recheckedRuns } from '../../runner/actions/recheck.ts';
+import { actionPhrase } from '../../scenario/from-commands.ts';
 import type { ActionPlan, Scenario } from '../../scenario/scenario.ts';
 import type { LiveStack, Script } from '../../search/lab.ts';
 import type { Entry, Limits, LivePhase, Performed, Proposal, Shrinking, Wording } from '../../search/phase.ts';
@@ -23,7 +26,7 @@ import {
   victimOf,
 } from './plan.ts';
 import { callShrinking } from './shrinking.ts';
-import { actionPhrase, callWording, missText, trialClause } from './wording.ts';
+import { callWording, missText, trialClause } from './wording.ts';
 
 export interface CallPhaseOptions {
   readonly scenario: Scenario;
@@ -59,8 +62,11 @@ export class CallPhase implements LivePhase<CallMove> {
   #hasLateWrites = false;
   #firstProposals: readonly Proposal<CallMove>[] = [];
   readonly #performed = new Set<CallTrial>();
-  /** The first trial with each difference that may be harmless. */
-  readonly #doubts = new Map<string, CallMove>();
+  /** The move of each run under faults, by its id. */
+  readonly #moves = new Map<number, CallMove>();
+  readonly #reviews: AtomicReview[] = [];
+  /** The latest stack, until it has been reviewed. */
+  #stack: LiveStack | null = null;
   /** The time of the runs under faults so far, without `addedMs`, and of one check of `expect` in each. */
   readonly #measured = { runs: 0, runsMs: 0, checksMs: 0 };
 
@@ -80,6 +86,8 @@ export class CallPhase implements LivePhase<CallMove> {
   }
 
   async learn(stack: LiveStack): Promise<readonly Proposal<CallMove>[]> {
+    this.#review();
+    this.#stack = stack;
     const profile = await (this.#hasLateWrites ? stack.lateProfile(this.#action) : stack.profile(this.#action));
     const scope = stack.atomicCheck(this.#action)?.scope;
     // A later stack that has nothing to compare would pass every trial.
@@ -164,10 +172,10 @@ export class CallPhase implements LivePhase<CallMove> {
         sharesWait,
       );
       if (!report.ok || stack.hasEnded) break;
-      const { miss, reported, sites, checkMs, atomic } = report.value;
+      const { miss, reported, sites, checkMs, atomic, run } = report.value;
+      this.#moves.set(run.id, move);
       if (atomic?.violation) return { hasMissed: false, detail, followUps, violation: atomic.violation };
       if (miss !== null) return { hasMissed: true, detail: missText(move, miss), followUps };
-      if (atomic?.note && !this.#doubts.has(atomic.note)) this.#doubts.set(atomic.note, move);
       this.#measured.runs++;
       this.#measured.runsMs += Math.max(0, clock.monotonicMs() - startMs - addedMs(move));
       this.#measured.checksMs += checkMs;
@@ -189,9 +197,25 @@ export class CallPhase implements LivePhase<CallMove> {
   }
 
   limits(entries: readonly CallEntry[]): Limits {
+    this.#review();
+    const questions = distinctQuestions(this.#reviews.flatMap((review) => review.questions)).map(
+      ({ runId, ...question }) => {
+        const move = this.#moves.get(runId);
+        return {
+          ...question,
+          text: `${move ? `when ${trialClause(this.#action, move)}` : 'after a trial'}: ${question.text}`,
+        };
+      },
+    );
     const gaps = this.#gaps();
     const doubts = gaps.length === 0 ? [] : ['the sweep could not see or fail all calls'];
-    return { doubts, gaps: [...gaps, ...overwriteGaps(entries)], caveats: this.#caveats() };
+    return { doubts, questions, gaps: [...gaps, ...overwriteGaps(entries)], caveats: this.#caveats() };
+  }
+
+  #review(): void {
+    const review = this.#stack?.atomicCheck(this.#action)?.review();
+    if (review !== undefined) this.#reviews.push(review);
+    this.#stack = null;
   }
 
   #gaps(): readonly string[] {
@@ -213,10 +237,8 @@ export class CallPhase implements LivePhase<CallMove> {
       limits.push(
         `explore.hold is ${formatMs(holdMs)}, but --late delays a response for at most ${formatMs(delayMaxMs)}`,
       );
-    return [
-      ...limits.map((limit) => prefix + limit),
-      ...[...this.#doubts].map(([note, move]) => `note: when ${trialClause(this.#action, move)}: ${note}`),
-    ];
+    const defaults = [...new Set(this.#reviews.flatMap(({ defaults }) => defaults))];
+    return [...limits, ...(defaults.length === 0 ? [] : [defaultsLine(defaults)])].map((limit) => prefix + limit);
   }
 
   scriptOf(trial: CallTrial): Script {

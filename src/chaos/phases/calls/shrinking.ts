@@ -1,4 +1,6 @@
 /** Groups the failures under faults at calls, and tells leaks from rate limits. Pure. */
+
+import { causeKey } from '../../result/write-comparison.ts';
 import { cleanRuns } from '../../runner/actions/learn.ts';
 import { failureWords } from '../../runner/actions/recheck.ts';
 import type { Control, Failure, Shrinking, Sighting } from '../../search/phase.ts';
@@ -11,7 +13,7 @@ export function callShrinking(action: string): Shrinking<CallMove> {
   return {
     /** The missing or doubled writes tell bugs apart, or else the words of the user's check, or else the server. */
     causesOf({ key, writes, code, failure }: Symptom, trial: CallTrial): readonly [string] {
-      if (writes !== undefined) return [key];
+      if (writes !== undefined) return [causeKey(writes)];
       const words = code === 'expectation-unmet' && failure !== undefined ? failureWords(failure) : [];
       const telling = new Set(words.filter((word) => !['', 'succeeded', 'failed'].includes(word)));
       return [`${key} ${[...telling].join(' ') || trial.at(-1)?.faults.at(-1)?.site.call.server}`];

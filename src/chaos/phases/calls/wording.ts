@@ -4,11 +4,12 @@ import { counted, listed } from '../../../base/english.ts';
 import { groupBy } from '../../../base/group-by.ts';
 import { abridged } from '../../../base/shortened.ts';
 import type { CallEffect } from '../../../faults/model/call.ts';
+import { phaseOf } from '../../../faults/model/call.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import type { Profile } from '../../call-sites.ts';
 import { type CallSite, callNames, isCommit } from '../../call-sites.ts';
 import type { AtomicScope } from '../../runner/actions/atomic-check.ts';
-import { soleActionName } from '../../scenario/from-commands.ts';
+import { actionPhrase, soleActionName } from '../../scenario/from-commands.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { actionText } from '../../scenario/schedule.ts';
 import { isTried } from '../../search/ledger.ts';
@@ -32,9 +33,9 @@ export function callWording(action: string, scenario: Scenario, learned: () => L
   return {
     name: `the calls of ${action}`,
 
-    describe(trial: CallTrial): Pick<TrialResult, 'faults' | 'target' | 'description'> {
+    describe(trial: CallTrial): Pick<TrialResult, 'faults' | 'target' | 'description' | 'call'> {
       const description = trial.map((move) => trialClause(action, move)).join(', then ');
-      return { faults: trialWords(action, trial), target: action, description };
+      return { faults: trialWords(action, trial), target: action, description, ...callOf(trial, learned().profile) };
     },
 
     explain(failure: Failure<CallMove>): FailureText {
@@ -86,6 +87,16 @@ function trialWords(action: string, trial: CallTrial): string {
         timesText(move),
     )
     .join(', then ');
+}
+
+/** Late calls can change the numbers of the others, so the call is looked up in the latest profile. */
+function callOf(trial: CallTrial, profile: Profile | null): Pick<TrialResult, 'call'> {
+  const [fault, another] = trial.flatMap(({ faults }) => faults);
+  const number = profile?.sites.find(({ id }) => id === fault?.site.id)?.number;
+  if (fault === undefined || another !== undefined || number === undefined) return {};
+  const { effect } = fault.command;
+  const name = 'status' in effect ? `${effect.type} ${effect.status}` : effect.type;
+  return { call: { number, effect: name + trial.map(timesText).join(''), phase: phaseOf(effect) } };
 }
 
 function timesText({ times }: CallMove): string {
@@ -158,10 +169,6 @@ function profileText(action: string, sites: readonly CallSite[]): string {
   );
   const commits = sites.filter(isCommit).length;
   return `${actionPhrase(action)} makes ${listed(counts, 'and')}${commits === 0 ? '' : `, with ${counted(commits, 'commit')}`}`;
-}
-
-export function actionPhrase(action: string): string {
-  return action === soleActionName ? 'the action' : action;
 }
 
 export function missText({ faults }: CallMove, miss: string): string {

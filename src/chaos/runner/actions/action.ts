@@ -11,11 +11,13 @@ import type { Trace } from '../../call-sites.ts';
 import type { CheckReport, Span } from '../../result/result.ts';
 import { type ActionPlan, actionVariables, type ExpectedCheck, nothingExpected } from '../../scenario/scenario.ts';
 import type { StepContext } from '../context/step-context.ts';
+import type { TimedAttempt } from '../context/timed-attempt.ts';
 import { timedAttempt } from '../context/timed-attempt.ts';
 import { checkAnswers, type ExpectContext } from '../expect/answers.ts';
 import { pause, pollUntil } from '../waits.ts';
 import type { CallTracer, TracedRun } from './tracer.ts';
 
+const prepareTimeoutMs = 60_000;
 const retryMs = 100;
 const expectTimeoutMs = 60_000;
 
@@ -44,6 +46,12 @@ export interface ActionRun extends Span {
   readonly isFaulted: boolean;
 }
 
+interface Preparation {
+  readonly id: number;
+  /** If `prepare` has failed, the action is not run, and counts as failed. */
+  readonly failure: TimedAttempt | null;
+}
+
 export class ScenarioAction {
   readonly plan: ActionPlan;
   readonly context: ActionContext;
@@ -56,6 +64,7 @@ export class ScenarioAction {
   checkMs = 0;
   /** All its runs so far, in their order. */
   readonly runs: ActionRun[] = [];
+  readonly #prepared: Preparation[] = [];
   readonly #expect: readonly ExpectedCheck[];
 
   constructor(plan: ActionPlan, expect: readonly ExpectedCheck[], context: ActionContext, tracer: CallTracer) {
@@ -66,20 +75,47 @@ export class ScenarioAction {
   }
 
   /** Runs the action once. `extraMs` is added to its timeout. */
-  run(extraMs = 0): Promise<ActionResult> {
-    return this.tracer.withRunId((id) => this.#attempt(id, extraMs));
+  async run(extraMs = 0): Promise<ActionResult> {
+    const { id, failure } = this.#prepared.shift() ?? (await this.#prepare());
+    return this.tracer.withRunId(id, () => this.#attempt(id, extraMs, failure));
   }
 
-  async #attempt(id: number, extraMs: number): Promise<ActionResult> {
+  /** Runs `prepare` for the next run now, so that it precedes the trace and the faults of that run. */
+  async prepareRun(): Promise<void> {
+    this.#prepared.push(await this.#prepare());
+  }
+
+  async #prepare(): Promise<Preparation> {
+    const { context, plan, tracer } = this;
+    const id = tracer.nextId();
+    if (plan.prepare === null) return { id, failure: null };
+    await context.ports.until(plan.prepare);
+    await tracer.beginPreparation();
+    this.#announce(id, 'none');
+    const { result, ...times } = await timedAttempt({ type: 'exec', command: plan.prepare }, context, {
+      timeoutMs: Math.max(plan.timeoutMs, prepareTimeoutMs),
+      signal: context.interrupted,
+      start: (command) => context.startAppending(command, `prepare-${plan.name}`),
+    });
+    return {
+      id,
+      failure:
+        result.type === 'passed' ? null : { ...times, result: { ...result, message: `prepare: ${result.message}` } },
+    };
+  }
+
+  async #attempt(id: number, extraMs: number, unprepared: TimedAttempt | null): Promise<ActionResult> {
     const { context, plan } = this;
     this.#announce(id, 'none');
     const timeoutMs = plan.timeoutMs + extraMs;
-    const { askedMs, answeredMs, result } = await timedAttempt(plan.check, context, {
-      timeoutMs,
-      signal: context.interrupted,
-      start: (command) => context.startAppending(command, `action-${plan.name}`),
-      acceptsStatus: (status) => !plan.hasStatus && status < 400,
-    });
+    const { askedMs, answeredMs, result } =
+      unprepared ??
+      (await timedAttempt(plan.check, context, {
+        timeoutMs,
+        signal: context.interrupted,
+        start: (command) => context.startAppending(command, `action-${plan.name}`),
+        acceptsStatus: (status) => !plan.hasStatus && status < 400,
+      }));
     if (result.type === 'passed') {
       this.successes++;
       this.succeededMs = askedMs;

@@ -15,6 +15,7 @@ import { actionVariables, type Scenario } from '../../scenario/scenario.ts';
 import { lastHealMs } from '../crashes/crash-loop.ts';
 import { judge } from '../judge.ts';
 import { credentialLengthMin } from '../options/secrets.ts';
+import type { ActionRun } from './action.ts';
 import { type ActionContext, outcomeText, ScenarioAction } from './action.ts';
 import { AtomicCheck, type AtomicVerdict } from './atomic-check.ts';
 import { bypassesOf, databaseFilesOf } from './bypasses.ts';
@@ -123,7 +124,7 @@ export class Actions {
   }
 
   /** Is undefined unless the action is atomic, and its profile is known. */
-  atomicCheck(name: string): Pick<AtomicCheck, 'scope' | 'hasPending' | 'settlePending'> | undefined {
+  atomicCheck(name: string): Pick<AtomicCheck, 'scope' | 'hasPending' | 'settlePending' | 'review'> | undefined {
     return this.#atomicChecks.get(name);
   }
 
@@ -160,15 +161,31 @@ export class Actions {
     const check = this.#atomicChecks.get(name);
     const report = await runTrial(this.#named(name), profile.value, faults, check, sharesWait);
     this.#record(report.violation);
-    for (const site of check?.takeUntestedSites(report.run) ?? []) {
-      const loss = faultAt(site, { type: 'lose-request' }, this.participants);
-      if (loss !== null && !this.hasEnded) await this.trial(name, [loss], sharesWait);
-    }
+    if (check !== undefined) await this.#testExcuses(name, profile.value, check, report.run, sharesWait);
     const atomic = check?.verdictOf(report.run);
     const calls = sequenceOf(name, report.sites, report.reported, atomic?.violation?.writes);
     this.shownTrial = { fromMs, logStarts, calls };
     this.#trials.push(this.shownTrial);
     return ok({ ...report, atomic });
+  }
+
+  /** A default answer does not excuse a write whose failure also fails the action, which further runs find out. */
+  async #testExcuses(
+    name: string,
+    profile: Profile,
+    check: AtomicCheck,
+    run: ActionRun,
+    sharesWait: boolean,
+  ): Promise<void> {
+    const sites = check.takeUntestedSites(run);
+    for (const site of sites) {
+      const loss = faultAt(site, { type: 'lose-request' }, this.participants);
+      if (loss === null || this.hasEnded) continue;
+      const report = await runTrial(this.#named(name), profile, [loss], check, sharesWait);
+      this.#record(report.violation);
+      check.noteLoss(site, report.run);
+    }
+    if (sites.length > 0 && !this.hasEnded) await check.settle(run, sharesWait);
   }
 
   /** Call this after the settling time. A search judges the evidence of all its stacks together, so it is not `isAlone`. */

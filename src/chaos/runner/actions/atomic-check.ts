@@ -1,13 +1,24 @@
 /** The check `atomic` of one action on one stack: waits for the writes of its runs, and reports how they differ. */
 
-import { type Baseline, baselineOf, requiredOf, withOptional } from '../../atomic/baseline.ts';
-import { compare, type Difference, optionalDoubt } from '../../atomic/compare.ts';
+import { type Baseline, baselineOf, requiredOf, withVital } from '../../atomic/baseline.ts';
+import { compare, type Difference, defaultsUsed } from '../../atomic/compare.ts';
 import { reassignLateWrites, type StackRun } from '../../atomic/late-writes.ts';
+import { mayBeCache, noteOf } from '../../atomic/notes.ts';
 import { kindOf } from '../../atomic/run-writes.ts';
-import { comparisonOf, limitLines, noteText, problemOf, requiredText } from '../../atomic/words.ts';
+import {
+  comparisonOf,
+  defaultsLine,
+  doubtText,
+  limitLines,
+  problemOf,
+  questionOf,
+  requiredText,
+} from '../../atomic/words.ts';
 import type { CallSite, Profile } from '../../call-sites.ts';
 import type { CheckReport } from '../../result/result.ts';
-import { acceptingLine, comparisonKey, comparisonLines } from '../../result/write-comparison.ts';
+import type { Question } from '../../result/write-comparison.ts';
+import { comparisonKey, comparisonLines, distinctQuestions, questionLines } from '../../result/write-comparison.ts';
+import { answersLine } from '../../scenario/answers.ts';
 import type { AtomicPlan } from '../../scenario/scenario.ts';
 import { inconclusive } from '../judge.ts';
 import { pause, pollUntil } from '../waits.ts';
@@ -28,6 +39,14 @@ export interface AtomicVerdict {
   readonly violation: CheckReport | null;
   /** A difference that may be harmless, or null. */
   readonly note: string | null;
+}
+
+/** What the check could not decide by itself. */
+export interface AtomicReview {
+  /** One for each different answer, with the id of the first run that has raised it. */
+  readonly questions: readonly (Question & { readonly runId: number })[];
+  /** The targets whose default answers have changed a verdict. */
+  readonly defaults: readonly string[];
 }
 
 const pollMs = 50;
@@ -53,6 +72,10 @@ export class AtomicCheck {
   #recoveredMs = 0;
   /** The application repairs some differences, so one that has lasted says nothing about the next. */
   #hasRepaired = false;
+  /** The runs whose writes have had their time. */
+  readonly #judged = new Set<ActionRun>();
+  /** The baseline as it would be without default answers. */
+  readonly #nameless: Baseline;
   #baseline: Baseline;
 
   constructor(action: ScenarioAction, plan: AtomicPlan, profile: Profile, files: DatabaseFiles) {
@@ -62,14 +85,15 @@ export class AtomicCheck {
     this.#firstRunAt = action.runs.length;
     const records = profile.runIds.map((id) => action.tracer.journal.recordOf(id));
     this.#baseline = baselineOf(records, profile.idle, plan);
+    this.#nameless = baselineOf(records, profile.idle, plan, () => null);
     const declined = new Set(profile.sites.flatMap(({ call }) => (call.isTlsDeclined ? call.server : [])));
     this.scope = {
       required: requiredText(this.#baseline),
       limits: [
-        ...limitLines(this.#baseline, plan, files),
+        ...limitLines(this.#baseline, files),
         ...[...declined].map((server) => `the relay declines optional TLS to ${server}, in order to read the writes`),
       ],
-      problem: problemOf(this.#baseline, plan),
+      problem: problemOf(this.#baseline),
     };
   }
 
@@ -140,36 +164,44 @@ export class AtomicCheck {
     await this.#action.tracer.read();
     if (compare(this.#baseline, this.#stackRun(run))?.code !== 'not-done') return null;
     const difference = await this.settle(run);
-    if (difference?.code !== 'not-done' || difference.doubt !== null) return null;
+    if (difference?.code !== 'not-done' || this.#noteOf(difference) !== null) return null;
     if (isDecisive || difference.written.length === 0) return this.#violationOf(difference, run);
     this.#closed.add(run);
     return (await this.#action.runUntilSuccess()) ?? this.checkNextRun(true);
   }
 
-  /**
-   * Returns the calls to fail in order to learn whether the action needs what a half-done run has written. Each is
-   * returned only once.
-   */
+  /** Returns the calls to fail in order to learn whether the action needs an excused write. Each is returned only once. */
   takeUntestedSites(run: ActionRun): readonly CallSite[] {
     const difference = this.#differenceOf(run);
-    if (difference?.code !== 'half-done' || difference.doubt !== null) return [];
-    if (!difference.written.every(({ write }) => write.mayBeOptional)) return [];
-    const kinds = difference.written.map(({ write }) => write.kind).filter((kind) => !this.#testedKinds.has(kind));
+    if (difference !== null && this.#noteOf(difference) === null) return [];
+    const { missing = [], doubled = [] } = compare(this.#nameless, this.#stackRun(run)) ?? {};
+    const differing = [...missing, ...doubled].map(({ write }) => write.kind);
+    const leftovers = difference?.doubt?.type === 'leftover' && !this.#plan.isStrict ? difference.written : [];
+    const kinds = [
+      ...this.#baseline.writes.filter(
+        ({ kind, role, isDeferred }) => role === 'bookkeeping' && !isDeferred && differing.includes(kind),
+      ),
+      ...leftovers.map(({ write }) => write).filter(mayBeCache),
+    ].flatMap(({ kind }) => (this.#testedKinds.has(kind) ? [] : kind));
     for (const kind of kinds) this.#testedKinds.add(kind);
-    return this.#profile.sites.filter(({ call }) =>
-      call.committed?.some((write) => kinds.includes(kindOf(call.server, write))),
-    );
+    return this.#profile.sites.filter((site) => kindsAt(site).some((kind) => kinds.includes(kind)));
   }
 
-  /** Call this when a trial has settled. A write without which the action has succeeded is optional from now on. */
+  /** Call this with the run that has lost the request of such a call. */
+  noteLoss(site: CallSite, run: ActionRun): void {
+    if (run.outcome === 'succeeded') return;
+    this.#baseline = withVital(this.#baseline, kindsAt(site));
+    // The scenario has not asked for this fault.
+    this.#closed.add(run);
+    this.#pending.delete(run);
+  }
+
+  /** Call this when a trial has settled. */
   verdictOf(run: ActionRun): AtomicVerdict {
     const difference = this.#differenceOf(run);
-    if (difference === null) return { violation: null, note: null };
-    if (difference.doubt === optionalDoubt) {
-      const kinds = difference.missing.flatMap(({ write }) => (write.mayBeOptional ? write.kind : []));
-      this.#baseline = withOptional(this.#baseline, kinds);
-    }
-    if (difference.doubt !== null) return { violation: null, note: noteText(difference) };
+    this.#judged.add(run);
+    const note = difference && this.#noteOf(difference);
+    if (difference === null || note !== null) return { violation: null, note };
     if (!this.#pending.has(run)) {
       this.#closed.add(run);
       this.#reportedKeys.add(this.#keyOf(difference));
@@ -187,11 +219,21 @@ export class AtomicCheck {
       [...this.#differencesOf(runs)].filter(
         ([run, difference]) => !this.#closed.has(run) && !this.#reportedKeys.has(this.#keyOf(difference)),
       );
-    await this.#poll(() => open().every(([, { doubt }]) => doubt !== null));
-    const differences = open();
-    for (const [run, difference] of differences)
-      if (difference.doubt === null) return this.#violationOf(difference, run);
-    const notes = new Set(differences.map(([, difference]) => `note: ${noteText(difference)}`));
+    await this.#poll(() => open().every(([, difference]) => this.#noteOf(difference) !== null));
+    const notes = new Set<string>();
+    for (const [run, difference] of open()) {
+      const note = this.#noteOf(difference);
+      if (note === null) return this.#violationOf(difference, run);
+      notes.add(`note: ${note}`);
+    }
+    for (const run of runs) this.#judged.add(run);
+    const { questions, defaults } = this.review();
+    if (this.#plan.isStrict && questions.length > 0)
+      return {
+        ...inconclusive('atomic', questions.flatMap((question) => questionLines(question)).join('; ')),
+        subject,
+      };
+    if (defaults.length > 0) notes.add(defaultsLine(defaults));
     const seen = this.#action.runs.filter(({ isFaulted }) => isFaulted).length;
     const advice = 'run the action with under, or while a fault is active';
     return {
@@ -204,6 +246,26 @@ export class AtomicCheck {
         { what: 'kinds of writes', phase: 'run', required: 0, seen: requiredOf(this.#baseline).length, advice },
       ],
     };
+  }
+
+  /** Compares the runs as they are now, so a stored job that has been done in the meantime raises no question. */
+  review(): AtomicReview {
+    const { runs, plan } = this.#action;
+    const questions = [...this.#differencesOf(runs.slice(this.#firstRunAt))].flatMap(([run, difference]) =>
+      difference.doubt === null || !this.#judged.has(run) || this.#closed.has(run)
+        ? []
+        : { ...questionOf(plan.name, difference, difference.doubt, this.#baseline), runId: run.id },
+    );
+    const defaults = [...this.#judged].flatMap((run) =>
+      defaultsUsed(this.#baseline, this.#nameless, this.#stackRun(run)),
+    );
+    return { questions: distinctQuestions(questions), defaults: [...new Set(defaults)] };
+  }
+
+  /** Returns null for a violation. */
+  #noteOf(difference: Difference): string | null {
+    const reason = this.#plan.isStrict ? (difference.doubt?.text ?? null) : noteOf(difference);
+    return reason && doubtText(difference, reason);
   }
 
   /** The runs after a trial may have completed its writes, and the retries of earlier runs may have added to them. */
@@ -247,11 +309,11 @@ export class AtomicCheck {
   }
 
   #keyOf(difference: Difference): string {
-    return `${comparisonKey(comparisonOf(difference, this.#plan))} ${difference.doubt}`;
+    return `${comparisonKey(comparisonOf(difference, this.#baseline))} ${difference.doubt?.type}`;
   }
 
   #violationOf(difference: Difference, { fromMs, toMs, isFaulted }: ActionRun): CheckReport {
-    const comparison = comparisonOf(difference, this.#plan);
+    const comparison = comparisonOf(difference, this.#baseline);
     const isLaterRun = !isFaulted && difference.code !== 'done-twice';
     const writes = isLaterRun ? { ...comparison, title: `a later run is ${comparison.title}` } : comparison;
     const counts = comparisonLines(writes).join('; ').replaceAll('  ', ' ');
@@ -260,9 +322,13 @@ export class AtomicCheck {
       subject: this.#action.plan.name,
       outcome: 'failed',
       code: difference.code,
-      detail: `${writes.title}: ${counts}. If that is intended, set ${acceptingLine(writes)}`,
+      detail: `${writes.title}: ${counts}${writes.isOwnData ? '' : `. If that is intended, set ${answersLine(writes.answers)}`}`,
       writes,
       when: { fromMs, toMs },
     };
   }
+}
+
+function kindsAt({ call: { server, committed = [] } }: CallSite): readonly string[] {
+  return committed.map((write) => kindOf(server, write));
 }

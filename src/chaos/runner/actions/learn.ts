@@ -1,6 +1,7 @@
 /** Learns the calls of an action from a few runs without faults. */
 import { groupBy } from '../../../base/group-by.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
+import { writesIn } from '../../atomic/run-writes.ts';
 import { type CallSite, callName, type Profile, regularSites, sitesOf, type Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { judge } from '../judge.ts';
@@ -10,6 +11,7 @@ import { outcomeText, type ScenarioAction } from './action.ts';
 export const cleanRuns = 3;
 /** Long enough to see a poll or a heartbeat that comes once a second. */
 const longWindowMs = 1_100;
+const idleWindowsMax = 5;
 const shortWindowMs = 50;
 /** A timer exceeds its rate by this factor in at most a quarter of all runs, and so rarely in three of three. */
 const excessFactor = 4;
@@ -37,15 +39,17 @@ export async function learnProfile(action: ScenarioAction): Promise<Result<Profi
   const lagMs = Math.max(0, ...checks.map(({ when }) => (when?.fromMs ?? 0) - checkedMs));
   const isSlow = lagMs > shortWindowMs;
   const idleMs = longWindowMs + (isSlow ? lagMs + longWindowMs : 0);
-  const idle = isSlow || tailOf(first.value, []) > 0 ? await idleCalls(action, idleMs) : [];
+  const idle = isSlow || tailOf(first.value, []) > 0 ? await steadyIdleCalls(action, idleMs) : [];
   const hasPollingWorker = idle.length > 0 && new Set(first.value.trace.map(({ caller }) => caller)).size > 1;
   const windowMs = isSlow || hasPollingWorker || tailOf(first.value, idle) > 0 ? idleMs : shortWindowMs;
 
   const runs: CleanRun[] = [];
-  while (runs.length < cleanRuns) {
+  for (let count = 1; runs.length < cleanRuns; count++) {
     const run = await cleanRun(action, windowMs);
     if (!run.ok) return err(`${run.error}; ${repeatAdvice}`);
     runs.push(run.value);
+    // A worker that starts slowly does the work of the first runs during a later one.
+    if (count === cleanRuns && hasNewWrites(run.value.trace, [...idle, ...(runs[0]?.trace ?? [])])) runs.length = 0;
   }
   const unmetLater = await action.unmetExpectation();
   if (unmetLater !== null) return brokenBaseline(unmetLater);
@@ -119,12 +123,26 @@ export async function learnLateCalls(action: ScenarioAction, profile: Profile): 
 }
 
 async function cleanRun(action: ScenarioAction, windowMs: number): Promise<Result<CleanRun, string>> {
+  await action.prepareRun();
   const read = await action.startTrace();
   const { run, attempt, tookMs } = await action.runWhenListening();
   if (attempt.type !== 'passed') return err(`${action.plan.name} ${outcomeText(attempt)} without any fault`);
   const endMs = Math.max(tookMs, (await read()).at(-1)?.atMs ?? 0);
   await pause(windowMs, action.context.interrupted, action.context.clock);
   return ok({ id: run.id, trace: await read(), endMs });
+}
+
+/** A write counts as background work only if it recurs. Otherwise it is the first job of a worker that starts slowly. */
+async function steadyIdleCalls(action: ScenarioAction, windowMs: number): Promise<Trace> {
+  let [earlier, idle]: readonly [Trace, Trace] = [[], await idleCalls(action, windowMs)];
+  for (let windows = 1; windows < idleWindowsMax && hasNewWrites(idle, earlier); windows++)
+    [earlier, idle] = [[...earlier, ...idle], await idleCalls(action, windowMs)];
+  return idle;
+}
+
+function hasNewWrites(trace: Trace, earlier: Trace): boolean {
+  const known = new Set(writesIn(earlier).map(({ kind }) => kind));
+  return writesIn(trace).some(({ kind }) => !known.has(kind));
 }
 
 async function idleCalls(action: ScenarioAction, windowMs: number): Promise<Trace> {

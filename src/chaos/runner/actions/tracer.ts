@@ -56,13 +56,23 @@ export class CallTracer {
     return this.#record(await this.#calls.trace());
   }
 
-  /** Calls `run` with a new id, and assigns the writes from now on to that id. */
-  async withRunId<T>(run: (id: number) => Promise<T>): Promise<T> {
-    const id = ++this.#lastId;
-    if (!this.recordsWrites) return run(id);
+  nextId(): number {
+    return ++this.#lastId;
+  }
+
+  /** Assigns the writes from now on to no run. */
+  async beginPreparation(): Promise<void> {
+    if (!this.recordsWrites) return;
+    await this.start();
+    this.journal.disown();
+  }
+
+  /** Calls `run`, and assigns the writes from now on to its id. */
+  async withRunId<T>(id: number, run: () => Promise<T>): Promise<T> {
+    if (!this.recordsWrites) return run();
     if (this.journal.hasRun) await this.start();
     this.journal.beginRun(id);
-    const result = await run(id);
+    const result = await run();
     this.journal.endRun(await this.read());
     return result;
   }

@@ -50,6 +50,7 @@ export async function runTrial(
       context.interrupted,
       context.clock,
     );
+  await action.prepareRun();
   const older = activeIds();
   const read = await action.startTrace();
   const armed = await Promise.all(
@@ -120,6 +121,7 @@ async function checkAftermath(
   await action.untilListening();
   const [violation] = await Promise.all([action.unmetExpectation(), atomic?.settle(run, sharesWait)]);
   if (violation !== null) return violation;
+  await action.prepareRun();
   const read = await action.startTrace();
   const failure = await action.runUntilSuccess();
   if (failure !== null) return failure;

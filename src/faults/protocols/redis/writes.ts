@@ -95,6 +95,8 @@ export class RedisReader implements WriteReader {
     if (name !== 'exec' && name !== 'discard' && name !== 'reset') return;
     this.#transaction = null;
     if (response.type !== '*') call.add({ isRolledBack: true });
+    else if (queued.some(({ name }) => !readCommands.has(name) && !writeRules.has(name)))
+      call.add({ commitsUnchecked: true });
     for (const [index, command] of queued.entries()) {
       this.#heldBytes -= sizeOf(command);
       const result = response.items[index];

@@ -59,7 +59,7 @@ export function planChange(tokens: Tokens, context: WriteContext): ChangePlan | 
       target: context.name(table),
       verb,
       ...(columns.length > 0 && { columns }),
-      ...(assignments.some(isRelative) && { isRelative: true }),
+      ...((assignments.some(isRelative) || picksRows(verb, body)) && { isRelative: true }),
       ...context.actionIdsIn(body.flatMap(({ type, text }) => (type === 'parameter' ? [] : text))),
     },
     key: verb === 'insert' ? null : clauseOf(verb === 'put' ? inserted : after(body, 'where'), context),
@@ -131,6 +131,11 @@ function assignmentsOf(body: Tokens): readonly Assignment[] {
       expression: after(item, '='),
     };
   });
+}
+
+/** Whether an update or a delete chooses its rows or values by a subquery or a limit, like "take the next free seat". */
+export function picksRows(verb: Write['verb'], tokens: Tokens): boolean {
+  return (verb === 'update' || verb === 'delete') && tokens.some((token) => is(token, 'select', 'limit'));
 }
 
 /** `x = coalesce(?, x)` and `x = excluded.x + 1` are not relative. */

@@ -14,7 +14,7 @@ const builtInNames = new Set(
   row_count row_to_json rpad rtrim schema set_config sets setval setweight similarity sleep some split_part sqrt strpos
   substr substring_index time timestamp timestampdiff timezone trunc unaccent unhex unix_timestamp user utc_timestamp
   uuid varying version week year zone clock_timestamp to_ascii to_base64 to_char to_date to_days to_hex to_json to_jsonb
-  to_number to_seconds to_timestamp to_tsvector`.split(/\s+/),
+  to_number to_seconds to_timestamp to_tsvector sysdate`.split(/\s+/),
 );
 const builtInFamily =
   /^(?:_?pg|jsonb?|array|string|regexp|date|current|st|ts|txid|percentile)_|^to_reg|_privilege$|_tsquery$/;

@@ -4,7 +4,7 @@ import type { Digest, Unchecked } from '../../model/write.ts';
 import { remember } from '../remember.ts';
 import type { WriteContext } from '../write-context.ts';
 import { expectRemedy } from '../write-reader.ts';
-import { bindChange, type Change, type ChangePlan, leadingName, planChange } from './change.ts';
+import { bindChange, type Change, type ChangePlan, leadingName, picksRows, planChange } from './change.ts';
 import { storedFunctionIn } from './functions.ts';
 import { after, before, type Dialect, indexOf, is, splitList, type Tokens, tokenize } from './tokens.ts';
 
@@ -137,8 +137,13 @@ export class StatementParser {
     );
     const changes = parts.flatMap(({ change }) => change ?? []);
     const uncounted = changes.find(({ rows }) => rows === null);
+    const { change } = main;
     return {
       ...main,
+      ...(change &&
+        picksRows(change.fields.verb, tokens) && {
+          change: { ...change, fields: { ...change.fields, isRelative: true } },
+        }),
       nested: changes.filter(({ rows }) => rows !== null),
       unchecked: uncounted
         ? uncheckedStatement(`a write to ${uncounted.fields.target} in a with clause`)

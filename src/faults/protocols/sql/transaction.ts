@@ -14,6 +14,7 @@ export class Transaction {
   #savepoints: { readonly name: Digest | undefined; readonly writeCount: number }[] = [];
   /** Null outside of an explicit transaction. */
   #id: number | null = null;
+  #hasUnchecked = false;
 
   constructor(context: WriteContext) {
     this.#context = context;
@@ -33,7 +34,8 @@ export class Transaction {
   }
 
   /** Call this when a statement has succeeded. `rows` is the count in its response. */
-  apply({ type, savepoint, change, nested = [] }: Statement, rows: number, call: CallLog): void {
+  apply({ type, savepoint, change, nested = [], unchecked }: Statement, rows: number, call: CallLog): void {
+    this.#hasUnchecked ||= unchecked !== undefined;
     const executed = [...nested, ...(change === undefined ? [] : [{ ...change, rows }])].flatMap(({ fields, rows }) =>
       rows ? { ...fields, count: rows } : [],
     );
@@ -55,6 +57,7 @@ export class Transaction {
 
   commit(call: CallLog): void {
     if (this.#writes.length > 0) call.add({ committed: this.#writes });
+    if (this.#id !== null && this.#hasUnchecked) call.add({ commitsUnchecked: true });
     this.#end(call);
   }
 
@@ -66,6 +69,7 @@ export class Transaction {
   #end(call: CallLog): void {
     if (this.#id !== null) this.join(call);
     this.#id = null;
+    this.#hasUnchecked = false;
     this.#writes = [];
     this.#savepoints = [];
   }

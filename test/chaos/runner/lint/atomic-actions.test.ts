@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { hasPasswords, withoutPasswords } from '../../../../src/chaos/evidence/scenario-copy.ts';
 import { atomicComplaints } from '../../../../src/chaos/runner/lint/atomic-actions.ts';
+import { mergedAnswers } from '../../../../src/chaos/scenario/answers.ts';
 import { scenarioOfCommands } from '../../../../src/chaos/scenario/from-commands.ts';
 import { scenarioOf } from '../../phases/faults/shop.ts';
 
-const textOf = (command: string) => scenarioOfCommands([command], [], { procfile: 'Procfile' });
+const textOf = (command: string) =>
+  scenarioOfCommands({ commands: [command], prepare: null, answers: mergedAnswers() }, { procfile: 'Procfile' });
 
 function complaintsOf(command: string): string {
   const scope = { participants: [], variables: [], chosenPorts: ['CLUSTERCTL_PORT_WEB'], variablesIn: () => [] };

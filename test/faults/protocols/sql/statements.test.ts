@@ -28,6 +28,9 @@ it.each<[Dialect, string, string]>([
 
 it.each([
   ['update a set m = 1, "n" = ("a"."n" - $1)', true],
+  ['update a set buyer = $1 where id = (select min(id) from a where buyer is null)', true],
+  ['with next as (select id from a limit 1) update a set buyer = $1 from next where a.id = next.id', true],
+  ['delete from a order by id limit 1', true],
   ['update a set n = coalesce(n, 0) + 1', true],
   ["update a set log = log || 'x'", true],
   ['insert into a values (1) on conflict (id) do update set n = a.n + excluded.n', true],

@@ -1,0 +1,88 @@
+/** Counts what a run has written, lacks and has doubled, beside the baseline. Pure. */
+
+import type { Baseline, ExpectedWrite } from './baseline.ts';
+import { balanced } from './baseline.ts';
+import { isIncidental } from './default-answers.ts';
+import type { RunRecord } from './journal.ts';
+import type { RunWrite } from './run-writes.ts';
+import { amountOf, isOverwrite, isSameTarget, remainingOf } from './run-writes.ts';
+
+export interface Amount {
+  readonly write: ExpectedWrite;
+  readonly amount: number;
+}
+
+export interface Amounts {
+  readonly written: readonly Amount[];
+  readonly missing: readonly Amount[];
+  /** The amounts beyond those of the baseline. */
+  readonly doubled: readonly Amount[];
+}
+
+export interface ComparedRun extends RunRecord {
+  readonly hasSucceeded: boolean;
+}
+
+/** A run without its background work. */
+export interface OwnRun extends ComparedRun {
+  readonly remaining: readonly RunWrite[];
+  /** The new kinds of writes, and the new states, that only the fault has brought about. */
+  readonly novel: readonly RunWrite[];
+}
+
+export function ownRunOf(baseline: Baseline, run: ComparedRun): OwnRun {
+  const expected = new Map(baseline.writes.map((write) => [write.kind, write]));
+  // An opaque write has no id or value, so only its time tells it from that of a slow timer.
+  const isTimer = ({ verb, isLate, kind }: RunWrite): boolean =>
+    verb === 'opaque' && isLate && !expected.get(kind)?.isDeferred;
+  const isNovel = (write: RunWrite): boolean => {
+    if (write.expires || write.verb === 'opaque' || isIncidental(baseline.roleOf(write, false))) return false;
+    const usual = expected.get(write.kind);
+    if (usual === undefined) return !baseline.kinds.has(write.kind);
+    return isOverwrite(write) && usual.values.size <= usual.max && !usual.values.has(write.value);
+  };
+  const writes = run.writes.filter((write) => !baseline.isBackground(write) && !isTimer(write));
+  return { ...run, writes, novel: writes.filter(isNovel), remaining: remainingOf(writes) };
+}
+
+export function amountsOf(baseline: Baseline, run: OwnRun): Amounts {
+  const { writes, remaining, hasSucceeded } = run;
+  const compared = baseline.writes.filter(
+    (write) => write.exemption === null || (write.exemption === balanced && hasLeftover(write, baseline, run)),
+  );
+  const rows = compared.map((write) => {
+    const { kind, min, max } = write;
+    const counted = write.isTransient ? writes : remaining;
+    // Without the usual id, a write may be a repair or background work, so it counts only in favour of the run.
+    const written = amountOf(write.hasId ? counted.filter(({ hasId }) => hasId) : counted, kind);
+    const possible = amountOf(counted, kind);
+    const missing = min === max || possible === 0 || (write.isSplit && !hasSucceeded) ? min - possible : 0;
+    const inserts = counted.filter((other) => other.kind === kind && other.verb === 'insert');
+    const repeated = amountOf(inserts.slice(write.statements ?? inserts.length), kind);
+    return { write, written, missing, doubled: min === max ? written - max : repeated };
+  });
+  // A job may be lost or delivered twice, if its work is still done once.
+  const isMadeUpFor = (at: number): boolean => {
+    const work = rows
+      .slice(at + 1)
+      .filter(({ write }) => write.isDeferred && !write.isTransient && !isIncidental(write.role));
+    return work.length > 0 && work.every(({ missing, doubled }) => missing <= 0 && doubled <= 0);
+  };
+  const column = (name: keyof Amounts): readonly Amount[] =>
+    rows.flatMap(({ write, [name]: amount }, at) =>
+      amount > 0 && (name === 'written' || !isJob(write, baseline) || !isMadeUpFor(at)) ? { write, amount } : [],
+    );
+  return { written: column('written'), missing: column('missing'), doubled: column('doubled') };
+}
+
+/** Whether the run has kept something in the target of `write` that a delete cancels in the runs without faults. */
+export function hasLeftover(write: ExpectedWrite, { writes }: Baseline, { remaining }: OwnRun): boolean {
+  const creations = writes.filter(
+    (other) => other.isTransient && other.verb !== 'delete' && isSameTarget(other, write),
+  );
+  return creations.some(({ kind, hasId }) => remaining.some((left) => left.kind === kind && (left.hasId || !hasId)));
+}
+
+export function isJob(write: ExpectedWrite, { outboxes }: Baseline): boolean {
+  return write.isTransient && outboxes.some(({ kind }) => kind === write.kind);
+}

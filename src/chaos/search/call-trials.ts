@@ -1,0 +1,45 @@
+/** Shows the trials at the calls of an action: as a grid, and as the unsafe gaps between its commits. Pure. */
+
+import { groupBy } from '../../base/group-by.ts';
+import { html, type Markup } from '../evidence/markup.ts';
+import type { CallSequence, SequenceCall } from '../result/call-sequence.ts';
+import { actionPhrase } from '../scenario/from-commands.ts';
+import type { Exploration, TrialResult } from './result.ts';
+import { trialMarks } from './result.ts';
+
+/** Returns a row for each call, with a column for each effect. */
+export function callGrid({ action, calls }: CallSequence, all: readonly TrialResult[]): Markup | null {
+  const trials = all.filter(({ target, call }) => target === action && call !== undefined);
+  const effects = [...new Set(trials.map(({ call }) => call?.effect ?? ''))];
+  const byCell = groupBy(trials, ({ call }) => `${call?.number} ${call?.effect}`);
+  const cell = (alike: readonly TrialResult[] = []): Markup => {
+    const trial = alike.find(({ outcome }) => outcome === 'failed') ?? alike.at(-1);
+    return trial === undefined
+      ? html`<td></td>`
+      : html`<td class="${trial.outcome}" title="${trial.detail}">${trialMarks[trial.outcome]}</td>`;
+  };
+  const row = ({ number, server, label }: SequenceCall): Markup =>
+    html`<tr><th>${number}. ${server} <code>${label}</code></th>${effects.map((effect) => cell(byCell.get(`${number} ${effect}`)))}</tr>\n`;
+  if (trials.length === 0) return null;
+  return html`<table class="grid"><thead><tr><th>Call</th>${effects.map((effect) => html`<th>${effect}</th>`)}</tr></thead><tbody>${calls.map(row)}</tbody></table>`;
+}
+
+/** Lists the commits of each action that a fault between two of them has left incomplete. */
+export function commitLines({ actions = [], trials, findings }: Exploration): readonly string[] {
+  const files = findings.flatMap(({ file, writes }) => (writes?.missing.length ? file : []));
+  return actions.flatMap(({ action, calls }) => {
+    const commits = calls.filter(({ committed }) => committed !== undefined);
+    // The file of a finding, by the number of commits before its gap.
+    const gaps = new Map<number, string>();
+    for (const { target, call, finding } of trials) {
+      if (target !== action || call === undefined || finding === null || !files.includes(finding)) continue;
+      const done = commits.filter(({ number }) => number < call.number + Number(call.phase === 'response')).length;
+      if (done > 0 && done < commits.length) gaps.set(done, finding);
+    }
+    const lines = commits.flatMap(({ server, committed }, at) => [
+      ...(gaps.has(at) ? [`     ✗ unsafe gap  ${gaps.get(at)}`] : []),
+      `  ${at + 1}. ${server}: ${committed}`,
+    ]);
+    return gaps.size === 0 ? [] : [`the commits of ${actionPhrase(action)}:`, ...lines];
+  });
+}

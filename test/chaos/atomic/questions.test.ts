@@ -1,0 +1,179 @@
+/** The verdicts of a search: findings, questions, answers and default answers. */
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import type { Baseline } from '../../../src/chaos/atomic/baseline.ts';
+import { withVital } from '../../../src/chaos/atomic/baseline.ts';
+import { compare, defaultsUsed } from '../../../src/chaos/atomic/compare.ts';
+import type { RoleOf } from '../../../src/chaos/atomic/default-answers.ts';
+import { comparisonOf, questionOf } from '../../../src/chaos/atomic/words.ts';
+import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
+import type { TracedCall } from '../../../src/faults/model/call.ts';
+import type { Write } from '../../../src/faults/model/write.ts';
+import { anyCall, type Call, inOneCommit, learned, recordOf, write } from './runs.ts';
+
+const own =
+  (verb: Write['verb'], target: string, fields: Partial<Write> = {}, caller = 'web'): Call =>
+  (id) =>
+    write(verb, target, { ...fields, actionIds: [id] }, caller)(id);
+const unread =
+  (fields: Partial<TracedCall> = {}): Call =>
+  () => ({
+    ...anyCall,
+    caller: 'web',
+    server: 'sql',
+    label: 'select',
+    unchecked: [{ reason: 'procedure', what: 'the function f' }],
+    ...fields,
+  });
+const strict = (clean: readonly Call[], plan: Partial<AtomicPlan> = {}, roleOf?: RoleOf) =>
+  learned(clean, [], { ...plan, isStrict: true }, roleOf);
+const runOf = (calls: readonly Call[], hasSucceeded: boolean) => ({ ...recordOf(calls, 9), hasSucceeded });
+
+function verdictOf(baseline: Baseline, calls: readonly Call[], hasSucceeded: boolean): string {
+  const difference = compare(baseline, runOf(calls, hasSucceeded));
+  return difference === null ? 'atomic' : (difference.doubt?.type ?? 'finding');
+}
+
+const [order, item, job] = [own('insert', 'orders'), own('insert', 'items'), own('insert', 'job')];
+const charge = own('send', 'POST /charges', { store: 'http' });
+const invoice = own('insert', 'invoices', {}, 'worker');
+const status = (value: string, caller = 'web') => own('update', 'orders', { columns: ['status'], value }, caller);
+const funds = write('update', 'accounts', { columns: ['funds'], key: 'me' });
+const usedAt = own('update', 'vouchers', { columns: ['used_at'], isTouch: true });
+const count = write('update', 'rl', { store: 'redis', key: 'ip', isRelative: true });
+const expire = write('update', 'rl', { store: 'redis', key: 'ip', isTouch: true, expires: true });
+const commit = unread({ transaction: 1, unchecked: [], commitsUnchecked: true });
+const tls = unread({ server: 'pay', access: 'unknown', unchecked: [{ reason: 'tls', what: 'TLS' }] });
+
+describe.each<[string, string, Call[], Call[], boolean]>([
+  ['finding', 'a debit is lost', [order, funds], [order], false],
+  ['finding', 'a debit is lost without an error', [order, funds], [order], true],
+  ['finding', 'a timestamp is lost', [order, usedAt], [order], false],
+  ['finding', 'a charge is repeated', [order, charge], [order, charge, charge], true],
+  ['finding', 'a charge remains beside an overwrite', [funds, charge, order], [funds, charge], false],
+  ['atomic', 'a counter with an expiry is repeated', [count, expire, order], [count, count, expire, order], true],
+  [
+    'atomic',
+    'a function is rolled back',
+    [unread({ transaction: 1 }), commit, order],
+    [unread({ transaction: 1 })],
+    false,
+  ],
+  ['atomic', 'a login under TLS is repeated', [tls, order], [tls, tls, order], true],
+  [
+    'opaque',
+    'a function is committed alone',
+    [unread({ transaction: 1 }), commit, order],
+    [unread({ transaction: 1 }), commit],
+    false,
+  ],
+  ['opaque', 'only a function has run', [unread(), order], [unread()], false],
+  ['opaque', 'a function is repeated', [unread(), order], [unread(), unread(), order], true],
+  ['opaque', 'a call under TLS is missing', [order, tls], [order], false],
+  ['undone', 'the order gets a new state', [order, charge, status('paid')], [order, status('failed')], false],
+  ['leftover', 'an overwrite remains', [funds, order], [funds], false],
+  [
+    'leftover',
+    'an entry without the id remains',
+    [write('insert', 'objectcache'), order],
+    [write('insert', 'objectcache')],
+    false,
+  ],
+  [
+    'job',
+    'a job is stuck',
+    [order, status('running', 'worker'), invoice, status('done', 'worker')],
+    [order, status('running', 'worker')],
+    true,
+  ],
+  ['job', 'a function may have stored the job', [order, unread(), invoice], [order, unread()], true],
+  ['job', 'another job is stored', [inOneCommit(order, job), item], [inOneCommit(order, job), item, job], true],
+])('the verdict %s, when %s,', (verdict, _, clean, trial, hasSucceeded) => {
+  it('follows the answers that it prints', () => {
+    const baseline = strict(clean);
+    const answered = (plan: Partial<AtomicPlan>) => verdictOf(strict(clean, plan), trial, hasSucceeded);
+    expect(answered({})).toBe(verdict);
+    const difference = compare(baseline, runOf(trial, hasSucceeded));
+    if (difference?.doubt === null) expect(answered(comparisonOf(difference, baseline).answers)).toBe('atomic');
+    if (!difference?.doubt) return;
+    const { harmless, harmful } = questionOf('order', difference, difference.doubt, baseline);
+    expect([answered(harmless), answered(harmful)]).toEqual(['atomic', 'finding']);
+  });
+});
+
+describe('an answer', () => {
+  it('excuses only its own kind of difference', () => {
+    const baseline = strict([charge, order], { mayRemain: ['POST /charges'] });
+    expect(verdictOf(baseline, [charge], false)).toBe('atomic');
+    expect(verdictOf(baseline, [charge], true)).toBe('finding');
+    expect(verdictOf(baseline, [charge, charge, order], true)).toBe('finding');
+  });
+
+  it('lets a write come later only while its job is stored', () => {
+    const done = write('delete', 'job', {}, 'worker');
+    const baseline = strict([job, invoice, done], { comesLater: ['invoices', 'job'] });
+    expect(verdictOf(baseline, [job], true)).toBe('atomic');
+    expect(verdictOf(baseline, [job, done], true)).toBe('finding');
+  });
+
+  it("is not advised for the action's own data", () => {
+    const adviceOf = (clean: readonly Call[], trial: readonly Call[]) =>
+      comparisonOf(compare(strict(clean), runOf(trial, false)) ?? expect.unreachable(), strict(clean));
+    expect(adviceOf([charge, order], [charge])).toMatchObject({
+      isOwnData: false,
+      answers: { mayRemain: ['POST /charges'] },
+    });
+    expect(adviceOf([count, order, item], [count, order])).toMatchObject({ isOwnData: true, preliminary: ['rl'] });
+  });
+});
+
+describe('a default answer', () => {
+  it.each([
+    ['finding', 'sessions', own],
+    ['finding', 'ledger_log', write],
+    ['atomic', 'django_session', write],
+  ])('gives %s if the loss of %s fails the action', (verdict, table, make) => {
+    const baseline = strict([order, make('insert', table)]);
+    expect(verdictOf(baseline, [order], false)).toBe('atomic');
+    expect(
+      verdictOf(
+        withVital(
+          baseline,
+          baseline.writes.map(({ kind }) => kind),
+        ),
+        [order],
+        false,
+      ),
+    ).toBe(verdict);
+  });
+
+  it('is the only thing that changes when tables, columns and keys are renamed', () => {
+    const drawn = fc.record({
+      verb: fc.constantFrom('insert', 'update', 'put', 'delete'),
+      store: fc.constantFrom('sql', 'redis'),
+      target: fc.constantFrom('orders', 'stock', 'retries', 'balance', 'jobs', 'sessions', 'audit_log'),
+      column: fc.constantFrom('balance', 'paid_at', 'name', 'last_seen'),
+      caller: fc.constantFrom('web', 'worker'),
+      make: fc.constantFrom(own, write),
+      shape: fc.constantFrom<Partial<Write>>({}, { key: 'shared' }, { isTouch: true }, { isRelative: true }),
+      inClean: fc.nat(1),
+      inTrial: fc.nat(2),
+    });
+    const property = fc.property(fc.array(drawn, { maxLength: 6 }), fc.boolean(), (writes, hasSucceeded) => {
+      const callsOf = (times: 'inClean' | 'inTrial', rename = (name: string) => name) =>
+        writes.flatMap(({ verb, store, target, column, caller, make, shape, [times]: length }) =>
+          Array.from({ length }, () =>
+            make(verb, rename(target), { ...shape, store, columns: verb === 'update' ? [rename(column)] : [] }, caller),
+          ),
+        );
+      const hex = (name: string) => Buffer.from(name).toString('hex');
+      const [clean, trial] = [callsOf('inClean'), callsOf('inTrial')];
+      const renamed = verdictOf(strict(callsOf('inClean', hex)), callsOf('inTrial', hex), hasSucceeded);
+      const nameless = strict(clean, {}, () => null);
+      expect(verdictOf(nameless, trial, hasSucceeded)).toBe(renamed);
+      if (defaultsUsed(strict(clean), nameless, runOf(trial, hasSucceeded)).length === 0)
+        expect(verdictOf(strict(clean), trial, hasSucceeded)).toBe(renamed);
+    });
+    fc.assert(property, { numRuns: 1_000 });
+  });
+});

@@ -1,0 +1,53 @@
+/** Made-up runs of an action. */
+
+import { baselineOf } from '../../../src/chaos/atomic/baseline.ts';
+import type { RoleOf } from '../../../src/chaos/atomic/default-answers.ts';
+import { writesIn } from '../../../src/chaos/atomic/run-writes.ts';
+import { mergedAnswers } from '../../../src/chaos/scenario/answers.ts';
+import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
+import type { TracedCall } from '../../../src/faults/model/call.ts';
+import type { Write } from '../../../src/faults/model/write.ts';
+
+/** A call of the run with this id. */
+export type Call = (id: number) => TracedCall;
+
+export const anyCall = {
+  previous: null,
+  access: 'write' as const,
+  requestBytes: 1,
+  responseBytes: 1,
+  atMs: 0,
+  wasPending: false,
+};
+export const noLists: AtomicPlan = { ...mergedAnswers(), isStrict: false };
+
+export function write(verb: Write['verb'], target: string, fields: Partial<Write> = {}, caller = 'web'): Call {
+  return (id) => {
+    const committed: Write = { store: 'sql', verb, target, count: 1, key: `k${id}`, value: `v${id}`, ...fields };
+    return { ...anyCall, caller, server: committed.store, label: `${verb} ${target}`, committed: [committed] };
+  };
+}
+
+export function inOneCommit(first: Call, ...others: readonly Call[]): Call {
+  return (id) => ({ ...first(id), committed: [first, ...others].flatMap((call) => call(id).committed ?? []) });
+}
+
+export function recordOf(calls: readonly Call[], id: number) {
+  const trace = calls.map((call) => call(id));
+  return { writes: writesIn(trace), unchecked: trace.filter(({ unchecked }) => unchecked), isTruncated: false };
+}
+
+export function learned(
+  clean: readonly Call[],
+  idle: readonly Call[] = [],
+  plan: Partial<AtomicPlan> = {},
+  roleOf?: RoleOf,
+) {
+  const records = [1, 2, 3].map((id) => recordOf(clean, id));
+  return baselineOf(
+    records,
+    idle.map((call) => call(0)),
+    { ...noLists, ...plan },
+    roleOf,
+  );
+}
