@@ -8,11 +8,22 @@ const value = String.raw`('[^'\n]*'|"[^"\n]*"|(?:[^\s"'&;,]|[',](?=\w))+)`;
 
 const variable = /^"?\$\{?\w+\}?"?$/;
 
+/** Whether a variable, a header or a field is named like a credential. */
+export function isSecretName(name: string): boolean {
+  return /authorization|cookie|token|secret|(?<!idempotency.?)key|passw|passphrase|credential|_(?:pass|pwd|auth)$|etcdctl_user/i.test(
+    name,
+  );
+}
+
 /** Each pattern has two groups: what precedes a password, and the password. */
 const passwordPatterns = [
   /(:\/\/[^\s:/?#"]*:)([^\s/?#"]+)(?=@)/g,
+  // Without `=`, the argument of -b is a file of cookies.
+  /((?:\s(?:-[fsSLkvi]*b|--cookie) *|\bCookie: *)["']?(?=[\w.-]+=))((?:[^\s"'$;]|; ?(?=[\w.-]+=))+)(?=[\s"';]|$)/gi,
   /(\bAuthorization: *(?:Bearer|Basic) +)([\w.~+/=-]+)/gi,
   /((?:\s-H|--header) *["']?[\w-]*(?:(?<!idempotency-)key|token|secret|cookie|authorization): *(?:[a-z]+ +(?=[^\s-]))?)((?![a-z]+ +[^\s-])[^\s"'$]+)(?=[\s"']|$)/gi,
+  // An API key as the user name, without a password.
+  /((?:--user[ =]|\s-u )["']?)([\w.-]{16,})(?=:(?:[\s"']|$))/g,
   /("password": *")((?:[^"\\\n]|\\.)+)/gi,
   new RegExp(`((?:password|passwd)=|--(?:new-user-)?password +)${value}`, 'gi'),
   new RegExp(
@@ -21,7 +32,7 @@ const passwordPatterns = [
   ),
 ];
 
-/** Masks the passwords in URLs, `password=…`, JSON, Authorization headers, the headers of curl, and login flags. Variables are kept. */
+/** Masks the passwords in URLs, `password=…`, JSON, Authorization headers, the headers and cookies of curl, and login flags. Variables are kept. */
 export function maskPasswords(text: string): string {
   const mask = (match: string, prefix: string, password: string) => (variable.test(password) ? match : `${prefix}***`);
   return passwordPatterns.reduce((masked, pattern) => masked.replace(pattern, mask), text);

@@ -1,10 +1,11 @@
 /** Masks the passwords in the copies of a scenario that are shared, and restores them from the original. Pure. */
 import { isPair, isSeq, parseDocument, type Scalar, visit } from 'yaml';
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { maskPasswords, passwordsIn } from '../../base/shown-url.ts';
+import { isSecretName, maskPasswords, passwordsIn } from '../../base/shown-url.ts';
 
 const mask = '***';
-const secretPath = /\.(?:headers|body|env)\..*(?:authorization|cookie|passw|secret|token|api.?key|etcdctl_user)/i;
+const assignment = /(?<=^|\s)([A-Z_][A-Z\d_]*)(=["']?)([^\s"'$;]+)/g;
 const variable = /^(?:\w+[ :])?\$\{?[A-Z_]\w*\}?$/;
 
 /** A scalar value of a scenario, with its offsets in the text. */
@@ -30,7 +31,7 @@ export function hasPasswords(scenario: string): boolean {
 /** Returns what `withoutPasswords` masks. A header's value also comes without its scheme, such as `Bearer`. */
 export function scenarioPasswords(scenario: string): readonly string[] {
   return fieldsOf(scenario).flatMap((field) =>
-    masked(field) === mask ? [field.value, field.value.replace(/^\w+[ =]/, '')] : passwordsIn(field.value),
+    masked(field) === mask ? [field.value, field.value.replace(/^\w+[ =]/, '')] : secretsIn(field.value),
   );
 }
 
@@ -47,20 +48,43 @@ export function withPasswords(scenario: string, original: string): Result<string
   const restored = replaceFields(scenario, (field) => {
     if (!isMasked(field)) return undefined;
     const source = sources.get(field.path);
-    if (source === undefined || masked(source) !== field.value) return void missing.push(field.path);
+    // An earlier release may have masked less of the value.
+    if (source === undefined || ![field.value, masked(field)].includes(masked(source)))
+      return void missing.push(field.path);
     return source.isString ? JSON.stringify(source.value) : source.value;
   });
   return missing.length === 0 ? ok(restored) : err(missing);
 }
 
 function masked({ path, value }: Field): string {
-  const isSecret = path === 'cluster.auth.password' || (secretPath.test(path) && !variable.test(value));
-  return isSecret ? mask : maskPasswords(value);
+  const [, name = ''] = /\.(?:headers|body|env)\.(.*)/.exec(path) ?? [];
+  const isSecret = path === 'cluster.auth.password' || (isSecretName(name) && !variable.test(value));
+  if (isSecret) return mask;
+  return maskPasswords(value).replace(assignment, (text, key: string, equals: string) =>
+    isSecretName(key) && !text.includes(mask) ? key + equals + mask : text,
+  );
+}
+
+/** Returns the variables that a command sets to literal values. */
+export function assignmentsIn(command: string): EnvironmentVariables {
+  return Object.fromEntries([...command.matchAll(assignment)].map(([, name = '', , value]) => [name, value]));
+}
+
+function secretsIn(command: string): readonly string[] {
+  const assigned = Object.entries(assignmentsIn(command)).flatMap(([name, value = '']) =>
+    isSecretName(name) ? value : [],
+  );
+  return [...new Set([...passwordsIn(command), ...assigned])];
 }
 
 /** Asterisks count only in the place of a password, and not in `echo '***'`. */
 function isMasked(field: Field): boolean {
-  return field.value.includes(mask) && masked({ ...field, value: field.value.replaceAll(mask, 'x') }).includes(mask);
+  return (
+    field.value.includes(mask) &&
+    ['x', 'x=x', 'x'.repeat(32)].some((secret) =>
+      masked({ ...field, value: field.value.replaceAll(mask, secret) }).includes(mask),
+    )
+  );
 }
 
 function fieldsOf(scenario: string): readonly Field[] {

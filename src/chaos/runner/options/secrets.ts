@@ -3,14 +3,14 @@
 import { unescape as decodePercents } from 'node:querystring';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import { Redactor } from '../../../base/redactor.ts';
-import { passwordsIn } from '../../../base/shown-url.ts';
+import { isSecretName, passwordsIn } from '../../../base/shown-url.ts';
 import { tryOr } from '../../../base/try-or.ts';
 import { headlessOptions } from '../../../run/headless.ts';
 import { planRun, type RunPlan } from '../../../run/plan.ts';
 import { processSettings, settingsEnv } from '../../../run/process-settings.ts';
 import { filledIn } from '../../../supervisor/env-file/template.ts';
 import { requestSecrets } from '../../../supervisor/ready/request.ts';
-import { scenarioPasswords } from '../../evidence/scenario-copy.ts';
+import { assignmentsIn, scenarioPasswords } from '../../evidence/scenario-copy.ts';
 import { checksIn } from '../../scenario/references.ts';
 import type { ScenarioFile } from '../../scenario-file.ts';
 import { plannedEnvironment } from './request-variables.ts';
@@ -18,7 +18,6 @@ import { type ClusterFlags, runOptionsOf } from './run-options.ts';
 
 /** A shorter value could be an ordinary word. */
 export const credentialLengthMin = 10;
-const credentialName = /token|secret|key|passw|passphrase|credential|_(?:pass|pwd|auth)$/i;
 
 /** Resolves to null if the files have problems, which `lint` and the run report. */
 export async function quietPlan({ scenario, file }: ScenarioFile, flags: ClusterFlags): Promise<RunPlan | null> {
@@ -45,7 +44,7 @@ export function redactorOf({ scenario, text }: ScenarioFile, plan: RunPlan | nul
   return new Redactor([...sent, ...credentials].filter((secret) => !names.some((name) => name.includes(secret))));
 }
 
-function environmentsOf({ planned, config, options, environment }: RunPlan): readonly EnvironmentVariables[] {
+export function environmentsOf({ planned, config, options, environment }: RunPlan): readonly EnvironmentVariables[] {
   const own = planned.specs.flatMap((spec) => [
     spec.env,
     filledIn(settingsEnv(processSettings(spec, config, options).all, environment), {}),
@@ -56,7 +55,7 @@ function environmentsOf({ planned, config, options, environment }: RunPlan): rea
 /** Returns the values of variables that are named like credentials, also each of a list, and the passwords in all values. */
 function credentialsIn(env: EnvironmentVariables): readonly string[] {
   return Object.entries(env).flatMap(([name, value = '']) => [
-    ...(credentialName.test(name) ? [value, ...value.split(/[,;\s]+/)] : []),
+    ...(isSecretName(name) ? [value, ...value.split(/[,;\s]+/)] : []),
     ...credentialFieldsIn(value),
     ...passwordsIn(`${name}=${value}`).flatMap((password) => [password, decodePercents(password)]),
   ]);
@@ -65,11 +64,6 @@ function credentialsIn(env: EnvironmentVariables): readonly string[] {
 /** Returns the strings of a JSON document whose keys are named like credentials. */
 function credentialFieldsIn(json: string): readonly string[] {
   return [...json.matchAll(/"([\w-]+)":\s*("(?:[^"\\]|\\.)*")/g)].flatMap(([, key = '', literal = '']) =>
-    credentialName.test(key) ? tryOr(() => String(JSON.parse(literal)), '') : [],
+    isSecretName(key) ? tryOr(() => String(JSON.parse(literal)), '') : [],
   );
-}
-
-function assignmentsIn(command: string): EnvironmentVariables {
-  const assignments = command.matchAll(/(?:^|\s)([A-Z_][A-Z\d_]*)=["']?([^\s"'$;]+)/g);
-  return Object.fromEntries([...assignments].map(([, name = '', value]) => [name, value]));
 }
