@@ -141,7 +141,9 @@ function applicationIn(folder: string): Result<Application, readonly Problem[]> 
     ...composer.notes.map((note) => `${join(folder, 'composer.json')}: ${note}`),
   ];
   const found = [
-    ...Object.entries(frameworks).filter(([file]) => existsSync(join(folder, file))),
+    ...Object.entries(frameworks)
+      .filter(([file]) => existsSync(join(folder, file)))
+      .map(([file, process]) => [file, inVirtualEnv(process, folder)] as const),
     ...scripted.processes.map((process) => ['package.json', process] as const),
   ];
   if (composer.processes.length > 0) {
@@ -229,4 +231,12 @@ export function readPackage(folder: string): Result<Package, readonly Problem[]>
     manager: /^(?:npm|pnpm|yarn|bun)(?=@)/.exec(packageManager)?.[0] ?? locked?.[1] ?? 'npm',
     hasDependencies: [dependencies, devDependencies].some((packages) => Object.keys(packages ?? {}).length > 0),
   });
+}
+
+/** Uses the Python of a `.venv` in the application's folder, or in the project's. */
+function inVirtualEnv(process: FoundProcess, folder: string): FoundProcess {
+  const python = [folder, '.'].map((parent) => join(parent, '.venv/bin/python')).find(existsSync);
+  return python === undefined
+    ? process
+    : { ...process, command: process.command.replace(/^python3/, relative(folder, python)) };
 }

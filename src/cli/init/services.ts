@@ -2,6 +2,7 @@
 
 import * as z from 'zod';
 import { isLocalhost, parseConnectionString } from '../../supervisor/services/connection-string.ts';
+import { dependencyVariable } from '../../supervisor/services/protocols.ts';
 import { maybe, readForeignFile, text } from './foreign-file.ts';
 import { EntryNames, type StackProcess } from './stack.ts';
 
@@ -36,10 +37,6 @@ interface LocalAddress {
   readonly port: number;
   readonly server: Server | undefined;
 }
-
-/** Matches variables that name a dependency. Others, such as APP_URL or VITE_PORT, usually name the application. */
-const dependencyVariable =
-  /(?:^|_)(?:DB|DATABASE|PG|POSTGRES|SQL|MYSQL|MONGO|REDIS|CACHE|MEMCACHE|RABBIT|KAFKA|SMTP|MAIL|S3|MINIO|\w*SEARCH)/;
 
 /**
  * Returns one service for each port, under a name that no process has. `configuredUrls` come from the application's

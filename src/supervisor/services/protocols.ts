@@ -31,3 +31,7 @@ export function protocolOfScheme(scheme: string): Protocol | undefined {
 export function protocolAtPort(port: number): Protocol | undefined {
   return protocols.find((protocol) => protocol.port === port);
 }
+
+/** Matches variables that name a dependency. Others, such as APP_URL or VITE_PORT, usually name the application. */
+export const dependencyVariable =
+  /(?:^|_)(?:DB|DATABASE|PG|POSTGRES|SQL|MYSQL|MONGO|REDIS|CACHE|MEMCACHE|RABBIT|KAFKA|SMTP|E?MAIL|S3|MINIO|\w*SEARCH)/;

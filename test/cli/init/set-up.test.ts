@@ -193,3 +193,9 @@ describe('a project without a Procfile', () => {
     expect(notCarriedOver.join('\n')).toMatch(note);
   });
 });
+
+it("uses a project's .venv, and declares the mail server of EMAIL_PORT", () => {
+  const stack = stackOf({ Procfile: null, 'manage.py': '', '.venv/bin/python': '', '.env': 'EMAIL_PORT=1025' });
+  expect(stack.processes[0]?.command).toBe('.venv/bin/python -u manage.py runserver $PORT');
+  expect(stack.project.services).toMatchObject({ email: { env: 'EMAIL_PORT' } });
+});
