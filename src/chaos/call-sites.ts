@@ -11,7 +11,7 @@ import {
   sizesOf,
   type TracedCall,
 } from '../faults/model/call.ts';
-import { groupOf, isEtcd, type Participant } from '../supervisor/participant.ts';
+import { commandParticipant, groupOf, isEtcd, type Participant } from '../supervisor/participant.ts';
 
 export type Trace = readonly TracedCall[];
 
@@ -48,7 +48,7 @@ const transactionEnd = /^(?:commit|end|rollback|exec)$/i;
 
 /** Names both ends by their entry or cluster, because the instance may differ between runs. Drops replication. */
 export function betweenGroups(trace: Trace, participants: readonly Participant[]): Trace {
-  const byName = new Map(participants.map((participant) => [participant.name, participant]));
+  const byName = new Map([commandParticipant, ...participants].map((participant) => [participant.name, participant]));
   return trace.flatMap((call) => {
     const [caller, server] = [byName.get(call.caller), byName.get(call.server)];
     if (caller === undefined || server === undefined) return [];

@@ -20,7 +20,7 @@ import { gapsOf, reachDoubts, reachOf, sharedServers, unusedServices } from './s
 import { detailLines } from './search/report.ts';
 import { type Exploration, learnedText } from './search/result.ts';
 import type { PhaseKind, Search, SearchRequest } from './search/search.ts';
-import { Selection } from './search/selection.ts';
+import { Selection, triesOnlyCalls } from './search/selection.ts';
 import { projectOf } from './search/subject.ts';
 import { sightingText } from './search/symptom.ts';
 import { noTotals } from './search/totals.ts';
@@ -45,7 +45,9 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
     if (baseline?.result.outcome !== 'passed' || topology === undefined)
       return ok(redactor.redact(startOf(baseline, request)));
 
-    for (const gap of gapsOf(topology, reachOf(scenario, topology))) note(gap);
+    // An action's own command shows its calls only in the sweep.
+    const isKnown = !triesOnlyCalls(scenario) || topology.calls.length + (topology.undeclared?.length ?? 0) > 0;
+    for (const gap of isKnown ? gapsOf(topology, reachOf(scenario, topology)) : []) note(gap);
     const selection = new Selection(scenario.explore, request.shard);
     const search = { request, lab, deadline, selection, baseline, topology, note };
     const isOtherwiseValid = (pattern: string) =>
@@ -60,6 +62,17 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
 
 async function runEngine(search: Search): Promise<Exploration> {
   const { request, baseline } = search;
+  const stopped = (summary: string): Exploration => ({
+    ...startOf(baseline, request),
+    outcome: 'inconclusive',
+    summary,
+  });
+  if (request.subject.scenario.actions.length > 0 && !(await request.mayCall(search.topology)))
+    return stopped('stopped, because the application calls another machine');
+  for (const kind of kinds) {
+    const obstacle = await kind.obstacle?.(search);
+    if (obstacle) return stopped(obstacle);
+  }
   const spared = protectData(baseline, search.topology, search.lab, search.note);
   const phases: Phase[] = [];
   for (const kind of kinds) phases.push(...(await kind.phasesOf(search, spared)));

@@ -2,6 +2,7 @@
 import { plainText } from '../base/plain-text.ts';
 import { type Source, sourceText } from '../supervisor/control/path.ts';
 import type { ProcessStatus } from '../supervisor/control/protocol.ts';
+import { ask } from './ask.ts';
 import { changeTarget, defaultWatchMs, startFailures } from './change-run.ts';
 import { failed } from './complain.ts';
 import { anyListens, type ControlTarget, findRunOf, isCalled, nearby } from './control-target.ts';
@@ -55,22 +56,4 @@ function processesCalled({ status }: ControlTarget, names: readonly string[]): r
   const groups = new Map(Object.entries(status.groups ?? {}));
   const members = names.flatMap((name) => groups.get(name) ?? name);
   return status.processes.filter((process) => isCalled(process, members));
-}
-
-/** Asks until the input is a prefix of an answer. The first answer is the default. Resolves to null on Ctrl-D. */
-async function ask<Answer extends string>(question: string, answers: readonly Answer[]): Promise<Answer | null> {
-  const { createInterface } = await import('node:readline');
-  const lines = createInterface({ input: process.stdin, terminal: false });
-  try {
-    process.stdout.write(question);
-    for await (const line of lines) {
-      const answer = answers.find((candidate) => candidate.startsWith(line.trim().toLowerCase()));
-      if (answer !== undefined) return answer;
-      process.stdout.write(question);
-    }
-    process.stdout.write('\n');
-    return null;
-  } finally {
-    lines.close();
-  }
 }

@@ -27,7 +27,7 @@ import type { OutputStyle } from '../supervisor/output/line-format.ts';
 import { type LogChannel, LogMux, type UnfinishedLine } from '../supervisor/output/log-mux.ts';
 import { runEventRecord } from '../supervisor/output/ndjson-format.ts';
 import type { Output } from '../supervisor/output/output.ts';
-import { type Participant, remoteParticipant } from '../supervisor/participant.ts';
+import { observedCaller, type Participant, remoteParticipant } from '../supervisor/participant.ts';
 import { programWord } from '../supervisor/plan.ts';
 import { portConflicts } from '../supervisor/ports/preflight.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
@@ -267,7 +267,10 @@ export class Run {
     if (this.relay === null) return [];
     const { processes } = this.supervisor;
     const tapped = await this.#resources.proxy.ask('outsideCalls');
-    const calls = [...(tapped.ok ? tapped.value : []), ...(await openOutsideCalls(processes))];
+    const calls = [
+      ...(tapped.ok ? tapped.value.filter(({ caller }) => caller !== observedCaller) : []),
+      ...(await openOutsideCalls(processes)),
+    ];
     return undeclaredAddresses(
       calls,
       this.participants,

@@ -67,13 +67,26 @@ export async function withRelayedServices(
   relay: Relay | null,
 ): Promise<ProcessSpec> {
   if (relay === null || spec.endpoint !== null) return spec;
+  const variables = await relayedServiceVariables(spec.name, spec.env, services, relay);
+  const real = Object.keys(variables).map((name) => [name, spec.env[name]] as const);
+  if (real.length === 0) return spec;
+  return { ...spec, env: { ...spec.env, ...variables }, readyEnv: { ...spec.readyEnv, ...Object.fromEntries(real) } };
+}
+
+/** Resolves to the variables of `env` that must change for the caller to reach the services through the relay. */
+export async function relayedServiceVariables(
+  caller: string,
+  env: EnvironmentVariables,
+  services: readonly Service[],
+  relay: Relay,
+): Promise<Readonly<Record<string, string>>> {
   const variables: Record<string, string> = {};
   for (const service of services) {
     const relayed: (readonly [real: Address, port: number, keepsHost: boolean])[] = [];
     for (const address of service.addresses) {
       const local = await localAddressesOf(address);
       if (relay.tap !== null && local.length > 0) continue;
-      const port = await relay.portFor({ caller: spec.name, server: service.name }, address);
+      const port = await relay.portFor({ caller, server: service.name }, address);
       relayed.push([address, port, local.some(({ host }) => host === relayHost)]);
     }
     const redirect = (address: Address): Address => {
@@ -83,9 +96,7 @@ export async function withRelayedServices(
         ? address
         : { host: keepsHost && !isIPv6(address.host) ? address.host : relayHost, port };
     };
-    Object.assign(variables, redirectedVariables(service, spec.env, redirect));
+    Object.assign(variables, redirectedVariables(service, env, redirect));
   }
-  const real = Object.keys(variables).map((name) => [name, spec.env[name]] as const);
-  if (real.length === 0) return spec;
-  return { ...spec, env: { ...spec.env, ...variables }, readyEnv: { ...spec.readyEnv, ...Object.fromEntries(real) } };
+  return variables;
 }

@@ -59,6 +59,13 @@ interface EtcdAddress {
   readonly generated?: { readonly peerUrl: string } | null;
 }
 
+/** The name of an action's command in the relay, if it makes the calls itself. */
+export const commandCaller = 'action-command';
+/** Its name while its requests are only observed. No fault can name it. */
+export const observedCaller = 'the action';
+
+export const commandParticipant: Participant = { name: commandCaller, entry: commandCaller, addresses: [] };
+
 export function isEtcd({ etcd }: Participant): boolean {
   return etcd !== undefined;
 }

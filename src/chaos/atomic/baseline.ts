@@ -39,6 +39,8 @@ export interface Baseline {
   /** The kinds of all writes of the runs, including those that cancel each other. */
   readonly kinds: ReadonlySet<string>;
   readonly unchecked: Trace;
+  /** The writes of each request of the action's command. Null if its requests cannot be told apart. */
+  readonly requests: ReadonlyMap<string, readonly ExpectedWrite[]> | null;
   readonly plan: AtomicPlan;
   readonly roleOf: RoleOf;
   readonly idle: Trace;
@@ -67,9 +69,11 @@ export function baselineOf(
     runs.map((run) => run.find((write) => !write.expires && !isIncidental(roleOf(write, false)))?.caller),
   );
   const isDeferred = ({ caller, isLate }: RunWrite): boolean => isLate || !handlers.has(caller);
-  const observed = [...groupBy(all, ({ kind }) => kind).values()].flatMap(
-    (alike) => expectedOf(alike, runs, isDeferred, roleOf) ?? [],
-  );
+  const expectedIn = (part: Runs): readonly ExpectedWrite[] =>
+    [...groupBy(part.flat(), ({ kind }) => kind).values()].flatMap(
+      (alike) => expectedOf(alike, part, isDeferred, roleOf) ?? [],
+    );
+  const observed = expectedIn(runs);
   const outboxes = outboxesOf(observed, runs, isDeferred);
   const classified = observed.map((write) => ({
     ...write,
@@ -81,11 +85,31 @@ export function baselineOf(
     outboxes: outboxes.filter(({ target }) => !plan.require.includes(target)),
     kinds: new Set(all.map(({ kind }) => kind)),
     unchecked: records.flatMap(({ unchecked }) => unchecked),
+    requests: requestsOf(runs, writes, expectedIn),
     plan,
     roleOf,
     idle,
     isBackground,
   };
+}
+
+function requestsOf(
+  runs: Runs,
+  writes: readonly ExpectedWrite[],
+  expectedIn: (part: Runs) => readonly ExpectedWrite[],
+): Baseline['requests'] {
+  const judged = new Set(writes.flatMap((write) => (isJudged(write) && !write.isDeferred ? write.kind : [])));
+  const names = runs.map((run) => run.flatMap(({ kind, request }) => (judged.has(kind) ? [request] : [])));
+  const isRegular = [...new Set(names.flat())].every(
+    (name) => name !== null && names.every((own) => own.includes(name)),
+  );
+  if (!isRegular) return null;
+  return new Map(
+    [...new Set(runs.flat().flatMap(({ request }) => request ?? []))].map((name) => [
+      name,
+      expectedIn(runs.map((run) => run.filter(({ request, isLate }) => request === name && !isLate))),
+    ]),
+  );
 }
 
 /** A key also expires if another command of the run sets its expiry, as after `INCR`. */

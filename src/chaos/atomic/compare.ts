@@ -5,8 +5,9 @@ import type { Answer } from '../scenario/answers.ts';
 import type { Amount, Amounts, ComparedRun } from './amounts.ts';
 import { amountsOf, ownRunOf } from './amounts.ts';
 import type { Baseline, ExpectedWrite } from './baseline.ts';
+import { balanced } from './baseline.ts';
 import type { Doubt } from './doubts.ts';
-import { doubtOfDoubled, doubtOfMissing, storedJobFor } from './doubts.ts';
+import { doubtOfDoubled, doubtOfMissing, doubtOfRequests, storedJobFor } from './doubts.ts';
 import type { RunWrite } from './run-writes.ts';
 import { isSameTarget } from './run-writes.ts';
 
@@ -17,7 +18,49 @@ export interface Difference extends Amounts {
 }
 
 /** Returns null if the run is atomic, or if answers excuse all that differs. */
-export function compare(baseline: Baseline, compared: ComparedRun): Difference | null {
+export function compare(baseline: Baseline, run: ComparedRun): Difference | null {
+  const whole = differencesOf(baseline, run).flatMap((difference) =>
+    difference.code === 'half-done' ? byRequest(difference, baseline, run) : difference,
+  );
+  return whole.find(({ doubt }) => doubt === null) ?? whole[0] ?? null;
+}
+
+/** A command that fails between two requests is not half done, if each request is all or nothing. */
+function byRequest(whole: Difference, baseline: Baseline, run: ComparedRun): readonly Difference[] {
+  const { requests } = baseline;
+  const inDoubt = (difference: Difference): Difference => ({
+    ...difference,
+    doubt: difference.doubt ?? doubtOfRequests(difference, baseline),
+  });
+  if (requests === null) return [inDoubt(whole)];
+  if (requests.size < 2 || whole.missing.every(({ write }) => write.isLate)) return [whole];
+  const usual = new Map(baseline.writes.map((write) => [write.kind, write]));
+  return [...requests].flatMap(([name, expected]) => {
+    const writes = expected.map((write): ExpectedWrite => {
+      const { exemption, role, isVital } = usual.get(write.kind) ?? write;
+      // What a later request deletes, such as a cart, is not temporary within this one.
+      const own = write.isTransient ? balanced : write.min > 0 ? null : write.exemption;
+      return {
+        ...write,
+        role,
+        ...(isVital && { isVital }),
+        exemption: exemption === null || exemption === balanced ? own : exemption,
+      };
+    });
+    // A repair can come after the end of the command.
+    const isOfRequest = ({ request }: RunWrite): boolean =>
+      request === name || (request === undefined && name === run.writes.findLast((write) => write.request)?.request);
+    return differencesOf({ ...baseline, writes }, { ...run, writes: run.writes.filter(isOfRequest) })
+      .filter(({ code }) => code === 'half-done')
+      .map((difference) =>
+        [difference.written, difference.missing].some((amounts) => amounts.every(({ write }) => write.isDeferred))
+          ? inDoubt(difference)
+          : difference,
+      );
+  });
+}
+
+function differencesOf(baseline: Baseline, compared: ComparedRun): readonly Difference[] {
   const run = ownRunOf(baseline, compared);
   const all = amountsOf(baseline, run);
   const without = (answer: Answer, amounts: readonly Amount[]): readonly Amount[] =>
@@ -38,7 +81,7 @@ export function compare(baseline: Baseline, compared: ComparedRun): Difference |
       code: run.hasSucceeded ? 'not-done' : 'half-done',
       doubt: doubtOfMissing(amounts, baseline, run),
     });
-  return differences.find(({ doubt }) => doubt === null) ?? differences[0] ?? null;
+  return differences;
 }
 
 /** The user's answer, or else the default of the write's role. */

@@ -10,7 +10,7 @@ import type { RunWrite } from './run-writes.ts';
 import { amountOf, isOverwrite, isSameTarget, remainingOf } from './run-writes.ts';
 
 export interface Doubt {
-  readonly type: 'job' | 'opaque' | 'undone' | 'upsert' | 'leftover';
+  readonly type: 'job' | 'opaque' | 'undone' | 'upsert' | 'leftover' | 'requests';
   /** Completes "missing orders, but". */
   readonly text: string;
   /** The answers that declare the difference harmless. */
@@ -62,6 +62,11 @@ export function doubtOfMissing(amounts: Amounts, baseline: Baseline, run: OwnRun
       ? { type: 'leftover', text: "it lacks the action's id, so it may only accompany the request" }
       : null;
   });
+}
+
+export function doubtOfRequests({ written }: Amounts, baseline: Baseline): Doubt | null {
+  const text = "that may be the whole work of one request, and the command's requests cannot be told apart";
+  return doubtOfAll(written, 'mayRemain', baseline, () => ({ type: 'requests', text }));
 }
 
 /** Returns null if any of the writes is not in doubt, or the user requires it. */

@@ -1,6 +1,9 @@
 /** Assigns each write on a stack to a run of an action: by the id that it contains, or else by its time. Pure. */
+
+import { groupBy } from '../../base/group-by.ts';
 import { tracedCallsMax } from '../../faults/calls/ledger.ts';
 import type { Trace } from '../call-sites.ts';
+import { callName } from '../call-sites.ts';
 import { type RunWrite, writesIn } from './run-writes.ts';
 
 /** What one trace has shown. At most one run begins in a trace. */
@@ -10,6 +13,8 @@ interface Page {
   hasRun: boolean;
   endMs: number;
   writes: readonly RunWrite[];
+  /** The requests of the action's command. */
+  requests: Trace;
   unchecked: Trace;
   isTruncated: boolean;
 }
@@ -49,8 +54,9 @@ export class WriteJournal {
   }
 
   /** Replaces what is known of the current trace. `length` includes the calls that were filtered out of it. */
-  update(trace: Trace, length = trace.length): void {
-    this.#page.writes = writesIn(trace, this.#page.endMs);
+  update(trace: Trace, length = trace.length, requests = this.#page.requests): void {
+    this.#page.requests = requests;
+    this.#page.writes = writesIn(trace, this.#page.endMs, requestFinder(requests));
     this.#page.unchecked = trace.filter(({ unchecked = [] }) => unchecked.length > 0);
     this.#page.isTruncated ||= length >= tracedCallsMax;
   }
@@ -83,5 +89,21 @@ export class WriteJournal {
 }
 
 function emptyPage(runId: number | null): Page {
-  return { runId, hasRun: false, endMs: 0, writes: [], unchecked: [], isTruncated: false };
+  return { runId, hasRun: false, endMs: 0, writes: [], requests: [], unchecked: [], isTruncated: false };
+}
+
+/** Returns a function that finds `RunWrite.request` for a moment. Work after a response belongs to its request. */
+function requestFinder(requests: Trace): (ms: number) => RunWrite['request'] {
+  const names = new Map(
+    [...groupBy(requests, callName)].flatMap(([name, alike]) =>
+      alike.map((call, at) => [call, `${name} ${at}`] as const),
+    ),
+  );
+  return (ms) => {
+    const begun = requests.filter(({ atMs }) => atMs <= ms);
+    const open = begun.filter(({ respondedMs = ms }) => respondedMs >= ms);
+    const writing = open.filter(({ access }) => access !== 'read');
+    const [request = begun.at(-1), another] = writing.length > 0 ? writing : open;
+    return another === undefined ? request && names.get(request) : null;
+  };
 }

@@ -17,7 +17,8 @@ export function noteOf({ code, written, missing, doubled, doubt }: Difference): 
     (write.isDeferred && isOverwrite(write)) ||
     (mayBeCache(write) && !write.isVital);
   if (doubt?.type === 'upsert' && doubled.some(({ write }) => isQuantity(write))) return null;
-  if (doubt !== null && (doubt.type !== 'leftover' || written.every(mayRemain))) return doubt.text;
+  if (doubt !== null && doubt.type !== 'requests' && (doubt.type !== 'leftover' || written.every(mayRemain)))
+    return doubt.text;
   const hasRows = written.some(({ write }) => write.store === 'sql' && !mayBeCache(write));
   const isAfterthought = ({ write }: Amount): boolean =>
     mayBeCache(write) &&

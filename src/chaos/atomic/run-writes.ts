@@ -14,6 +14,8 @@ export interface RunWrite extends Write {
   readonly hasId: boolean;
   /** It was committed after the action had ended. */
   readonly isLate: boolean;
+  /** Names the request of the action's command that has caused it, if those are observed. Null if several were open. */
+  readonly request?: string | null | undefined;
 }
 
 export function kindOf(server: string, { verb, target, columns = [] }: Write): string {
@@ -21,7 +23,11 @@ export function kindOf(server: string, { verb, target, columns = [] }: Write): s
 }
 
 /** Returns the committed writes in their order. `endMs` is the end of the action in the trace. */
-export function writesIn(trace: Trace, endMs = 0): readonly RunWrite[] {
+export function writesIn(
+  trace: Trace,
+  endMs = 0,
+  requestAt?: (ms: number) => RunWrite['request'],
+): readonly RunWrite[] {
   // A blocked pop is sent before the push that it takes, and can get its response first.
   const timeOf = ({ atMs, respondedMs = atMs, committed = [] }: Trace[number]): number =>
     committed[0]?.store === 'redis' && committed[0].verb === 'delete' ? respondedMs : atMs;
@@ -35,6 +41,7 @@ export function writesIn(trace: Trace, endMs = 0): readonly RunWrite[] {
         kind: kindOf(server, write),
         hasId: (write.actionIds ?? []).length > 0,
         commit: committed,
+        request: requestAt?.(atMs),
         isLate: respondedMs > endMs,
       })),
     );

@@ -19,8 +19,15 @@ const titles: Readonly<Record<AtomicCode, string>> = {
 };
 
 export function comparisonOf({ code, written, missing, doubled }: Difference, baseline: Baseline): WriteComparison {
-  const stored = baseline.writes.filter((write) => isJudged(write) && write.verb !== 'send');
-  const own = stored.some(({ hasId }) => hasId) ? stored.filter(({ hasId }) => hasId) : stored;
+  const stored = requiredOf(baseline).filter(({ verb }) => verb !== 'send' && verb !== 'opaque');
+  const own = stored
+    .slice(
+      Math.max(
+        0,
+        stored.findIndex(({ hasId }) => hasId),
+      ),
+    )
+    .filter(({ store, hasId }) => store !== 'redis' || hasId);
   const hasOwnData = (amounts: readonly Amount[]): boolean =>
     amounts.some(({ write }) => own.some(({ kind }) => kind === write.kind));
   const blamesWritten =

@@ -7,7 +7,14 @@ import { allTarget } from '../../faults/planning/all-target.ts';
 import { faultProblem } from '../../faults/planning/dry-run.ts';
 import { withNestedFaults } from '../../faults/planning/parse.ts';
 import { type FaultCommand, faultKinds, faultVerbs, isInjection } from '../../faults/table.ts';
-import { clusterNames, isEtcd, type Participant, selectorsOf } from '../../supervisor/participant.ts';
+import {
+  clusterNames,
+  commandCaller,
+  commandParticipant,
+  isEtcd,
+  type Participant,
+  selectorsOf,
+} from '../../supervisor/participant.ts';
 import { targetOf } from '../../supervisor/ready/check.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
 import {
@@ -128,7 +135,15 @@ function* actionComplaints({ actions, setup, steps }: Scenario, run: Scope): Gen
     if (!names.includes(action.name)) yield { ...at, message: `there is no action ${action.name}`, hint };
     if (path[0] === 'setup')
       yield { ...at, message: 'setup runs before the application starts', hint: 'move the action to steps' };
-    for (const message of action.faults.flatMap((fault) => faultProblem(fault, run.participants) ?? []))
+    for (const message of action.faults.flatMap(
+      (fault) =>
+        faultProblem(
+          fault,
+          fault.links.some(({ from }) => from === commandCaller)
+            ? [...run.participants, commandParticipant]
+            : run.participants,
+        ) ?? [],
+    ))
       yield { path: [...path, 'under'], target: 'value', message };
   }
 }

@@ -67,7 +67,7 @@ export function runInTurn(shared: readonly string[], lab: ProcessLab, note: Note
   note(`one trial runs at a time, because they share ${listed([...shared.slice(0, namesMax), ...more], 'and')}`);
 }
 
-function sharedFiles(
+export function sharedFiles(
   { result }: Ran,
   topology: ReportedTopology,
   { scenario, file, flags }: Subject,

@@ -1,7 +1,7 @@
 /** Follows who calls whom in all runs of a search, and says what its faults do not reach. Pure. */
 import { listed } from '../../base/english.ts';
 import type { UndeclaredAddress } from '../../supervisor/observe/model.ts';
-import { groupOf } from '../../supervisor/participant.ts';
+import { commandCaller, groupOf } from '../../supervisor/participant.ts';
 import { isLocalhost } from '../../supervisor/services/connection-string.ts';
 import { undeclaredLines } from '../../supervisor/services/undeclared.ts';
 import type { ExplorePlan, Scenario } from '../scenario/scenario.ts';
@@ -15,7 +15,8 @@ export function withLaterRun(known: ReportedTopology, later: ReportedTopology): 
     `${groups.get(caller)}>${groups.get(server)}`;
   const links = new Set(known.calls.map(linkOf));
   const calls = later.calls.filter(
-    (call) => groups.has(call.caller) && groups.has(call.server) && !links.has(linkOf(call)),
+    (call) =>
+      (groups.has(call.caller) || call.caller === commandCaller) && groups.has(call.server) && !links.has(linkOf(call)),
   );
   const { undeclared = [] } = known;
   const added = later.undeclared?.filter(({ address }) => !undeclared.some((old) => old.address === address)) ?? [];
@@ -29,7 +30,11 @@ export function isAddress(pattern: string): boolean {
 }
 
 function isLocal(address: string): boolean {
-  return isLocalhost(address.replace(/^\[|\]?:\d+$/g, ''));
+  return isLocalhost(hostOf(address));
+}
+
+export function hostOf(address: string): string {
+  return address.replace(/^\[|\]?:\d+$/g, '');
 }
 
 function includesAddress(entries: readonly string[], address: string): boolean {
@@ -71,7 +76,7 @@ export function gapsOf(topology: ReportedTopology, explore: ExplorePlan): readon
   const hasOnlyStores = topology.participants.length > 0 && topology.participants.every(({ process }) => process?.data);
   if (!hasOnlyStores && calls.length + undeclared.length === 0 && processes.some(({ type }) => type === 'service'))
     gaps.push(
-      'no call was seen: the probes do no real work, or its calls bypass the relay. Probe a request that uses a dependency',
+      'no call was seen: the probes and actions do no real work, or their calls bypass the relay. Let one of them use a dependency',
     );
   for (const name of uncalledServices(topology, explore))
     gaps.push(

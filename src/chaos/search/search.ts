@@ -19,6 +19,8 @@ export interface SearchRequest extends LabOptions {
   readonly shard?: Shard | undefined;
   readonly interrupted: AbortSignal;
   readonly listener: SearchListener;
+  /** Resolves to whether the actions may go on calling the servers that their first run has called. */
+  mayCall(topology: ReportedTopology): Promise<boolean>;
 }
 
 export interface SearchListener {
@@ -46,6 +48,8 @@ export interface PhaseKind {
   mustMatch?(pattern: string, key: 'only' | 'except'): boolean;
   /** Finds the patterns that match nothing. `isOtherwiseValid` is true for those of other kinds. */
   complaints?(search: Search, isOtherwiseValid: (pattern: string) => boolean): Iterable<Complaint>;
+  /** Resolves to why the whole search is pointless, or null. */
+  obstacle?(search: Search): Promise<string | null>;
   /** `spared` are the groups that must not be killed. */
   phasesOf(search: Search, spared: readonly string[]): readonly Phase[] | Promise<readonly Phase[]>;
 }

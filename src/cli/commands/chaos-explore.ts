@@ -19,6 +19,7 @@ import { quietPlan, redactorOf } from '../../chaos/runner/options/secrets.ts';
 import { answersFlags, answersLine } from '../../chaos/scenario/answers.ts';
 import { actionsFile, scenarioOfCommands } from '../../chaos/scenario/from-commands.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
+import { calledHosts, configuredHosts } from '../../chaos/search/other-hosts.ts';
 import { baselineLines, closingLines } from '../../chaos/search/report.ts';
 import { type Exploration, extentText, suitesOf } from '../../chaos/search/result.ts';
 import type { Shard } from '../../chaos/search/selection.ts';
@@ -27,6 +28,7 @@ import { totalsLines } from '../../chaos/search/totals.ts';
 import { notReached } from '../../chaos/search/verdict.ts';
 import { writeReport } from '../../chaos/search/write.ts';
 import { defaultProcfile } from '../../run/options.ts';
+import type { RunPlan } from '../../run/plan.ts';
 import { reportAll } from '../../run/report.ts';
 import { actionCommandsOf, actionFlags, actionFlagsProblem } from '../action-flags.ts';
 import { defineCommand } from '../command.ts';
@@ -34,6 +36,7 @@ import { complain, misused } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { ExploreScreen } from '../explore-screen.ts';
 import { durationFlag, numberFlag, switchFlag, textFlag, unlisted, type Values, valueFlag } from '../flags.ts';
+import { HostConsent } from '../host-consent.ts';
 import { printResult, wantsJson } from '../output.ts';
 import { remoteFlags } from '../remote-flags.ts';
 import { outputFlags, scenarioFlags } from '../shared-flags.ts';
@@ -93,11 +96,17 @@ export const command = defineCommand({
     if (!folder.ok) return refuse([folder.error]);
     // Errors are reported at their positions in the user's original file.
     const scenario = { ...subject.value.scenario, problemsOf: given.value.scenario.problemsOf };
-    return search({ ...subject.value, scenario }, redactorOf(given.value, plan), folder.value, flags);
+    return search({ ...subject.value, scenario }, redactorOf(given.value, plan), plan, folder.value, flags);
   },
 });
 
-async function search(subject: Subject, redactor: Redactor, folder: string, flags: OwnValues): Promise<number> {
+async function search(
+  subject: Subject,
+  redactor: Redactor,
+  plan: RunPlan | null,
+  folder: string,
+  flags: OwnValues,
+): Promise<number> {
   const { scenario, file } = subject;
   const interrupted = new AbortController();
   setMaxListeners(0, interrupted.signal);
@@ -111,6 +120,11 @@ async function search(subject: Subject, redactor: Redactor, folder: string, flag
     screen.note(
       `${file} with seed ${seed}; ${probes === '' ? 'no probes, so an outage goes unnoticed (add probes or ready checks)' : `probes: ${probes}`}`,
     );
+  const consent = new HostConsent(plan?.config.testHosts ?? [], screen, interrupted.signal);
+  if (scenario.actions.length > 0 && plan !== null && !(await consent.allows(await configuredHosts(plan)))) {
+    if (flags.report === null) rmSync(folder, { recursive: true });
+    return interrupted.signal.aborted ? interruptedCode() : refuse(['no action was run']);
+  }
   const explored = await runSearch({
     subject,
     redactor,
@@ -123,9 +137,10 @@ async function search(subject: Subject, redactor: Redactor, folder: string, flag
     shard: flags.shard ?? undefined,
     interrupted: interrupted.signal,
     listener: screen,
+    mayCall: async (topology) => consent.allows(await calledHosts(topology, consent.known)),
     warn: (text) => screen.warn(text),
   }).finally(() => screen.close());
-  if (explored.ok && !(flags.plan && explored.value.scenarios[0]?.outcome === 'passed')) {
+  if (explored.ok && !(flags.plan && explored.value.timeSpent !== undefined)) {
     conclude(explored.value, redactor, folder, screen, flags);
     return interrupted.signal.aborted ? interruptedCode() : exitCodes[explored.value.outcome];
   }

@@ -15,16 +15,20 @@ const remedy = 'use PostgreSQL or MySQL for the test, or check the result with e
 export async function sqliteFiles(
   processes: readonly Pick<ProcessHandle, 'name' | 'pids'>[],
 ): Promise<readonly (Unchecked & { readonly process: string })[]> {
-  const found: (Unchecked & { readonly process: string })[] = [];
-  for (const { name, pids } of processes)
-    for (const path of new Set(system.writableFiles(pids())))
-      if (await isSqlite(path))
-        found.push({
-          process: name,
-          reason: 'sqlite',
-          what: `the SQLite database ${plainText(basename(path))}`,
-          remedy,
-        });
+  return sqliteAmong(
+    processes.flatMap(({ name, pids }) =>
+      [...new Set(system.writableFiles(pids()))].map((path) => ({ process: name, path })),
+    ),
+  );
+}
+
+export async function sqliteAmong<File extends { readonly path: string }>(
+  files: readonly File[],
+): Promise<readonly (Unchecked & Omit<File, 'path'>)[]> {
+  const found: (Unchecked & Omit<File, 'path'>)[] = [];
+  for (const { path, ...rest } of files)
+    if (await isSqlite(path))
+      found.push({ ...rest, reason: 'sqlite', what: `the SQLite database ${plainText(basename(path))}`, remedy });
   return found;
 }
 

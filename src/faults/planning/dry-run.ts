@@ -1,6 +1,13 @@
 /** Plans faults against an inventory before anything runs: for lint, the search, and the start of a run. Pure. */
 import { ok, type Result } from '../../base/result.ts';
-import { hasDataFolder, isEtcd, isInCluster, isRemoteMember, type Participant } from '../../supervisor/participant.ts';
+import {
+  hasDataFolder,
+  isClient,
+  isEtcd,
+  isInCluster,
+  isRemoteMember,
+  type Participant,
+} from '../../supervisor/participant.ts';
 import { namesOf, othersThan } from '../model/link-resolver.ts';
 import type { LiveParticipant } from '../model/live-state.ts';
 import { TargetResolver, userIn } from '../model/target-resolver.ts';
@@ -32,7 +39,7 @@ export function healthyRun(
       role: cluster === undefined ? undefined : role,
       relay: isTapped
         ? { servers: othersThan([name], names), used: usedBy(name), isTapped }
-        : { servers: [], used: [] },
+        : { servers: isClient(participant) ? names : [], used: [] },
     };
   });
 }

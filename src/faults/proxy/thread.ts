@@ -3,6 +3,7 @@ import type { Worker } from 'node:worker_threads';
 import { type Notice, warning } from '../../base/notice.ts';
 import { startThread } from '../../base/own-files.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
+import { observedCaller } from '../../supervisor/participant.ts';
 import type { Trigger } from '../model/tools.ts';
 import { type Answer, Channel } from './channel.ts';
 import type { ProxyCommands, SupervisorCommands } from './commands.ts';
@@ -37,7 +38,7 @@ export class ProxyThread {
 
   /** All pairs that have connected through the relay, oldest first. The counts lag by some milliseconds. */
   get calls(): readonly CallFacts[] {
-    return [...this.#calls.values()];
+    return [...this.#calls.values()].filter(({ caller }) => caller !== observedCaller);
   }
 
   ask<Name extends keyof ProxyCommands>(

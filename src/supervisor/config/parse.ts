@@ -199,6 +199,7 @@ function toConfig(raw: RawConfig): Config {
     defaults: raw.defaults ?? emptyConfig.defaults,
     processes: new Map(Object.entries(raw.processes ?? {})),
     groups: new Map(Object.entries(raw.groups ?? {})),
+    ...(raw.testHosts && { testHosts: raw.testHosts }),
     services: Object.entries(raw.services ?? {}).map(([name, service]) => toService(name, service)),
     clusters: Object.entries(raw.clusters ?? {}).map(([name, cluster]) => toCluster(name, cluster)),
     dashboard: toDashboardConfig(raw),

@@ -127,6 +127,7 @@ const dashboard = {
 export const userSchema = z.strictObject(dashboard, { error: 'expected `tui:`, `theme:` or `keys:`' });
 
 const procfileError = 'expected the name of a file in this folder, such as Procfile.dev';
+const testHostsError = 'expected host names or IP addresses, as in [db.staging.example]';
 const basePortError = 'expected a port from 1 to 65535, auto or none';
 
 /** The keys that name other files of the project. */
@@ -167,6 +168,10 @@ export const configSchema = z
         .record(shortName, members, { error: 'expected groups by their names, as in { backend: [api, worker] }' })
         .optional()
         .describe('Names for several processes, for commands and for dependsOn'),
+      testHosts: z
+        .array(z.string({ error: testHostsError }), { error: testHostsError })
+        .optional()
+        .describe('Other machines that the actions of chaos explore may write to without asking'),
       services: z
         .record(shortName, serviceSchema, {
           error: 'expected services by their names, as in { cache: localhost:6379 }',

@@ -19,6 +19,8 @@ export interface Config {
   /** Keyed by the name of an entry or an instance. */
   readonly processes: ReadonlyMap<string, Settings>;
   readonly groups: Groups;
+  /** Other machines that the actions of a search may write to. */
+  readonly testHosts?: readonly string[];
   readonly services: readonly ServiceSetting[];
   readonly clusters: readonly DeclaredCluster[];
   readonly dashboard: DashboardConfig;

@@ -61,7 +61,14 @@ const namesIn: Readonly<
   Record<
     Exclude<
       keyof RawConfig,
-      'basePort' | 'recovery' | 'procfile' | 'envFiles' | 'defaults' | 'processes' | keyof Config['dashboard']
+      | 'basePort'
+      | 'testHosts'
+      | 'recovery'
+      | 'procfile'
+      | 'envFiles'
+      | 'defaults'
+      | 'processes'
+      | keyof Config['dashboard']
     >,
     (config: Config) => string[]
   >

@@ -49,5 +49,9 @@ export class SimulatedContext extends StepContext {
     return { endedWithin, log: '/dev/null', logStart: 0 } as unknown as Program;
   }
 
+  override async relayed(command: string): Promise<() => Program> {
+    return () => this.startAppending(command);
+  }
+
   override async end(): Promise<void> {}
 }

@@ -70,7 +70,7 @@ export function drawSearch(seed: number): SearchDraw {
 
 export async function simulateSearch(draw: SearchDraw) {
   const scenario =
-    scenarioOf(`actions: { order: { exec: order, timeout: 10s, settleWithin: ${draw.settleWithinMs}ms, atomic: ${'commits' in draw && '{ strict: true }'} } }
+    scenarioOf(`actions: { order: { exec: curl order, timeout: 10s, settleWithin: ${draw.settleWithinMs}ms, atomic: ${'commits' in draw && '{ strict: true }'} } }
 ${'commits' in draw ? '' : 'expect: { exec: audit }'}
 ${draw.isProbed ? 'probes: { health: { exec: health } }' : ''}
 explore: { ${draw.explore} }`);

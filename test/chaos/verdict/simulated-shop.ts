@@ -126,7 +126,7 @@ export class SimulatedShop {
   async #exitCodeOf(command: string): Promise<number> {
     if (command === 'health') return Number(this.#isDisconnected);
     const id = this.context.actionVariables['CLUSTERCTL_ACTION_ID'] ?? '';
-    return command === 'order' ? Number(!(await this.#order(id))) : this.#audit(id);
+    return command === 'curl order' ? Number(!(await this.#order(id))) : this.#audit(id);
   }
 
   async #order(id: string): Promise<boolean> {

@@ -4,6 +4,7 @@ import type { Clock } from '../../../base/ports.ts';
 import type { Bypass } from '../../../faults/links/bypasses.ts';
 import { phaseOf } from '../../../faults/model/call.ts';
 import { delayMaxMs, formatMs } from '../../../faults/model/words.ts';
+import type { Unchecked } from '../../../faults/model/write.ts';
 import { defaultsLine } from '../../atomic/words.ts';
 import { callNames, type Profile } from '../../call-sites.ts';
 import { type CallSequence, sequenceOf } from '../../result/call-sequence.ts';
@@ -32,6 +33,8 @@ export interface CallPhaseOptions {
   readonly scenario: Scenario;
   /** The groups that must not be killed. */
   readonly spared: readonly string[];
+  /** The databases that the first run has changed without any call. */
+  readonly files?: readonly Unchecked[];
   readonly selection: Selection;
   readonly clock: Clock;
 }
@@ -225,7 +228,7 @@ export class CallPhase implements LivePhase<CallMove> {
     if (!this.#hasWatched || this.sequence !== null) return unseen;
     return [
       ...unseen,
-      `${this.#action} makes no call that can be failed: choose an action that makes a process of the run call another process or a declared service over TCP (the connections of a command itself do not count)`,
+      `${this.#action} makes no call that can be failed: choose an action that makes a process of the run call another process or a declared service over TCP (the connections of a command itself count only with atomic)`,
     ];
   }
 
@@ -233,6 +236,8 @@ export class CallPhase implements LivePhase<CallMove> {
     const prefix = this.#options.scenario.actions.length > 1 ? `${this.#action}: ` : '';
     const { holdMs } = this.#options.scenario.explore;
     const limits = [...(this.#scope?.limits ?? [])];
+    for (const { what, remedy } of this.#scope === undefined ? [] : (this.#options.files ?? []))
+      if (!limits.some((limit) => limit.includes(what))) limits.push(`unchecked: ${what}: ${remedy}`);
     if (holdMs !== null && holdMs > delayMaxMs)
       limits.push(
         `explore.hold is ${formatMs(holdMs)}, but --late delays a response for at most ${formatMs(delayMaxMs)}`,

@@ -1,25 +1,47 @@
 /** Adds a sweep of each action's calls to a search. */
 
-import { sparedAtCalls } from '../../search/learn.ts';
+import { listed } from '../../../base/english.ts';
+import { sqliteAmong } from '../../../faults/disk/sqlite-files.ts';
+import { commandCaller } from '../../../supervisor/participant.ts';
+import { sharedFiles, sparedAtCalls } from '../../search/learn.ts';
 import type { Phase } from '../../search/phase.ts';
+import { missedServers } from '../../search/reach.ts';
 import type { PhaseKind, Search } from '../../search/search.ts';
-import { isCallPattern } from '../../search/selection.ts';
+import { isCallPattern, triesOnlyCalls } from '../../search/selection.ts';
 import { CallPhase } from './call-phase.ts';
 
-export const callKind: PhaseKind = { ownsPattern: isCallPattern, mustMatch: (pattern) => pattern !== 'call', phasesOf };
+export const callKind: PhaseKind = {
+  ownsPattern: isCallPattern,
+  mustMatch: (pattern) => pattern !== 'call',
+  obstacle,
+  phasesOf,
+};
 
-function phasesOf(
+/** Without any call through the relay, the first run has shown where the data goes instead. */
+async function obstacle({ request: { subject }, baseline, topology }: Search): Promise<string | null> {
+  if (!triesOnlyCalls(subject.scenario) || topology.calls.length > 0) return null;
+  const missed = missedServers(topology, subject.scenario.explore);
+  if (missed.length > 0)
+    return `nothing can be judged, because ${listed(missed, 'and')} must first be declared under services in clusterctl.yaml`;
+  const [file] = await sqliteAmong(sharedFiles(baseline, topology, subject));
+  return file === undefined
+    ? null
+    : `nothing can be judged, because the writes to ${file.what} pass no connection: use PostgreSQL or MySQL for the test`;
+}
+
+async function phasesOf(
   { request: { subject }, baseline, topology, selection, deadline, note }: Search,
   owners: readonly string[],
-): readonly Phase[] {
+): Promise<readonly Phase[]> {
   const { scenario } = subject;
   const { actions, explore, expect, probes } = scenario;
   if (actions.length === 0 || explore.except.includes('call')) return [];
-  const spared = [...owners, ...sparedAtCalls(baseline, topology, subject, note)];
+  const spared = [commandCaller, ...owners, ...sparedAtCalls(baseline, topology, subject, note)];
   const isChecked = expect.checks.length > 0 || probes.some((probe) => probe.type === 'polled' && probe.isInvariant);
   if (!isChecked && actions.some(({ atomic }) => atomic === null))
     note(
       'without expect, wrong data after a failed call goes unnoticed: add atomic: true to the action, or expect: { exec: … }',
     );
-  return actions.map((action) => new CallPhase(action, { scenario, spared, selection, clock: deadline.clock }));
+  const files = await sqliteAmong(sharedFiles(baseline, topology, subject));
+  return actions.map((action) => new CallPhase(action, { scenario, spared, files, selection, clock: deadline.clock }));
 }

@@ -24,7 +24,7 @@ const expectTimeoutMs = 60_000;
 /** What actions need from a scenario and its run. */
 export interface ActionContext
   extends ExpectContext,
-    Pick<StepContext, 'faults' | 'actionVariables' | 'startAppending' | 'untilBaseline'> {
+    Pick<StepContext, 'faults' | 'actionVariables' | 'startAppending' | 'relayed' | 'untilBaseline'> {
   readonly ports: Pick<StepContext['ports'], 'until'>;
   readonly run: TracedRun & {
     readonly faults: Pick<Run['faults'], 'faults' | 'execute'>;
@@ -56,6 +56,10 @@ export class ScenarioAction {
   readonly plan: ActionPlan;
   readonly context: ActionContext;
   readonly tracer: CallTracer;
+  /** The name under which the connections of its command pass the relay. Null if they bypass it. */
+  caller: string | null = null;
+  /** Its command may send several requests that the relay cannot observe. */
+  hidesRequests = false;
   successes = 0;
   failures = 0;
   /** When the last successful run began. */
@@ -108,12 +112,17 @@ export class ScenarioAction {
     const { context, plan } = this;
     this.#announce(id, 'none');
     const timeoutMs = plan.timeoutMs + extraMs;
+    const log = `action-${plan.name}`;
+    const start =
+      plan.check.type === 'exec' && this.caller !== null
+        ? await context.relayed(plan.check.command, log, this.caller)
+        : (command: string) => context.startAppending(command, log);
     const { askedMs, answeredMs, result } =
       unprepared ??
       (await timedAttempt(plan.check, context, {
         timeoutMs,
         signal: context.interrupted,
-        start: (command) => context.startAppending(command, `action-${plan.name}`),
+        start,
         acceptsStatus: (status) => !plan.hasStatus && status < 400,
       }));
     if (result.type === 'passed') {

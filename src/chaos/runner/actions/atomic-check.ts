@@ -84,8 +84,9 @@ export class AtomicCheck {
     this.#profile = profile;
     this.#firstRunAt = action.runs.length;
     const records = profile.runIds.map((id) => action.tracer.journal.recordOf(id));
-    this.#baseline = baselineOf(records, profile.idle, plan);
-    this.#nameless = baselineOf(records, profile.idle, plan, () => null);
+    const hidden = action.hidesRequests && { requests: null };
+    this.#baseline = { ...baselineOf(records, profile.idle, plan), ...hidden };
+    this.#nameless = { ...baselineOf(records, profile.idle, plan, () => null), ...hidden };
     const declined = new Set(profile.sites.flatMap(({ call }) => (call.isTlsDeclined ? call.server : [])));
     this.scope = {
       required: requiredText(this.#baseline),

@@ -1,8 +1,17 @@
 /** Learns the calls of an action from a few runs without faults. */
 import { groupBy } from '../../../base/group-by.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
+import { commandCaller, observedCaller } from '../../../supervisor/participant.ts';
 import { writesIn } from '../../atomic/run-writes.ts';
-import { type CallSite, callName, type Profile, regularSites, sitesOf, type Trace } from '../../call-sites.ts';
+import {
+  type CallSite,
+  callName,
+  isCommit,
+  type Profile,
+  regularSites,
+  sitesOf,
+  type Trace,
+} from '../../call-sites.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { judge } from '../judge.ts';
 import { pause } from '../waits.ts';
@@ -42,6 +51,7 @@ export async function learnProfile(action: ScenarioAction): Promise<Result<Profi
   const idle = isSlow || tailOf(first.value, []) > 0 ? await steadyIdleCalls(action, idleMs) : [];
   const hasPollingWorker = idle.length > 0 && new Set(first.value.trace.map(({ caller }) => caller)).size > 1;
   const windowMs = isSlow || hasPollingWorker || tailOf(first.value, idle) > 0 ? idleMs : shortWindowMs;
+  await routeCommand(action, idle, windowMs);
 
   const runs: CleanRun[] = [];
   for (let count = 1; runs.length < cleanRuns; count++) {
@@ -49,7 +59,8 @@ export async function learnProfile(action: ScenarioAction): Promise<Result<Profi
     if (!run.ok) return err(`${run.error}; ${repeatAdvice}`);
     runs.push(run.value);
     // A worker that starts slowly does the work of the first runs during a later one.
-    if (count === cleanRuns && hasNewWrites(run.value.trace, [...idle, ...(runs[0]?.trace ?? [])])) runs.length = 0;
+    if (count === cleanRuns && new Set(runs.map(({ trace }) => sitesOf(trace, idle).filter(isCommit).length)).size > 1)
+      runs.length = 0;
   }
   const unmetLater = await action.unmetExpectation();
   if (unmetLater !== null) return brokenBaseline(unmetLater);
@@ -62,6 +73,30 @@ export async function learnProfile(action: ScenarioAction): Promise<Result<Profi
     runIds: runs.map(({ id }) => id),
     disguised: disguisedCalls(runs, idle, idleMs),
   });
+}
+
+/**
+ * Observes one run of a command. It goes on passing the relay only if it sends several requests, or if it drives no
+ * process and so is the caller itself.
+ */
+async function routeCommand(action: ScenarioAction, idle: Trace, windowMs: number): Promise<void> {
+  const {
+    plan: { check, atomic },
+    tracer,
+  } = action;
+  if (check.type !== 'exec' || atomic === null) return;
+  action.caller = observedCaller;
+  // A command may fail under the tap, or with other ports.
+  const run = await cleanRun(action, windowMs);
+  const requests = run.ok ? tracer.requests.length : 0;
+  const isCaller =
+    run.ok && requests === 0 && tracer.observed.length > 0 && !sitesOf(run.value.trace, idle).some(isCommit);
+  action.caller = isCaller ? commandCaller : requests > 1 ? observedCaller : null;
+  action.hidesRequests = !isCaller && requests === 0 && !isOneCurl(check.command);
+}
+
+function isOneCurl(command: string): boolean {
+  return /^curl\s/.test(command) && !/&&|;|\n|\$\(|--next/.test(command.trim().replace(/'[^']*'/g, ''));
 }
 
 /** Returns the idle calls that came far more often during each run than their idle rate explains. */

@@ -4,6 +4,7 @@ import { invariant } from '../../../base/assert.ts';
 import type { Relay } from '../../../faults/links/relay.ts';
 import { requiresTls } from '../../../faults/protocols/postgres/optional-tls.ts';
 import type { Run } from '../../../run/run.ts';
+import { observedCaller } from '../../../supervisor/participant.ts';
 import { WriteJournal } from '../../atomic/journal.ts';
 import { betweenGroups, type Trace } from '../../call-sites.ts';
 
@@ -18,6 +19,8 @@ export class CallTracer {
   /** Stays empty unless `recordsWrites` is set. */
   readonly journal = new WriteJournal();
   readonly recordsWrites: boolean;
+  /** The calls of an observed command, as of the last `read`. */
+  observed: Trace = [];
   readonly #run: TracedRun;
   /** Ids have nine digits: they fit an INTEGER column, and do not change the size of a request. */
   #lastId = randomInt(100_000_000, 900_000_000);
@@ -56,6 +59,12 @@ export class CallTracer {
     return this.#record(await this.#calls.trace());
   }
 
+  /** The observed calls that are HTTP requests to the application. */
+  get requests(): Trace {
+    const servers = this.#run.participants.flatMap(({ name, process, etcd }) => (process && !etcd ? name : []));
+    return this.observed.filter(({ server, isHttp1 }) => isHttp1 && servers.includes(server));
+  }
+
   nextId(): number {
     return ++this.#lastId;
   }
@@ -79,7 +88,8 @@ export class CallTracer {
 
   #record(all: Trace): Trace {
     const trace = betweenGroups(all, this.#run.participants);
-    if (this.recordsWrites) this.journal.update(trace, all.length);
+    this.observed = all.filter(({ caller }) => caller === observedCaller);
+    if (this.recordsWrites) this.journal.update(trace, all.length, this.requests);
     return trace;
   }
 

@@ -7,6 +7,7 @@ import type { Clock } from '../../../base/ports.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import type { ShellPlace } from '../../../base/shell.ts';
 import type { MemberEndpoint } from '../../../etcd/member-endpoint.ts';
+import { relayedCommand } from '../../../run/command-route.ts';
 import type { Run } from '../../../run/run.ts';
 import { besideRunEnv, withVariables } from '../../../run/variables.ts';
 import type { Observation } from '../../../supervisor/observe/model.ts';
@@ -213,6 +214,14 @@ export class StepContext {
     );
     this.#programs.add(program);
     return program;
+  }
+
+  /** Resolves to a function that starts the command like `startAppending`, as this caller of the relay. */
+  async relayed(command: string, name: string, caller: string): Promise<() => Program> {
+    const { run, stateDir } = this.#options;
+    const relayed = await relayedCommand(command, caller, run.sharedEnvironment(this.#variables()), stateDir, run);
+    // A process that has chosen its own port does not listen behind its address in the relay.
+    return () => this.startAppending(relayed.command, name, { ...relayed.env, ...this.ports.variables });
   }
 
   /** Stops a program, and resolves when all its processes have exited. */
