@@ -410,6 +410,7 @@ const pureFolders = [
     'zap',
   ].map((file) => `src/supervisor/observe/${file}.ts`),
   'src/chaos/atomic',
+  'src/chaos/races',
   'src/chaos/history',
   ...[
     'causes',

@@ -34,6 +34,8 @@ export interface Profile {
   readonly idle: Trace;
   /** The calls that most runs have made. */
   readonly sites: readonly CallSite[];
+  /** The ids of the calls that no run has made after its end. */
+  readonly awaited: ReadonlySet<string>;
   /** The calls that only one run has made. */
   readonly irregular: readonly CallSite[];
   /** The calls that the action makes too, but that no filter can tell from idle ones. */

@@ -9,6 +9,7 @@ import { causesOf } from './evidence/causes.ts';
 import { callKind } from './phases/calls/kind.ts';
 import { faultKind } from './phases/faults/kind.ts';
 import { powerKind } from './phases/power/kind.ts';
+import { raceKind } from './phases/races/kind.ts';
 import { comparisonLines } from './result/write-comparison.ts';
 import { Deadline } from './search/deadline.ts';
 import { Engine, type EngineListener } from './search/engine.ts';
@@ -27,7 +28,7 @@ import { noTotals } from './search/totals.ts';
 import { writeFinding } from './search/write.ts';
 
 /** In the order of their turns. */
-const kinds: readonly PhaseKind[] = [callKind, powerKind, faultKind];
+const kinds: readonly PhaseKind[] = [raceKind, callKind, powerKind, faultKind];
 
 /** The error has the problems in the key `explore`, which only a first run reveals. */
 export async function runSearch(request: SearchRequest): Promise<Result<Redacted<Exploration>, readonly Complaint[]>> {
@@ -143,7 +144,9 @@ function listenerOf({ request, lab, baseline, selection, note }: Search): Engine
         ? comparisonLines(draft.writes)
             .slice(1)
             .map((line) => `  ${line}`)
-        : detailLines(draft);
+        : draft.race
+          ? []
+          : detailLines(draft);
       note([`! seen once, repeating: ${draft.title}  ${draft.file}`, ...details].join('\n'));
       return () => rmSync(draft.file, { force: true });
     },

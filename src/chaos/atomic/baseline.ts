@@ -113,14 +113,14 @@ function requestsOf(
 }
 
 /** A key also expires if another command of the run sets its expiry, as after `INCR`. */
-function withExpiries(run: readonly RunWrite[]): readonly RunWrite[] {
+export function withExpiries(run: readonly RunWrite[]): readonly RunWrite[] {
   const keyOf = ({ server, key }: RunWrite): string => `${server} ${key}`;
   const expiring = new Set(run.filter(({ expires }) => expires).map(keyOf));
   return run.map((write) => (expiring.has(keyOf(write)) ? { ...write, expires: true } : write));
 }
 
 /** A heartbeat rewrites one key, so a write to another key of its table is not background work. */
-function backgroundFilter(idle: Trace): (write: RunWrite) => boolean {
+export function backgroundFilter(idle: Trace): (write: RunWrite) => boolean {
   const nameOf = ({ caller, kind }: RunWrite): string => `${caller} ${kind}`;
   const byName = groupBy(
     writesIn(idle).filter(({ hasId }) => !hasId),

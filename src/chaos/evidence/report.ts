@@ -5,6 +5,7 @@ import { counted } from '../../base/english.ts';
 import { platformText } from '../../base/system/platform.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { WitnessEntry } from '../history/verdict.ts';
+import { raceLines } from '../result/race.ts';
 import {
   type CheckResult,
   checkText,
@@ -66,6 +67,7 @@ ${heading(result, blamed)}
 </header>
 <main>
 ${blamed.length === 0 ? null : html`<section aria-labelledby="why"><h2 id="why">What did not pass</h2>${blamed.slice(0, 1).map((check) => failure(check, result))}${output.map(lastLines)}${blamed.slice(1).map((check) => failure(check, result))}</section>`}
+${result.checks.flatMap(({ race }, at) => (race ? section(`race-${at}`, 'Race', html`<pre>${raceLines(race).join('\n')}</pre>`) : []))}
 ${result.calls === undefined ? null : section('calls', 'Calls', callDiagram(result.calls))}
 ${
   hasRun

@@ -1,7 +1,7 @@
 /** The calls of one run of an action, as results contain them. Pure. */
 
 import { effectText } from '../../faults/calls/call-words.ts';
-import { type CallPhase, phaseOf } from '../../faults/model/call.ts';
+import { type CallPhase, isHold, phaseOf } from '../../faults/model/call.ts';
 import { type CallSite, isCommit } from '../call-sites.ts';
 import { type WriteComparison, writesText } from './write-comparison.ts';
 
@@ -82,7 +82,7 @@ function transactionsOf(sites: readonly CallSite[]): ReadonlyMap<CallSite, numbe
     // A lost request never reaches the server's transaction.
     if (first === undefined || (hasIds && transaction === undefined && effect === undefined)) continue;
     transactions.set(site, first);
-    const isCut = effect !== undefined && !['late', 'before', 'after'].includes(effect.type);
+    const isCut = effect !== undefined && !isHold(effect) && !['late', 'before', 'after'].includes(effect.type);
     const isEnd = transactionEnd.test(label) && !(hasIds && label === 'rollback');
     if (isCut || isEnd || isRolledBack || isCommit(site)) open.delete(link);
   }

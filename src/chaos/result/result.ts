@@ -8,6 +8,7 @@ import type { Milestone } from '../scenario/scenario.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { CallSequence } from './call-sequence.ts';
 import type { DiskResult } from './disk-result.ts';
+import type { Race, RaceCode } from './race.ts';
 import type { AtomicCode, WriteComparison } from './write-comparison.ts';
 import type { WrongAnswers } from './wrong-answers.ts';
 
@@ -131,6 +132,7 @@ export type CheckKind =
   | 'probe'
   | 'action'
   | 'atomic'
+  | 'race'
   | 'process'
   | 'application'
   | 'assertion'
@@ -155,6 +157,7 @@ export type CheckCode =
   // Failed.
   | FailureCode
   | AtomicCode
+  | RaceCode
   | 'crashed'
   | 'hangs'
   | 'crash-loop'
@@ -176,6 +179,7 @@ interface CheckDetails {
   readonly failure?: AttemptFailure | undefined;
   /** What an atomic action has written and left out. */
   readonly writes?: WriteComparison | undefined;
+  readonly race?: Race | undefined;
   /** How long after the heal a probe was back, if it was back too late. */
   readonly backAfterMs?: number;
   /** Set if a probe was watched well past its limit, and did not come back. */

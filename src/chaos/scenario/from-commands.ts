@@ -17,7 +17,7 @@ export interface ActionCommands {
 /** `cwd` leads from the scenario to the folder of the commands, and `procfile` from there to the Procfile. */
 export function scenarioOfCommands(
   { commands, prepare, answers }: ActionCommands,
-  { procfile, cwd = '' }: { readonly procfile: string; readonly cwd?: string },
+  { procfile, cwd = '', races }: { readonly procfile: string; readonly races?: true; readonly cwd?: string },
 ): string {
   const given = givenAnswers(answers);
   const document = new Document({}, { aliasDuplicateObjects: false });
@@ -32,7 +32,7 @@ export function scenarioOfCommands(
       atomic: given.length === 0 || inline(Object.fromEntries(given)),
     });
   }
-  document.set('explore', inline({ only: ['call'] }));
+  document.set('explore', inline({ only: ['call'], ...(races && { races }) }));
   return document.toString({ lineWidth: 0 });
 }
 

@@ -4,6 +4,7 @@ import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { shellWord, shellWords } from '../../base/shell-word.ts';
 import type { CallCommand } from '../../faults/calls/call-words.ts';
+import { isHold } from '../../faults/model/call.ts';
 import { parseFault } from '../../faults/planning/parse.ts';
 import { verbOf } from '../../faults/table.ts';
 import { durationMs } from '../../supervisor/config/value-schemas.ts';
@@ -63,6 +64,9 @@ const companions = {
   on: ['run', 'etcdctl'],
   repeat: ['do'],
   under: ['action'],
+  overlap: ['action'],
+  ids: ['action'],
+  stall: ['action'],
 } as const;
 
 class StepParser {
@@ -113,7 +117,8 @@ class StepParser {
         return this.#complain([...path, 'idle'], 'idle requires a fault that ends', 'add a duration, as in for: 1s');
       return { ...fault, idleMs: durationMs(raw.idle) };
     }
-    if (raw.action !== undefined) return this.#actionStep(raw.action, [raw.under ?? []].flat(), [...path, 'under']);
+    if (raw.action !== undefined)
+      return this.#withOverlap(this.#actionStep(raw.action, [raw.under ?? []].flat(), [...path, 'under']), raw, path);
     if (raw.wait !== undefined) {
       const until = milestones.find((milestone) => milestone === raw.wait);
       if (until !== undefined) return waitFor(until, withinMs);
@@ -147,6 +152,25 @@ class StepParser {
       faults.push(step.command);
     }
     return { type: 'action', name, faults };
+  }
+
+  #withOverlap(step: Action | null, { overlap, ids, stall }: RawStep, path: YamlPath): Action | null {
+    if (step?.type !== 'action') return step;
+    const holds = step.faults.filter(({ effect }) => isHold(effect));
+    if (overlap === undefined)
+      return (ids ?? stall) === undefined
+        ? step
+        : this.#complain(path, 'ids and stall require overlap', `add overlap: ${step.name}`);
+    if (step.faults.length !== 1 || holds[0]?.times !== 1)
+      return this.#complain(
+        [...path, 'overlap'],
+        'overlap requires one fault that holds one call',
+        "add under: call --link 'web>db' --match insert --hold-request",
+      );
+    return {
+      ...step,
+      overlap: { action: overlap, hasSameId: ids === 'same', stallMs: stall === undefined ? null : durationMs(stall) },
+    };
   }
 
   #fault(text: string, time: string | undefined, path: YamlPath): Action | null {

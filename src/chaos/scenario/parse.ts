@@ -17,7 +17,15 @@ import { actionOf } from './parse-action.ts';
 import { loadComplaints, loadOf } from './parse-load.ts';
 import { probeComplaints, probeOf } from './parse-probes.ts';
 import { parseSteps, stepExpectationsOf } from './parse-steps.ts';
-import { type AppPlan, type ClusterPlan, type Expectations, promises, type Scenario } from './scenario.ts';
+import {
+  type AppPlan,
+  type ClusterPlan,
+  type Expectations,
+  isRacePattern,
+  promises,
+  type Scenario,
+  withRaces,
+} from './scenario.ts';
 import { knownKeys, type RawScenario, scenarioSchema, stepsError } from './schema.ts';
 import { explainSlips } from './slips.ts';
 import { limitMs } from './value-schemas.ts';
@@ -133,15 +141,17 @@ function exploreOf({
   except = [],
   notData = [],
   failOnNotes,
+  races = only.some(isRacePattern),
   hold,
 }: NonNullable<RawScenario['explore']>): Scenario['explore'] {
-  return {
+  const explore: Scenario['explore'] = {
     only,
     except,
     notData,
     holdMs: hold === undefined ? null : durationMs(hold),
     ...(failOnNotes && { failsOnNotes: true }),
   };
+  return races ? withRaces(explore) : explore;
 }
 
 function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {

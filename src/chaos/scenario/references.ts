@@ -132,7 +132,8 @@ function* actionComplaints({ actions, setup, steps }: Scenario, run: Scope): Gen
   for (const { action, path } of leavesOf([...setup, ...steps])) {
     if (action.type !== 'action') continue;
     const at = { path: [...path, 'action'], target: 'value' } as const;
-    if (!names.includes(action.name)) yield { ...at, message: `there is no action ${action.name}`, hint };
+    for (const name of new Set([action.name, action.overlap?.action ?? action.name]))
+      if (!names.includes(name)) yield { ...at, message: `there is no action ${name}`, hint };
     if (path[0] === 'setup')
       yield { ...at, message: 'setup runs before the application starts', hint: 'move the action to steps' };
     for (const message of action.faults.flatMap(
@@ -189,7 +190,7 @@ function* patternWarnings({ explore }: Scenario, { participants }: Scope): Gener
       const words = pattern.split(/\s+/);
       const unknown = words.find((word) => /^[a-z][\w-]*$/i.test(word) && !known.includes(word));
       // The label of a call and the name of a file can have any word.
-      if (unknown === undefined || words.some((word) => /^(?:call|--(?:before|file|during|keep))$/.test(word)))
+      if (unknown === undefined || words.some((word) => /^(?:call|race|--(?:before|file|during|keep))$/.test(word)))
         continue;
       const message = `explore.${key}: ${unknown} is not a fault or a process`;
       yield { path: ['explore', key, index], target: 'value', message, hint: `there are ${names.join(', ')}` };

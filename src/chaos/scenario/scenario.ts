@@ -49,6 +49,7 @@ export interface ExplorePlan {
   readonly except: readonly string[];
   /** The paths, services and addresses that trials may use at the same time. */
   readonly notData: readonly string[];
+  readonly hasRaces?: true;
   readonly failsOnNotes?: true;
   /** How long a fault lasts. Null leaves it to the limits of the scenario. */
   readonly holdMs: number | null;
@@ -118,6 +119,14 @@ export interface ActionPlan {
   /** A command that runs before each run, with the same id. */
   readonly prepare: string | null;
   readonly atomic: AtomicPlan | null;
+}
+
+/** A second run, which starts while a fault holds the first. */
+export interface Overlap {
+  readonly action: string;
+  readonly hasSameId: boolean;
+  /** The first run also stops renewing its lock, and the second gets this long to take it. Null if it does not. */
+  readonly stallMs: number | null;
 }
 
 export interface AtomicPlan extends Answers {
@@ -220,7 +229,12 @@ export type Action =
   /** `line` has the arguments of `etcdctl`, in shell syntax. */
   | { readonly type: 'etcdctl'; readonly line: string; readonly withinMs: number; readonly on?: Addressee }
   /** Runs an entry of `actions`. The faults last only for this step. */
-  | { readonly type: 'action'; readonly name: string; readonly faults: readonly CallCommand[] }
+  | {
+      readonly type: 'action';
+      readonly name: string;
+      readonly faults: readonly CallCommand[];
+      readonly overlap?: Overlap;
+    }
   | { readonly type: 'repeat'; readonly times: number; readonly steps: readonly Step[] }
   /** One of the steps. */
   | { readonly type: 'random'; readonly steps: readonly Step[] }
@@ -274,4 +288,14 @@ export interface Expectations extends StepExpectations {
   readonly oneLeader: OneLeader | null;
   /** The longest time that may pass without an acknowledged write, or null for no limit. */
   readonly writeGapMs: number | null;
+}
+
+export function isRacePattern(pattern: string): boolean {
+  return pattern.trim().split(/\s+/)[0] === 'race';
+}
+
+/** Adds the races to whatever `only` has chosen, unless it chooses among them. */
+export function withRaces(explore: ExplorePlan): ExplorePlan {
+  const { only } = explore;
+  return { ...explore, hasRaces: true, only: only.length === 0 || only.some(isRacePattern) ? only : [...only, 'race'] };
 }

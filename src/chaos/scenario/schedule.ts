@@ -9,6 +9,7 @@ import { formatMs } from '../../faults/model/words.ts';
 import { formatFault } from '../../faults/planning/parse.ts';
 import { targetsOf } from '../../faults/planning/plan.ts';
 import type { FaultCommand } from '../../faults/table.ts';
+import type { Overlap } from './scenario.ts';
 import {
   type Action,
   type Addressee,
@@ -88,7 +89,7 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
     case 'etcdctl':
       return planned(`etcdctl ${action.line}${onText(action)}`, action);
     case 'action':
-      return planned(actionText(action.name, action.faults.map(formatFault)), action);
+      return planned(actionText(action.name, action.faults.map(formatFault), action.overlap), action);
     case 'repeat': {
       const rounds = Array.from({ length: action.times }, (_, at) => {
         const round = planned(`round ${at + 1} of ${action.times}`, { type: 'sequence', steps: planAll(action.steps) });
@@ -111,8 +112,11 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
   }
 }
 
-export function actionText(name: string, faults: readonly string[]): string {
-  return `action ${name}${faults.length === 0 ? '' : ` under ${faults.join(' and ')}`}`;
+export function actionText(name: string, faults: readonly string[], overlap?: Overlap): string {
+  const second =
+    overlap &&
+    `, overlapped by ${overlap.action} with ${overlap.hasSameId ? 'the same id' : 'another id'}${overlap.stallMs === null ? '' : ' after its lock has ended'}`;
+  return `action ${name}${faults.length === 0 ? '' : ` under ${faults.join(' and ')}`}${second ?? ''}`;
 }
 
 function onText({ on }: { readonly on?: Addressee }): string {

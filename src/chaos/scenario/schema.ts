@@ -139,6 +139,17 @@ const stepKeys = {
     .union([text(underError), z.array(text(underError)).min(1, { error: underError })], { error: underError })
     .optional()
     .describe('With action: faults at its calls. Afterwards expect must hold, and the action must work again'),
+  overlap: words(
+    'With action: runs this action while the fault of under holds the first',
+    'expected the name of an action',
+  ).optional(),
+  ids: z
+    .enum(['same', 'different'], { error: 'expected same or different' })
+    .optional()
+    .describe('With overlap: whether both runs get one CLUSTERCTL_ACTION_ID (default different)'),
+  stall: duration(
+    'With overlap: the first run stops renewing its lock, and the second gets this long to take it',
+  ).optional(),
   within: duration(
     'The timeout of a wait (default 10s, or 1m for recovered), or of run or etcdctl (default 1m)',
   ).optional(),
@@ -352,6 +363,7 @@ const exploreSchema = z
       notData: z
         .array(text(notDataError), { error: notDataError })
         .describe('Paths, services and addresses that trials may use at the same time'),
+      races: z.boolean({ error: 'expected true or false' }).describe('Also overlap two runs of the actions'),
       failOnNotes: z
         .boolean({ error: flagError })
         .describe('Fails on a power failure that does harm only in the first start, or only with --strict'),

@@ -134,7 +134,7 @@ export class Findings {
 /** `fileOf` returns the path for a scenario with this name. */
 export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string) => string): Finding {
   const { trial, symptom, ran, runs, failures, isRepeated } = failure;
-  const { check, detail, type, kind, writes } = symptom;
+  const { check, detail, type, kind, writes, race } = symptom;
   const { name, ...text } = phase.wording.explain(failure);
   // A busy machine can make an application miss a time limit once. It does not explain a crash or wrong data.
   const mayBeSlowness =
@@ -142,6 +142,7 @@ export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string)
     type === 'recovery' ||
     kind === 'action' ||
     kind === 'atomic' ||
+    kind === 'race' ||
     symptom.failure?.code === 'timeout';
   return {
     ...text,
@@ -154,6 +155,7 @@ export function findingOf(failure: Failure, phase: Phase, fileOf: (name: string)
     repeated: isRepeated,
     file: fileOf(name),
     evidence: ran.evidence,
+    ...(race && { race }),
     ...(writes && { writes, accept: answersLine(writes.answers) }),
     ...(ran.result.calls && { calls: ran.result.calls }),
   };

@@ -20,6 +20,8 @@ export interface Script {
   readonly steps: readonly WrittenStep[];
   /** Is added to the setup of the file. */
   readonly setup?: readonly WrittenStep[];
+  /** A phase will overlap actions on its stack, although no step says so. */
+  readonly hasRaces?: boolean;
   readonly listsFileCalls?: boolean;
   /** Leaves out the load and the probes for outages, which make calls too. */
   readonly isQuiet?: boolean;
@@ -29,7 +31,7 @@ export interface Script {
 
 export type LiveStack = Pick<
   Actions,
-  'participants' | 'hasEnded' | 'profile' | 'lateProfile' | 'trial' | 'bypasses' | 'atomicCheck'
+  'participants' | 'hasEnded' | 'profile' | 'lateProfile' | 'trial' | 'overlap' | 'bypasses' | 'atomicCheck'
 >;
 
 /** Returns the last trial of a running stack as a run of its own, with this violation or with none. */

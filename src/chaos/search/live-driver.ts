@@ -53,7 +53,7 @@ export class LiveDriver implements Driver {
   readonly #findings: Findings;
   #startProblem: string | null = null;
   #failedStarts = 0;
-  #hasWatched = false;
+  #hasWatched: boolean;
   /** Is false once a repair has come late. */
   #sharesWaits = true;
   /** How long the last stack took until it could run a trial. */
@@ -65,6 +65,7 @@ export class LiveDriver implements Driver {
   constructor(phase: LivePhase, options: DriverOptions) {
     const { lab, deadline, selection, listener } = options;
     this.phase = phase;
+    this.#hasWatched = phase.watch === undefined;
     this.#options = options;
     this.ledger = new Ledger(phase, selection);
     // Nothing has shown yet that two stacks work side by side.
@@ -180,7 +181,7 @@ export class LiveDriver implements Driver {
     const { phase } = this;
     const { deadline } = this.#options;
     if (first === undefined) return false;
-    if (next === undefined || !phase.canShareWait(next.trial) || deadline.leftMs() < phase.watchMs) return true;
+    if (next === undefined || !phase.canShareWait?.(next.trial) || deadline.leftMs() < phase.watchMs) return true;
     return deadline.clock.monotonicMs() + phase.expectedMs(next.trial) - first.toMs > gatheringShare * phase.watchMs;
   }
 
@@ -211,7 +212,7 @@ export class LiveDriver implements Driver {
 
   async #watch(stack: LiveStack): Promise<void> {
     this.#begin(`watching for ${this.phase.watchName}`);
-    const added = this.ledger.add(await this.phase.watch(stack));
+    const added = this.ledger.add((await this.phase.watch?.(stack)) ?? []);
     this.#hasWatched = !stack.hasEnded;
     if (added.length > 0) this.#options.onPlan(this.phase.wording.announce(added));
   }
@@ -226,7 +227,7 @@ export class LiveDriver implements Driver {
     const performed = await this.phase.perform(
       stack,
       entry.trial,
-      this.#sharesWaits && this.phase.canShareWait(entry.trial),
+      this.#sharesWaits && this.phase.canShareWait?.(entry.trial),
     );
     if (stack.hasEnded) return;
     const failed = performed.violation === undefined ? null : snapshot(performed.violation);
@@ -255,7 +256,7 @@ export class LiveDriver implements Driver {
       runs.every((ran) => keyOf(ran) === keyOf(failed)),
     );
     this.#begin('waiting for repairs');
-    this.#sharesWaits = !stack.hasEnded && (await this.phase.settle(stack, isRepeatable)) && !stack.hasEnded;
+    this.#sharesWaits = !stack.hasEnded && (await this.phase.settle?.(stack, isRepeatable)) === true && !stack.hasEnded;
     for (const attempt of attempts) {
       const { entry, violation } = attempt;
       if (this.#sharesWaits)

@@ -168,16 +168,16 @@ export interface LivePhase<Move = unknown> extends CommonPhase<Move> {
   /** Is called at the start of each stack. Resolves to the new trials. */
   learn(stack: LiveStack): Promise<readonly Proposal<Move>[]>;
   /** Looks for further trials, which takes `watchMs`. Is called once, after the essential trials. A pass requires it. */
-  watch(stack: LiveStack): Promise<readonly Proposal<Move>[]>;
+  watch?(stack: LiveStack): Promise<readonly Proposal<Move>[]>;
   readonly watchMs: number;
   /** What `watch` looks for. */
   readonly watchName: string;
   /** With `sharesWait`, it does not wait for the application to repair its data. */
   perform(stack: LiveStack, trial: readonly Move[], sharesWait?: boolean): Promise<Performed<Move>>;
   /** Whether a trial may run while earlier ones wait for their repairs. */
-  canShareWait(trial: readonly Move[]): boolean;
+  canShareWait?(trial: readonly Move[]): boolean;
   /** Waits once for all pending trials, for up to `watchMs`. Resolves to whether their results stand. */
-  settle(stack: LiveStack, isRepeatable: boolean): Promise<boolean>;
+  settle?(stack: LiveStack, isRepeatable: boolean): Promise<boolean>;
   /** Estimates how long a stack takes after these moves, to watch and check for late damage. */
   closingMs(history: readonly Move[]): number;
 }

@@ -9,6 +9,7 @@ import { callDiagram } from '../evidence/call-diagram.ts';
 import { outputTitle } from '../evidence/causes.ts';
 import { type Content, html, type Markup, trusted } from '../evidence/markup.ts';
 import { reportStyle } from '../evidence/report-style.ts';
+import { raceLines } from '../result/race.ts';
 import type { Question } from '../result/write-comparison.ts';
 import { comparisonLines, questionLines } from '../result/write-comparison.ts';
 import { answersLine } from '../scenario/answers.ts';
@@ -100,7 +101,7 @@ function findingSection(finding: Finding, at: number, trials: readonly TrialResu
   );
   const cause = causeLines(finding);
   return html`<section class="finding"><h3 id="finding-${at}">${title}</h3>
-${finding.writes === undefined ? html`<p>${detail}</p>` : null}
+${(finding.writes ?? finding.race) === undefined ? html`<p>${detail}</p>` : null}
 ${cause.length === 0 ? null : html`<pre>${cause.join('\n')}</pre>`}
 ${finding.calls === undefined ? null : callDiagram(finding.calls)}
 <p class="note"><code>${faults}</code> · failed runs: ${rateText(finding)} · <code>${file}</code> · ${linked(evidence, 'evidence')}</p>
@@ -117,9 +118,11 @@ function causeLines({
   calls,
   writes = calls?.writes,
   accept,
+  race,
 }: Finding): readonly string[] {
   const width = Math.max(0, ...log.map(({ name }) => name.length));
   return [
+    ...(race === undefined ? [] : raceLines(race)),
     ...(writes === undefined ? [] : comparisonLines(writes)),
     ...(accept === undefined || writes?.isOwnData ? [] : [`if that is intended: ${accept}`]),
     ...(response === undefined || detail.endsWith(`: ${response}`) ? [] : [`response: ${response}`]),
@@ -185,5 +188,7 @@ export function findingLine(finding: Finding): string {
 
 /** Returns the indented lines below the title of a finding. */
 export function detailLines(finding: Finding): readonly string[] {
-  return [...(finding.writes === undefined ? [finding.detail] : []), ...causeLines(finding)].map((line) => `  ${line}`);
+  return [...((finding.writes ?? finding.race) === undefined ? [finding.detail] : []), ...causeLines(finding)].map(
+    (line) => `  ${line}`,
+  );
 }

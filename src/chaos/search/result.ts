@@ -3,6 +3,7 @@
 import { counted } from '../../base/english.ts';
 import type { CallPhase } from '../../faults/model/call.ts';
 import type { CallSequence } from '../result/call-sequence.ts';
+import type { Race } from '../result/race.ts';
 import type { CheckResult, Outcome, ScenarioResult } from '../result/result.ts';
 import type { Question, WriteComparison } from '../result/write-comparison.ts';
 import { questionLines } from '../result/write-comparison.ts';
@@ -56,6 +57,7 @@ export interface Finding extends Explanation {
   readonly isNote?: true;
   /** The calls of the action, if the faults were at its calls. */
   readonly calls?: CallSequence;
+  readonly race?: Race;
   readonly writes?: WriteComparison;
   /** The key or the flags with which `writes` would pass. */
   readonly accept?: string;
@@ -84,7 +86,7 @@ export interface TrialResult {
   readonly description: string;
   /** For a single fault at a call: the number of the call in `actions`, and the effect. */
   readonly call?: { readonly number: number; readonly effect: string; readonly phase: CallPhase };
-  readonly phase: 'call' | 'single' | 'pair' | 'sequence' | 'power';
+  readonly phase: 'call' | 'single' | 'pair' | 'sequence' | 'power' | 'race';
   readonly essential: boolean;
   readonly outcome: Outcome | 'not-tried';
   readonly detail: string;

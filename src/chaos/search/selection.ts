@@ -2,6 +2,7 @@
 import { crc32 } from '../../base/crc32.ts';
 import { suggest } from '../../base/suggest.ts';
 import type { ExplorePlan, Scenario } from '../scenario/scenario.ts';
+import { isRacePattern } from '../scenario/scenario.ts';
 
 /** The ways to name a fault. A pattern matches if one of these texts has all its words. */
 export type Terms = readonly string[];
@@ -66,7 +67,11 @@ function wordsOf(text: string): readonly string[] {
 
 export function triesOnlyCalls(scenario: Scenario): boolean {
   const { only, except } = scenario.explore;
-  return only.length > 0 && only.every((pattern) => isCallPattern(pattern, scenario)) && !except.includes('call');
+  return (
+    only.length > 0 &&
+    only.every((pattern) => isCallPattern(pattern, scenario) || isRacePattern(pattern)) &&
+    !except.includes('call')
+  );
 }
 
 /** Whether a pattern of `only` or `except` is about calls, which are not known before the sweep. */

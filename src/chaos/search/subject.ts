@@ -98,7 +98,18 @@ function readyProbes(scenario: Scenario, plan: RunPlan): ReadonlyMap<string, obj
 /** Returns an ordinary scenario. */
 export function scenarioText(
   { text, scenario, awaitCalls = [] }: Subject,
-  { steps, setup = [], listsFileCalls, seed, cwd, settleMs, isQuiet = false, comment = [], mayRemain = [] }: Additions,
+  {
+    steps,
+    setup = [],
+    listsFileCalls,
+    hasRaces,
+    seed,
+    cwd,
+    settleMs,
+    isQuiet = false,
+    comment = [],
+    mayRemain = [],
+  }: Additions,
 ): string {
   const document = documentOf(text);
   const { contents } = document;
@@ -129,6 +140,7 @@ export function scenarioText(
   if (!isQuiet && (awaitCalls === true || awaitCalls.length > 0) && !document.has('awaitCalls'))
     document.set('awaitCalls', document.createNode(awaitCalls === true ? 'true' : awaitCalls, { flow: true }));
   for (const key of ['name', 'explore', 'steps', 'passwordsFrom']) document.delete(key);
+  if (hasRaces) document.setIn(['explore', 'races'], 'true');
   const added = { cwd, seed: String(seed), fair: 'true', steps: nodes };
   for (const [key, value] of Object.entries(added)) document.set(key, document.createNode(value));
   const heading = comment.flatMap((line) => plainText(line).split('\n')).map((line) => `# ${line}\n`);

@@ -1,5 +1,6 @@
 /** Says in which ways a run has failed, so that the failures of two runs can be compared. Pure. */
 
+import { raceTitles } from '../result/race.ts';
 import type { CheckResult, ScenarioResult } from '../result/result.ts';
 import { comparisonKey } from '../result/write-comparison.ts';
 
@@ -8,7 +9,7 @@ const types = ['crash', 'promise', 'outage', 'recovery'] as const;
 /** How many leading words identify a forbidden line. Later words tend to be data. */
 const lineWords = 5;
 
-export interface Symptom extends Pick<CheckResult, 'kind' | 'code' | 'failure' | 'when' | 'writes'> {
+export interface Symptom extends Pick<CheckResult, 'kind' | 'code' | 'failure' | 'when' | 'writes' | 'race'> {
   readonly type: (typeof types)[number];
   /** The name of the check that has failed. */
   readonly check: string;
@@ -41,7 +42,7 @@ export function symptomsOf({ checks, steps, topology }: ScenarioResult): readonl
 }
 
 function symptomOf(result: Omit<CheckResult, 'coverage' | 'witness'>, processes: ReadonlySet<string>): Symptom {
-  const { name: check, kind, code, detail, failure, when, writes, line = '' } = result;
+  const { name: check, kind, code, detail, failure, when, writes, race, line = '' } = result;
   const name = result.subject ?? 'app';
   const symptom = (type: Symptom['type'], subject: string, says: string, key = says) => ({
     type,
@@ -62,6 +63,8 @@ function symptomOf(result: Omit<CheckResult, 'coverage' | 'witness'>, processes:
     const says = `${entry} ${code === 'crash-loop' ? 'keeps crashing after' : 'crashes when'}`;
     return { ...symptom('crash', entry, says, entry.replace(/\d+$/, '')), process: name };
   }
+  if (race !== undefined)
+    return { ...symptom('promise', check, `${raceTitles[race.code]} when`, `${check} ${race.targets[0]}`), race };
   if (writes !== undefined)
     return { ...symptom('promise', check, `${writes.title} when`, `${check} ${comparisonKey(writes)}`), writes };
   if (kind === 'recovery') return symptom('recovery', check, 'the processes do not recover after');

@@ -19,6 +19,7 @@ import { quietPlan, redactorOf } from '../../chaos/runner/options/secrets.ts';
 import { answersFlags, answersLine } from '../../chaos/scenario/answers.ts';
 import { actionsFile, scenarioOfCommands } from '../../chaos/scenario/from-commands.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
+import { withRaces } from '../../chaos/scenario/scenario.ts';
 import { calledHosts, configuredHosts } from '../../chaos/search/other-hosts.ts';
 import { baselineLines, closingLines } from '../../chaos/search/report.ts';
 import { type Exploration, extentText, suitesOf } from '../../chaos/search/result.ts';
@@ -53,6 +54,7 @@ const passwordWarning = `--action contains a credential, which found scenarios m
 
 const ownFlags = {
   ...actionFlags,
+  races: switchFlag('Also overlap two runs of the actions'),
   for: durationFlag('End the search after this time (default 10m)'),
   out: textFlag(`Write scenarios into this folder (default ${outDefault})`, { type: 'folders' }),
   jobs: numberFlag('Run so many trials at once (default: by CPU use)', 1, 64),
@@ -92,10 +94,13 @@ export const command = defineCommand({
     const plan = await quietPlan(given.value, given.value.flags);
     const subject = completed(given.value, plan);
     if (!subject.ok) return refuse(subject.error);
+    const explore = flags.races ? withRaces(subject.value.scenario.explore) : subject.value.scenario.explore;
+    if (explore.hasRaces && subject.value.scenario.actions.length === 0)
+      return misused('races are between two runs of actions: pass --action, or add actions to the scenario');
     const folder = prepareFolders(flags);
     if (!folder.ok) return refuse([folder.error]);
     // Errors are reported at their positions in the user's original file.
-    const scenario = { ...subject.value.scenario, problemsOf: given.value.scenario.problemsOf };
+    const scenario = { ...subject.value.scenario, explore, problemsOf: given.value.scenario.problemsOf };
     return search({ ...subject.value, scenario }, redactorOf(given.value, plan), plan, folder.value, flags);
   },
 });

@@ -72,7 +72,11 @@ export const command = defineCommand({
 
 function actionsText(file: string, flags: Values<typeof actionFlags> & { readonly procfile: string | null }): string {
   const procfile = flags.procfile ?? flags.fileDefaults.procfile ?? defaultProcfile;
-  const text = scenarioOfCommands(actionCommandsOf(flags), { procfile, cwd: relative(dirname(file), '.') });
+  const text = scenarioOfCommands(actionCommandsOf(flags), {
+    procfile,
+    races: true,
+    cwd: relative(dirname(file), '.'),
+  });
   return `# yaml-language-server: $schema=./${schemaFile}\n${text}`;
 }
 

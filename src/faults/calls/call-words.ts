@@ -44,6 +44,8 @@ const effects = [
   'status-after',
   'before',
   'after',
+  'hold-request',
+  'hold-response',
 ] as const;
 const sizePattern = /^\d+(?::\d+)?$/;
 
@@ -66,6 +68,8 @@ export const callFlags = {
   'status-after': { takes: 'value', valueName: 'CODE', summary: 'Replace the response with this HTTP status' },
   before: { takes: 'value', valueName: 'FAULT', summary: 'Inject this fault while the request is held' },
   after: { takes: 'value', valueName: 'FAULT', summary: 'Inject this fault while the response is held' },
+  'hold-request': { summary: 'Hold the request until the fault is healed' },
+  'hold-response': { summary: 'Hold the response until the fault is healed' },
 } as const satisfies Flags;
 
 const labelField = orElse(text(/./, 'a label such as commit'), undefined);
@@ -85,6 +89,8 @@ export const callFields: Fields<Omit<CallCommand, 'type'>> = {
     'lose-request': {},
     'lose-response': {},
     close: {},
+    'hold-request': {},
+    'hold-response': {},
     'kill-caller': {},
     late: { delayMs: numberFrom(1, delayMaxMs) },
     status: { status: integerFrom(400, 599), retryAfterSeconds: orNull(integerFrom(0, countMax)) },
@@ -206,6 +212,10 @@ export function effectText(effect: CallEffect): string {
       return 'request lost';
     case 'lose-response':
       return 'response lost';
+    case 'hold-request':
+      return 'request held';
+    case 'hold-response':
+      return 'response held';
     case 'close':
       return 'closed without a response';
     case 'status-after':

@@ -1,6 +1,8 @@
 /** Finds the calls on one connection of the relay, and carries out the effects of the rules that hit them. */
 
+import { timerMsMax } from '../../base/ports.ts';
 import type { CallHead, CallRecord, CallRule } from '../model/call.ts';
+import { isHold } from '../model/call.ts';
 import type { Direction } from '../model/link-backend.ts';
 import type { CallDecoder, Command, CommandReader, Mark } from '../protocols/decoder.ts';
 import { Http1Decoder } from '../protocols/http/http1-decoder.ts';
@@ -35,7 +37,7 @@ export interface CallHooks {
 const ticketWaitMs = 30;
 
 export class CallInterceptor {
-  readonly #ends: Pick<CallRecord, 'caller' | 'server'>;
+  readonly #ends: Pick<CallRecord, 'caller' | 'server' | 'connection'>;
   readonly #wire: Wire;
   readonly #hooks: CallHooks;
   readonly #recorder: WriteRecorder | undefined;
@@ -62,7 +64,7 @@ export class CallInterceptor {
     hooks: CallHooks,
     recorder?: WriteRecorder,
   ) {
-    this.#ends = { caller, server };
+    this.#ends = { caller, server, connection: hooks.ledger.nextConnection() };
     this.#wire = wire;
     this.#hooks = hooks;
     this.#recorder = recorder;
@@ -131,7 +133,7 @@ export class CallInterceptor {
     return this.#commandReader?.up(chunk, this.#decoder !== null);
   }
 
-  /** Sends the late responses of one rule now, or those of all rules. */
+  /** Sends the late and held messages of one rule now, or those of all rules. */
   endDelays(ruleId?: number): void {
     for (const [end, id] of this.#delays) if (id === (ruleId ?? id)) end();
   }
@@ -189,7 +191,10 @@ export class CallInterceptor {
       this.#isDiscarding[direction] = true;
       closing = this.#afterOutcome(() => this.#wire.reset(direction));
     }
-    const delay = effect.type === 'late' ? this.#delay(rule.id, effect.delayMs) : null;
+    const delay =
+      effect.type === 'late' || isHold(effect)
+        ? this.#delay(rule.id, 'delayMs' in effect ? effect.delayMs : timerMsMax)
+        : null;
     await Promise.all([this.#hooks.onHit(rule, this.#ends.caller), delay, closing]);
     release();
     if (this.#hooks.ledger.finish(rule)) this.#hooks.onSpent(rule);

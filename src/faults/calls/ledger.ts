@@ -40,6 +40,7 @@ export class CallLedger {
   readonly #writeBudget = { remaining: 0 };
   #traceStartMs = 0;
   #epoch = 0;
+  #connections = 0;
 
   constructor(random: Random, nowMs: () => number) {
     this.#random = random;
@@ -49,6 +50,10 @@ export class CallLedger {
   /** Changes whenever a trace or a rule begins to count. */
   get epoch(): number {
     return this.#epoch;
+  }
+
+  nextConnection(): number {
+    return ++this.#connections;
   }
 
   hideCredentials(text: string): string {

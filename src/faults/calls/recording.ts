@@ -21,11 +21,12 @@ export class WriteRecording {
   readonly #tlsCallers: readonly string[];
 
   /** See `RelayCalls.recordWrites`. */
-  constructor(ledger: CallLedger, firstActionId: number, tlsCallers: readonly string[]) {
+  constructor(ledger: CallLedger, firstActionId: number, tlsCallers: readonly string[], comparesColumns = false) {
     this.#ledger = ledger;
     this.#context = new WriteContext(randomBytes(16).toString('hex'), firstActionId, (text) =>
       ledger.hideCredentials(text),
     );
+    this.#context.comparesColumns = comparesColumns;
     this.#tlsCallers = tlsCallers;
   }
 

@@ -3,6 +3,7 @@ import { ok } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { type CallCommand, callFields, callFlags, callText, callWords, parseCall } from '../calls/call-words.ts';
 import { defineRelayFault } from '../links/on-links.ts';
+import { isHold } from '../model/call.ts';
 import { hitBy, rulesOn, specifiedLinks } from '../model/link-resolver.ts';
 import { retargetLinks } from '../model/link-words.ts';
 import { relayOf } from '../model/tools.ts';
@@ -26,7 +27,7 @@ export const call = defineRelayFault<CallCommand>({
   },
   // The sweep aims these at the calls of actions.
   samples: [],
-  harm: ({ effect }) => (effect.type === 'late' ? 'slows' : 'resets'),
+  harm: ({ effect }) => (effect.type === 'late' || isHold(effect) ? 'slows' : 'resets'),
   plan(command, resolver) {
     const chosen = specifiedLinks(command.links, resolver);
     if (!chosen.ok) return chosen;

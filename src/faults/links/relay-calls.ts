@@ -36,8 +36,12 @@ export class RelayCalls {
    * Adds `CallWrites` to the traced calls of all later connections, and declines PostgreSQL's optional TLS on loopback,
    * except for `tlsCallers`. The ids of actions count up from `firstActionId`. Rejects if the relay has failed.
    */
-  async recordWrites(firstActionId: number, tlsCallers: readonly string[] = []): Promise<void> {
-    valueOrThrow(await this.#proxy.ask('recordWrites', firstActionId, tlsCallers));
+  async recordWrites(
+    firstActionId: number,
+    tlsCallers: readonly string[] = [],
+    comparesColumns = false,
+  ): Promise<void> {
+    valueOrThrow(await this.#proxy.ask('recordWrites', firstActionId, tlsCallers, comparesColumns));
   }
 
   /** Rejects if the relay has failed. */

@@ -26,6 +26,8 @@ export interface CallHead extends Operation {
 export interface CallRecord extends CallHead {
   readonly caller: string;
   readonly server: string;
+  /** Equal for the calls of one connection. */
+  readonly connection?: number;
   /** The label of the previous call on the same connection, or null. */
   readonly previous: string | null;
   /** Like `requestBytes`. Null until the response has begun. */
@@ -46,6 +48,8 @@ export interface TracedCall extends Readonly<CallRecord>, CallWrites {
 
 export type CallEffect =
   | { readonly type: 'lose-request' | 'lose-response' | 'close' | 'kill-caller' }
+  /** Holds the message, and all behind it on its connection, until the fault is healed. */
+  | { readonly type: 'hold-request' | 'hold-response' }
   | { readonly type: 'late'; readonly delayMs: number }
   | { readonly type: 'status'; readonly status: number; readonly retryAfterSeconds: number | null }
   /** Replaces the response, as a gateway does that has given up on the server. */
@@ -84,7 +88,13 @@ export interface CallRule extends CallFault {
 
 /** A rule counts the requests or the responses of matching calls, depending on which it acts on. */
 export function phaseOf({ type }: CallEffect): CallPhase {
-  return type === 'lose-request' || type === 'status' || type === 'before' ? 'request' : 'response';
+  return type === 'lose-request' || type === 'hold-request' || type === 'status' || type === 'before'
+    ? 'request'
+    : 'response';
+}
+
+export function isHold({ type }: CallEffect): boolean {
+  return type === 'hold-request' || type === 'hold-response';
 }
 
 export function needsHttp1({ type }: CallEffect): boolean {

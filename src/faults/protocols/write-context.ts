@@ -7,10 +7,15 @@ import { remember } from './remember.ts';
 
 const actionIdRange = 1_000_000;
 const actionIdsMax = 16;
+/** ISO 8601, the same without separators, or a Unix time from 2020 to 2049 in seconds or a fraction of them. */
+const time =
+  /^["']?(?:\d{4}-\d\d-\d\d[ T]\d\d:\d\d[\d:. +Z-]*|20\d{12}|(?:1[6-9]|2[0-4])\d{8}(?:\d{3}){0,3}(?:\.\d+)?)["']?$/;
 const nameCharsMax = 200;
 
 /** All texts are in Latin-1, with one character for each byte. */
 export class WriteContext {
+  /** Whether writes get `columnValues`, which costs a hash for each column. */
+  comparesColumns = false;
   readonly #salt: string;
   readonly #firstActionId: number;
   readonly #hideCredentials: (text: string) => string;
@@ -26,6 +31,15 @@ export class WriteContext {
   digest(values: readonly string[]): Digest {
     const text = values.map((value) => `${value.length}:${value}`).join('');
     return createHash('sha256').update(this.#salt).update(text, 'latin1').digest('base64url');
+  }
+
+  /** Each column comes with the parts of its value. A key of etcd or Redis has one column, without a name. */
+  columnValues(
+    columns: () => readonly (readonly [name: string, parts: readonly string[]])[],
+  ): Pick<Write, 'columnValues'> {
+    if (!this.comparesColumns) return {};
+    const compared = columns().filter(([, parts]) => !parts.some((part) => time.test(part)));
+    return { columnValues: compared.map(([name, parts]) => [this.name(name), this.digest(parts)]) };
   }
 
   /** Returns the ids of actions that occur in these values, after the `known` ones. */

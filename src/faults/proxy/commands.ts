@@ -18,7 +18,7 @@ export interface ProxyCommands {
   addCallRule(rule: CallRule): void;
   removeCallRule(id: number): void;
   hideCredentials(values: readonly string[]): void;
-  recordWrites(firstActionId: number, tlsCallers: readonly string[]): Promise<void>;
+  recordWrites(firstActionId: number, tlsCallers: readonly string[], comparesColumns?: boolean): Promise<void>;
   tlsFallbacks(): readonly TlsFallback[];
   startTrace(): readonly TracedCall[];
   trace(): readonly TracedCall[];

@@ -74,9 +74,9 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     hideCredentials(values) {
       ledger.credentials = values;
     },
-    async recordWrites(firstActionId, tlsCallers) {
+    async recordWrites(firstActionId, tlsCallers, comparesColumns) {
       const { WriteRecording } = await import('../calls/recording.ts');
-      proxy.recording = new WriteRecording(ledger, firstActionId, tlsCallers);
+      proxy.recording = new WriteRecording(ledger, firstActionId, tlsCallers, comparesColumns);
     },
     tlsFallbacks: () => proxy.recording?.tlsFallbacks ?? [],
     startTrace: () => ledger.startTrace(),

@@ -228,3 +228,13 @@ describe('the keys of a check', () => {
     expect(problems(text).join()).toContain(message);
   });
 });
+
+it.each([
+  ['ids: same', 'ids and stall require overlap'],
+  ['overlap: a', 'overlap requires one fault that holds one call'],
+  ['overlap: a, under: call --link web=db --close', 'overlap requires one fault that holds one call'],
+])('refuses an action step with %s', (keys, message) => {
+  expect(parseScenario('a.yaml', `actions: { a: { exec: a } }\nsteps: [{ action: a, ${keys} }]`)).toMatchObject({
+    error: [{ message }],
+  });
+});

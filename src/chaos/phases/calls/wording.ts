@@ -152,6 +152,9 @@ function effectClause(effect: CallEffect, caller: string): string {
       return `${caller} gets status ${effect.status} after the server has carried out`;
     case 'kill-caller':
       return `${caller} is killed before the response to`;
+    case 'hold-request':
+    case 'hold-response':
+      return `${caller} is held at`;
     case 'late':
       return `${caller} waits ${formatMs(effect.delayMs)} for the response to`;
     case 'status':

@@ -4,6 +4,7 @@ import type { Result } from '../../../base/result.ts';
 import { quoted } from '../../../base/shortened.ts';
 import type { Run } from '../../../run/run.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
+import { observedCaller } from '../../../supervisor/participant.ts';
 import { stillListens } from '../../../supervisor/ready/attempt.ts';
 import { type AttemptResult, defaultTiming, targetOf } from '../../../supervisor/ready/check.ts';
 import { expandRequest } from '../../../supervisor/ready/request.ts';
@@ -78,23 +79,35 @@ export class ScenarioAction {
     this.context = context;
   }
 
+  get hasExpect(): boolean {
+    return this.#expect.length > 0;
+  }
+
   /** Runs the action once. `extraMs` is added to its timeout. */
   async run(extraMs = 0): Promise<ActionResult> {
-    const { id, failure } = this.#prepared.shift() ?? (await this.#prepare());
-    return this.tracer.withRunId(id, () => this.#attempt(id, extraMs, failure));
+    const { id, failure } = this.#prepared.shift() ?? (await this.prepare());
+    const result = await this.tracer.withRunId(id, () => this.#attempt(id, extraMs, failure));
+    this.runs.push(result.run);
+    return result;
+  }
+
+  /** Runs the action as one of a pair, with further variables. The run is not among `runs`. */
+  runInPair(id: number, extraMs: number, variables: Readonly<Record<string, string>> = {}): Promise<ActionResult> {
+    // The addresses of an observed command would replace those in `variables`.
+    return this.#attempt(id, extraMs, null, variables, this.caller === observedCaller ? null : this.caller);
   }
 
   /** Runs `prepare` for the next run now, so that it precedes the trace and the faults of that run. */
   async prepareRun(): Promise<void> {
-    this.#prepared.push(await this.#prepare());
+    this.#prepared.push(await this.prepare());
   }
 
-  async #prepare(): Promise<Preparation> {
+  /** Runs the command `prepare`, if the action has one. */
+  async prepare(id = this.tracer.nextId()): Promise<Preparation> {
     const { context, plan, tracer } = this;
-    const id = tracer.nextId();
     if (plan.prepare === null) return { id, failure: null };
     await context.ports.until(plan.prepare);
-    await tracer.beginPreparation();
+    await tracer.startUnjudged();
     this.#announce(id, 'none');
     const { result, ...times } = await timedAttempt({ type: 'exec', command: plan.prepare }, context, {
       timeoutMs: Math.max(plan.timeoutMs, prepareTimeoutMs),
@@ -108,14 +121,21 @@ export class ScenarioAction {
     };
   }
 
-  async #attempt(id: number, extraMs: number, unprepared: TimedAttempt | null): Promise<ActionResult> {
+  async #attempt(
+    id: number,
+    extraMs: number,
+    unprepared: TimedAttempt | null,
+    variables = {},
+    caller = this.caller,
+  ): Promise<ActionResult> {
     const { context, plan } = this;
     this.#announce(id, 'none');
+    context.actionVariables = { ...context.actionVariables, ...variables };
     const timeoutMs = plan.timeoutMs + extraMs;
     const log = `action-${plan.name}`;
     const start =
-      plan.check.type === 'exec' && this.caller !== null
-        ? await context.relayed(plan.check.command, log, this.caller)
+      plan.check.type === 'exec' && caller !== null
+        ? await context.relayed(plan.check.command, log, caller)
         : (command: string) => context.startAppending(command, log);
     const { askedMs, answeredMs, result } =
       unprepared ??
@@ -133,7 +153,6 @@ export class ScenarioAction {
     this.#announce(id, outcome);
     const isFaulted = context.faults.periods.some(({ toMs }) => toMs > askedMs);
     const run = { id, outcome, isFaulted, fromMs: askedMs, toMs: answeredMs } as const;
-    this.runs.push(run);
     const isHanging = result.type !== 'passed' && result.code === 'timeout';
     const detail = `hangs: not done within ${durationText(timeoutMs)} (actions.${plan.name}.timeout sets the limit)`;
     return {

@@ -11,15 +11,18 @@ import { faultAt, type Profile } from '../../call-sites.ts';
 import { type CallSequence, sequenceOf } from '../../result/call-sequence.ts';
 import type { CheckReport, StepResult } from '../../result/result.ts';
 import { leavesOf } from '../../scenario/references.ts';
+import type { Overlap } from '../../scenario/scenario.ts';
 import { actionVariables, type Scenario } from '../../scenario/scenario.ts';
 import { lastHealMs } from '../crashes/crash-loop.ts';
-import { judge } from '../judge.ts';
+import { inconclusive, judge } from '../judge.ts';
 import { credentialLengthMin } from '../options/secrets.ts';
 import type { ActionRun } from './action.ts';
 import { type ActionContext, outcomeText, ScenarioAction } from './action.ts';
 import { AtomicCheck, type AtomicVerdict } from './atomic-check.ts';
 import { bypassesOf, databaseFilesOf } from './bypasses.ts';
 import { learnLateCalls, learnProfile } from './learn.ts';
+import type { RaceReport } from './race-check.ts';
+import { RaceCheck } from './race-check.ts';
 import { overwrittenNote, recheckedRuns, recheckFaultedRuns } from './recheck.ts';
 import { CallTracer } from './tracer.ts';
 import { runTrial, type TrialReport } from './trial.ts';
@@ -47,6 +50,7 @@ export class Actions {
   readonly #tracer: CallTracer;
   readonly #logSizes: () => LogSizes;
   readonly #atomicChecks = new Map<string, AtomicCheck>();
+  readonly #raceChecks = new Map<string, RaceCheck>();
   /** The atomic actions that steps run, each with the learning of its writes once that has begun. */
   readonly #learning: Map<string, Promise<unknown> | null>;
   readonly #context: ActionContext;
@@ -57,15 +61,20 @@ export class Actions {
   readonly #turns = new Turns();
 
   constructor(
-    { actions, expect, steps }: Pick<Scenario, 'actions' | 'expect' | 'steps'>,
+    { actions, expect, steps, explore }: Pick<Scenario, 'explore' | 'actions' | 'expect' | 'steps'>,
     context: ActionContext,
     logSizes: () => LogSizes = () => ({}),
   ) {
     const atomic = actions.flatMap((plan) => (plan.atomic === null ? [] : plan.name));
-    const inSteps = leavesOf(steps).flatMap(({ action }) => (action.type === 'action' ? action.name : []));
+    const inSteps = leavesOf(steps).flatMap(({ action }) =>
+      action.type === 'action' && !action.overlap ? action.name : [],
+    );
     this.#context = context;
     this.#logSizes = logSizes;
-    this.#tracer = new CallTracer(context.run, atomic.length > 0);
+    const hasRaces =
+      (explore.hasRaces === true && context.run.relay !== null) ||
+      leavesOf(steps).some(({ action }) => action.type === 'action' && action.overlap);
+    this.#tracer = new CallTracer(context.run, atomic.length > 0 || hasRaces, hasRaces);
     this.#learning = new Map(inSteps.filter((name) => atomic.includes(name)).map((name) => [name, null]));
     this.#actions = new Map(
       actions.map((plan) => [plan.name, new ScenarioAction(plan, expect.checks, context, this.#tracer)]),
@@ -87,7 +96,9 @@ export class Actions {
     if (this.#actions.size > 0) await this.#tracer.prepare(forms.filter(({ length }) => length >= credentialLengthMin));
   }
 
-  async step(name: string, faults: readonly CallCommand[]): Promise<StepVerdict> {
+  async step(name: string, faults: readonly CallCommand[], overlap?: Overlap): Promise<StepVerdict> {
+    const [hold] = faults;
+    if (overlap && hold) return this.#turns.take(() => this.#overlapStep(name, hold, overlap));
     await this.#learnWrites(name);
     if (faults.length > 0) return this.#turns.take(() => this.#trialStep(name, faults));
     // The writes of overlapping runs could not be told apart.
@@ -169,6 +180,29 @@ export class Actions {
     return ok({ ...report, atomic });
   }
 
+  /** Holds a run of the action at a call, while a second run goes on. A failure ends the steps. */
+  async overlap(
+    name: string,
+    hold: CallCommand,
+    { action, hasSameId, stallMs }: Overlap,
+  ): Promise<Result<RaceReport, string>> {
+    const [first, second] = [await this.profile(name), await this.profile(action)];
+    if (!first.ok) return first;
+    if (!second.ok) return second;
+    const key = JSON.stringify([name, action, hasSameId]);
+    const check =
+      this.#raceChecks.get(key) ??
+      new RaceCheck(
+        { action: this.#named(name), profile: first.value },
+        { action: this.#named(action), profile: second.value },
+        hasSameId,
+      );
+    this.#raceChecks.set(key, check);
+    const report = await check.overlap(hold, stallMs);
+    this.#record(report.ok ? report.value.violation : inconclusive('race', report.error));
+    return report;
+  }
+
   /** A default answer does not excuse a write whose failure also fails the action, which further runs find out. */
   async #testExcuses(
     name: string,
@@ -191,7 +225,9 @@ export class Actions {
   /** Call this after the settling time. A search judges the evidence of all its stacks together, so it is not `isAlone`. */
   async checkAtomicity(isAlone: boolean): Promise<readonly CheckReport[]> {
     const reports: CheckReport[] = [];
-    for (const check of this.#atomicChecks.values()) reports.push(await check.conclude());
+    for (const [name, check] of this.#atomicChecks)
+      if (this.#raceChecks.size === 0 || this.#named(name).runs.some(({ isFaulted }) => isFaulted))
+        reports.push(await check.conclude());
     this.#show(reports.find(({ outcome }) => outcome === 'failed') ?? null);
     if (this.#context.interrupted.aborted) return [];
     return reports.filter((report) => isAlone || judge(report).outcome !== 'inconclusive');
@@ -270,6 +306,19 @@ export class Actions {
           outcome: 'inconclusive',
           detail: `not tried: ${miss}. If the action has changed, aim the fault at one of its calls, or search again`,
         };
+  }
+
+  async #overlapStep(name: string, hold: CallCommand, overlap: Overlap): Promise<StepVerdict> {
+    const report = await this.overlap(name, hold, overlap);
+    if (!report.ok) return { outcome: 'inconclusive', detail: `not tried: ${report.error}` };
+    const { reported, miss, race, violation, notes } = report.value;
+    const failed = violation ?? race;
+    this.#record(failed);
+    if (failed !== null)
+      return { outcome: failed.outcome, detail: `${reported}; the check "${judge(failed).name}" did not pass` };
+    return miss === null
+      ? { outcome: 'passed', detail: [reported, ...notes].join('; ') }
+      : { outcome: 'inconclusive', detail: miss };
   }
 
   /** An interrupted attempt is not evidence. */

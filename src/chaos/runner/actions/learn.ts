@@ -71,6 +71,7 @@ export async function learnProfile(action: ScenarioAction): Promise<Result<Profi
     tailMs,
     windowMs: idleMs,
     runIds: runs.map(({ id }) => id),
+    awaited: awaitedCalls(runs, idle),
     disguised: disguisedCalls(runs, idle, idleMs),
   });
 }
@@ -93,6 +94,15 @@ async function routeCommand(action: ScenarioAction, idle: Trace, windowMs: numbe
     run.ok && requests === 0 && tracer.observed.length > 0 && !sitesOf(run.value.trace, idle).some(isCommit);
   action.caller = isCaller ? commandCaller : requests > 1 ? observedCaller : null;
   action.hidesRequests = !isCaller && requests === 0 && !isOneCurl(check.command);
+}
+
+function awaitedCalls(runs: readonly CleanRun[], idle: Trace): ReadonlySet<string> {
+  const sites = runs.flatMap(({ trace, endMs }) =>
+    sitesOf(trace, idle).map(({ id, call }) => ({ id, isLate: call.atMs > endMs })),
+  );
+  return new Set(
+    [...groupBy(sites, ({ id }) => id)].flatMap(([id, alike]) => (alike.some(({ isLate }) => isLate) ? [] : id)),
+  );
 }
 
 function isOneCurl(command: string): boolean {

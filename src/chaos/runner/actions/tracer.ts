@@ -19,13 +19,15 @@ export class CallTracer {
   /** Stays empty unless `recordsWrites` is set. */
   readonly journal = new WriteJournal();
   readonly recordsWrites: boolean;
-  /** The calls of an observed command, as of the last `read`. */
-  observed: Trace = [];
+  /** The calls as of the last `read`, with the names of instances. */
+  ungrouped: Trace = [];
+  readonly #comparesColumns: boolean;
   readonly #run: TracedRun;
   /** Ids have nine digits: they fit an INTEGER column, and do not change the size of a request. */
   #lastId = randomInt(100_000_000, 900_000_000);
 
-  constructor(run: TracedRun, recordsWrites: boolean) {
+  constructor(run: TracedRun, recordsWrites: boolean, comparesColumns = false) {
+    this.#comparesColumns = comparesColumns;
     this.#run = run;
     this.recordsWrites = recordsWrites;
   }
@@ -37,7 +39,7 @@ export class CallTracer {
     const tlsCallers = this.#run.supervisor.processes.flatMap(({ spec }) =>
       requiresTls(spec.env, spec.command) ? spec.name : [],
     );
-    if (this.recordsWrites) await this.#calls.recordWrites(this.#lastId, tlsCallers);
+    if (this.recordsWrites) await this.#calls.recordWrites(this.#lastId, tlsCallers, this.#comparesColumns);
     await this.start();
   }
 
@@ -59,6 +61,11 @@ export class CallTracer {
     return this.#record(await this.#calls.trace());
   }
 
+  /** The calls of an observed command. */
+  get observed(): Trace {
+    return this.ungrouped.filter(({ caller }) => caller === observedCaller);
+  }
+
   /** The observed calls that are HTTP requests to the application. */
   get requests(): Trace {
     const servers = this.#run.participants.flatMap(({ name, process, etcd }) => (process && !etcd ? name : []));
@@ -69,8 +76,8 @@ export class CallTracer {
     return ++this.#lastId;
   }
 
-  /** Assigns the writes from now on to no run. */
-  async beginPreparation(): Promise<void> {
+  /** Starts a trace whose writes belong to no run. */
+  async startUnjudged(): Promise<void> {
     if (!this.recordsWrites) return;
     await this.start();
     this.journal.disown();
@@ -88,7 +95,7 @@ export class CallTracer {
 
   #record(all: Trace): Trace {
     const trace = betweenGroups(all, this.#run.participants);
-    this.observed = all.filter(({ caller }) => caller === observedCaller);
+    this.ungrouped = all;
     if (this.recordsWrites) this.journal.update(trace, all.length, this.requests);
     return trace;
   }

@@ -89,7 +89,7 @@ export async function runTrial(
 }
 
 /** If `--match` selects a call of the action by its label, an earlier command in a batch must not take the hit. */
-function aimed(fault: CallCommand, profile: Profile, participants: readonly Participant[]): CallCommand {
+export function aimed(fault: CallCommand, profile: Profile, participants: readonly Participant[]): CallCommand {
   if (fault.match === undefined) return fault;
   return { ...fault, labelsOnly: isInProfile({ ...fault, nth: 1 }, profile, participants) };
 }

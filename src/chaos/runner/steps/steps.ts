@@ -250,7 +250,7 @@ export class StepRunner {
         return task.idleMs === undefined ? this.#inject(task) : this.#injectWhileIdle(task, task.idleMs);
       case 'action':
         invariant(this.#actions !== undefined, 'a scenario with actions passes them to its steps');
-        return this.#actions.step(task.name, task.faults);
+        return this.#actions.step(task.name, task.faults, task.overlap);
       case 'pause':
         await pause(task.ms, this.#context.interrupted, this.#clock);
         return { outcome: 'passed', detail: '' };

@@ -125,6 +125,7 @@ function putWrite(request: PutRequest, verb: Write['verb'], context: WriteContex
     count: 1,
     ...context.key(key),
     value: context.digest([value]),
+    ...context.columnValues(() => [['', [value]]]),
     ...(request.lease !== 0n && { expires: true }),
     ...(request.ignoreValue && { isTouch: true }),
     ...context.actionIdsIn([key, value]),

@@ -1,6 +1,7 @@
 /** Reads writes from a Redis connection, with pipelines, MULTI and WATCH. Pure. */
 
 import type { Unchecked, Write } from '../../model/write.ts';
+import { keyPattern } from '../labels.ts';
 import type { WriteContext } from '../write-context.ts';
 import { type CallLog, enqueue, expectRemedy, UnreadableError, type WriteReader } from '../write-reader.ts';
 import { readCommands, writeRules } from './commands.ts';
@@ -122,6 +123,9 @@ export class RedisReader implements WriteReader {
           ...fields,
           ...context.key(key),
           ...(values && { value: context.digest(values) }),
+          ...context.columnValues(() =>
+            fields.verb === 'delete' || fields.isRelative ? [] : columnsOf(name, values ?? []),
+          ),
           ...context.actionIdsIn([key, ...(values ?? [])]),
         }),
       );
@@ -129,6 +133,12 @@ export class RedisReader implements WriteReader {
     call.add({ executed: writes });
     committer.add({ committed: writes });
   }
+}
+
+/** The fields of a hash are its columns. */
+function columnsOf(command: string, values: readonly string[]): readonly (readonly [string, readonly string[]])[] {
+  if (command !== 'hset' && command !== 'hmset') return [['', values]];
+  return values.flatMap((field, at) => (at % 2 === 0 ? [[keyPattern(field), values.slice(at, at + 2)]] : []));
 }
 
 function isError({ type }: RespValue): boolean {

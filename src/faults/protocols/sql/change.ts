@@ -14,6 +14,8 @@ export interface ChangePlan {
   readonly fields: Omit<Write, 'count'>;
   readonly key: Clause | null;
   readonly value: Clause | null;
+  /** The expression of each column. Empty unless the context compares columns. */
+  readonly stored: readonly (readonly [column: string, expression: Tokens])[];
   /** The statement sets only timestamps if all of these parameters are timestamps. Null if it never does. */
   readonly touchParameters: readonly number[] | null;
   /** The number of rows, if success implies it. */
@@ -64,6 +66,7 @@ export function planChange(tokens: Tokens, context: WriteContext): ChangePlan | 
     },
     key: verb === 'insert' ? null : clauseOf(verb === 'put' ? inserted : after(body, 'where'), context),
     value: verb === 'delete' ? null : clauseOf([...inserted, ...expressions], context),
+    stored: context.comparesColumns ? storedBy(inserted, assignments) : [],
     touchParameters: mayTouch ? parametersIn(expressions) : null,
     rows: verb === 'insert' ? listedRows(body) : null,
   };
@@ -81,6 +84,12 @@ export function bindChange(plan: ChangePlan, parameters: readonly string[], cont
       ...(key !== null && { key: digestOf(key) }),
       ...(value !== null && { value: digestOf(value) }),
       ...(touchParameters !== null && valuesAt(touchParameters).length === 0 && { isTouch: true }),
+      ...context.columnValues(() =>
+        plan.stored.map(([column, expression]) => [
+          column,
+          expression.map(({ type, text }) => (type === 'parameter' ? (parameters[Number(text)] ?? '') : text)),
+        ]),
+      ),
       ...context.actionIdsIn(parameters, fields.actionIds),
     },
   };
@@ -160,6 +169,18 @@ function setsTimestamp({ columns, expression: [first] }: Assignment): boolean {
   if (first === undefined) return false;
   const pattern = first.type === 'word' ? clockFunction : timestamp;
   return pattern.test(first.text) || columns.every((column) => clockColumn.test(column));
+}
+
+/** The values that a relative upsert inserts are not stored if the row exists. */
+function storedBy(inserted: Tokens, assignments: readonly Assignment[]): ChangePlan['stored'] {
+  const relative = assignments.filter(isRelative).flatMap(({ columns }) => columns);
+  const names = splitList(after(before(inserted, 'values'), '(').slice(0, -1)).map(leadingName);
+  return [
+    ...splitList(after(inserted, 'values')).flatMap((row) =>
+      splitList(row.slice(1, -1)).map((value, at) => [names[at] ?? `column ${at + 1}`, value] as const),
+    ),
+    ...assignments.map(({ columns, expression }) => [columns.join(), expression] as const),
+  ].filter(([column]) => !relative.includes(column));
 }
 
 function listedRows(body: Tokens): number | null {

@@ -6,7 +6,10 @@ import { actionId } from '../../calls/recorded.ts';
 
 /** Returns the last statement. */
 function read(sql: string, parameters: readonly string[] = [], dialect: Dialect = 'postgres') {
-  const parser = new StatementParser(dialect, new WriteContext('salt', actionId, String));
+  const parser = new StatementParser(
+    dialect,
+    Object.assign(new WriteContext('salt', actionId, String), { comparesColumns: true }),
+  );
   return parser.bind(parser.parse(sql).at(-1) ?? expect.fail(), () => parameters);
 }
 
@@ -87,4 +90,11 @@ it.each([
 
 it('a select into a variable of MySQL is a read', () => {
   expect(read('select n into @n from a', [], 'mysql').unchecked).toBeUndefined();
+});
+
+it('hashes each column by itself, except times and relative values', () => {
+  const valuesOf = (sql: string, ...parameters: string[]) => read(sql, parameters).change?.fields.columnValues;
+  const update = "update a set n = $1, m = m + 1, t = $2, u = '2026-01-02 03:04:05'";
+  expect(valuesOf(update, '7', '1790000000')).toEqual(valuesOf('insert into a ("n") values (7)'));
+  expect(valuesOf(update, '8', '1790000000')).not.toEqual(valuesOf('insert into a ("n") values (7)'));
 });

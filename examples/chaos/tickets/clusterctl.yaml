@@ -1,0 +1,3 @@
+defaults: { cwd: . }
+processes:
+  web: { replicas: 2, ready: port }

@@ -1,0 +1,157 @@
+/** Decides which actions overlap, and at which calls the first is held. Pure. */
+
+import { groupBy } from '../../../base/group-by.ts';
+import type { CallCommand } from '../../../faults/calls/call-words.ts';
+import { formatMs } from '../../../faults/model/words.ts';
+import type { Write } from '../../../faults/model/write.ts';
+import { formatFault } from '../../../faults/planning/parse.ts';
+import type { Participant } from '../../../supervisor/participant.ts';
+import { withExpiries } from '../../atomic/baseline.ts';
+import { isIncidental, roleByName } from '../../atomic/default-answers.ts';
+import type { RunWrite } from '../../atomic/run-writes.ts';
+import { writesIn } from '../../atomic/run-writes.ts';
+import type { CallSite, Profile } from '../../call-sites.ts';
+import { callName, faultAt, isCommit } from '../../call-sites.ts';
+import type { Overlap } from '../../scenario/scenario.ts';
+import { actionText } from '../../scenario/schedule.ts';
+import type { WrittenStep } from '../../search/lab.ts';
+import type { Proposal } from '../../search/phase.ts';
+
+export interface RaceMove {
+  readonly action: string;
+  readonly site: CallSite;
+  readonly hold: CallCommand;
+  readonly overlap: Overlap;
+}
+
+interface Point {
+  readonly site: CallSite;
+  readonly type: 'hold-request' | 'hold-response';
+  readonly isEssential: boolean;
+  readonly isStall?: true;
+}
+
+/** How many reads before a write are held on a connection that both runs may share. */
+const sharedReadsMax = 3;
+
+/** `profiles` are by action. `stallMs` is the longest wait for a lock to expire. */
+export function raceProposals(
+  profiles: ReadonlyMap<string, Profile>,
+  participants: readonly Participant[],
+  stallMs: number,
+): readonly Proposal<RaceMove>[] {
+  return [...profiles].flatMap(([action, profile]) => {
+    const seconds = [...profiles].flatMap(([name, other]) =>
+      name === action || touches(profile, other) || touches(other, profile) ? name : [],
+    );
+    const points = pointsOf(profile.sites.filter(({ id }) => profile.awaited.has(id)));
+    const proposalOf = (
+      { site, type, isEssential, isStall }: Point,
+      second: string,
+      hasSameId: boolean,
+    ): readonly Proposal<RaceMove>[] => {
+      const hold = faultAt(site, { type }, participants);
+      if (hold === null) return [];
+      const move = { action, site, hold, overlap: { action: second, hasSameId, stallMs: isStall ? stallMs : null } };
+      const name = `${isStall ? 'a stalled holder' : 'an overlap'} at ${callName(site.call)} (call ${site.number} of ${action}, against ${second} with ${hasSameId ? 'one id' : 'two ids'})`;
+      return [
+        {
+          trial: [move],
+          kind: 'race',
+          // A stall waits for a TTL, and a double click can leave `expect` unmet for good.
+          rank: (isStall ? 8 : 0) + (isEssential ? 0 : 4) + (second === action ? 0 : 2) + Number(hasSameId),
+          shardKey: moveWords(move),
+          essential: isEssential ? name : undefined,
+          mayMiss: true,
+        },
+      ];
+    };
+    return seconds.flatMap((second) =>
+      [false, true].flatMap((hasSameId) => points.flatMap((point) => proposalOf(point, second, hasSameId))),
+    );
+  });
+}
+
+/** The label of a read names its table, but no key, so any call to the server of a key may read that key. */
+function touches(writer: Profile, other: Profile): boolean {
+  return writer.sites.some(({ call: { server, committed = [] } }) =>
+    committed
+      .filter(isData)
+      .some(({ store, target }) =>
+        other.sites.some(
+          ({ call }) =>
+            call.server === server &&
+            (store === 'etcd' ||
+              store === 'redis' ||
+              call.label.split(/,? /).includes(target) ||
+              call.executed?.some((write) => write.target === target)),
+        ),
+      ),
+  );
+}
+
+function pointsOf(sites: readonly CallSite[]): readonly Point[] {
+  const points: Point[] = [];
+  /** For each server, the calls since its last commit. */
+  const open = new Map<string, readonly CallSite[]>();
+  for (const [at, site] of sites.entries()) {
+    const { server, committed = [], unchecked = [], access, isHttp1 } = site.call;
+    const calls = [...(open.get(server) ?? []), site];
+    if (at > 0 && !open.has(server)) points.push({ site, type: 'hold-request', isEssential: false });
+    const isEnd = isCommit(site) || (unchecked.length > 0 && access !== 'read' && site.call.transaction === undefined);
+    open.set(server, isEnd ? [] : calls);
+    if (!isEnd) continue;
+    const firstWrite = calls.find(({ call }) => call.executed !== undefined) ?? site;
+    const isEssential = committed.some(isData);
+    // Redis and gRPC clients send all requests over one connection, where a held request would also hold the second run.
+    const mayShare = !isHttp1 && committed.some(({ store }) => store === 'redis' || store === 'etcd');
+    const reads = mayShare ? calls.slice(0, calls.indexOf(firstWrite)).slice(-sharedReadsMax) : [];
+    points.push(
+      ...reads.map((read): Point => ({ site: read, type: 'hold-response', isEssential })),
+      ...(mayShare ? [{ site, type: 'hold-response', isEssential: isEssential && reads.length === 0 } as const] : []),
+      { site: firstWrite, type: 'hold-request', isEssential: isEssential && !mayShare },
+      { site, type: 'hold-request', isEssential: false },
+    );
+    const isRelease = committed.every(({ verb, store }) => verb === 'delete' && store !== 'sql');
+    if (isEssential && !isRelease && holdsLock(sites.slice(0, sites.indexOf(firstWrite)), sites.slice(at)))
+      points.push({ site: firstWrite, type: 'hold-request', isEssential, isStall: true });
+  }
+  const alike = groupBy(points, ({ site, type, isStall }) => `${site.id} ${type} ${isStall}`);
+  return [...alike.values()].flatMap((same) => same.find(({ isEssential }) => isEssential) ?? same[0] ?? []);
+}
+
+/** Whether one of the `earlier` calls takes a lock that can expire, and one of the `later` calls releases it. */
+function holdsLock(earlier: readonly CallSite[], later: readonly CallSite[]): boolean {
+  const writes = withExpiries(writesIn(earlier.map(({ call }) => call)));
+  // A script or the revocation of its lease can also release a lock.
+  const isReleased = ({ server, target }: RunWrite): boolean =>
+    later.some(
+      ({ call }) =>
+        call.server === server &&
+        (call.unchecked !== undefined ||
+          /revoke$/i.test(call.label) ||
+          call.committed?.some((write) => write.verb === 'delete' && write.target === target)),
+    );
+  return (
+    earlier.some(({ call }) => /\block\/lock$/i.test(call.label)) ||
+    writes.some((write) => write.verb === 'insert' && write.expires && isReleased(write))
+  );
+}
+
+function isData(write: Write): boolean {
+  return !write.expires && !isIncidental(roleByName(write, false));
+}
+
+export function moveWords({ action, hold, overlap }: RaceMove): string {
+  return actionText(action, [formatFault(hold)], overlap);
+}
+
+export function stepOf({ action, hold, overlap: { action: overlap, hasSameId, stallMs } }: RaceMove): WrittenStep {
+  return {
+    action,
+    under: formatFault(hold),
+    overlap,
+    ids: hasSameId ? 'same' : 'different',
+    ...(stallMs !== null && { stall: formatMs(stallMs) }),
+  };
+}

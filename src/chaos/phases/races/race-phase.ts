@@ -1,0 +1,110 @@
+/** The phase of a search that overlaps two runs of its actions. Pure. */
+
+import type { Profile } from '../../call-sites.ts';
+import { actionPhrase } from '../../scenario/from-commands.ts';
+import type { Scenario } from '../../scenario/scenario.ts';
+import type { LiveStack, Script } from '../../search/lab.ts';
+import type { Entry, Limits, LivePhase, Performed, Proposal, Shrinking } from '../../search/phase.ts';
+import type { Terms } from '../../search/selection.ts';
+import { type RaceMove, raceProposals, stepOf } from './plan.ts';
+import { raceWording } from './wording.ts';
+
+type Trial = readonly RaceMove[];
+
+/** Longer than the 60 s of a session in etcd's Go client. */
+const defaultStallMs = 70_000;
+/** Guesses at the time of an overlap, and at the TTL of a lock. */
+const guessMs = { overlap: 1_500, stall: 10_000 } as const;
+
+export class RacePhase implements LivePhase<RaceMove> {
+  readonly type = 'live';
+  readonly sequence = null;
+  readonly watchMs = 0;
+  readonly watchName = raceWording.name;
+  readonly wording = raceWording;
+  readonly shrinking: Shrinking<RaceMove> = {
+    causesOf: ({ key, race }, trial) => [race?.targets[0] ?? `${key} ${trial.map(pairOf).at(-1)}`],
+  };
+  readonly #scenario: Scenario;
+  readonly #notes = new Set<string>();
+  /** The actions without a call to hold. Null until the trials are planned. */
+  #unheld: readonly string[] | null = null;
+
+  constructor(scenario: Scenario) {
+    this.#scenario = scenario;
+  }
+
+  async learn(stack: LiveStack): Promise<readonly Proposal<RaceMove>[]> {
+    if (this.#unheld !== null) return [];
+    const profiles = new Map<string, Profile>();
+    for (const { name } of this.#scenario.actions) {
+      const profile = await stack.profile(name);
+      if (!profile.ok || stack.hasEnded) return [];
+      profiles.set(name, profile.value);
+    }
+    const proposals = raceProposals(
+      profiles,
+      stack.participants,
+      Math.max(this.#scenario.explore.holdMs ?? 0, defaultStallMs),
+    );
+    this.#unheld = [...profiles.keys()].filter((name) => !proposals.some(({ trial }) => trial[0]?.action === name));
+    return proposals;
+  }
+
+  async perform(stack: LiveStack, trial: Trial): Promise<Performed<RaceMove>> {
+    let detail = '';
+    for (const { action, hold, overlap } of trial) {
+      const report = await stack.overlap(action, hold, overlap);
+      if (!report.ok || stack.hasEnded) break;
+      const { reported, miss, race, notes } = report.value;
+      if (race !== null) return { hasMissed: false, detail, followUps: [], violation: race };
+      if (miss !== null) return { hasMissed: true, detail: miss, followUps: [] };
+      for (const note of notes) this.#notes.add(note);
+      detail = reported;
+    }
+    return { hasMissed: false, detail, followUps: [] };
+  }
+
+  /** A race between two actions shows at most of their calls, and a lock that has not expired would cost each stall its whole time. */
+  supersedes({ outcome, finding, hasMissed, detail, trial: [done] }: Entry<RaceMove>, [move]: Trial): string | null {
+    if (done === undefined || move === undefined || pairOf(done) !== pairOf(move)) return null;
+    if (outcome === 'failed' && finding?.repeated) return `skipped: ${finding.file} is a race of the same actions`;
+    return hasMissed && done.overlap.stallMs !== null && move.overlap.stallMs !== null ? detail : null;
+  }
+
+  limits(entries: readonly Entry<RaceMove>[]): Limits {
+    const isUnchecked =
+      this.#scenario.expect.checks.length === 0 && entries.some(({ outcome }) => outcome === 'passed');
+    return {
+      doubts: (this.#unheld ?? []).map(
+        (name) => `no race of ${actionPhrase(name)} was tried, because it waits for no write`,
+      ),
+      caveats: [
+        ...this.#notes,
+        ...(isUnchecked ? ['a lost update with two different values shows only with an expect'] : []),
+      ].map((note) => `races: ${note}`),
+    };
+  }
+
+  termsOf({ action, site: { call }, overlap }: RaceMove): Terms {
+    return [
+      `race ${action} ${overlap.action} ${overlap.hasSameId ? 'same' : 'different'} ${overlap.stallMs === null ? '' : 'stall'} ${call.server} ${call.label}`,
+    ];
+  }
+
+  scriptOf(trial: Trial): Script {
+    return { steps: trial.map(stepOf), isQuiet: true, settleMs: 0, hasRaces: trial.length === 0 };
+  }
+
+  expectedMs(trial: Trial): number {
+    return trial.reduce((sum, { overlap }) => sum + (overlap.stallMs === null ? guessMs.overlap : guessMs.stall), 0);
+  }
+
+  closingMs(): number {
+    return this.#scenario.settleMs ?? 0;
+  }
+}
+
+function pairOf({ action, overlap }: RaceMove): string {
+  return [action, overlap.action].sort().join();
+}

@@ -1,0 +1,49 @@
+/** Puts overlaps and races into words. Pure. */
+
+import { counted } from '../../../base/english.ts';
+import { soleActionName } from '../../scenario/from-commands.ts';
+import { isTried } from '../../search/ledger.ts';
+import type { Entry, Wording } from '../../search/phase.ts';
+import type { RaceMove } from './plan.ts';
+import { moveWords } from './plan.ts';
+
+const stallHint =
+  'the first request has stalled until its lock expired, and has then written as if it still held it\n' +
+  "        make the write depend on the lock: compare the lock's key, a fencing token or the version in the same transaction";
+
+export const raceWording: Wording<RaceMove> = {
+  name: 'the races between actions',
+  progress,
+
+  describe: (trial) => ({
+    faults: trial.map(moveWords).join(', then '),
+    target: [...new Set(trial.flatMap(({ action, overlap }) => [action, overlap.action]))].join(', '),
+    description: trial.map(clauseOf).join(', then '),
+  }),
+
+  explain: ({ symptom, trial }) => ({
+    name: 'race',
+    title: `${symptom.says} ${trial.map(clauseOf).at(-1) ?? 'nothing overlaps'}`,
+    hint: trial.some(({ overlap }) => overlap.stallMs !== null) ? stallHint : undefined,
+    takesBackData: false,
+  }),
+
+  announce: (added) => [`${counted(added.length, 'overlap')} of two runs planned`],
+
+  summary(entries) {
+    const skipped = entries.filter(({ state }) => state === 'skipped').length;
+    return progress(entries) + (skipped === 0 ? '' : `, ${skipped} skipped`);
+  },
+};
+
+function progress(entries: readonly Entry<RaceMove>[]): string {
+  return `${entries.filter((entry) => isTried(entry) || entry.state === 'running').length} of ${counted(entries.length, 'overlap')} tried`;
+}
+
+function clauseOf({ action, site, hold, overlap }: RaceMove): string {
+  const second = overlap.action === action ? 'a second request' : overlap.action;
+  const place = `${hold.effect.type === 'hold-request' ? 'before' : 'after'} "${site.call.label}"${action === soleActionName ? '' : ` of ${action}`}`;
+  return overlap.stallMs === null
+    ? `${second} arrives ${place}`
+    : `the holder of a lock stalls ${place}, and ${second} takes over`;
+}

@@ -1,0 +1,142 @@
+/** The check `race` of one pair of actions on one stack: runs its controls, overlaps it, and judges the difference. */
+
+import type { Result } from '../../../base/result.ts';
+import { err, ok } from '../../../base/result.ts';
+import type { CallCommand } from '../../../faults/calls/call-words.ts';
+import { success } from '../../../faults/model/tools.ts';
+import { commandCaller } from '../../../supervisor/participant.ts';
+import type { AttemptResult } from '../../../supervisor/ready/check.ts';
+import type { RoleOf } from '../../atomic/default-answers.ts';
+import { defaultsLine } from '../../atomic/words.ts';
+import { compareRace } from '../../races/compare.ts';
+import { interleavingOf } from '../../races/interleaving.ts';
+import { raceTitles } from '../../result/race.ts';
+import type { CheckReport } from '../../result/result.ts';
+import type { Answers } from '../../scenario/answers.ts';
+import { mergedAnswers } from '../../scenario/answers.ts';
+import { briefOutcome, outcomeText, type ScenarioAction } from './action.ts';
+import { Pair, type PairRun, type Side } from './pair.ts';
+
+export interface RaceReport {
+  /** What the two runs have reported. */
+  readonly reported: string;
+  /** Why they have not overlapped, or null. */
+  readonly miss: string | null;
+  /** This check compares differences, so the stack can go on after it has failed. */
+  readonly race: CheckReport | null;
+  /** Another check that has not passed. The stack cannot serve a further trial. */
+  readonly violation: CheckReport | null;
+  /** What limits a pass. */
+  readonly notes: readonly string[];
+}
+
+/** Half of them run in each order. */
+const firstControls = 4;
+/** These follow a difference, because the data that has grown since the first ones may explain it. */
+const laterControls = 2;
+
+export class RaceCheck {
+  readonly #actions: readonly [ScenarioAction, ScenarioAction];
+  readonly #pair: Pair;
+  readonly #answers: Answers;
+  readonly #controls: PairRun[] = [];
+  /** Whether `expect` holds after the runs in a row. With one id, it need not. */
+  #isExpected = true;
+
+  constructor(first: Side, second: Side, hasSameId: boolean) {
+    this.#actions = [first.action, second.action];
+    this.#pair = new Pair(first, second, hasSameId);
+    this.#answers = mergedAnswers(...this.#actions.map(({ plan }) => plan.atomic ?? {}));
+  }
+
+  /** Fails if the pair cannot be run, or cannot be judged. */
+  async overlap(hold: CallCommand, stallMs: number | null): Promise<Result<RaceReport, string>> {
+    const learned = this.#controls.length === 0 ? await this.#learn() : success;
+    if (!learned.ok) return learned;
+    const ran = await this.#pair.overlapping(hold, stallMs);
+    if (!ran.ok) return ran;
+    const {
+      results: [first, second],
+      miss,
+      periods,
+    } = ran.value;
+    const compare = (roleOf?: RoleOf) => compareRace(this.#controls, ran.value, this.#answers, roleOf);
+    const violation = first.hang ?? second.hang ?? (this.#isExpected ? await this.#unmetAfter(ran.value) : null);
+    const isSuspect = violation === null && miss === null && compare() !== null;
+    const added =
+      isSuspect && this.#controls.length === firstControls ? await this.#addControls(laterControls) : success;
+    if (!added.ok) return added;
+    const difference = isSuspect ? compare() : null;
+    const excused = difference === null ? (compare(() => null)?.targets ?? []) : [];
+    const hasError = ({ results }: PairRun): boolean => results.some(({ attempt }) => isServerError(attempt));
+    return ok({
+      reported: `the first run ${briefOutcome(first.attempt)}, and the second ${briefOutcome(second.attempt)}`,
+      miss,
+      race: difference && {
+        kind: 'race',
+        outcome: 'failed',
+        code: difference.code,
+        detail: `${raceTitles[difference.code]}: one after the other, ${difference.inRow}; overlapping, ${difference.overlapping}`,
+        race: { ...difference, calls: interleavingOf(periods, difference.targets) },
+        when: { fromMs: first.run.fromMs, toMs: first.run.toMs },
+      },
+      violation: violation ?? (await this.#actions[0].runUntilSuccess()),
+      notes: [
+        ...(this.#pair.isSpread || this.#actions[0].caller === commandCaller
+          ? []
+          : ['one instance was tried, so a lock in memory passes: set replicas: 2 to try two']),
+        ...(this.#isExpected ? [] : ['expect was not checked where it also fails after two runs in a row']),
+        ...(difference === null && hasError(ran.value) && !this.#controls.some(hasError)
+          ? ['an overlapping run has got a server error, but the data is intact']
+          : []),
+        ...(excused.length === 0 ? [] : [defaultsLine(excused)]),
+      ],
+    });
+  }
+
+  async #learn(): Promise<Result<void, string>> {
+    const [action] = this.#actions;
+    const added = await this.#addControls(firstControls);
+    const last = this.#controls.at(-1);
+    if (!added.ok || last === undefined) return added;
+    if (!action.hasExpect && this.#controls.every(({ writes }) => writes.every(({ verb }) => verb === 'opaque')))
+      return err('the relay can read no write of the two runs: check the data with expect');
+    this.#isExpected = (await this.#unmetAfter(last)) === null;
+    const broken = this.#isExpected ? null : ((await action.runUntilSuccess()) ?? (await action.unmetExpectation()));
+    return broken === null
+      ? success
+      : err(
+          `expect stays unmet after two runs in a row (${broken.detail}): if they must not have one id, add "race same" to explore.except`,
+        );
+  }
+
+  async #addControls(count: number): Promise<Result<void, string>> {
+    for (let at = 0; at < count; at++) {
+      const control = await this.#pair.inRow(at % 2 === 1);
+      if (!control.ok) return control;
+      // The run that comes first has nothing in its way. If it fails, as on an instance without the login, nothing can race.
+      const { attempt } = control.value.results[at % 2 === 1 ? 1 : 0];
+      if (attempt.type !== 'passed')
+        return err(`a run ${outcomeText(attempt)} without any overlap: it must work on each instance`);
+      this.#controls.push(control.value);
+    }
+    return success;
+  }
+
+  /** An id counts as succeeded if one of its runs has. */
+  async #unmetAfter({ results }: PairRun): Promise<CheckReport | null> {
+    for (const [at, { run }] of results.entries()) {
+      const isOutdone =
+        run.outcome === 'failed' &&
+        results.some((other) => other.run.id === run.id && other.run.outcome === 'succeeded');
+      const unmet = isOutdone ? null : await this.#actions[at]?.unmetExpectation(run);
+      if (unmet) return unmet;
+    }
+    return null;
+  }
+}
+
+/** A command shows the status only in its output, as `curl -f` does. */
+function isServerError(attempt: AttemptResult): boolean {
+  return attempt.type !== 'passed' && ((attempt.status ?? 0) >= 500 || /\b50[0-4]\b/.test(attempt.message));
+}

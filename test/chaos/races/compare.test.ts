@@ -1,0 +1,67 @@
+import { expect, it } from 'vitest';
+import { compareRace } from '../../../src/chaos/races/compare.ts';
+import type { Answers } from '../../../src/chaos/scenario/answers.ts';
+import { mergedAnswers } from '../../../src/chaos/scenario/answers.ts';
+import { type Call, recordOf, write } from '../atomic/runs.ts';
+
+type Pair = readonly [successes: number, ...Call[]];
+
+const user = write('insert', 'users');
+const mail = write('send', 'mail', { store: 'mail' });
+const log = write('insert', 'audit_log');
+const total = (value: string) =>
+  write('update', 'totals', {
+    columnValues: [
+      ['n', value],
+      ['name', 'a'],
+    ],
+  });
+const move = (value: string) => write('update', 'funds', { isRelative: true, value });
+
+function verdictOf(controls: readonly Pair[], overlapped: Pair, answers: Partial<Answers> = {}): string {
+  const pairOf = ([successes, ...calls]: Pair) => ({ successes, writes: recordOf(calls, 1).writes });
+  return compareRace(controls.map(pairOf), pairOf(overlapped), mergedAnswers(answers))?.code ?? 'none';
+}
+
+it.each<[string, string, Pair, Pair]>([
+  ['done-twice', 'a row more', [2, user], [2, user, user]],
+  ['done-twice', 'a mail more', [2, user, mail], [2, user, mail, mail]],
+  ['done-twice', 'a success more', [1, total('1')], [2, total('1'), total('1')]],
+  ['done-twice', 'a debit more', [2, move('-1')], [2, move('-1'), move('-1')]],
+  ['lost-update', 'equal values', [2, total('1'), total('2')], [2, total('3'), total('3')]],
+  ['none', 'a refused run', [2, total('1'), total('2')], [1, total('3')]],
+  ['none', 'a retried run', [2, total('1'), total('2')], [2, total('3'), total('3'), total('4')]],
+  ['none', 'a row that is deleted again', [1, user], [1, user, user, write('delete', 'users')]],
+  ['none', 'a debit that is put back', [1, move('-1')], [1, move('-1'), move('-1'), move('+1')]],
+  ['none', 'a row that no control writes', [1, user], [1, user, write('insert', 'problems')]],
+  ['none', 'a row more in a log', [1, user, log], [1, user, log, log]],
+])('says %s of %s', (verdict, _, control, overlapped) => {
+  expect(verdictOf([control, control], overlapped)).toBe(verdict);
+});
+
+it('accepts what any control has', () => {
+  expect(
+    verdictOf(
+      [
+        [1, user],
+        [2, user, user],
+      ],
+      [2, user, user],
+    ),
+  ).toBe('none');
+  expect(
+    verdictOf(
+      [
+        [2, total('1'), total('2')],
+        [2, total('2'), total('2')],
+      ],
+      [2, total('3'), total('3')],
+    ),
+  ).toBe('none');
+});
+
+it('follows the answers', () => {
+  expect(verdictOf([[1, user]], [2, user, user], { mayRepeat: ['users'] })).toBe('none');
+  expect(verdictOf([[2, total('1'), total('2')]], [2, total('3'), total('3')], { mayLose: ['totals'] })).toBe('none');
+  expect(verdictOf([[2, log]], [2, log, log], { require: ['audit_log'] })).toBe('done-twice');
+});

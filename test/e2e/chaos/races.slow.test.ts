@@ -1,0 +1,50 @@
+/** Overlapping runs on the bundled etcd. test/long/races.deep.test.ts has SQL and Redis. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { chaosProject } from './project.ts';
+
+const folder = new URL('../../../examples/chaos/tickets/', import.meta.url);
+const example = Object.fromEntries(
+  readdirSync(folder).map((name) => [name, readFileSync(new URL(name, folder), 'utf8')]),
+);
+
+/** Its only lock is a queue in memory. */
+const queued = `const call = async (path, body) =>
+  (await fetch(process.env.CLUSTERCTL_ENDPOINTS + '/v3/kv/' + path, { method: 'POST', body: JSON.stringify(body) })).json();
+let last = Promise.resolve();
+(await import('http')).createServer((_, response) => (last = last.then(async () => {
+  const { kvs = [{ value: '' }] } = await call('range', { key: btoa('total') });
+  await call('put', { key: btoa('total'), value: btoa(Number(atob(kvs[0].value)) + 1) });
+  response.end();
+}))).listen(process.env.PORT);`;
+
+describe.concurrent('overlapping runs', () => {
+  it('show a holder that stalls, until its write is fenced', async (context) => {
+    const env = { APP: '' };
+    const { chaos } = chaosProject(context, example, env);
+    const output = await chaos('explore explore.yaml', 1);
+    expect(output).toContain('✗ lost update when the holder of a lock stalls');
+    expect(output).toContain('"POST /v3/kv/range"  ← becomes stale');
+    env.APP = 'fixed';
+    expect(await chaos('run found', 0)).toContain('the first run failed (status 409), and the second succeeded');
+  });
+
+  it('show a holder that stalls in a single instance', async (context) => {
+    const files = { ...example, 'clusterctl.yaml': 'defaults: { ready: port }' };
+    expect(await chaosProject(context, files).chaos('run tickets.yaml', 1)).toContain(
+      'the same value in /tickets/sold',
+    );
+  });
+
+  it.for([
+    [1, 3, 'nothing overlapped'],
+    [2, 1, 'lost update when a second request arrives'],
+  ] as const)('do not pass a lock in memory with %i instances', async ([replicas, code, text], context) => {
+    const files = {
+      ...example,
+      'tickets.mjs': queued,
+      'clusterctl.yaml': `processes: { web: { ready: port, replicas: ${replicas} } }`,
+    };
+    expect(await chaosProject(context, files).chaos('explore explore.yaml', code)).toContain(text);
+  });
+});
