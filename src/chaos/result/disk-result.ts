@@ -9,6 +9,8 @@ export interface DiskResult {
   readonly untested: readonly string[];
   /** Its file calls, in their order. Only a scenario with `fileCalls: true` has them. */
   readonly periods?: readonly { readonly period: Period; readonly calls: readonly FileCall[] }[] | undefined;
+  /** With `periods`: the calls between its first start and the steps, while the load makes its first pass. */
+  readonly firstPass?: readonly FileCall[] | undefined;
 }
 
 export function cutLines(disks: readonly DiskResult[] = []): readonly string[] {

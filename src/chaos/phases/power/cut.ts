@@ -21,6 +21,8 @@ export interface Cut {
   /** Null: right after a clean stop. */
   readonly aim: FileAim | null;
   readonly loss: Loss;
+  /** The process goes down in this way first, so that the next action makes its first writes. */
+  readonly after?: 'kill' | 'stop';
 }
 
 export type Trial = readonly Cut[];
@@ -29,7 +31,7 @@ const downtime = '100ms';
 const healed: WrittenStep = { wait: 'healed' };
 const healAll: WrittenStep = { fault: 'heal --all' };
 
-/** Shows the file calls of a first start, of some work, of a recovery and of a clean stop. */
+/** Shows the file calls of a first start, of some work, of a recovery with the first work after it, and of a clean stop. */
 export function surveyScript(processes: readonly string[], actions: readonly string[]): Script {
   const names = processes.map(shellWord);
   const steps = [
@@ -37,12 +39,13 @@ export function surveyScript(processes: readonly string[], actions: readonly str
     ...actions.map((action) => ({ action })),
     { wait: '1s' },
     ...names.flatMap((name) => [{ fault: `kill ${name}`, for: downtime }, recovered]),
+    ...actions.map((action) => ({ action })),
     ...names.map((name) => ({ fault: `stop ${name}` })),
   ];
   return { steps, settleMs: 0, listsFileCalls: true };
 }
 
-/** Each cut ends with one wait for a state. */
+/** Each cut ends with one wait for a state. A cut with `after` has another before it. */
 export function scriptOf(trial: readonly Cut[], { actions, probes, load }: Scenario): Script {
   const runs = actions.map(({ name }) => ({ action: name }));
   // At the end of a run, a workload waits for the recovery itself, and then watches the store.
@@ -51,7 +54,8 @@ export function scriptOf(trial: readonly Cut[], { actions, probes, load }: Scena
   const stepsOf = (cut: Cut): readonly WrittenStep[] => {
     if (cut.aim === null) return [...commandsOf(cut).map((fault) => ({ fault })), healAll];
     if (isInFirstStart(cut)) return [];
-    return cut.aim.during === undefined ? [faultOf(cut), ...runs, ...runs] : [faultOf(cut)];
+    const restart = restartOf(cut).flatMap((fault) => [{ fault, for: downtime }, recovered]);
+    return cut.aim.during === undefined ? [...restart, faultOf(cut), ...runs, ...runs] : [faultOf(cut)];
   };
   return {
     setup: trial.filter(isInFirstStart).map(faultOf),
@@ -63,13 +67,17 @@ export function scriptOf(trial: readonly Cut[], { actions, probes, load }: Scena
   };
 }
 
+function restartOf({ after, process }: Cut): readonly string[] {
+  return after === undefined ? [] : [`${after} ${shellWord(process)}`];
+}
+
 function isInFirstStart({ aim }: Cut): boolean {
   return aim?.during === 'start';
 }
 
 /** Returns its faults in the words of `clusterctl fault`. */
 export function commandsOf(cut: Cut): readonly string[] {
-  if (cut.aim !== null) return [killWords(cut)];
+  if (cut.aim !== null) return [...restartOf(cut), killWords(cut)];
   return [`stop ${shellWord(cut.process)}`, ...(cut.loss === 'none' ? [] : [killWords(cut)])];
 }
 
@@ -78,10 +86,10 @@ export function killWords({ process, aim, loss }: Cut): string {
 }
 
 /** Returns the cut as a clause for people. */
-export function cutSentence({ process, aim, loss }: Cut): string {
+export function cutSentence({ process, aim, loss, after }: Cut): string {
   if (aim === null && loss === 'none') return `${process} is restarted`;
   const when = aim === null ? 'after a clean stop' : aimText(aim).replace(/its start$/, 'its first start');
-  return `${process} ${loss === 'none' ? 'is killed' : 'loses power'} ${when}${losses[loss].clause}`;
+  return `${process} ${loss === 'none' ? 'is killed' : 'loses power'} ${when}${after === undefined ? '' : ` after ${after === 'kill' ? 'a recovery' : 'a restart'}`}${losses[loss].clause}`;
 }
 
 /** Returns why a failure of this trial is only a note, or null. */

@@ -6,6 +6,7 @@ import type { BatchPhase, Entry, Limits, Proposal, Queue, Wording } from '../../
 import type { Terms } from '../../search/selection.ts';
 import type { Trial } from './cut.ts';
 import { type Cut, commandsOf, killWords, type Loss, leniencyOf, scriptOf } from './cut.ts';
+import { withFirstWrites } from './first-writes.ts';
 import { cutsOf } from './points.ts';
 import { powerShrinking } from './shrinking.ts';
 import { untestedGaps } from './stores.ts';
@@ -48,13 +49,13 @@ export class PowerPhase implements BatchPhase<Cut> {
   async propose(): Promise<readonly Proposal<Cut>[]> {
     return this.#unproposed
       .splice(0)
-      .flatMap(cutsOf)
+      .flatMap((disk) => withFirstWrites(cutsOf(disk), disk, this.#scenario))
       .map(({ cut, rank, isRegular }) => ({
         trial: [cut],
         kind: 'power',
         rank,
-        shardKey: killWords(cut),
-        essential: isRegular && cut.loss in essentials ? `${essentials[cut.loss]} of ${cut.process}` : undefined,
+        shardKey: cut.after === undefined ? killWords(cut) : commandsOf(cut).join(),
+        essential: isRegular ? essentialOf(cut) : undefined,
       }));
   }
 
@@ -76,7 +77,7 @@ export class PowerPhase implements BatchPhase<Cut> {
    */
   batchOf({ entries, offered }: Queue<Cut>, leftMs: number): readonly Entry<Cut>[] {
     const canShare = ({ trial, isRetried }: Entry<Cut>) =>
-      !isRetried && leniencyOf(trial) === null && trial.every(({ aim }) => aim?.during === undefined);
+      !isRetried && leniencyOf(trial) === null && trial.every(({ aim, after }) => (aim?.during ?? after) === undefined);
     const [first] = offered;
     const hasFailed = entries.some(({ outcome, trial }) => outcome === 'failed' && leniencyOf(trial) === null);
     if (first === undefined || !canShare(first) || hasFailed || this.#scenario.load.type !== 'workload')
@@ -93,8 +94,10 @@ export class PowerPhase implements BatchPhase<Cut> {
     return true;
   }
 
-  completedIn({ result }: Ran): number {
-    return result.steps.filter(({ until, outcome }) => until !== undefined && outcome === 'passed').length;
+  completedIn({ result }: Ran, batch: readonly Entry<Cut>[]): number {
+    const waits = result.steps.filter(({ until, outcome }) => until !== undefined && outcome === 'passed');
+    const restarts = batch.filter(({ trial }) => trial.some(({ after }) => after !== undefined));
+    return Math.max(0, waits.length - restarts.length);
   }
 
   expectedMs(trial: Trial): number {
@@ -117,4 +120,9 @@ export class PowerPhase implements BatchPhase<Cut> {
   scriptOf(trial: Trial): Script {
     return scriptOf(trial, this.#scenario);
   }
+}
+
+function essentialOf({ process, aim, after, loss }: Cut): string | undefined {
+  if ((aim?.during ?? after) === undefined) return loss in essentials ? `${essentials[loss]} of ${process}` : undefined;
+  return loss === 'all' ? `a power failure at the first ${aim?.call} of ${process} after a recovery` : undefined;
 }

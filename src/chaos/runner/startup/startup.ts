@@ -1,4 +1,5 @@
 /** Starts the processes of a scenario in their order: etcds, the setup, other processes, and the application. */
+
 import { dirname } from 'node:path';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { firstCluster } from '../../../run/first-cluster.ts';
@@ -13,6 +14,7 @@ import type { StepContext } from '../context/step-context.ts';
 import { inconclusive } from '../judge.ts';
 import { runOptionsOf } from '../options/run-options.ts';
 import type { ScenarioRequest } from '../request.ts';
+import { pollUntil } from '../waits.ts';
 import { enableAuth } from './auth.ts';
 
 interface Setup {
@@ -24,8 +26,8 @@ interface Setup {
 export class Startup {
   /** The process that failed before it was ready, if any. */
   failedProcess: SupervisedProcess | undefined;
-  /** Whether a kill has interrupted the first start of a process. A failure to start is then a failure to recover. */
-  wasInterrupted = false;
+  #wasInterrupted = false;
+  readonly #killsInFirstPass: string[] = [];
   readonly #run: Run;
   readonly #request: ScenarioRequest;
   readonly #context: StepContext;
@@ -37,6 +39,11 @@ export class Startup {
     this.#request = request;
     this.#context = context;
     this.#setup = setup;
+  }
+
+  /** Whether a kill has interrupted the first start of a process. A failure to start is then a failure to recover. */
+  get wasInterrupted(): boolean {
+    return this.#wasInterrupted || this.#killsInFirstPass.some((id) => this.#run.faults.firingOf(id) !== undefined);
   }
 
   /** Resolves to what has not started, or to null. Stops early, with null, after an interrupt or a failed setup. */
@@ -129,12 +136,29 @@ export class Startup {
       .map(({ id }) => id);
     const starting = supervisor.execute({ command: 'start', names });
     if (ids.length === 0) return starting.then((started) => (started.ok ? ok(undefined) : started));
+    if (await this.#leavesKillsToLoad(ids, processes)) {
+      this.#killsInFirstPass.push(...ids);
+      return starting.then((started) => (started.ok ? ok(undefined) : started));
+    }
     await this.#setup.awaitAimedKills();
-    this.wasInterrupted = !this.#setup.hasFailed();
+    this.#wasInterrupted = !this.#setup.hasFailed();
     const healed = await faults.execute({ type: 'heal', ids });
     await starting;
     // Those that waited for the killed process may have given up.
     return healed.ok ? this.#startNew(processes) : healed;
+  }
+
+  /** Resolves to true if the processes become ready before the kills, whose calls only a workload can then cause. */
+  async #leavesKillsToLoad(ids: readonly string[], processes: readonly SupervisedProcess[]): Promise<boolean> {
+    const { load, setup, cluster } = this.#request.scenario;
+    const healThemselves = setup.filter(isAimedAtStart).every(({ action }) => action.type === 'fault' && action.time);
+    const haveChecks = processes.every(({ spec }) => spec.data === undefined || spec.ready.type !== 'started');
+    if (load.type !== 'workload' || !healThemselves || !haveChecks) return false;
+    const hasFired = () => ids.some((id) => this.#run.faults.firingOf(id) !== undefined);
+    const areReady = () => processes.every(({ starts }) => starts > 0) && readinessNow(processes).type === 'ready';
+    const { clock, interrupted: signal } = this.#context;
+    await pollUntil(() => hasFired() || areReady(), { timeoutMs: cluster.readyWithinMs, signal, clock });
+    return !hasFired() && areReady();
   }
 
   async #untilReady(processes: readonly SupervisedProcess[]): Promise<Result<void, string>> {

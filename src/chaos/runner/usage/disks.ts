@@ -30,6 +30,7 @@ export class Disks {
       cut: calls.lastCut(),
       untested: calls.untested(),
       periods: this.#logs.get(spec.name)?.periods,
+      firstPass: this.#logs.get(spec.name)?.firstPass,
     }));
   }
 
@@ -41,12 +42,13 @@ export class Disks {
   }
 }
 
-/** No fault can be aimed at the calls of `preparation`, in which the load makes its first pass. */
+/** In `preparation`, the load makes its first pass. */
 type Stage = 'startup' | 'preparation' | 'steps' | 'end';
 
 /** Sorts the file calls of one process into the periods of its life. */
 class CallLog {
   readonly periods: { readonly period: Period; readonly calls: readonly FileCall[] }[] = [];
+  firstPass: readonly FileCall[] = [];
   readonly #process: SupervisedProcess;
   readonly #calls: FileCalls;
   #stage: Stage = 'startup';
@@ -74,7 +76,8 @@ class CallLog {
     if (period === this.#period) return;
     // The tracer responds in order.
     this.#listed = this.#calls.takeNew().then((calls) => {
-      if (period !== null) this.periods.push({ period, calls });
+      if (period === null) this.firstPass = calls;
+      else this.periods.push({ period, calls });
     });
   }
 

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { killWords, scriptOf } from '../../../../src/chaos/phases/power/cut.ts';
+import { commandsOf, killWords, scriptOf } from '../../../../src/chaos/phases/power/cut.ts';
+import { withFirstWrites } from '../../../../src/chaos/phases/power/first-writes.ts';
 import { cutsOf, patternOf } from '../../../../src/chaos/phases/power/points.ts';
 import { PowerPhase } from '../../../../src/chaos/phases/power/power-phase.ts';
 import { untestedGaps } from '../../../../src/chaos/phases/power/stores.ts';
@@ -96,6 +97,29 @@ describe('the plan of power failures', () => {
     const trial = cutsOf(disk).map(({ cut }) => cut);
     const { steps } = scriptOf(trial.slice(0, 2), scenarioOf(`load: ${load}`));
     expect(steps.flatMap(({ wait }) => wait ?? [])).toEqual(waits);
+  });
+
+  it.each([
+    ['load: { workload: set, nodes: db, client: ./client }', /^kill db .* --during recovery$/, /--during start$/],
+    ['actions: { save: { exec: ./save } }', /^kill db,kill db /, /^stop db,kill db /],
+  ])('begins at the first writes after a recovery and a start with %s', (text, recovery, start) => {
+    const calls: FileCall[] = [{ ...sync('log.1'), type: 'write' }, sync('log.1')];
+    const periods = (['start', 'work', 'stop', 'recovery', 'work'] as const).map((period) => ({
+      period,
+      calls: period === 'work' ? calls : [sync('meta')],
+    }));
+    const listed = { ...disk, periods, firstPass: calls };
+    const cuts = withFirstWrites(cutsOf(listed), listed, scenarioOf(text))
+      .toSorted((a, b) => a.rank - b.rank)
+      .map(({ cut }) => cut);
+    expect(
+      cuts
+        .slice(0, 4)
+        .map(({ aim, loss }) => `${aim?.call} ${aim?.nth} ${aim?.file} ${loss}`)
+        .sort(),
+    ).toEqual(['sync 1 log.* all', 'sync 1 log.* none', 'write 1 log.* all', 'write 1 log.* none']);
+    for (const [at, cut] of cuts.slice(0, 8).entries())
+      expect(commandsOf(cut).join()).toMatch(at < 4 ? recovery : start);
   });
 
   it('counts the calls on other files that a pattern matches', () => {
