@@ -4,7 +4,7 @@ import { isatty } from 'node:tty';
 import type { Notice } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import type { Redacted } from '../base/redactor.ts';
-import { causesOf, faultsAround, outputTitle } from '../chaos/evidence/causes.ts';
+import { causeNotes, causesOf, outputTitle } from '../chaos/evidence/causes.ts';
 import { timeAxis } from '../chaos/history/time-axis.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
 import {
@@ -88,7 +88,7 @@ export class ChaosScreen {
     const [cause] = causesOf(result);
     if (cause === undefined) return;
     this.#print(`${this.#coloured(result.outcome, 'Cause:')} ${oneLine(cause.name)}: ${oneLine(cause.detail)}`);
-    for (const text of faultsAround(cause, result)) this.#print(`    ${oneLine(text)}`);
+    for (const text of causeNotes(cause, result)) this.#print(`    ${oneLine(text)}`);
   }
 
   report(notice: Redacted<Notice>): void {

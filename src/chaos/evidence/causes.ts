@@ -1,10 +1,14 @@
 /** Says why a scenario has not passed, and how to run it again. All reports begin with this. Pure. */
 
+import { groupBy } from '../../base/group-by.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { abridged } from '../../base/shortened.ts';
+import { maskPasswords } from '../../base/shown-url.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import {
   type CheckKind,
   type CheckResult,
+  type FaultPeriod,
   type ProcessOutput,
   remoteProgram,
   type ScenarioResult,
@@ -13,12 +17,15 @@ import {
 } from '../result/result.ts';
 
 /** A step or a check that has not passed. */
-export type Cause = Pick<CheckResult, 'name' | 'outcome' | 'detail' | 'witness' | 'when'>;
+export type Cause = Pick<CheckResult, 'name' | 'outcome' | 'detail' | 'witness' | 'when' | 'failure'>;
 
 /** The checks that report a process which has crashed, has not started, or has broken an assertion. */
 const processKinds: readonly CheckKind[] = ['application', 'process', 'assertion'];
 /** A cause names no more faults than this: the latest ones. */
 const faultsMax = 5;
+const responseLengthMax = 300;
+/** The start of a fault is known only in whole milliseconds. */
+const roundingMs = 2;
 
 /**
  * Returns the steps and checks that have not passed, with the likeliest cause first. Failures precede inconclusive
@@ -47,8 +54,38 @@ function stepCause({ text, line, outcome, detail, when, startMs, endMs }: StepRe
   };
 }
 
+/** Returns the lines below a cause: the faults around it, and the failed response unless its detail has that. */
+export function causeNotes(cause: Cause, result: Pick<ScenarioResult, 'faults' | 'steps'>): readonly string[] {
+  const response = cause.failure?.body?.trim() ? responseText(cause.failure) : undefined;
+  const isNew = response !== undefined && !cause.detail.includes(cause.failure?.body?.trim() ?? '');
+  return [...faultsAround(cause, { faults: writtenFaults(result) }), ...(isNew ? [`response: ${response}`] : [])];
+}
+
+/** Returns the status and the start of the body, or a command's output, in one line. */
+export function responseText(failure: Cause['failure']): string | undefined {
+  const text = `${failure?.status ?? ''} ${failure?.body ?? ''}`.replace(/\s+/g, ' ').trim();
+  return text === '' ? undefined : abridged(maskPasswords(text), responseLengthMax);
+}
+
+/** Joins the faults that a step with the target `all` has injected, one for each process. */
+function writtenFaults({ faults = [], steps }: Pick<ScenarioResult, 'faults' | 'steps'>): readonly FaultPeriod[] {
+  const stepOf = ({ type, fromMs }: FaultPeriod) => {
+    const step = steps.findLast(
+      ({ text, startMs }) => text.startsWith(`fault ${type} `) && startMs <= fromMs + roundingMs,
+    );
+    return step?.text.split(' ').includes('all') && fromMs <= step.endMs ? step : undefined;
+  };
+  return [...groupBy(faults, (fault) => stepOf(fault) ?? fault)].flatMap(([source, parts]) =>
+    parts.slice(0, 1).map((first) => ({
+      ...first,
+      command: 'command' in source ? source.command : source.text.replace('fault ', ''),
+      toMs: Math.max(...parts.map(({ toMs }) => toMs)),
+    })),
+  );
+}
+
 /** Returns a sentence for each fault that was active when a check failed, or else for the last one before. */
-export function faultsAround(cause: Cause, { faults = [] }: Pick<ScenarioResult, 'faults'>): readonly string[] {
+function faultsAround(cause: Cause, { faults = [] }: Pick<ScenarioResult, 'faults'>): readonly string[] {
   if (faults.length === 0 || cause.outcome !== 'failed') return [];
   const when = cause.when ?? spanOf(cause.witness);
   if (when === undefined) return latest(faults.map(({ command }) => `in a run with fault ${command}`));

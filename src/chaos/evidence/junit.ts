@@ -12,7 +12,7 @@ import {
   sinceStart,
 } from '../result/result.ts';
 import { wrongAnswerLines } from '../result/wrong-answers.ts';
-import { faultsAround, outputTitle, rerunCommand } from './causes.ts';
+import { causeNotes, outputTitle, rerunCommand } from './causes.ts';
 
 interface TestCase {
   /** Stays the same from run to run, so that CI systems can follow it. */
@@ -84,7 +84,7 @@ function caseOfCheck(check: CheckResult, result: ScenarioResult): TestCase {
     seconds: 0,
     outcome,
     message: detail,
-    details: [checkText(check), ...faultsAround(check, result), ...axis],
+    details: [checkText(check), ...causeNotes(check, result), ...axis],
   };
 }
 

@@ -17,7 +17,7 @@ import {
 } from '../result/result.ts';
 import { wrongAnswerLines } from '../result/wrong-answers.ts';
 import { callDiagram } from './call-diagram.ts';
-import { type Cause, causesOf, faultsAround, outputTitle, rerunCommand } from './causes.ts';
+import { type Cause, causeNotes, causesOf, outputTitle, rerunCommand } from './causes.ts';
 import type { Election } from './elections.ts';
 import type { LoadSeries } from './load-series.ts';
 import { html, type Markup, trusted } from './markup.ts';
@@ -134,7 +134,7 @@ function badge(outcome: Outcome): Markup {
 function failure(check: Cause, result: ScenarioResult): Markup {
   const { name, detail, outcome, witness } = check;
   return html`<h3>${name} ${outcome === 'failed' ? null : badge(outcome)}</h3>
-<p>${detail}</p>${faultsAround(check, result).map((text) => html`<p class="note">${text}</p>`)}
+<p>${detail}</p>${causeNotes(check, result).map((text) => html`<p class="note">${text}</p>`)}
 ${witness.length === 0 ? null : failureFigure(witness, result.startMs)}`;
 }
 

@@ -6,7 +6,7 @@ import { durationText } from '../../supervisor/observe/event-text.ts';
 import { timeAxis } from '../history/time-axis.ts';
 import { type ScenarioResult, sinceStart } from '../result/result.ts';
 import { wrongAnswerLines } from '../result/wrong-answers.ts';
-import { type Cause, causesOf, faultsAround, outputTitle, rerunCommand } from './causes.ts';
+import { type Cause, causeNotes, causesOf, outputTitle, rerunCommand } from './causes.ts';
 import { hasCluster, leadershipText, type Story } from './story.ts';
 
 /** The most failures and faults that the summary shows. The report has all of them. */
@@ -39,7 +39,7 @@ export function summaryMarkdown(result: ScenarioResult, story: Story | null): st
 
 function failureText(check: Cause, result: ScenarioResult): string {
   const { name, outcome, witness } = check;
-  const detail = [check.detail, ...faultsAround(check, result)].join('; ');
+  const detail = [check.detail, ...causeNotes(check, result)].join('; ');
   const text = `**${inline(name)}** ${outcome === 'failed' ? 'failed' : 'is undecided'}: ${inline(detail)}`;
   return witness.length === 0 ? text : `${text}\n\n${fenced(timeAxis(sinceStart(witness, result)).join('\n'), 'text')}`;
 }

@@ -3,6 +3,7 @@
 import { abridged } from '../../base/shortened.ts';
 import { maskPasswords } from '../../base/shown-url.ts';
 import { isEtcd } from '../../supervisor/participant.ts';
+import { responseText } from '../evidence/causes.ts';
 import { cutLines } from '../result/disk-result.ts';
 import type { ProcessOutput } from '../result/result.ts';
 import { crashErrorOf } from '../runner/logs/crash-error.ts';
@@ -33,12 +34,10 @@ const traceLine =
   /^(?:\s*[^\p{L}]*$|\s+(?:at|from|File|raise|throw) |\s+[\w$[\]()]+: .*[,{[]$|\t|Traceback |Node\.js v|node:|goroutine |During handling |The above exception |\(Background on )/u;
 
 export function explain(failed: Failed, baseline: Ran): Explanation {
-  const { status, body = '' } = failed.symptom.failure ?? {};
-  const response = `${status ?? ''} ${body}`.replace(/\s+/g, ' ').trim();
   const disk = cutLines(failed.ran.result.disks);
   return {
     ...(disk.length > 0 && { disk }),
-    response: response === '' ? undefined : shown(response),
+    response: responseText(failed.symptom.failure),
     log: newLines(baseline.logs, logsByRelevance(failed), failed.symptom.process),
   };
 }
