@@ -5,6 +5,7 @@ import type { Complaint } from '../base/files/checked-yaml.ts';
 import type { Redacted } from '../base/redactor.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { historyClock } from './clock.ts';
+import { awaitedEtcdOf } from './etcd-uses.ts';
 import { causesOf } from './evidence/causes.ts';
 import { callKind } from './phases/calls/kind.ts';
 import { faultKind } from './phases/faults/kind.ts';
@@ -20,6 +21,7 @@ import { ProcessLab } from './search/process-lab.ts';
 import { gapsOf, reachDoubts, reachOf, sharedServers, unusedServices } from './search/reach.ts';
 import { detailLines } from './search/report.ts';
 import { type Exploration, learnedText } from './search/result.ts';
+import { SavedFindings } from './search/saved-findings.ts';
 import type { PhaseKind, Search, SearchRequest } from './search/search.ts';
 import { Selection, triesOnlyCalls } from './search/selection.ts';
 import { projectOf } from './search/subject.ts';
@@ -77,7 +79,15 @@ async function runEngine(search: Search): Promise<Exploration> {
   const spared = protectData(baseline, search.topology, search.lab, search.note);
   const phases: Phase[] = [];
   for (const kind of kinds) phases.push(...(await kind.phasesOf(search, spared)));
-  const engine = new Engine({ ...search, phases, lab: cautiousLab(search), listener: listenerOf(search) });
+  const saved = new SavedFindings(request.out, request.subject, search.lab);
+  const engine = new Engine({
+    ...search,
+    phases,
+    findingsMax: request.findingsMax,
+    savedAs: (script) => saved.fileWith(script),
+    lab: cautiousLab(search),
+    listener: listenerOf(search, saved),
+  });
   request.listener.watch(() => engine.status());
   await (request.forMs === 0 ? engine.plan() : engine.search());
 
@@ -108,18 +118,23 @@ function cautiousLab({ lab, note }: Search): Lab {
   let checked: Promise<void> | undefined;
   return {
     run: (script, purpose, drive) => lab.run(script, purpose, drive),
-    async hasRoom() {
+    async hasRoom(mostlyWaits) {
       checked ??= checkSideBySide(lab, note);
       await checked;
-      return lab.hasRoom();
+      return lab.hasRoom(mostlyWaits);
     },
   };
 }
 
-function listenerOf({ request, lab, baseline, selection, note }: Search): EngineListener {
+function listenerOf({ request, lab, baseline, selection, note }: Search, saved: SavedFindings): EngineListener {
   const { scenario } = request.subject;
   const write = (failure: Failure, phase: Phase) =>
-    writeFinding(failure, phase, { ...request, subject: lab.subject, baseline });
+    writeFinding(failure, phase, {
+      ...request,
+      subject: lab.subject,
+      baseline,
+      knownFile: saved.fileOf(failure, phase),
+    });
   return {
     note,
     planned() {
@@ -131,6 +146,9 @@ function listenerOf({ request, lab, baseline, selection, note }: Search): Engine
       }
     },
     learned(topology) {
+      // Later trials also wait for a process whose first call came after the run without faults.
+      if (!baseline.result.topology?.etcdUses?.length)
+        lab.subject = { ...lab.subject, awaitEtcd: awaitedEtcdOf(topology) };
       if (lab.slots.jobs !== 1) runInTurn(sharedServers(topology, scenario.explore), lab, note);
     },
     sighted(failure, phase) {
@@ -148,8 +166,9 @@ function listenerOf({ request, lab, baseline, selection, note }: Search): Engine
           ? []
           : detailLines(draft);
       note([`! seen once, repeating: ${draft.title}  ${draft.file}`, ...details].join('\n'));
-      return () => rmSync(draft.file, { force: true });
+      return draft.isKnown ? () => {} : () => rmSync(draft.file, { force: true });
     },
+    recall: (failure, phase) => saved.replay(failure, phase),
     found(failure, phase) {
       const finding = write(failure, phase);
       request.listener.found(finding);

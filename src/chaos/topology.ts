@@ -1,4 +1,5 @@
 /** Who takes part in a scenario, and who calls whom. Pure. */
+import type { EtcdUse } from '../faults/model/etcd-use.ts';
 import type { CallFacts, UndeclaredAddress } from '../supervisor/observe/model.ts';
 import { groupOf, type Participant } from '../supervisor/participant.ts';
 
@@ -8,6 +9,8 @@ export interface Topology {
   readonly tasks: readonly string[];
   /** Every call that has passed the relay since the start. */
   readonly calls: readonly CallFacts[];
+  /** Only a scenario with `awaitEtcd` has them. */
+  readonly etcdUses?: readonly EtcdUse[];
 }
 
 /** A topology as the result of a scenario has it. `processes` is a summary for other programs. */

@@ -138,6 +138,7 @@ export type CheckKind =
   | 'assertion'
   | 'assertions'
   | 'history'
+  | 'etcd-use'
   // The keys of `expect`.
   | 'http'
   | 'port'

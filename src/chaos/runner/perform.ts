@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { warning } from '../../base/notice.ts';
 import type { Clock } from '../../base/ports.ts';
 import type { Redacted } from '../../base/redactor.ts';
+import type { EtcdUse } from '../../faults/model/etcd-use.ts';
 import type { Run } from '../../run/run.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
@@ -40,6 +41,7 @@ import { Startup } from './startup/startup.ts';
 import { checkRecovery, untilStable, type Watchers } from './steps/recovery.ts';
 import { StepRunner } from './steps/steps.ts';
 import { Disks, unusedFolderWarnings } from './usage/disks.ts';
+import { EtcdWaits } from './usage/etcd-waits.ts';
 import { findIdleCuts } from './usage/idle-cuts.ts';
 import { openFilesOf } from './usage/open-files.ts';
 import { pause } from './waits.ts';
@@ -106,6 +108,8 @@ class ScenarioRun {
   readonly #stateDir: string;
   readonly #untilStarted: () => Promise<void>;
   readonly #load: ScenarioLoad;
+  /** Null during the setup, whose faults do not wait for the application. */
+  #etcdWaits: EtcdWaits | null = null;
   /** Who called whom in a fair scenario, while the connections were still open. */
   #topology: ReportedTopology | null = null;
 
@@ -134,7 +138,7 @@ class ScenarioRun {
       this.#context,
       request.progress,
       this.#load.aroundFault,
-      this.#untilStarted,
+      () => this.#beforeFault(),
       this.#actions,
     );
     this.#startup = new Startup(request, this.#context, {
@@ -160,12 +164,29 @@ class ScenarioRun {
     if (this.#request.scenario.isFair)
       this.#topology = {
         ...topologyOf(this.#run),
+        ...(this.#followsEtcd && { etcdUses: await this.#etcdUses() }),
         undeclared: await this.#run.undeclared(),
         ...(this.#request.scenario.steps.every(({ action }) => action.type !== 'fault') && {
           openFiles: openFilesOf(this.#run, this.#stateDir),
         }),
       };
     if (!interrupted.aborted) await this.#judgeOutput();
+  }
+
+  async #beforeFault(): Promise<string | null> {
+    await this.#untilStarted();
+    // A fault during another one is meant to meet a disturbed application.
+    return this.#run.faults.faults().length > 0 ? null : (this.#etcdWaits?.beforeFault() ?? null);
+  }
+
+  get #followsEtcd(): boolean {
+    return this.#request.scenario.awaitEtcd !== undefined && this.#context.members.size > 0;
+  }
+
+  /** Leaves out the scenario's own commands. */
+  async #etcdUses(): Promise<readonly EtcdUse[]> {
+    const uses = (await this.#run.relay?.calls.etcdUses()) ?? [];
+    return uses.filter(({ process }) => this.#run.supervisor.processes.some(({ spec }) => spec.name === process));
   }
 
   /** Checks the output of the processes. Stops them first, because they may buffer output until they exit. */
@@ -196,7 +217,9 @@ class ScenarioRun {
 
   async #startAndRun(): Promise<void> {
     await this.#actions.prepare(this.#request.redactor);
+    if (this.#followsEtcd) await this.#run.relay?.calls.followEtcdClients([...this.#context.members.keys()]);
     if (!(await this.#start())) return;
+    this.#etcdWaits = new EtcdWaits(this.#request.scenario.awaitEtcd, this.#context, () => this.#etcdUses());
     const idleCuts = await findIdleCuts(this.#run, () => this.#runSteps());
     if (this.#request.interrupted.aborted) return;
     // A fault may have been effective before a connection escaped it.
@@ -376,6 +399,7 @@ class ScenarioRun {
       if (answers.every(({ outcome }) => outcome === 'passed'))
         for (const check of await this.#actions.checkRecovery()) this.#check(check);
     }
+    if (this.#outcome !== 'failed') for (const check of (await this.#etcdWaits?.check()) ?? []) this.#check(check);
     // Probes end before the history is checked, because that keeps this thread busy and would look like an outage.
     if (scenario.probes.length > 0) progress.begin('run the probes once more', 0);
     for (const check of await this.#probes.judgeAnswers()) this.#check(check);

@@ -58,6 +58,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     cwd: data.cwd ?? '.',
     isFair: data.fair ?? false,
     awaitCalls: data.awaitCalls ?? [],
+    ...(data.awaitEtcd && { awaitEtcd: data.awaitEtcd }),
     ...(data.fileCalls && { listsFileCalls: true }),
     explore: exploreOf(data.explore ?? {}),
     cluster: clusterOf(data.cluster ?? {}),

@@ -24,6 +24,8 @@ export interface Scenario {
   readonly isFair: boolean;
   /** The processes without a ready check whose first call is awaited before a fault. `true` stands for all. */
   readonly awaitCalls: true | readonly string[];
+  /** `true` requires nothing, and observes the processes until their use of etcd is known. */
+  readonly awaitEtcd?: true | AwaitedEtcd | undefined;
   readonly listsFileCalls?: true;
   readonly explore: ExplorePlan;
   readonly cluster: ClusterPlan;
@@ -40,6 +42,14 @@ export interface Scenario {
   readonly expect: Expectations;
   /** Returns complaints with the places in the file that they point at. */
   problemsOf(complaints: readonly Complaint[]): readonly Problem[];
+}
+
+/** What must exist before the first fault. Watchers and lease holders are only counted, because roles change. */
+export interface AwaitedEtcd {
+  /** The processes or entries that must have had a response from etcd. */
+  readonly callers: readonly string[];
+  readonly watchers: number;
+  readonly leaseHolders: number;
 }
 
 /** Narrows `chaos explore`. Each pattern has words, all of which a fault must match. */

@@ -354,6 +354,13 @@ const probeName = z
 const faultsError = 'expected faults or processes, as in [kill, redis, pause web]';
 const notDataError = 'expected paths, services or addresses, as in [tmp/thumbnails, mail]';
 const awaitCallsError = 'expected true, or processes as in [worker]';
+const awaitEtcdError = 'expected true, or a map as in { callers: [web], watchers: 1, leaseHolders: 1 }';
+const processCount = z.int({ error: awaitEtcdError }).min(0, { error: awaitEtcdError }).default(0);
+const awaitedEtcdSchema = z.strictObject({
+  callers: z.array(text(awaitEtcdError)).default([]).describe('The processes that must have called etcd'),
+  watchers: processCount.describe('How many processes must have a lasting watch'),
+  leaseHolders: processCount.describe('How many processes must have a lasting lease'),
+});
 const faultPatterns = z.array(text(faultsError), { error: faultsError }).min(1, { error: faultsError });
 const exploreSchema = z
   .strictObject(
@@ -397,6 +404,10 @@ export const scenarioSchema = z
         .union([z.literal(true), z.array(text(awaitCallsError))], { error: awaitCallsError })
         .optional()
         .describe('With fair: faults wait until these processes without a ready check have made or received a call'),
+      awaitEtcd: z
+        .union([z.literal(true), awaitedEtcdSchema], { error: awaitEtcdError })
+        .optional()
+        .describe('With fair: faults wait for this use of etcd, and its watches and leases must return after them'),
       fileCalls: z
         .boolean({ error: flagError })
         .optional()

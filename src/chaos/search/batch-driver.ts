@@ -4,11 +4,13 @@ import { causeText, type Driver, type DriverOptions, type Tier, type Turn } from
 import { Findings } from './findings.ts';
 import { hadNoFault, lacksEvidence, type Ran } from './lab.ts';
 import { Ledger } from './ledger.ts';
-import type { BatchPhase, Entry } from './phase.ts';
+import type { BatchPhase, Entry, Proposal } from './phase.ts';
 import { passedCounts } from './totals.ts';
 
 /** A guess at how long a stack takes after its last trial. */
 const closingMs = 6_000;
+/** From this duration on, a trial spends most of its time waiting, and not in the start of its stack. */
+const waitingMs = 8_000;
 
 export class BatchDriver implements Driver {
   readonly phase: BatchPhase;
@@ -39,9 +41,17 @@ export class BatchDriver implements Driver {
   }
 
   async plan(topology: ReportedTopology): Promise<void> {
-    const added = this.ledger.add(await this.phase.propose(topology));
+    const proposals = await this.phase.propose(topology);
+    const added = this.ledger.add(proposals.map((proposal) => this.#promoted(proposal)));
     this.isPlanned = true;
     this.#options.onPlan(this.phase.wording.announce(added));
+  }
+
+  /** The trial of an earlier finding runs first, and a pass requires it. */
+  #promoted(proposal: Proposal): Proposal {
+    const file = this.#options.savedAs?.(this.phase.scriptOf(proposal.trial));
+    if (file === undefined) return proposal;
+    return { ...proposal, rank: Number.MIN_SAFE_INTEGER, essential: proposal.essential ?? `the trial of ${file}` };
   }
 
   hasWork(tier: Tier): boolean {
@@ -52,12 +62,14 @@ export class BatchDriver implements Driver {
 
   async work(turn: Turn): Promise<void> {
     const { lab, deadline } = this.#options;
+    let mostlyWaits = this.#hasLongEssential();
     while (!turn.isOver() && deadline.leftForStepsMs() > 0 && this.#errors.length === 0 && this.problem === null) {
-      if (!(await lab.hasRoom())) continue;
+      if (!(await lab.hasRoom(mostlyWaits))) continue;
       const batch = this.#nextBatch(turn.tier);
       if (batch.length > 0) this.#start(this.#try(batch));
       else if (this.#tasks.size > 0) await Promise.race(this.#tasks);
       else break;
+      mostlyWaits = this.#hasLongEssential();
     }
     while (this.#tasks.size > 0) await Promise.all(this.#tasks);
     if (this.#errors.length > 0) throw this.#errors[0];
@@ -75,6 +87,12 @@ export class BatchDriver implements Driver {
   status(): string {
     const { confirming } = this.#findings;
     return `${this.phase.wording.progress(this.ledger.entries)}; ${this.#running.size} running${confirming === 0 ? '' : `, ${confirming} to confirm`}`;
+  }
+
+  #hasLongEssential(): boolean {
+    const leftMs = this.#options.deadline.leftForStepsMs();
+    const times = this.ledger.urgent.map(({ trial }) => this.phase.expectedMs(trial));
+    return times.some((ms) => ms >= waitingMs && ms <= leftMs);
   }
 
   #start(work: Promise<void>): void {

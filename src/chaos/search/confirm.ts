@@ -24,15 +24,26 @@ export function unconfirmed({ symptom, ran, isDelayed }: Sighting, trial: Trial)
 
 /** A trial is blamed only if it fails by itself. Otherwise, and if the time runs out, the failure has the whole history. */
 export async function confirm(sighting: Sighting, repeater: Repeater): Promise<Failure> {
-  const { trial, history } = sighting;
   const variants = new Variants(sighting, repeater);
+  const failure = await narrowed(sighting, variants, repeater.phase);
+  if (failure.failures === failure.runs || !repeater.hasTime()) return failure;
+  const whole = await variants.measured(sighting.history);
+  return isAsReliable(failure, whole) || !whole.isRepeated ? failure : whole;
+}
+
+export function isAsReliable(variant: Failure, original: Failure): boolean {
+  return variant.failures >= original.failures && variant.failures * original.runs >= original.failures * variant.runs;
+}
+
+async function narrowed(sighting: Sighting, variants: Variants, phase: Phase): Promise<Failure> {
+  const { trial, history } = sighting;
   if (history.length === trial.length)
     return variants.shrunk(sighting.isDelayed ? await variants.halved(trial) : trial);
   if (await variants.fails(trial)) {
     variants.countSighting(trial);
     return variants.shrunk(trial);
   }
-  const amplified = repeater.phase.shrinking.amplified?.(sighting) ?? null;
+  const amplified = phase.shrinking.amplified?.(sighting) ?? null;
   return variants.shrunk(
     amplified !== null && (await variants.fails(amplified)) ? amplified : await variants.halved(history),
   );
@@ -73,19 +84,20 @@ class Variants {
   async shrunk(trial: Trial): Promise<Failure> {
     const failure = await this.#shortened(trial);
     for (const plain of this.#repeater.phase.shrinking.plainer?.(failure.trial) ?? []) {
-      const other = (await this.#failsInTime(plain)) ? await this.#measured(plain) : null;
-      if (other !== null && other.failures === other.runs) return other;
+      const other = (await this.#failsInTime(plain)) ? await this.measured(plain) : null;
+      if (other !== null && other.failures === other.runs && isAsReliable(other, failure)) return other;
     }
     return failure;
   }
 
   async #shortened(trial: Trial): Promise<Failure> {
-    const failure = await this.#measured(trial);
+    const failure = await this.measured(trial);
     // A plan has the mildest form of a single move first.
     if (!failure.isRepeated || trial.length < 2) return failure;
     const fewer = await this.#withFewerMoves(trial);
-    const milder = await this.#measured(await this.#withMilderMoves(fewer));
-    return milder.failures >= runsWanted ? milder : this.#measured(fewer);
+    const milder = await this.measured(await this.#withMilderMoves(fewer));
+    const shorter = milder.failures >= runsWanted ? milder : await this.measured(fewer);
+    return isAsReliable(shorter, failure) ? shorter : failure;
   }
 
   async #withFewerMoves(trial: Trial): Promise<Trial> {
@@ -105,8 +117,11 @@ class Variants {
     return best;
   }
 
-  async #measured(trial: Trial): Promise<Failure> {
-    await Promise.all(Array.from({ length: runsWanted - this.#recordOf(trial).runs }, () => this.#run(trial)));
+  async measured(trial: Trial): Promise<Failure> {
+    const length = runsWanted - this.#recordOf(trial).runs;
+    // A failure before any fault may come from stacks that start at the same moment.
+    if (trial.length === 0) for (let left = length; left > 0; left--) await this.#run(trial);
+    else await Promise.all(Array.from({ length }, () => this.#run(trial)));
     return this.#recordOf(trial);
   }
 

@@ -16,6 +16,7 @@ export class Deadline {
   readonly #startMs: number;
   readonly #spentMs = new Map<string, number>();
   #current = { activity: 'running without faults', sinceMs: 0 };
+  readonly #ended = new AbortController();
   readonly #timers: Timer[] = [];
   readonly #signals: Readonly<Record<Purpose, AbortSignal>>;
 
@@ -64,6 +65,11 @@ export class Deadline {
     return [...this.#spentMs].map(([activity, ms]) => ({ activity, ms: Math.round(ms) })).sort((a, b) => b.ms - a.ms);
   }
 
+  /** Ends all trials and repetitions now. */
+  expire(): void {
+    this.#ended.abort();
+  }
+
   close(): void {
     for (const timer of this.#timers) timer.cancel();
   }
@@ -72,7 +78,7 @@ export class Deadline {
     const controller = new AbortController();
     setMaxListeners(0, controller.signal);
     this.#timers.push(this.clock.after(Math.min(ms, timerMaxMs), () => controller.abort()));
-    interrupted.addEventListener('abort', () => controller.abort());
+    for (const signal of [interrupted, this.#ended.signal]) signal.addEventListener('abort', () => controller.abort());
     return controller.signal;
   }
 }

@@ -2,7 +2,7 @@
 import { causesOf } from '../evidence/causes.ts';
 import type { Deadline } from './deadline.ts';
 import type { FindingListener } from './findings.ts';
-import type { Lab, Ran } from './lab.ts';
+import type { Lab, Ran, Script } from './lab.ts';
 import type { Ledger } from './ledger.ts';
 import type { Phase } from './phase.ts';
 import type { Selection } from './selection.ts';
@@ -22,6 +22,8 @@ export interface DriverOptions {
   readonly deadline: Deadline;
   readonly selection: Selection;
   readonly listener: FindingListener;
+  /** Returns the file of an earlier finding that has this script. */
+  savedAs?(script: Script): string | undefined;
   /** Is called whenever the phase has planned trials, with the lines for the user. */
   onPlan(lines: readonly string[]): void;
 }

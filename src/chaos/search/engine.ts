@@ -12,7 +12,9 @@ import type { Finding } from './result.ts';
 import { addRun, noTotals } from './totals.ts';
 import { type Verdict, verdictOf } from './verdict.ts';
 
-export interface EngineOptions extends Pick<DriverOptions, 'lab' | 'deadline' | 'selection'> {
+export interface EngineOptions extends Pick<DriverOptions, 'lab' | 'deadline' | 'selection' | 'savedAs'> {
+  /** The search ends when so many findings have been confirmed. */
+  readonly findingsMax?: number | undefined;
   /** In the order of their turns. */
   readonly phases: readonly Phase[];
   /** What the run without faults has shown. */
@@ -44,13 +46,19 @@ export class Engine {
     this.topology = topology;
     const shared: DriverOptions = {
       ...options,
-      lab: { hasRoom: () => lab.hasRoom(), run: (script, purpose, drive) => this.#run(script, purpose, drive) },
+      lab: {
+        hasRoom: (mostlyWaits) => lab.hasRoom(mostlyWaits),
+        run: (script, purpose, drive) => this.#run(script, purpose, drive),
+      },
       onPlan: (lines) => this.#onPlan(lines),
       listener: {
         sighted: (failure, phase) => listener.sighted(failure, phase),
+        recall: (failure, phase) => listener.recall?.(failure, phase),
+        hasEnough: () => this.#hasEnough,
         found: (failure, phase) => {
           const finding = listener.found(failure, phase);
           this.#found.set(finding, failure);
+          if (this.#hasEnough) options.deadline.expire();
           return finding;
         },
       },
@@ -58,6 +66,11 @@ export class Engine {
     this.#drivers = phases.map((phase) =>
       phase.type === 'batch' ? new BatchDriver(phase, shared) : new LiveDriver(phase, shared),
     );
+  }
+
+  get #hasEnough(): boolean {
+    const failing = [...this.#found.keys()].filter(({ isNote, repeated }) => !isNote && repeated);
+    return failing.length >= (this.#options.findingsMax ?? Number.POSITIVE_INFINITY);
   }
 
   status(): string {
@@ -86,7 +99,11 @@ export class Engine {
   /** `doubts` are further reasons against a pass. */
   verdict(doubts: readonly string[] = []): Verdict {
     const { deadline, selection } = this.#options;
-    const stops = [...this.#errors, ...(deadline.isInterrupted ? ['interrupted'] : [])];
+    const stops = [
+      ...this.#errors,
+      ...(deadline.isInterrupted ? ['interrupted'] : []),
+      ...(this.#hasEnough ? ['ended by --max-findings'] : []),
+    ];
     return verdictOf({
       drivers: this.#drivers,
       found: this.#found,
@@ -134,7 +151,8 @@ export class Engine {
     const known = this.topology;
     this.topology = withLaterRun(known, ran.result.topology ?? known);
     if (this.topology !== known) this.#options.listener.learned(this.topology);
-    if (this.topology.calls.length > known.calls.length) await this.#planBatches();
+    if (this.topology.calls.length > known.calls.length || this.topology.etcdUses !== known.etcdUses)
+      await this.#planBatches();
     return ran;
   }
 }

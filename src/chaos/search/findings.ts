@@ -2,7 +2,7 @@
 
 import { err, ok, type Result } from '../../base/result.ts';
 import { answersLine } from '../scenario/answers.ts';
-import { confirm, type Repeater, unconfirmed } from './confirm.ts';
+import { confirm, isAsReliable, type Repeater, unconfirmed } from './confirm.ts';
 import type { Ledger } from './ledger.ts';
 import type { Entry, Failure, Phase, Sighting } from './phase.ts';
 import type { Finding } from './result.ts';
@@ -10,7 +10,11 @@ import type { Finding } from './result.ts';
 export interface FindingListener {
   /** A failure with a new cause is about to be repeated. Returns a function that is called after the repetitions. */
   sighted(failure: Failure, phase: Phase): () => void;
+  /** Is awaited before `found`, to look for a saved scenario that still fails for the same cause. */
+  recall?(failure: Failure, phase: Phase): Promise<void> | undefined;
   found(failure: Failure, phase: Phase): Finding;
+  /** Whether the search wants no further findings. */
+  hasEnough?(): boolean;
 }
 
 interface Reported {
@@ -20,7 +24,8 @@ interface Reported {
 
 /** A finding, and the moves of one sighting that are known or assumed to cause it. */
 interface Blame {
-  readonly finding: Finding;
+  /** Absent if the search has had enough findings before. */
+  readonly finding?: Finding;
   /** Null if the repetitions have not singled out any. */
   readonly moves: readonly unknown[] | null;
 }
@@ -33,6 +38,8 @@ export class Findings {
   readonly #listener: FindingListener;
   readonly #byCause = new Map<string, Reported>();
   readonly #confirming = new Map<string, Promise<unknown>>();
+  /** For each cause that is being confirmed, the first other sighting of it. */
+  readonly #rivals = new Map<string, Sighting>();
 
   constructor(repeater: Omit<Repeater, 'onOther'>, ledger: Ledger, listener: FindingListener) {
     this.#repeater = repeater;
@@ -54,6 +61,7 @@ export class Findings {
     if (suspect === undefined) return;
     if (!blame.ok) return this.#ledger.settle(suspect, { outcome: 'not-tried', detail: blame.error });
     const { finding, moves } = blame.value;
+    if (finding === undefined) return;
     const nameOf = (move: unknown) => JSON.stringify(this.#repeater.phase.termsOf(move));
     const names = moves?.slice(-1).map(nameOf) ?? [];
     const culprit =
@@ -72,10 +80,12 @@ export class Findings {
 
   async #blame(sighting: Sighting): Promise<Result<Blame, string>> {
     const [cause] = this.#repeater.phase.shrinking.causesOf(sighting.symptom, sighting.trial);
+    if (this.#confirming.has(cause) && !this.#rivals.has(cause)) this.#rivals.set(cause, sighting);
     while (this.#confirming.has(cause)) await this.#confirming.get(cause);
     const known = this.#reportedLike(sighting);
     if (known !== undefined && this.#explains(known.failure, sighting))
       return ok({ finding: known.finding, moves: sighting.trial });
+    if (this.#listener.hasEnough?.()) return ok({ moves: null });
     const others: Sighting[] = [];
     const confirming = this.#confirm(sighting, cause, others).finally(() => this.#confirming.delete(cause));
     this.#confirming.set(cause, confirming);
@@ -103,16 +113,30 @@ export class Findings {
     const end = alike?.failure.isRepeated
       ? undefined
       : this.#listener.sighted(unconfirmed(sighting, sighting.trial), phase);
-    const failure = await confirm(sighting, { ...this.#repeater, onOther: (other) => others.push(other) });
+    const failure = await this.#mostReliable(sighting, cause, others);
     const control = phase.shrinking.control?.(failure) ?? null;
     const controlled = control && (await this.#repeater.repeat(control.trial));
     end?.();
     const failedStep = controlled?.result.steps.find(({ outcome }) => outcome === 'failed');
     if (control !== null && failedStep !== undefined) return err(control.problem(failedStep.detail));
+    await this.#listener.recall?.(failure, phase);
+    if (this.#listener.hasEnough?.()) return ok({ moves: null });
     const reported = this.#report(failure, failure.isRepeated ? undefined : alike);
     // The next failure that looks like a late comeback at first sight may be one that never ends.
     if (!reported.failure.symptom.isLate) this.#byCause.set(cause, reported);
     return ok({ finding: reported.finding, moves: failure.isRepeated ? failure.trial : null });
+  }
+
+  /** If the trial is marginal or fails only sometimes, another trial with the same cause may make a better scenario. */
+  async #mostReliable(sighting: Sighting, cause: string, others: Sighting[]): Promise<Failure> {
+    const repeater = { ...this.#repeater, onOther: (other: Sighting) => others.push(other) };
+    this.#rivals.delete(cause);
+    const failure = await confirm(sighting, repeater);
+    const rival = this.#rivals.get(cause);
+    const isSturdy = failure.failures === failure.runs && !repeater.phase.shrinking.isMarginal?.(failure);
+    if (!rival?.trial.length || isSturdy || !repeater.hasTime()) return failure;
+    const other = await confirm(rival, repeater);
+    return other.isRepeated && isAsReliable(other, failure) ? other : failure;
   }
 
   /** Shrinking may have shown that the cause of a failure is known. */

@@ -43,8 +43,11 @@ export type Drive = (stack: LiveStack, snapshot: Snapshot) => Promise<Script>;
 export interface Lab {
   /** Resolves to null if an interruption or the deadline ends the run before its verdict. */
   run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null>;
-  /** Waits a moment, and resolves to whether another stack may start beside the running ones. */
-  hasRoom(): Promise<boolean>;
+  /**
+   * Waits a moment, and resolves to whether another stack may start beside the running ones. A stack that
+   * `mostlyWaits` needs no idle CPU time.
+   */
+  hasRoom(mostlyWaits?: boolean): Promise<boolean>;
 }
 
 export interface Ran {

@@ -1,13 +1,16 @@
 /** What comes before the trials: a run without faults, and the decision whether trials may run side by side. */
+
 import { realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { listed } from '../../base/english.ts';
+import { awaitedEtcdOf } from '../etcd-uses.ts';
 import { folderOf, runOptionsOf } from '../runner/options/run-options.ts';
 import { groupsOf, type ReportedTopology } from '../topology.ts';
 import { type DataFile, dataFilesOf, dataNames } from './data-files.ts';
 import { lacksEvidence, type Ran, recovered } from './lab.ts';
 import type { ProcessLab } from './process-lab.ts';
 import { sharedServers } from './reach.ts';
+import { triesOnlyCalls } from './selection.ts';
 import type { Subject } from './subject.ts';
 import { holdOf, judgesInTheEnd } from './timing.ts';
 
@@ -19,17 +22,18 @@ const evidenceMs = { min: 2_000, max: 12_000 };
 
 /** Runs the subject alone and without faults. Resolves to null if the user interrupts. */
 export async function learn(subject: Subject, lab: ProcessLab): Promise<Ran | null> {
-  lab.subject = { ...subject, awaitCalls: true };
+  lab.subject = { ...subject, awaitCalls: true, awaitEtcd: triesOnlyCalls(subject.scenario) ? undefined : true };
   const ms = Math.max(evidenceMs.min, Math.min(holdOf(subject.scenario), evidenceMs.max));
   const short = judgesInTheEnd(subject.scenario) ? null : await lab.run({ steps: [recovered] }, 'baseline');
   const isEnough = short !== null && !lacksEvidence(short);
   const first = isEnough ? short : await lab.run({ steps: [{ wait: `${ms}ms` }, recovered] }, 'baseline');
-  const { processes = [], calls = [] } = first?.result.topology ?? {};
+  const topology = first?.result.topology;
+  const { processes = [], calls = [] } = topology ?? {};
   const awaitCalls = processes
     .filter(({ type, hasReadyCheck }) => type !== 'task' && !hasReadyCheck)
     .map(({ name }) => name)
     .filter((name) => calls.some(({ caller, server }) => caller === name || server === name));
-  lab.subject = { ...subject, awaitCalls };
+  lab.subject = { ...subject, awaitCalls, awaitEtcd: topology && awaitedEtcdOf(topology) };
   return first;
 }
 

@@ -76,8 +76,8 @@ export class ProcessLab implements Lab {
     this.slots = new Slots(options.jobs, deadline.signalFor('repetition'));
   }
 
-  hasRoom(): Promise<boolean> {
-    return this.slots.hasRoom();
+  hasRoom(mostlyWaits = false): Promise<boolean> {
+    return this.slots.hasRoom(mostlyWaits);
   }
 
   run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
@@ -104,6 +104,7 @@ export class ProcessLab implements Lab {
     if (result === null || (signal.aborted && result.outcome === 'inconclusive')) return null;
     const [firstStep] = result.steps;
     if (firstStep !== undefined) this.#deadline.startupMs = firstStep.startMs - result.startMs;
+    this.slots.startupMs = this.#deadline.startupMs;
     const logs = purpose === 'baseline' || result.outcome === 'failed' ? redactor.redact(logsIn(folder, result)) : [];
     const isKept = keepsAll || result.outcome !== 'passed' || stack.failures.length > 0;
     if (!isKept) rmSync(folder, { recursive: true });

@@ -1,14 +1,16 @@
 /** Follows who calls whom in all runs of a search, and says what its faults do not reach. Pure. */
+
 import { listed } from '../../base/english.ts';
 import type { UndeclaredAddress } from '../../supervisor/observe/model.ts';
 import { commandCaller, groupOf } from '../../supervisor/participant.ts';
 import { isLocalhost } from '../../supervisor/services/connection-string.ts';
 import { undeclaredLines } from '../../supervisor/services/undeclared.ts';
+import { newUses } from '../etcd-uses.ts';
 import type { ExplorePlan, Scenario } from '../scenario/scenario.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { triesOnlyCalls } from './selection.ts';
 
-/** Adds the calls and addresses that only a later run has shown. Returns `known` if there are none. */
+/** Adds the calls, addresses and uses of etcd that only a later run has shown. Returns `known` if there are none. */
 export function withLaterRun(known: ReportedTopology, later: ReportedTopology): ReportedTopology {
   const groups = new Map(known.participants.map((participant) => [participant.name, groupOf(participant)]));
   const linkOf = ({ caller, server }: { caller: string; server: string }) =>
@@ -20,8 +22,14 @@ export function withLaterRun(known: ReportedTopology, later: ReportedTopology): 
   );
   const { undeclared = [] } = known;
   const added = later.undeclared?.filter(({ address }) => !undeclared.some((old) => old.address === address)) ?? [];
-  if (calls.length + added.length === 0) return known;
-  return { ...known, calls: [...known.calls, ...calls], undeclared: [...undeclared, ...added] };
+  const uses = newUses(known, later);
+  if (calls.length + added.length + uses.length === 0) return known;
+  return {
+    ...known,
+    calls: [...known.calls, ...calls],
+    undeclared: [...undeclared, ...added],
+    ...(uses.length > 0 && { etcdUses: [...(known.etcdUses ?? []), ...uses] }),
+  };
 }
 
 /** Whether an entry of `except` is an address, and not a pattern of faults. */

@@ -171,7 +171,7 @@ export function closingLines(result: Exploration, format = answersLine): readonl
   const files = findings.map(({ file }) => shellWord(file)).join(' ');
   return [
     ...commitLines(result),
-    ...findings.map(({ file, title }) => `found: ${title}  ${file}`),
+    ...findings.map(({ file, title, isKnown }) => `${isKnown ? 'still fails' : 'found'}: ${title}  ${file}`),
     ...questions.map((question) => questionText(question, format)),
     ...(findings.length === 0 ? [] : [`next: fix the application until this passes: clusterctl chaos run ${files}`]),
     ...(questions.length === 0 ? [] : ['next: search again with one of the two answers to each question']),
@@ -183,7 +183,7 @@ function questionText(question: Question, format = answersLine): string {
 }
 
 export function findingLine(finding: Finding): string {
-  return `${finding.isNote ? 'note:' : trialMarks[finding.outcome]} ${finding.title}  ${rateText(finding)}  ${finding.file}`;
+  return `${finding.isNote ? 'note:' : trialMarks[finding.outcome]} ${finding.title}  ${rateText(finding)}  ${finding.isKnown ? 'known: ' : ''}${finding.file}`;
 }
 
 /** Returns the indented lines below the title of a finding. */

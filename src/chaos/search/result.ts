@@ -2,6 +2,7 @@
 
 import { counted } from '../../base/english.ts';
 import type { CallPhase } from '../../faults/model/call.ts';
+import { etcdUseClauses } from '../etcd-uses.ts';
 import type { CallSequence } from '../result/call-sequence.ts';
 import type { Race } from '../result/race.ts';
 import type { CheckResult, Outcome, ScenarioResult } from '../result/result.ts';
@@ -55,6 +56,8 @@ export interface Finding extends Explanation {
   readonly repeated: boolean;
   readonly takesBackData: boolean;
   readonly isNote?: true;
+  /** An earlier search has written `file`. */
+  readonly isKnown?: true;
   /** The calls of the action, if the faults were at its calls. */
   readonly calls?: CallSequence;
   readonly race?: Race;
@@ -112,7 +115,9 @@ export function learnedText(topology: Topology): string {
     const servers = calledBy(topology, name).map((server) => server.name);
     return servers.length === 0 ? [] : `${name} calls ${new Intl.ListFormat('en-GB').format(servers)}`;
   });
-  return calls.length === 0 ? 'no process was seen to call another' : calls.join('; ');
+  return calls.length === 0
+    ? 'no process was seen to call another'
+    : [...calls, ...etcdUseClauses(topology)].join('; ');
 }
 
 /** Returns the suites for JUnit. The first has the search as a whole, and each planned trial that was survived. */

@@ -16,6 +16,7 @@ export interface SearchRequest extends LabOptions {
   readonly forMs: number;
   /** The folder for the scenarios that are found. */
   readonly out: string;
+  readonly findingsMax?: number | undefined;
   readonly shard?: Shard | undefined;
   readonly interrupted: AbortSignal;
   readonly listener: SearchListener;

@@ -8,6 +8,8 @@ const sampleMs = 250;
 const idleShareMin = 0.3;
 /** The minimum number of concurrent runs, even on a busy machine, and of additional urgent runs. */
 const jobsMin = 2;
+/** The same for runs that mostly wait. */
+const waitingJobsMin = 5;
 const jobsMax = 64;
 /** Runs that only wait use no CPU time, so without this they could exhaust the memory. */
 const bytesPerJob = 2 ** 29;
@@ -15,6 +17,9 @@ const bytesPerJob = 2 ** 29;
 export class Slots {
   /** Null leaves the limit to idle CPU time. */
   jobs: number | null;
+  /** How long the last run took to start. It needs CPU time for that long, even if it then only waits. */
+  startupMs = 0;
+  #lastStartMs = Number.NEGATIVE_INFINITY;
   readonly #signal: AbortSignal;
   readonly #running = new Set<{ readonly isUrgent: boolean }>();
   #lastUrgent = Promise.resolve();
@@ -31,10 +36,12 @@ export class Slots {
   }
 
   /** Waits a moment unless nothing runs, and resolves to whether a run that is not urgent may start. */
-  async hasRoom(): Promise<boolean> {
+  async hasRoom(mostlyWaits = false): Promise<boolean> {
     if (this.running + this.#waiting === 0) return true;
     const isIdle = await this.#sample();
-    return this.#waiting === 0 && (isIdle || this.running < (this.jobs ?? jobsMin));
+    const isStarting = performance.now() < this.#lastStartMs + this.startupMs;
+    const floor = mostlyWaits && !isStarting && this.#hasMemory() ? waitingJobsMin : jobsMin;
+    return this.#waiting === 0 && (isIdle || this.running < (this.jobs ?? floor));
   }
 
   /** An urgent run waits for the next free slot. Any other starts at once, so call `hasRoom` first. */
@@ -49,6 +56,7 @@ export class Slots {
       });
       await this.#lastUrgent;
     } else this.#running.add(slot);
+    this.#lastStartMs = performance.now();
     return run().finally(() => this.#running.delete(slot));
   }
 
@@ -61,8 +69,11 @@ export class Slots {
   async #sample(): Promise<boolean> {
     const before = sampleCpu();
     await pause(sampleMs, this.#signal);
+    return this.jobs === null && this.#hasMemory() && idleShare(before, sampleCpu()) >= idleShareMin;
+  }
+
+  #hasMemory(): boolean {
     const memory = Math.min(totalmem(), process.constrainedMemory() || totalmem());
-    const hasMemory = this.running < Math.min(jobsMax, memory / bytesPerJob);
-    return this.jobs === null && hasMemory && idleShare(before, sampleCpu()) >= idleShareMin;
+    return this.running < Math.min(jobsMax, memory / bytesPerJob);
   }
 }

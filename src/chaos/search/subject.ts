@@ -17,7 +17,7 @@ import { givenAnswers, mergedAnswers } from '../scenario/answers.ts';
 import { guaranteeKeys } from '../scenario/load-schema.ts';
 import { parseScenario } from '../scenario/parse.ts';
 import { recoveredWithinMs } from '../scenario/parse-steps.ts';
-import type { Scenario } from '../scenario/scenario.ts';
+import type { AwaitedEtcd, Scenario } from '../scenario/scenario.ts';
 import type { ScenarioFile } from '../scenario-file.ts';
 import { recovered, type Script, type WrittenStep } from './lab.ts';
 import { holdOf, longFactor } from './timing.ts';
@@ -28,6 +28,8 @@ export interface Subject extends ScenarioFile {
   readonly isFromFlags?: boolean;
   /** Used unless the file has this key. */
   readonly awaitCalls?: Scenario['awaitCalls'];
+  /** Used unless the file has this key. */
+  readonly awaitEtcd?: Scenario['awaitEtcd'];
 }
 
 /** What a scenario has beside the subject. */
@@ -97,7 +99,7 @@ function readyProbes(scenario: Scenario, plan: RunPlan): ReadonlyMap<string, obj
 
 /** Returns an ordinary scenario. */
 export function scenarioText(
-  { text, scenario, awaitCalls = [] }: Subject,
+  { text, scenario, awaitCalls = [], awaitEtcd }: Subject,
   {
     steps,
     setup = [],
@@ -139,6 +141,8 @@ export function scenarioText(
   if (settleMs !== undefined && !document.has('settle')) document.set('settle', `${settleMs}ms`);
   if (!isQuiet && (awaitCalls === true || awaitCalls.length > 0) && !document.has('awaitCalls'))
     document.set('awaitCalls', document.createNode(awaitCalls === true ? 'true' : awaitCalls, { flow: true }));
+  if (!isQuiet && awaitEtcd !== undefined && !document.has('awaitEtcd'))
+    document.set('awaitEtcd', document.createNode(writtenAwaitEtcd(awaitEtcd), { flow: true }));
   for (const key of ['name', 'explore', 'steps', 'passwordsFrom']) document.delete(key);
   if (hasRaces) document.setIn(['explore', 'races'], 'true');
   const added = { cwd, seed: String(seed), fair: 'true', steps: nodes };
@@ -146,6 +150,11 @@ export function scenarioText(
   const heading = comment.flatMap((line) => plainText(line).split('\n')).map((line) => `# ${line}\n`);
   // The first comment is about the user's file.
   return heading.join('') + document.toString(layout).replace(/^(?:#.*\n|\n)+/, '');
+}
+
+function writtenAwaitEtcd(awaited: true | AwaitedEtcd): string | object {
+  if (awaited === true) return 'true';
+  return { ...awaited, watchers: String(awaited.watchers), leaseHolders: String(awaited.leaseHolders) };
 }
 
 function removeTraffic(document: Document, { probes, expect }: Scenario): void {

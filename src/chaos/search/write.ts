@@ -17,6 +17,7 @@ import type { Failure, Phase } from './phase.ts';
 import { unwrittenFlags } from './process-lab.ts';
 import { explorationHtml, explorationMarkdown } from './report.ts';
 import { type Exploration, type Finding, rateText, suitesOf } from './result.ts';
+import { causeLine, checkLine, findingScript } from './saved-findings.ts';
 import { type Additions, type Subject, scenarioText } from './subject.ts';
 
 interface FindingOptions {
@@ -26,24 +27,27 @@ interface FindingOptions {
   readonly out: string;
   /** The run without faults. */
   readonly baseline: Ran;
+  /** The scenario that an earlier search has written for this failure. No other is written then. */
+  readonly knownFile: string | undefined;
 }
 
 export function writeFinding(
   failure: Failure,
   phase: Phase,
-  { subject, redactor, out, baseline }: FindingOptions,
+  { subject, redactor, out, baseline, knownFile }: FindingOptions,
 ): Redacted<Finding> {
   const { writes } = failure.symptom;
   const finding = redactor.redact({
-    ...findingOf(failure, phase, (name) => freeScenarioPath(out, name)),
+    ...findingOf(failure, phase, (name) => knownFile ?? freeScenarioPath(out, name)),
+    ...(knownFile !== undefined && { isKnown: true as const }),
     ...explain(failure, baseline),
     ...(subject.isFromFlags && writes && { accept: answersFlags(writes.answers) }),
   });
+  if (knownFile !== undefined) return finding;
   const additions = {
-    ...phase.scriptOf(failure.trial),
-    mayRemain: writes?.preliminary ?? [],
+    ...findingScript(failure, phase),
     seed: failure.ran.result.seed,
-    ...headingOf(finding, subject),
+    ...headingOf(finding, subject, causeLine(failure, phase)),
   };
   writeDerivedScenario(finding.file, scenarioText(subject, additions), subject);
   return finding;
@@ -58,14 +62,15 @@ function freeScenarioPath(out: string, name: string): string {
   return fileOf(number);
 }
 
-function headingOf(finding: Redacted<Finding>, subject: Subject): Pick<Additions, 'cwd' | 'comment'> {
+function headingOf(finding: Redacted<Finding>, subject: Subject, cause: string): Pick<Additions, 'cwd' | 'comment'> {
   // Details and log lines may contain secrets, and this file is meant to be committed.
   const comment = [
     `${finding.title}.`,
-    `Failed check: ${finding.check}`,
+    checkLine(finding),
     ...(finding.writes === undefined ? [] : comparisonLines(finding.writes)),
     ...(finding.hint === undefined ? [] : [`Hint: ${finding.hint}`]),
     `Failed runs: ${rateText(finding)}. Evidence: ${finding.evidence}`,
+    cause,
     `Run it again: clusterctl chaos run ${[finding.file, ...unwrittenFlags(subject)].map(shellWord).join(' ')}`,
   ];
   const cwd = relative(dirname(finding.file), folderOf(subject.scenario, subject.file)) || '.';

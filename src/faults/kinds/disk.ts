@@ -86,7 +86,8 @@ export const disk = defineProcessFault<DiskCommand>({
     target,
   ],
   samples: [
-    [2, 'all --slow 1500ms', 'the disks of all members are slow'],
+    // With syncs near the election timeout, bundled members lose leases that real ones keep.
+    [2, 'all --slow 300ms', 'the disks of all members are slow'],
     [3, 'MEMBER --slow 500ms', 'the disk of MEMBER is slow'],
     [3, 'MEMBER --full', 'the disk of MEMBER is full'],
   ],

@@ -1,7 +1,9 @@
 /** The supervisor's handle on the calls in the relay: it arms faults, passes on their hits, and reads traces. */
+
 import type { Result } from '../../base/result.ts';
 import type { TlsFallback } from '../calls/recording.ts';
 import type { CallFault, TracedCall } from '../model/call.ts';
+import type { EtcdUse } from '../model/etcd-use.ts';
 import type { Link } from '../model/link-backend.ts';
 import type { Steps } from '../model/tools.ts';
 import type { ProxyThread } from '../proxy/thread.ts';
@@ -47,6 +49,17 @@ export class RelayCalls {
   /** Rejects if the relay has failed. */
   async tlsFallbacks(): Promise<readonly TlsFallback[]> {
     return valueOrThrow(await this.#proxy.ask('tlsFallbacks'));
+  }
+
+  /** Reads all later connections to these members for `etcdUses`. Rejects if the relay has failed. */
+  async followEtcdClients(members: readonly string[]): Promise<void> {
+    valueOrThrow(await this.#proxy.ask('followEtcdClients', members));
+  }
+
+  /** Empty if the relay has failed or is closed. */
+  async etcdUses(): Promise<readonly EtcdUse[]> {
+    const uses = await this.#proxy.ask('etcdUses');
+    return uses.ok ? uses.value : [];
   }
 
   /** Resolves to the previous trace. Rejects if the relay has failed. */

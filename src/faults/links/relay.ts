@@ -172,16 +172,17 @@ export class Relay {
       const used = open.ok
         ? open.value.flatMap(({ caller, server }) => (caller === participant.name ? [server] : []))
         : [];
+      const called = namesOf(processes).filter((server) => this.#hasCalled(participant.name, server));
       if (tapped.includes(participant.name))
         return {
           ...participant,
-          relay: { servers: othersThan([participant.name], namesOf(processes)), used, isTapped: true },
+          relay: { servers: othersThan([participant.name], namesOf(processes)), used, called, isTapped: true },
         };
       // A service with only a unix socket has no port in the relay. A fault on it says so.
       const services = participant.process && !participant.etcd ? namesOf(this.#services) : [];
       return {
         ...participant,
-        relay: { servers: [...(this.ownServers.get(participant.name) ?? []), ...services], used },
+        relay: { servers: [...(this.ownServers.get(participant.name) ?? []), ...services], used, called },
       };
     });
   }

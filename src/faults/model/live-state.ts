@@ -19,6 +19,8 @@ export interface RelayState {
   readonly servers: readonly string[];
   /** Those to which it has open connections, the busiest first. */
   readonly used: readonly string[];
+  /** The servers that it has ever connected to. */
+  readonly called?: readonly string[];
   /** It runs under the tap, so all its connections to other participants pass the relay. */
   readonly isTapped?: true;
 }

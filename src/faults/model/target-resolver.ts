@@ -208,7 +208,9 @@ export class TargetResolver {
     const user = this.everybody.find((participant) => participant.name === name);
     if (user === undefined) return err(`used-by:${name}: there is no process ${name}`);
     if (user.relay === undefined) return err(`used-by:${name} needs the relay: ${needsRelay}`);
-    const [member] = this.#membersUsedBy(user);
+    // A process with short connections may be between two of them.
+    const called = this.members().filter((member) => user.relay?.called?.includes(member.name));
+    const [member] = [...this.#membersUsedBy(user), ...(called.length === 1 ? called : [])];
     return member === undefined
       ? err(`${name} has no open connection to a member at the addresses in its CLUSTERCTL_ENDPOINTS`)
       : ok(member);

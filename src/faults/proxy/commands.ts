@@ -1,9 +1,11 @@
 /** The calls between the supervisor's thread and the proxy's thread. */
+
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import type { Address } from '../../supervisor/participant.ts';
 import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
 import type { TlsFallback } from '../calls/recording.ts';
 import type { CallRule, TracedCall } from '../model/call.ts';
+import type { EtcdUse } from '../model/etcd-use.ts';
 import type { Link, LinkObservation, LinkRule } from '../model/link-backend.ts';
 import type { Call, LinkProxy } from './proxy.ts';
 import type { FabricMember } from './socks.ts';
@@ -22,6 +24,8 @@ export interface ProxyCommands {
   tlsFallbacks(): readonly TlsFallback[];
   startTrace(): readonly TracedCall[];
   trace(): readonly TracedCall[];
+  followEtcdClients(members: readonly string[]): Promise<void>;
+  etcdUses(): readonly EtcdUse[];
   openCalls(): readonly Call[];
   /** Adds members to the fabric, and resolves to the port and the password of its SOCKS server. */
   addMembers(members: readonly FabricMember[]): Promise<{ readonly port: number; readonly password: string }>;

@@ -1,10 +1,12 @@
 /** One connection through the proxy. Forwards bytes, closes and resets according to the rules of its link. */
+
 import type { Socket } from 'node:net';
 import { errnoCode } from '../../base/go/errno.ts';
 import type { Random } from '../../base/ports.ts';
 import type { CallInterceptor, Wire } from '../calls/interceptor.ts';
 import type { Direction } from '../model/link-backend.ts';
 import { directions } from '../model/link-backend.ts';
+import type { EtcdUseReader } from '../protocols/http/etcd-use-reader.ts';
 import type { Gate } from './firewall.ts';
 import { Lane } from './lane.ts';
 import {
@@ -31,6 +33,7 @@ export interface ConnectionOptions {
   count(direction: Direction, fate: 'passed' | 'hit', amount: number): void;
   /** Absent if the calls on the connection are never counted. */
   readonly intercept?: ((wire: Wire) => CallInterceptor) | undefined;
+  readonly etcdReader?: EtcdUseReader | undefined;
   /** Called when both sockets have closed. */
   onClosed(): void;
 }
@@ -82,6 +85,10 @@ export class Connection {
       });
     }
     if (isCut(this.#kind, 'up', options.rules())) options.count('up', 'hit', 1);
+  }
+
+  get etcdReader(): EtcdUseReader | undefined {
+    return this.#options.etcdReader;
   }
 
   /** How many bytes have arrived from both sides. */
@@ -179,6 +186,7 @@ export class Connection {
       this.#isBroken[direction] ? this.reset() : this.#passEnd(direction, source, target),
     );
     const end = () => {
+      this.etcdReader?.end(direction === 'up' && !lane.isHeld && !this.#lanes.down.isHeld);
       const incomplete = (direction === 'up' ? this.#requests : this.#response)?.end();
       if (direction === 'up') {
         this.#hasCallerEnded = true;
@@ -190,6 +198,7 @@ export class Connection {
     source.on('data', (chunk: Buffer) => {
       if (this.#isBroken[direction] || this.#isSilent) return;
       this.#bytes += chunk.length;
+      this.etcdReader?.read(direction, chunk);
       this.#awaitsAnswer = direction === 'up';
       const allowed = this.#allowed(direction, chunk);
       if (allowed.length < chunk.length) {

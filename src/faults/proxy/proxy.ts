@@ -3,6 +3,7 @@
  * `socks.ts`, `own-ports.ts` or the tap. Each of these says who calls whom, so nothing here depends on how a connection
  * has arrived.
  */
+
 import type { Server, Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { pollUntil } from '../../base/poll-until.ts';
@@ -13,9 +14,11 @@ import type { CallFacts } from '../../supervisor/observe/model.ts';
 import type { Participant } from '../../supervisor/participant.ts';
 import { type CallHooks, CallInterceptor } from '../calls/interceptor.ts';
 import type { WriteRecording } from '../calls/recording.ts';
+import type { EtcdUse } from '../model/etcd-use.ts';
 import type { Direction, Link, LinkObservation, LinkRule } from '../model/link-backend.ts';
 import { directions } from '../model/link-backend.ts';
 import { Connection, type FarEnd } from './connection.ts';
+import type { EtcdClients } from './etcd-clients.ts';
 import type { Firewall, Gate } from './firewall.ts';
 import { type ConnectionRules, drops, isDropping, wholeLink } from './link-policy.ts';
 
@@ -73,6 +76,8 @@ export class LinkProxy {
   callHooks: CallHooks | null = null;
   /** Null unless the writes on new connections are recorded. */
   recording: WriteRecording | null = null;
+  /** Null unless new connections to etcd are read. */
+  etcdClients: EtcdClients | null = null;
   /** The declared services, each with those of its addresses that are on this machine, as IP addresses. */
   services: readonly Pick<Participant, 'name' | 'addresses'>[] = [];
 
@@ -179,6 +184,7 @@ export class LinkProxy {
         hooks === null
           ? undefined
           : (wire) => new CallInterceptor(call, wire, hooks, this.recording?.recorderFor(call, server)),
+      etcdReader: call.isOnFabric ? undefined : this.etcdClients?.readerFor(call.caller, call.server),
       onClosed: () => connections.delete(connection) && this.#report(route),
     });
     connections.add(connection);
@@ -231,6 +237,14 @@ export class LinkProxy {
       .filter(isInUse)
       .sort((a, b) => bytesOf(b) - bytesOf(a))
       .map(({ caller, server }) => ({ caller, server }));
+  }
+
+  etcdUses(): readonly EtcdUse[] {
+    const readersOf = (name: string) =>
+      [...this.#routes.values()]
+        .flatMap(({ caller, connections }) => (caller === name ? [...connections] : []))
+        .flatMap(({ isAbandoned, etcdReader }) => (isAbandoned ? [] : (etcdReader ?? [])));
+    return this.etcdClients?.uses(readersOf) ?? [];
   }
 
   /** Resets all connections. */

@@ -81,6 +81,11 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     tlsFallbacks: () => proxy.recording?.tlsFallbacks ?? [],
     startTrace: () => ledger.startTrace(),
     trace: () => ledger.trace(),
+    async followEtcdClients(members) {
+      const { EtcdClients } = await import('./etcd-clients.ts');
+      proxy.etcdClients = new EtcdClients(members);
+    },
+    etcdUses: () => proxy.etcdUses(),
     openCalls: () => proxy.openCalls(),
     addMembers: async (members) => ({ port: await socks.addMembers(members), password }),
     portFor: (call, address) => ports.portFor(call, address),

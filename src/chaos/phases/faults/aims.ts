@@ -83,15 +83,10 @@ function serversOf(caller: Participant, group: string, topology: Topology): read
   return called.some(isInCluster) ? rolesOf(group, topology) : called.map(byName);
 }
 
-/** Returns the members of a group that the caller prefers to the others. */
+/** Returns the members of a group that the caller prefers. Whether a connection is still open is chance, and is ignored. */
 function usedBy({ name }: Participant, group: string, topology: Topology): readonly Named[] {
   const called = calledBy(topology, name).filter((other) => groupOf(other) === group);
-  const open = called.filter((member) =>
-    topology.calls.some(
-      ({ caller, server, connections }) => caller === name && server === member.name && connections > 0,
-    ),
-  );
-  if (open.length === 1 && open.every(isEtcd)) return [{ target: `used-by:${name}`, says: `${name}'s etcd` }];
+  if (called.length === 1 && called.every(isEtcd)) return [{ target: `used-by:${name}`, says: `${name}'s etcd` }];
   return called.length < peersIn(topology, group).length ? called.map(byName) : [];
 }
 
@@ -113,8 +108,7 @@ function runningIn({ participants, tasks }: Topology): readonly Participant[] {
 
 /** Returns a healthy run with these calls, against which faults can be planned. */
 export function healthyRunOf(topology: Topology): readonly LiveParticipant[] {
-  const open = topology.calls.filter(({ connections }) => connections > 0);
   return healthyRun(runningIn(topology), (name) =>
-    open.flatMap(({ caller, server }) => (caller === name ? server : [])),
+    topology.calls.flatMap(({ caller, server }) => (caller === name ? server : [])),
   );
 }

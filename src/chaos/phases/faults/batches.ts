@@ -34,19 +34,23 @@ export function batchOf(queue: Queue<TrialFault>, leftMs: number, plan: Batching
 }
 
 export function isLong({ trial }: FaultEntry, { holdMs }: Batching): boolean {
-  return trial.some(({ ms, times }) => ms > holdMs || times !== undefined);
+  return trial.some(({ ms, times, meanwhile }) => ms > holdMs || meanwhile !== undefined || times !== undefined);
 }
 
-/** The other trials of a fault wait for the outcome of its first. */
+/** The other trials of a fault wait for the outcome of its first, unless a pass requires each of them. */
 function unblockedIn({ entries, offered }: Queue<TrialFault>): readonly FaultEntry[] {
   const firstTrials = new Map<Candidate, FaultEntry>();
   for (const entry of entries.filter(({ kind }) => kind === 'single').reverse())
     for (const { candidate } of entry.trial) firstTrials.set(candidate, entry);
-  return offered.filter((entry) =>
-    entry.trial.every(({ candidate }) => {
-      const first = firstTrials.get(candidate) ?? entry;
-      return first === entry || first.state === 'done' || first.state === 'skipped';
-    }),
+  const isRequired = (entry: FaultEntry) =>
+    entry.essential !== undefined && entries.find(({ essential }) => essential === entry.essential) === entry;
+  return offered.filter(
+    (entry) =>
+      isRequired(entry) ||
+      entry.trial.every(({ candidate }) => {
+        const first = firstTrials.get(candidate) ?? entry;
+        return first === entry || first.state === 'done' || first.state === 'skipped';
+      }),
   );
 }
 
@@ -56,6 +60,7 @@ function runsAlone({ kind, trial, isRetried }: FaultEntry, { holdMs, sharesClust
   return trial.some(
     (fault) =>
       isPermanent(fault) ||
+      fault.later !== undefined ||
       (kind === 'single' && (fault.candidate.rank === 1 || !isPlain(fault) || fault.ms !== holdMs)),
   );
 }

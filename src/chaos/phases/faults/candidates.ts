@@ -6,9 +6,9 @@ import { planFaults } from '../../../faults/planning/all-target.ts';
 import { faultWords, parseFault } from '../../../faults/planning/parse.ts';
 import { isOnDisk } from '../../../faults/planning/plan.ts';
 import { faultKinds, type Injection, isInjection } from '../../../faults/table.ts';
-import { hasDataFolder } from '../../../supervisor/participant.ts';
+import { groupOf, hasDataFolder, isEtcd } from '../../../supervisor/participant.ts';
 import type { Terms } from '../../search/selection.ts';
-import { groupsOf, peersIn, type Topology } from '../../topology.ts';
+import { calledBy, groupsOf, peersIn, type Topology } from '../../topology.ts';
 import { healthyRunOf, type LinkAim, linkAims, type ProcessAim, processAims } from './aims.ts';
 
 /** A fault with its aim, but without a time. */
@@ -29,6 +29,8 @@ export interface Candidate {
   readonly behind?: string | undefined;
   /** Another verb by which `only` and `except` can name it. */
   readonly standsFor?: string;
+  /** Other words for the same fault, by which `only` and `except` can name it. */
+  readonly alias?: string | undefined;
   /** The processes that are restarted after a disk fault, because damage to their files shows only at a start. */
   readonly reopens?: readonly string[];
   readonly aim: Aim;
@@ -62,7 +64,7 @@ export const samples = {
   powerFailure: 'kill PROCESS --lose-unsynced',
   killAll: 'kill all',
   isolate: 'partition --isolate MEMBER',
-  slowDisks: 'disk all --slow 1500ms',
+  slowDisks: 'disk all --slow 300ms',
   cut: 'partition --link CALLER=SERVER',
   refuse: 'partition --link CALLER=SERVER --mode refuse',
 } as const;
@@ -105,6 +107,7 @@ export function candidatesOf(topology: Topology): readonly Candidate[] {
         says: says ?? planned.join(', '),
         timing: kind.lasts ? (harm === 'resets' ? 'brief' : 'held') : 'instant',
         behind,
+        alias: aliasOf([kind.type, ...words, ...(aim ?? aimAtAll(groupsOf(hit))).names].join(' '), topology),
         ...(reopens.length > 0 && { reopens: reopens.map(({ name }) => name) }),
         ...(`${kind.type} ${sample}` === samples.refuse && isService(aim) && { standsFor: 'restart' }),
         aim: aim ?? aimAtAll(groupsOf(hit)),
@@ -117,6 +120,35 @@ export function candidatesOf(topology: Topology): readonly Candidate[] {
       fill(sample, processes, links).flatMap((filled) => fitting(kind, sample, filled)),
     ),
   );
+}
+
+/** Names the member behind `used-by`, and the delay that slow disks had in the searches of 0.4.0. */
+function aliasOf(terms: string, topology: Topology): string {
+  return terms
+    .replace(/used-by:([^\s,=>]+)/g, (target, user: string) => calledBy(topology, user).find(isEtcd)?.name ?? target)
+    .replace(samples.slowDisks, 'disk all --slow 1500ms');
+}
+
+/** Returns the isolation of each member of etcd by its name. Only the essential trials of etcd's clients use these. */
+export function isolationsOf(candidates: readonly Candidate[], { participants }: Topology): readonly Candidate[] {
+  const members = participants.filter(isEtcd);
+  return (members.length < 2 ? [] : members).flatMap((member) => {
+    const [{ name }, group] = [member, groupOf(member)];
+    const byRole = candidates.find(({ sample, aim }) => sample === samples.isolate && aim.group === group);
+    if (byRole === undefined) return [];
+    const aim = { ...byRole.aim, process: name, names: [name, group] };
+    return {
+      ...byRole,
+      words: `partition --isolate ${shellWord(name)}`,
+      says: `${name} is cut off`,
+      alias: undefined,
+      aim,
+    };
+  });
+}
+
+export function isOnLeader({ aim }: Candidate): boolean {
+  return aim.names.some((name) => /^leader(?::|$)/.test(name));
 }
 
 function samplesOf(kind: FaultKind<Injection>): readonly Sample[] {
@@ -157,6 +189,6 @@ function aimAtAll(groups: readonly string[]): Aim {
 }
 
 /** A pattern can use the words of a fault, and the names of what it is aimed at. */
-export function termsOf({ words, aim, standsFor = '' }: Candidate): Terms {
-  return [[words, ...aim.names, standsFor].join(' ')];
+export function termsOf({ words, aim, standsFor = '', alias = '' }: Candidate): Terms {
+  return [[words, ...aim.names, standsFor].join(' '), alias];
 }

@@ -1,13 +1,16 @@
 import type { Random } from '../../../base/ports.ts';
+import { groupUses } from '../../etcd-uses.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import type { Ran, Script } from '../../search/lab.ts';
-import type { BatchPhase, Proposal, Queue, Shrinking, Wording } from '../../search/phase.ts';
+import type { BatchPhase, Limits, Proposal, Queue, Shrinking, Wording } from '../../search/phase.ts';
 import { learnedText } from '../../search/result.ts';
 import type { Shard, Terms } from '../../search/selection.ts';
 import { holdOf, judgesInTheEnd } from '../../search/timing.ts';
 import type { Topology } from '../../topology.ts';
 import { type Batching, batchOf, type FaultEntry, isLong } from './batches.ts';
-import { type Candidate, candidatesOf, samples, termsOf } from './candidates.ts';
+import { type Candidate, candidatesOf, isolationsOf, samples, termsOf } from './candidates.ts';
+import { etcdCaveats, slowReconnects } from './etcd-caveats.ts';
+import { type EtcdTrial, etcdTrials } from './etcd-trials.ts';
 import { planOf, sequenceOf } from './plan.ts';
 import { faultShrinking } from './shrinking.ts';
 import { lostDependency, rolesOf } from './singles.ts';
@@ -38,13 +41,16 @@ export class FaultPhase implements BatchPhase<TrialFault> {
   readonly #allowed: Candidate[] = [];
   readonly #knownFaults = new Map<string, Candidate>();
   readonly #knownTrials = new Set<string>();
+  /** The names of the essential trials of etcd's clients, by their words. */
+  readonly #essentialNames = new Map<string, string>();
   #singleRank = 0;
-  #learned = '';
+  readonly #slowReconnects = new Map<string, string>();
+  #topology: Topology = { participants: [], tasks: [], calls: [] };
 
   constructor(options: FaultPhaseOptions) {
     this.#options = options;
     this.shrinking = faultShrinking(this.#knownFaults);
-    this.wording = faultWording(options.scenario, options.shard, () => this.#learned);
+    this.wording = faultWording(options.scenario, options.shard, () => learnedText(this.#topology));
     this.#batching = { holdMs: holdOf(options.scenario), sharesClusters: !judgesInTheEnd(options.scenario) };
   }
 
@@ -54,13 +60,20 @@ export class FaultPhase implements BatchPhase<TrialFault> {
     for (const candidate of candidates) this.#knownFaults.set(candidate.words, candidate);
     const exclusions = await this.#options.exclusionsOf(candidates);
     this.#allowed.push(...candidates.filter((candidate) => !exclusions.has(candidate)));
-    this.#learned = learnedText(topology);
+    this.#topology = topology;
     const roles = rolesOf(probed, topology);
     const { singles, pairs, holdMs: ms } = planOf(scenario, this.#allowed, roles, random);
+    const rank = --this.#singleRank;
+    const ofEtcd = await this.#etcdTrials(topology);
+    const covered = ofEtcd.map(({ fault }) => lostDependency(fault.candidate, roles, topology));
     return [
-      ...this.#takeNew(singles, 'single', --this.#singleRank).map((single) => {
+      ...ofEtcd.flatMap(({ fault, essential }) => this.#takeEssential([fault], essential, rank)),
+      ...this.#takeNew(singles, 'single', rank).map((single) => {
         const [lost] = single.trial.flatMap(({ candidate }) => lostDependency(candidate, roles, topology) ?? []);
-        return { ...single, essential: lost ? `the loss of ${lost}` : this.#durabilityOf(single.trial) };
+        return {
+          ...single,
+          essential: lost && !covered.includes(lost) ? `the loss of ${lost}` : this.#durabilityOf(single.trial),
+        };
       }),
       ...this.#takeNew(pairs, 'pair', ranks.pair),
       ...[...exclusions].map(
@@ -72,6 +85,34 @@ export class FaultPhase implements BatchPhase<TrialFault> {
         }),
       ),
     ];
+  }
+
+  async #etcdTrials(topology: Topology): Promise<readonly EtcdTrial[]> {
+    if (groupUses(topology).length === 0) return [];
+    const isolations = isolationsOf([...this.#knownFaults.values()], topology);
+    const exclusions = await this.#options.exclusionsOf(isolations);
+    const allowed = isolations.filter((candidate) => !exclusions.has(candidate));
+    return etcdTrials(this.#options.scenario, topology, this.#allowed, allowed);
+  }
+
+  /** A later run may show a use that changes an essential trial. The earlier form then does not stand for it. */
+  #takeEssential(trial: Trial, name: string, rank: number): readonly Proposal<TrialFault>[] {
+    const words = trialWords(trial);
+    if (this.#essentialNames.has(words)) return [];
+    const essential = [...this.#essentialNames.values()].includes(name) ? `${name} (${words})` : name;
+    this.#essentialNames.set(words, name);
+    this.#knownTrials.add(words);
+    return [{ trial, kind: 'single', rank, essential, shardKey: shardKeyOf(trial) }];
+  }
+
+  observe({ result }: Ran): void {
+    for (const [probe, text] of slowReconnects(this.#options.scenario, result)) this.#slowReconnects.set(probe, text);
+  }
+
+  limits(entries: readonly FaultEntry[]): Limits {
+    return {
+      caveats: [...etcdCaveats(this.#options.scenario, this.#topology, entries), ...this.#slowReconnects.values()],
+    };
   }
 
   /** A workload on a store with a data folder is about durability. */
@@ -88,7 +129,7 @@ export class FaultPhase implements BatchPhase<TrialFault> {
       trial,
       kind,
       rank,
-      shardKey: trial.map(({ candidate }) => candidate.words).join(),
+      shardKey: shardKeyOf(trial),
     }));
   }
 
@@ -154,4 +195,8 @@ export class FaultPhase implements BatchPhase<TrialFault> {
   scriptOf(trial: Trial): Script {
     return { steps: stepsOf(trial) };
   }
+}
+
+function shardKeyOf(trial: Trial): string {
+  return trial.map(({ candidate }) => candidate.words).join();
 }

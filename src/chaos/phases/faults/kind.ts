@@ -1,16 +1,20 @@
 /** Adds faults on processes and links to a search. */
 
 import { seededRandom } from '../../../base/prng.ts';
+import { groupUses } from '../../etcd-uses.ts';
 import type { Phase } from '../../search/phase.ts';
 import type { PhaseKind, Search } from '../../search/search.ts';
 import { triesOnlyCalls } from '../../search/selection.ts';
-import { candidatesOf } from './candidates.ts';
+import { candidatesOf, isolationsOf } from './candidates.ts';
 import { exclusionsOf, patternComplaints } from './choose.ts';
 import { FaultPhase } from './fault-phase.ts';
 
 export const faultKind: PhaseKind = {
-  complaints: ({ request, topology }, isOtherwiseValid) =>
-    patternComplaints(request.subject.scenario.explore, candidatesOf(topology), isOtherwiseValid),
+  complaints({ request, topology }, isOtherwiseValid) {
+    const candidates = candidatesOf(topology);
+    const isolations = groupUses(topology).length > 0 ? isolationsOf(candidates, topology) : [];
+    return patternComplaints(request.subject.scenario.explore, [...candidates, ...isolations], isOtherwiseValid);
+  },
   phasesOf,
 };
 

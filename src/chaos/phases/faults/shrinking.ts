@@ -2,7 +2,8 @@
 
 import type { Shrinking } from '../../search/phase.ts';
 import type { Symptom } from '../../search/symptom.ts';
-import type { Candidate } from './candidates.ts';
+import { type Candidate, samples } from './candidates.ts';
+import { shortMs } from './singles.ts';
 import type { Trial, TrialFault } from './trial.ts';
 import { isPermanent, isPlain, isTimed, takesBackData } from './trial.ts';
 
@@ -13,6 +14,11 @@ const timeMinMs = 750;
 export function faultShrinking(known: ReadonlyMap<string, Candidate>): Shrinking<TrialFault> {
   return {
     milder,
+
+    /** Whether a lease expires or an event is missed in a restart of etcd depends on how fast the members start. */
+    isMarginal: ({ trial, symptom }) =>
+      symptom.type === 'promise' &&
+      trial.every(({ candidate, ms }) => candidate.sample === samples.killAll && ms <= shortMs),
 
     /** A failure that also occurs without data loss is unrelated to the data that a trial discards. */
     causesOf(symptom: Symptom, trial: Trial): readonly [string, string] {

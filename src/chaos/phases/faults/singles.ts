@@ -5,7 +5,7 @@ import { comebackMs } from '../../runner/probes/probe-tally.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { leakRepetitions, longFactor } from '../../search/timing.ts';
 import { calledBy, groupsOf, peersIn, type Topology } from '../../topology.ts';
-import { type Candidate, samples } from './candidates.ts';
+import { type Candidate, isOnLeader, samples } from './candidates.ts';
 import { isPlain, type Trial, type TrialFault } from './trial.ts';
 
 /** What the run without faults has shown about the groups of processes. */
@@ -25,7 +25,7 @@ export interface RankedTrial {
 }
 
 /** Long enough to break every connection, and to refuse the first reconnect. */
-const shortMs = 1_000;
+export const shortMs = 1_000;
 const ranks = { first: 0, etcd: 0.1, short: 0.3, idle: 0.6, diskError: 0.7, afterShort: 1.5, long: 1.8, probed: 100 };
 
 /** `all` are the faults that the search may inject. */
@@ -49,9 +49,10 @@ export function singlesOf(
 }
 
 /** The loss of the leader, of all members and of a member in use, and slow disks on all members. */
-function breaksEtcdClients({ sample, aim }: Candidate, { etcds }: Roles): boolean {
+function breaksEtcdClients(candidate: Candidate, { etcds }: Roles): boolean {
+  const { sample, aim } = candidate;
   if (!etcds.includes(aim.group)) return false;
-  if (sample === samples.kill) return aim.names.some((name) => /^leader(?::|$)/.test(name));
+  if (sample === samples.kill) return isOnLeader(candidate);
   return sample === samples.isolate ? aim.isMain : sample === samples.killAll || sample === samples.slowDisks;
 }
 

@@ -2,6 +2,7 @@
 
 import { shellWord } from '../../../base/shell-word.ts';
 import { formatMs } from '../../../faults/model/words.ts';
+import { recoveredWithinMs } from '../../scenario/parse-steps.ts';
 import { recovered, type WrittenStep } from '../../search/lab.ts';
 import type { Candidate } from './candidates.ts';
 
@@ -19,32 +20,78 @@ export interface TrialFault {
   readonly times?: number;
   /** The actions that run as soon as the fault has taken effect. */
   readonly actions?: readonly string[];
+  /** The same fault on further targets, each after a recovery. Shrinking keeps them: which one matters is chance. */
+  readonly later?: readonly Candidate[];
+  /** What happens to etcd's data before the fault, and in the middle of it. */
+  readonly before?: EtcdChange | undefined;
+  readonly meanwhile?: EtcdChange;
+  /** How long the application is watched once the members are back. */
+  readonly afterMs?: number;
+}
+
+interface EtcdChange {
+  /** The key that is written and deleted. Null if every key would reach the application. */
+  readonly key: string | null;
+  readonly compacts: boolean;
 }
 
 /** A guess at how long a run takes to recover from a fault. */
 const recoveryMs = 2_000;
 /** Between a disk fault and the restart, a store may acknowledge writes that it cannot read back later. */
 const writingMs = 1_000;
+/** etcd commits its database every 100 ms. */
+const commitMs = 500;
 
 /** Each trial ends with `recovered`. */
-export function stepsOf(trial: Trial): readonly WrittenStep[] {
-  if (trial.length === 0) return [recovered];
-  return trial.flatMap(({ candidate: { words, timing, goesBackTo }, ms, idleMs, times, actions = [] }, at) => {
+export function stepsOf(moves: Trial): readonly WrittenStep[] {
+  if (moves.length === 0) return [recovered];
+  const trial = unrolled(moves);
+  return trial.flatMap((fault, at) => {
+    const { ms, idleMs, times, actions = [], before, meanwhile, afterMs } = fault;
+    const { words, timing, goesBackTo } = fault.candidate;
+    const half = { wait: formatMs(Math.round(ms / 2)) };
     const restarts = reopenedAfter(trial, at).map((name) => ({ fault: `restart ${shellWord(name)}` }));
     const steps: WrittenStep[] = [
       ...(goesBackTo === null ? [] : [{ fault: goesBackTo }, { wait: formatMs(2 * ms) }]),
+      ...(before === undefined ? [] : changeSteps(before)),
       {
         fault: words,
-        ...(timing === 'held' && { for: formatMs(ms) }),
+        // On a busy machine, a timed fault could end before the change.
+        ...(timing === 'held' && meanwhile === undefined && { for: formatMs(ms) }),
         ...(idleMs !== undefined && { idle: formatMs(idleMs) }),
       },
       ...actions.map((action) => ({ action })),
-      ...(timing === 'brief' ? [{ fault: 'heal --all' }] : []),
+      ...(meanwhile === undefined ? [] : [half, ...changeSteps(meanwhile), half]),
+      ...(timing === 'brief' || meanwhile !== undefined ? [{ fault: 'heal --all' }] : []),
+      ...(afterMs === undefined
+        ? []
+        : [{ wait: 'caught-up', within: formatMs(ms + recoveredWithinMs) }, { wait: formatMs(afterMs) }]),
       ...(restarts.length === 0 ? [] : [{ wait: 'healed' }, { wait: formatMs(writingMs) }, ...restarts]),
-      hides(trial, at) ? { wait: formatMs(Math.round(ms / 2)) } : recovered,
+      hides(trial, at) ? half : recoveryOf(fault),
     ];
     return times === undefined ? steps : [{ repeat: String(times), do: steps }];
   });
+}
+
+/** Returns the trial with a fault for each of the `later` targets. */
+export function unrolled(trial: Trial): Trial {
+  return trial.flatMap((fault) => [
+    fault,
+    ...(fault.later ?? []).map((candidate) => ({ ...fault, candidate, before: undefined })),
+  ]);
+}
+
+/** A watch resumes at the revision after its last, so a compaction takes that away only after two writes. */
+function changeSteps({ key, compacts }: EtcdChange): readonly WrittenStep[] {
+  // A grant reaches the disk without a key.
+  const writes = key === null ? ['lease grant 1'] : [`put ${shellWord(key)} 1`, `del ${shellWord(key)}`];
+  return [...writes.map((etcdctl) => ({ etcdctl })), compacts ? { fault: 'compact' } : { wait: formatMs(commitMs) }];
+}
+
+/** The default timeout follows from the scenario's limits, and would not cover the back-off after a long TTL. */
+function recoveryOf({ ms, later }: TrialFault): WrittenStep {
+  const isLong = later !== undefined && ms > recoveredWithinMs / 2;
+  return isLong ? { ...recovered, within: formatMs(2 * ms + recoveredWithinMs) } : recovered;
 }
 
 /** The restart after a disk fault waits for a fault that comes meanwhile. A power failure makes it needless. */
@@ -57,22 +104,30 @@ function reopenedAfter(trial: Trial, at: number): readonly string[] {
 
 /** Returns how often its steps wait for a recovery. */
 export function recoveriesOf(trial: Trial): number {
-  return trial.reduce((sum, { times = 1 }, at) => sum + (hides(trial, at) ? 0 : times), 0);
+  return trial.reduce((sum, { times = 1, later = [] }, at) => sum + later.length + (hides(trial, at) ? 0 : times), 0);
 }
 
 /** Returns the trial in one line, in the words of `clusterctl fault`. */
-export function trialWords(trial: Trial): string {
-  return joined(trial, ({ candidate: { words, timing }, ms, idleMs, times }, at) => {
+export function trialWords(moves: Trial): string {
+  const trial = unrolled(moves);
+  const changeWords = ({ compacts }: EtcdChange) => (compacts ? 'write and compact' : 'write');
+  return joined(trial, ({ candidate: { words, timing }, ms, idleMs, times, before, meanwhile, afterMs }, at) => {
     const restarts = reopenedAfter(trial, at).map((name) => `, then restart ${shellWord(name)}`);
-    const command = timing === 'held' ? `${words} --for ${formatMs(ms)}` : words;
+    const command = [
+      before && `${changeWords(before)}, then `,
+      timing === 'held' ? `${words} --for ${formatMs(ms)}` : words,
+      meanwhile && `, meanwhile ${changeWords(meanwhile)}`,
+      afterMs && `, then wait ${formatMs(afterMs)}`,
+    ].join('');
     return `${command}${idleMs === undefined ? '' : ', while idle'}${times === undefined ? '' : `, ${times} times`}${restarts.join('')}`;
   });
 }
 
 /** Returns the trial as a clause for people. */
-export function trialSentence(trial: Trial): string {
-  const clauseOf = ({ candidate, idleMs, times }: TrialFault, at: number) =>
-    `${candidate.says}${idleMs === undefined ? '' : ' while the application is idle'}${times === undefined ? '' : ' repeatedly'}${reopenedAfter(trial, at).length === 0 ? '' : ', and a restart follows'}`;
+export function trialSentence(moves: Trial): string {
+  const trial = unrolled(moves);
+  const clauseOf = ({ candidate, ms, idleMs, times, meanwhile, afterMs }: TrialFault, at: number) =>
+    `${candidate.says}${afterMs === undefined ? '' : ` for ${formatMs(ms)}`}${meanwhile?.compacts ? ' during a compaction' : ''}${idleMs === undefined ? '' : ' while the application is idle'}${times === undefined ? '' : ' repeatedly'}${reopenedAfter(trial, at).length === 0 ? '' : ', and a restart follows'}`;
   return joined(trial, clauseOf) || 'the run starts, before any fault';
 }
 
@@ -105,8 +160,13 @@ export function takesBackData(trial: Trial): boolean {
 }
 
 export function expectedMs(trial: Trial): number {
-  return trial.reduce(
-    (sum, fault) => sum + (isTimed(fault) ? fault.ms : 0) + (fault.idleMs ?? 0) + (fault.times ?? 1) * recoveryMs,
+  return unrolled(trial).reduce(
+    (sum, fault) =>
+      sum +
+      (fault.afterMs ?? 0) +
+      (isTimed(fault) ? fault.ms : 0) +
+      (fault.idleMs ?? 0) +
+      (fault.times ?? 1) * recoveryMs,
     0,
   );
 }

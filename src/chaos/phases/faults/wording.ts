@@ -7,7 +7,7 @@ import type { Shard } from '../../search/selection.ts';
 import type { FaultEntry } from './batches.ts';
 import { failureText } from './failure-text.ts';
 import type { Trial, TrialFault } from './trial.ts';
-import { trialSentence, trialWords } from './trial.ts';
+import { trialSentence, trialWords, unrolled } from './trial.ts';
 
 /** `learned` describes the application as it is known so far. */
 export function faultWording(scenario: Scenario, shard: Shard | undefined, learned: () => string): Wording<TrialFault> {
@@ -18,7 +18,7 @@ export function faultWording(scenario: Scenario, shard: Shard | undefined, learn
     explain: (failure) => failureText(failure, scenario),
 
     describe(trial: Trial): Pick<TrialResult, 'faults' | 'target' | 'description'> {
-      const targets = trial.map(({ candidate: { aim } }) =>
+      const targets = unrolled(trial).map(({ candidate: { aim } }) =>
         aim.server === null ? aim.process : `${aim.process} → ${aim.server}`,
       );
       return { faults: trialWords(trial), target: [...new Set(targets)].join(', '), description: trialSentence(trial) };

@@ -1,12 +1,13 @@
 /** Follows the faults of a run, to tell what they mean for each probe. */
 
+import { endsOf } from '../../../faults/model/link-resolver.ts';
 import type { Run } from '../../../run/run.ts';
 import { type FaultFacts, isEtcd } from '../../../supervisor/observe/model.ts';
 import { groupOf } from '../../../supervisor/participant.ts';
 import type { ReportedTopology, Topology } from '../../topology.ts';
 import type { StepContext } from '../context/step-context.ts';
 import type { BoundProbe } from './bound-probe.ts';
-import { backOffMs, Excuse, errorLatency, isExcused, steadyMs, withHarm } from './fairness.ts';
+import { backOffMs, Excuse, errorLatency, grpcBackOffMs, isExcused, steadyMs, withHarm } from './fairness.ts';
 import type { PollOptions } from './polled-probe.ts';
 
 /** The part of a run that probes read. */
@@ -22,7 +23,12 @@ const restartMaxMs = 30_000;
 /** Follows the faults until `signal` aborts. */
 export function followFaults(
   probe: BoundProbe,
-  { run, isFair, clock }: Pick<StepContext, 'isFair' | 'clock'> & { readonly run: ObservedRun },
+  {
+    run,
+    isFair,
+    allowsEtcdBackOff,
+    clock,
+  }: Pick<StepContext, 'isFair' | 'allowsEtcdBackOff' | 'clock'> & { readonly run: ObservedRun },
   signal: AbortSignal,
 ): Pick<PollOptions, 'excuse' | 'isUnderCut'> {
   if (!isFair && probe.limits.latency === null) return {};
@@ -59,13 +65,19 @@ export function followFaults(
     };
   }
 
+  function backOffAfter(fault: FaultFacts): number {
+    const lastedMs = clock.now() - fault.injectedMs;
+    const hit = [...fault.targets, ...endsOf(fault.links)];
+    const isOnEtcd = allowsEtcdBackOff && run.participants.some(({ name, etcd }) => etcd && hit.includes(name));
+    return Math.max(backOffMs(fault, lastedMs), isOnEtcd ? grpcBackOffMs(lastedMs) : 0);
+  }
+
   const leaveEvents = run.observer.follow((event) => {
     if (event.type === 'fault-injected') faults.set(event.fault.id, event.fault);
     if (event.type === 'fault-healed') {
       healedMs.set(event.id, clock.monotonicMs());
       const fault = faults.get(event.id);
-      if (fault !== undefined && excused.isTrue)
-        excuse?.allowBackOff(clock.monotonicMs() + backOffMs(fault, clock.now() - fault.injectedMs));
+      if (fault !== undefined && excused.isTrue) excuse?.allowBackOff(clock.monotonicMs() + backOffAfter(fault));
     }
     update();
   });

@@ -17,6 +17,9 @@ export const steadyMs = 1_000;
 /** The longest retransmission timeout of Linux. */
 const backOffMaxMs = 120_000;
 
+/** After a shorter outage of etcd, a client's back-off must fit into the probe's own limit. */
+export const longOutageMs = 8_000;
+
 export type Fault = Pick<FaultFacts, 'targets' | 'links' | 'healsMs'> & { readonly harm: Harm };
 type Probe = Pick<PolledProbe | BoundProbe, 'check' | 'limits' | 'needs'>;
 
@@ -139,6 +142,11 @@ export function backOffMs(fault: Pick<FaultFacts, 'injection'>, lastedMs: number
   const injection = injectionOf(fault);
   const dropsPackets = injection?.type === 'partition' && (injection.mode ?? 'drop') === 'drop';
   return dropsPackets ? Math.min(lastedMs, backOffMaxMs) : 0;
+}
+
+/** gRPC multiplies its delay between reconnects by 1.6, with a jitter of 20%, so the last delay is up to 3/4 of the outage. */
+export function grpcBackOffMs(outageMs: number): number {
+  return outageMs < longOutageMs ? 0 : Math.min(0.75 * outageMs, backOffMaxMs);
 }
 
 /** Takes out the attempts of one probe that faults excuse, and counts an outage that outlasts them from the heal. */

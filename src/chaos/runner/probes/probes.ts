@@ -14,7 +14,15 @@ import { type ProbeReport, pollProbe } from './polled-probe.ts';
 type ProbesContext = ProbeContext &
   Pick<
     StepContext,
-    'stalls' | 'faults' | 'idleGate' | 'interrupted' | 'isFair' | 'goodMs' | 'unprovenProbes' | 'noteViolation'
+    | 'stalls'
+    | 'faults'
+    | 'idleGate'
+    | 'interrupted'
+    | 'isFair'
+    | 'allowsEtcdBackOff'
+    | 'goodMs'
+    | 'unprovenProbes'
+    | 'noteViolation'
   > & { readonly run: ObservedRun & Pick<Run, 'listen' | 'allUnfinished'> };
 
 export class Probes {

@@ -38,13 +38,23 @@ export function callWaiter(names: Scenario['awaitCalls'], context: StepContext):
   };
 }
 
-export function* awaitCallsComplaints({ awaitCalls, isFair }: Scenario, { planned }: RunPlan): Generator<Complaint> {
+export function* awaitCallsComplaints(
+  { awaitCalls, awaitEtcd, isFair, steps }: Scenario,
+  { planned }: RunPlan,
+): Generator<Complaint> {
   if (!isFair && (awaitCalls === true || awaitCalls.length > 0))
     yield { path: ['awaitCalls'], target: 'key', message: 'awaitCalls requires fair: true' };
+  const callers = typeof awaitEtcd === 'object' ? awaitEtcd.callers : [];
+  if (!isFair && awaitEtcd !== undefined && steps.length > 0)
+    yield { path: ['awaitEtcd'], target: 'key', message: 'awaitEtcd requires fair: true' };
+  const named = [
+    ...(awaitCalls === true ? [] : awaitCalls).map((name, at) => ({ name, path: ['awaitCalls', at] })),
+    ...callers.map((name, at) => ({ name, path: ['awaitEtcd', 'callers', at] })),
+  ];
   const known = planned.specs.map(({ name }) => name);
-  for (const [at, name] of (awaitCalls === true ? [] : awaitCalls).entries()) {
+  for (const { name, path } of named) {
     if (known.some((process) => isInstanceOf(process, name))) continue;
-    const message = `awaitCalls: unknown process ${name}`;
-    yield { path: ['awaitCalls', at], target: 'value', message, hint: `there are ${known.join(', ')}` };
+    const message = `${path[0]}: unknown process ${name}`;
+    yield { path, target: 'value', message, hint: `there are ${known.join(', ')}` };
   }
 }

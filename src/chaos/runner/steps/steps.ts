@@ -62,7 +62,8 @@ export class StepRunner {
   readonly #context: StepContext;
   readonly #progress: ProgressListener;
   readonly #aroundFault: AroundFault;
-  readonly #untilStarted: () => Promise<void>;
+  /** Resolves to why a fault would not meet the application, or to null. */
+  readonly #untilStarted: () => Promise<string | null>;
   readonly #actions: Actions | undefined;
   readonly #rechecks: Rechecks;
   readonly #results: StepResult[] = [];
@@ -82,7 +83,7 @@ export class StepRunner {
     context: StepContext,
     progress: ProgressListener,
     aroundFault: AroundFault = (_command, execute) => execute(),
-    untilStarted = async () => {},
+    untilStarted = async (): Promise<string | null> => null,
     actions?: Actions,
   ) {
     this.#clock = context.clock;
@@ -243,11 +244,13 @@ export class StepRunner {
 
   async #do(task: Single): Promise<Done> {
     switch (task.type) {
-      case 'fault':
+      case 'fault': {
         await this.#context.untilBaseline();
-        await this.#untilStarted();
+        const absence = await this.#untilStarted();
+        if (absence !== null) return { outcome: 'inconclusive', detail: absence };
         await this.#actions?.beforeFault();
         return task.idleMs === undefined ? this.#inject(task) : this.#injectWhileIdle(task, task.idleMs);
+      }
       case 'action':
         invariant(this.#actions !== undefined, 'a scenario with actions passes them to its steps');
         return this.#actions.step(task.name, task.faults, task.overlap);

@@ -1,4 +1,5 @@
 /** One HTTP request with its response, in any version of HTTP. Pure. */
+import type { Direction } from '../../model/link-backend.ts';
 import type { CallLog } from '../write-reader.ts';
 
 /** Names are in lower case. As in HTTP/2, they include `:method`, `:path` and `:status`. */
@@ -10,6 +11,8 @@ export interface Exchange {
   responseHeaders(headers: Headers): void;
   responseData(bytes: Buffer): void;
   responseEnd(): void;
+  /** Called if one side resets the HTTP/2 stream. */
+  reset?(direction: Direction): void;
 }
 
 /** Begins to follow a request. Returns null if the request changes nothing. */

@@ -23,6 +23,7 @@ export class Http2Reader implements WriteReader {
     for (const frame of this.#requests.scan(chunk)) {
       const { type, stream } = frame;
       const headers = this.#requestHeaders.read(frame);
+      if (type === frameType.rstStream) this.#exchanges.get(stream)?.reset?.('up');
       if (headers?.get('content-type')?.startsWith('application/grpc'))
         remember(this.#awaitingMessage, stream, headers);
       else if (headers?.get(':path') !== undefined) this.#begin(stream, headers, call);
@@ -43,6 +44,7 @@ export class Http2Reader implements WriteReader {
       if (type === frameType.data) exchange?.responseData(contentOf(frame));
       const isEnd = (type === frameType.data || headers !== null) && (flags & frameFlag.endStream) !== 0;
       if (isEnd) exchange?.responseEnd();
+      if (type === frameType.rstStream) exchange?.reset?.('down');
       if (isEnd || type === frameType.rstStream) this.#forget(stream);
     }
   }

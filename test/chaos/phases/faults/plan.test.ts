@@ -102,7 +102,7 @@ describe('a plan', () => {
         'kill leader --for 6s',
         'kill all --for 1s',
         'partition --isolate used-by:web --for 6s',
-        'disk all --slow 1500ms --for 6s',
+        'disk all --slow 300ms --for 6s',
       ]),
     );
     expect(first.map(stepsOf)).toContainEqual([

@@ -1,0 +1,66 @@
+/** Says what the trials of etcd's clients could not test, and what they have tolerated. Pure. */
+import { formatMs } from '../../../faults/model/words.ts';
+import { durationText } from '../../../supervisor/observe/event-text.ts';
+import { type GroupUse, groupUses, mayHoldLease, mayUse, watchEventsCount } from '../../etcd-uses.ts';
+import type { ScenarioResult } from '../../result/result.ts';
+import { longOutageMs } from '../../runner/probes/fairness.ts';
+import { comebackMs } from '../../runner/probes/probe-tally.ts';
+import type { Scenario } from '../../scenario/scenario.ts';
+import type { Topology } from '../../topology.ts';
+import type { FaultEntry } from './batches.ts';
+import { expiryDelayMs, leaseOutageMs, scratchKeyOf, ttlLimits } from './etcd-trials.ts';
+import { trialWords } from './trial.ts';
+
+export function etcdCaveats(
+  { explore }: Scenario,
+  topology: Topology,
+  entries: readonly FaultEntry[],
+): readonly string[] {
+  const uses = groupUses(topology);
+  const lacksKey = scratchKeyOf(topology) === null && uses.some((use) => mayUse(use, 'watch'));
+  return [
+    ...uses.filter(mayHoldLease).flatMap((use) => ttlCaveat(use, explore.holdMs) ?? []),
+    ...(lacksKey ? ['the application reads or watches all keys, so the search wrote none before its compactions'] : []),
+    ...entries
+      .filter(hadNoEvent)
+      .map(
+        ({ trial }) =>
+          `no watched key changed during "${trialWords(trial)}", so a missed event goes unnoticed: add a process or a probe that writes one`,
+      ),
+  ];
+}
+
+function ttlCaveat({ group, ttls, unreadable }: GroupUse, holdMs: number | null): string | null {
+  const ttl = unreadable === undefined ? ttls.at(-1) : undefined;
+  if (ttl === undefined) {
+    const outage = formatMs(holdMs ?? leaseOutageMs(1_000 * ttlLimits.assumed));
+    return `the TTL of ${group}'s leases is unknown, and a lease may outlast the outages of ${outage}: set explore.hold to 30s more than the TTL`;
+  }
+  if (holdMs === null ? ttl <= ttlLimits.longest : 1_000 * ttl + expiryDelayMs <= holdMs) return null;
+  return `the TTL of ${group}'s lease, ${ttl} s, is too long to try: shorten it, or set explore: { hold: ${leaseOutageMs(1_000 * ttl) / 1_000}s }`;
+}
+
+function hadNoEvent({ trial, outcome, checks }: FaultEntry): boolean {
+  return (
+    outcome === 'passed' &&
+    trial.some(({ meanwhile, before }) => meanwhile !== undefined || before?.compacts) &&
+    checks.some(({ coverage }) => coverage.some(({ what, seen }) => what === watchEventsCount && seen === 0))
+  );
+}
+
+/** Returns a caveat for each probe, by name, that has passed only with the time for a client's back-off. */
+export function slowReconnects({ probes }: Scenario, result: ScenarioResult): ReadonlyMap<string, string> {
+  const caveats = new Map<string, string>();
+  const fault = result.faults?.toSorted((a, b) => b.toMs - a.toMs)[0];
+  if (result.outcome !== 'passed' || !result.topology?.etcdUses?.length || fault === undefined) return caveats;
+  const outageMs = fault.toMs - fault.fromMs;
+  for (const { name, limits } of probes.filter((probe) => probe.type === 'polled')) {
+    const lateMs = (result.probes?.find((probe) => probe.name === name)?.bad.at(-1)?.toMs ?? 0) - fault.toMs;
+    if (outageMs >= longOutageMs && lateMs > (limits.outageMs ?? comebackMs))
+      caveats.set(
+        name,
+        `slow reconnect: ${name} was back ${durationText(lateMs)} after an outage of ${durationText(outageMs)}. That is not a failure: to be back sooner, limit the client's back-off`,
+      );
+  }
+  return caveats;
+}

@@ -1,0 +1,116 @@
+/** Derives the essential trials of etcd's clients from how they use it. Pure. */
+import { listed } from '../../../base/english.ts';
+import { scratchKeys } from '../../../faults/model/etcd-use.ts';
+import { isEtcd } from '../../../supervisor/participant.ts';
+import { type GroupUse, groupUses, mayHoldLease, mayUse } from '../../etcd-uses.ts';
+import type { Scenario } from '../../scenario/scenario.ts';
+import { holdOf } from '../../search/timing.ts';
+import { groupsOf, type Topology } from '../../topology.ts';
+import { type Candidate, isOnLeader, samples } from './candidates.ts';
+import { shortMs } from './singles.ts';
+import type { TrialFault } from './trial.ts';
+
+export interface EtcdTrial {
+  readonly essential: string;
+  readonly fault: TrialFault;
+}
+
+/** In seconds. The longest is the default of Go's sessions. */
+export const ttlLimits = { longest: 60, assumed: 10 } as const;
+/** A client may go on retrying for twice the TTL after its lease has expired, within these bounds. */
+const retriesMs = { min: 10_000, max: 30_000 };
+/** A new leader extends each lease by an election timeout, and looks for expired leases twice a second. */
+export const expiryDelayMs = 2_000;
+/** A stalled watch makes data stale only after some time, and the outage counts from then. */
+const stalenessMs = 4_000;
+/** The most instances that one trial cuts off in turn. */
+const turnsMax = 3;
+
+/** `allowed` are the faults that the search may inject, and `isolations` those that isolate a member by name. */
+export function etcdTrials(
+  scenario: Scenario,
+  topology: Topology,
+  allowed: readonly Candidate[],
+  isolations: readonly Candidate[],
+): readonly EtcdTrial[] {
+  const uses = groupUses(topology);
+  if (uses.length === 0) return [];
+  const etcds = groupsOf(topology.participants.filter(isEtcd));
+  const onEtcd = (wanted: string) =>
+    allowed.filter(({ sample, aim }) => sample === wanted && etcds.includes(aim.group));
+  const [holdMs, ownMs] = [holdOf(scenario), scenario.explore.holdMs];
+  const actions = scenario.actions.map(({ name }) => name);
+  const key = scratchKeyOf(topology);
+  const compaction = { key, compacts: allowed.some(({ verb }) => verb === 'compact') };
+  const holders = uses.filter(mayHoldLease);
+  const watches = uses.some((use) => mayUse(use, 'watch'));
+  const restartMs = ownMs ?? shortMs;
+
+  function cutsOf(use: GroupUse): readonly EtcdTrial[] {
+    if (!mayHoldLease(use) && !mayUse(use, 'watch')) return [];
+    // A closed link ends a watch at once. Behind dropped packets, the watch may just resume.
+    const [refused = [], dropped = []] = [samples.refuse, samples.cut].map((sample) =>
+      onEtcd(sample).filter(({ aim }) => aim.isMain && aim.neighbours.includes(use.group)),
+    );
+    const cuts = refused.length > 0 ? refused : dropped;
+    return cuts.flatMap((_, at) => {
+      const turns = at % turnsMax === 0 ? cuts.slice(at, at + turnsMax) : [];
+      const names = turns.map(({ aim }) => aim.process);
+      return trialOf(`cutting off ${listed(names, 'and')} from etcd`, turns, {
+        ms: ownMs ?? (mayHoldLease(use) ? leaseOutageMs(triedTtlMs([use])) : holdMs),
+        ...(mayUse(use, 'watch') && { meanwhile: compaction }),
+      });
+    });
+  }
+
+  return [
+    ...trialOf('a restart of all members', onEtcd(samples.killAll), {
+      ms: restartMs,
+      ...(restartMs <= shortMs && { actions }),
+      // A member replays the logins since its last commit, which makes their tokens valid again.
+      ...(uses.some((use) => mayUse(use, 'login')) && { before: { key, compacts: false } }),
+    }),
+    ...trialOf('an outage of etcd that outlasts the leases', holders.length > 0 ? onEtcd(samples.killAll) : [], {
+      ms: ownMs ?? leaseOutageMs(triedTtlMs(holders)),
+      // A restart gives each lease its whole TTL again, so an abandoned lease expires only then.
+      afterMs: triedTtlMs(holders, ownMs) + expiryDelayMs,
+    }),
+    ...uses.flatMap(cutsOf),
+    // A client may choose another member in each run, so only one stack with all isolations is certain to meet it.
+    ...trialOf('the isolation of each member', isolations, {
+      ms: ownMs ?? holdMs + (watches ? stalenessMs : 0),
+      actions,
+      ...(watches && { before: compaction }),
+    }),
+    ...trialOf("the loss of etcd's leader", onEtcd(samples.kill).filter(isOnLeader), { ms: holdMs, actions }),
+  ];
+}
+
+function trialOf(
+  essential: string,
+  [candidate, ...later]: readonly Candidate[],
+  variant: Omit<TrialFault, 'candidate' | 'isBehind'>,
+): readonly EtcdTrial[] {
+  return candidate === undefined ? [] : [{ essential, fault: { candidate, later, isBehind: false, ...variant } }];
+}
+
+/** Returns the longest TTL that can be waited out. `holdMs` is the user's own limit. */
+function triedTtlMs(holders: readonly GroupUse[], holdMs: number | null = null): number {
+  const limitMs = holdMs ?? 1_000 * ttlLimits.longest;
+  const fitting = holders
+    .flatMap(({ ttls, unreadable }) => [
+      ...ttls.map((ttl) => 1_000 * ttl),
+      ...(unreadable || ttls.length === 0 ? [holdMs ?? 1_000 * ttlLimits.assumed] : []),
+    ])
+    .filter((ms) => ms <= limitMs);
+  return Math.max(0, ...fitting);
+}
+
+export function leaseOutageMs(ttlMs: number): number {
+  return ttlMs + Math.min(Math.max(2 * ttlMs, retriesMs.min), retriesMs.max);
+}
+
+/** Returns a key that no process reads or watches, or null. */
+export function scratchKeyOf({ etcdUses = [] }: Topology): string | null {
+  return scratchKeys.find((key) => !etcdUses.some(({ coveredKeys }) => coveredKeys.includes(key))) ?? null;
+}

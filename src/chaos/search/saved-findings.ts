@@ -1,0 +1,98 @@
+/** Recognizes the findings whose scenarios an earlier search has written. */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { parse } from 'yaml';
+import { crc32 } from '../../base/crc32.ts';
+import { tryOr } from '../../base/try-or.ts';
+import { folderOf } from '../runner/options/run-options.ts';
+import { readScenarioFile, type ScenarioFile } from '../scenario-file.ts';
+import type { Lab, Script, WrittenStep } from './lab.ts';
+import type { Failure, Phase } from './phase.ts';
+import { type Additions, type Subject, scenarioText } from './subject.ts';
+
+type FindingScript = Script & Pick<Additions, 'mayRemain'>;
+type Contents = Readonly<Partial<Record<'steps' | 'setup', readonly WrittenStep[]>>>;
+
+interface Saved extends ScenarioFile {
+  readonly contents: Contents;
+}
+
+/** The keys that may differ between two searches of the same file. */
+const incidentalKeys = ['seed', 'cwd', 'awaitCalls', 'awaitEtcd', 'passwordsFrom'];
+
+export class SavedFindings {
+  readonly #subject: Subject;
+  readonly #lab: Pick<Lab, 'run'>;
+  readonly #saved: readonly Saved[];
+  readonly #replayed = new WeakMap<Failure, string>();
+
+  /** Reads the folder once. A file that is not a valid scenario of this project cannot stand for a finding. */
+  constructor(folder: string, subject: Subject, lab: Pick<Lab, 'run'>) {
+    this.#subject = subject;
+    this.#lab = lab;
+    this.#saved = tryOr(() => readdirSync(folder), [])
+      .filter((name) => /\.ya?ml$/.test(name))
+      .map((name) => tryOr(() => readScenarioFile(join(folder, name)), null))
+      .flatMap((read) => (read?.ok ? { ...read.value, contents: contentsOf(read.value.text) } : []))
+      .filter(({ scenario, file }) => folderOf(scenario, file) === folderOf(subject.scenario, subject.file));
+  }
+
+  fileWith(script: Script): string | undefined {
+    return this.#having(script)[0]?.file;
+  }
+
+  /** Returns a scenario that has the same steps and failed check, or that `replay` has seen fail alike. */
+  fileOf(failure: Failure, phase: Phase): string | undefined {
+    const same = this.#having(findingScript(failure, phase)).find((saved) =>
+      hasComment(saved, checkLine(failure.symptom)),
+    );
+    return same?.file ?? this.#replayed.get(failure);
+  }
+
+  /** Runs the scenarios with the same cause but other steps, because their bug may have been fixed since. */
+  async replay(failure: Failure, phase: Phase): Promise<void> {
+    // The stack of a live phase is still running, and may share its data with a second stack.
+    if (phase.type === 'live') return;
+    const { actions, setup } = this.#subject.scenario;
+    for (const saved of this.#saved.filter((other) => hasComment(other, causeLine(failure, phase)))) {
+      const script = {
+        steps: saved.contents.steps?.slice(actions.length) ?? [],
+        setup: saved.contents.setup?.slice(setup.length) ?? [],
+        settleMs: saved.scenario.settleMs ?? undefined,
+      };
+      if (this.fileOf(failure, phase) !== undefined || !this.#having(script).includes(saved)) continue;
+      const ran = await this.#lab.run(script, 'repetition');
+      if (ran?.symptoms.some(({ key }) => key === failure.symptom.key)) this.#replayed.set(failure, saved.file);
+    }
+  }
+
+  #having(script: FindingScript): readonly Saved[] {
+    if (this.#saved.length === 0) return [];
+    const wanted = contentsOf(scenarioText(this.#subject, { ...script, seed: 0, cwd: '.' }));
+    return this.#saved.filter(({ contents }) => isDeepStrictEqual(contents, wanted));
+  }
+}
+
+export function findingScript({ trial, symptom }: Failure, phase: Phase): FindingScript {
+  return { ...phase.scriptOf(trial), mayRemain: symptom.writes?.preliminary ?? [] };
+}
+
+export function checkLine({ check }: { readonly check: string }): string {
+  return `Failed check: ${check}`;
+}
+
+/** A checksum, because the key of a cause may quote the application's output. */
+export function causeLine({ symptom, trial }: Failure, phase: Phase): string {
+  return `Cause id: ${crc32(phase.shrinking.causesOf(symptom, trial)[0]).toString(16)}`;
+}
+
+function hasComment({ text }: Saved, line: string): boolean {
+  return text.split(/\r?\n/).includes(`# ${line}`);
+}
+
+/** `text` must be a valid scenario. */
+function contentsOf(text: string): Contents {
+  const entries = Object.entries(parse(text, { schema: 'failsafe' }) ?? {});
+  return Object.fromEntries(entries.filter(([key]) => !incidentalKeys.includes(key)));
+}

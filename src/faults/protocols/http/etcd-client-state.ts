@@ -1,0 +1,102 @@
+/** The watches and leases of one process, over all its connections to etcd. Pure. */
+import { type EtcdFeature, type EtcdUse, lastingMs, scratchKeys } from '../../model/etcd-use.ts';
+import { remember } from '../remember.ts';
+
+export interface KeyRange {
+  readonly key: Uint8Array;
+  readonly rangeEnd: Uint8Array;
+}
+
+export interface OpenWatch {
+  /** Equal for watches of the same keys. */
+  readonly range: string;
+  readonly sinceMs: number;
+  lastEventMs: number;
+}
+
+interface Lease {
+  readonly sinceMs: number;
+  readonly expiryMs: number;
+  readonly isRenewed: boolean;
+}
+
+/** A process may compute a different TTL for each lease. */
+const ttlsMax = 8;
+
+export class EtcdClientState {
+  readonly features = new Set<EtcdFeature>();
+  /** Returns monotonic milliseconds. */
+  readonly now: () => number;
+  unreadable: string | undefined;
+  hasResponse = false;
+  watchEvents = 0;
+  readonly #leases = new Map<bigint, Lease>();
+  readonly #ttls = { grant: new Set<number>(), renewal: new Set<number>() };
+  readonly #coveredKeys = new Set<string>();
+  readonly #released = { watches: 0, leases: 0 };
+
+  constructor(now: () => number) {
+    this.now = now;
+  }
+
+  addRange({ key, rangeEnd }: KeyRange): void {
+    const isUnbounded = rangeEnd.length === 1 && rangeEnd[0] === 0;
+    for (const scratch of scratchKeys) {
+      const bytes = Buffer.from(scratch);
+      if (bytes.equals(key) || (bytes.compare(key) > 0 && (isUnbounded || bytes.compare(rangeEnd) < 0)))
+        this.#coveredKeys.add(scratch);
+    }
+  }
+
+  /** `ttl` is in seconds. etcd responds with 0 to the renewal of a lease that has expired. */
+  extendLease({ id, ttl }: { readonly id: bigint; readonly ttl: number }, by: 'grant' | 'renewal'): void {
+    const { sinceMs = this.now() } = this.#leases.get(id) ?? {};
+    this.#leases.delete(id);
+    if (ttl <= 0) return;
+    if (by === 'renewal') this.features.add(by);
+    if (this.#ttls[by].size < ttlsMax) this.#ttls[by].add(ttl);
+    remember(this.#leases, id, { sinceMs, expiryMs: this.now() + 1_000 * ttl, isRenewed: by === 'renewal' });
+  }
+
+  revokeLease(id: bigint): void {
+    const lease = this.#leases.get(id);
+    if (lease?.isRenewed && this.#isLasting(lease) && lease.expiryMs > this.now()) this.#released.leases++;
+    this.#leases.delete(id);
+  }
+
+  /** Call this when the process itself ends a watch. Without a recent event, it has probably given up. */
+  cancelWatch(watch: OpenWatch): void {
+    if (this.#isLasting(watch) && this.now() - watch.lastEventMs < lastingMs) this.#released.watches++;
+  }
+
+  /** `watches` are those on its working connections. */
+  use(process: string, watches: readonly OpenWatch[]): EtcdUse {
+    const leases = [...this.#leases.values()].filter(({ expiryMs }) => expiryMs > this.now());
+    const lastingLeases = leases.filter((lease) => this.#isLasting(lease));
+    const rangesOf = (some: readonly OpenWatch[]) => new Set(some.map(({ range }) => range)).size;
+    return {
+      process,
+      unreadable: this.unreadable,
+      hasResponse: this.hasResponse,
+      features: [...this.features].sort(),
+      ttls: [...this.#ttls[this.features.has('renewal') ? 'renewal' : 'grant']].sort((a, b) => a - b),
+      coveredKeys: [...this.#coveredKeys],
+      watchEvents: this.watchEvents,
+      watches: {
+        open: rangesOf(watches),
+        lasting: rangesOf(watches.filter((watch) => this.#isLasting(watch))),
+        released: this.#released.watches,
+      },
+      leases: {
+        open: leases.length,
+        lasting: lastingLeases.length,
+        renewed: lastingLeases.filter(({ isRenewed }) => isRenewed).length,
+        released: this.#released.leases,
+      },
+    };
+  }
+
+  #isLasting({ sinceMs }: Lease | OpenWatch): boolean {
+    return this.now() - sinceMs >= lastingMs;
+  }
+}

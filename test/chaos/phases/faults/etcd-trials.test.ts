@@ -1,0 +1,114 @@
+import { expect, it } from 'vitest';
+import type { FaultEntry } from '../../../../src/chaos/phases/faults/batches.ts';
+import { candidatesOf, termsOf } from '../../../../src/chaos/phases/faults/candidates.ts';
+import { slowReconnects } from '../../../../src/chaos/phases/faults/etcd-caveats.ts';
+import { recoveriesOf, stepsOf, trialWords } from '../../../../src/chaos/phases/faults/trial.ts';
+import type { ScenarioResult } from '../../../../src/chaos/result/result.ts';
+import { Ledger } from '../../../../src/chaos/search/ledger.ts';
+import { learnedText } from '../../../../src/chaos/search/result.ts';
+import { Selection } from '../../../../src/chaos/search/selection.ts';
+import { type EtcdUse, scratchKeys } from '../../../../src/faults/model/etcd-use.ts';
+import { etcdUse } from '../../../support/etcd-use.ts';
+import { call, faultPhaseOf, scenarioOf, shop } from './shop.ts';
+
+const isolations = (time: string) =>
+  [1, 2, 3].map((at) => `partition --isolate etcd${at} --for ${time}`).join(', then ');
+const cut = 'partition --link web=etcd --mode refuse --for';
+
+async function planned(use: Partial<EtcdUse>, text = 'load: false') {
+  const scenario = scenarioOf(text);
+  const phase = faultPhaseOf(scenario);
+  const ledger = new Ledger(phase, new Selection(scenario.explore));
+  const topology = { ...shop, calls: [call('web', 'etcd2')], etcdUses: [etcdUse('web', use)] };
+  ledger.add(await phase.propose(topology));
+  const urgent = ledger.urgent as readonly FaultEntry[];
+  const { caveats } = phase.limits(urgent);
+  return { phase, ledger, topology, urgent, caveats, words: urgent.map(({ trial }) => trialWords(trial)) };
+}
+
+it.each<[Partial<EtcdUse>, readonly string[]]>([
+  [{}, ['kill all --for 1s', isolations('6s')]],
+  [{ features: ['login'] }, ['write, then kill all --for 1s', isolations('6s')]],
+  [
+    { features: ['renewal'], ttls: [5] },
+    ['kill all --for 1s', 'kill all --for 15s, then wait 7s', `${cut} 15s`, isolations('6s')],
+  ],
+  [
+    { features: ['watch'] },
+    ['kill all --for 1s', `${cut} 6s, meanwhile write and compact`, `write and compact, then ${isolations('10s')}`],
+  ],
+])('derives the essential trials from the use %j', async (use, expected) => {
+  const { words, caveats, urgent } = await planned(use);
+  expect({ words, caveats }).toEqual({ words: [...expected, 'kill leader --for 6s'], caveats: [] });
+  for (const { trial } of urgent)
+    expect(stepsOf(trial).filter(({ wait }) => wait === 'recovered')).toHaveLength(recoveriesOf(trial));
+});
+
+it('starts each essential trial on its own stack, without waiting for another', async () => {
+  const { phase, ledger, urgent } = await planned({ ttls: [5] });
+  for (const [at, entry] of urgent.entries()) {
+    const queue = { entries: ledger.entries as readonly FaultEntry[], offered: urgent.slice(at), running: [] };
+    expect(phase.batchOf(queue, 600_000)).toEqual([entry]);
+    ledger.start(entry);
+  }
+});
+
+it('assumes every use under TLS, and says so', async () => {
+  const { words, caveats, topology } = await planned({ unreadable: 'TLS' });
+  expect(words).toEqual((await planned({ features: ['watch', 'login'], ttls: [10] })).words);
+  expect(learnedText(topology)).toContain('cannot be read (TLS)');
+  expect(caveats).toEqual([expect.stringMatching(/TTL .* unknown.* explore\.hold/)]);
+});
+
+it('names a hold for a TTL that is too long, and waits that TTL out with it', async () => {
+  expect((await planned({ ttls: [300] })).caveats).toEqual([expect.stringContaining('hold: 330s')]);
+  const { words, caveats } = await planned({ ttls: [300] }, 'explore: { hold: 330s }');
+  expect(caveats).toEqual([]);
+  expect(words).toContain('kill all --for 5m30s, then wait 5m2s');
+});
+
+it.each([
+  [1, [`put '${scratchKeys[1]}' 1`, `del '${scratchKeys[1]}'`]],
+  [3, ['lease grant 1']],
+])("writes outside the application's ranges if they cover %i scratch keys", async (count, writes) => {
+  const { urgent } = await planned({ features: ['watch'], coveredKeys: scratchKeys.slice(0, count) });
+  expect(new Set(urgent.flatMap(({ trial }) => stepsOf(trial)).flatMap(({ etcdctl }) => etcdctl ?? []))).toEqual(
+    new Set(writes),
+  );
+});
+
+it('plans the same faults whether or not a connection is still open', () => {
+  const closed = { ...shop, calls: shop.calls.map((open) => ({ ...open, connections: 0 })) };
+  expect(candidatesOf(closed)).toEqual(candidatesOf(shop));
+});
+
+it.each([
+  ['kill etcd2', 'kill used-by:web'],
+  ['disk all --slow 1500ms', 'disk all --slow 300ms'],
+])('selects with the pattern %s the fault %s', (pattern, words) => {
+  const selection = new Selection({ only: [pattern], except: [] });
+  expect(candidatesOf(shop).find((candidate) => selection.allows(termsOf(candidate)))?.words).toBe(words);
+});
+
+it.each([
+  [0, 2],
+  [1, 0],
+])('with %i watch events, says of %i trials that no watched key changed', async (seen, count) => {
+  const { phase, urgent } = await planned({ features: ['watch'] });
+  const checks = [{ name: 'watches and leases', coverage: [{ what: 'watch events', phase: 'run', seen }] }] as const;
+  expect(phase.limits(urgent.map((entry) => ({ ...entry, outcome: 'passed', checks }))).caveats).toHaveLength(count);
+});
+
+it.each([
+  [39_000, []],
+  [44_000, [expect.stringContaining('page was back 14 s after an outage of 30 s')]],
+])('names a reconnect at %i ms if it has needed the time for a back-off', (toMs, expected) => {
+  const result: Partial<ScenarioResult> = {
+    outcome: 'passed',
+    topology: { ...shop, processes: [], etcdUses: [etcdUse('web')] },
+    faults: [{ type: 'kill', command: 'kill etcd1', text: '', fromMs: 0, toMs: 30_000 }],
+    probes: [{ name: 'page', fromMs: 0, toMs, bad: [{ fromMs: 0, toMs }] }],
+  };
+  const scenario = scenarioOf('probes: { page: { tcp: "localhost:1", outage: < 10s } }');
+  expect([...slowReconnects(scenario, result as ScenarioResult).values()]).toEqual(expected);
+});

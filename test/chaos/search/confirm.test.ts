@@ -1,0 +1,34 @@
+import { expect, it } from 'vitest';
+import { candidatesOf } from '../../../src/chaos/phases/faults/candidates.ts';
+import type { ScenarioResult } from '../../../src/chaos/result/result.ts';
+import { confirm } from '../../../src/chaos/search/confirm.ts';
+import type { Ran } from '../../../src/chaos/search/lab.ts';
+import type { Symptom } from '../../../src/chaos/search/symptom.ts';
+import { faultPhaseOf, scenarioOf, shop } from '../phases/faults/shop.ts';
+
+const symptom = { key: 'down' } as Symptom;
+const pair = candidatesOf(shop)
+  .slice(0, 2)
+  .map((candidate) => ({ candidate, ms: 1_000, isBehind: false }));
+
+function ranOf(hasFailed: boolean): Ran {
+  const result = { outcome: hasFailed ? 'failed' : 'passed' } as ScenarioResult;
+  return { result, symptoms: hasFailed ? [symptom] : [], logs: [], evidence: null };
+}
+
+it.each([
+  ['trial', pair],
+  ['stack', pair.slice(1)],
+])('keeps all faults of a %s if fewer fail only sometimes', async (_, trial) => {
+  let shortRuns = 0;
+  const failure = await confirm(
+    { trial, history: pair, symptom, ran: ranOf(true), isDelayed: false },
+    {
+      phase: faultPhaseOf(scenarioOf('load: false')),
+      repeat: async (moves) => ranOf(moves.length === 2 || shortRuns++ === 0),
+      hasTime: () => true,
+      onOther() {},
+    },
+  );
+  expect(failure).toMatchObject({ trial: pair, failures: 3, runs: 3 });
+});

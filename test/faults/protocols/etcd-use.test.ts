@@ -1,0 +1,67 @@
+import { expect, it } from 'vitest';
+import { EtcdClientState } from '../../../src/faults/protocols/http/etcd-client-state.ts';
+import { EtcdUseReader } from '../../../src/faults/protocols/http/etcd-use-reader.ts';
+
+function newConnection() {
+  const time = { ms: 0 };
+  const client = new EtcdClientState(() => time.ms);
+  const reader = new EtcdUseReader(client);
+  return {
+    time,
+    reader,
+    use: () => client.use('web', reader.watches),
+    request(path: string, body: object) {
+      const text = JSON.stringify(body);
+      reader.read('up', Buffer.from(`POST /v3/${path} HTTP/1.1\r\ncontent-length: ${text.length}\r\n\r\n${text}`));
+      reader.read('down', Buffer.from('HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n'));
+    },
+    respond(result: object) {
+      const text = JSON.stringify({ result });
+      for (const byte of `${text.length.toString(16)}\r\n${text}\r\n`) reader.read('down', Buffer.from(byte));
+    },
+  };
+}
+
+it('follows a watch from its creation until a compaction cancels it', () => {
+  const { request, respond, use, time } = newConnection();
+  request('watch', { create_request: { key: btoa('c'), range_end: btoa('d') } });
+  respond({ created: true });
+  expect(use()).toMatchObject({
+    features: ['watch'],
+    coveredKeys: ['clusterctl-scratch'],
+    watches: { open: 1, lasting: 0 },
+  });
+  time.ms = 2_000;
+  respond({ events: [{ kv: { key: btoa('c') } }] });
+  expect(use()).toMatchObject({ watchEvents: 1, watches: { lasting: 1 } });
+  respond({ canceled: true, compact_revision: '7' });
+  expect(use().watches).toEqual({ open: 0, lasting: 0, released: 0 });
+});
+
+it('keeps a lease for its TTL after the last renewal', () => {
+  const { request, respond, use, time } = newConnection();
+  request('lease/keepalive', { ID: '9007199254740993' });
+  respond({ ID: '9007199254740993', TTL: '5' });
+  time.ms = 4_999;
+  expect(use()).toMatchObject({ features: ['renewal'], ttls: [5], leases: { renewed: 1 } });
+  time.ms = 5_000;
+  expect(use().leases.open).toBe(0);
+});
+
+it.each([
+  ['auth/authenticate', {}, ['login']],
+  ['lock/lock', {}, ['lock']],
+  ['election/campaign', {}, ['election']],
+  ['kv/txn', { compare: [{ target: 'CREATE' }], success: [{ request_put: { lease: '1' } }] }, ['lock']],
+  ['kv/txn', { compare: [{ target: 'CREATE' }], success: [{ request_put: {} }] }, []],
+])('reads %s %j as %j', (path, body, features) => {
+  const { request, use } = newConnection();
+  request(path, body);
+  expect(use()).toMatchObject({ features, hasResponse: true, unreadable: undefined });
+});
+
+it('says that it cannot read TLS', () => {
+  const { reader, use } = newConnection();
+  reader.read('up', Buffer.from([0x16, 3, 1]));
+  expect(use().unreadable).toBe('TLS');
+});
