@@ -109,7 +109,10 @@ export class PowerPhase implements BatchPhase<Cut> {
     if (outcome !== 'failed' || failed === undefined) return null;
     const keyOf = ({ process, aim }: Cut) => JSON.stringify([process, aim?.during, aim?.call, aim?.file]);
     const isAlike = (cut: Cut) => keyOf(cut) === keyOf(failed) && (failed.loss !== 'strict' || cut.loss === 'strict');
-    return trial.some(isAlike) ? `${killWords(failed)} has failed` : null;
+    // A new file with a torn header can break a recovery in another way than an empty one.
+    const tearsNewFile = ({ aim, after, loss }: Cut) =>
+      (aim?.during === 'recovery' || after === 'kill') && loss === 'keep-later' && failed.loss !== loss;
+    return trial.some((cut) => isAlike(cut) && !tearsNewFile(cut)) ? `${killWords(failed)} has failed` : null;
   }
 
   termsOf(cut: Cut): Terms {
