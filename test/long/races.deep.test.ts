@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { beforeAll, describe, expect, it, type TestContext } from 'vitest';
+import { beforeAll, describe, expect, it, type TestContext, vi } from 'vitest';
 import { chaosProject } from '../e2e/chaos/project.ts';
 import { freePorts } from '../support/ports.ts';
 
@@ -41,7 +41,10 @@ describe.skipIf(!canRun)(
         () => asServer`psql ${urls.postgres} -c ${schema}`,
         () => asServer`mariadb --no-defaults -S ${root}/socket -e ${`create database app; use app; ${schema}`}`,
       ])
-        await expect.poll(create, { timeout: 60_000, interval: 500 }).toMatchObject({ exitCode: 0 });
+        await vi.waitFor(async () => expect(await create()).toMatchObject({ exitCode: 0 }), {
+          timeout: 60_000,
+          interval: 500,
+        });
       return async () => {
         for (const server of servers) server.kill();
         await Promise.all(servers);

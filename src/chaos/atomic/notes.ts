@@ -14,11 +14,11 @@ export function noteOf({ code, written, missing, doubled, doubt }: Difference): 
   const mayRemain = ({ write }: Amount): boolean =>
     write.isTouch ||
     write.verb === 'opaque' ||
-    (write.isDeferred && isOverwrite(write)) ||
+    (write.isDeferred && !write.hasId && isOverwrite(write)) ||
     (mayBeCache(write) && !write.isVital);
   if (doubt?.type === 'upsert' && doubled.some(({ write }) => isQuantity(write))) return null;
-  if (doubt !== null && doubt.type !== 'requests' && (doubt.type !== 'leftover' || written.every(mayRemain)))
-    return doubt.text;
+  if (doubt !== null && doubt.type !== 'requests' && doubt.type !== 'leftover') return doubt.text;
+  if (code === 'half-done' && written.every(mayRemain)) return 'what remains may only accompany the request';
   const hasRows = written.some(({ write }) => write.store === 'sql' && !mayBeCache(write));
   const isAfterthought = ({ write }: Amount): boolean =>
     mayBeCache(write) &&

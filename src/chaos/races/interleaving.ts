@@ -15,15 +15,13 @@ export interface Periods {
 
 const callsMax = 5;
 
-/** `targets` are the tables and keys that differ. */
-export function interleavingOf({ before, during, after }: Periods, targets: readonly string[]): readonly RaceCall[] {
+/** `target` is the first table or key that differs. */
+export function interleavingOf({ before, during, after }: Periods, target: string | undefined): readonly RaceCall[] {
   const held = before.find(({ effect }) => effect !== undefined);
   if (held?.effect === undefined) return [];
   const isRequestHeld = phaseOf(held.effect) === 'request';
   const touches = ({ label, executed = [], committed = [] }: TracedCall): boolean =>
-    [...label.split(' '), ...[...executed, ...committed].map(({ target }) => target)].some((name) =>
-      targets.includes(name),
-    );
+    [...label.split(' '), ...[...executed, ...committed].map((write) => write.target)].some((name) => name === target);
   const earlier = before.slice(0, before.indexOf(held) + Number(!isRequestHeld));
   const server = [...before, ...during, ...after].find(touches)?.server ?? held.server;
   const reads = earlier.filter((call) => call.server === server && !call.executed && !call.committed);
@@ -46,7 +44,7 @@ export function interleavingOf({ before, during, after }: Periods, targets: read
       .map((call) => rowOf('first', call, call === stale ? '  ← becomes stale' : '')),
     { run: 'first', text: '… held' },
     ...withoutRepetitions(during.filter(isShown))
-      .slice(-callsMax)
+      .slice(0, callsMax)
       .map((call) => rowOf('second', call)),
     ...(isRequestHeld ? [rowOf('first', held)] : []),
     ...after

@@ -84,7 +84,7 @@ describe('an atomic action', () => {
   });
 
   it('is inconclusive until its question is answered', async (context) => {
-    const rest = 'settle: 0s\nexplore: { only: [call orders --lose-request] }';
+    const rest = 'settle: 0s\nexplore: { only: [call /orders --lose-request] }';
     const output = await shop(context, 'limited', rest).chaos('explore shop.yaml', 3);
     expect(output).toContain('a failed action leaves PUT /buckets/me behind');
     await shop(context, 'limited', rest, /harmless: (.*)/.exec(output)?.[1]).chaos('explore shop.yaml', 0);

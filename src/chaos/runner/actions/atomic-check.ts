@@ -177,7 +177,7 @@ export class AtomicCheck {
     if (difference !== null && this.#noteOf(difference) === null) return [];
     const { missing = [], doubled = [] } = compare(this.#nameless, this.#stackRun(run)) ?? {};
     const differing = [...missing, ...doubled].map(({ write }) => write.kind);
-    const leftovers = difference?.doubt?.type === 'leftover' && !this.#plan.isStrict ? difference.written : [];
+    const leftovers = difference?.code === 'half-done' && !this.#plan.isStrict ? difference.written : [];
     const kinds = [
       ...this.#baseline.writes.filter(
         ({ kind, role, isDeferred }) => role === 'bookkeeping' && !isDeferred && differing.includes(kind),

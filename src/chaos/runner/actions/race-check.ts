@@ -77,7 +77,7 @@ export class RaceCheck {
         outcome: 'failed',
         code: difference.code,
         detail: `${raceTitles[difference.code]}: one after the other, ${difference.inRow}; overlapping, ${difference.overlapping}`,
-        race: { ...difference, calls: interleavingOf(periods, difference.targets) },
+        race: { ...difference, calls: interleavingOf(periods, difference.targets[0]) },
         when: { fromMs: first.run.fromMs, toMs: first.run.toMs },
       },
       violation: violation ?? (await this.#actions[0].runUntilSuccess()),
