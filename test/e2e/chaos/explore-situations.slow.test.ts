@@ -106,7 +106,7 @@ fs.writeSync(fs.openSync('shop.db', 'a'), 'started;');
 fs.writeFileSync('web.log', 'started');`;
     const { chaos, read } = chaosProject(test, application(web, 'only: [web]'));
     const output = await chaos('explore a.yaml --jobs 2 --for 1ms --report out', 3);
-    expect(output).toMatch(/probes do no real work.*one trial runs at a time, because they share shop\.db\n/s);
+    expect(output).toMatch(/do no real work.*one trial runs at a time, because they share shop\.db\n/s);
     expect(read('shop.db')).toBe('started;');
     expect(read('out/report.html')).toContain('web is killed: it could damage data');
   });

@@ -56,8 +56,8 @@ export class StepContext {
   readonly assertions: AssertionFiles;
   readonly interrupted: AbortSignal;
   readonly isFair: boolean;
-  /** Whether probes get the time for a client's back-off after a long outage of etcd. */
-  readonly allowsEtcdBackOff?: boolean;
+  /** Whether the scenario has `awaitEtcd`. Probes then get the time for a client's back-off after a long outage of etcd. */
+  readonly awaitsEtcd?: boolean;
   /** The start of each polled probe's last attempt, by name. Null unless that attempt succeeded. */
   readonly goodMs = new Map<string, number | null>();
   /** The probes that have had no successful attempt yet, and have not failed. */
@@ -84,7 +84,7 @@ export class StepContext {
       this.clock,
     );
     this.isFair = options.scenario.isFair;
-    this.allowsEtcdBackOff = options.scenario.awaitEtcd !== undefined;
+    this.awaitsEtcd = options.scenario.awaitEtcd !== undefined;
     this.faults = new FaultWatch(options.run.observer, this.clock);
     this.assertions = new AssertionFiles(options.logs, this.clock, () => this.noteViolation());
     this.#options = options;

@@ -32,8 +32,10 @@ type Variables = Readonly<Record<string, string>>;
 export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: LoadOptions): Load {
   let workload: WorkloadRun | undefined;
   let recovery: readonly CheckReport[] = [];
+  let hasStarted = false;
   const unsubscribe = context.run.observer.follow((event) => {
-    if (event.type === 'fault-injected') workload?.faultInjected(event.fault.id, event.fault.command);
+    // A kill at the first write belongs to the setup: no write can be required before it.
+    if (event.type === 'fault-injected' && hasStarted) workload?.faultInjected(event.fault.id, event.fault.command);
     if (event.type === 'fault-healed') workload?.faultHealed(event.id);
   });
   return {
@@ -43,6 +45,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
       if (context.interrupted.aborted) workload.cancel();
       context.interrupted.addEventListener('abort', () => workload?.cancel());
       await workload.start();
+      hasStarted = true;
     },
     aroundFault: (command, execute) =>
       workload && isInjection(command) ? workload.aroundInjection(execute) : execute(),

@@ -26,9 +26,9 @@ export function followFaults(
   {
     run,
     isFair,
-    allowsEtcdBackOff,
+    awaitsEtcd,
     clock,
-  }: Pick<StepContext, 'isFair' | 'allowsEtcdBackOff' | 'clock'> & { readonly run: ObservedRun },
+  }: Pick<StepContext, 'isFair' | 'awaitsEtcd' | 'clock'> & { readonly run: ObservedRun },
   signal: AbortSignal,
 ): Pick<PollOptions, 'excuse' | 'isUnderCut'> {
   if (!isFair && probe.limits.latency === null) return {};
@@ -68,7 +68,7 @@ export function followFaults(
   function backOffAfter(fault: FaultFacts): number {
     const lastedMs = clock.now() - fault.injectedMs;
     const hit = [...fault.targets, ...endsOf(fault.links)];
-    const isOnEtcd = allowsEtcdBackOff && run.participants.some(({ name, etcd }) => etcd && hit.includes(name));
+    const isOnEtcd = awaitsEtcd && run.participants.some(({ name, etcd }) => etcd && hit.includes(name));
     return Math.max(backOffMs(fault, lastedMs), isOnEtcd ? grpcBackOffMs(lastedMs) : 0);
   }
 

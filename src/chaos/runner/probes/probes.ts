@@ -19,7 +19,7 @@ type ProbesContext = ProbeContext &
     | 'idleGate'
     | 'interrupted'
     | 'isFair'
-    | 'allowsEtcdBackOff'
+    | 'awaitsEtcd'
     | 'goodMs'
     | 'unprovenProbes'
     | 'noteViolation'

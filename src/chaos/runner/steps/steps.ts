@@ -265,8 +265,12 @@ export class StepRunner {
         }
         return this.#wait(task.until, task.withinMs + (task.afterFaults ? this.#faultsLeftMs() : 0));
       case 'run':
-      case 'etcdctl':
         return this.#commandOn(task);
+      case 'etcdctl': {
+        // A write that prepares a fault must follow the application's login and watches.
+        const absence = this.#context.awaitsEtcd ? await this.#untilStarted() : null;
+        return absence === null ? this.#commandOn(task) : { outcome: 'inconclusive', detail: absence };
+      }
       default:
         return unreachable(task);
     }

@@ -40,7 +40,7 @@ export class EtcdWaits {
     if (this.#before !== null) return this.#untilReturned(awaited, this.#before);
     const met = await this.#until(startTimeoutMs, (uses) => absenceOf(awaited, uses));
     if (!met.ok)
-      return `the fault would not meet the application: ${met.error} after ${durationText(startTimeoutMs)} (awaitEtcd sets what is required)`;
+      return `the step would not meet the application: ${met.error} after ${durationText(startTimeoutMs)} (awaitEtcd sets what is required)`;
     this.#before = met.value;
     return null;
   }
