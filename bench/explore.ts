@@ -2,7 +2,7 @@
  * Measures `chaos explore`: the time until it writes its first finding for each example, and its trials a minute on a
  * sound application of three processes. `--against` adds another built checkout, such as that of 06372a28.
  *
- *   npm run bench -- explore [--against CHECKOUT] [--only findings|rate|sweep] [--seconds 120] [EXAMPLE|FILE…]
+ *   npm run bench -- explore [--against CHECKOUT] [--only findings|rate|readme|sweep] [--seconds 120] [EXAMPLE|FILE…]
  *
  * `--seconds` limits each search. With `--against`, three examples take about ten minutes, and all six about twenty.
  */
@@ -22,14 +22,14 @@ const { values, positionals } = parseArgs({
 });
 const limitSeconds = Number(values.seconds);
 if (!(limitSeconds > 0)) throw new Error(`invalid --seconds ${values.seconds}: expected a positive number`);
-const parts = ['findings', 'rate', 'sweep'].filter((part) => part === (values.only ?? part));
-if (parts.length === 0) throw new Error(`invalid --only ${values.only}: expected findings, rate or sweep`);
+const parts = ['findings', 'rate', 'readme', 'sweep'].filter((part) => part === (values.only ?? part));
+if (parts.length === 0) throw new Error(`invalid --only ${values.only}: expected findings, rate, readme or sweep`);
 /** An example's path stays relative: each checkout runs its own copy, because an older build lacks newer keys. */
 const fileOf = (name: string) => (/\.ya?ml$/.test(name) ? resolve(name) : join('examples/chaos', name, 'explore.yaml'));
 const checkouts = values.against === undefined ? ['.'] : ['.', values.against];
 const examples = readdirSync('examples/chaos')
-  // It has rows of its own, because older builds have no actions.
-  .filter((name) => name !== 'double-charge')
+  // Older builds have neither actions nor races.
+  .filter((name) => name !== 'double-charge' && name !== 'tickets')
   .map(fileOf)
   .filter(existsSync);
 
@@ -58,6 +58,7 @@ try {
   );
   if (parts.includes('findings')) await printFindings(positionals.length > 0 ? positionals.map(fileOf) : examples);
   if (parts.includes('rate')) await printRate();
+  if (parts.includes('readme')) await printReadme();
   if (parts.includes('sweep')) await printSweepRows();
   console.log(`load average: ${loadavg()[1]?.toFixed(1)}`);
 } finally {
@@ -79,6 +80,27 @@ async function printFindings(files: readonly string[]): Promise<void> {
     'median (goal: a fifth)',
     times.map((column) => text(median(column))),
   );
+}
+
+/** Both searches mostly wait, so they run at the same time. */
+async function printReadme(): Promise<void> {
+  const action = 'curl -f -X POST localhost:$CLUSTERCTL_PORT_WEB/orders/$CLUSTERCTL_ACTION_ID';
+  const timesOf = async (checkout: string) => {
+    const args = ['chaos', 'explore', '--action', action, '--out', mkdtempSync(join(folder, 'found-'))];
+    const options = { cwd: join(checkout, 'examples/chaos/double-charge'), env: { TMPDIR: folder }, reject: false };
+    const startMs = performance.now();
+    const elapsed = () => `${((performance.now() - startMs) / 1_000).toFixed(0)} s`;
+    let confirmed: string | undefined;
+    for await (const line of execa(resolve(checkout, 'bin/clusterctl'), args, options))
+      if (line.startsWith('✗')) confirmed ??= elapsed();
+    return { confirmed: confirmed ?? 'never', ended: elapsed() };
+  };
+  const times = await Promise.all(checkouts.map(timesOf));
+  for (const key of ['confirmed', 'ended'] as const)
+    printRow(
+      `README's example: ${key}`,
+      times.map((time) => time[key]),
+    );
 }
 
 async function printRate(): Promise<void> {
