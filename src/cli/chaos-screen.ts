@@ -7,6 +7,7 @@ import type { Redacted } from '../base/redactor.ts';
 import { causeNotes, causesOf, outputTitle } from '../chaos/evidence/causes.ts';
 import { timeAxis } from '../chaos/history/time-axis.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
+import { drawingLines } from '../chaos/result/race.ts';
 import {
   type CheckResult,
   checkText,
@@ -55,10 +56,11 @@ export class ChaosScreen {
     );
   }
 
-  check({ name, outcome, detail, coverage, witness }: Redacted<CheckResult>): void {
+  check({ name, outcome, detail, coverage, witness, race }: Redacted<CheckResult>): void {
     this.#print(
       `${this.#time()}  ${this.#mark(outcome)}  ${oneLine(name)}: ${oneLine(checkText({ detail, coverage }))}`,
     );
+    for (const line of race === undefined ? [] : drawingLines(race)) this.#print(`  ${plainText(line)}`);
     if (witness.length > 0)
       for (const line of timeAxis(sinceStart(witness, { startMs: this.#startMs })))
         this.#print(`    ${plainText(line)}`);

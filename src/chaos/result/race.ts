@@ -27,14 +27,16 @@ export const raceTitles: Readonly<Record<RaceCode, string>> = {
   'lost-update': 'lost update',
 };
 
-/** Returns the comparison, and the two requests side by side. */
-export function raceLines({ inRow, overlapping, calls }: Race): readonly string[] {
+export function raceLines(race: Race): readonly string[] {
+  return [`one after the other   ${race.inRow}`, `overlapping           ${race.overlapping}`, ...drawingLines(race)];
+}
+
+/** Draws the two requests side by side. */
+export function drawingLines({ calls }: Race): readonly string[] {
   const heading = 'first request';
   const width = Math.max(heading.length, ...calls.map(({ run, text }) => (run === 'first' ? text.length : 0)));
   const row = (left: string, right: string): string => `  ${left.padEnd(width)} │ ${right}`.trimEnd();
   return [
-    `one after the other   ${inRow}`,
-    `overlapping           ${overlapping}`,
     row(heading, 'second request'),
     ...calls.map(({ run, text }) => (run === 'first' ? row(text, '') : row('', text))),
   ];

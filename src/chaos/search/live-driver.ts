@@ -138,7 +138,7 @@ export class LiveDriver implements Driver {
     const startMs = deadline.elapsedMs();
     this.#begin('starting a stack');
     const ran = await lab.run(phase.scriptOf([]), purpose, async (stack, snapshot) => {
-      deadline.spendOn(`learning ${phase.wording.name}`);
+      this.#begin('learning the calls');
       await this.#learn(stack);
       this.#openingMs = deadline.elapsedMs() - startMs;
       if (turn !== null) await this.#drive(stack, snapshot, turn, journal);

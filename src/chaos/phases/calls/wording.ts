@@ -70,7 +70,7 @@ export function callWording(action: string, scenario: Scenario, learned: () => L
 
     progress(entries: readonly Entry<CallMove>[]): string {
       const begun = entries.filter(({ state, outcome }) => state !== 'waiting' || outcome === 'passed').length;
-      return `${action}: ${learned().profile === null ? 'learning its calls' : `trial ${begun} of ${entries.length}`}`;
+      return learned().profile === null ? action : `${action}: trial ${begun} of ${entries.length}`;
     },
 
     summary(entries: readonly Entry<CallMove>[]): string {

@@ -12,7 +12,7 @@ import type { RunWrite } from '../../atomic/run-writes.ts';
 import { writesIn } from '../../atomic/run-writes.ts';
 import type { CallSite, Profile } from '../../call-sites.ts';
 import { callName, faultAt, isCommit } from '../../call-sites.ts';
-import type { Overlap } from '../../scenario/scenario.ts';
+import type { Overlap, Scenario } from '../../scenario/scenario.ts';
 import { actionText } from '../../scenario/schedule.ts';
 import type { WrittenStep } from '../../search/lab.ts';
 import type { Proposal } from '../../search/phase.ts';
@@ -31,15 +31,18 @@ interface Point {
   readonly isStall?: true;
 }
 
+/** Longer than the 60 s of a session in etcd's Go client. */
+const stallMinMs = 70_000;
 /** How many reads before a write are held on a connection that both runs may share. */
 const sharedReadsMax = 3;
 
-/** `profiles` are by action. `stallMs` is the longest wait for a lock to expire. */
+/** `profiles` are by action. */
 export function raceProposals(
   profiles: ReadonlyMap<string, Profile>,
   participants: readonly Participant[],
-  stallMs: number,
+  { explore, expect }: Scenario,
 ): readonly Proposal<RaceMove>[] {
+  const stallMs = Math.max(explore.holdMs ?? 0, stallMinMs);
   return [...profiles].flatMap(([action, profile]) => {
     const seconds = [...profiles].flatMap(([name, other]) =>
       name === action || touches(profile, other) || touches(other, profile) ? name : [],
@@ -58,8 +61,12 @@ export function raceProposals(
         {
           trial: [move],
           kind: 'race',
-          // A stall waits for a TTL, and a double click can leave `expect` unmet for good.
-          rank: (isStall ? 8 : 0) + (isEssential ? 0 : 4) + (second === action ? 0 : 2) + Number(hasSameId),
+          // A stall waits for a TTL. A double click shows most races, but can leave `expect` unmet for good.
+          rank:
+            (isStall ? 8 : 0) +
+            (isEssential ? 0 : 4) +
+            (second === action ? 0 : 2) +
+            Number(hasSameId === expect.checks.length > 0),
           shardKey: moveWords(move),
           essential: isEssential ? name : undefined,
           mayMiss: true,

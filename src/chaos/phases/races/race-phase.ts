@@ -11,8 +11,6 @@ import { raceWording } from './wording.ts';
 
 type Trial = readonly RaceMove[];
 
-/** Longer than the 60 s of a session in etcd's Go client. */
-const defaultStallMs = 70_000;
 /** Guesses at the time of an overlap, and at the TTL of a lock. */
 const guessMs = { overlap: 1_500, stall: 10_000 } as const;
 
@@ -23,7 +21,9 @@ export class RacePhase implements LivePhase<RaceMove> {
   readonly watchName = raceWording.name;
   readonly wording = raceWording;
   readonly shrinking: Shrinking<RaceMove> = {
-    causesOf: ({ key, race }, trial) => [race?.targets[0] ?? `${key} ${trial.map(pairOf).at(-1)}`],
+    causesOf: ({ key, race }, trial) => [
+      race?.targets.length ? `${race.code} ${race.targets[0]}` : `${key} ${trial.map(pairOf).at(-1)}`,
+    ],
   };
   readonly #scenario: Scenario;
   readonly #notes = new Set<string>();
@@ -42,11 +42,7 @@ export class RacePhase implements LivePhase<RaceMove> {
       if (!profile.ok || stack.hasEnded) return [];
       profiles.set(name, profile.value);
     }
-    const proposals = raceProposals(
-      profiles,
-      stack.participants,
-      Math.max(this.#scenario.explore.holdMs ?? 0, defaultStallMs),
-    );
+    const proposals = raceProposals(profiles, stack.participants, this.#scenario);
     this.#unheld = [...profiles.keys()].filter((name) => !proposals.some(({ trial }) => trial[0]?.action === name));
     return proposals;
   }
