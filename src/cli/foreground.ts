@@ -62,7 +62,7 @@ export function runInForeground(
 function stopTree(pid: number, waitMs: number): GroupStop {
   const grace = setTimeout(() => stop.expire(), waitMs).unref();
   const stop: GroupStop = new GroupStop(
-    { pid, scope: 'tree', signal: 'SIGTERM', settings: { signalChildren: false } },
+    { pid, scope: 'tree', signal: 'SIGTERM', settings: { signalChildren: false, signalForeground: true } },
     { onTurn: () => grace.refresh(), onOverdue() {}, onStuck() {} },
   );
   return stop;

@@ -244,7 +244,7 @@ export class Supervisor {
   #signalAll(signal: Signal): void {
     this.#watches.close();
     this.#processes.stop(this.processes, signal);
-    for (const process of this.processes) void nameIfSlow(process, signal);
+    for (const process of this.processes) void nameIfSlow(process);
     this.#finishIfOver();
   }
 
@@ -334,10 +334,10 @@ export class Supervisor {
   }
 }
 
-async function nameIfSlow(process: SupervisedProcess, signal: Signal): Promise<void> {
+async function nameIfSlow(process: SupervisedProcess): Promise<void> {
   await process.until(() => !process.queued);
   const { graceMs, stop } = process.spec;
   if (graceMs <= slowAfterMs || (await process.until(() => process.isDown, slowAfterMs))) return;
-  const after = `${slowAfterMs / 1000} s after ${stop ? 'its stop command' : signal}`;
+  const after = `${slowAfterMs / 1000} s after its stop ${stop ? 'command' : 'signal'}`;
   process.note(`still running ${after}: killed in ${(graceMs - slowAfterMs) / 1000} s, or by Ctrl-C`);
 }

@@ -11,11 +11,18 @@ export const serverSignals: ReadonlyMap<string, Signal> = new Map([
   ['celeryd', 'SIGTERM'],
 ]);
 
+/** Whether SIGTERM cuts the server's graceful stop short: a server that drains on SIGQUIT exits at once on SIGTERM. */
+export function isAbortedBySigterm(name: string): boolean {
+  return serverSignals.get(name) === 'SIGQUIT';
+}
+
 export interface StopSettings {
   /** The signal that the user has chosen, which overrides the table. */
   readonly stopSignal?: Signal | null;
   /** Whether the children of the program get the signal too. The default is true, except for the table's servers. */
   readonly signalChildren?: boolean;
+  /** Even without `signalChildren`, a script's foreground command gets the signal if it has a handler. */
+  readonly signalForeground?: boolean;
 }
 
 /** Returns how to stop the program with this name. `signal` is null if the signal of the run applies. */

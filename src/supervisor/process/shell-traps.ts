@@ -9,7 +9,7 @@ export interface Traps {
   readonly condition: 'signal' | 'other' | 'unknown' | 'none';
   /** A trap must run while the children are alive: they may need it in order to exit, or it fails without them. */
   readonly needsChildren: boolean;
-  /** A trap sends SIGTERM to children. */
+  /** A trap may send SIGTERM to children. */
   readonly forwards: boolean;
 }
 
@@ -20,10 +20,12 @@ const trapCommand = /\btrap[ \t]+(?:-- +)?((?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s
 const forwarding =
   /^kill(?: -(?:s )?(?:(?:SIG)?TERM|15))?(?: --)?(?: (?:0|-\$\$|\$!|\$\{?\w+(?:\[@\])?\}?|\$\(jobs -p\)))+(?: *(?:&&|\|\|).*)?$/;
 const killing = /\bkill -(?:s )?(?:9|(?:SIG)?KILL)\b/;
+/** An option that selects a signal other than SIGTERM and SIGKILL. */
+const otherSignal = / -(?:s )?(?:SIG)?(?:HUP|INT|QUIT|USR[12]|WINCH|[123])\b/i;
 const errexit = /(?:\bset|sh)(?: -\w+| pipefail| nounset)* (?:-[a-z]*e|-o errexit)/;
 
-/** `command` is the command line of the shell, which may have options. */
-export function readTraps(command: string, script: string, signal: Signal): Traps {
+/** `command` is the command line of the shell, which may have options. `programs` are the names of its descendants. */
+export function readTraps(command: string, script: string, signal: Signal, programs: readonly string[]): Traps {
   const code = script.replace(/^[ \t]*#.*/gm, '');
   const traps = [...code.matchAll(trapCommand)]
     .filter(([, action]) => action !== '-')
@@ -32,15 +34,22 @@ export function readTraps(command: string, script: string, signal: Signal): Trap
       isForSignal: namesSignal(conditions, signal),
     }));
   const exitsOnError = errexit.test(`${command}\n${code}`);
+  const references = [...pidReferences(code), ...programs];
+  const usesChild = (one: string) => refersToChild(one, references);
   const withoutTrap = sourcedPaths(code).length > 0 ? 'unknown' : 'none';
   const handlers = traps.filter(({ commands }) => commands.length > 0);
   const withTrap = handlers.some(({ isForSignal }) => isForSignal) ? 'signal' : 'other';
   return {
     condition: handlers.length === 0 ? withoutTrap : withTrap,
     needsChildren: traps.some(
-      ({ commands, isForSignal }) => dependsOnKill(commands, exitsOnError) || (isForSignal && !isDeferrable(commands)),
+      ({ commands, isForSignal }) =>
+        dependsOnChild(commands, usesChild, exitsOnError) || (isForSignal && !isDeferrable(commands)),
     ),
-    forwards: traps.some(({ commands }) => commands.some((one) => forwarding.test(one))),
+    forwards: traps.some(
+      ({ commands }) =>
+        commands.some((one) => forwarding.test(one)) ||
+        (commands.some(usesChild) && !commands.some((one) => otherSignal.test(one))),
+    ),
   };
 }
 
@@ -64,7 +73,7 @@ function namesSignal(conditions: string, signal: Signal): boolean {
 /** Splits a list into commands, without quotes. A command keeps the `&&` that follows it. */
 function commandsOf(list: string): readonly string[] {
   return list
-    .replace(/["']| *[2&]?> *(?:\/dev\/null|&1)/g, '')
+    .replace(/\\(?=[$"])|["']| *[2&]?> *(?:\/dev\/null|&1)/g, '')
     .split(/[;\n]|(?<=&&)/)
     .map((command) => command.trim().replace(/^(?:then|do) +/, ''))
     .filter((command) => command !== '');
@@ -97,12 +106,46 @@ function isDeferrable(commands: readonly string[]): boolean {
   return isFirst || before.some((one) => one.startsWith('sleep ')) || / (?:0|-\$\$)/.test(forward);
 }
 
-/** Whether a trap skips work if `kill` fails, as it does for a child that has exited. */
-function dependsOnKill(commands: readonly string[], exitsOnError: boolean): boolean {
-  const at = commands.findIndex(
-    (command) => /^(?:if )?kill .*(?<!-\$?)\$[^|]*$/.test(command) && (exitsOnError || /^if |&&$/.test(command)),
-  );
-  const rest = at < 0 ? [] : commands.slice(at + 1);
-  const skipped = commands[at]?.startsWith('if ') ? rest.slice(0, rest.indexOf('fi')) : rest;
-  return skipped.some((command) => !/^(?:kill|wait|sleep|exit|fi|done)\b/.test(command));
+/** Returns the words that lead to a child's pid: the shell's own, and the variables and files that store those. */
+function pidReferences(code: string): readonly string[] {
+  const references = ['$!', '$$', 'jobs', '%1', '%%'];
+  const commands = commandsOf(code).flatMap((command) => command.split('&'));
+  const stores = commands.flatMap((command) => {
+    const [, variable, value = command] = /\b(\w+)(?:\+?=| in )(.*)/.exec(command) ?? [];
+    const [target] = variable === undefined ? wordsOf(/\$!\s*>+(.*)/.exec(command)?.[1] ?? '') : [`$${variable}`];
+    return target === undefined ? [] : { target, sources: wordsOf(value) };
+  });
+  for (const reference of references)
+    for (const { target, sources } of stores)
+      if (sources.includes(reference) && !references.includes(target)) references.push(target);
+  return references;
+}
+
+/** Splits a command into words. A variable loses its braces and its subscript. */
+function wordsOf(command: string): readonly string[] {
+  return command.replace(/\$\{(\w+|!)[^}]*\}/g, '$$$1').match(/[^\s()<>|&`]+/g) ?? [];
+}
+
+/** Whether a command acts on a child, whatever program it runs. Some builtins work just as well after the child's exit. */
+function refersToChild(command: string, references: readonly string[]): boolean {
+  if (/^(?:if )?(?:wait|echo|for|\[+) [^|]*(?:\|\|.*)?$/.test(command)) return false;
+  if (/^(?:if )?(?:kill .*(?<!-\$?)\$|jobs\b)/.test(command)) return true;
+  return wordsOf(command)
+    .slice(1)
+    .some((word) => references.includes(word.replace(/^\.\//, '')));
+}
+
+/** Whether a trap skips work if a command fails because its child has exited. */
+function dependsOnChild(
+  commands: readonly string[],
+  usesChild: (command: string) => boolean,
+  exitsOnError: boolean,
+): boolean {
+  return commands.some((command, at) => {
+    const isGuard = /^if |&&$|\|\| *(?:return|exit)\b/.test(command) || (exitsOnError && !command.includes('||'));
+    if (!isGuard || !usesChild(command)) return false;
+    const rest = commands.slice(at + 1);
+    const skipped = command.startsWith('if ') ? rest.slice(0, rest.indexOf('fi')) : rest;
+    return skipped.some((one) => !/^(?:kill|wait|sleep|exit|fi|done)\b/.test(one));
+  });
 }

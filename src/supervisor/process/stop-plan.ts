@@ -9,6 +9,7 @@ import { type StopSettings, serverSignals, stopMethod } from './servers.ts';
 import type { Traps } from './shell-traps.ts';
 import {
   type GroupProcess,
+  hasJobInput,
   inputsFrom,
   isBackgroundJob,
   isRelayed,
@@ -58,8 +59,15 @@ export function planStop(
   settings: StopSettings = {},
 ): readonly StopStep[] {
   const nodes = treeOf(processes, groupId, signal, settings);
-  const mainOf = ({ ancestors }: TreeNode) =>
-    ancestors.find(({ role, name }) => role !== 'wrapper' && !stopMethod(name, settings).signalChildren);
+  const mainOf = (node: TreeNode) => {
+    // A script cannot stop its foreground command, because the trap runs only after that command.
+    const skipsScripts = settings.signalForeground === true && !hasJobInput(node);
+    const program = withAncestors(node).find(({ role }) => role === 'other');
+    const mains = node.ancestors.filter(
+      ({ role, name }) => role !== 'wrapper' && !stopMethod(name, settings).signalChildren,
+    );
+    return skipsScripts && program?.catches !== false ? mains.find(({ role }) => role === 'other') : mains[0];
+  };
   // Background jobs ignore SIGINT, so they get SIGTERM last. Below a script, that is left to the trap.
   const jobs = nodes.filter((node) =>
     isBackgroundJob(withAncestors(node).find(({ role }) => role !== 'wrapper') ?? node, signal),

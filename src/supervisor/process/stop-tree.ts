@@ -1,7 +1,7 @@
 /** Describes the processes of a command for stop-plan.ts: their roles, and the pipes between them. Pure. */
 import type { PipeEnd } from '../../base/system/api.ts';
 import type { Signal } from './machine.ts';
-import type { StopSettings } from './servers.ts';
+import { isAbortedBySigterm, type StopSettings, serverSignals } from './servers.ts';
 import { readTraps, type Traps } from './shell-traps.ts';
 
 export interface GroupProcess {
@@ -39,7 +39,7 @@ export interface TreeNode extends GroupProcess {
   readonly traps: Traps;
 }
 
-type Descendant = Omit<TreeNode, 'role' | 'traps'>;
+type Descendant = GroupProcess & { readonly ancestors: readonly GroupProcess[] };
 
 /** Returns the processes to signal, parents first. */
 export function treeOf(
@@ -49,15 +49,46 @@ export function treeOf(
   settings: StopSettings,
 ): readonly TreeNode[] {
   const visit = (one: GroupProcess, ancestors: readonly TreeNode[]): readonly TreeNode[] => {
-    const children = processes.filter(({ parentId }) => parentId === one.pid);
-    const described = { ...one, ancestors, traps: trapsOf({ ...one, ancestors }, signal) };
-    const node: TreeNode = { ...described, role: roleOf(described, children, settings) };
+    const children = childrenOf(one, processes);
+    const descendants = descendantsOf(one, processes);
+    const described = { ...one, ancestors, traps: trapsOf({ ...one, ancestors }, descendants, signal) };
+    const node: TreeNode = { ...described, role: roleOf(described, descendants, settings) };
     return [node, ...signalledChildren(node, children).flatMap((child) => visit(child, [...ancestors, node]))];
   };
   const pids = new Set(processes.map(({ pid }) => pid));
   return processes
     .filter((one) => one.groupId === groupId && !pids.has(one.parentId))
     .flatMap((root) => visit(root, []));
+}
+
+/**
+ * Background jobs are recognised by /dev/null as their input, but in `a & b &` bash redirects only that of `a`. This
+ * describes `b` like `a`, unless it reads from a pipeline. A foreground command is newer than the jobs.
+ */
+function childrenOf({ pid, script, stdin }: GroupProcess, processes: readonly GroupProcess[]): readonly GroupProcess[] {
+  const children = processes.filter(({ parentId }) => parentId === pid);
+  const redirected = children.filter((child) => child.stdin === '/dev/null').length;
+  const isReader = stdin.startsWith('pipe:') && processes.some(({ stdout }) => stdout === stdin);
+  if (script === null || redirected === 0 || isReader) return children;
+  const counts = script
+    .split('\n')
+    .map(jobCount)
+    .filter((count) => count > 0);
+  const missing = counts.reduce((sum, count) => sum + count, 0) - Math.max(redirected, counts.length);
+  const jobs = children
+    .filter((child) => child.stdin === stdin)
+    .sort((a, b) => a.pid - b.pid)
+    .slice(0, Math.max(0, missing));
+  return children.map((child) => (jobs.includes(child) ? { ...child, stdin: '/dev/null' } : child));
+}
+
+/** Counts the `&` operators. */
+function jobCount(script: string): number {
+  return script.match(/(?<![&<>|])&(?![&>])/g)?.length ?? 0;
+}
+
+function descendantsOf(parent: GroupProcess, processes: readonly GroupProcess[]): readonly GroupProcess[] {
+  return childrenOf(parent, processes).flatMap((child) => [child, ...descendantsOf(child, processes)]);
 }
 
 /** Children outside the group are left alone, unless a wrapper's command has made a group of its own, as `timeout` does. */
@@ -72,18 +103,28 @@ function signalledChildren(node: TreeNode, children: readonly GroupProcess[]): r
 
 function roleOf(
   one: Omit<TreeNode, 'role'>,
-  children: readonly GroupProcess[],
+  descendants: readonly GroupProcess[],
   settings: StopSettings,
 ): TreeNode['role'] {
   // A program manages its own children, whatever they run.
-  if (children.length === 0 || one.ancestors.at(-1)?.role === 'other') return 'other';
-  const { needsChildren, condition } = one.traps;
-  if (needsChildren || (condition === 'signal' && settings.signalChildren === false)) return 'script';
+  if (descendants.length === 0 || one.ancestors.at(-1)?.role === 'other') return 'other';
+  const { needsChildren, condition, forwards } = one.traps;
+  if (condition === 'signal' && settings.signalChildren === false) return 'script';
+  // The program's work outranks a trap that may fail after the program's exit.
+  const isHarmful = forwards && descendants.some((job) => needsOtherSignal({ ...job, ancestors: [one] }, settings));
+  if (needsChildren && !isHarmful) return 'script';
   return shellCommand.test(one.command) || runnerCommand.test(one.command) ? 'wrapper' : 'other';
 }
 
+/** Whether a job is stopped by a signal that SIGTERM must not accompany. */
+function needsOtherSignal(job: Descendant, { stopSignal }: StopSettings): boolean {
+  if (!stopSignal) return isAbortedBySigterm(job.name);
+  const getsSignal = serverSignals.has(job.name) || (job.stdin === '/dev/null' && !isBackgroundJob(job, stopSignal));
+  return stopSignal !== 'SIGTERM' && getsSignal;
+}
+
 /** A handler alone does not prove a trap: shells always catch SIGINT, and bash catches all signals for an EXIT trap. */
-function trapsOf(one: Descendant, stopSignal: Signal): Traps {
+function trapsOf(one: Descendant, descendants: readonly GroupProcess[], stopSignal: Signal): Traps {
   const { command, script, catches, ignores } = one;
   const signal = isBackgroundJob(one, stopSignal) ? 'SIGTERM' : stopSignal;
   const none: Traps = { condition: 'none', needsChildren: false, forwards: false };
@@ -94,16 +135,24 @@ function trapsOf(one: Descendant, stopSignal: Signal): Traps {
   const hasHandler = catches === true && isTelling && !isInteractive;
   const hidden: Traps = { condition: hasHandler ? 'signal' : 'unknown', needsChildren: true, forwards: false };
   if (script === null) return hidden;
-  const traps = readTraps(command, script, signal);
+  const traps = readTraps(
+    command,
+    script,
+    signal,
+    descendants.map(({ name }) => name),
+  );
   return hasHandler && (traps.condition === 'none' || traps.condition === 'unknown') ? hidden : traps;
 }
 
 /** A shell starts a background job with SIGINT and SIGQUIT ignored, and with /dev/null as its input. */
-export function isBackgroundJob({ ancestors, ignores, stdin }: Descendant, signal: Signal): boolean {
-  if (ancestors.length === 0 || (signal !== 'SIGINT' && signal !== 'SIGQUIT')) return false;
-  return (
-    ignores ?? (stdin === '/dev/null' && ancestors.some(({ script }) => /(?<![&<>|])&(?![&>])/.test(script ?? '')))
-  );
+export function isBackgroundJob(one: Descendant, signal: Signal): boolean {
+  if (one.ancestors.length === 0 || (signal !== 'SIGINT' && signal !== 'SIGQUIT')) return false;
+  return one.ignores ?? hasJobInput(one);
+}
+
+/** Whether its input is /dev/null, and a script above it uses `&`. */
+export function hasJobInput({ ancestors, stdin }: Descendant): boolean {
+  return stdin === '/dev/null' && ancestors.some(({ script }) => jobCount(script ?? '') > 0);
 }
 
 /** Returns the processes that the output of `writer` reaches through pipes, with the commands that they run. */

@@ -34,6 +34,7 @@ it('a program gets one signal and keeps its output, and the trap of its script c
     logged: `exec > >(tee log) 2>&1; trap 'echo cleaning; ${clean}' EXIT; ${worker}`,
     forwarding: `trap 'rm -f term.lock; kill $!; wait; ${clean}' TERM; ${worker} & wait`,
     strict: `set -e; trap 'kill $!; wait; ${clean}' TERM; ${worker} & wait`,
+    external: `set -e; trap 'sh -c "kill $p"; wait; ${clean}' EXIT; ${worker} & p=$!; wait`,
     substitution: `trap '${clean}' EXIT; output=$(${worker})`,
     loop: `trap '${clean}' EXIT; while read -r line; do :; done < <(${worker})`,
     fifo: `trap '${clean}' EXIT; mkfifo pipe; cat pipe & ${worker} > pipe`,
@@ -92,4 +93,22 @@ it('SIGTERM to `run npm run …` ends the program, and waits for it', async () =
   await until(() => eventsOf('a') === 'up');
   await run.endBy('SIGTERM');
   expect(eventsOf('a')).toBe('up signal saved');
+});
+
+it('a trap adds no SIGTERM to the stop signal that the user has chosen', async () => {
+  write({ 'hup.pl': recordingWorker.replace("'INT'", "'HUP'") });
+  const run = await start(
+    { a: `set -e; trap 'kill $!; wait; true' EXIT; perl hup.pl a & wait` },
+    '--stop-signal',
+    'HUP',
+  );
+  await run.endBy('SIGTERM');
+  expect(eventsOf('a')).toBe('up signal saved');
+});
+
+it('the note about a slow stop names no signal that the program did not get', async () => {
+  const run = await start({ a: `exec ${worker} stubborn` }, '--stop-signal', 'INT');
+  run.child.kill('SIGTERM');
+  await until(() => run.lines.some((line) => line.includes('still running 2 s after its stop signal')));
+  write({ 'a.stop': '' });
 });

@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest';
 import type { Signal } from '../../../src/supervisor/process/machine.ts';
+import type { StopSettings } from '../../../src/supervisor/process/servers.ts';
 import { planStop } from '../../../src/supervisor/process/stop-plan.ts';
 import type { GroupProcess } from '../../../src/supervisor/process/stop-tree.ts';
 
 /** The pids count from 1, which is the leader and the default parent. Handlers are hidden, as on macOS. */
-function plan(signal: Signal, ...processes: Partial<GroupProcess>[]) {
+function planWith(settings: StopSettings, signal: Signal, ...processes: Partial<GroupProcess>[]) {
   const defaults = {
     command: 'worker',
     name: 'worker',
@@ -21,8 +22,11 @@ function plan(signal: Signal, ...processes: Partial<GroupProcess>[]) {
     processes.map((one, at) => ({ ...defaults, pid: at + 1, parentId: Math.min(at, 1), groupId: 1, ...one })),
     1,
     signal,
+    settings,
   );
 }
+
+const plan = (signal: Signal, ...processes: Partial<GroupProcess>[]) => planWith({}, signal, ...processes);
 
 const shell = (script: string | null) => ({ command: '/bin/bash ./run.sh', script });
 
@@ -62,8 +66,27 @@ it.each<[Partial<GroupProcess>, boolean]>([
   [shell("set -eu\ntrap 'kill $p; rm lock' EXIT"), false],
   [shell("set -eu\ntrap 'kill $p || true; rm lock' EXIT"), true],
   [shell("trap 'kill $p && rm lock' TERM"), false],
+  [shell("set -e; trap 'pkill -P $$; wait; rm lock' EXIT; worker & wait"), false],
+  [shell("set -e; trap 'pkill -f worker; rm lock' EXIT; worker & wait"), false],
+  [shell("set -e; trap 'jobs -p | xargs kill; rm lock' EXIT; worker & wait"), false],
+  [shell("set -e; trap 'cat a.pid | xargs kill; rm lock' EXIT; worker & echo $! >a.pid; wait"), false],
+  [shell("set -e; trap 'for p in $all; do halt $p; done; rm lock' EXIT; worker & all=$!; wait"), false],
+  [shell("trap 'if ps -p $p; then rm lock; fi' EXIT; worker & p=$!; wait"), false],
+  [shell("trap 'kill $p || exit; rm lock' TERM; worker & p=$!; wait"), false],
+  [shell("set -e; trap 'echo $p; rm -r tmp.$$; rm lock' EXIT; worker & p=$!; wait"), true],
+  [shell('trap "echo stopping; kill \\$p; wait" TERM; worker & p=$!; wait'), true],
 ])('%j is suspended until its child has exited: %s', (leader, isWrapper) => {
   expect(plan('SIGTERM', leader, {})).toMatchObject([{ wraps: isWrapper ? [2] : [] }, { after: [], isAwaited: true }]);
+});
+
+it.each([
+  ['nginx', 'kill $!', [2]],
+  ['nginx', 'pkill -P $$', [2]],
+  ['nginx', 'kill -QUIT $!', []],
+  ['postgres', 'kill $!', []],
+])('a trap waits for %s only if `%s` would abort its graceful stop', (name, command, wraps) => {
+  const script = shell(`set -e; trap '${command}; wait; rm lock' EXIT; server & wait`);
+  expect(plan('SIGTERM', script, { name, stdin: '/dev/null' })[0]).toMatchObject({ wraps });
 });
 
 it('a reader waits for all writers before it in the pipeline', () => {
@@ -129,4 +152,21 @@ it.each<[string, Partial<GroupProcess>[], number[]]>([
   ["a wrapper's only command", [shell(''), { groupId: 2 }, { groupId: 2, parentId: 2 }], [1, 2, 3]],
 ])('a child in another group is signalled only if it is the program: %s', (_, processes, pids) => {
   expect(plan('SIGTERM', ...processes).map(({ pid }) => pid)).toEqual(pids);
+});
+
+it.each([
+  [{ catches: true }, []],
+  [{ catches: false }, [1]],
+  [{ catches: true, stdin: '/dev/null' }, [1]],
+])('with signalForeground, the child %j of a script with a trap waits for %j', (child, after) => {
+  const settings = { signalChildren: false, signalForeground: true };
+  expect(planWith(settings, 'SIGTERM', shell('trap : TERM; db & worker'), child)[1]).toMatchObject({ after });
+});
+
+it.each([
+  ['bash', ''],
+  ['dash', '/dev/null'],
+])('all jobs of a line are held under %s, but not the foreground command', (_, stdin) => {
+  const steps = plan('SIGTERM', shell('trap stop TERM; a & b & c'), { stdin: '/dev/null' }, { stdin }, {});
+  expect(steps.map(({ holdMs }) => holdMs > 0)).toEqual([false, true, true, false]);
 });
