@@ -99,8 +99,7 @@ async function search(flags: TargetValues): Promise<Search> {
   const all = await Promise.all(filesIn(folder.value, '.sock').map(targetAt));
   const others = all.filter((target) => target !== null);
   const list = others.map(({ status }) => `\n  ${wordsFor(status.source)}   (process ${status.pid})`).join('');
-  const advice =
-    others.length === 0 ? ': start one with clusterctl start' : `; to select a run in another folder, add:${list}`;
+  const advice = others.length === 0 ? ': start one with clusterctl start' : `; to select another run, add:${list}`;
   return missing(`no supervisor runs ${sourcesHere(flags).slice(0, 1).map(sourceText)}${advice}`, others);
 }
 

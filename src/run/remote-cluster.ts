@@ -75,6 +75,7 @@ export async function openRemote(
     probe: {
       status: (endpoint, ms) =>
         members.find(({ spec }) => spec.endpoint.url === endpoint.url)?.ask(ms) ?? probe.status(endpoint, ms),
+      alarms: (endpoint, ms) => probe.alarms(endpoint, ms),
       health: (endpoint, ms) => probe.health(endpoint, ms),
       page: (endpoint, path, ms) => probe.page(endpoint, path, ms),
       close: () => probe.close(),

@@ -57,6 +57,10 @@ export const command = defineCommand({
     if (flags.endpoints !== null && flags.procfile === null && choosesEntries)
       return misused('with --endpoints, no Procfile is read by default: add -f Procfile to start its entries');
     const task = detachedTask(flags.deadline);
+    if (task === null && members === null && typed.has('etcd-flags'))
+      complain(
+        warning('--etcd-flags has no effect without --members: add the flags to the etcd commands in the Procfile'),
+      );
     if (flags.detach && task === null) {
       const spelling = typed.get('grace');
       if (spelling !== undefined && !spelling.endsWith('grace') && flags.deadline === null)

@@ -71,26 +71,32 @@ export class MemberProbe {
     if (status.ok && status.value.leader === '0') return err(`${endpoint.url} does not know a leader`);
     if (status.ok && status.value.errors.length > 0) return ok(status.value.errors);
     if (!status.ok && !needsRoot(status.error)) return err(`${endpoint.url}: ${status.error.text}`);
-    if (!status.ok) return this.#takesPartByPage(endpoint, timeoutMs);
+    if (!status.ok) {
+      const alarms = await this.alarms(endpoint, timeoutMs);
+      return alarms.ok ? ok(alarms.value.map((alarm) => `alarm:${alarm}`)) : err(`${endpoint.url}: ${alarms.error}`);
+    }
     const health = await this.health(endpoint, timeoutMs);
     return health.ok ? ok([]) : err(`${endpoint.url}: ${health.error}`);
   }
 
-  /** With authentication, only root gets the status. The page answers everybody, but checks nothing else once it has found an alarm. */
-  async #takesPartByPage(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<readonly string[], string>> {
+  /**
+   * Resolves to the alarms that /health names, or to an error if the member is otherwise unhealthy. Unlike the status, the
+   * page needs no user. It checks nothing else once it has found an alarm, so that takes a second request.
+   */
+  async alarms(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<readonly string[], string>> {
     const page = await getPage(httpEndpoint(endpoint), '/health', timeoutMs);
-    if (!page.ok) return err(`${endpoint.url}: ${page.error}`);
+    if (!page.ok) return page;
     if (page.value.status === 200) return ok([]);
     const alarms = alarmsIn([page.value.body]);
-    if (alarms.length === 0) return err(`${endpoint.url}: /health answers ${page.value.status}`);
+    if (alarms.length === 0) return err(`/health answers ${page.value.status}`);
     const rest = await this.page(endpoint, '/health?exclude=NOSPACE&exclude=CORRUPT', timeoutMs);
-    return rest.ok ? ok(alarms.map((alarm) => `alarm:${alarm}`)) : err(`${endpoint.url}: ${rest.error}`);
+    return rest.ok ? ok(alarms) : rest;
   }
 
   /** Measures the health where only users may read. The etcd then makes the read itself. */
   async #askedHealth(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<number, string>> {
     const startMs = performance.now();
-    const answer = await this.page(endpoint, '/health', timeoutMs);
+    const answer = await this.alarms(endpoint, timeoutMs);
     return answer.ok ? ok(performance.now() - startMs) : answer;
   }
 

@@ -56,12 +56,21 @@ export function campaignBehind(event: RunEvent, observation: Observed): Campaign
   const member = namesIn(observation)(event.type === 'election' ? event.member : event.to);
   const campaigns = campaignsIn(observation, member, event.term).filter(({ atMs }) => atMs < event.atMs + noticedMs);
   if (event.type === 'election') return campaigns.find(({ atMs }) => atMs > event.atMs - noticedMs) ?? null;
-  const previous = observation.events
-    .filter((other) => other.type === 'leader-changed')
-    .findLast(({ cluster, atMs }) => cluster === event.cluster && atMs < event.atMs);
-  // A leader that was only presumed lost has not been elected again.
-  if (event.from !== null && previous?.term === event.term) return null;
+  if (isReturn(event, observation.events)) return null;
   return campaigns.findLast(({ isPreVote }) => !isPreVote) ?? null;
+}
+
+/** Returns the last change of leader that an election has brought about. */
+export function lastElected(events: readonly RunEvent[]): RunEvent | undefined {
+  return events.findLast((event) => event.type === 'leader-changed' && !isReturn(event, events));
+}
+
+/** Whether the leader was only presumed lost, as during a pause of all members, and has not been elected again. */
+function isReturn(change: Extract<RunEvent, { type: 'leader-changed' }>, events: readonly RunEvent[]): boolean {
+  const previous = events
+    .filter((other) => other.type === 'leader-changed')
+    .findLast(({ cluster, atMs }) => cluster === change.cluster && atMs < change.atMs);
+  return change.from === change.to && previous?.term === change.term;
 }
 
 function asksForVote({ seen, type }: MessageFacts): boolean {

@@ -67,7 +67,7 @@ export function restarted({ facts }: TrackedMember, clientUrl: string): TrackedM
   const { memberId, clusterId, term, raftIndex, dbBytes, dbInUseBytes, lag } = facts;
   const kept = { memberId, clusterId, role: lastingRole(facts), term, raftIndex, dbBytes, dbInUseBytes, lag };
   const fresh = unknownMember(clientUrl);
-  return { ...fresh, facts: { ...fresh.facts, ...kept, updatedMs: facts.updatedMs } };
+  return { ...fresh, facts: { ...fresh.facts, ...kept, unhealthyTerm: null, updatedMs: facts.updatedMs } };
 }
 
 /** Returns the record after the process has ended. */
@@ -131,6 +131,10 @@ export function withPolled(
     ...counted,
     facts: { ...counted.facts, ...rest, ...inUse, version, alarms, role, source: 'poll', updatedMs: atMs },
   };
+}
+
+export function withAlarms(record: TrackedMember, alarms: readonly string[]): TrackedMember {
+  return { ...record, facts: { ...record.facts, alarms: alarmsAfter(record.facts, alarms) } };
 }
 
 /** An unchanged list keeps its identity, so that a recording does not repeat it. */

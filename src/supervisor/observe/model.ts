@@ -45,6 +45,8 @@ export interface MemberFacts {
   readonly clientUrl: string;
   /** The latency of the last health check. Null if it failed or none was made. */
   readonly healthMs: number | null;
+  /** If the last health check failed, and the member already led when it began: the term that it led. */
+  readonly unhealthyTerm?: number | null;
   /**
    * Why the last request to the client address failed. Null if it succeeded, or none was made. An unresponsive etcd is
    * observed through its log (a bundled member through its admin socket), and has no health. In a declared cluster,

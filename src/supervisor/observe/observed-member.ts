@@ -3,7 +3,7 @@
 import type { Result } from '../../base/result.ts';
 import type { AdminMessage, AdminStatus } from '../../etcd/admin-protocol.ts';
 import { type MemberEndpoint, plainEndpoint } from '../../etcd/member-endpoint.ts';
-import type { MemberFailure, MemberStatus } from '../../etcd/member-status.ts';
+import { type MemberFailure, type MemberStatus, needsRoot } from '../../etcd/member-status.ts';
 import { AdminClient } from '../etcd/admin-client.ts';
 import type { ProcessSpec } from '../process/spec.ts';
 import type { Claim, LeadershipInput } from './leadership.ts';
@@ -13,6 +13,7 @@ import {
   type TrackedMember,
   unknownMember,
   withAdmin,
+  withAlarms,
   withClaim,
   withMetrics,
   withPolled,
@@ -27,6 +28,8 @@ export interface Probe {
   status(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<MemberStatus, MemberFailure>>;
   /** Resolves to the time that a read through the leader takes, in milliseconds. */
   health(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<number, string>>;
+  /** Requests the alarms without a user. */
+  alarms(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<readonly string[], string>>;
   /** Requests a page over HTTP. */
   page(endpoint: MemberEndpoint, path: string, timeoutMs: number): Promise<Result<string, string>>;
   close(): void;
@@ -242,12 +245,22 @@ export class ObservedMember implements MemberSource {
     else {
       this.#lastPolled = null;
       this.#updateClientError();
+      if (needsRoot(answer.error)) await this.#pollAlarms(probe);
     }
+  }
+
+  async #pollAlarms(probe: Probe): Promise<void> {
+    const instance = this.#instance;
+    const alarms = await probe.alarms(this.#endpoint, timeoutMs);
+    if (!alarms.ok || instance !== this.#instance || !this.#running || this.#hasAdminStatus) return;
+    this.#record = withAlarms(this.#record, alarms.value);
+    this.#listener.onFacts();
   }
 
   /** Checks the health of the member, and requests its version as long as that is unknown. */
   async checkHealth(probe: Probe): Promise<void> {
     const instance = this.#instance;
+    const ledTerm = this.facts.role === 'leader' ? this.facts.term : null;
     const health = await probe.health(this.#endpoint, timeoutMs);
     // Without a leader an etcd leaves reads unanswered, but tells its status.
     const isLeaderless =
@@ -258,7 +271,8 @@ export class ObservedMember implements MemberSource {
     const [, text] = version?.ok === true ? (/"etcdserver"\s*:\s*"([^"]+)"/.exec(version.value) ?? []) : [];
     const { facts } = this.#record;
     const healthMs = health.ok ? Math.round(health.value * 10) / 10 : null;
-    this.#record = { ...this.#record, facts: { ...facts, healthMs, version: text ?? facts.version } };
+    const unhealthyTerm = health.ok ? null : ledTerm;
+    this.#record = { ...this.#record, facts: { ...facts, healthMs, unhealthyTerm, version: text ?? facts.version } };
     this.#healthError = health.ok ? null : isLeaderless ? leaderless : health.error;
     this.#updateClientError();
   }

@@ -23,3 +23,15 @@ export function logAfter(
     return { ...log, replaced: { from: Math.min(...conflicts), to: before.lastIndex, inTerm: term } };
   return before.replaced?.inTerm === term ? { ...log, replaced: before.replaced } : log;
 }
+
+/**
+ * Adds to a leader's report what a later report of its follower proves: the entries of a term, and the commit index, come
+ * from that term's leader. Returns the report of any other member unchanged.
+ */
+export function withFollowerReport(leader: MemberFacts, { term, log, raftIndex, updatedMs }: MemberFacts): MemberFacts {
+  if (leader.role !== 'leader' || term !== leader.term || updatedMs < leader.updatedMs) return leader;
+  if (log !== undefined && termAt(log, log.lastIndex) !== term) return leader;
+  const committed = Math.max(leader.raftIndex ?? 0, raftIndex ?? 0);
+  const lastIndex = Math.max(leader.log?.lastIndex ?? 0, log?.lastIndex ?? committed);
+  return { ...leader, raftIndex: committed, log: leader.log && { ...leader.log, lastIndex } };
+}

@@ -73,6 +73,8 @@ function pageOf(lesson: Lesson, { page, begun, outcome, answer }: TourState, now
       return { text: texts.line(`${name}.task`, values), choices: [], tail: [action] };
     }
     case 'seen':
+      if (name === 'reads' && !('fresh' in outcome))
+        return { text: texts.line('reads.pending', values), choices: [], tail: [] };
       return { text: texts.line(`${name}.seen`, values), choices: [], tail: [pointed(texts.line('tour.goes-on'))] };
     case 'question': {
       const choices = [

@@ -67,10 +67,14 @@ function abilityOfEtcds(members: readonly Member[], observation: Observation): S
   const obstacles = reached.map((peer) => observation.faults.find((fault) => hinders(fault, leader, peer)));
   const ids = obstacles.flatMap((fault) => fault?.id ?? []);
   if (reached.length - ids.length < quorum) return { text: `${share}: ${ids[0]} may hold up writes`, style: 'warn' };
-  // The last health check may be from before the election.
-  if (leader.member.clientError !== null && leader.member.clientError !== leaderless)
-    return { text: `${share}: the leader's last check failed`, style: 'warn' };
+  if (hasFailedCheck(leader)) return { text: `${share}: the leader's last check failed`, style: 'warn' };
   return { text: `${share}: writes work`, style: count === voters.length ? 'dim' : 'warn' };
+}
+
+/** A check from before the election does not count. A replay does not have the term of a check. */
+function hasFailedCheck({ member: { unhealthyTerm, term, healthMs, clientError } }: Member): boolean {
+  if (unhealthyTerm === undefined) return healthMs === null && clientError !== null && clientError !== leaderless;
+  return term !== null && unhealthyTerm === term;
 }
 
 /** Members in older recordings report no alarms, so only the faults tell. */

@@ -1,7 +1,7 @@
 /** The events of the timeline in words, and which of them a short screen shows. Pure. */
 
 import { displayWidth } from '../../base/display-width.ts';
-import { ballotsText, campaignBehind, isFailed, reasonText } from '../../supervisor/observe/campaigns.ts';
+import { ballotsText, campaignBehind, isFailed, lastElected, reasonText } from '../../supervisor/observe/campaigns.ts';
 import { inTerm, rivalsText } from '../../supervisor/observe/event-text.ts';
 import { clockMsText, latencyText } from '../../supervisor/observe/format.ts';
 import type { Observation, RunEvent } from '../../supervisor/observe/model.ts';
@@ -39,12 +39,12 @@ export function eventLines(
   const events = observation.events.filter(({ atMs }) => atMs <= toMs).reverse();
   const chosen = new Map<RunEvent, readonly Line[]>();
   let free = count;
-  const lastChange = observation.events.findLast((event) => event.type === 'leader-changed');
+  const elected = lastElected(observation.events);
   const add = (event: RunEvent) => {
     if (free === 0 || chosen.has(event)) return;
     const why = explanationOf(event, observation, width - explanationIndent);
     const line = [span(`${clockMsText(event.atMs, offsetMinutes)} `, 'dim'), ...eventSpans(event, nameOf)];
-    const offer = event === lastChange && replayKey !== null ? [span(`  ${replayKey} replays it`, 'accent')] : [];
+    const offer = event === elected && replayKey !== null ? [span(`  ${replayKey} replays it`, 'accent')] : [];
     const lines = [lineWidth([...line, ...offer]) <= width ? [...line, ...offer] : line];
     if (why !== null && free > 1) lines.push([span(' '.repeat(explanationIndent)), span(why, 'dim')]);
     chosen.set(event, lines);

@@ -15,7 +15,7 @@ const senderRoles: Readonly<Record<string, Role>> = {
 /** Returns the observation with the states, roles and terms that follow from its own events and messages. */
 export function agreedMoment(observation: Observation): Observation {
   const processes = observation.processes.map((sampled) => {
-    const process = withLife(sampled, observation.events);
+    const process = withLife(withResume(sampled, observation.events), observation.events);
     const { name, member, state } = process;
     if (member === null || state !== 'running') return process;
     return { ...process, member: withRole(name, withTerm(member, observation), observation) };
@@ -25,6 +25,27 @@ export function agreedMoment(observation: Observation): Observation {
     return last === undefined ? cluster : { ...cluster, leader: last.type === 'leader-changed' ? last.to : null };
   });
   return { ...observation, processes, ...(clusters && { clusters }) };
+}
+
+/** A pause ends with its fault. The heal is reported last, so a target that leads again shows the end too. */
+function withResume(process: ProcessFacts, events: readonly RunEvent[]): ProcessFacts {
+  if (process.state !== 'paused' || process.member === null) return process;
+  const at = events.findLastIndex(
+    (event) =>
+      event.type === 'fault-injected' && event.fault.type === 'pause' && event.fault.targets.includes(process.name),
+  );
+  const pause = events[at];
+  if (pause?.type !== 'fault-injected') return process;
+  const { id, targets } = pause.fault;
+  const end = events
+    .slice(at)
+    .find(
+      (event) =>
+        (event.type === 'fault-healed' && event.id === id) ||
+        (event.type === 'leader-changed' && targets.includes(event.to)),
+    );
+  // A member that has reported since then was suspended again, from outside.
+  return end !== undefined && process.member.updatedMs <= end.atMs ? { ...process, state: 'running' } : process;
 }
 
 function withLife(process: ProcessFacts, events: readonly RunEvent[]): ProcessFacts {

@@ -138,7 +138,7 @@ export function timelineTitle(
   if (last?.type !== 'leader-changed') return range;
   const took = `last change took ${latencyText(last.downtimeMs ?? 0)}`;
   const cost = costText(writes, last, atMs);
-  const whole = `${took} · ${cost} · ${range}`;
+  const whole = `${took} with ${cost} · ${range}`;
   return cost !== '' && whole.length <= width - titleFrameColumns ? whole : `${took} · ${range}`;
 }
 

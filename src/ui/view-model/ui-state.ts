@@ -1,6 +1,7 @@
 /** The state of the dashboard that the user controls, and how keys and clicks change it. Pure. */
 
 import { unreachable } from '../../base/assert.ts';
+import { lastElected } from '../../supervisor/observe/campaigns.ts';
 import type { Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
 import type { InputModes } from '../../supervisor/process/leader.ts';
 import type { Binding } from '../input/bindings.ts';
@@ -407,7 +408,8 @@ function scroll(state: UiState, observation: Observation, share: number): UiStat
 /** Shows the last election as it was decided, or the last thing that happened if there was none. */
 export function freeze(state: UiState, { newest }: Pick<Context, 'newest'>): UiState {
   const steps = stepsOf(newest);
-  const voted = steps.findLastIndex((step) => step.type === 'event' && step.event.type === 'leader-changed');
+  const elected = lastElected(newest.events);
+  const voted = steps.findLastIndex((step) => step.type === 'event' && step.event === elected);
   return at(withView(state, 'leadership'), steps, voted < 0 ? steps.length - 1 : voted);
 }
 

@@ -57,5 +57,5 @@ export function costText(
     .map((write) => outcomeOf(write, nowMs));
   const count = (outcome: Outcome) => hit.filter((one) => one === outcome).length;
   const parts = (['slow', 'failed'] as const).flatMap((one) => (count(one) > 0 ? [`${count(one)} ${one}`] : []));
-  return parts.length === 0 ? '' : `writes: ${parts.join(', ')}`;
+  return parts.length === 0 ? '' : `${parts.join(', ')} ${count('slow') + count('failed') === 1 ? 'write' : 'writes'}`;
 }

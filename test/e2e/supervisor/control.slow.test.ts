@@ -143,7 +143,9 @@ describe('clusterctl run, from another terminal', () => {
     ]) {
       const [output, complaint, code] = await command(words, elsewhere);
       expect([output, code]).toEqual(['', 1]);
-      expect(complaint).toContain(`no supervisor runs ${join(realpathSync(elsewhere), 'Procfile')}; to select a run`);
+      expect(complaint).toContain(
+        `no supervisor runs ${join(realpathSync(elsewhere), 'Procfile')}; to select another run`,
+      );
     }
     expect((await command(['wait', '--timeout', '100ms'], elsewhere))[2]).toBe(124);
     expect((await command(['run', 'list']))[0]).toBe('web\ndb\n');

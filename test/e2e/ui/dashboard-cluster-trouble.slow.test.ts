@@ -21,6 +21,22 @@ it('starts with an alarm, names it, and says how to disarm it', async () => {
   await terminal.shows(/writes work/);
 });
 
+it('does not take an alarm behind authentication for a member that does not respond', async () => {
+  const { clusterctl, start } = await detachedCluster(1);
+  await start('--etcd-flags=--quota-backend-bytes=100000');
+  await clusterctl('etcdctl', 'user', 'add', 'root:pw');
+  expect(await clusterctl('etcdctl', 'auth', 'enable')).toMatchObject({ exitCode: 0 });
+  await clusterctl('etcdctl', '--user=root:pw', 'put', 'key', 'x'.repeat(110_000));
+  const { stdout } = await clusterctl('status', '--cluster');
+  expect(stdout).toContain('alarm NOSPACE');
+  expect(stdout).not.toContain('answers 503');
+});
+
+it('warns of --etcd-flags without --members', async () => {
+  const { clusterctl } = await detachedCluster(1);
+  expect((await clusterctl('start', '--etcd-flags=--debug')).stderr).toContain('has no effect without --members');
+});
+
 it('shows how the entries of an isolated leader are replaced, and requests logs only meanwhile', async () => {
   const { clusterctl, start, joinDashboard } = await detachedCluster(3);
   await start();

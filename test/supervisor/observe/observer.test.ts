@@ -105,6 +105,7 @@ function observe(answers: ReadonlyMap<string, MemberStatus>): {
       const status = answers.get(url);
       return status === undefined ? err({ type: 'other', text: 'nobody there' }) : ok(status);
     },
+    alarms: async () => ok([]),
     health: async () => ok(1.23),
     page: async (_, path) =>
       path === '/metrics' ? ok('etcd_network_active_peers{Local="1",Remote="2"} 1\n') : err('no'),
@@ -270,6 +271,7 @@ describe('Observer', () => {
     closers.push(() => member.exited());
     const probeOf = (answer: Probe['status']): Probe => ({
       status: answer,
+      alarms: async () => err(''),
       health: async () => err(''),
       page: async () => err(''),
       close: () => {},
@@ -280,6 +282,29 @@ describe('Observer', () => {
     expect(member.due).toBe(false);
     await member.poll(probeOf(async () => ok(polled)));
     expect(member.due).toBe(true);
+  });
+
+  it('reads the alarms of one that denies its status, and blames a leader only for checks in its term', async () => {
+    const member = new ObservedMember(spec('a'), { onInput() {}, onFacts() {}, onSample() {}, onMessages() {} });
+    closers.push(() => member.exited());
+    const probe: Probe = {
+      status: async () => err({ type: 'noUser', text: 'user name is empty' }),
+      alarms: async () => ok(['NOSPACE']),
+      health: async () => err('timeout'),
+      page: async () => err(''),
+      close() {},
+    };
+    member.started(spec('a'));
+    await member.poll(probe);
+    const beforeElection = member.checkHealth(probe);
+    member.readLog(Buffer.concat([identityLine('1'), logLine('1 became leader at term 3')]));
+    await beforeElection;
+    expect(member.facts).toMatchObject({ alarms: ['NOSPACE'], role: 'leader', unhealthyTerm: null });
+    await member.checkHealth(probe);
+    expect(member.facts.unhealthyTerm).toBe(3);
+    await member.poll({ ...probe, alarms: async () => ok([]) });
+    await member.checkHealth({ ...probe, health: async () => ok(1) });
+    expect(member.facts).toMatchObject({ alarms: [], unhealthyTerm: null });
   });
 
   it('counts the downtime from a fault, but not from one that lets the leader lead on', () => {

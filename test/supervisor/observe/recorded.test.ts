@@ -56,6 +56,7 @@ function specOf(name: string): ProcessSpec {
 function replay(steps: readonly Step[]): readonly RunEvent[] {
   const probe = {
     status: async () => err({ type: 'other', text: '' } as const),
+    alarms: async () => err(''),
     health: async () => err(''),
     page: async () => err(''),
     close: () => {},

@@ -81,6 +81,12 @@ describe.each(languages)('on a screen of 80 by 24, in %s,', (language) => {
     },
   );
 
+  it('shows no placeholder while the reads are pending', () => {
+    const lesson = lessons.findIndex(({ name }) => name === 'reads');
+    const { lines } = panelView({ ...firstPage, lesson, page: 'seen', outcome: { member: 'etcd1' } }, now, texts, size);
+    expect(lines.map(textOf).join('')).toMatch(/^etcd1[^…]+$/);
+  });
+
   it('ends with a whole sentence where there is less room', () => {
     for (const page of lessons.flatMap((_, at) => pagesOf(at))) {
       const { lines } = panelView(page, now, texts, { width: 60, height: 7 });

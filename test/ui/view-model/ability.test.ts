@@ -89,3 +89,12 @@ it('does not promise writes unless a quorum with the leader is free of faults', 
 it('does not miss a leader that runs outside the run', () => {
   expect(output({ ...calm, processes: [facts(1), facts(2)] })).toBe('2 of 2 connected: the leader is outside this run');
 });
+
+it.each([
+  [null, 'writes work'],
+  [2, 'writes work'],
+  [3, "the leader's last check failed"],
+])('with a failed check in term %s, the title of term 3 says: %s', (unhealthyTerm, text) => {
+  const report = member(0, { role: 'leader', term: 3, healthMs: null, clientError: 'denied', unhealthyTerm });
+  expect(output({ ...calm, processes: [facts(0, { member: report })] })).toContain(text);
+});

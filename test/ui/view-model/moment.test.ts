@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { lastElected } from '../../../src/supervisor/observe/campaigns.ts';
 import type { Observation, RunEvent } from '../../../src/supervisor/observe/model.ts';
 import { RecentPast } from '../../../src/ui/past.ts';
 import { headerLine, keyBarView, statusLine } from '../../../src/ui/view-model/chrome.ts';
@@ -73,4 +74,30 @@ it('shows all client addresses in the status line, as completely as they fit', (
   expect(shown(3, 80)).toBe('clients http://127.0.0.1:12379,http://127.0.0.1:22379,http://127.0.0.1:32379');
   expect(shown(3, 60)).toBe('clients 127.0.0.1:12379,127.0.0.1:22379,127.0.0.1:32379');
   expect(shown(5, 80)).toBe('clients 127.0.0.1:12379,:22379,:32379,:42379,:52379');
+});
+
+describe('a leader that returns after a pause of all members', () => {
+  const { clusterId, term } = member(0);
+  const about = { atMs: calm.atMs, cluster: clusterId ?? '', from: 'etcd1', term };
+  const targets = ['etcd1', 'etcd2', 'etcd3'];
+  const pauses = leaderKilled.events
+    .filter((event) => event.type === 'fault-injected')
+    .map((event) => ({ ...event, fault: { ...event.fault, type: 'pause', targets } }));
+  const paused: RunEvent[] = [...calm.events, ...pauses, { type: 'leader-lost', ...about }];
+  const back = { type: 'leader-changed', ...about, to: 'etcd1', downtimeMs: 5 } as const;
+
+  it('runs at that step, with its followers', () => {
+    const processes = sampled(calm, calm.atMs - 5)
+      .processes.slice(0, 3)
+      .map((one) => ({ ...one, state: 'paused' as const }));
+    const title = (events: RunEvent[]) =>
+      textOf(headerLine('', agreedMoment({ ...calm, processes, events }), 'overview', 80));
+    expect(title(paused)).toContain('0/3 up');
+    expect(title([...paused, back])).toMatch(/3\/3 up +★ etcd1/);
+  });
+
+  it('was elected only if its term is new', () => {
+    expect(lastElected([...paused, back])).toMatchObject({ from: null });
+    expect(lastElected([...paused, { ...back, term: 9 }])).toMatchObject({ term: 9 });
+  });
 });

@@ -56,3 +56,11 @@ it('counts as replaced only the entries that are gone', () => {
   expect(replacedBy('122223')).toBeUndefined();
   expect(replacedBy('1222233', 7)).toBeUndefined();
 });
+
+it('never draws a follower ahead of its leader in the current term', () => {
+  const leader = { role: 'leader', term: 3, log: logOf('13'), raftIndex: 1, updatedMs: 1 } as const;
+  const beside = (terms: string, raftIndex: number) =>
+    rows(80, leader, { role: 'follower', term: 3, log: logOf(terms), raftIndex, updatedMs: 2 })[1];
+  expect(beside('1333', 3)).toBe('etcd1 [1][3][3](3) commit 3, 1 uncommitted');
+  expect(beside('1222', 1)).toBe('etcd1 [1](3)       commit 1, 1 uncommitted');
+});

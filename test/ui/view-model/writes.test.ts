@@ -72,7 +72,7 @@ describe('the load on the timeline', () => {
 describe('the title of the timeline', () => {
   it('says what the last change of leaders has cost', () => {
     const title = (width: number) => timelineTitle(leaderKilled, election, '1m00s', width);
-    expect(title(100)).toBe('last change took 58ms · writes: 1 slow, 1 failed · 1m00s');
+    expect(title(100)).toBe('last change took 58ms with 1 slow, 1 failed writes · 1m00s');
     expect(title(60)).toBe('last change took 58ms · 1m00s');
     expect(timelineTitle(leaderKilled, [], '1m00s', 100)).toBe('last change took 58ms · 1m00s');
     expect(timelineTitle(calm, election, '1m00s', 100)).toBe('1m00s');
