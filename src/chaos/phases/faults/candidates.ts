@@ -30,7 +30,7 @@ export interface Candidate {
   /** Another verb by which `only` and `except` can name it. */
   readonly standsFor?: string;
   /** Other words for the same fault, by which `only` and `except` can name it. */
-  readonly alias?: string | undefined;
+  readonly aliases?: readonly string[];
   /** The processes that are restarted after a disk fault, because damage to their files shows only at a start. */
   readonly reopens?: readonly string[];
   readonly aim: Aim;
@@ -107,7 +107,7 @@ export function candidatesOf(topology: Topology): readonly Candidate[] {
         says: says ?? planned.join(', '),
         timing: kind.lasts ? (harm === 'resets' ? 'brief' : 'held') : 'instant',
         behind,
-        alias: aliasOf([kind.type, ...words, ...(aim ?? aimAtAll(groupsOf(hit))).names].join(' '), topology),
+        aliases: aliasesOf([kind.type, ...words, ...(aim ?? aimAtAll(groupsOf(hit))).names].join(' '), topology),
         ...(reopens.length > 0 && { reopens: reopens.map(({ name }) => name) }),
         ...(`${kind.type} ${sample}` === samples.refuse && isService(aim) && { standsFor: 'restart' }),
         aim: aim ?? aimAtAll(groupsOf(hit)),
@@ -122,11 +122,24 @@ export function candidatesOf(topology: Topology): readonly Candidate[] {
   );
 }
 
-/** Names the member behind `used-by`, and the delay that slow disks had in the searches of 0.4.0. */
-function aliasOf(terms: string, topology: Topology): string {
-  return terms
-    .replace(/used-by:([^\s,=>]+)/g, (target, user: string) => calledBy(topology, user).find(isEtcd)?.name ?? target)
-    .replace(samples.slowDisks, 'disk all --slow 1500ms');
+/**
+ * Whether a client calls one member or several can be chance, so a pattern may name the member or `used-by`. It may also
+ * have the delay that slow disks had in the searches of 0.4.0.
+ */
+function aliasesOf(terms: string, topology: Topology): readonly string[] {
+  const membersOf = (user: string) =>
+    calledBy(topology, user)
+      .filter(isEtcd)
+      .map(({ name }) => name);
+  const byUser = topology.participants.flatMap((user) => {
+    const members = isEtcd(user) ? [] : membersOf(user.name);
+    if (members.length < 2) return [];
+    const callsAll = members.length === topology.participants.filter(isEtcd).length;
+    const isUsed = (target: string) => (callsAll ? /^follower(?::|$)/.test(target) : members.includes(target));
+    return terms.replace(/[^\s,=>]+/g, (target) => (isUsed(target) ? `used-by:${user.name}` : target));
+  });
+  const byMember = terms.replace(/used-by:([^\s,=>]+)/g, (target, user: string) => membersOf(user)[0] ?? target);
+  return [...byUser, byMember.replace(samples.slowDisks, 'disk all --slow 1500ms')];
 }
 
 /** Returns the isolation of each member of etcd by its name. Only the essential trials of etcd's clients use these. */
@@ -141,7 +154,7 @@ export function isolationsOf(candidates: readonly Candidate[], { participants }:
       ...byRole,
       words: `partition --isolate ${shellWord(name)}`,
       says: `${name} is cut off`,
-      alias: undefined,
+      aliases: [],
       aim,
     };
   });
@@ -189,6 +202,6 @@ function aimAtAll(groups: readonly string[]): Aim {
 }
 
 /** A pattern can use the words of a fault, and the names of what it is aimed at. */
-export function termsOf({ words, aim, standsFor = '', alias = '' }: Candidate): Terms {
-  return [[words, ...aim.names, standsFor].join(' '), alias];
+export function termsOf({ words, aim, standsFor = '', aliases = [] }: Candidate): Terms {
+  return [[words, ...aim.names, standsFor].join(' '), ...aliases];
 }

@@ -91,6 +91,18 @@ it.each([
 });
 
 it.each([
+  [
+    ['etcd1', 'etcd2'],
+    ['kill etcd1', 'kill etcd2'],
+  ],
+  [['etcd1', 'etcd2', 'etcd3'], ['kill follower']],
+])('accepts used-by in a pattern if the process calls %j', (members, words) => {
+  const selection = new Selection({ only: ['kill used-by:web'], except: ['--lose-unsynced', '--tear-wal'] });
+  const candidates = candidatesOf({ ...shop, calls: members.map((member) => call('web', member)) });
+  expect(candidates.filter((one) => selection.allows(termsOf(one))).map((one) => one.words)).toEqual(words);
+});
+
+it.each([
   [0, 2],
   [1, 0],
 ])('with %i watch events, says of %i trials that no watched key changed', async (seen, count) => {
