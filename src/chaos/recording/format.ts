@@ -126,6 +126,7 @@ const member = z.object({
   alarms: names.optional(),
   clientUrl: text.optional(),
   healthMs: number.nullable().optional(),
+  unhealthyTerm: number.nullable().optional(),
   clientError: text.nullable().optional(),
   source: z.enum(['admin', 'poll', 'exec', 'http', 'log']).optional(),
 });
