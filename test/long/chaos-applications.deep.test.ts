@@ -1,4 +1,4 @@
-/** The applications of docs/guides/chaos-bugs.md get the same verdict in each of APPLICATION_ROUNDS rounds, and on real etcd. */
+/** The applications of docs/guides/etcd-application.md get the same verdict in each of APPLICATION_ROUNDS rounds, and on real etcd. */
 import { describe, it, vi } from 'vitest';
 import { getsItsVerdict, twins } from '../support/chaos-applications.ts';
 import { realProgram } from '../support/real-etcd.ts';

@@ -1,4 +1,4 @@
-/** One application of docs/guides/chaos-bugs.md, and the guide itself. chaos-applications.deep.test.ts runs all of them. */
+/** One application of docs/guides/etcd-application.md, and the guide itself. chaos-applications.deep.test.ts runs all of them. */
 import { readFileSync } from 'node:fs';
 import { it } from 'vitest';
 import { runPage } from '../manual/run-page.ts';
@@ -13,4 +13,4 @@ it.concurrent.for(twins.filter(({ name }) => name === 'two-holders'))(
   (twin, context) => getsItsVerdict(twin, { etcd: 'bundled', tap: 'auto' }, context),
 );
 
-it('the guide does what it shows', () => runPage('docs/guides/chaos-bugs.md'));
+it('the guide does what it shows', () => runPage('docs/guides/etcd-application.md'));
