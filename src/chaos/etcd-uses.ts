@@ -38,22 +38,49 @@ export function mayHoldLease(use: GroupUse): boolean {
   return use.ttls.length > 0 || mayUse(use, 'lock') || mayUse(use, 'election');
 }
 
-/** Returns what the trials wait for, or undefined if the run has no application beside etcd. */
-export function awaitedEtcdOf(topology: Topology): AwaitedEtcd | undefined {
-  const uses = runningUses(topology);
+/**
+ * Returns what the trials wait for, or undefined if the run has no application beside etcd. `first` is the run without
+ * faults, and `topology` also has what later runs have shown.
+ */
+export function awaitedEtcdOf(first: Topology, topology = first): AwaitedEtcd | undefined {
+  const uses = runningUses(first);
+  const calling = uses.length > 0 ? uses : runningUses(topology);
   if (topology.etcdUses === undefined || topology.participants.every(isEtcd)) return undefined;
-  const hasCalled = (name: string) => uses.some(({ process, hasResponse }) => process === name && hasResponse);
+  const hasCalled = (name: string) => calling.some(({ process, hasResponse }) => process === name && hasResponse);
   // A load balancer may choose another instance in the next run.
   const callers = topology.participants
     .filter(({ name }) => hasCalled(name))
     .map((caller) =>
       peersIn(topology, groupOf(caller)).every(({ name }) => hasCalled(name)) ? caller.name : caller.entry,
     );
+  const lateWatchers = lateUses(first, topology, ({ features }) => features.includes('watch'));
+  const lateHolders = lateUses(first, topology, ({ ttls }) => ttls.length > 0).filter(
+    ({ features, leases }) => features.includes('renewal') || leases.open > 0,
+  );
+  const holders = uses.filter(({ leases }) => leases.renewed > 0).length + independentCount(lateHolders);
   return {
     callers: [...new Set(callers)],
-    watchers: uses.filter(({ watches }) => watches.lasting > 0).length,
-    leaseHolders: uses.filter(({ leases }) => leases.renewed > 0).length,
+    watchers: uses.filter(({ watches }) => watches.lasting > 0).length + independentCount(lateWatchers),
+    leaseHolders: Math.max(holders, Math.min(1, lateHolders.length)),
   };
+}
+
+/** Returns the uses that have something which their whole group lacked in the first run, as after a warm-up. */
+function lateUses(
+  first: Topology,
+  topology: Topology,
+  has: (use: Omit<GroupUse, 'group'>) => boolean,
+): readonly EtcdUse[] {
+  const early = groupUses(first)
+    .filter(has)
+    .flatMap(({ group }) => peersIn(first, group));
+  return runningUses(topology).filter((use) => has(use) && !early.some(({ name }) => name === use.process));
+}
+
+/** Counts the processes that do not compete for a lock. The others may get a watch or a lease only through a fault. */
+function independentCount(uses: readonly EtcdUse[]): number {
+  const independent = uses.filter(({ features }) => !features.includes('lock') && !features.includes('election'));
+  return new Set(independent.map(({ process }) => process)).size;
 }
 
 /** Returns the uses of a later run that have a new group or feature. TTLs count only if none was known. */

@@ -126,7 +126,10 @@ function cautiousLab({ lab, note }: Search): Lab {
   };
 }
 
-function listenerOf({ request, lab, baseline, selection, note }: Search, saved: SavedFindings): EngineListener {
+function listenerOf(
+  { request, lab, baseline, topology: first, selection, note }: Search,
+  saved: SavedFindings,
+): EngineListener {
   const { scenario } = request.subject;
   const write = (failure: Failure, phase: Phase) =>
     writeFinding(failure, phase, {
@@ -146,9 +149,7 @@ function listenerOf({ request, lab, baseline, selection, note }: Search, saved: 
       }
     },
     learned(topology) {
-      // Later trials also wait for a process whose first call came after the run without faults.
-      if (!baseline.result.topology?.etcdUses?.length)
-        lab.subject = { ...lab.subject, awaitEtcd: awaitedEtcdOf(topology) };
+      lab.subject = { ...lab.subject, awaitEtcd: awaitedEtcdOf(first, topology) };
       if (lab.slots.jobs !== 1) runInTurn(sharedServers(topology, scenario.explore), lab, note);
     },
     sighted(failure, phase) {

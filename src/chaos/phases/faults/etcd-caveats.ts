@@ -1,14 +1,14 @@
 /** Says what the trials of etcd's clients could not test, and what they have tolerated. Pure. */
 import { formatMs } from '../../../faults/model/words.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
-import { type GroupUse, groupUses, mayHoldLease, mayUse, watchEventsCount } from '../../etcd-uses.ts';
+import { type GroupUse, groupUses, mayHoldLease, watchEventsCount } from '../../etcd-uses.ts';
 import type { ScenarioResult } from '../../result/result.ts';
 import { longOutageMs } from '../../runner/probes/fairness.ts';
 import { comebackMs } from '../../runner/probes/probe-tally.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import type { Topology } from '../../topology.ts';
 import type { FaultEntry } from './batches.ts';
-import { expiryDelayMs, leaseOutageMs, scratchKeyOf, ttlLimits } from './etcd-trials.ts';
+import { expiryDelayMs, leaseOutageMs, ttlLimits } from './etcd-trials.ts';
 import { trialWords } from './trial.ts';
 
 export function etcdCaveats(
@@ -17,16 +17,25 @@ export function etcdCaveats(
   entries: readonly FaultEntry[],
 ): readonly string[] {
   const uses = groupUses(topology);
-  const lacksKey = scratchKeyOf(topology) === null && uses.some((use) => mayUse(use, 'watch'));
   return [
     ...uses.filter(mayHoldLease).flatMap((use) => ttlCaveat(use, explore.holdMs) ?? []),
-    ...(lacksKey ? ['the application reads or watches all keys, so the search wrote none before its compactions'] : []),
     ...entries
       .filter(hadNoEvent)
       .map(
         ({ trial }) =>
           `no watched key changed during "${trialWords(trial)}", so a missed event goes unnoticed: add a process or a probe that writes one`,
       ),
+  ];
+}
+
+/** Without a write during the cut, a compaction removes no revision that a watch needs. */
+export function etcdDoubts({ load }: Scenario, entries: readonly FaultEntry[]): readonly string[] {
+  const lacksKey = entries.some(({ trial }) =>
+    trial.some(({ meanwhile }) => meanwhile?.compacts && meanwhile.key === null),
+  );
+  if (!lacksKey || load.type === 'plan') return [];
+  return [
+    'no watch was tested against a compaction, because the application reads or watches all keys, so the search wrote none: if it tolerates foreign keys, use the default load; otherwise add compact to explore.except',
   ];
 }
 

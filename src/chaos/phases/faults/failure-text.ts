@@ -12,9 +12,19 @@ export function failureText(failed: Failed, scenario: Scenario): FailureText {
   return {
     name: symptom.subject,
     title: `${symptom.says} ${trialSentence(trial)}${takesBackData(trial) ? ' (this takes back data on purpose)' : ''}`,
-    hint: silenceHint(failed) ?? needsHint(failed, scenario) ?? slownessHint(failed, scenario),
+    hint: scratchHint(failed) ?? silenceHint(failed) ?? needsHint(failed, scenario) ?? slownessHint(failed, scenario),
     takesBackData: takesBackData(trial),
   };
+}
+
+/** The search chooses its key by the ranges of earlier runs, and a process may open a wider one later. */
+function scratchHint({ trial, ran }: Failed): string | undefined {
+  const covered = ran.result.topology?.etcdUses?.flatMap(({ coveredKeys }) => coveredKeys) ?? [];
+  const key = covered.find((one) => trial.some(({ before, meanwhile }) => (before ?? meanwhile)?.key === one));
+  return (
+    key &&
+    `the search's own key ${key} has reached the application. If that is the cause, this is not a bug: let the ready check wait until all watches are open`
+  );
 }
 
 /** A silent connection causes no error that a finding could quote. */

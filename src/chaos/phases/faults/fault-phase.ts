@@ -9,7 +9,7 @@ import { holdOf, judgesInTheEnd } from '../../search/timing.ts';
 import type { Topology } from '../../topology.ts';
 import { type Batching, batchOf, type FaultEntry, isLong } from './batches.ts';
 import { type Candidate, candidatesOf, isolationsOf, samples, termsOf } from './candidates.ts';
-import { etcdCaveats, slowReconnects } from './etcd-caveats.ts';
+import { etcdCaveats, etcdDoubts, slowReconnects } from './etcd-caveats.ts';
 import { type EtcdTrial, etcdTrials } from './etcd-trials.ts';
 import { planOf, sequenceOf } from './plan.ts';
 import { faultShrinking } from './shrinking.ts';
@@ -111,6 +111,7 @@ export class FaultPhase implements BatchPhase<TrialFault> {
 
   limits(entries: readonly FaultEntry[]): Limits {
     return {
+      doubts: etcdDoubts(this.#options.scenario, entries),
       caveats: [...etcdCaveats(this.#options.scenario, this.#topology, entries), ...this.#slowReconnects.values()],
     };
   }

@@ -77,6 +77,14 @@ it.each([
   );
 });
 
+it.each([
+  ['load: false', 1],
+  ['cluster: { members: 3 }', 0],
+])('without a scratch key, "%s" leaves %i doubts', async (text, count) => {
+  const { phase, urgent } = await planned({ features: ['watch'], coveredKeys: scratchKeys }, text);
+  expect(phase.limits(urgent).doubts ?? []).toHaveLength(count);
+});
+
 it('plans the same faults whether or not a connection is still open', () => {
   const closed = { ...shop, calls: shop.calls.map((open) => ({ ...open, connections: 0 })) };
   expect(candidatesOf(closed)).toEqual(candidatesOf(shop));
