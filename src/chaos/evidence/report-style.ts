@@ -71,6 +71,7 @@ table{width:100%;border-collapse:collapse;font-size:.93rem}
 td.name{min-width:9rem}
 th,td{padding:.4rem .9rem .4rem 0;text-align:left;vertical-align:top;border-bottom:1px solid var(--line)}
 th{color:var(--soft);font-weight:500;font-size:.8rem}
+thead th{overflow-wrap:normal}
 td.time{white-space:nowrap;font-variant-numeric:tabular-nums;color:var(--soft)}
 dl{margin:0}dt .note{font-weight:400}dt{margin-top:.9rem;font-weight:650}dd{margin:.1rem 0 0}
 @media (max-width:40rem){:root{--label:4.6rem}body{padding:1.5rem 1rem 3rem}h1{font-size:1.45rem}h2{margin-top:2.25rem}
