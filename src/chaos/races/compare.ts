@@ -23,55 +23,86 @@ interface Excess {
   readonly overlapping: string;
 }
 
+/** The writes to one table, key or URL. */
+interface TargetWrites {
+  readonly target: string;
+  readonly writes: readonly RunWrite[];
+  readonly usual: Controls;
+}
+
 /** Returns null if some order of the runs explains what they have left. */
 export function compareRace(
   controls: readonly PairRecord[],
   pair: PairRecord,
   answers: Answers,
-  roleOf = roleByName,
 ): RaceDifference | null {
-  const [doubled, lost]: readonly [Excess[], Excess[]] = [[], []];
-  const expiring = withExpiries(pair.writes);
-  for (const writes of groupBy(expiring, ({ server, target }) => `${server} ${target}`).values()) {
-    const [first] = writes;
-    if (first === undefined) continue;
-    const { target } = first;
-    const usual = controls.map((control) => control.writes.filter((write) => isSameTarget(write, first)));
-    const isForwarded = first.store === 'http' && pair.writes.some(({ caller }) => caller === first.server);
-    const compared = writes.filter(
-      (write) =>
-        answers.require.includes(target) || !(isForwarded || write.expires || isIncidental(roleOf(write, true))),
-    );
-    // What few controls write comes from an error log or a timer. Half are enough, because the two orders can differ.
-    if (
-      compared.length === 0 ||
-      answers.accept.includes(target) ||
-      2 * usual.filter(({ length }) => length > 0).length < usual.length
-    )
-      continue;
-    if (!answers.mayRepeat.includes(target)) doubled.push(...excessIn(target, compared, usual));
-    if (!answers.mayLose.includes(target)) lost.push(...equalValuesIn(target, compared, usual));
-  }
+  const compared = withoutExcused(regularWrites(controls, pair, answers), answers);
+  const unanswered = (answer: 'mayRepeat' | 'mayLose') =>
+    compared.filter(({ target }) => ![...answers.accept, ...answers[answer]].includes(target));
+  const doubled = unanswered('mayRepeat').flatMap(excessIn);
+  const lost = unanswered('mayLose').flatMap(equalValuesIn);
   const successesMax = Math.max(...controls.map(({ successes }) => successes));
   const excesses = [...doubled, ...lost];
-  const isIntended = pair.writes.some(
-    ({ target }) =>
-      [...answers.accept, ...answers.mayRepeat].includes(target) &&
-      controls.every((control) => rowsOf(control.writes, target) < rowsOf(pair.writes, target)),
-  );
+  // Without an unanswered excess, any excess is an answered one, which explains a further success.
+  const isIntended =
+    compared.flatMap(excessIn).length > 0 || (compared.length > 0 && unanswered('mayRepeat').length === 0);
   if (excesses.length === 0 && (pair.successes <= successesMax || isIntended)) return null;
   const shown = excesses.slice(0, shownMax);
   return {
     code: doubled.length === 0 && lost.length > 0 ? 'lost-update' : 'done-twice',
-    targets: [...new Set(excesses.map(({ target }) => target))],
+    targets: targetsOf(excesses),
     inRow: [successText(successesMax), ...shown.map(({ inRow }) => inRow)].join(', '),
     overlapping: [successText(pair.successes), ...shown.map(({ overlapping }) => overlapping)].join(', '),
+    ...(excesses.length === 0 && compared.length > 0 && { mayRepeat: targetsOf(unanswered('mayRepeat')) }),
   };
+}
+
+/** Returns the targets that differ if all are required. */
+export function excusedTargets(controls: readonly PairRecord[], pair: PairRecord, answers: Answers): readonly string[] {
+  const require = targetsOf(regularWrites(controls, pair, answers));
+  return compareRace(controls, pair, { ...answers, require })?.targets ?? [];
+}
+
+function targetsOf(items: readonly { readonly target: string }[]): readonly string[] {
+  return [...new Set(items.map(({ target }) => target))];
+}
+
+function regularWrites(
+  controls: readonly PairRecord[],
+  pair: PairRecord,
+  { require }: Answers,
+): readonly TargetWrites[] {
+  const groups = groupBy(withExpiries(pair.writes), ({ server, target }) => `${server} ${target}`);
+  return [...groups.values()].flatMap((writes) => {
+    const [first] = writes;
+    if (first === undefined) return [];
+    const { target } = first;
+    const usual = controls.map((control) => control.writes.filter((write) => isSameTarget(write, first)));
+    const isForwarded = first.store === 'http' && pair.writes.some(({ caller }) => caller === first.server);
+    // What few controls write comes from an error log or a timer. Half are enough, because the two orders can differ.
+    const isRare = 2 * usual.filter(({ length }) => length > 0).length < usual.length;
+    return isRare || (isForwarded && !require.includes(target)) ? [] : { target, writes, usual };
+  });
+}
+
+/** Leaves out bookkeeping, keys that expire, and times. If the action writes nothing else, those are its data. */
+function withoutExcused(all: readonly TargetWrites[], { require }: Answers): readonly TargetWrites[] {
+  const remaining = all
+    .map((one) => (require.includes(one.target) ? one : { ...one, writes: one.writes.flatMap(unexcusedPart) }))
+    .filter(({ writes }) => writes.some(({ verb }) => verb !== 'opaque'));
+  return remaining.length > 0 ? remaining : all;
+}
+
+function unexcusedPart(write: RunWrite): readonly RunWrite[] {
+  const { verb, isRelative, expires, columnValues: all = [] } = write;
+  const columnValues = all.filter(([, , isTime]) => !isTime);
+  const setsOnlyTimes = verb === 'update' && !isRelative && all.length > 0 && columnValues.length === 0;
+  return expires || setsOnlyTimes || isIncidental(roleByName(write, true)) ? [] : [{ ...write, columnValues }];
 }
 
 type Controls = readonly (readonly RunWrite[])[];
 
-function excessIn(target: string, writes: readonly RunWrite[], controls: Controls): readonly Excess[] {
+function excessIn({ target, writes, usual: controls }: TargetWrites): readonly Excess[] {
   // A debit that is put back is a second relative update, with a value that no control has.
   const known = new Set(controls.flat().map(({ value }) => value));
   const relative = (all: readonly RunWrite[]): readonly RunWrite[] =>
@@ -111,7 +142,7 @@ function rowsOf(all: readonly RunWrite[], target: string): number {
 }
 
 /** A refused run writes fewer values, and a retried one writes as many different ones as the controls. */
-function equalValuesIn(target: string, writes: readonly RunWrite[], controls: Controls): readonly Excess[] {
+function equalValuesIn({ target, writes, usual: controls }: TargetWrites): readonly Excess[] {
   const byColumn = (all: readonly RunWrite[]) =>
     groupBy(
       all.flatMap(({ columnValues = [] }) => columnValues),

@@ -36,6 +36,8 @@ export function interleavingOf({ before, during, after }: Periods, target: strin
     connection !== held.connection && during.some((call) => call.connection === connection) ? 'second' : 'first';
   // On a shared connection, the calls after the release are taken to keep the order of the runs.
   const isShared = during.some(({ connection }) => connection === held.connection);
+  const writes = during.filter((call) => call.executed ?? call.committed);
+  const staling = writes.some(isShown) ? undefined : writes[0];
   return [
     ...earlier
       .slice(stale ? earlier.indexOf(stale) : 0)
@@ -43,7 +45,7 @@ export function interleavingOf({ before, during, after }: Periods, target: strin
       .slice(0, callsMax)
       .map((call) => rowOf('first', call, call === stale ? '  ← becomes stale' : '')),
     { run: 'first', text: '… held' },
-    ...withoutRepetitions(during.filter(isShown))
+    ...withoutRepetitions(during.filter((call) => isShown(call) || call === staling))
       .slice(0, callsMax)
       .map((call) => rowOf('second', call)),
     ...(isRequestHeld ? [rowOf('first', held)] : []),

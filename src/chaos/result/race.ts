@@ -9,6 +9,8 @@ export interface RaceDifference {
   /** What the runs leave in each case, in words. */
   readonly inRow: string;
   readonly overlapping: string;
+  /** If only the number of successes differs: the targets for which this answer allows that. */
+  readonly mayRepeat?: readonly string[];
 }
 
 export interface Race extends RaceDifference {

@@ -12,7 +12,7 @@ import { reportStyle } from '../evidence/report-style.ts';
 import { raceLines } from '../result/race.ts';
 import type { Question } from '../result/write-comparison.ts';
 import { comparisonLines, questionLines } from '../result/write-comparison.ts';
-import { answersLine } from '../scenario/answers.ts';
+import { answersFlags, answersLine } from '../scenario/answers.ts';
 import { actionPhrase } from '../scenario/from-commands.ts';
 import { callGrid, commitLines } from './call-trials.ts';
 import { type Exploration, type Finding, rateText, type TrialResult, trialMarks } from './result.ts';
@@ -123,6 +123,7 @@ function causeLines({
   const width = Math.max(0, ...log.map(({ name }) => name.length));
   return [
     ...(race === undefined ? [] : raceLines(race)),
+    ...(race?.mayRepeat ? [`if both may succeed: ${answersFlags({ mayRepeat: race.mayRepeat })}`] : []),
     ...(writes === undefined ? [] : comparisonLines(writes)),
     ...(accept === undefined || writes?.isOwnData ? [] : [`if that is intended: ${accept}`]),
     ...(response === undefined || detail.endsWith(`: ${response}`) ? [] : [`response: ${response}`]),

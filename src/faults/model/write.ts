@@ -21,8 +21,8 @@ export interface Write {
   readonly key?: Digest;
   /** Identifies what is stored or sent. In SQL, timestamps are left out. */
   readonly value?: Digest;
-  /** Each stored value that is neither a time nor relative, by its column. Present only while races are tested. */
-  readonly columnValues?: readonly (readonly [column: string, value: Digest])[];
+  /** Each stored value that is not relative, by its column, and whether it looks like a time. Present only while races are tested. */
+  readonly columnValues?: readonly (readonly [column: string, value: Digest, isTime?: true])[];
   /** The value or the row depends on stored data, as with `x = x - 1`, `INCR` or `limit 1`, so a repetition changes more. */
   readonly isRelative?: true;
   /** The columns that an SQL `update` or upsert assigns, sorted. */

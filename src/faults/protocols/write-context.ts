@@ -38,8 +38,12 @@ export class WriteContext {
     columns: () => readonly (readonly [name: string, parts: readonly string[]])[],
   ): Pick<Write, 'columnValues'> {
     if (!this.comparesColumns) return {};
-    const compared = columns().filter(([, parts]) => !parts.some((part) => time.test(part)));
-    return { columnValues: compared.map(([name, parts]) => [this.name(name), this.digest(parts)]) };
+    return {
+      columnValues: columns().map(([name, parts]) => {
+        const column = [this.name(name), this.digest(parts)] as const;
+        return parts.some((part) => time.test(part)) ? [...column, true] : column;
+      }),
+    };
   }
 
   /** Returns the ids of actions that occur in these values, after the `known` ones. */

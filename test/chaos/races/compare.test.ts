@@ -16,6 +16,8 @@ const total = (value: string) =>
       ['name', 'a'],
     ],
   });
+const cached = (value: string) => write('put', 'stock', { store: 'redis', expires: true, columnValues: [['', value]] });
+const timed = (value: string) => write('update', 'wallets', { columnValues: [['n', value, true]] });
 const move = (value: string) => write('update', 'funds', { isRelative: true, value });
 
 function verdictOf(controls: readonly Pair[], overlapped: Pair, answers: Partial<Answers> = {}): string {
@@ -29,6 +31,11 @@ it.each<[string, string, Pair, Pair]>([
   ['done-twice', 'a success more', [1, total('1')], [2, total('1'), total('1')]],
   ['done-twice', 'a debit more', [2, move('-1')], [2, move('-1'), move('-1')]],
   ['lost-update', 'equal values', [2, total('1'), total('2')], [2, total('3'), total('3')]],
+  ['done-twice', 'the only write, in a log', [2, log], [2, log, log]],
+  ['lost-update', 'the only write, with a TTL', [2, cached('1'), cached('2')], [2, cached('3'), cached('3')]],
+  ['lost-update', 'the only write, like a time', [2, timed('1'), timed('2')], [2, timed('3'), timed('3')]],
+  ['none', 'a cache', [2, user, cached('1'), cached('2')], [2, user, cached('3'), cached('3')]],
+  ['none', 'equal times', [2, user, timed('1'), timed('2')], [2, user, timed('3'), timed('3')]],
   ['none', 'a refused run', [2, total('1'), total('2')], [1, total('3')]],
   ['none', 'a retried run', [2, total('1'), total('2')], [2, total('3'), total('3'), total('4')]],
   ['none', 'a row that is deleted again', [1, user], [1, user, user, write('delete', 'users')]],
@@ -63,5 +70,8 @@ it('accepts what any control has', () => {
 it('follows the answers', () => {
   expect(verdictOf([[1, user]], [2, user, user], { mayRepeat: ['users'] })).toBe('none');
   expect(verdictOf([[2, total('1'), total('2')]], [2, total('3'), total('3')], { mayLose: ['totals'] })).toBe('none');
-  expect(verdictOf([[2, log]], [2, log, log], { require: ['audit_log'] })).toBe('done-twice');
+  const gone = write('delete', 'items');
+  expect(verdictOf([[1, gone]], [2, gone], { mayRepeat: ['items'] })).toBe('none');
+  expect(verdictOf([[1, gone, user]], [2, gone, user], { mayRepeat: ['items'] })).toBe('done-twice');
+  expect(verdictOf([[2, user, log]], [2, user, log, log], { require: ['audit_log'] })).toBe('done-twice');
 });

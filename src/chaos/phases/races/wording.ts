@@ -23,7 +23,7 @@ export const raceWording: Wording<RaceMove> = {
 
   explain: ({ symptom, trial }) => ({
     name: 'race',
-    title: `${symptom.says} ${trial.map(clauseOf).at(-1) ?? 'nothing overlaps'}`,
+    title: `${symptom.race?.code === 'done-twice' && trial.some(isMixed) ? 'more is done than in either order when' : symptom.says} ${trial.map(clauseOf).at(-1) ?? 'nothing overlaps'}`,
     hint: trial.some(({ overlap }) => overlap.stallMs !== null) ? stallHint : undefined,
     takesBackData: false,
   }),
@@ -35,6 +35,10 @@ export const raceWording: Wording<RaceMove> = {
     return progress(entries) + (skipped === 0 ? '' : `, ${skipped} skipped`);
   },
 };
+
+function isMixed({ action, overlap }: RaceMove): boolean {
+  return overlap.action !== action;
+}
 
 function progress(entries: readonly Entry<RaceMove>[]): string {
   return `${entries.filter((entry) => isTried(entry) || entry.state === 'running').length} of ${counted(entries.length, 'overlap')} tried`;

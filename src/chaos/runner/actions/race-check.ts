@@ -6,9 +6,7 @@ import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import { success } from '../../../faults/model/tools.ts';
 import { commandCaller } from '../../../supervisor/participant.ts';
 import type { AttemptResult } from '../../../supervisor/ready/check.ts';
-import type { RoleOf } from '../../atomic/default-answers.ts';
-import { defaultsLine } from '../../atomic/words.ts';
-import { compareRace } from '../../races/compare.ts';
+import { compareRace, excusedTargets } from '../../races/compare.ts';
 import { interleavingOf } from '../../races/interleaving.ts';
 import { raceTitles } from '../../result/race.ts';
 import type { CheckReport } from '../../result/result.ts';
@@ -60,14 +58,14 @@ export class RaceCheck {
       miss,
       periods,
     } = ran.value;
-    const compare = (roleOf?: RoleOf) => compareRace(this.#controls, ran.value, this.#answers, roleOf);
+    const compare = () => compareRace(this.#controls, ran.value, this.#answers);
     const violation = first.hang ?? second.hang ?? (this.#isExpected ? await this.#unmetAfter(ran.value) : null);
     const isSuspect = violation === null && miss === null && compare() !== null;
     const added =
       isSuspect && this.#controls.length === firstControls ? await this.#addControls(laterControls) : success;
     if (!added.ok) return added;
     const difference = isSuspect ? compare() : null;
-    const excused = difference === null ? (compare(() => null)?.targets ?? []) : [];
+    const excused = difference === null ? excusedTargets(this.#controls, ran.value, this.#answers) : [];
     const hasError = ({ results }: PairRun): boolean => results.some(({ attempt }) => isServerError(attempt));
     return ok({
       reported: `the first run ${briefOutcome(first.attempt)}, and the second ${briefOutcome(second.attempt)}`,
@@ -89,7 +87,11 @@ export class RaceCheck {
         ...(difference === null && hasError(ran.value) && !this.#controls.some(hasError)
           ? ['an overlapping run has got a server error, but the data is intact']
           : []),
-        ...(excused.length === 0 ? [] : [defaultsLine(excused)]),
+        ...(excused.length === 0
+          ? []
+          : [
+              `differences in ${excused.join(', ')} were taken for bookkeeping, times or keys that expire: require those that matter`,
+            ]),
       ],
     });
   }

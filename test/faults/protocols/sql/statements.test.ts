@@ -93,7 +93,8 @@ it('a select into a variable of MySQL is a read', () => {
 });
 
 it('hashes each column by itself, except times and relative values', () => {
-  const valuesOf = (sql: string, ...parameters: string[]) => read(sql, parameters).change?.fields.columnValues;
+  const valuesOf = (sql: string, ...parameters: string[]) =>
+    read(sql, parameters).change?.fields.columnValues?.filter(([, , isTime]) => !isTime);
   const update = "update a set n = $1, m = m + 1, t = $2, u = '2026-01-02 03:04:05'";
   expect(valuesOf(update, '7', '1790000000')).toEqual(valuesOf('insert into a ("n") values (7)'));
   expect(valuesOf(update, '8', '1790000000')).not.toEqual(valuesOf('insert into a ("n") values (7)'));
