@@ -24,8 +24,6 @@ const processKinds: readonly CheckKind[] = ['application', 'process', 'assertion
 /** A cause names no more faults than this: the latest ones. */
 const faultsMax = 5;
 const responseLengthMax = 300;
-/** The start of a fault is known only in whole milliseconds. */
-const roundingMs = 2;
 
 /**
  * Returns the steps and checks that have not passed, with the likeliest cause first. Failures precede inconclusive
@@ -55,7 +53,7 @@ function stepCause({ text, line, outcome, detail, when, startMs, endMs }: StepRe
 }
 
 /** Returns the lines below a cause: the faults around it, and the failed response unless its detail has that. */
-export function causeNotes(cause: Cause, result: Pick<ScenarioResult, 'faults' | 'steps'>): readonly string[] {
+export function causeNotes(cause: Cause, result: Pick<ScenarioResult, 'faults'>): readonly string[] {
   const response = cause.failure?.body?.trim() ? responseText(cause.failure) : undefined;
   const isNew = response !== undefined && !cause.detail.includes(cause.failure?.body?.trim() ?? '');
   return [...faultsAround(cause, { faults: writtenFaults(result) }), ...(isNew ? [`response: ${response}`] : [])];
@@ -68,17 +66,11 @@ export function responseText(failure: Cause['failure']): string | undefined {
 }
 
 /** Joins the faults that a step with the target `all` has injected, one for each process. */
-function writtenFaults({ faults = [], steps }: Pick<ScenarioResult, 'faults' | 'steps'>): readonly FaultPeriod[] {
-  const stepOf = ({ type, fromMs }: FaultPeriod) => {
-    const step = steps.findLast(
-      ({ text, startMs }) => text.startsWith(`fault ${type} `) && startMs <= fromMs + roundingMs,
-    );
-    return step?.text.split(' ').includes('all') && fromMs <= step.endMs ? step : undefined;
-  };
-  return [...groupBy(faults, (fault) => stepOf(fault) ?? fault)].flatMap(([source, parts]) =>
+function writtenFaults({ faults = [] }: Pick<ScenarioResult, 'faults'>): readonly FaultPeriod[] {
+  return [...groupBy(faults, (fault) => fault.partOf?.id ?? fault).values()].flatMap((parts) =>
     parts.slice(0, 1).map((first) => ({
       ...first,
-      command: 'command' in source ? source.command : source.text.replace('fault ', ''),
+      command: first.partOf?.command ?? first.command,
       toMs: Math.max(...parts.map(({ toMs }) => toMs)),
     })),
   );

@@ -82,6 +82,8 @@ export interface FaultPeriod extends Span {
   readonly command: string;
   /** What it did, for people. */
   readonly text: string;
+  /** Present if a step with the target `all` has injected it. The faults of one such step have one `id`. */
+  readonly partOf?: { readonly id: number; readonly command: string };
 }
 
 /** A probe, and the time in which it ran. */

@@ -17,6 +17,7 @@ export class FaultWatch {
   readonly #faults = new Map<string, Watched>();
   /** Those of active faults have no end yet. */
   readonly #periods = new Map<string, Omit<FaultPeriod, 'toMs'> & { toMs?: number }>();
+  readonly #wholes = new Set<NonNullable<FaultPeriod['partOf']>>();
   readonly #clock: Clock;
   readonly #leave: () => void;
 
@@ -30,7 +31,14 @@ export class FaultWatch {
       }
       if (event.type === 'fault-injected') {
         const { id, type, command, text, injectedMs } = event.fault;
-        this.#periods.set(id, { type, command, text, fromMs: fromUnixMs(injectedMs, this.#clock) });
+        const partOf = [...this.#wholes].findLast((whole) => whole.command.startsWith(`${type} `));
+        this.#periods.set(id, {
+          type,
+          command,
+          text,
+          ...(partOf && { partOf }),
+          fromMs: fromUnixMs(injectedMs, this.#clock),
+        });
       }
       if (event.type === 'fault-healed') {
         const period = this.#periods.get(event.id);
@@ -38,6 +46,13 @@ export class FaultWatch {
         this.#of(event.id).healed.resolve();
       }
     });
+  }
+
+  /** Marks the faults that `inject` causes as parts of one command, such as `kill all`. */
+  asOne<T>(command: string, inject: () => Promise<T>): Promise<T> {
+    const whole = { id: this.#periods.size, command };
+    this.#wholes.add(whole);
+    return inject().finally(() => this.#wholes.delete(whole));
   }
 
   /** All faults so far, also those that commands have injected. Active ones last until now. */

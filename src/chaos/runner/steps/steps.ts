@@ -176,7 +176,10 @@ export class StepRunner {
       await (isInjection(task.command) ? this.#rechecks.beforeFault() : this.#rechecks.beforeHeal());
     const { text, name, line, expect } = step;
     this.#rechecks.replace(expect);
-    const done = await this.#do(task);
+    const isOnAll = task.type === 'fault' && text.split(' ').includes('all');
+    const done = await (isOnAll
+      ? this.#context.faults.asOne(text.replace('fault ', ''), () => this.#do(task))
+      : this.#do(task));
     const endMs = done.healsMs ?? this.#clock.monotonicMs() + expectWithinMs;
     const answers = done.outcome === 'passed' ? await checkAnswers(expect, this.#context, endMs) : [];
     if (this.#context.interrupted.aborted) return;
