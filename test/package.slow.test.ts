@@ -24,7 +24,8 @@ describe('the package', () => {
     const pages = files.filter((file) => file.endsWith('.md'));
     expect(pages).toContain('README.md');
     const missing = pages.flatMap((page) => {
-      const links = readFileSync(join(root, page), 'utf8').matchAll(/\]\((?!\w+:)([^)#]+)(?:#[^)]*)?\)/g);
+      const prose = readFileSync(join(root, page), 'utf8').replace(/^```.*?^```$/gms, '');
+      const links = prose.matchAll(/\]\((?!\w+:)([^)#]+)(?:#[^)]*)?\)/g);
       return [...links].flatMap(([, link = '']) => {
         const target = posix.join(posix.dirname(page), link);
         const isThere = files.some((file) => file === target || file.startsWith(`${target}/`));

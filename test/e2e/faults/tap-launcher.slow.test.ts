@@ -82,7 +82,9 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
       '-o',
       program,
       source,
-      ...['addresses', 'relay', 'calls', 'filter', 'cuts', 'callers', 'sockets'].map((part) => source.replace('tap.c', `tap-${part}.c`)),
+      ...['addresses', 'relay', 'calls', 'filter', 'cuts', 'callers', 'sockets'].map((part) =>
+        source.replace('tap.c', `tap-${part}.c`),
+      ),
     ]);
     await execa('cc', [
       ...strict,

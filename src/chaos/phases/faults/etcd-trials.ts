@@ -111,6 +111,6 @@ export function leaseOutageMs(ttlMs: number): number {
 }
 
 /** Returns a key that no process reads or watches, or null. */
-export function scratchKeyOf({ etcdUses = [] }: Topology): string | null {
+function scratchKeyOf({ etcdUses = [] }: Topology): string | null {
   return scratchKeys.find((key) => !etcdUses.some(({ coveredKeys }) => coveredKeys.includes(key))) ?? null;
 }

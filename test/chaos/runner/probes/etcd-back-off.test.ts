@@ -17,30 +17,33 @@ it.each([
   { awaitsEtcd: true, outageMs: 30_000, lateMs: 35_000, isExcused: false },
   { awaitsEtcd: true, outageMs: 6_000, lateMs: 11_000, isExcused: false },
   { awaitsEtcd: false, outageMs: 30_000, lateMs: 11_000, isExcused: false },
-])("allows for a client's back-off after a long outage of etcd: %j", ({ awaitsEtcd, outageMs, lateMs, isExcused }) => {
-  const clock = new ManualClock();
-  let emit = (_event: object) => {};
-  const observer = {
-    observation: () => ({ processes: [] }),
-    subscribe: () => () => {},
-    follow(listener: typeof emit) {
-      emit = listener;
-      return () => {};
-    },
-  };
-  const run = {
-    observer,
-    participants: [liveMember('etcd1')],
-    supervisor: { processes: [] },
-    faults: { faults: () => [] },
-  } as unknown as ObservedRun;
-  const { excuse } = followFaults(probe, { run, isFair: true, awaitsEtcd, clock }, new AbortController().signal);
-  emit({
-    type: 'fault-injected',
-    fault: { id: 'f1', injection, targets: ['etcd1'], links: [], injectedMs: clock.now() },
-  });
-  clock.advance(outageMs);
-  emit({ type: 'fault-healed', id: 'f1' });
-  const atMs = clock.monotonicMs() + lateMs;
-  expect(excuse?.weigh({ askedMs: atMs, answeredMs: atMs, result: lateAnswer(0) }) === null).toBe(isExcused);
-});
+])(
+  "allows for a client's back-off after a long outage of etcd: %j",
+  async ({ awaitsEtcd, outageMs, lateMs, isExcused }) => {
+    const clock = new ManualClock();
+    let emit = (_event: object) => {};
+    const observer = {
+      observation: () => ({ processes: [] }),
+      subscribe: () => () => {},
+      follow(listener: typeof emit) {
+        emit = listener;
+        return () => {};
+      },
+    };
+    const run = {
+      observer,
+      participants: [liveMember('etcd1')],
+      supervisor: { processes: [] },
+      faults: { faults: () => [] },
+    } as unknown as ObservedRun;
+    const { excuse } = followFaults(probe, { run, isFair: true, awaitsEtcd, clock }, new AbortController().signal);
+    emit({
+      type: 'fault-injected',
+      fault: { id: 'f1', injection, targets: ['etcd1'], links: [], injectedMs: clock.now() },
+    });
+    await clock.advance(outageMs);
+    emit({ type: 'fault-healed', id: 'f1' });
+    const atMs = clock.monotonicMs() + lateMs;
+    expect(excuse?.weigh({ askedMs: atMs, answeredMs: atMs, result: lateAnswer(0) }) === null).toBe(isExcused);
+  },
+);
