@@ -88,6 +88,7 @@ it('a search tells the violations of expect apart by their words, and not by num
 });
 
 it('drawn searches give no wrong verdict when repairs and damage come late across shared waits', {
+  tags: ['slow'],
   timeout: 120_000,
 }, async () => {
   const commits = [orders, items, notes];
