@@ -38,7 +38,7 @@ static int install_filter(void) {
   /* clang-format on */
   struct sock_fprog program = {sizeof code / sizeof *code, code};
   if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0) fail("no_new_privs");
-  /* This is no sandbox, so the kernel need not slow the process down against speculation. */
+  /* This is not a sandbox, so the kernel need not slow the process down against speculation. */
   unsigned flags = SECCOMP_FILTER_FLAG_NEW_LISTENER | SECCOMP_FILTER_FLAG_SPEC_ALLOW;
   /* From Linux 5.19 on, signals can be kept from interrupting a call that is being answered. Go sends itself many. */
   int listener = syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags | SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, &program);
