@@ -87,7 +87,7 @@ function differencesOf(baseline: Baseline, compared: ComparedRun): readonly Diff
 /** The user's answer, or else the default of the write's role. */
 function hasAnswer(answer: Answer, write: ExpectedWrite, { plan, outboxes }: Baseline): boolean {
   const { target, role, isVital, hasId } = write;
-  if (plan[answer].includes(target) || role === 'session') return true;
+  if (plan[answer].includes(target) || role === 'session' || role === 'read') return true;
   if (role === 'bookkeeping') return !isVital || answer === 'mayRemain' || (answer === 'mayRepeat' && !hasId);
   // A job that is retried goes through its states again.
   return (

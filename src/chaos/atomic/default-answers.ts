@@ -16,6 +16,7 @@ const keyName = new RegExp(`(?:^|_)(?:${nouns}|sess|cached)(?:_|$)`);
 const usageName =
   /(?:^|_)(?:last|current)_?(?:seen|log_?in|sign_in|used|active|activity|access|visit|request|ip)|^(?:views|hits|visits|(?:view|hit|visit|login|sign_in|request|access)s?_count)$/;
 const modificationTime = /^(?:updated|modified)(?:_|$)/;
+const readPath = /^POST .*\/(?:m?search|introspect)$/;
 const queryPath = /_(?:m?search|query|token|introspect|validate|verify|check|quote|lookup|traces|track)$/;
 const jobLibraryKey = /^(?:rq|bull|celery|kombu|unacked|sidekiq|resque|asynq)(?:_|$)/;
 const queueName = /outbox|queue|(?:^|_)(?:jobs?|pending)(?:_|$)/;
@@ -23,15 +24,17 @@ const queueName = /outbox|queue|(?:^|_)(?:jobs?|pending)(?:_|$)/;
 /**
  * - `bookkeeping` may be lost, may be repeated and may remain. It is required if its failure fails the action.
  * - `session` has these answers even then, because a framework saves it after the application's commit.
+ * - `read` is a POST request that is taken to write nothing.
  * - `queue` holds jobs, so a difference that it may explain is a question.
  */
-export type Role = 'bookkeeping' | 'session' | 'queue';
+export type Role = 'bookkeeping' | 'session' | 'read' | 'queue';
 
 /** `isDeferred`: a worker makes the write. */
 export type RoleOf = (write: Write, isDeferred: boolean) => Role | null;
 
 export const roleByName: RoleOf = ({ store, target, verb, columns = [], actionIds = [] }, isDeferred) => {
   if (verb === 'opaque') return null;
+  if (store === 'http' && readPath.test(target)) return 'read';
   const name = snakeCase(target);
   const hasId = actionIds.length > 0;
   const isUsage = (column: string): boolean => usageName.test(column) || modificationTime.test(column);
@@ -48,7 +51,7 @@ export const roleByName: RoleOf = ({ store, target, verb, columns = [], actionId
 };
 
 export function isIncidental(role: Role | null): boolean {
-  return role === 'bookkeeping' || role === 'session';
+  return role !== null && role !== 'queue';
 }
 
 export function snakeCase(name: string): string {

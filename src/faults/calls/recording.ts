@@ -23,7 +23,7 @@ export class WriteRecording {
   /** See `RelayCalls.recordWrites`. */
   constructor(ledger: CallLedger, firstActionId: number, tlsCallers: readonly string[], comparesColumns = false) {
     this.#ledger = ledger;
-    this.#context = new WriteContext(randomBytes(16).toString('hex'), firstActionId, (text) =>
+    this.#context = new WriteContext(randomBytes(16).toString('hex'), firstActionId, Date.now(), (text) =>
       ledger.hideCredentials(text),
     );
     this.#context.comparesColumns = comparesColumns;

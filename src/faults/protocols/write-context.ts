@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { plainText } from '../../base/plain-text.ts';
 import type { Digest, Write } from '../model/write.ts';
+import { jsonFields } from './json-fields.ts';
 import { keyPattern } from './labels.ts';
 import { remember } from './remember.ts';
 
@@ -11,6 +12,8 @@ const actionIdsMax = 16;
 const time =
   /^["']?(?:\d{4}-\d\d-\d\d[ T]\d\d:\d\d[\d:. +Z-]*|20\d{12}|(?:1[6-9]|2[0-4])\d{8}(?:\d{3}){0,3}(?:\.\d+)?)["']?$/;
 const nameCharsMax = 200;
+/** Covers all time zones, and the length of a search. */
+const clockToleranceMs = 86_400_000;
 
 /** All texts are in Latin-1, with one character for each byte. */
 export class WriteContext {
@@ -18,13 +21,16 @@ export class WriteContext {
   comparesColumns = false;
   readonly #salt: string;
   readonly #firstActionId: number;
+  readonly #startedAtMs: number;
   readonly #hideCredentials: (text: string) => string;
   readonly #idempotencyKeys = new Map<Digest, true>();
   #lastTransaction = 0;
 
-  constructor(salt: string, firstActionId: number, hideCredentials: (text: string) => string) {
+  /** `startedAtMs` is a Unix time. */
+  constructor(salt: string, firstActionId: number, startedAtMs: number, hideCredentials: (text: string) => string) {
     this.#salt = salt;
     this.#firstActionId = firstActionId;
+    this.#startedAtMs = startedAtMs;
     this.#hideCredentials = hideCredentials;
   }
 
@@ -33,17 +39,35 @@ export class WriteContext {
     return createHash('sha256').update(this.#salt).update(text, 'latin1').digest('base64url');
   }
 
-  /** Each column comes with the parts of its value. A key of etcd or Redis has one column, without a name. */
+  /**
+   * Each column comes with the parts of its value. A key of etcd or Redis has one column, without a name.
+   * The fields of a JSON document are further columns.
+   */
   columnValues(
     columns: () => readonly (readonly [name: string, parts: readonly string[]])[],
   ): Pick<Write, 'columnValues'> {
     if (!this.comparesColumns) return {};
+    const all = columns().flatMap(([name, parts]) => [
+      [name, parts] as const,
+      ...parts.flatMap(jsonFields).map(([path, value]) => [[name || [], path].flat().join('.'), [value]] as const),
+    ]);
     return {
-      columnValues: columns().map(([name, parts]) => {
+      columnValues: all.map(([name, parts]) => {
         const column = [this.name(name), this.digest(parts)] as const;
         return parts.some((part) => time.test(part)) ? [...column, true] : column;
       }),
     };
+  }
+
+  /** Whether a number is today's time: a Unix time in seconds or a fraction of them, or `YYYYMMDDhhmmss`. */
+  isCurrentTime(text: string): boolean {
+    const digits = /^'?(\d{14}|\d{10}(?:\d{3}){0,3})(?:\.\d+)?'?$/.exec(text)?.[1];
+    if (digits === undefined) return false;
+    const ms =
+      digits.length === 14
+        ? Date.parse(digits.replace(/(....)(..)(..)(..)(..)(..)/, '$1-$2-$3T$4:$5:$6Z'))
+        : Number(digits.slice(0, 10)) * 1000;
+    return Math.abs(ms - this.#startedAtMs) < clockToleranceMs;
   }
 
   /** Returns the ids of actions that occur in these values, after the `known` ones. */

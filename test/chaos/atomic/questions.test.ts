@@ -36,6 +36,7 @@ function verdictOf(baseline: Baseline, calls: readonly Call[], hasSucceeded: boo
 
 const [order, item, job] = [own('insert', 'orders'), own('insert', 'items'), own('insert', 'job')];
 const charge = own('send', 'POST /charges', { store: 'http' });
+const search = own('send', 'POST /indexes/a/search', { store: 'http' });
 const invoice = own('insert', 'invoices', {}, 'worker');
 const status = (value: string, caller = 'web') => own('update', 'orders', { columns: ['status'], value }, caller);
 const funds = write('update', 'accounts', { columns: ['funds'], key: 'me' });
@@ -46,6 +47,7 @@ const commit = unread({ transaction: 1, unchecked: [], commitsUnchecked: true })
 const tls = unread({ server: 'pay', access: 'unknown', unchecked: [{ reason: 'tls', what: 'TLS' }] });
 
 describe.each<[string, string, Call[], Call[], boolean]>([
+  ['atomic', 'a search is repeated', [search, order], [search, search, order], true],
   ['finding', 'a debit is lost', [order, funds], [order], false],
   ['finding', 'a debit is lost without an error', [order, funds], [order], true],
   ['finding', 'a timestamp is lost', [order, usedAt], [order], false],

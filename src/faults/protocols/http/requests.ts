@@ -8,8 +8,8 @@ import { etcdExchange } from './etcd.ts';
 import { Body, type Exchange, type Headers } from './exchange.ts';
 
 const safeMethods = ['GET', 'HEAD', 'OPTIONS', 'TRACE', 'QUERY', 'SEARCH', 'PROPFIND', 'REPORT', 'CONNECT'];
-/** POST requests that by convention only read, fetch an access token, or export telemetry. */
-const readPath = /\/(?:_?m?search|_count|_mget|introspect|oauth2?\/token|v1\/(?:traces|metrics|logs))$/;
+/** The POST requests of Elasticsearch, OAuth and OpenTelemetry that change no data of the application. */
+const readPath = /\/(?:_m?search|_count|_mget|oauth2?\/token|v1\/(?:traces|metrics|logs))$/;
 /** Reads, and etcd's leases, locks and elections. A compound name, such as GetOrCreate, may write. */
 const readGrpcMethod =
   /^\/(?:v3(?:lock|election)pb|etcdserverpb\.(?:KV|Lease|Maintenance)|opentelemetry|grpc)\b|\/(?:(?:Batch)?Get|List|Search|Watch|MemberList|Authenticate|AuthStatus)(?![a-z]|\w{0,64}(?:Or|And)[A-Z])\w*$/;

@@ -37,9 +37,6 @@ export const nullParameter = '\0null';
 
 const timestamp = /^'?\d{4}-\d\d-\d\d[ T]\d\d:\d\d[\d:. +Z-]*'?$/;
 const clockFunction = /^(?:now|sysdate|localtimestamp|(?:current|clock|statement|transaction|utc|unix)_timestamp)$/;
-/** Such columns often hold a number of seconds, which does not look like a timestamp. */
-const clockColumn =
-  /^(?:updated|modified)_?(?:at|on|time|ts|unix)$|^last_?(?:seen|login|used|activ(?:e|ity)|access(?:ed)?|visit|updated?)_?(?:at|on|time|ts|unix)?$/i;
 const modifiers = ['low_priority', 'high_priority', 'delayed', 'quick', 'ignore', 'into', 'only'];
 const accumulators = [...'+-*/|^!', 'not', 'concat', 'concat_ws', 'date_add', 'date_sub'];
 
@@ -50,7 +47,7 @@ export function planChange(tokens: Tokens, context: WriteContext): ChangePlan | 
   const table = changedTable(body, assignments);
   if (table === null) return null;
   const verb = verbOf(body, assignments);
-  const data = assignments.filter((assignment) => !setsTimestamp(assignment));
+  const data = assignments.filter((assignment) => !setsTimestamp(assignment, context));
   const inserted = verb === 'insert' || verb === 'put' ? before(body, 'on') : [];
   const columns = assignments.flatMap(({ columns }) => columns.map((column) => context.name(column))).sort();
   const expressions = data.flatMap(({ expression }) => expression);
@@ -76,14 +73,15 @@ export function bindChange(plan: ChangePlan, parameters: readonly string[], cont
   const { fields, key, value, touchParameters, rows } = plan;
   const valuesAt = (indexes: readonly number[]) =>
     indexes.map((index) => parameters[index] ?? '').filter((text) => !timestamp.test(text));
-  const digestOf = (clause: Clause) => context.digest([clause.digest, ...valuesAt(clause.parameters)]);
+  // In a key, a number that looks like a time may be an id.
+  const dataAt = (indexes: readonly number[]) => valuesAt(indexes).filter((text) => !context.isCurrentTime(text));
   return {
     rows,
     fields: {
       ...fields,
-      ...(key !== null && { key: digestOf(key) }),
-      ...(value !== null && { value: digestOf(value) }),
-      ...(touchParameters !== null && valuesAt(touchParameters).length === 0 && { isTouch: true }),
+      ...(key !== null && { key: context.digest([key.digest, ...valuesAt(key.parameters)]) }),
+      ...(value !== null && { value: context.digest([value.digest, ...dataAt(value.parameters)]) }),
+      ...(touchParameters !== null && dataAt(touchParameters).length === 0 && { isTouch: true }),
       ...context.columnValues(() =>
         plan.stored.map(([column, expression]) => [
           column,
@@ -165,10 +163,10 @@ function isRelative({ columns, expression }: Assignment): boolean {
   return readsColumn && accumulates;
 }
 
-function setsTimestamp({ columns, expression: [first] }: Assignment): boolean {
+function setsTimestamp({ expression: [first] }: Assignment, context: WriteContext): boolean {
   if (first === undefined) return false;
   const pattern = first.type === 'word' ? clockFunction : timestamp;
-  return pattern.test(first.text) || columns.every((column) => clockColumn.test(column));
+  return pattern.test(first.text) || context.isCurrentTime(first.text);
 }
 
 /** The values that a relative upsert inserts are not stored if the row exists. */

@@ -8,7 +8,7 @@ import { actionId } from '../../calls/recorded.ts';
 function read(sql: string, parameters: readonly string[] = [], dialect: Dialect = 'postgres') {
   const parser = new StatementParser(
     dialect,
-    Object.assign(new WriteContext('salt', actionId, String), { comparesColumns: true }),
+    Object.assign(new WriteContext('salt', actionId, 1_700_000_000_000, String), { comparesColumns: true }),
   );
   return parser.bind(parser.parse(sql).at(-1) ?? expect.fail(), () => parameters);
 }
@@ -47,6 +47,10 @@ it.each([
   ['seen = now(), updated_at = 1700000000', '', true],
   ['seen = $1', '2026-01-02T03:04:05.678Z', true],
   ['seen = now(), state = $1', 'paid', undefined],
+  ['zuletzt = $1', '1700000000123', true],
+  ["zuletzt = '20231114221320'", '', true],
+  ['last_used = 7', '', undefined],
+  ['last_used = $1', '1800000000', undefined],
   ['seen = null', '', undefined],
 ])('an update of %s with %j is a touch: %s', (assignments, parameter, expected) => {
   expect(read(`update a set ${assignments} where id = 1`, [parameter]).change?.fields.isTouch).toBe(expected);
@@ -98,4 +102,15 @@ it('hashes each column by itself, except times and relative values', () => {
   const update = "update a set n = $1, m = m + 1, t = $2, u = '2026-01-02 03:04:05'";
   expect(valuesOf(update, '7', '1790000000')).toEqual(valuesOf('insert into a ("n") values (7)'));
   expect(valuesOf(update, '8', '1790000000')).not.toEqual(valuesOf('insert into a ("n") values (7)'));
+});
+
+it.each<[Dialect, (json: string) => string]>([
+  ['postgres', (json) => `'${json}'::jsonb`],
+  ['mysql', (json) => `'${json.replaceAll('"', '\\"')}'`],
+])('in %s, hashes each field of a JSON document, and the size of each collection', (dialect, literalOf) => {
+  const valuesOf = (document: unknown) =>
+    read(`update a set doc = ${literalOf(JSON.stringify(document))}`, [], dialect).change?.fields.columnValues ?? [];
+  const other = valuesOf({ n: 1, m: 1, id: 2 ** 60, items: ['a'] }).map(String);
+  const equal = valuesOf({ n: 1, m: 2, id: 2 ** 60, items: ['b'] }).filter((value) => other.includes(String(value)));
+  expect(equal.map(([column]) => column)).toEqual(['doc.size()', 'doc.n', 'doc.items.size()']);
 });
