@@ -200,7 +200,7 @@ export class LiveDriver implements Driver {
   #next(turn: Turn, journal: Journal): Entry | undefined {
     const { phase, ledger } = this;
     const { urgent } = ledger;
-    const offered = urgent.length > 0 || turn.tier === 'essential' ? urgent : ledger.waiting;
+    const offered = urgent.length > 0 || (turn.tier === 'essential' && !phase.needsStack?.()) ? urgent : ledger.waiting;
     const entry = offered.find((other) => !journal.missed.has(other));
     // The start of a stack is not to be wasted.
     if (entry === undefined || journal.performed === 0) return entry;

@@ -178,6 +178,8 @@ export interface LivePhase<Move = unknown> extends CommonPhase<Move> {
   perform(stack: LiveStack, trial: readonly Move[], sharesWait?: boolean): Promise<Performed<Move>>;
   /** Whether a trial may run while earlier ones wait for their repairs. */
   canShareWait?(trial: readonly Move[]): boolean;
+  /** Whether the current stack should also serve the trials that are not essential, so that it is watched for longer. */
+  needsStack?(): boolean;
   /** Waits once for all pending trials, for up to `watchMs`. Resolves to whether their results stand. */
   settle?(stack: LiveStack, isRepeatable: boolean): Promise<boolean>;
   /** Estimates how long a stack takes after these moves, to watch and check for late damage. */

@@ -1,7 +1,8 @@
 /** Whole searches of an atomic action, on virtual time. */
 
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { CallPhase } from '../../../src/chaos/phases/calls/call-phase.ts';
+import { AtomicCheck } from '../../../src/chaos/runner/actions/atomic-check.ts';
 import { Selection } from '../../../src/chaos/search/selection.ts';
 import { sweep } from '../../support/sweep.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
@@ -50,6 +51,18 @@ describe.each([1, 2, 3, 4])('a search of an atomic action with seed %i', (seed) 
     const { findings } = await search(seed, { storesIds, commits: [orders, workerCall], variant: 'correct-worker' });
     expect(findings).toMatchObject([{ outcome: 'failed', writes: { missing: [{ target: 'mails' }] } }]);
   });
+});
+
+it('a search keeps the stack of its essential trials for as long as a job is stored', async ({ onTestFinished }) => {
+  const fields = { commits: [orders], stalls: [], explore: 'only: [call --lose-response, call --close, restart]' };
+  onTestFinished(() => void vi.restoreAllMocks());
+  const stacks = vi.spyOn(CallPhase.prototype, 'learn');
+  await search(1, fields);
+  expect(stacks).toHaveBeenCalledTimes(2);
+  stacks.mockClear();
+  vi.spyOn(AtomicCheck.prototype, 'hasStoredJob').mockReturnValue(true);
+  await search(1, fields);
+  expect(stacks).toHaveBeenCalledTimes(1);
 });
 
 it('a search skips the reads between two writes once expect has failed at one of them', async () => {

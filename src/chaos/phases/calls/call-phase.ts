@@ -153,6 +153,11 @@ export class CallPhase implements LivePhase<CallMove> {
     return trial.every((move) => move.waitMs === 0 && move.faults.every((fault) => victimOf(fault) === null));
   }
 
+  /** A stored job may still complete, which withdraws its question. */
+  needsStack(): boolean {
+    return this.#stack?.atomicCheck(this.#action)?.hasStoredJob() === true;
+  }
+
   async settle(stack: LiveStack, isRepeatable: boolean): Promise<boolean> {
     return (await stack.atomicCheck(this.#action)?.settlePending(isRepeatable)) ?? true;
   }
@@ -286,5 +291,5 @@ function overwriteGaps(entries: readonly CallEntry[]): readonly string[] {
   return entries
     .flatMap(({ checks }) => checks)
     .filter(({ coverage }) => coverage.some(({ what, seen }) => what === recheckedRuns && seen === 0))
-    .map(({ name }) => `${name}: ${overwrittenNote}. To notice late retries, let each run write data of its own`);
+    .map(({ name }) => `${name}: ${overwrittenNote}. To notice late retries, let each execution write data of its own`);
 }

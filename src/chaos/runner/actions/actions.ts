@@ -135,7 +135,9 @@ export class Actions {
   }
 
   /** Is undefined unless the action is atomic, and its profile is known. */
-  atomicCheck(name: string): Pick<AtomicCheck, 'scope' | 'hasPending' | 'settlePending' | 'review'> | undefined {
+  atomicCheck(
+    name: string,
+  ): Pick<AtomicCheck, 'scope' | 'hasPending' | 'settlePending' | 'hasStoredJob' | 'review'> | undefined {
     return this.#atomicChecks.get(name);
   }
 

@@ -2,6 +2,7 @@
 
 import { type Baseline, baselineOf, requiredOf, withVital } from '../../atomic/baseline.ts';
 import { compare, type Difference, defaultsUsed } from '../../atomic/compare.ts';
+import type { RunRecord } from '../../atomic/journal.ts';
 import { reassignLateWrites, type StackRun } from '../../atomic/late-writes.ts';
 import { mayBeCache, noteOf } from '../../atomic/notes.ts';
 import { kindOf } from '../../atomic/run-writes.ts';
@@ -14,7 +15,7 @@ import {
   questionOf,
   requiredText,
 } from '../../atomic/words.ts';
-import type { CallSite, Profile } from '../../call-sites.ts';
+import type { CallSite, Profile, Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../result/result.ts';
 import type { Question } from '../../result/write-comparison.ts';
 import { comparisonKey, comparisonLines, distinctQuestions, questionLines } from '../../result/write-comparison.ts';
@@ -49,6 +50,16 @@ export interface AtomicReview {
   readonly defaults: readonly string[];
 }
 
+/** All that the verdicts on one stack depend on. It contains digests, so it must not be stored as it is. */
+export interface AtomicInput {
+  readonly faultless: readonly RunRecord[];
+  readonly idle: Trace;
+  readonly hidesRequests: boolean;
+  /** The kinds of writes whose loss has failed the action. */
+  readonly vital: readonly string[];
+  readonly runs: readonly (StackRun & { readonly id: number })[];
+}
+
 const pollMs = 50;
 /** A difference that has outlasted `settleWithin` this often is not waited for again. */
 const fullWaitsMax = { 'half-done': 2, 'not-done': 2, 'done-twice': 1 } as const;
@@ -58,6 +69,7 @@ export class AtomicCheck {
   readonly #action: ScenarioAction;
   readonly #plan: AtomicPlan;
   readonly #profile: Profile;
+  readonly #faultless: readonly RunRecord[];
   /** Earlier runs were not watched for as long as this baseline requires. */
   readonly #firstRunAt: number;
   readonly #fullWaits = new Map<string, number>();
@@ -83,10 +95,10 @@ export class AtomicCheck {
     this.#plan = plan;
     this.#profile = profile;
     this.#firstRunAt = action.runs.length;
-    const records = profile.runIds.map((id) => action.tracer.journal.recordOf(id));
+    this.#faultless = profile.runIds.map((id) => action.tracer.journal.recordOf(id));
     const hidden = action.hidesRequests && { requests: null };
-    this.#baseline = { ...baselineOf(records, profile.idle, plan), ...hidden };
-    this.#nameless = { ...baselineOf(records, profile.idle, plan, () => null), ...hidden };
+    this.#baseline = { ...baselineOf(this.#faultless, profile.idle, plan), ...hidden };
+    this.#nameless = { ...baselineOf(this.#faultless, profile.idle, plan, () => null), ...hidden };
     const declined = new Set(profile.sites.flatMap(({ call }) => (call.isTlsDeclined ? call.server : [])));
     this.scope = {
       required: requiredText(this.#baseline),
@@ -263,6 +275,23 @@ export class AtomicCheck {
     return { questions: distinctQuestions(questions), defaults: [...new Set(defaults)] };
   }
 
+  hasStoredJob(): boolean {
+    const differences = this.#differencesOf(this.#action.runs.slice(this.#firstRunAt));
+    return [...differences.values()].some(({ doubt }) => doubt?.answers.comesLater.length);
+  }
+
+  input(): AtomicInput {
+    const { runs, hidesRequests } = this.#action;
+    const recorded = runs.slice(this.#firstRunAt).map((run) => ({ ...this.#stackRun(run), id: run.id }));
+    return {
+      faultless: this.#faultless,
+      idle: this.#profile.idle,
+      hidesRequests,
+      vital: this.#baseline.writes.flatMap(({ kind, isVital }) => (isVital ? kind : [])),
+      runs: reassignLateWrites(this.#baseline, recorded),
+    };
+  }
+
   /** Returns null for a violation. */
   #noteOf(difference: Difference): string | null {
     const reason = this.#plan.isStrict ? (difference.doubt?.text ?? null) : noteOf(difference);
@@ -316,7 +345,7 @@ export class AtomicCheck {
   #violationOf(difference: Difference, { fromMs, toMs, isFaulted }: ActionRun): CheckReport {
     const comparison = comparisonOf(difference, this.#baseline);
     const isLaterRun = !isFaulted && difference.code !== 'done-twice';
-    const writes = isLaterRun ? { ...comparison, title: `a later run is ${comparison.title}` } : comparison;
+    const writes = isLaterRun ? { ...comparison, title: `a later execution is ${comparison.title}` } : comparison;
     const counts = comparisonLines(writes).join('; ').replaceAll('  ', ' ');
     return {
       kind: 'atomic',

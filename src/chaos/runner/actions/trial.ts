@@ -1,5 +1,6 @@
 /** Runs an action under faults at its calls, heals them, and checks what must hold afterwards. */
 
+import { channel } from 'node:diagnostics_channel';
 import { err, ok } from '../../../base/result.ts';
 import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import { matchesCall } from '../../../faults/model/call.ts';
@@ -29,6 +30,13 @@ export interface TrialReport {
   readonly violation: CheckReport | null;
   /** How long an attempt at `expect` has taken. */
   readonly checkMs: number;
+}
+
+/** Has a message for each trial of an atomic action. The recorder of the benchmark `verdicts` subscribes to it. */
+export const trialChannel = channel('clusterctl:trial');
+
+export interface TrialMessage extends Pick<TrialReport, 'run' | 'sites'> {
+  readonly atomic: AtomicCheck;
 }
 
 export async function runTrial(
@@ -76,10 +84,12 @@ export async function runTrial(
   const missedId = ids[effects.indexOf(null)];
   const missed = unhit.find(({ id }) => id === missedId)?.text ?? missedId;
   const refusal = [...armed, healed].find((result) => !result.ok)?.error;
+  const sites = sitesOf(trace, profile.idle);
+  if (atomic !== undefined) trialChannel.publish({ run, sites, atomic } satisfies TrialMessage);
   return {
     run,
     reported: briefOutcome(attempt),
-    sites: sitesOf(trace, profile.idle),
+    sites,
     miss:
       refusal ??
       (missed === undefined ? null : `no call was hit (${missed}); the calls were: ${callNames(trace) || 'none'}`),
