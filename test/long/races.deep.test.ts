@@ -75,8 +75,10 @@ explore: { only: [race] }`,
       ['mariadb', 'nolock', 'lost update', ['lock', 'version', 'serializable', 'relative']],
       ['redis', 'nowatch', 'lost update', ['watch']],
       ['redis', 'nofence', 'lost update when the holder of a lock stalls', []],
+      ['redis', 'nofencescript', 'lost update when the holder of a lock stalls', []],
+      ['redis', 'nowatchdocument', 'lost update', []],
     ] as const)('on %s, %s gives "%s", and %j pass', async ([store, twin, title, guards], context) => {
-      const chaos = project(context, store, twin === 'nofence' ? 2 : 1);
+      const chaos = project(context, store, twin.startsWith('nofence') ? 2 : 1);
       expect(await chaos(twin, 'explore races.yaml', 1)).toContain(`✗ ${title}`);
       for (let round = 0; round < Number(RACE_ROUNDS); round++) await chaos(twin, 'run found', 1);
       for (const guard of guards) {

@@ -1,6 +1,6 @@
 /** How two overlapping runs differ from the same runs in a row, as results contain it. Pure. */
 
-export type RaceCode = 'done-twice' | 'lost-update';
+export type RaceCode = 'done-twice' | 'lost-update' | 'expectation-unmet';
 
 export interface RaceDifference {
   readonly code: RaceCode;
@@ -27,6 +27,7 @@ export interface RaceCall {
 export const raceTitles: Readonly<Record<RaceCode, string>> = {
   'done-twice': 'done twice',
   'lost-update': 'lost update',
+  'expectation-unmet': 'expect fails',
 };
 
 export function raceLines(race: Race): readonly string[] {

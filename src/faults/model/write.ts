@@ -42,6 +42,8 @@ export interface Unchecked {
   /** Such as `TLS` or `the procedure place_order`. */
   readonly what: string;
   readonly remedy?: string;
+  /** Identifies the first key of a script. */
+  readonly key?: Digest;
 }
 
 /** The fields that a traced call has while the relay records writes. */

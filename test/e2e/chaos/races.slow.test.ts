@@ -26,13 +26,25 @@ describe.concurrent('overlapping runs', () => {
     expect(output).toContain('✗ lost update when the holder of a lock stalls');
     expect(output).toContain('"POST /v3/kv/range"  ← becomes stale');
     env.APP = 'fixed';
-    expect(await chaos('run found', 0)).toContain('the first run failed (status 409), and the second succeeded');
+    expect(await chaos('run found', 0)).toContain('the first execution failed (status 409), and the second succeeded');
   });
 
   it('show a holder that stalls in a single instance', async (context) => {
     const files = { ...example, 'clusterctl.yaml': 'defaults: { ready: port }' };
     expect(await chaosProject(context, files).chaos('run tickets.yaml', 1)).toContain(
       'the same value in /tickets/sold',
+    );
+  });
+
+  it('draw a race that expect has found', async (context) => {
+    const scenario = `cluster: { members: 1, procfile: Procfile }
+load: false
+actions: { add: { http: 'POST http://127.0.0.1:$CLUSTERCTL_PORT_WEB/', settleWithin: 1s } }
+expect: { exec: 'export ETCDCTL_ENDPOINTS=$CLUSTERCTL_ENDPOINTS; etcdctl get total -w fields | grep -q "Version. : $(etcdctl get total --print-value-only)$"' }
+steps: [{ action: add, overlap: add, under: "call --link 'web>etcd1' --match kv/put --hold-request" }]`;
+    const files = { ...example, 'tickets.mjs': queued, 'add.yaml': scenario };
+    expect(await chaosProject(context, files).chaos('run add.yaml', 1)).toContain(
+      '"POST /v3/kv/range"  ← becomes stale',
     );
   });
 

@@ -73,6 +73,15 @@ const guards = {
         own.disconnect();
       }
     }),
+  async nofencescript(id) {
+    if ((await redis.eval("return redis.call('set', KEYS[1], ARGV[1], 'PX', 3000, 'NX')", 1, 'turn', id)) === null)
+      throw new Error('busy');
+    await overwrite().finally(() => redis.eval("return redis.call('del', KEYS[1])", 1, 'turn'));
+  },
+  async nowatchdocument(id) {
+    const ids = JSON.parse(await redis.get('document')) ?? [];
+    await redis.set('document', JSON.stringify([...ids, `${id} ${Date.now()}`]));
+  },
   async nofence(id) {
     if ((await redis.set('turn', id, 'PX', 3_000, 'NX')) === null) throw new Error('busy');
     await overwrite().finally(() => redis.del('turn'));

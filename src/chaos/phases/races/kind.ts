@@ -10,7 +10,7 @@ export const raceKind: PhaseKind = {
     const { scenario } = request.subject;
     if (scenario.actions.length === 0 || scenario.explore.except.includes('race')) return [];
     if (scenario.explore.hasRaces) return [new RacePhase(scenario)];
-    note('actions run one at a time; --races also overlaps two runs');
+    note('actions run one at a time; --races also overlaps two executions');
     return [];
   },
 };

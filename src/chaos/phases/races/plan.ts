@@ -139,7 +139,12 @@ function holdsLock(earlier: readonly CallSite[], later: readonly CallSite[]): bo
           /revoke$/i.test(call.label) ||
           call.committed?.some((write) => write.verb === 'delete' && write.target === target)),
     );
+  // Redlock and Redisson take and release a lock with two scripts on its key.
+  const scriptKeys = (sites: readonly CallSite[]): readonly string[] =>
+    sites.flatMap(({ call: { unchecked = [] } }) => unchecked.flatMap(({ key }) => key ?? []));
+  const laterKeys = new Set(scriptKeys(later));
   return (
+    scriptKeys(earlier).some((key) => laterKeys.has(key)) ||
     earlier.some(({ call }) => /\block\/lock$/i.test(call.label)) ||
     writes.some((write) => write.verb === 'insert' && write.expires && isReleased(write))
   );

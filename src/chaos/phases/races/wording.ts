@@ -28,7 +28,7 @@ export const raceWording: Wording<RaceMove> = {
     takesBackData: false,
   }),
 
-  announce: (added) => [`${counted(added.length, 'overlap')} of two runs planned`],
+  announce: (added) => [`${counted(added.length, 'overlap')} of two executions planned`],
 
   summary(entries) {
     const skipped = entries.filter(({ state }) => state === 'skipped').length;

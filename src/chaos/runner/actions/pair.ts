@@ -152,7 +152,7 @@ export class Pair {
       second = startSecond();
     }
     return resultWith(
-      `the second run has not got the lock within ${formatMs(stallMs)}: raise stall, or explore.hold in a search, above its TTL`,
+      `the second execution has not got the lock within ${formatMs(stallMs)}: raise stall, or explore.hold in a search, above its TTL`,
     );
   }
 
@@ -171,7 +171,7 @@ export class Pair {
     const advice = this.isSpread
       ? 'if a lock that the relay cannot see is the reason, add race to explore.except'
       : `run two instances, with replicas: 2 for ${caller}, and use $CLUSTERCTL_PORT_NAME in the action`;
-    return `nothing overlapped, because the second run made no call while the first was held: ${advice}`;
+    return `nothing overlapped, because the second execution made no call while the first was held: ${advice}`;
   }
 
   /** Runs each different `prepare` once for each id, and starts the trace. */

@@ -13,6 +13,7 @@ import type { CheckReport } from '../../result/result.ts';
 import type { Answers } from '../../scenario/answers.ts';
 import { mergedAnswers } from '../../scenario/answers.ts';
 import { briefOutcome, outcomeText, type ScenarioAction } from './action.ts';
+import type { OverlappedRun } from './pair.ts';
 import { Pair, type PairRun, type Side } from './pair.ts';
 
 export interface RaceReport {
@@ -59,7 +60,9 @@ export class RaceCheck {
       periods,
     } = ran.value;
     const compare = () => compareRace(this.#controls, ran.value, this.#answers);
-    const violation = first.hang ?? second.hang ?? (this.#isExpected ? await this.#unmetAfter(ran.value) : null);
+    const hang = first.hang ?? second.hang;
+    const unmet = hang === null && this.#isExpected ? await this.#unmetAfter(ran.value) : null;
+    const violation = hang ?? (unmet && withRace(unmet, ran.value));
     const isSuspect = violation === null && miss === null && compare() !== null;
     const added =
       isSuspect && this.#controls.length === firstControls ? await this.#addControls(laterControls) : success;
@@ -68,7 +71,7 @@ export class RaceCheck {
     const excused = difference === null ? excusedTargets(this.#controls, ran.value, this.#answers) : [];
     const hasError = ({ results }: PairRun): boolean => results.some(({ attempt }) => isServerError(attempt));
     return ok({
-      reported: `the first run ${briefOutcome(first.attempt)}, and the second ${briefOutcome(second.attempt)}`,
+      reported: `the first execution ${briefOutcome(first.attempt)}, and the second ${briefOutcome(second.attempt)}`,
       miss,
       race: difference && {
         kind: 'race',
@@ -83,9 +86,9 @@ export class RaceCheck {
         ...(this.#pair.isSpread || this.#actions[0].caller === commandCaller
           ? []
           : ['one instance was tried, so a lock in memory passes: set replicas: 2 to try two']),
-        ...(this.#isExpected ? [] : ['expect was not checked where it also fails after two runs in a row']),
+        ...(this.#isExpected ? [] : ['expect was not checked where it also fails after two executions in a row']),
         ...(difference === null && hasError(ran.value) && !this.#controls.some(hasError)
-          ? ['an overlapping run has got a server error, but the data is intact']
+          ? ['an overlapping execution has got a server error, but the data is intact']
           : []),
         ...(excused.length === 0
           ? []
@@ -102,13 +105,13 @@ export class RaceCheck {
     const last = this.#controls.at(-1);
     if (!added.ok || last === undefined) return added;
     if (!action.hasExpect && this.#controls.every(({ writes }) => writes.every(({ verb }) => verb === 'opaque')))
-      return err('the relay can read no write of the two runs: check the data with expect');
+      return err('the relay can read no write of the two executions: check the data with expect');
     this.#isExpected = (await this.#unmetAfter(last)) === null;
     const broken = this.#isExpected ? null : ((await action.runUntilSuccess()) ?? (await action.unmetExpectation()));
     return broken === null
       ? success
       : err(
-          `expect stays unmet after two runs in a row (${broken.detail}): if they must not have one id, add "race same" to explore.except`,
+          `expect stays unmet after two executions in a row (${broken.detail}): if they must not have one id, add "race same" to explore.except`,
         );
   }
 
@@ -119,7 +122,7 @@ export class RaceCheck {
       // The run that comes first has nothing in its way. If it fails, as on an instance without the login, nothing can race.
       const { attempt } = control.value.results[at % 2 === 1 ? 1 : 0];
       if (attempt.type !== 'passed')
-        return err(`a run ${outcomeText(attempt)} without any overlap: it must work on each instance`);
+        return err(`an execution ${outcomeText(attempt)} without any overlap: it must work on each instance`);
       this.#controls.push(control.value);
     }
     return success;
@@ -136,6 +139,18 @@ export class RaceCheck {
     }
     return null;
   }
+}
+
+/** Adds the drawing to a failure of `expect`. It shows the first target that a run writes after the release. */
+function withRace(unmet: CheckReport, { periods }: OverlappedRun): CheckReport {
+  if (unmet.outcome !== 'failed') return unmet;
+  const released = [...periods.before.filter(({ effect }) => effect !== undefined), ...periods.after];
+  const [write] = released.flatMap(({ executed, committed }) => executed ?? committed ?? []);
+  const calls = interleavingOf(periods, write?.target);
+  return {
+    ...unmet,
+    race: { code: 'expectation-unmet', targets: [], inRow: 'expect holds', overlapping: unmet.detail, calls },
+  };
 }
 
 /** A command shows the status only in its output, as `curl -f` does. */

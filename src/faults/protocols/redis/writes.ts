@@ -53,7 +53,10 @@ export class RedisReader implements WriteReader {
         this.#hasSubscribed = true;
         continue;
       }
-      if (scripting.test(name)) call.add({ unchecked: [script] });
+      if (scripting.test(name)) {
+        const hasKey = Number(args[1]) > 0;
+        call.add({ unchecked: [{ ...script, ...(hasKey && { key: this.#context.digest(args.slice(2, 3)) }) }] });
+      }
       const mayCommit = name === 'exec' || (writeRules.has(name) && !blocking.test(name));
       this.#hold(this.#pending, {
         call,
