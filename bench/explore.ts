@@ -2,7 +2,7 @@
  * Measures `chaos explore`: the time until it writes its first finding for each example, and its trials a minute on a
  * sound application of three processes. `--against` adds another built checkout, such as that of 06372a28.
  *
- *   npm run bench -- explore [--against CHECKOUT] [--only findings|rate|readme|sweep] [--seconds 120] [EXAMPLE|FILE…]
+ *   npm run bench -- explore [--against CHECKOUT] [--only findings|rate|action|sweep] [--seconds 120] [EXAMPLE|FILE…]
  *
  * `--seconds` limits each search. With `--against`, three examples take about ten minutes, and all six about twenty.
  */
@@ -22,8 +22,8 @@ const { values, positionals } = parseArgs({
 });
 const limitSeconds = Number(values.seconds);
 if (!(limitSeconds > 0)) throw new Error(`invalid --seconds ${values.seconds}: expected a positive number`);
-const parts = ['findings', 'rate', 'readme', 'sweep'].filter((part) => part === (values.only ?? part));
-if (parts.length === 0) throw new Error(`invalid --only ${values.only}: expected findings, rate, readme or sweep`);
+const parts = ['findings', 'rate', 'action', 'sweep'].filter((part) => part === (values.only ?? part));
+if (parts.length === 0) throw new Error(`invalid --only ${values.only}: expected findings, rate, action or sweep`);
 /** An example's path stays relative: each checkout runs its own copy, because an older build lacks newer keys. */
 const fileOf = (name: string) => (/\.ya?ml$/.test(name) ? resolve(name) : join('examples/chaos', name, 'explore.yaml'));
 const checkouts = values.against === undefined ? ['.'] : ['.', values.against];
@@ -58,7 +58,7 @@ try {
   );
   if (parts.includes('findings')) await printFindings(positionals.length > 0 ? positionals.map(fileOf) : examples);
   if (parts.includes('rate')) await printRate();
-  if (parts.includes('readme')) await printReadme();
+  if (parts.includes('action')) await printAction();
   if (parts.includes('sweep')) await printSweepRows();
   console.log(`load average: ${loadavg()[1]?.toFixed(1)}`);
 } finally {
@@ -83,7 +83,7 @@ async function printFindings(files: readonly string[]): Promise<void> {
 }
 
 /** Both searches mostly wait, so they run at the same time. */
-async function printReadme(): Promise<void> {
+async function printAction(): Promise<void> {
   const action = 'curl -f -X POST localhost:$CLUSTERCTL_PORT_WEB/orders/$CLUSTERCTL_ACTION_ID';
   const timesOf = async (checkout: string) => {
     const args = ['chaos', 'explore', '--action', action, '--out', mkdtempSync(join(folder, 'found-'))];
@@ -98,7 +98,7 @@ async function printReadme(): Promise<void> {
   const times = await Promise.all(checkouts.map(timesOf));
   for (const key of ['confirmed', 'ended'] as const)
     printRow(
-      `README's example: ${key}`,
+      `double-charge: ${key}`,
       times.map((time) => time[key]),
     );
 }

@@ -41,11 +41,11 @@ clusters() {
   expect 0 'another member takes over' node --test leader.test.mjs
 }
 
-# The README's search. Needs curl.
+# The README's search.
 search() {
-  clusterctl chaos init --from double-charge
-  cd double-charge
-  expect 1 'loses the response .*POST /charges' sh -c "$(grep -om1 'clusterctl chaos explore .*' "$readme")"
+  clusterctl chaos init --from tickets
+  cd tickets
+  expect 1 'lost update when the holder of a lock stalls' sh -c "$(grep -om1 'clusterctl chaos explore .*' "$readme")"
   expect 1 failed clusterctl chaos run found
   expect 0 passed env APP=fixed clusterctl chaos run found
 }
