@@ -8,7 +8,7 @@ const answerFlag = (answer: Answer) => listFlag(`This table or key ${answerTable
 
 export const actionFlags = {
   action: listFlag('Check that this command is atomic; can be repeated', 'COMMAND'),
-  prepare: textFlag('Run this command before each run of an action'),
+  prepare: textFlag('Run this command before each execution of an action'),
   'may-lose': answerFlag('mayLose'),
   'may-repeat': answerFlag('mayRepeat'),
   'may-remain': answerFlag('mayRemain'),

@@ -50,8 +50,8 @@ export interface Baseline {
 export const accepted = 'accepted';
 /** The row may be temporary, or the delete may remove an older row. Either way, a run must not end with one row more. */
 export const balanced = 'a delete follows, and not in atomic.require: only leftovers count';
-const constant = 'the same in every run';
-const irregular = 'not in every run';
+const constant = 'the same in every execution';
+const irregular = 'not in every execution';
 
 type Runs = readonly (readonly RunWrite[])[];
 

@@ -29,9 +29,9 @@ export function doubtOfDoubled({ doubled }: Amounts, baseline: Baseline, run: Ow
     const alike = run.remaining.filter(({ kind }) => kind === write.kind);
     const hasUsualRows = write.isDeferred || new Set(alike.map(({ key }) => key)).size <= write.max;
     if (isOverwrite(write) && hasUsualRows && write.values.has(alike.at(-1)?.value))
-      return { type: 'undone', text: 'the last value is that of a run without faults' };
+      return { type: 'undone', text: 'the last value is that of an execution without faults' };
     if (isOverwrite(write) && write.store === 'sql' && write.verb === 'put' && write.hasId)
-      return { type: 'upsert', text: "the upsert may only have rewritten the run's own row" };
+      return { type: 'upsert', text: "the upsert may only have rewritten the execution's own row" };
     return (write.isTransient ? !hasLeftover(write, baseline, run) : mayBeUndone(write, run)) ? undone : null;
   });
 }

@@ -147,7 +147,7 @@ export function problemOf({ writes, plan }: Baseline): string | null {
   const regular = unique(writes.flatMap(({ target, min }) => (min > 0 ? target : [])));
   const absent = plan.require.filter((target) => !regular.includes(target));
   if (absent.length > 0 && regular.length > 0)
-    return `atomic.require lists ${absent.join(', ')}, but every run writes only to ${regular.join(', ')}: correct the name, or remove it`;
+    return `atomic.require lists ${absent.join(', ')}, but every execution writes only to ${regular.join(', ')}: correct the name, or remove it`;
   if (
     writes.some(
       (write) =>
@@ -157,7 +157,7 @@ export function problemOf({ writes, plan }: Baseline): string | null {
     return null;
   return writes.some(({ min, verb }) => min > 0 && verb !== 'opaque')
     ? 'all its writes look like bookkeeping: list those that matter in atomic: { require: [NAME] }, or choose another action'
-    : 'the relay can read no write that it makes in every run: let it store new data each time, as with $CLUSTERCTL_ACTION_ID, or check the data with expect';
+    : 'the relay can read no write that it makes in every execution: let it store new data each time, as with $CLUSTERCTL_ACTION_ID, or check the data with expect';
 }
 
 function unique(texts: readonly string[]): readonly string[] {

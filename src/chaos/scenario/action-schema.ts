@@ -46,7 +46,7 @@ export const actionSchema = z
         .trim()
         .min(1, { error: prepareError })
         .describe(
-          'A command that runs before each run, with the same id. It gets no faults, and its writes are not compared',
+          'A command that runs before each execution, with the same id. It gets no faults, and its writes are not compared',
         ),
       atomic: z
         .union([z.boolean(), atomicSchema], { error: atomicError })

@@ -9,6 +9,7 @@ import { formatMs } from '../../faults/model/words.ts';
 import { formatFault } from '../../faults/planning/parse.ts';
 import { targetsOf } from '../../faults/planning/plan.ts';
 import type { FaultCommand } from '../../faults/table.ts';
+import { soleActionName } from './from-commands.ts';
 import type { Overlap } from './scenario.ts';
 import {
   type Action,
@@ -115,8 +116,9 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
 export function actionText(name: string, faults: readonly string[], overlap?: Overlap): string {
   const second =
     overlap &&
-    `, overlapped by ${overlap.action} with ${overlap.hasSameId ? 'the same id' : 'another id'}${overlap.stallMs === null ? '' : ' after its lock has ended'}`;
-  return `action ${name}${faults.length === 0 ? '' : ` under ${faults.join(' and ')}`}${second ?? ''}`;
+    `, overlapped by ${overlap.action === name ? 'itself' : overlap.action} with ${overlap.hasSameId ? 'the same id' : 'another id'}${overlap.stallMs === null ? '' : ' after its lock has ended'}`;
+  if (faults.length === 0) return `action ${name}`;
+  return `${name === soleActionName ? name : `action ${name}`} under ${faults.join(' and ')}${second ?? ''}`;
 }
 
 function onText({ on }: { readonly on?: Addressee }): string {

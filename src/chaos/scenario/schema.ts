@@ -148,7 +148,7 @@ const stepKeys = {
     .optional()
     .describe('With overlap: whether both runs get one CLUSTERCTL_ACTION_ID (default different)'),
   stall: duration(
-    'With overlap: the first run stops renewing its lock, and the second gets this long to take it',
+    'With overlap: the first execution stops renewing its lock, and the second gets this long to take it',
   ).optional(),
   within: duration(
     'The timeout of a wait (default 10s, or 1m for recovered), or of run or etcdctl (default 1m)',
@@ -370,7 +370,7 @@ const exploreSchema = z
       notData: z
         .array(text(notDataError), { error: notDataError })
         .describe('Paths, services and addresses that trials may use at the same time'),
-      races: z.boolean({ error: 'expected true or false' }).describe('Also overlap two runs of the actions'),
+      races: z.boolean({ error: 'expected true or false' }).describe('Also overlap two executions of the actions'),
       failOnNotes: z
         .boolean({ error: flagError })
         .describe('Fails on a power failure that does harm only in the first start, or only with --strict'),

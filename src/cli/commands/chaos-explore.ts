@@ -54,7 +54,7 @@ const passwordWarning = `--action contains a credential, which found scenarios m
 
 const ownFlags = {
   ...actionFlags,
-  races: switchFlag('Also overlap two runs of the actions'),
+  races: switchFlag('Also overlap two executions of the actions'),
   for: durationFlag('End the search after this time (default 10m)'),
   out: textFlag(`Write scenarios into this folder (default ${outDefault})`, { type: 'folders' }),
   'max-findings': numberFlag('End the search after so many findings', 1, 1_000),
@@ -97,7 +97,7 @@ export const command = defineCommand({
     if (!subject.ok) return refuse(subject.error);
     const explore = flags.races ? withRaces(subject.value.scenario.explore) : subject.value.scenario.explore;
     if (explore.hasRaces && subject.value.scenario.actions.length === 0)
-      return misused('races are between two runs of actions: pass --action, or add actions to the scenario');
+      return misused('races are between two executions of actions: pass --action, or add actions to the scenario');
     const folder = prepareFolders(flags);
     if (!folder.ok) return refuse([folder.error]);
     // Errors are reported at their positions in the user's original file.

@@ -227,7 +227,7 @@ describe('the baseline', () => {
     };
     expect(requiring('audit_logs')).toBeNull();
     expect(requiring('oders')).toBe(
-      'atomic.require lists oders, but every run writes only to orders, audit_logs: correct the name, or remove it',
+      'atomic.require lists oders, but every execution writes only to orders, audit_logs: correct the name, or remove it',
     );
     expect(requiring('items')).toContain('atomic.require lists items');
   });

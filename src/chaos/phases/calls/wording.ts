@@ -62,7 +62,7 @@ export function callWording(action: string, scenario: Scenario, learned: () => L
         ...(idle.length === 0 ? [] : [`  left out as heartbeats or polling: ${callNames(idle)}`]),
         ...(irregular.length === 0
           ? []
-          : [`  left out, because only one run made them: ${callNames(irregular.map(({ call }) => call))}`]),
+          : [`  left out, because only one execution made them: ${callNames(irregular.map(({ call }) => call))}`]),
         ...gaps,
         ...(scope?.problem ? scope.limits.map((limit) => `  ${limit}`) : []),
       ];

@@ -26,7 +26,7 @@ const shortWindowMs = 50;
 const excessFactor = 4;
 
 const repeatAdvice =
-  'it must be repeatable: put $CLUSTERCTL_ACTION_ID, which is unique to each run, into names that must be unique';
+  'it must be repeatable: put $CLUSTERCTL_ACTION_ID, which is unique to each execution, into names that must be unique';
 
 interface CleanRun {
   readonly id: number;

@@ -7,7 +7,8 @@ import type { ActionRun, ScenarioAction } from './action.ts';
 
 /** The name of the count in the check of an action. */
 export const recheckedRuns = 'runs checked for late damage';
-export const overwrittenNote = 'later runs overwrite the data of earlier runs, which can hide late damage from expect';
+export const overwrittenNote =
+  'later executions overwrite the data of earlier executions, which can hide late damage from expect';
 
 /** Data that has settled needs no more time than one attempt at a check. */
 const attemptMs = 2_000;
@@ -30,8 +31,8 @@ export async function recheckFaultedRuns(action: ScenarioAction): Promise<CheckR
     const when = { fromMs: run.fromMs, toMs: run.toMs };
     if (control === null) return { ...unmet, when };
     const detail =
-      `an earlier run under a fault no longer meets expect (${unmet.detail}). Later runs overwrite its data, but that ` +
-      `fails differently (${control.message}). Let each run write data of its own, or remove the overwritten data from expect`;
+      `an earlier execution under a fault no longer meets expect (${unmet.detail}). Later executions overwrite its data, but that ` +
+      `fails differently (${control.message}). Let each execution write data of its own, or remove the overwritten data from expect`;
     return { ...inconclusive('action', detail), subject: action.plan.name, when };
   }
   return control === null ? null : 'overwritten';
