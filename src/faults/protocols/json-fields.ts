@@ -20,6 +20,15 @@ export function jsonFields(text: string): readonly Field[] {
   return document === undefined ? [] : fieldsOf(document, []).slice(0, fieldsMax);
 }
 
+/** Is equal for two documents that differ only in the order of their members, which `jsonb` does not keep. */
+export function unorderedText(document: string): string {
+  return document
+    .split(/[,{}]/)
+    .map((member) => member.trim())
+    .sort()
+    .join();
+}
+
 function fieldsOf(value: unknown, path: readonly string[]): readonly Field[] {
   // Two large integers may have been rounded to one number.
   if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER) return [];

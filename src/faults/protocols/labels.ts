@@ -18,6 +18,8 @@ export function httpLabel(method: string, target: string): string {
 
 /** A word before a number or a UUID, as in `order-17`. The word must not be hexadecimal itself. */
 const idPrefix = /^(?=[a-z]*[g-z])[a-z_.-]{2,24}[_.-](?=\d+$|[\da-f]{8}[\da-f-]*$)/;
+/** SHA-256, SHA-1 or MD5. Its slashes would give each key another pattern. */
+const base64Hash = /(?<![A-Za-z\d+])(?:[A-Za-z\d+/]{43}=|[A-Za-z\d+/]{27}=|[A-Za-z\d+/]{22}==)(?=$|[:|}])/g;
 
 /** Returns a pattern such as `/orders/:id` or `cart:id:items` for a key of etcd or Redis. */
 export function keyPattern(key: string): string {
@@ -25,6 +27,7 @@ export function keyPattern(key: string): string {
   const isPlain = (segment: string, offset: number) =>
     plainSegment.test(segment) && (offset <= 1 || !/^[A-Z]/.test(segment));
   return key
+    .replace(base64Hash, '0')
     .replace(/[^/:{}|]+/g, (segment, offset: number) =>
       isPlain(segment, offset) ? segment : `${idPrefix.exec(segment) ?? ''}:id`,
     )

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { plainText } from '../../base/plain-text.ts';
 import type { Digest, Write } from '../model/write.ts';
-import { jsonFields } from './json-fields.ts';
+import { jsonFields, unorderedText } from './json-fields.ts';
 import { keyPattern } from './labels.ts';
 import { remember } from './remember.ts';
 
@@ -47,10 +47,13 @@ export class WriteContext {
     columns: () => readonly (readonly [name: string, parts: readonly string[]])[],
   ): Pick<Write, 'columnValues'> {
     if (!this.comparesColumns) return {};
-    const all = columns().flatMap(([name, parts]) => [
-      [name, parts] as const,
-      ...parts.flatMap(jsonFields).map(([path, value]) => [[name || [], path].flat().join('.'), [value]] as const),
-    ]);
+    const all = columns().flatMap(([name, parts]) => {
+      const fields = parts.flatMap(jsonFields);
+      return [
+        [name, fields.length === 0 ? parts : parts.map(unorderedText)] as const,
+        ...fields.map(([path, value]) => [[name || [], path].flat().join('.'), [value]] as const),
+      ];
+    });
     return {
       columnValues: all.map(([name, parts]) => {
         const column = [this.name(name), this.digest(parts)] as const;
@@ -70,14 +73,14 @@ export class WriteContext {
     return Math.abs(ms - this.#startedAtMs) < clockToleranceMs;
   }
 
-  /** Returns the ids of actions that occur in these values, after the `known` ones. */
+  /** Returns the `known` ids and those that occur in these values. Of a document that collects ids, it returns the latest. */
   actionIdsIn(values: readonly string[], known: readonly number[] = []): Pick<Write, 'actionIds'> {
     const ids = new Set(known);
     for (const [digits] of values.join(' ').matchAll(/\d+/g)) {
       const offset = Number(digits) - this.#firstActionId;
-      if (offset >= 0 && offset < actionIdRange && ids.size < actionIdsMax) ids.add(Number(digits));
+      if (offset >= 0 && offset < actionIdRange) ids.add(Number(digits));
     }
-    return ids.size === 0 ? {} : { actionIds: [...ids] };
+    return ids.size === 0 ? {} : { actionIds: [...ids].sort((a, b) => a - b).slice(-actionIdsMax) };
   }
 
   /** Returns a printable copy of a name. A substring would keep its whole statement in memory. */

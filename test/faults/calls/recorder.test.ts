@@ -1,7 +1,9 @@
+import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { deferred } from '../../../src/base/deferred.ts';
 import { tracedCallsMax } from '../../../src/faults/calls/ledger.ts';
+import { keyPattern } from '../../../src/faults/protocols/labels.ts';
 import {
   conversations,
   grpc,
@@ -182,4 +184,9 @@ it('a key pattern has no address, capitalized name, or credential that looks lik
   relay.ledger.credentials = ['correcthorse'];
   relay.connect().play([[redis('SET token:correcthorse:bob@example.org:Smith 1 EX 9'), '+OK\r\n']]);
   expect(relay.writes()).toMatchObject([{ target: 'token:id:id:id', expires: true }]);
+});
+
+it('the slashes of a hash in base64 do not change the pattern of its key', () => {
+  const hashes = Array.from({ length: 50 }, (_, at) => createHash('sha256').update(String(at)).digest('base64'));
+  expect([...new Set(hashes.map((hash) => keyPattern(`limits:${hash}`)))]).toEqual(['limits:id']);
 });

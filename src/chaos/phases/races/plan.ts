@@ -99,6 +99,7 @@ function touches(writer: Profile, other: Profile): boolean {
 
 function pointsOf(sites: readonly CallSite[]): readonly Point[] {
   const points: Point[] = [];
+  const hasData = sites.some(({ call }) => call.committed?.some(isData));
   /** For each server, the calls since its last commit. */
   const open = new Map<string, readonly CallSite[]>();
   for (const [at, site] of sites.entries()) {
@@ -109,7 +110,8 @@ function pointsOf(sites: readonly CallSite[]): readonly Point[] {
     open.set(server, isEnd ? [] : calls);
     if (!isEnd) continue;
     const firstWrite = calls.find(({ call }) => call.executed !== undefined) ?? site;
-    const isEssential = committed.some(isData);
+    // If the action writes nothing else, as a rate limiter does, its bookkeeping is its data.
+    const isEssential = committed.some((write) => !hasData || isData(write));
     // Redis and gRPC clients send all requests over one connection, where a held request would also hold the second run.
     const mayShare = !isHttp1 && committed.some(({ store }) => store === 'redis' || store === 'etcd');
     const reads = mayShare ? calls.slice(0, calls.indexOf(firstWrite)).slice(-sharedReadsMax) : [];

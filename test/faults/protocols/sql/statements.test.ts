@@ -71,6 +71,11 @@ it('a write has the ids of actions in its literals and parameters, and no other 
   expect(change?.fields.actionIds).toEqual([actionId, actionId + 1]);
 });
 
+it('a write with the ids of many actions has the latest', () => {
+  const ids = Array.from({ length: 50 }, (_, at) => actionId + at);
+  expect(read('update a set ids = $1', [ids.join()]).change?.fields.actionIds).toContain(actionId + 49);
+});
+
 it.each([
   ['call place_order(1)', 'the procedure place_order'],
   ['select to_char(1), to_archive(1)', 'the function to_archive'],
@@ -113,4 +118,5 @@ it.each<[Dialect, (json: string) => string]>([
   const other = valuesOf({ n: 1, m: 1, id: 2 ** 60, items: ['a'] }).map(String);
   const equal = valuesOf({ n: 1, m: 2, id: 2 ** 60, items: ['b'] }).filter((value) => other.includes(String(value)));
   expect(equal.map(([column]) => column)).toEqual(['doc.size()', 'doc.n', 'doc.items.size()']);
+  expect(valuesOf({ a: 1, b: 2 })[0]).toEqual(valuesOf({ b: 2, a: 1 })[0]);
 });
