@@ -69,9 +69,10 @@ export function baselineOf(
     runs.map((run) => run.find((write) => !write.expires && !isIncidental(roleOf(write, false)))?.caller),
   );
   const isDeferred = ({ caller, isLate }: RunWrite): boolean => isLate || !handlers.has(caller);
+  const prepared = records.flatMap((record) => record.prepared ?? []);
   const expectedIn = (part: Runs): readonly ExpectedWrite[] =>
     [...groupBy(part.flat(), ({ kind }) => kind).values()].flatMap(
-      (alike) => expectedOf(alike, part, isDeferred, roleOf) ?? [],
+      (alike) => expectedOf(alike, part, prepared, isDeferred, roleOf) ?? [],
     );
   const observed = expectedIn(runs);
   const outboxes = outboxesOf(observed, runs, isDeferred);
@@ -137,6 +138,7 @@ export function backgroundFilter(idle: Trace): (write: RunWrite) => boolean {
 function expectedOf(
   alike: readonly RunWrite[],
   runs: Runs,
+  prepared: readonly RunWrite[],
   isDeferred: (write: RunWrite) => boolean,
   roleOf: RoleOf,
 ): ExpectedWrite | null {
@@ -150,8 +152,9 @@ function expectedOf(
   const statements = new Set(runs.map((run) => run.filter(({ kind }) => kind === first.kind).length));
   const keys = new Set(alike.map(({ key }) => key));
   const isShared = alike.every(isOverwrite) && keys.size <= min && (first.key !== undefined || !first.hasId);
-  const isConstant =
-    isShared && !first.isTouch && first.value !== undefined && new Set(alike.map(contentOf)).size === keys.size;
+  const contents = new Set(alike.map(contentOf));
+  const isReset = prepared.some((write) => isSameTarget(write, first) && !contents.has(contentOf(write)));
+  const isConstant = isShared && !isReset && !first.isTouch && first.value !== undefined && contents.size === keys.size;
   const roles = new Set(alike.map((write) => roleOf(write, isDeferred(write))));
   const [role = null] = roles.size === 1 ? roles : [];
   return {

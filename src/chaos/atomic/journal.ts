@@ -21,6 +21,8 @@ interface Page {
 
 export interface RunRecord {
   readonly writes: readonly RunWrite[];
+  /** The writes of the run's `prepare`. */
+  readonly prepared?: readonly RunWrite[];
   /** The calls that may have written more. */
   readonly unchecked: Trace;
   /** A trace was full, so writes may be missing. */
@@ -68,7 +70,8 @@ export class WriteJournal {
   }
 
   recordOf(id: number): RunRecord {
-    const pages = this.#pages.slice(this.#pages.findIndex(({ runId }) => runId === id));
+    const firstAt = this.#pages.findIndex(({ runId }) => runId === id);
+    const [previous, pages] = [this.#pages[firstAt - 1], this.#pages.slice(firstAt)];
     const own = pages.filter(({ runId }) => runId === id);
     const writes = pages.flatMap(({ runId, writes }) =>
       writes
@@ -77,6 +80,7 @@ export class WriteJournal {
     );
     return {
       writes,
+      ...(previous?.runId === null && previous.hasRun && { prepared: previous.writes }),
       unchecked: own.flatMap(({ unchecked }) => unchecked),
       isTruncated: own.some(({ isTruncated }) => isTruncated),
     };

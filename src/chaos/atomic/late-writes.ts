@@ -20,9 +20,9 @@ export function reassignLateWrites<Run extends StackRun>(baseline: Baseline, giv
   for (const [at, run] of runs.entries())
     for (const expected of [...required, ...cleanups])
       for (const write of run.writes.filter(({ kind, hasId }) => kind === expected.kind && !hasId).reverse()) {
-        if (amountOf(run.writes, expected.kind) <= expected.max) break;
+        if (countOf(run, expected) <= expected.max) break;
         const earlier = runs.slice(0, at);
-        const lacking = earlier.filter(({ writes }) => !run.isTrial && amountOf(writes, expected.kind) < expected.min);
+        const lacking = earlier.filter((other) => !run.isTrial && countOf(other, expected) < expected.min);
         const owner =
           earlier.findLast((other) => isRepetition(write, other, expected)) ??
           lacking.findLast(hasBegun) ??
@@ -32,6 +32,11 @@ export function reassignLateWrites<Run extends StackRun>(baseline: Baseline, giv
         owner.writes.push(write);
       }
   return runs;
+}
+
+/** Counts as the baseline does. */
+function countOf({ writes }: StackRun, { kind, isTransient }: ExpectedWrite): number {
+  return amountOf(isTransient ? writes : remainingOf(writes), kind);
 }
 
 /** A value identifies a run only if the runs without faults have written different ones. */

@@ -79,9 +79,19 @@ export function remainingOf(writes: readonly RunWrite[]): readonly RunWrite[] {
   let remaining: RunWrite[] = [];
   for (const write of writes) {
     if (write.verb === 'delete') remaining = afterDelete(remaining, write);
-    else remaining.push(write);
+    else if (!repeatsUpsert(write, remaining.at(-1))) remaining.push(write);
   }
   return remaining;
+}
+
+/** The repetition adds no row that a delete would have to cancel. */
+function repeatsUpsert(write: RunWrite, previous: RunWrite | undefined): boolean {
+  return (
+    write.verb === 'put' &&
+    isOverwrite(write) &&
+    previous?.kind === write.kind &&
+    contentOf(previous) === contentOf(write)
+  );
 }
 
 function afterDelete(earlier: readonly RunWrite[], deletion: RunWrite): RunWrite[] {

@@ -29,17 +29,21 @@ export function commitLines({ actions = [], trials, findings }: Exploration): re
   const files = findings.flatMap(({ file, writes }) => (writes?.missing.length ? file : []));
   return actions.flatMap(({ action, calls }) => {
     const commits = calls.filter(({ committed }) => committed !== undefined);
-    // The file of a finding, by the number of commits before its gap.
-    const gaps = new Map<number, string>();
-    for (const { target, call, finding } of trials) {
+    // By the number of commits before the gap.
+    const gaps = new Map<number, { readonly file: string; readonly missing: ReadonlySet<string> }>();
+    for (const { target, call, finding, missing = [] } of trials) {
       if (target !== action || call === undefined || finding === null || !files.includes(finding)) continue;
       const done = commits.filter(({ number }) => number < call.number + Number(call.phase === 'response')).length;
-      if (done > 0 && done < commits.length) gaps.set(done, finding);
+      if (done > 0 && done < commits.length)
+        gaps.set(done, { file: finding, missing: new Set([...(gaps.get(done)?.missing ?? []), ...missing]) });
     }
-    const lines = commits.flatMap(({ server, committed }, at) => [
-      ...(gaps.has(at) ? [`     ✗ unsafe gap  ${gaps.get(at)}`] : []),
-      `  ${at + 1}. ${server}: ${committed}`,
-    ]);
+    const lines = commits.flatMap(({ server, committed }, at) => {
+      const gap = gaps.get(at);
+      return [
+        ...(gap ? [`     ✗ unsafe gap  ${gap.file}  missing ${[...gap.missing].join(', ')}`] : []),
+        `  ${at + 1}. ${server}: ${committed}`,
+      ];
+    });
     return gaps.size === 0 ? [] : [`the commits of ${actionPhrase(action)}:`, ...lines];
   });
 }

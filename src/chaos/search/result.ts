@@ -95,6 +95,8 @@ export interface TrialResult {
   readonly detail: string;
   readonly evidence: string | null;
   readonly checks: readonly CheckCounts[];
+  /** The targets of the writes that its fault has left out, if any. */
+  readonly missing?: readonly string[];
   /** The file of the finding that its failure belongs to. */
   readonly finding: string | null;
 }

@@ -135,6 +135,7 @@ function trialsOf({ phase, ledger }: Driver): readonly TrialResult[] {
     detail: entry.detail ?? notReached,
     evidence: entry.evidence,
     checks: entry.checks,
+    ...(entry.symptom?.writes && { missing: [...new Set(entry.symptom.writes.missing.map(({ target }) => target))] }),
     finding: entry.finding?.file ?? null,
   }));
 }

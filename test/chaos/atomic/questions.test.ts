@@ -2,14 +2,16 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Baseline } from '../../../src/chaos/atomic/baseline.ts';
-import { withVital } from '../../../src/chaos/atomic/baseline.ts';
+import { baselineOf, withVital } from '../../../src/chaos/atomic/baseline.ts';
 import { compare, defaultsUsed } from '../../../src/chaos/atomic/compare.ts';
 import type { RoleOf } from '../../../src/chaos/atomic/default-answers.ts';
+import { WriteJournal } from '../../../src/chaos/atomic/journal.ts';
+import { reassignLateWrites } from '../../../src/chaos/atomic/late-writes.ts';
 import { comparisonOf, questionOf } from '../../../src/chaos/atomic/words.ts';
 import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
 import type { TracedCall } from '../../../src/faults/model/call.ts';
 import type { Write } from '../../../src/faults/model/write.ts';
-import { anyCall, type Call, inOneCommit, learned, recordOf, write } from './runs.ts';
+import { anyCall, type Call, inOneCommit, learned, noLists, recordOf, write } from './runs.ts';
 
 const own =
   (verb: Write['verb'], target: string, fields: Partial<Write> = {}, caller = 'web'): Call =>
@@ -37,6 +39,11 @@ function verdictOf(baseline: Baseline, calls: readonly Call[], hasSucceeded: boo
 const [order, item, job] = [own('insert', 'orders'), own('insert', 'items'), own('insert', 'job')];
 const charge = own('send', 'POST /charges', { store: 'http' });
 const search = own('send', 'POST /indexes/a/search', { store: 'http' });
+const entry =
+  (name: string): Call =>
+  (id) =>
+    write('put', 'entries', { key: `${name}${id}` })(id);
+const evict = write('delete', 'entries');
 const invoice = own('insert', 'invoices', {}, 'worker');
 const status = (value: string, caller = 'web') => own('update', 'orders', { columns: ['status'], value }, caller);
 const funds = write('update', 'accounts', { columns: ['funds'], key: 'me' });
@@ -48,6 +55,13 @@ const tls = unread({ server: 'pay', access: 'unknown', unchecked: [{ reason: 'tl
 
 describe.each<[string, string, Call[], Call[], boolean]>([
   ['atomic', 'a search is repeated', [search, order], [search, search, order], true],
+  [
+    'atomic',
+    'an upsert is repeated before its delete',
+    [entry('a'), evict, entry('b')],
+    [entry('a'), entry('a'), evict, entry('b')],
+    true,
+  ],
   ['finding', 'a debit is lost', [order, funds], [order], false],
   ['finding', 'a debit is lost without an error', [order, funds], [order], true],
   ['finding', 'a timestamp is lost', [order, usedAt], [order], false],
@@ -178,4 +192,37 @@ describe('a default answer', () => {
     });
     fc.assert(property, { numRuns: 1_000 });
   });
+});
+
+it('a write that a delete cancels is not a surplus that could repair an earlier run', () => {
+  const clean = [entry('a'), evict, entry('b'), entry('c')];
+  const runs = [[entry('a')], clean].map((calls, at) => ({
+    ...recordOf(calls, 8 + at),
+    hasSucceeded: true,
+    isFaulted: at === 0,
+    isTrial: at === 0,
+  }));
+  expect(reassignLateWrites(strict(clean), runs).map(({ writes }) => writes.length)).toEqual([1, 4]);
+});
+
+it.each([
+  ['finding', 'open'],
+  ['atomic', 'closed'],
+])('the loss of a constant write is %s if prepare has set its row to %s', (verdict, prepared) => {
+  const gate = (value: string) => write('update', 'gates', { key: 'main', value });
+  const journal = new WriteJournal();
+  for (const id of [1, 2, 3]) {
+    journal.turnPage();
+    journal.disown();
+    journal.update([gate(prepared)(id)]);
+    journal.turnPage();
+    journal.beginRun(id);
+    journal.endRun([order(id), gate('closed')(id)]);
+  }
+  const baseline = baselineOf(
+    [1, 2, 3].map((id) => journal.recordOf(id)),
+    [],
+    { ...noLists, isStrict: true },
+  );
+  expect(verdictOf(baseline, [order], true)).toBe(verdict);
 });

@@ -56,6 +56,8 @@ const order: readonly CallEffect['type'][] = [
 ];
 /** The losses at a read come after the statuses at all writes. */
 const readPenalty = 4.1;
+/** The first failure stands for its cause, so a commit before the first with the action's id, as of a cache, comes later. */
+const preliminaryPenalty = 1.25;
 const slowEffects = order.slice(order.indexOf('kill-caller'));
 
 export class SweepPlan {
@@ -87,9 +89,11 @@ export class SweepPlan {
     const chosen = sampled(fresh);
     this.skipped += fresh.length - chosen.length;
     const places = placesOf(sites, checks !== 'expect');
+    const firstOwn = sites.find(({ call }) => call.committed?.some(({ actionIds }) => actionIds !== undefined));
     return chosen.flatMap((site) => {
       const { call, number } = site;
       const place = places.get(site.id);
+      const isPreliminary = isCommit(site) && number < (firstOwn?.number ?? 0);
       // Within a stretch, the same writes have taken effect, so the samples are enough for the slow faults.
       const isBrief = checks === 'atomic' && place?.role === 'rest';
       const effects = this.#effectsAt(site).filter(({ type }) => !isBrief || !slowEffects.includes(type));
@@ -105,7 +109,8 @@ export class SweepPlan {
         const name = `a lost ${phaseOf(fault.command.effect)} at call ${number} of ${action} (${callName(call)})`;
         return {
           ...proposal,
-          ...(checks !== 'expect' && place && { rank: atomicRank(fault, times, place) }),
+          ...(checks !== 'expect' &&
+            place && { rank: atomicRank(fault, times, place) + (isPreliminary ? preliminaryPenalty : 0) }),
           ...(times === 1 && isEssential(fault) && { essential: name }),
           shardKey: `${callName(call)} ${fault.command.nth} ${fault.command.effect.type}`,
         };

@@ -175,3 +175,14 @@ describe('an action with a transaction', () => {
     expect(text).toContain('>1–2. 2 reads<');
   });
 });
+
+it("an atomic action is first failed at the commits from the first with the action's id on", () => {
+  const commit = (target: string, fields = {}) =>
+    call(`insert into ${target}`, { committed: [{ store: 'sql', verb: 'insert', target, count: 1, ...fields }] });
+  const sites = sitesOf([commit('buckets'), commit('orders', { actionIds: [1] }), commit('items')], []);
+  const proposals = new SweepPlan([], null, [])
+    .propose('save', sites, 0, 'atomic')
+    .filter(({ essential }) => essential);
+  const ordered = proposals.toSorted((a, b) => (a.rank ?? 0) - (b.rank ?? 0));
+  expect(ordered.map(({ trial }) => trial[0]?.faults[0]?.site.number)).toEqual([2, 3, 2, 3, 1, 1]);
+});
