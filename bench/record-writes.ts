@@ -27,7 +27,7 @@ function stacksOf(trials: readonly TrialMessage[]): readonly RecordedStack[] {
       seen.add(result);
       const trial = trials.findLast((other) => other.atomic === check && other.run.id <= run.id);
       const hits = trial?.sites.flatMap(({ call, nth }) =>
-        call.effect === undefined ? [] : `${call.effect.type} at ${callName(call)} #${nth.request}`,
+        call.effect === undefined ? [] : `${call.effect.type} at ${callName(call)} #${nth.request ?? nth.response}`,
       );
       return {
         ...run,

@@ -7,7 +7,7 @@ import { amountsOf, ownRunOf } from './amounts.ts';
 import type { Baseline, ExpectedWrite } from './baseline.ts';
 import { balanced } from './baseline.ts';
 import type { Doubt } from './doubts.ts';
-import { doubtOfDoubled, doubtOfMissing, doubtOfRequests, storedJobFor } from './doubts.ts';
+import { doubtOfDoubled, doubtOfMissing, doubtOfRequests, doubtOfWorker, storedJobFor } from './doubts.ts';
 import type { RunWrite } from './run-writes.ts';
 import { isSameTarget } from './run-writes.ts';
 
@@ -35,7 +35,7 @@ function byRequest(whole: Difference, baseline: Baseline, run: ComparedRun): rea
   if (requests === null) return [inDoubt(whole)];
   if (requests.size < 2 || whole.missing.every(({ write }) => write.isLate)) return [whole];
   const usual = new Map(baseline.writes.map((write) => [write.kind, write]));
-  return [...requests].flatMap(([name, expected]) => {
+  const partial = [...requests].flatMap(([name, expected]) => {
     const writes = expected.map((write): ExpectedWrite => {
       const { exemption, role, isVital } = usual.get(write.kind) ?? write;
       // What a later request deletes, such as a cart, is not temporary within this one.
@@ -58,6 +58,9 @@ function byRequest(whole: Difference, baseline: Baseline, run: ComparedRun): rea
           : difference,
       );
   });
+  // A worker writes during whichever request polls for its result, so no single request need lack those writes.
+  if (!whole.missing[0]?.write.isDeferred) return partial;
+  return [{ ...whole, doubt: whole.doubt ?? doubtOfWorker(whole, baseline) }, ...partial];
 }
 
 function differencesOf(baseline: Baseline, compared: ComparedRun): readonly Difference[] {

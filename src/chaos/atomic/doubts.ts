@@ -69,6 +69,11 @@ export function doubtOfRequests({ written }: Amounts, baseline: Baseline): Doubt
   return doubtOfAll(written, 'mayRemain', baseline, () => ({ type: 'requests', text }));
 }
 
+export function doubtOfWorker({ missing }: Amounts, baseline: Baseline): Doubt | null {
+  const text = 'the command may have ended before the request that starts this work';
+  return doubtOfAll(missing, 'mayLose', baseline, () => ({ type: 'requests', text }));
+}
+
 /** Returns null if any of the writes is not in doubt, or the user requires it. */
 function doubtOfAll(
   amounts: readonly Amount[],

@@ -33,18 +33,19 @@ export function writesIn(
     committed[0]?.store === 'redis' && committed[0].verb === 'delete' ? respondedMs : atMs;
   return withOpaqueWrites(trace)
     .toSorted((a, b) => timeOf(a) - timeOf(b))
-    .flatMap(({ caller, server, atMs, respondedMs = atMs, committed = [] }) =>
-      committed.map((write) => ({
+    .flatMap((call) => {
+      const { caller, server, atMs, respondedMs = atMs, committed = [] } = call;
+      return committed.map((write) => ({
         ...write,
         caller,
         server,
         kind: kindOf(server, write),
         hasId: (write.actionIds ?? []).length > 0,
         commit: committed,
-        request: requestAt?.(atMs),
+        request: requestAt?.(timeOf(call)),
         isLate: respondedMs > endMs,
-      })),
-    );
+      }));
+    });
 }
 
 export function isSameTarget(a: RunWrite, b: RunWrite): boolean {

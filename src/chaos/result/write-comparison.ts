@@ -77,8 +77,11 @@ export function questionLines({ text, harmless, harmful }: Question, format = an
  * Is equal for the differences that one change mends. A transaction mends all missing writes of one process to one
  * server, and a driver that retries repeats any of them. A retry of several requests begins with the same one.
  */
-export function causeKey({ written, missing: [lost], doubled: [repeated] }: WriteComparison): string {
-  if (repeated !== undefined)
+export function causeKey(
+  { written, missing: [lost], doubled: [repeated] }: WriteComparison,
+  isDoneTwice: boolean,
+): string {
+  if (isDoneTwice && repeated !== undefined)
     return `doubled ${repeated.server} ${repeated.verb === 'send' ? repeated.target : repeated.caller}`;
   return written.length === 0 ? 'nothing written' : `missing ${lost?.caller} ${lost?.server}`;
 }

@@ -81,7 +81,7 @@ export class Ledger {
   }
 
   start(entry: Entry): void {
-    update(entry, { state: 'running' });
+    update(entry, { state: 'running', hasBegun: true });
   }
 
   /** Queues trials again that their stack has not judged. */

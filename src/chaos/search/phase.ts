@@ -45,6 +45,8 @@ export interface Entry<Move = unknown> extends Proposal<Move> {
   readonly checks: readonly CheckCounts[];
   /** It has had a run without a verdict, and gets only one more. */
   readonly isRetried: boolean;
+  /** It has been started at least once, even if it has no verdict. */
+  readonly hasBegun?: true;
   /** Its fault had no effect in its last run. */
   readonly hasMissed?: boolean;
   readonly symptom?: Symptom;

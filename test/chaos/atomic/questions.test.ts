@@ -226,3 +226,15 @@ it.each([
   );
   expect(verdictOf(baseline, [order], true)).toBe(verdict);
 });
+
+it('asks about a worker that stops halfway while the command polls for it', () => {
+  const receipt = own('insert', 'receipts', {}, 'worker');
+  const polled = (calls: readonly Call[], id: number) => {
+    const record = recordOf(calls, id);
+    const writes = record.writes.map((one) => ({ ...one, request: one.caller === 'web' ? 'POST' : `GET ${id}` }));
+    return { ...record, writes, hasSucceeded: false };
+  };
+  const records = [1, 2, 3].map((id) => polled([order, invoice, receipt], id));
+  const baseline = baselineOf(records, [], { ...noLists, isStrict: true });
+  expect(compare(baseline, polled([order, invoice], 9))?.doubt?.type).toBe('requests');
+});

@@ -66,11 +66,11 @@ function scoreOf(
     return runs.map((run) => ({ run, baseline, difference: compare(baseline, run) }));
   });
   const violations = verdicts.flatMap(({ run, baseline, difference }) =>
-    difference?.doubt === null ? { run, writes: comparisonOf(difference, baseline) } : [],
+    difference?.doubt === null ? { run, code: difference.code, writes: comparisonOf(difference, baseline) } : [],
   );
-  const findings = [...groupBy(violations, ({ writes }) => causeKey(writes)).values()].flatMap(
-    ([first]) => first ?? [],
-  );
+  const findings = [
+    ...groupBy(violations, ({ writes, code }) => causeKey(writes, code === 'done-twice')).values(),
+  ].flatMap(([first]) => first ?? []);
   const findingsWith = (damage: boolean): readonly string[] =>
     findings.flatMap(({ run, writes }) =>
       isDamaged(run) === damage ? `run ${run.id}, ${writes.title}: ${comparisonLines(writes).slice(1).join('; ')}` : [],

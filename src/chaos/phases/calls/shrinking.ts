@@ -13,7 +13,7 @@ export function callShrinking(action: string): Shrinking<CallMove> {
   return {
     /** The missing or doubled writes tell bugs apart, or else the words of the user's check, or else the server. */
     causesOf({ key, writes, code, failure }: Symptom, trial: CallTrial): readonly [string] {
-      if (writes !== undefined) return [causeKey(writes)];
+      if (writes !== undefined) return [causeKey(writes, code === 'done-twice')];
       const words = code === 'expectation-unmet' && failure !== undefined ? failureWords(failure) : [];
       const telling = new Set(words.filter((word) => !['', 'succeeded', 'failed'].includes(word)));
       return [`${key} ${[...telling].join(' ') || trial.at(-1)?.faults.at(-1)?.site.call.server}`];

@@ -123,7 +123,7 @@ function causeClause(action: string, { trial, ran, isDelayed }: Failure<CallMove
   const hitNumbers = ran.result.calls?.calls.flatMap(({ fault, number }) => (fault ? number : []));
   const clause = `when ${trialClause(action, last, hitNumbers)}`;
   if (trial.length === 1) return clause;
-  return `after ${trial.length} runs of ${action} with a failed call${isDelayed ? '' : `, and shows it ${clause}`}`;
+  return `after ${trial.length} executions of ${action} with a failed call${isDelayed ? '' : `, and shows it ${clause}`}`;
 }
 
 /**
@@ -186,6 +186,9 @@ function sweepSummary(entries: readonly Entry<CallMove>[]): string {
   const untried = entries.filter((entry) => !isTried(entry));
   const skipped = untried.filter(({ state }) => state === 'skipped').length;
   const missed = untried.filter(({ state, hasMissed }) => state !== 'skipped' && hasMissed).length;
+  const unchecked = untried.filter(
+    ({ state, hasMissed, hasBegun }) => state !== 'skipped' && !hasMissed && hasBegun,
+  ).length;
   return [
     `${counted(entries.length - added, 'trial')} planned at calls`,
     unlessZero(added, 'added for retries and clean-ups'),
@@ -193,6 +196,7 @@ function sweepSummary(entries: readonly Entry<CallMove>[]): string {
     unlessZero(entries.filter(({ outcome }) => outcome === 'inconclusive').length, 'of them inconclusive'),
     unlessZero(skipped, 'skipped after a finding'),
     unlessZero(missed, 'not tried because the call did not come'),
-    unlessZero(untried.length - skipped - missed, 'not tried because the search ended'),
+    unlessZero(unchecked, 'begun but not checked for late damage'),
+    unlessZero(untried.length - skipped - missed - unchecked, 'not tried because the search ended'),
   ].join('');
 }
