@@ -1,11 +1,11 @@
 /** Counts what a run has written, lacks and has doubled, beside the baseline. Pure. */
 
 import type { Baseline, ExpectedWrite } from './baseline.ts';
-import { balanced } from './baseline.ts';
+import { balanced, withExpiries } from './baseline.ts';
 import { isIncidental } from './default-answers.ts';
 import type { RunRecord } from './journal.ts';
 import type { RunWrite } from './run-writes.ts';
-import { amountOf, isOverwrite, isSameTarget, remainingOf } from './run-writes.ts';
+import { amountOf, isOverwrite, isSameTarget, matchedRows, remainingOf } from './run-writes.ts';
 
 export interface Amount {
   readonly write: ExpectedWrite;
@@ -47,8 +47,20 @@ export function ownRunOf(baseline: Baseline, run: ComparedRun): OwnRun {
 
 export function amountsOf(baseline: Baseline, run: OwnRun): Amounts {
   const { writes, remaining, hasSucceeded } = run;
+  const lasting = remainingOf(withExpiries(writes)).filter(({ hasId, expires }) => hasId && !expires);
+  const hasLostExpiry = (write: ExpectedWrite): boolean =>
+    baseline.plan.isStrict &&
+    write.exemption === 'expires' &&
+    lasting.some(
+      (left) =>
+        isSameTarget(left, write) &&
+        baseline.writes.some(({ kind, exemption }) => kind === left.kind && exemption === 'expires'),
+    );
   const compared = baseline.writes.filter(
-    (write) => write.exemption === null || (write.exemption === balanced && hasLeftover(write, baseline, run)),
+    (write) =>
+      write.exemption === null ||
+      hasLostExpiry(write) ||
+      (write.exemption === balanced && hasLeftover(write, baseline, run)),
   );
   const rows = compared.map((write) => {
     const { kind, min, max } = write;
@@ -57,9 +69,17 @@ export function amountsOf(baseline: Baseline, run: OwnRun): Amounts {
     const written = amountOf(write.hasId ? counted.filter(({ hasId }) => hasId) : counted, kind);
     const possible = amountOf(counted, kind);
     const missing = min === max || possible === 0 || (write.isSplit && !hasSucceeded) ? min - possible : 0;
+    // Only the rows of its own id are known not to depend on older data.
+    const lacksRows =
+      write.isPrepared && write.hasId && write.verb !== 'insert' && matchedRows(writes, kind) < write.rowsMin;
     const inserts = counted.filter((other) => other.kind === kind && other.verb === 'insert');
     const repeated = amountOf(inserts.slice(write.statements ?? inserts.length), kind);
-    return { write, written, missing, doubled: min === max ? written - max : repeated };
+    return {
+      write,
+      written,
+      missing: Math.max(missing, Number(lacksRows)),
+      doubled: min === max ? written - max : repeated,
+    };
   });
   // A job may be lost or delivered twice, if its work is still done once.
   const isMadeUpFor = (at: number): boolean => {

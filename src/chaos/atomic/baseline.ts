@@ -4,7 +4,16 @@ import type { Trace } from '../call-sites.ts';
 import type { AtomicPlan } from '../scenario/scenario.ts';
 import { isIncidental, type Role, type RoleOf, roleByName } from './default-answers.ts';
 import type { RunRecord } from './journal.ts';
-import { amountOf, contentOf, isOverwrite, isSameTarget, type RunWrite, remainingOf, writesIn } from './run-writes.ts';
+import {
+  amountOf,
+  contentOf,
+  isOverwrite,
+  isSameTarget,
+  matchedRows,
+  type RunWrite,
+  remainingOf,
+  writesIn,
+} from './run-writes.ts';
 
 /** One kind of write of the runs without faults, with the fields of its first occurrence. */
 export interface ExpectedWrite extends RunWrite {
@@ -21,6 +30,10 @@ export interface ExpectedWrite extends RunWrite {
   readonly isTransient: boolean;
   /** Every run overwrites the same keys with it. */
   readonly isShared: boolean;
+  /** It changes a table into which `prepare` has inserted rows. */
+  readonly isPrepared: boolean;
+  /** The fewest rows that it matches in a run. */
+  readonly rowsMin: number;
   /** What its name suggests. Null if the user requires it. */
   readonly role: Role | null;
   /** The action was seen to fail when its request was lost. */
@@ -169,6 +182,10 @@ function expectedOf(
       (run) => new Set(run.flatMap((write) => (write.kind === first.kind ? [write.commit] : []))).size > 1,
     ),
     isShared,
+    isPrepared:
+      first.store === 'sql' &&
+      remainingOf(prepared).some((write) => write.verb === 'insert' && isSameTarget(write, first)),
+    rowsMin: Math.min(...runs.map((run) => matchedRows(run, first.kind))),
     role,
     values: new Set(alike.map(({ value }) => value)),
     exemption: min === 0 ? irregular : alike.every(({ expires }) => expires) ? 'expires' : isConstant ? constant : null,
@@ -206,6 +223,7 @@ function servingReason(
   outboxes: readonly ExpectedWrite[],
 ): string | null {
   const outbox = outboxes.find((other) => isSameTarget(other, write));
+  if (write.isPrepared && outbox === undefined) return null;
   if (isCleanup(write) || (write.isTransient && outbox?.isDeferred !== true)) return balanced;
   const isForwarded = write.store === 'http' && all.some((other) => other.caller === write.server && isJudged(other));
   return isForwarded ? `the writes of ${write.server} count instead` : null;

@@ -7,9 +7,16 @@ import { amountsOf, ownRunOf } from './amounts.ts';
 import type { Baseline, ExpectedWrite } from './baseline.ts';
 import { balanced } from './baseline.ts';
 import type { Doubt } from './doubts.ts';
-import { doubtOfDoubled, doubtOfMissing, doubtOfRequests, doubtOfWorker, storedJobFor } from './doubts.ts';
+import {
+  doubtOfDoubled,
+  doubtOfMissing,
+  doubtOfRequests,
+  doubtOfResponse,
+  doubtOfWorker,
+  storedJobFor,
+} from './doubts.ts';
 import type { RunWrite } from './run-writes.ts';
-import { isSameTarget } from './run-writes.ts';
+import { amountOf, isSameTarget } from './run-writes.ts';
 
 export interface Difference extends Amounts {
   readonly code: AtomicCode;
@@ -22,7 +29,7 @@ export function compare(baseline: Baseline, run: ComparedRun): Difference | null
   const whole = differencesOf(baseline, run).flatMap((difference) =>
     difference.code === 'half-done' ? byRequest(difference, baseline, run) : difference,
   );
-  return whole.find(({ doubt }) => doubt === null) ?? whole[0] ?? null;
+  return whole.find(({ doubt }) => doubt === null) ?? whole[0] ?? unfulfilled(baseline, run)[0] ?? null;
 }
 
 /** A command that fails between two requests is not half done, if each request is all or nothing. */
@@ -34,33 +41,49 @@ function byRequest(whole: Difference, baseline: Baseline, run: ComparedRun): rea
   });
   if (requests === null) return [inDoubt(whole)];
   if (requests.size < 2 || whole.missing.every(({ write }) => write.isLate)) return [whole];
-  const usual = new Map(baseline.writes.map((write) => [write.kind, write]));
-  const partial = [...requests].flatMap(([name, expected]) => {
-    const writes = expected.map((write): ExpectedWrite => {
-      const { exemption, role, isVital } = usual.get(write.kind) ?? write;
-      // What a later request deletes, such as a cart, is not temporary within this one.
-      const own = write.isTransient ? balanced : write.min > 0 ? null : write.exemption;
-      return {
-        ...write,
-        role,
-        ...(isVital && { isVital }),
-        exemption: exemption === null || exemption === balanced ? own : exemption,
-      };
-    });
-    // A repair can come after the end of the command.
-    const isOfRequest = ({ request }: RunWrite): boolean =>
-      request === name || (request === undefined && name === run.writes.findLast((write) => write.request)?.request);
-    return differencesOf({ ...baseline, writes }, { ...run, writes: run.writes.filter(isOfRequest) })
-      .filter(({ code }) => code === 'half-done')
-      .map((difference) =>
-        [difference.written, difference.missing].some((amounts) => amounts.every(({ write }) => write.isDeferred))
-          ? inDoubt(difference)
-          : difference,
-      );
-  });
+  const partial = [...requests.keys()]
+    .flatMap((name) => differencesOfRequest(name, baseline, run))
+    .filter(({ code }) => code === 'half-done')
+    .map((difference) =>
+      [difference.written, difference.missing].some((amounts) => amounts.every(({ write }) => write.isDeferred))
+        ? inDoubt(difference)
+        : difference,
+    );
   // A worker writes during whichever request polls for its result, so no single request need lack those writes.
   if (!whole.missing[0]?.write.isDeferred) return partial;
   return [{ ...whole, doubt: whole.doubt ?? doubtOfWorker(whole, baseline) }, ...partial];
+}
+
+/** Looks for a request that has reported success without its writes. A later request may have failed the command for that. */
+function unfulfilled(baseline: Baseline, run: ComparedRun): readonly Difference[] {
+  // The command may have repeated the request.
+  const isLacking = ({ write }: Amount): boolean =>
+    baseline.writes.some(
+      ({ kind, min, isDeferred }) => kind === write.kind && !isDeferred && amountOf(run.writes, kind) < min,
+    );
+  return (run.acknowledged ?? [])
+    .flatMap((name) => differencesOfRequest(name, baseline, { ...run, hasSucceeded: true }))
+    .filter(({ code, missing }) => code === 'not-done' && missing.some(isLacking))
+    .map((difference) => ({ ...difference, doubt: difference.doubt ?? doubtOfResponse(difference, baseline) }));
+}
+
+function differencesOfRequest(name: string, baseline: Baseline, run: ComparedRun): readonly Difference[] {
+  const usual = new Map(baseline.writes.map((write) => [write.kind, write]));
+  const writes = (baseline.requests?.get(name) ?? []).map((write): ExpectedWrite => {
+    const { exemption, role, isVital } = usual.get(write.kind) ?? write;
+    // What a later request deletes, such as a cart, is not temporary within this one.
+    const own = write.isTransient ? balanced : write.min > 0 ? null : write.exemption;
+    return {
+      ...write,
+      role,
+      ...(isVital && { isVital }),
+      exemption: exemption === null || exemption === balanced ? own : exemption,
+    };
+  });
+  // A repair can come after the end of the command.
+  const isOfRequest = ({ request }: RunWrite): boolean =>
+    request === name || (request === undefined && name === run.writes.findLast((write) => write.request)?.request);
+  return differencesOf({ ...baseline, writes }, { ...run, writes: run.writes.filter(isOfRequest) });
 }
 
 function differencesOf(baseline: Baseline, compared: ComparedRun): readonly Difference[] {

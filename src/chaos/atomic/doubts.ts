@@ -10,7 +10,7 @@ import type { RunWrite } from './run-writes.ts';
 import { amountOf, isOverwrite, isSameTarget, remainingOf } from './run-writes.ts';
 
 export interface Doubt {
-  readonly type: 'job' | 'opaque' | 'undone' | 'upsert' | 'leftover' | 'requests';
+  readonly type: 'job' | 'opaque' | 'undone' | 'upsert' | 'leftover' | 'requests' | 'response';
   /** Completes "missing orders, but". */
   readonly text: string;
   /** The answers that declare the difference harmless. */
@@ -52,7 +52,9 @@ export function doubtOfMissing(amounts: Amounts, baseline: Baseline, run: OwnRun
   const storesId = baseline.writes.some(({ hasId }) => hasId);
   return doubtOfAll(amounts.written, 'mayRemain', baseline, (write) => {
     if (write.verb === 'opaque') return unreadable(write.target);
-    if (mayBeUndone(write, run)) return undone;
+    // The delete may have removed the new row instead of the one of `prepare`.
+    const isCancelled = write.isPrepared && !run.remaining.some((left) => isSameTarget(left, write));
+    if (isCancelled || mayBeUndone(write, run)) return undone;
     const isLeftover =
       !write.hasId &&
       (isOverwrite(write) ||
@@ -72,6 +74,12 @@ export function doubtOfRequests({ written }: Amounts, baseline: Baseline): Doubt
 export function doubtOfWorker({ missing }: Amounts, baseline: Baseline): Doubt | null {
   const text = 'the command may have ended before the request that starts this work';
   return doubtOfAll(missing, 'mayLose', baseline, () => ({ type: 'requests', text }));
+}
+
+export function doubtOfResponse({ missing }: Amounts, baseline: Baseline): Doubt | null {
+  const text =
+    'its request got a status of success with a body that may report the error; if so, let the command stop there';
+  return doubtOfAll(missing, 'mayLose', baseline, () => ({ type: 'response', text }));
 }
 
 /** Returns null if any of the writes is not in doubt, or the user requires it. */

@@ -2,6 +2,7 @@
 
 import { groupBy } from '../../base/group-by.ts';
 import { tracedCallsMax } from '../../faults/calls/ledger.ts';
+import type { TracedCall } from '../../faults/model/call.ts';
 import type { Trace } from '../call-sites.ts';
 import { callName } from '../call-sites.ts';
 import { type RunWrite, writesIn } from './run-writes.ts';
@@ -23,6 +24,8 @@ export interface RunRecord {
   readonly writes: readonly RunWrite[];
   /** The writes of the run's `prepare`. */
   readonly prepared?: readonly RunWrite[];
+  /** The requests of its command that have got a status of success, and after which the command has sent another. */
+  readonly acknowledged?: readonly string[];
   /** The calls that may have written more. */
   readonly unchecked: Trace;
   /** A trace was full, so writes may be missing. */
@@ -81,6 +84,9 @@ export class WriteJournal {
     return {
       writes,
       ...(previous?.runId === null && previous.hasRun && { prepared: previous.writes }),
+      acknowledged: own.flatMap(({ requests }) =>
+        [...namesOf(requests)].flatMap(([call, name]) => (call.committed && call !== requests.at(-1) ? name : [])),
+      ),
       unchecked: own.flatMap(({ unchecked }) => unchecked),
       isTruncated: own.some(({ isTruncated }) => isTruncated),
     };
@@ -98,11 +104,7 @@ function emptyPage(runId: number | null): Page {
 
 /** Returns a function that finds `RunWrite.request` for a moment. Work after a response belongs to its request. */
 function requestFinder(requests: Trace): (ms: number) => RunWrite['request'] {
-  const names = new Map(
-    [...groupBy(requests, callName)].flatMap(([name, alike]) =>
-      alike.map((call, at) => [call, `${name} ${at}`] as const),
-    ),
-  );
+  const names = namesOf(requests);
   return (ms) => {
     const begun = requests.filter(({ atMs }) => atMs <= ms);
     const open = begun.filter(({ respondedMs = ms }) => respondedMs >= ms);
@@ -110,4 +112,12 @@ function requestFinder(requests: Trace): (ms: number) => RunWrite['request'] {
     const [request = begun.at(-1), another] = writing.length > 0 ? writing : open;
     return another === undefined ? request && names.get(request) : null;
   };
+}
+
+function namesOf(requests: Trace): ReadonlyMap<TracedCall, string> {
+  return new Map(
+    [...groupBy(requests, callName)].flatMap(([name, alike]) =>
+      alike.map((call, at) => [call, `${name} ${at}`] as const),
+    ),
+  );
 }

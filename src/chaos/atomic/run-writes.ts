@@ -75,6 +75,10 @@ export function amountOf(writes: readonly RunWrite[], kind: string): number {
     );
 }
 
+export function matchedRows(writes: readonly RunWrite[], kind: string): number {
+  return writes.reduce((sum, write) => sum + (write.kind === kind ? write.count : 0), 0);
+}
+
 /** Removes what the run has created and then deleted, together with its updates and that delete. */
 export function remainingOf(writes: readonly RunWrite[]): readonly RunWrite[] {
   let remaining: RunWrite[] = [];

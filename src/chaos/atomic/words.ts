@@ -39,7 +39,11 @@ export function comparisonOf({ code, written, missing, doubled }: Difference, ba
   };
   const firstOwn = written.find((amount) => hasOwnData([amount]));
   const ownCommitAt = written.findIndex(({ write }) => write.commit === firstOwn?.write.commit);
-  const laterTargets = targetsOf([...written.slice(ownCommitAt), ...missing]);
+  const ownTargets = targetsOf([
+    ...written.slice(ownCommitAt),
+    ...missing,
+    ...written.filter(({ write }) => write.isPrepared && write.verb !== 'insert'),
+  ]);
   return {
     title: titles[code],
     written: countsOf(written),
@@ -48,9 +52,7 @@ export function comparisonOf({ code, written, missing, doubled }: Difference, ba
     accept: [...baseline.plan.accept, ...targetsOf(blamed)],
     answers: withGiven(answers, baseline),
     isOwnData: hasOwnData(blamed),
-    preliminary: targetsOf(written.slice(0, Math.max(0, ownCommitAt))).filter(
-      (target) => !laterTargets.includes(target),
-    ),
+    preliminary: targetsOf(written.slice(0, Math.max(0, ownCommitAt))).filter((target) => !ownTargets.includes(target)),
   };
 }
 

@@ -9,7 +9,7 @@ export interface CallSequence {
   readonly action: string;
   /** What the action has reported, such as `succeeded`. */
   readonly reported: string;
-  /** Of a long sequence, only the ends and the calls around a fault. */
+  /** Of a long sequence, only the ends, the first commits, and the calls around a fault. */
   readonly calls: readonly SequenceCall[];
   /** Present if the run was not atomic. */
   readonly writes?: WriteComparison;
@@ -30,6 +30,7 @@ export interface SequenceCall {
 }
 
 const callsAtEachEnd = 100;
+const commitsMax = 100;
 const faultsMax = 10;
 const transactionStart = /^(?:begin|start|multi)\b/i;
 const transactionEnd = /\b(?:commit|end|rollback|abort|exec|discard)$/i;
@@ -41,7 +42,14 @@ export function sequenceOf(
   writes?: WriteComparison,
 ): CallSequence {
   const hits = sites.filter(({ call }) => call.effect !== undefined).slice(0, faultsMax);
+  const commits = new Set(
+    sites
+      .filter(isCommit)
+      .slice(0, commitsMax)
+      .map(({ number }) => number),
+  );
   const isShown = ({ number }: CallSite) =>
+    commits.has(number) ||
     number <= callsAtEachEnd ||
     number > sites.length - callsAtEachEnd ||
     hits.some((hit) => Math.abs(hit.number - number) <= 2);

@@ -31,16 +31,19 @@ export function commitLines({ actions = [], trials, findings }: Exploration): re
     const commits = calls.filter(({ committed }) => committed !== undefined);
     // By the number of commits before the gap.
     const gaps = new Map<number, { readonly file: string; readonly missing: ReadonlySet<string> }>();
-    for (const { target, call, finding, missing = [] } of trials) {
-      if (target !== action || call === undefined || finding === null || !files.includes(finding)) continue;
+    const tried = new Set([0]);
+    for (const { target, call, outcome, finding, missing = [] } of trials) {
+      if (target !== action || call === undefined || outcome === 'not-tried') continue;
       const done = commits.filter(({ number }) => number < call.number + Number(call.phase === 'response')).length;
-      if (done > 0 && done < commits.length)
+      tried.add(done);
+      if (finding !== null && files.includes(finding) && done > 0 && done < commits.length)
         gaps.set(done, { file: finding, missing: new Set([...(gaps.get(done)?.missing ?? []), ...missing]) });
     }
     const lines = commits.flatMap(({ server, committed }, at) => {
       const gap = gaps.get(at);
       return [
         ...(gap ? [`     ✗ unsafe gap  ${gap.file}  missing ${[...gap.missing].join(', ')}`] : []),
+        ...(tried.has(at) ? [] : ['     – no verdict']),
         `  ${at + 1}. ${server}: ${committed}`,
       ];
     });

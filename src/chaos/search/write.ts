@@ -68,6 +68,9 @@ function headingOf(finding: Redacted<Finding>, subject: Subject, cause: string):
     `${finding.title}.`,
     checkLine(finding),
     ...(finding.writes === undefined ? [] : comparisonLines(finding.writes)),
+    ...(finding.writes?.preliminary.length
+      ? [`mayRemain has ${finding.writes.preliminary.join(', ')}, because this scenario tests only the later commits.`]
+      : []),
     ...(finding.hint === undefined ? [] : [`Hint: ${finding.hint}`]),
     `Failed runs: ${rateText(finding)}. Evidence: ${finding.evidence}`,
     cause,

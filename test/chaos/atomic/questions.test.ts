@@ -238,3 +238,40 @@ it('asks about a worker that stops halfway while the command polls for it', () =
   const baseline = baselineOf(records, [], { ...noLists, isStrict: true });
   expect(compare(baseline, polled([order, invoice], 9))?.doubt?.type).toBe('requests');
 });
+
+describe('the rows that prepare has inserted', () => {
+  const afterPrepare = (clean: readonly Call[]): Baseline =>
+    baselineOf(
+      [1, 2, 3].map((id) => ({ ...recordOf(clean, id), prepared: recordOf([item], id).writes })),
+      [],
+      { ...noLists, isStrict: true },
+    );
+  const deleted = (count: number) => own('delete', 'items', { count });
+
+  it('are not temporary, so their replacement must not be lost', () => {
+    expect(verdictOf(afterPrepare([item, deleted(1), order]), [deleted(1), order], true)).toBe('finding');
+  });
+
+  it('may have survived if a failed run inserts and deletes a row', () => {
+    expect(verdictOf(afterPrepare([item, deleted(1), order]), [item, deleted(1)], false)).toBe('undone');
+  });
+
+  it('must all be deleted', () => {
+    const baseline = afterPrepare([deleted(3)]);
+    expect([1, 3].map((count) => verdictOf(baseline, [deleted(count)], true))).toEqual(['finding', 'atomic']);
+  });
+
+  it('may not remain changed in a found scenario', () => {
+    const change = write('update', 'items');
+    const baseline = afterPrepare([change, order, charge]);
+    const difference = compare(baseline, runOf([change, order], false)) ?? expect.fail();
+    expect(comparisonOf(difference, baseline).preliminary).toEqual([]);
+  });
+});
+
+it("a key with the action's id must not be left without its expiry", () => {
+  const grant = own('put', 'access:id', { store: 'redis' });
+  const limit = own('update', 'access:id', { store: 'redis', isTouch: true, expires: true });
+  const baseline = strict([grant, limit, order]);
+  expect([[grant, order], [order]].map((calls) => verdictOf(baseline, calls, true))).toEqual(['finding', 'atomic']);
+});

@@ -9,6 +9,8 @@ import { chaosProject } from './project.ts';
 const web = `require('http').createServer(async ({ url }, response) => {
   try {
     if (url === '/sqlite') require('fs').writeFileSync('app.db', 'SQLite format 3\\0');
+    else if (url === '/careless') globalThis.isStored = await fetch(process.env.STORE_URL + '/orders', { method: 'POST' }).catch(() => false);
+    else if (url === '/verify') response.statusCode = isStored ? 200 : 404;
     else for (const table of url.slice(1).split('/')) await fetch(process.env.STORE_URL + '/' + table, { method: 'POST' });
   } catch { response.statusCode = 500; }
   response.end();
@@ -58,6 +60,18 @@ describe.concurrent.each([{}, { CLUSTERCTL_TAP: 'off' }])('with the variables %j
 describe.concurrent('a search', () => {
   it('passes a command that makes one write itself', async (context) => {
     await (await shop(context, post('$STORE_URL/orders'))).chaos('explore shop.yaml', 0);
+  });
+
+  it('asks if a request has reported a write that the next request misses', async (context) => {
+    const { chaos } = await shop(context, post(`${site}/careless`, `${site}/verify`));
+    expect(await chaos('explore shop.yaml', 3)).toContain(
+      'missing POST /orders, but its request got a status of success',
+    );
+  });
+
+  it('lists the writes of a command that also drives a process as unchecked', async (context) => {
+    const { chaos } = await shop(context, post('$STORE_URL/users', `${site}/orders`));
+    expect(await chaos('explore shop.yaml', 0)).toContain("unchecked: the command's own writes to POST /users");
   });
 
   it('asks if it cannot observe the requests', async (context) => {

@@ -4,6 +4,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { groupBy } from '../../../src/base/group-by.ts';
 import type { ComparedRun } from '../../../src/chaos/atomic/amounts.ts';
 import type { RunRecord } from '../../../src/chaos/atomic/journal.ts';
+import { matchedRows } from '../../../src/chaos/atomic/run-writes.ts';
 import type { AtomicInput } from '../../../src/chaos/runner/actions/atomic-check.ts';
 
 export interface RecordedRun extends ComparedRun {
@@ -43,8 +44,7 @@ export function readRecording(file: string): readonly RecordedStack[] {
 export function rawDifferences({ faultless }: Pick<RecordedStack, 'faultless'>, run: RunRecord): readonly string[] {
   const all = [...faultless, run].flatMap(({ writes }) => writes);
   return [...groupBy(all, ({ kind }) => kind).keys()].flatMap((kind) => {
-    const countIn = ({ writes }: RunRecord): number =>
-      writes.reduce((sum, write) => sum + (write.kind === kind ? write.count : 0), 0);
+    const countIn = ({ writes }: RunRecord): number => matchedRows(writes, kind);
     const usual = [...new Set(faultless.map(countIn))];
     return usual.includes(countIn(run)) ? [] : `${kind.trim()}: ${countIn(run)} instead of ${usual.join(' or ')}`;
   });

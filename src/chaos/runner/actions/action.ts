@@ -61,6 +61,8 @@ export class ScenarioAction {
   caller: string | null = null;
   /** Its command may send several requests that the relay cannot observe. */
   hidesRequests = false;
+  /** The targets to which its command writes directly, beside driving a process. */
+  bypassedTargets: readonly string[] = [];
   successes = 0;
   failures = 0;
   /** When the last successful run began. */

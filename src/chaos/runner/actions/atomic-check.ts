@@ -104,6 +104,9 @@ export class AtomicCheck {
       required: requiredText(this.#baseline),
       limits: [
         ...limitLines(this.#baseline, files),
+        ...action.bypassedTargets.map(
+          (target) => `unchecked: the command's own writes to ${target}: test them in an action that drives no process`,
+        ),
         ...[...declined].map((server) => `the relay declines optional TLS to ${server}, in order to read the writes`),
       ],
       problem: problemOf(this.#baseline),

@@ -89,10 +89,13 @@ async function routeCommand(action: ScenarioAction, idle: Trace, windowMs: numbe
   action.caller = observedCaller;
   // A command may fail under the tap, or with other ports.
   const run = await cleanRun(action, windowMs);
-  const requests = run.ok ? tracer.requests.length : 0;
+  const requested = new Set(tracer.requests);
+  const requests = run.ok ? requested.size : 0;
   const isCaller =
     run.ok && requests === 0 && tracer.observed.length > 0 && !sitesOf(run.value.trace, idle).some(isCommit);
   action.caller = isCaller ? commandCaller : requests > 1 ? observedCaller : null;
+  const direct = isCaller ? [] : writesIn(tracer.observed.filter((call) => !requested.has(call)));
+  action.bypassedTargets = [...new Set(direct.flatMap(({ verb, target }) => (verb === 'opaque' ? [] : target)))];
   action.hidesRequests = !isCaller && requests === 0 && !isOneCurl(check.command);
 }
 
