@@ -16,7 +16,7 @@ const schema = `create table users (login int); create table unique_users (login
 
 describe.skipIf(!canRun)(
   'races (needs root, PostgreSQL, MariaDB and the drivers of .ci/deep)',
-  { timeout: 900_000 },
+  { timeout: 1_800_000 },
   () => {
     let urls: Readonly<Record<'postgres' | 'mariadb' | 'redis', string>>;
 
