@@ -5,7 +5,7 @@ import { groupBy } from '../../base/group-by.ts';
 import { withExpiries } from '../atomic/baseline.ts';
 import { isIncidental, roleByName } from '../atomic/default-answers.ts';
 import type { RunWrite } from '../atomic/run-writes.ts';
-import { isSameTarget } from '../atomic/run-writes.ts';
+import { isOverwrite, isSameTarget } from '../atomic/run-writes.ts';
 import type { RaceDifference } from '../result/race.ts';
 import type { Answers } from '../scenario/answers.ts';
 
@@ -40,7 +40,7 @@ export function compareRace(
   const unanswered = (answer: 'mayRepeat' | 'mayLose') =>
     compared.filter(({ target }) => ![...answers.accept, ...answers[answer]].includes(target));
   const doubled = unanswered('mayRepeat').flatMap(excessIn);
-  const lost = unanswered('mayLose').flatMap(equalValuesIn);
+  const lost = unanswered('mayLose').flatMap((one) => [...equalValuesIn(one), ...revertedValuesIn(one)]);
   const successesMax = Math.max(...controls.map(({ successes }) => successes));
   const excesses = [...doubled, ...lost];
   // Without an unanswered excess, any excess is an answered one, which explains a further success.
@@ -143,13 +143,6 @@ function rowsOf(all: readonly RunWrite[], target: string): number {
 
 /** A refused run writes fewer values, and a retried one writes as many different ones as the controls. */
 function equalValuesIn({ target, writes, usual: controls }: TargetWrites): readonly Excess[] {
-  const byColumn = (all: readonly RunWrite[]) =>
-    groupBy(
-      all.flatMap(({ columnValues = [] }) => columnValues),
-      ([column]) => column,
-    );
-  const distinct = (values: NonNullable<RunWrite['columnValues']>): number =>
-    new Set(values.map(([, value]) => value)).size;
   const usual = controls.map(byColumn);
   return [...byColumn(writes)].flatMap(([column, values]) => {
     const isLost = usual
@@ -158,6 +151,38 @@ function equalValuesIn({ target, writes, usual: controls }: TargetWrites): reado
     const name = column === '' ? target : `${target}.${column}`;
     return isLost ? { target, inRow: `different values in ${name}`, overlapping: `the same value in ${name}` } : [];
   });
+}
+
+/**
+ * Two runs that each save a whole row differ in one column in one order, and in another column in the other. If they
+ * differ in both, neither has seen the other's change.
+ */
+function revertedValuesIn({ target, writes, usual: controls }: TargetWrites): readonly Excess[] {
+  const differingIn = (all: readonly RunWrite[]): readonly string[] =>
+    [...byColumn(all.filter(isOverwrite))].flatMap(([column, values]) =>
+      values.length === 2 && distinct(values) === 2 ? column : [],
+    );
+  const usual = controls.map(differingIn);
+  const columns = differingIn(writes).filter(
+    (column) => 2 * usual.filter((own) => own.includes(column)).length === usual.length,
+  );
+  if (usual.some((own) => columns.every((column) => own.includes(column)))) return [];
+  return [
+    { target, inRow: `both changes to ${target} (${columns.join(', ')})`, overlapping: `only one change to ${target}` },
+  ];
+}
+
+type ColumnValues = NonNullable<RunWrite['columnValues']>;
+
+function byColumn(writes: readonly RunWrite[]): ReadonlyMap<string, ColumnValues> {
+  return groupBy(
+    writes.flatMap(({ columnValues = [] }) => columnValues),
+    ([column]) => column,
+  );
+}
+
+function distinct(values: ColumnValues): number {
+  return new Set(values.map(([, value]) => value)).size;
 }
 
 function successText(count: number): string {

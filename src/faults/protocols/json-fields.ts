@@ -6,7 +6,7 @@ import { keyPattern } from './labels.ts';
 type Field = readonly [path: readonly string[], value: string];
 
 const documentCharsMax = 65_536;
-const depthMax = 3;
+const depthMax = 16;
 const fieldsMax = 100;
 /** An SQL literal has quotes, and PostgreSQL's binary `jsonb` begins with a version byte. */
 const wrappedDocument = /^[^[{]{0,2}([[{].*[\]}])'?$/s;

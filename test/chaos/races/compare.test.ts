@@ -75,3 +75,18 @@ it('follows the answers', () => {
   expect(verdictOf([[1, gone, user]], [2, gone, user], { mayRepeat: ['items'] })).toBe('done-twice');
   expect(verdictOf([[2, user, log]], [2, user, log, log], { require: ['audit_log'] })).toBe('done-twice');
 });
+
+it('finds a save that puts back the old value of a column that the other run has changed', () => {
+  const save = (title: string, colour: string) =>
+    write('update', 'boards', {
+      columnValues: [
+        ['title', title],
+        ['colour', colour],
+      ],
+    });
+  const titleFirst: Pair = [2, save('new', 'old'), save('new', 'new')];
+  const colourFirst: Pair = [2, save('old', 'new'), save('new', 'new')];
+  const lost: Pair = [2, save('old', 'new'), save('new', 'old')];
+  const verdicts = [titleFirst, colourFirst, lost].map((pair) => verdictOf([titleFirst, colourFirst], pair));
+  expect(verdicts).toEqual(['none', 'none', 'lost-update']);
+});

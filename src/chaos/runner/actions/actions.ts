@@ -317,7 +317,7 @@ export class Actions {
     const failed = violation ?? race;
     this.#record(failed);
     if (failed !== null)
-      return { outcome: failed.outcome, detail: `${reported}; the check "${judge(failed).name}" did not pass` };
+      return { outcome: failed.outcome, detail: `${reported}; ${judge(failed).name}: ${failed.detail}` };
     return miss === null
       ? { outcome: 'passed', detail: [reported, ...notes].join('; ') }
       : { outcome: 'inconclusive', detail: miss };
