@@ -23,7 +23,7 @@ export function procfileText({ processes }: Stack): string {
 
 /** Comments on top-level values whose meaning is not obvious, keyed by the key and its JSON. */
 const comments: Readonly<Record<string, string>> = {
-  'envFiles []': ' the application loads its own env files',
+  'envFiles []': ' clusterctl loads no env file; remove this line unless the application loads .env itself',
   'basePort "none"': ' no PORT is set; auto gives each checkout its own ports',
 };
 
