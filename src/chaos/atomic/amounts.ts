@@ -1,7 +1,7 @@
 /** Counts what a run has written, lacks and has doubled, beside the baseline. Pure. */
 
 import type { Baseline, ExpectedWrite } from './baseline.ts';
-import { balanced, withExpiries } from './baseline.ts';
+import { balanced, expiring, withExpiries } from './baseline.ts';
 import { isIncidental } from './default-answers.ts';
 import type { RunRecord } from './journal.ts';
 import type { RunWrite } from './run-writes.ts';
@@ -47,19 +47,11 @@ export function ownRunOf(baseline: Baseline, run: ComparedRun): OwnRun {
 
 export function amountsOf(baseline: Baseline, run: OwnRun): Amounts {
   const { writes, remaining, hasSucceeded } = run;
-  const lasting = remainingOf(withExpiries(writes)).filter(({ hasId, expires }) => hasId && !expires);
-  const hasLostExpiry = (write: ExpectedWrite): boolean =>
-    baseline.plan.isStrict &&
-    write.exemption === 'expires' &&
-    lasting.some(
-      (left) =>
-        isSameTarget(left, write) &&
-        baseline.writes.some(({ kind, exemption }) => kind === left.kind && exemption === 'expires'),
-    );
+  const lasting = baseline.plan.isStrict ? withLostExpiry(baseline, run) : [];
   const compared = baseline.writes.filter(
     (write) =>
       write.exemption === null ||
-      hasLostExpiry(write) ||
+      (write.exemption === expiring && lasting.some((left) => isSameTarget(left, write))) ||
       (write.exemption === balanced && hasLeftover(write, baseline, run)),
   );
   const rows = compared.map((write) => {
@@ -93,6 +85,12 @@ export function amountsOf(baseline: Baseline, run: OwnRun): Amounts {
       amount > 0 && (name === 'written' || !isJob(write, baseline) || !isMadeUpFor(at)) ? { write, amount } : [],
     );
   return { written: column('written'), missing: column('missing'), doubled: column('doubled') };
+}
+
+/** Returns the keys with the run's id that it has left without their usual expiry. A shared key may still have an older one. */
+function withLostExpiry(baseline: Baseline, { writes }: OwnRun): readonly RunWrite[] {
+  const kinds = new Set(baseline.writes.flatMap(({ kind, exemption }) => (exemption === expiring ? kind : [])));
+  return remainingOf(withExpiries(writes)).filter(({ kind, hasId, expires }) => kinds.has(kind) && hasId && !expires);
 }
 
 /** Whether the run has kept something in the target of `write` that a delete cancels in the runs without faults. */

@@ -63,6 +63,7 @@ export interface Baseline {
 export const accepted = 'accepted';
 /** The row may be temporary, or the delete may remove an older row. Either way, a run must not end with one row more. */
 export const balanced = 'a delete follows, and not in atomic.require: only leftovers count';
+export const expiring = 'expires';
 const constant = 'the same in every execution';
 const irregular = 'not in every execution';
 
@@ -129,8 +130,8 @@ function requestsOf(
 /** A key also expires if another command of the run sets its expiry, as after `INCR`. */
 export function withExpiries(run: readonly RunWrite[]): readonly RunWrite[] {
   const keyOf = ({ server, key }: RunWrite): string => `${server} ${key}`;
-  const expiring = new Set(run.filter(({ expires }) => expires).map(keyOf));
-  return run.map((write) => (expiring.has(keyOf(write)) ? { ...write, expires: true } : write));
+  const keys = new Set(run.filter(({ expires }) => expires).map(keyOf));
+  return run.map((write) => (keys.has(keyOf(write)) ? { ...write, expires: true } : write));
 }
 
 /** A heartbeat rewrites one key, so a write to another key of its table is not background work. */
@@ -188,7 +189,7 @@ function expectedOf(
     rowsMin: Math.min(...runs.map((run) => matchedRows(run, first.kind))),
     role,
     values: new Set(alike.map(({ value }) => value)),
-    exemption: min === 0 ? irregular : alike.every(({ expires }) => expires) ? 'expires' : isConstant ? constant : null,
+    exemption: min === 0 ? irregular : alike.every(({ expires }) => expires) ? expiring : isConstant ? constant : null,
   };
 }
 
@@ -233,7 +234,7 @@ function servingReason(
 function withPurpose(writes: readonly ExpectedWrite[]): readonly ExpectedWrite[] {
   if (writes.some(isJudged)) return writes;
   const isPurpose = ({ exemption, hasId, min, isTransient, role }: ExpectedWrite): boolean =>
-    (exemption === constant && !isIncidental(role)) || (hasId && min > 0 && !isTransient && exemption !== 'expires');
+    (exemption === constant && !isIncidental(role)) || (hasId && min > 0 && !isTransient && exemption !== expiring);
   return writes.map((write) => (isPurpose(write) ? { ...write, exemption: null, role: null } : write));
 }
 

@@ -19,7 +19,11 @@ const titles: Readonly<Record<AtomicCode, string>> = {
 };
 
 export function comparisonOf({ code, written, missing, doubled }: Difference, baseline: Baseline): WriteComparison {
-  const stored = requiredOf(baseline).filter(({ verb }) => verb !== 'send' && verb !== 'opaque');
+  const readable = requiredOf(baseline).filter(({ verb }) => verb !== 'opaque');
+  // A mail or a request is the action's own data only if it stores nothing.
+  const stored = readable.every(({ verb }) => verb === 'send')
+    ? readable
+    : readable.filter(({ verb }) => verb !== 'send');
   const own = stored
     .slice(
       Math.max(

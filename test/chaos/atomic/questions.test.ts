@@ -139,6 +139,7 @@ describe('an answer', () => {
       isOwnData: false,
       answers: { mayRemain: ['POST /charges'] },
     });
+    expect(adviceOf([charge], [charge, charge]).isOwnData).toBe(true);
     expect(adviceOf([count, order, item], [count, order])).toMatchObject({ isOwnData: true, preliminary: ['rl'] });
   });
 });
