@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { CallPhase } from '../../../src/chaos/phases/calls/call-phase.ts';
 import { AtomicCheck } from '../../../src/chaos/runner/actions/atomic-check.ts';
 import { Selection } from '../../../src/chaos/search/selection.ts';
-import { sweep } from '../../support/sweep.ts';
+import { isFull, sweep } from '../../support/sweep.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
 import { defaultForMs, drawSearch, type SearchDraw, simulateSearch } from './simulated-search.ts';
 import { workerCall } from './simulated-shop.ts';
@@ -18,7 +18,7 @@ function search(seed: number, fields: Partial<SearchDraw>) {
   return simulateSearch({ ...drawSearch(seed), ...shop, forMs: defaultForMs, explore: 'only: [call]', ...fields });
 }
 
-describe.each([1, 2, 3, 4])('a search of an atomic action with seed %i', (seed) => {
+describe.each(isFull ? [1, 2, 3, 4] : [2])('a search of an atomic action with seed %i', (seed) => {
   const storesIds = seed % 2 === 0;
 
   it('passes if the action has one commit', async () => {
