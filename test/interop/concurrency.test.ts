@@ -110,7 +110,7 @@ async function story(cluster: Cluster): Promise<string[]> {
       if (item?.type !== 'Buffer') return item;
       return Buffer.from(item.data)
         .toString()
-        .replace(/(?<=\/)[0-9a-f]{15,16}$/, (hex) => leases.get(hex) ?? 'new lease');
+        .replace(/(?<=\/)[0-9a-f]+$/, (hex) => leases.get(hex) ?? 'new lease');
     });
   const tell = async <T>(what: string, call: Promise<Result<T, CallFailure>>): Promise<T | null> => {
     const answer = await call;
