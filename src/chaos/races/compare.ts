@@ -87,10 +87,16 @@ function regularWrites(
 
 /** Leaves out bookkeeping, keys that expire, and times. If the action writes nothing else, those are its data. */
 function withoutExcused(all: readonly TargetWrites[], { require }: Answers): readonly TargetWrites[] {
-  const remaining = all
-    .map((one) => (require.includes(one.target) ? one : { ...one, writes: one.writes.flatMap(unexcusedPart) }))
-    .filter(({ writes }) => writes.some(({ verb }) => verb !== 'opaque'));
-  return remaining.length > 0 ? remaining : all;
+  const reduced = (partOf: (write: RunWrite) => readonly RunWrite[]): readonly TargetWrites[] =>
+    all.map((one) => (require.includes(one.target) ? one : { ...one, writes: one.writes.flatMap(partOf) }));
+  const remaining = reduced(unexcusedPart).filter(({ writes }) => writes.some(({ verb }) => verb !== 'opaque'));
+  return remaining.length > 0 ? remaining : reduced(withoutAddedTimes);
+}
+
+/** Keeps the times of a write that stores nothing else. */
+function withoutAddedTimes(write: RunWrite): readonly RunWrite[] {
+  const columnValues = write.columnValues?.filter(([, , isTime]) => !isTime) ?? [];
+  return [columnValues.length === 0 ? write : { ...write, columnValues }];
 }
 
 function unexcusedPart(write: RunWrite): readonly RunWrite[] {

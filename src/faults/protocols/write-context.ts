@@ -49,8 +49,11 @@ export class WriteContext {
     if (!this.comparesColumns) return {};
     const all = columns().flatMap(([name, parts]) => {
       const fields = parts.flatMap(jsonFields);
+      // Two correct writes in one millisecond must not make the whole document look like a lost update.
+      const times = fields.flatMap(([, value]) => (time.test(value) ? value : []));
+      const withoutTimes = (part: string): string => times.reduce((rest, value) => rest.replace(value, ''), part);
       return [
-        [name, fields.length === 0 ? parts : parts.map(unorderedText)] as const,
+        [name, fields.length === 0 ? parts : parts.map(withoutTimes).map(unorderedText)] as const,
         ...fields.map(([path, value]) => [[name || [], path].flat().join('.'), [value]] as const),
       ];
     });

@@ -18,6 +18,15 @@ const total = (value: string) =>
   });
 const cached = (value: string) => write('put', 'stock', { store: 'redis', expires: true, columnValues: [['', value]] });
 const timed = (value: string) => write('update', 'wallets', { columnValues: [['n', value, true]] });
+const seen = (at: string) =>
+  write('put', 'presence', {
+    store: 'redis',
+    expires: true,
+    columnValues: [
+      ['state', 'online'],
+      ['at', at, true],
+    ],
+  });
 const move = (value: string) => write('update', 'funds', { isRelative: true, value });
 
 function verdictOf(controls: readonly Pair[], overlapped: Pair, answers: Partial<Answers> = {}): string {
@@ -36,6 +45,7 @@ it.each<[string, string, Pair, Pair]>([
   ['lost-update', 'the only write, like a time', [2, timed('1'), timed('2')], [2, timed('3'), timed('3')]],
   ['none', 'a cache', [2, user, cached('1'), cached('2')], [2, user, cached('3'), cached('3')]],
   ['none', 'equal times', [2, user, timed('1'), timed('2')], [2, user, timed('3'), timed('3')]],
+  ['none', 'equal times in the only write', [2, seen('1'), seen('2')], [2, seen('3'), seen('3')]],
   ['none', 'a refused run', [2, total('1'), total('2')], [1, total('3')]],
   ['none', 'a retried run', [2, total('1'), total('2')], [2, total('3'), total('3'), total('4')]],
   ['none', 'a row that is deleted again', [1, user], [1, user, user, write('delete', 'users')]],

@@ -118,5 +118,6 @@ it.each<[Dialect, (json: string) => string]>([
   const other = valuesOf({ n: 1, m: 1, id: 2 ** 60, items: ['a'] }).map(String);
   const equal = valuesOf({ n: 1, m: 2, id: 2 ** 60, items: ['b'] }).filter((value) => other.includes(String(value)));
   expect(equal.map(([column]) => column)).toEqual(['doc.size()', 'doc.n', 'doc.items.size()']);
+  expect(valuesOf({ at: 1_700_000_000_001 })[0]).toEqual(valuesOf({ at: 1_700_000_000_002 })[0]);
   expect(valuesOf({ a: 1, b: 2 })[0]).toEqual(valuesOf({ b: 2, a: 1 })[0]);
 });
