@@ -20,19 +20,19 @@ import {
 function stacksOf(trials: readonly TrialMessage[]): readonly RecordedStack[] {
   const seen = new Set<string>();
   const stacks = [...new Set(trials.map(({ atomic }) => atomic))].map((check) => {
-    const input = check.input();
-    const runs = input.runs.flatMap((run) => {
+    const { executions, ...input } = check.input();
+    const runs = executions.flatMap((run) => {
       const result = [run.hasSucceeded, ...rawDifferences(input, run)].join();
       if (seen.has(result)) return [];
       seen.add(result);
-      const trial = trials.findLast((other) => other.atomic === check && other.run.id <= run.id);
+      const trial = trials.findLast((other) => other.atomic === check && other.execution.id <= run.id);
       const hits = trial?.sites.flatMap(({ call, nth }) =>
         call.effect === undefined ? [] : `${call.effect.type} at ${callName(call)} #${nth.request ?? nth.response}`,
       );
       return {
         ...run,
         id: seen.size,
-        fault: `${trial?.run.id === run.id ? '' : 'none, after '}${hits?.join(', ') ?? 'the start'}`,
+        fault: `${trial?.execution.id === run.id ? '' : 'none, after '}${hits?.join(', ') ?? 'the start'}`,
       };
     });
     return { ...input, runs };

@@ -1,4 +1,4 @@
-/** Separates an action's calls from heartbeats and polling, and gives each a name that is stable across runs. Pure. */
+/** Separates an action's calls from heartbeats and polling, and gives each a name that is stable across executions. Pure. */
 
 import { groupBy } from '../base/group-by.ts';
 import type { CallCommand } from '../faults/calls/call-words.ts';
@@ -16,9 +16,9 @@ import { commandParticipant, groupOf, isEtcd, type Participant } from '../superv
 export type Trace = readonly TracedCall[];
 
 export interface CallSite {
-  /** Equal for the same call in two runs of the action. */
+  /** Equal for the same call in two executions of the action. */
   readonly id: string;
-  /** The position among the calls of its run, from 1. */
+  /** The position among the calls of its execution, from 1. */
   readonly number: number;
   readonly call: TracedCall;
   readonly filter: CallFilter;
@@ -26,17 +26,17 @@ export interface CallSite {
   readonly nth: Readonly<Record<CallPhase, number | null>>;
 }
 
-/** What runs without faults have shown about an action. */
+/** What executions without faults have shown about an action. */
 export interface Profile {
-  /** The ids of the runs that show its calls. */
-  readonly runIds: readonly number[];
+  /** The ids of the executions that show its calls. */
+  readonly executionIds: readonly number[];
   /** The calls that the processes make by themselves. */
   readonly idle: Trace;
-  /** The calls that most runs have made. */
+  /** The calls that most executions have made. */
   readonly sites: readonly CallSite[];
-  /** The ids of the calls that no run has made after its end. */
+  /** The ids of the calls that no execution has made after its end. */
   readonly awaited: ReadonlySet<string>;
-  /** The calls that only one run has made. */
+  /** The calls that only one execution has made. */
   readonly irregular: readonly CallSite[];
   /** The calls that the action makes too, but that no filter can tell from idle ones. */
   readonly disguised?: Trace;
@@ -48,7 +48,7 @@ export interface Profile {
 
 const transactionEnd = /^(?:commit|end|rollback|exec)$/i;
 
-/** Names both ends by their entry or cluster, because the instance may differ between runs. Drops replication. */
+/** Names both ends by their entry or cluster, because the instance may differ between executions. Drops replication. */
 export function betweenGroups(trace: Trace, participants: readonly Participant[]): Trace {
   const byName = new Map([commandParticipant, ...participants].map((participant) => [participant.name, participant]));
   return trace.flatMap((call) => {
@@ -111,11 +111,11 @@ function positionsIn(calls: Trace, filter: CallFilter): ReadonlyMap<TracedCall, 
   return new Map(calls.filter((call) => matchesCall(filter, call)).map((call) => [call, next(call)]));
 }
 
-/** A call that only one run has made may be a slow heartbeat. */
-export function regularSites(runs: readonly (readonly CallSite[])[]): Pick<Profile, 'sites' | 'irregular'> {
-  const longestFirst = runs.toSorted((a, b) => b.length - a.length).flat();
+/** A call that only one execution has made may be a slow heartbeat. */
+export function regularSites(executions: readonly (readonly CallSite[])[]): Pick<Profile, 'sites' | 'irregular'> {
+  const longestFirst = executions.toSorted((a, b) => b.length - a.length).flat();
   const groups = [...groupBy(longestFirst, ({ id }) => id).values()];
-  // A timer's call can take the id of the action's call in one run, so each call gets its median position.
+  // A timer's call can take the id of the action's call in one execution, so each call gets its median position.
   const byNumber = (a: CallSite, b: CallSite) => a.number - b.number;
   const regular = groups
     .filter((group) => group.length > 1)

@@ -1,11 +1,11 @@
-/** Counts what a run has written, lacks and has doubled, beside the baseline. Pure. */
+/** Counts what an execution has written, lacks and has doubled, beside the baseline. Pure. */
 
 import type { Baseline, ExpectedWrite } from './baseline.ts';
 import { balanced, expiring, withExpiries } from './baseline.ts';
 import { isIncidental } from './default-answers.ts';
-import type { RunRecord } from './journal.ts';
-import type { RunWrite } from './run-writes.ts';
-import { amountOf, isOverwrite, isSameTarget, matchedRows, remainingOf } from './run-writes.ts';
+import type { ExecutionRecord } from './journal.ts';
+import type { CommittedWrite } from './writes.ts';
+import { amountOf, isOverwrite, isSameTarget, matchedRows, remainingOf } from './writes.ts';
 
 export interface Amount {
   readonly write: ExpectedWrite;
@@ -19,45 +19,45 @@ export interface Amounts {
   readonly doubled: readonly Amount[];
 }
 
-export interface ComparedRun extends RunRecord {
+export interface ComparedExecution extends ExecutionRecord {
   readonly hasSucceeded: boolean;
 }
 
-/** A run without its background work. */
-export interface OwnRun extends ComparedRun {
-  readonly remaining: readonly RunWrite[];
+/** An execution without its background work. */
+export interface OwnExecution extends ComparedExecution {
+  readonly remaining: readonly CommittedWrite[];
   /** The new kinds of writes, and the new states, that only the fault has brought about. */
-  readonly novel: readonly RunWrite[];
+  readonly novel: readonly CommittedWrite[];
 }
 
-export function ownRunOf(baseline: Baseline, run: ComparedRun): OwnRun {
+export function ownExecutionOf(baseline: Baseline, execution: ComparedExecution): OwnExecution {
   const expected = new Map(baseline.writes.map((write) => [write.kind, write]));
   // An opaque write has no id or value, so only its time tells it from that of a slow timer.
-  const isTimer = ({ verb, isLate, kind }: RunWrite): boolean =>
+  const isTimer = ({ verb, isLate, kind }: CommittedWrite): boolean =>
     verb === 'opaque' && isLate && !expected.get(kind)?.isDeferred;
-  const isNovel = (write: RunWrite): boolean => {
+  const isNovel = (write: CommittedWrite): boolean => {
     if (write.expires || write.verb === 'opaque' || isIncidental(baseline.roleOf(write, false))) return false;
     const usual = expected.get(write.kind);
     if (usual === undefined) return !baseline.kinds.has(write.kind);
     return isOverwrite(write) && usual.values.size <= usual.max && !usual.values.has(write.value);
   };
-  const writes = run.writes.filter((write) => !baseline.isBackground(write) && !isTimer(write));
-  return { ...run, writes, novel: writes.filter(isNovel), remaining: remainingOf(writes) };
+  const writes = execution.writes.filter((write) => !baseline.isBackground(write) && !isTimer(write));
+  return { ...execution, writes, novel: writes.filter(isNovel), remaining: remainingOf(writes) };
 }
 
-export function amountsOf(baseline: Baseline, run: OwnRun): Amounts {
-  const { writes, remaining, hasSucceeded } = run;
-  const lasting = baseline.plan.isStrict ? withLostExpiry(baseline, run) : [];
+export function amountsOf(baseline: Baseline, execution: OwnExecution): Amounts {
+  const { writes, remaining, hasSucceeded } = execution;
+  const lasting = baseline.plan.isStrict ? withLostExpiry(baseline, execution) : [];
   const compared = baseline.writes.filter(
     (write) =>
       write.exemption === null ||
       (write.exemption === expiring && lasting.some((left) => isSameTarget(left, write))) ||
-      (write.exemption === balanced && hasLeftover(write, baseline, run)),
+      (write.exemption === balanced && hasLeftover(write, baseline, execution)),
   );
   const rows = compared.map((write) => {
     const { kind, min, max } = write;
     const counted = write.isTransient ? writes : remaining;
-    // Without the usual id, a write may be a repair or background work, so it counts only in favour of the run.
+    // Without the usual id, a write may be a repair or background work, so it counts only in favour of the execution.
     const written = amountOf(write.hasId ? counted.filter(({ hasId }) => hasId) : counted, kind);
     const possible = amountOf(counted, kind);
     const missing = min === max || possible === 0 || (write.isSplit && !hasSucceeded) ? min - possible : 0;
@@ -87,14 +87,14 @@ export function amountsOf(baseline: Baseline, run: OwnRun): Amounts {
   return { written: column('written'), missing: column('missing'), doubled: column('doubled') };
 }
 
-/** Returns the keys with the run's id that it has left without their usual expiry. A shared key may still have an older one. */
-function withLostExpiry(baseline: Baseline, { writes }: OwnRun): readonly RunWrite[] {
+/** Returns the keys with the execution's id that it has left without their usual expiry. A shared key may still have an older one. */
+function withLostExpiry(baseline: Baseline, { writes }: OwnExecution): readonly CommittedWrite[] {
   const kinds = new Set(baseline.writes.flatMap(({ kind, exemption }) => (exemption === expiring ? kind : [])));
   return remainingOf(withExpiries(writes)).filter(({ kind, hasId, expires }) => kinds.has(kind) && hasId && !expires);
 }
 
-/** Whether the run has kept something in the target of `write` that a delete cancels in the runs without faults. */
-export function hasLeftover(write: ExpectedWrite, { writes }: Baseline, { remaining }: OwnRun): boolean {
+/** Whether the execution has kept something in the target of `write` that a delete cancels in the executions without faults. */
+export function hasLeftover(write: ExpectedWrite, { writes }: Baseline, { remaining }: OwnExecution): boolean {
   const creations = writes.filter(
     (other) => other.isTransient && other.verb !== 'delete' && isSameTarget(other, write),
   );

@@ -1,38 +1,38 @@
-/** Learns from runs without faults which writes an action must make, and which only accompany it. Pure. */
+/** Learns from executions without faults which writes an action must make, and which only accompany it. Pure. */
 import { groupBy } from '../../base/group-by.ts';
 import type { Trace } from '../call-sites.ts';
 import type { AtomicPlan } from '../scenario/scenario.ts';
 import { isIncidental, type Role, type RoleOf, roleByName } from './default-answers.ts';
-import type { RunRecord } from './journal.ts';
+import type { ExecutionRecord } from './journal.ts';
 import {
   amountOf,
+  type CommittedWrite,
   contentOf,
   isOverwrite,
   isSameTarget,
   matchedRows,
-  type RunWrite,
   remainingOf,
   writesIn,
-} from './run-writes.ts';
+} from './writes.ts';
 
-/** One kind of write of the runs without faults, with the fields of its first occurrence. */
-export interface ExpectedWrite extends RunWrite {
-  /** The least and the greatest amount in a run. */
+/** One kind of write of the executions without faults, with the fields of its first occurrence. */
+export interface ExpectedWrite extends CommittedWrite {
+  /** The least and the greatest amount in an execution. */
   readonly min: number;
   readonly max: number;
   /** How many statements make it, or null if that varies. */
   readonly statements: number | null;
-  /** A run spreads it over several commits. */
+  /** An execution spreads it over several commits. */
   readonly isSplit: boolean;
   /** A worker makes it, or it follows the end of the action. */
   readonly isDeferred: boolean;
-  /** It is half of a creation and a delete that cancel each other in each run, as for a job. Its amounts ignore that. */
+  /** It is half of a creation and a delete that cancel each other in each execution, as for a job. Its amounts ignore that. */
   readonly isTransient: boolean;
-  /** Every run overwrites the same keys with it. */
+  /** Every execution overwrites the same keys with it. */
   readonly isShared: boolean;
   /** It changes a table into which `prepare` has inserted rows. */
   readonly isPrepared: boolean;
-  /** The fewest rows that it matches in a run. */
+  /** The fewest rows that it matches in an execution. */
   readonly rowsMin: number;
   /** What its name suggests. Null if the user requires it. */
   readonly role: Role | null;
@@ -45,11 +45,11 @@ export interface ExpectedWrite extends RunWrite {
 }
 
 export interface Baseline {
-  /** In the order of a run. */
+  /** In the order of an execution. */
   readonly writes: readonly ExpectedWrite[];
   /** The inserts that stand for work to be done later. Here `isDeferred` says that a worker does it. */
   readonly outboxes: readonly ExpectedWrite[];
-  /** The kinds of all writes of the runs, including those that cancel each other. */
+  /** The kinds of all writes of the executions, including those that cancel each other. */
   readonly kinds: ReadonlySet<string>;
   readonly unchecked: Trace;
   /** The writes of each request of the action's command. Null if its requests cannot be told apart. */
@@ -57,39 +57,41 @@ export interface Baseline {
   readonly plan: AtomicPlan;
   readonly roleOf: RoleOf;
   readonly idle: Trace;
-  isBackground(write: RunWrite): boolean;
+  isBackground(write: CommittedWrite): boolean;
 }
 
 export const accepted = 'accepted';
-/** The row may be temporary, or the delete may remove an older row. Either way, a run must not end with one row more. */
+/** The row may be temporary, or the delete may remove an older row. Either way, an execution must not end with one row more. */
 export const balanced = 'a delete follows, and not in atomic.require: only leftovers count';
 export const expiring = 'expires';
 const constant = 'the same in every execution';
 const irregular = 'not in every execution';
 
-type Runs = readonly (readonly RunWrite[])[];
+type Executions = readonly (readonly CommittedWrite[])[];
 
 /** `idle` has the calls that the processes make by themselves. */
 export function baselineOf(
-  records: readonly RunRecord[],
+  records: readonly ExecutionRecord[],
   idle: Trace,
   plan: AtomicPlan,
   roleOf = roleByName,
 ): Baseline {
   const isBackground = backgroundFilter(idle);
-  const runs = records.map(({ writes }) => withExpiries(writes.filter((write) => !isBackground(write))));
-  const all = runs.flat();
+  const executions = records.map(({ writes }) => withExpiries(writes.filter((write) => !isBackground(write))));
+  const all = executions.flat();
   const handlers = new Set(
-    runs.map((run) => run.find((write) => !write.expires && !isIncidental(roleOf(write, false)))?.caller),
+    executions.map(
+      (execution) => execution.find((write) => !write.expires && !isIncidental(roleOf(write, false)))?.caller,
+    ),
   );
-  const isDeferred = ({ caller, isLate }: RunWrite): boolean => isLate || !handlers.has(caller);
+  const isDeferred = ({ caller, isLate }: CommittedWrite): boolean => isLate || !handlers.has(caller);
   const prepared = records.flatMap((record) => record.prepared ?? []);
-  const expectedIn = (part: Runs): readonly ExpectedWrite[] =>
+  const expectedIn = (part: Executions): readonly ExpectedWrite[] =>
     [...groupBy(part.flat(), ({ kind }) => kind).values()].flatMap(
       (alike) => expectedOf(alike, part, prepared, isDeferred, roleOf) ?? [],
     );
-  const observed = expectedIn(runs);
-  const outboxes = outboxesOf(observed, runs, isDeferred);
+  const observed = expectedIn(executions);
+  const outboxes = outboxesOf(observed, executions, isDeferred);
   const classified = observed.map((write) => ({
     ...write,
     exemption: write.exemption ?? servingReason(write, observed, outboxes),
@@ -100,7 +102,7 @@ export function baselineOf(
     outboxes: outboxes.filter(({ target }) => !plan.require.includes(target)),
     kinds: new Set(all.map(({ kind }) => kind)),
     unchecked: records.flatMap(({ unchecked }) => unchecked),
-    requests: requestsOf(runs, writes, expectedIn),
+    requests: requestsOf(executions, writes, expectedIn),
     plan,
     roleOf,
     idle,
@@ -109,34 +111,36 @@ export function baselineOf(
 }
 
 function requestsOf(
-  runs: Runs,
+  executions: Executions,
   writes: readonly ExpectedWrite[],
-  expectedIn: (part: Runs) => readonly ExpectedWrite[],
+  expectedIn: (part: Executions) => readonly ExpectedWrite[],
 ): Baseline['requests'] {
   const judged = new Set(writes.flatMap((write) => (isJudged(write) && !write.isDeferred ? write.kind : [])));
-  const names = runs.map((run) => run.flatMap(({ kind, request }) => (judged.has(kind) ? [request] : [])));
+  const names = executions.map((execution) =>
+    execution.flatMap(({ kind, request }) => (judged.has(kind) ? [request] : [])),
+  );
   const isRegular = [...new Set(names.flat())].every(
     (name) => name !== null && names.every((own) => own.includes(name)),
   );
   if (!isRegular) return null;
   return new Map(
-    [...new Set(runs.flat().flatMap(({ request }) => request ?? []))].map((name) => [
+    [...new Set(executions.flat().flatMap(({ request }) => request ?? []))].map((name) => [
       name,
-      expectedIn(runs.map((run) => run.filter(({ request, isLate }) => request === name && !isLate))),
+      expectedIn(executions.map((execution) => execution.filter(({ request, isLate }) => request === name && !isLate))),
     ]),
   );
 }
 
-/** A key also expires if another command of the run sets its expiry, as after `INCR`. */
-export function withExpiries(run: readonly RunWrite[]): readonly RunWrite[] {
-  const keyOf = ({ server, key }: RunWrite): string => `${server} ${key}`;
-  const keys = new Set(run.filter(({ expires }) => expires).map(keyOf));
-  return run.map((write) => (keys.has(keyOf(write)) ? { ...write, expires: true } : write));
+/** A key also expires if another command of the execution sets its expiry, as after `INCR`. */
+export function withExpiries(execution: readonly CommittedWrite[]): readonly CommittedWrite[] {
+  const keyOf = ({ server, key }: CommittedWrite): string => `${server} ${key}`;
+  const keys = new Set(execution.filter(({ expires }) => expires).map(keyOf));
+  return execution.map((write) => (keys.has(keyOf(write)) ? { ...write, expires: true } : write));
 }
 
 /** A heartbeat rewrites one key, so a write to another key of its table is not background work. */
-export function backgroundFilter(idle: Trace): (write: RunWrite) => boolean {
-  const nameOf = ({ caller, kind }: RunWrite): string => `${caller} ${kind}`;
+export function backgroundFilter(idle: Trace): (write: CommittedWrite) => boolean {
+  const nameOf = ({ caller, kind }: CommittedWrite): string => `${caller} ${kind}`;
   const byName = groupBy(
     writesIn(idle).filter(({ hasId }) => !hasId),
     nameOf,
@@ -150,20 +154,20 @@ export function backgroundFilter(idle: Trace): (write: RunWrite) => boolean {
 
 /** Returns null for the updates of a transient row. */
 function expectedOf(
-  alike: readonly RunWrite[],
-  runs: Runs,
-  prepared: readonly RunWrite[],
-  isDeferred: (write: RunWrite) => boolean,
+  alike: readonly CommittedWrite[],
+  executions: Executions,
+  prepared: readonly CommittedWrite[],
+  isDeferred: (write: CommittedWrite) => boolean,
   roleOf: RoleOf,
 ): ExpectedWrite | null {
   const [first] = alike;
   if (first === undefined) return null;
-  const remaining = runs.map((run) => amountOf(remainingOf(run), first.kind));
+  const remaining = executions.map((execution) => amountOf(remainingOf(execution), first.kind));
   const isTransient = remaining.every((amount) => amount === 0);
   if (isTransient && first.verb === 'update') return null;
-  const amounts = isTransient ? runs.map((run) => amountOf(run, first.kind)) : remaining;
+  const amounts = isTransient ? executions.map((execution) => amountOf(execution, first.kind)) : remaining;
   const min = Math.min(...amounts);
-  const statements = new Set(runs.map((run) => run.filter(({ kind }) => kind === first.kind).length));
+  const statements = new Set(executions.map((execution) => execution.filter(({ kind }) => kind === first.kind).length));
   const keys = new Set(alike.map(({ key }) => key));
   const isShared = alike.every(isOverwrite) && keys.size <= min && (first.key !== undefined || !first.hasId);
   const contents = new Set(alike.map(contentOf));
@@ -178,15 +182,15 @@ function expectedOf(
     max: Math.max(...amounts),
     isDeferred: alike.some(isDeferred),
     isTransient,
-    statements: statements.size === 1 ? alike.length / runs.length : null,
-    isSplit: runs.some(
-      (run) => new Set(run.flatMap((write) => (write.kind === first.kind ? [write.commit] : []))).size > 1,
+    statements: statements.size === 1 ? alike.length / executions.length : null,
+    isSplit: executions.some(
+      (execution) => new Set(execution.flatMap((write) => (write.kind === first.kind ? [write.commit] : []))).size > 1,
     ),
     isShared,
     isPrepared:
       first.store === 'sql' &&
       remainingOf(prepared).some((write) => write.verb === 'insert' && isSameTarget(write, first)),
-    rowsMin: Math.min(...runs.map((run) => matchedRows(run, first.kind))),
+    rowsMin: Math.min(...executions.map((execution) => matchedRows(execution, first.kind))),
     role,
     values: new Set(alike.map(({ value }) => value)),
     exemption: min === 0 ? irregular : alike.every(({ expires }) => expires) ? expiring : isConstant ? constant : null,
@@ -196,8 +200,8 @@ function expectedOf(
 /** A row that a worker updates may be its own outbox, unless a queue tells the worker about it. */
 function outboxesOf(
   writes: readonly ExpectedWrite[],
-  runs: Runs,
-  isDeferred: (write: RunWrite) => boolean,
+  executions: Executions,
+  isDeferred: (write: CommittedWrite) => boolean,
 ): readonly ExpectedWrite[] {
   const candidates = writes.flatMap((write) => {
     if (
@@ -207,8 +211,8 @@ function outboxesOf(
       (write.verb !== 'insert' && !write.isTransient)
     )
       return [];
-    const progress = runs
-      .flatMap((run) => run.slice(run.findIndex(({ kind }) => kind === write.kind)))
+    const progress = executions
+      .flatMap((execution) => execution.slice(execution.findIndex(({ kind }) => kind === write.kind)))
       .filter((later) => isSameTarget(later, write) && later.kind !== write.kind);
     const hasWorker = progress.some(isDeferred);
     return hasWorker || (progress.length > 0 && write.role === 'queue') ? { ...write, isDeferred: hasWorker } : [];
@@ -260,7 +264,7 @@ export function requiredOf({ writes }: Baseline): readonly ExpectedWrite[] {
   return writes.filter(({ exemption, role, isVital }) => exemption === null && (isVital || !isIncidental(role)));
 }
 
-/** Whether it is the delete that cancels an earlier write in each run. */
+/** Whether it is the delete that cancels an earlier write in each execution. */
 export function isCleanup({ isTransient, verb }: ExpectedWrite): boolean {
   return isTransient && verb === 'delete';
 }

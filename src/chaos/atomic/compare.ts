@@ -1,9 +1,9 @@
-/** Compares the writes of a run with the baseline: all are there once, or the action has failed and none remains. Pure. */
+/** Compares the writes of an execution with the baseline: all are there once, or the action has failed and none remains. Pure. */
 
 import type { AtomicCode } from '../result/write-comparison.ts';
 import type { Answer } from '../scenario/answers.ts';
-import type { Amount, Amounts, ComparedRun } from './amounts.ts';
-import { amountsOf, ownRunOf } from './amounts.ts';
+import type { Amount, Amounts, ComparedExecution } from './amounts.ts';
+import { amountsOf, ownExecutionOf } from './amounts.ts';
 import type { Baseline, ExpectedWrite } from './baseline.ts';
 import { balanced } from './baseline.ts';
 import type { Doubt } from './doubts.ts';
@@ -15,8 +15,8 @@ import {
   doubtOfWorker,
   storedJobFor,
 } from './doubts.ts';
-import type { RunWrite } from './run-writes.ts';
-import { amountOf, isSameTarget } from './run-writes.ts';
+import type { CommittedWrite } from './writes.ts';
+import { amountOf, isSameTarget } from './writes.ts';
 
 export interface Difference extends Amounts {
   readonly code: AtomicCode;
@@ -24,16 +24,16 @@ export interface Difference extends Amounts {
   readonly doubt: Doubt | null;
 }
 
-/** Returns null if the run is atomic, or if answers excuse all that differs. */
-export function compare(baseline: Baseline, run: ComparedRun): Difference | null {
-  const whole = differencesOf(baseline, run).flatMap((difference) =>
-    difference.code === 'half-done' ? byRequest(difference, baseline, run) : difference,
+/** Returns null if the execution is atomic, or if answers excuse all that differs. */
+export function compare(baseline: Baseline, execution: ComparedExecution): Difference | null {
+  const whole = differencesOf(baseline, execution).flatMap((difference) =>
+    difference.code === 'half-done' ? byRequest(difference, baseline, execution) : difference,
   );
-  return whole.find(({ doubt }) => doubt === null) ?? whole[0] ?? unfulfilled(baseline, run)[0] ?? null;
+  return whole.find(({ doubt }) => doubt === null) ?? whole[0] ?? unfulfilled(baseline, execution)[0] ?? null;
 }
 
 /** A command that fails between two requests is not half done, if each request is all or nothing. */
-function byRequest(whole: Difference, baseline: Baseline, run: ComparedRun): readonly Difference[] {
+function byRequest(whole: Difference, baseline: Baseline, execution: ComparedExecution): readonly Difference[] {
   const { requests } = baseline;
   const inDoubt = (difference: Difference): Difference => ({
     ...difference,
@@ -42,7 +42,7 @@ function byRequest(whole: Difference, baseline: Baseline, run: ComparedRun): rea
   if (requests === null) return [inDoubt(whole)];
   if (requests.size < 2 || whole.missing.every(({ write }) => write.isLate)) return [whole];
   const partial = [...requests.keys()]
-    .flatMap((name) => differencesOfRequest(name, baseline, run))
+    .flatMap((name) => differencesOfRequest(name, baseline, execution))
     .filter(({ code }) => code === 'half-done')
     .map((difference) =>
       [difference.written, difference.missing].some((amounts) => amounts.every(({ write }) => write.isDeferred))
@@ -55,19 +55,19 @@ function byRequest(whole: Difference, baseline: Baseline, run: ComparedRun): rea
 }
 
 /** Looks for a request that has reported success without its writes. A later request may have failed the command for that. */
-function unfulfilled(baseline: Baseline, run: ComparedRun): readonly Difference[] {
+function unfulfilled(baseline: Baseline, execution: ComparedExecution): readonly Difference[] {
   // The command may have repeated the request.
   const isLacking = ({ write }: Amount): boolean =>
     baseline.writes.some(
-      ({ kind, min, isDeferred }) => kind === write.kind && !isDeferred && amountOf(run.writes, kind) < min,
+      ({ kind, min, isDeferred }) => kind === write.kind && !isDeferred && amountOf(execution.writes, kind) < min,
     );
-  return (run.acknowledged ?? [])
-    .flatMap((name) => differencesOfRequest(name, baseline, { ...run, hasSucceeded: true }))
+  return (execution.acknowledged ?? [])
+    .flatMap((name) => differencesOfRequest(name, baseline, { ...execution, hasSucceeded: true }))
     .filter(({ code, missing }) => code === 'not-done' && missing.some(isLacking))
     .map((difference) => ({ ...difference, doubt: difference.doubt ?? doubtOfResponse(difference, baseline) }));
 }
 
-function differencesOfRequest(name: string, baseline: Baseline, run: ComparedRun): readonly Difference[] {
+function differencesOfRequest(name: string, baseline: Baseline, execution: ComparedExecution): readonly Difference[] {
   const usual = new Map(baseline.writes.map((write) => [write.kind, write]));
   const writes = (baseline.requests?.get(name) ?? []).map((write): ExpectedWrite => {
     const { exemption, role, isVital } = usual.get(write.kind) ?? write;
@@ -81,18 +81,19 @@ function differencesOfRequest(name: string, baseline: Baseline, run: ComparedRun
     };
   });
   // A repair can come after the end of the command.
-  const isOfRequest = ({ request }: RunWrite): boolean =>
-    request === name || (request === undefined && name === run.writes.findLast((write) => write.request)?.request);
-  return differencesOf({ ...baseline, writes }, { ...run, writes: run.writes.filter(isOfRequest) });
+  const isOfRequest = ({ request }: CommittedWrite): boolean =>
+    request === name ||
+    (request === undefined && name === execution.writes.findLast((write) => write.request)?.request);
+  return differencesOf({ ...baseline, writes }, { ...execution, writes: execution.writes.filter(isOfRequest) });
 }
 
-function differencesOf(baseline: Baseline, compared: ComparedRun): readonly Difference[] {
-  const run = ownRunOf(baseline, compared);
-  const all = amountsOf(baseline, run);
+function differencesOf(baseline: Baseline, compared: ComparedExecution): readonly Difference[] {
+  const execution = ownExecutionOf(baseline, compared);
+  const all = amountsOf(baseline, execution);
   const without = (answer: Answer, amounts: readonly Amount[]): readonly Amount[] =>
     amounts.filter(({ write }) => !hasAnswer(answer, write, baseline));
   const isAwaited = ({ write }: Amount): boolean =>
-    hasAnswer('comesLater', write, baseline) && storedJobFor(write, baseline, run) !== undefined;
+    hasAnswer('comesLater', write, baseline) && storedJobFor(write, baseline, execution) !== undefined;
   const amounts = {
     written: without('mayRemain', all.written),
     missing: without('mayLose', all.missing).filter((amount) => !isAwaited(amount)),
@@ -100,12 +101,12 @@ function differencesOf(baseline: Baseline, compared: ComparedRun): readonly Diff
   };
   const differences: Difference[] = [];
   if (amounts.doubled.length > 0)
-    differences.push({ ...amounts, code: 'done-twice', doubt: doubtOfDoubled(amounts, baseline, run) });
-  if (amounts.missing.length > 0 && (run.hasSucceeded || amounts.written.length > 0))
+    differences.push({ ...amounts, code: 'done-twice', doubt: doubtOfDoubled(amounts, baseline, execution) });
+  if (amounts.missing.length > 0 && (execution.hasSucceeded || amounts.written.length > 0))
     differences.push({
       ...amounts,
-      code: run.hasSucceeded ? 'not-done' : 'half-done',
-      doubt: doubtOfMissing(amounts, baseline, run),
+      code: execution.hasSucceeded ? 'not-done' : 'half-done',
+      doubt: doubtOfMissing(amounts, baseline, execution),
     });
   return differences;
 }
@@ -123,14 +124,18 @@ function hasAnswer(answer: Answer, write: ExpectedWrite, { plan, outboxes }: Bas
   );
 }
 
-/** Returns the targets whose default answers have changed the verdict on a run. `nameless` is a baseline without roles. */
-export function defaultsUsed(baseline: Baseline, nameless: Baseline, run: ComparedRun): readonly string[] {
-  const [judged, plain] = [compare(baseline, run), compare(nameless, run)];
+/** Returns the targets whose default answers have changed the verdict on an execution. `withoutDefaults` is a baseline without roles. */
+export function defaultsUsed(
+  baseline: Baseline,
+  withoutDefaults: Baseline,
+  execution: ComparedExecution,
+): readonly string[] {
+  const [judged, plain] = [compare(baseline, execution), compare(withoutDefaults, execution)];
   if (judged?.code === plain?.code && judged?.doubt?.type === plain?.doubt?.type) return [];
   const differing =
     plain === null ? [] : [...plain.missing, ...plain.doubled, ...(plain.code === 'half-done' ? plain.written : [])];
-  const named = (writes: readonly RunWrite[]): readonly string[] =>
+  const named = (writes: readonly CommittedWrite[]): readonly string[] =>
     writes.flatMap((write) => (baseline.roleOf(write, true) === null ? [] : write.target));
   const direct = named(differing.map(({ write }) => write));
-  return [...new Set(direct.length > 0 ? direct : named([...baseline.writes, ...run.writes]))];
+  return [...new Set(direct.length > 0 ? direct : named([...baseline.writes, ...execution.writes]))];
 }

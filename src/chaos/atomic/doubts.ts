@@ -3,11 +3,11 @@
 import { callName } from '../call-sites.ts';
 import type { Answer, Answers } from '../scenario/answers.ts';
 import { mergedAnswers } from '../scenario/answers.ts';
-import type { Amount, Amounts, OwnRun } from './amounts.ts';
+import type { Amount, Amounts, OwnExecution } from './amounts.ts';
 import { hasLeftover, isJob } from './amounts.ts';
 import type { Baseline, ExpectedWrite } from './baseline.ts';
-import type { RunWrite } from './run-writes.ts';
-import { amountOf, isOverwrite, isSameTarget, remainingOf } from './run-writes.ts';
+import type { CommittedWrite } from './writes.ts';
+import { amountOf, isOverwrite, isSameTarget, remainingOf } from './writes.ts';
 
 export interface Doubt {
   readonly type: 'job' | 'opaque' | 'undone' | 'upsert' | 'leftover' | 'requests' | 'response';
@@ -21,40 +21,42 @@ type Reason = Pick<Doubt, 'type' | 'text'>;
 
 const undone: Reason = { type: 'undone', text: 'a later write may have undone it' };
 
-export function doubtOfDoubled({ doubled }: Amounts, baseline: Baseline, run: OwnRun): Doubt | null {
+export function doubtOfDoubled({ doubled }: Amounts, baseline: Baseline, execution: OwnExecution): Doubt | null {
   return doubtOfAll(doubled, 'mayRepeat', baseline, (write) => {
     if (write.verb === 'opaque') return unreadable(write.target);
     if (isJob(write, baseline) || (write.role === 'queue' && write.verb === 'insert'))
       return { type: 'job', text: 'it may be another job, or one that the worker recognizes' };
-    const alike = run.remaining.filter(({ kind }) => kind === write.kind);
+    const alike = execution.remaining.filter(({ kind }) => kind === write.kind);
     const hasUsualRows = write.isDeferred || new Set(alike.map(({ key }) => key)).size <= write.max;
     if (isOverwrite(write) && hasUsualRows && write.values.has(alike.at(-1)?.value))
       return { type: 'undone', text: 'the last value is that of an execution without faults' };
     if (isOverwrite(write) && write.store === 'sql' && write.verb === 'put' && write.hasId)
       return { type: 'upsert', text: "the upsert may only have rewritten the execution's own row" };
-    return (write.isTransient ? !hasLeftover(write, baseline, run) : mayBeUndone(write, run)) ? undone : null;
+    return (write.isTransient ? !hasLeftover(write, baseline, execution) : mayBeUndone(write, execution))
+      ? undone
+      : null;
   });
 }
 
-/** It is enough if all that is missing is in doubt, or all that a failed run has left behind. */
-export function doubtOfMissing(amounts: Amounts, baseline: Baseline, run: OwnRun): Doubt | null {
-  const unread = unreadIn(amounts, baseline, run);
+/** It is enough if all that is missing is in doubt, or all that a failed execution has left behind. */
+export function doubtOfMissing(amounts: Amounts, baseline: Baseline, execution: OwnExecution): Doubt | null {
+  const unread = unreadIn(amounts, baseline, execution);
   const ofMissing = doubtOfAll(amounts.missing, 'mayLose', baseline, (write) => {
-    const job = storedJobFor(write, baseline, run);
+    const job = storedJobFor(write, baseline, execution);
     if (job !== undefined) return { type: 'job', text: `a job in ${job.target} may be left for later` };
     if (write.verb === 'opaque' || unread !== undefined) return unreadable(unread ?? write.target);
     const isReplaced =
-      run.hasSucceeded && run.novel.some((other) => isSameTarget(other, write) && other.verb !== 'delete');
+      execution.hasSucceeded && execution.novel.some((other) => isSameTarget(other, write) && other.verb !== 'delete');
     return isReplaced ? { type: 'undone', text: `another write to ${write.target} may replace it` } : null;
   });
-  if (ofMissing !== null || run.hasSucceeded) return ofMissing;
+  if (ofMissing !== null || execution.hasSucceeded) return ofMissing;
   // If no write has the id, its absence from an entry says nothing.
   const storesId = baseline.writes.some(({ hasId }) => hasId);
   return doubtOfAll(amounts.written, 'mayRemain', baseline, (write) => {
     if (write.verb === 'opaque') return unreadable(write.target);
     // The delete may have removed the new row instead of the one of `prepare`.
-    const isCancelled = write.isPrepared && !run.remaining.some((left) => isSameTarget(left, write));
-    if (isCancelled || mayBeUndone(write, run)) return undone;
+    const isCancelled = write.isPrepared && !execution.remaining.some((left) => isSameTarget(left, write));
+    if (isCancelled || mayBeUndone(write, execution)) return undone;
     const isLeftover =
       !write.hasId &&
       (isOverwrite(write) ||
@@ -104,14 +106,14 @@ function unreadable(what: string): Reason {
   return { type: 'opaque', text: `the relay cannot read ${what}` };
 }
 
-/** Returns an unreadable call that only this run has made, and that may have made the missing writes. */
-function unreadIn({ written, missing }: Amounts, baseline: Baseline, run: OwnRun): string | undefined {
-  if (run.isTruncated) return 'so many calls';
+/** Returns an unreadable call that only this execution has made, and that may have made the missing writes. */
+function unreadIn({ written, missing }: Amounts, baseline: Baseline, execution: OwnExecution): string | undefined {
+  if (execution.isTruncated) return 'so many calls';
   const usual = new Set([...baseline.unchecked, ...baseline.idle].map(callName));
-  return run.unchecked
+  return execution.unchecked
     .filter((call) => !usual.has(callName(call)))
     .flatMap(({ caller, server, unchecked = [] }) => {
-      // A timer of another process, or on another server, must not excuse the run.
+      // A timer of another process, or on another server, must not excuse the execution.
       const isOnLink = ({ write }: Amount): boolean => write.caller === caller && write.server === server;
       return unchecked.filter(({ reason }) =>
         reason === 'outcome' ? missing.every(isOnLink) : [...written, ...missing].some(isOnLink),
@@ -121,12 +123,12 @@ function unreadIn({ written, missing }: Amounts, baseline: Baseline, run: OwnRun
 }
 
 /** Looks for a compensation: a refund, a cancelled order, stock that is put back, or a delete that may cascade. */
-function mayBeUndone(write: ExpectedWrite, { writes, novel, hasSucceeded }: OwnRun): boolean {
+function mayBeUndone(write: ExpectedWrite, { writes, novel, hasSucceeded }: OwnExecution): boolean {
   const alike = writes.filter(({ kind }) => kind === write.kind);
   const hasOtherValue = new Set(alike.map(({ value }) => value)).size > write.max;
   if (hasOtherValue && (write.isRelative || (isOverwrite(write) && !hasSucceeded))) return true;
   const firstAt = writes.findIndex(({ kind }) => kind === write.kind);
-  const isOwnRow = (later: RunWrite): boolean =>
+  const isOwnRow = (later: CommittedWrite): boolean =>
     writes.some((other) => other.verb === 'insert' && isSameTarget(other, later));
   return novel.some((later) => {
     if (later.server !== write.server || writes.indexOf(later) < firstAt) return false;
@@ -138,28 +140,32 @@ function mayBeUndone(write: ExpectedWrite, { writes, novel, hasSucceeded }: OwnR
 }
 
 /** Returns an unfinished entry from which the application can still make the missing write. */
-export function storedJobFor(missing: ExpectedWrite, baseline: Baseline, run: OwnRun): RunWrite | undefined {
+export function storedJobFor(
+  missing: ExpectedWrite,
+  baseline: Baseline,
+  execution: OwnExecution,
+): CommittedWrite | undefined {
   const { writes, outboxes } = baseline;
   const isPending = (outbox: ExpectedWrite): boolean => {
     const isEarlier = writes.findIndex(({ kind }) => kind === outbox.kind) < writes.indexOf(missing);
-    if (!isEarlier || (outbox.isDeferred && !missing.isDeferred) || amountOf(run.remaining, outbox.kind) === 0)
+    if (!isEarlier || (outbox.isDeferred && !missing.isDeferred) || amountOf(execution.remaining, outbox.kind) === 0)
       return false;
     const progress = writes.filter((write) => isSameTarget(write, outbox));
     return (
       outbox.isTransient ||
-      progress.some(({ kind, min }) => amountOf(run.remaining, kind) !== min) ||
-      run.novel.some((write) => isSameTarget(write, outbox))
+      progress.some(({ kind, min }) => amountOf(execution.remaining, kind) !== min) ||
+      execution.novel.some((write) => isSameTarget(write, outbox))
     );
   };
   const isExtraJob = ({ role, verb, kind, max }: ExpectedWrite): boolean =>
-    role === 'queue' && verb === 'insert' && amountOf(run.remaining, kind) > max;
-  const isNewEntry = ({ verb, hasId, isLate }: RunWrite): boolean => verb === 'insert' && (hasId || !isLate);
+    role === 'queue' && verb === 'insert' && amountOf(execution.remaining, kind) > max;
+  const isNewEntry = ({ verb, hasId, isLate }: CommittedWrite): boolean => verb === 'insert' && (hasId || !isLate);
   const mayHaveQueued = ({ verb, isDeferred, kind, min }: ExpectedWrite): boolean =>
-    missing.isDeferred && verb === 'opaque' && !isDeferred && min > 0 && amountOf(run.writes, kind) >= min;
+    missing.isDeferred && verb === 'opaque' && !isDeferred && min > 0 && amountOf(execution.writes, kind) >= min;
   return (
     outboxes.find(isPending) ??
     writes.find(isExtraJob) ??
-    remainingOf(run.novel).find(isNewEntry) ??
+    remainingOf(execution.novel).find(isNewEntry) ??
     writes.find(mayHaveQueued)
   );
 }

@@ -1,29 +1,29 @@
-/** Assigns each write on a stack to a run of an action: by the id that it contains, or else by its time. Pure. */
+/** Assigns each write on a stack to an execution of an action: by the id that it contains, or else by its time. Pure. */
 
 import { groupBy } from '../../base/group-by.ts';
 import { tracedCallsMax } from '../../faults/calls/ledger.ts';
 import type { TracedCall } from '../../faults/model/call.ts';
 import type { Trace } from '../call-sites.ts';
 import { callName } from '../call-sites.ts';
-import { type RunWrite, writesIn } from './run-writes.ts';
+import { type CommittedWrite, writesIn } from './writes.ts';
 
-/** What one trace has shown. At most one run begins in a trace. */
+/** What one trace has shown. At most one execution begins in a trace. */
 interface Page {
-  /** The latest run that has begun. */
-  runId: number | null;
-  hasRun: boolean;
+  /** The latest execution that has begun. */
+  executionId: number | null;
+  hasExecution: boolean;
   endMs: number;
-  writes: readonly RunWrite[];
+  writes: readonly CommittedWrite[];
   /** The requests of the action's command. */
   requests: Trace;
   unchecked: Trace;
   isTruncated: boolean;
 }
 
-export interface RunRecord {
-  readonly writes: readonly RunWrite[];
-  /** The writes of the run's `prepare`. */
-  readonly prepared?: readonly RunWrite[];
+export interface ExecutionRecord {
+  readonly writes: readonly CommittedWrite[];
+  /** The writes of the execution's `prepare`. */
+  readonly prepared?: readonly CommittedWrite[];
   /** The requests of its command that have got a status of success, and after which the command has sent another. */
   readonly acknowledged?: readonly string[];
   /** The calls that may have written more. */
@@ -35,25 +35,25 @@ export interface RunRecord {
 export class WriteJournal {
   #page = emptyPage(null);
   readonly #pages = [this.#page];
-  readonly #runIds = new Set<number>();
+  readonly #executionIds = new Set<number>();
 
-  /** Whether the next run needs a new trace. */
-  get hasRun(): boolean {
-    return this.#page.hasRun;
+  /** Whether the next execution needs a new trace. */
+  get hasExecution(): boolean {
+    return this.#page.hasExecution;
   }
 
-  /** The writes of the current trace belong to no run, unless they have the id of an earlier one. */
+  /** The writes of the current trace belong to no execution, unless they have the id of an earlier one. */
   disown(): void {
-    Object.assign(this.#page, { runId: null, hasRun: true });
+    Object.assign(this.#page, { executionId: null, hasExecution: true });
   }
 
-  beginRun(runId: number): void {
-    this.#runIds.add(runId);
-    Object.assign(this.#page, { runId, hasRun: true, endMs: Number.POSITIVE_INFINITY });
+  beginExecution(executionId: number): void {
+    this.#executionIds.add(executionId);
+    Object.assign(this.#page, { executionId, hasExecution: true, endMs: Number.POSITIVE_INFINITY });
   }
 
-  /** `trace` is the current trace at the end of the run. */
-  endRun(trace: Trace): void {
+  /** `trace` is the current trace at the end of the execution. */
+  endExecution(trace: Trace): void {
     this.#page.endMs = trace.reduce((last, { atMs, respondedMs = atMs }) => Math.max(last, respondedMs), 0);
     this.update(trace);
   }
@@ -68,22 +68,22 @@ export class WriteJournal {
 
   /** Call this when a new trace has started. */
   turnPage(): void {
-    this.#page = emptyPage(this.#page.runId);
+    this.#page = emptyPage(this.#page.executionId);
     this.#pages.push(this.#page);
   }
 
-  recordOf(id: number): RunRecord {
-    const firstAt = this.#pages.findIndex(({ runId }) => runId === id);
+  recordOf(id: number): ExecutionRecord {
+    const firstAt = this.#pages.findIndex(({ executionId }) => executionId === id);
     const [previous, pages] = [this.#pages[firstAt - 1], this.#pages.slice(firstAt)];
-    const own = pages.filter(({ runId }) => runId === id);
-    const writes = pages.flatMap(({ runId, writes }) =>
+    const own = pages.filter(({ executionId }) => executionId === id);
+    const writes = pages.flatMap(({ executionId, writes }) =>
       writes
-        .filter((write) => (this.#latestIdIn(write) ?? runId) === id)
-        .map((write) => (runId === id ? write : { ...write, isLate: true })),
+        .filter((write) => (this.#latestIdIn(write) ?? executionId) === id)
+        .map((write) => (executionId === id ? write : { ...write, isLate: true })),
     );
     return {
       writes,
-      ...(previous?.runId === null && previous.hasRun && { prepared: previous.writes }),
+      ...(previous?.executionId === null && previous.hasExecution && { prepared: previous.writes }),
       acknowledged: own.flatMap(({ requests }) =>
         [...namesOf(requests)].flatMap(([call, name]) => (call.committed && call !== requests.at(-1) ? name : [])),
       ),
@@ -92,18 +92,18 @@ export class WriteJournal {
     };
   }
 
-  #latestIdIn({ actionIds = [] }: RunWrite): number | undefined {
-    const ids = actionIds.filter((id) => this.#runIds.has(id));
+  #latestIdIn({ actionIds = [] }: CommittedWrite): number | undefined {
+    const ids = actionIds.filter((id) => this.#executionIds.has(id));
     return ids.length === 0 ? undefined : Math.max(...ids);
   }
 }
 
-function emptyPage(runId: number | null): Page {
-  return { runId, hasRun: false, endMs: 0, writes: [], requests: [], unchecked: [], isTruncated: false };
+function emptyPage(executionId: number | null): Page {
+  return { executionId, hasExecution: false, endMs: 0, writes: [], requests: [], unchecked: [], isTruncated: false };
 }
 
-/** Returns a function that finds `RunWrite.request` for a moment. Work after a response belongs to its request. */
-function requestFinder(requests: Trace): (ms: number) => RunWrite['request'] {
+/** Returns a function that finds `CommittedWrite.request` for a moment. Work after a response belongs to its request. */
+function requestFinder(requests: Trace): (ms: number) => CommittedWrite['request'] {
   const names = namesOf(requests);
   return (ms) => {
     const begun = requests.filter(({ atMs }) => atMs <= ms);

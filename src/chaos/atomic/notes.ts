@@ -1,10 +1,10 @@
-/** Decides which differences `chaos run` only notes without `strict`, so that scenarios of 0.4.0 keep their verdicts. Pure. */
+/** Decides which differences `chaos execution` only notes without `strict`, so that scenarios of 0.4.0 keep their verdicts. Pure. */
 
 import type { Amount } from './amounts.ts';
 import type { ExpectedWrite } from './baseline.ts';
 import type { Difference } from './compare.ts';
 import { snakeCase } from './default-answers.ts';
-import { isOverwrite } from './run-writes.ts';
+import { isOverwrite } from './writes.ts';
 
 const quantityName =
   /(?:^|_)(?:stock|inventory|qty|quantity|balance|amount|credit|total|count|counter|available|remaining|reserved|sold|left|seat|point|quota)s?(?:_|$)/;

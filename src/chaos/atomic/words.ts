@@ -10,7 +10,7 @@ import type { Amount } from './amounts.ts';
 import { accepted, type Baseline, isCleanup, isJudged, requiredOf } from './baseline.ts';
 import type { Difference } from './compare.ts';
 import type { Doubt } from './doubts.ts';
-import { writesIn } from './run-writes.ts';
+import { writesIn } from './writes.ts';
 
 const titles: Readonly<Record<AtomicCode, string>> = {
   'half-done': 'half done',

@@ -1,18 +1,18 @@
-/** Compares two overlapping runs with controls, in which the same runs follow each other. Pure. */
+/** Compares two overlapping executions with controls, in which the same executions follow each other. Pure. */
 
 import { counted } from '../../base/english.ts';
 import { groupBy } from '../../base/group-by.ts';
 import { withExpiries } from '../atomic/baseline.ts';
 import { isIncidental, roleByName } from '../atomic/default-answers.ts';
-import type { RunWrite } from '../atomic/run-writes.ts';
-import { isOverwrite, isSameTarget } from '../atomic/run-writes.ts';
+import type { CommittedWrite } from '../atomic/writes.ts';
+import { isOverwrite, isSameTarget } from '../atomic/writes.ts';
 import type { RaceDifference } from '../result/race.ts';
 import type { Answers } from '../scenario/answers.ts';
 
-/** What two runs have left. */
+/** What two executions have left. */
 export interface PairRecord {
   readonly successes: number;
-  readonly writes: readonly RunWrite[];
+  readonly writes: readonly CommittedWrite[];
 }
 
 const shownMax = 3;
@@ -26,11 +26,11 @@ interface Excess {
 /** The writes to one table, key or URL. */
 interface TargetWrites {
   readonly target: string;
-  readonly writes: readonly RunWrite[];
+  readonly writes: readonly CommittedWrite[];
   readonly usual: Controls;
 }
 
-/** Returns null if some order of the runs explains what they have left. */
+/** Returns null if some order of the executions explains what they have left. */
 export function compareRace(
   controls: readonly PairRecord[],
   pair: PairRecord,
@@ -87,45 +87,45 @@ function regularWrites(
 
 /** Leaves out bookkeeping, keys that expire, and times. If the action writes nothing else, those are its data. */
 function withoutExcused(all: readonly TargetWrites[], { require }: Answers): readonly TargetWrites[] {
-  const reduced = (partOf: (write: RunWrite) => readonly RunWrite[]): readonly TargetWrites[] =>
+  const reduced = (partOf: (write: CommittedWrite) => readonly CommittedWrite[]): readonly TargetWrites[] =>
     all.map((one) => (require.includes(one.target) ? one : { ...one, writes: one.writes.flatMap(partOf) }));
   const remaining = reduced(unexcusedPart).filter(({ writes }) => writes.some(({ verb }) => verb !== 'opaque'));
   return remaining.length > 0 ? remaining : reduced(withoutAddedTimes);
 }
 
 /** Keeps the times of a write that stores nothing else. */
-function withoutAddedTimes(write: RunWrite): readonly RunWrite[] {
+function withoutAddedTimes(write: CommittedWrite): readonly CommittedWrite[] {
   const columnValues = write.columnValues?.filter(([, , isTime]) => !isTime) ?? [];
   return [columnValues.length === 0 ? write : { ...write, columnValues }];
 }
 
-function unexcusedPart(write: RunWrite): readonly RunWrite[] {
+function unexcusedPart(write: CommittedWrite): readonly CommittedWrite[] {
   const { verb, isRelative, expires, columnValues: all = [] } = write;
   const columnValues = all.filter(([, , isTime]) => !isTime);
   const setsOnlyTimes = verb === 'update' && !isRelative && all.length > 0 && columnValues.length === 0;
   return expires || setsOnlyTimes || isIncidental(roleByName(write, true)) ? [] : [{ ...write, columnValues }];
 }
 
-type Controls = readonly (readonly RunWrite[])[];
+type Controls = readonly (readonly CommittedWrite[])[];
 
 function excessIn({ target, writes, usual: controls }: TargetWrites): readonly Excess[] {
   // A debit that is put back is a second relative update, with a value that no control has.
   const known = new Set(controls.flat().map(({ value }) => value));
-  const relative = (all: readonly RunWrite[]): readonly RunWrite[] =>
+  const relative = (all: readonly CommittedWrite[]): readonly CommittedWrite[] =>
     all.filter(({ isRelative, verb }) => isRelative && verb !== 'opaque');
   const mayBeUndone =
     new Set(relative(writes).map(({ value }) => value)).size > 1 &&
     relative(writes).some(({ value }) => !known.has(value));
   const measures = [
     {
-      amountOf: (all: readonly RunWrite[]) => rowsOf(all, target),
+      amountOf: (all: readonly CommittedWrite[]) => rowsOf(all, target),
       text: (count: number) =>
         writes[0]?.verb === 'send'
           ? `${target} ×${count}`
           : `${counted(count, writes[0]?.store === 'sql' ? 'row' : 'item')} in ${target}`,
     },
     {
-      amountOf: (all: readonly RunWrite[]) => (mayBeUndone ? 0 : relative(all).length),
+      amountOf: (all: readonly CommittedWrite[]) => (mayBeUndone ? 0 : relative(all).length),
       text: (count: number) => `${counted(count, 'update')} of ${target}`,
     },
   ];
@@ -136,9 +136,9 @@ function excessIn({ target, writes, usual: controls }: TargetWrites): readonly E
 }
 
 /** Counts the rows, keys and messages that the writes add. Whether an SQL upsert has added a row is unknown. */
-function rowsOf(all: readonly RunWrite[], target: string): number {
+function rowsOf(all: readonly CommittedWrite[], target: string): number {
   const writes = all.filter((write) => write.target === target);
-  const sum = (...verbs: readonly RunWrite['verb'][]): number =>
+  const sum = (...verbs: readonly CommittedWrite['verb'][]): number =>
     writes.reduce((total, { verb, count }) => total + (verbs.includes(verb) ? count : 0), 0);
   const created = new Set(writes.flatMap(({ verb, key }) => (verb === 'insert' ? [key] : [])));
   const keys = new Set(
@@ -147,7 +147,7 @@ function rowsOf(all: readonly RunWrite[], target: string): number {
   return sum('insert', 'send') + keys.size - sum('delete');
 }
 
-/** A refused run writes fewer values, and a retried one writes as many different ones as the controls. */
+/** A refused execution writes fewer values, and a retried one writes as many different ones as the controls. */
 function equalValuesIn({ target, writes, usual: controls }: TargetWrites): readonly Excess[] {
   const usual = controls.map(byColumn);
   return [...byColumn(writes)].flatMap(([column, values]) => {
@@ -160,11 +160,11 @@ function equalValuesIn({ target, writes, usual: controls }: TargetWrites): reado
 }
 
 /**
- * Two runs that each save a whole row differ in one column in one order, and in another column in the other. If they
+ * Two executions that each save a whole row differ in one column in one order, and in another column in the other. If they
  * differ in both, neither has seen the other's change.
  */
 function revertedValuesIn({ target, writes, usual: controls }: TargetWrites): readonly Excess[] {
-  const differingIn = (all: readonly RunWrite[]): readonly string[] =>
+  const differingIn = (all: readonly CommittedWrite[]): readonly string[] =>
     [...byColumn(all.filter(isOverwrite))].flatMap(([column, values]) =>
       values.length === 2 && distinct(values) === 2 ? column : [],
     );
@@ -178,9 +178,9 @@ function revertedValuesIn({ target, writes, usual: controls }: TargetWrites): re
   ];
 }
 
-type ColumnValues = NonNullable<RunWrite['columnValues']>;
+type ColumnValues = NonNullable<CommittedWrite['columnValues']>;
 
-function byColumn(writes: readonly RunWrite[]): ReadonlyMap<string, ColumnValues> {
+function byColumn(writes: readonly CommittedWrite[]): ReadonlyMap<string, ColumnValues> {
   return groupBy(
     writes.flatMap(({ columnValues = [] }) => columnValues),
     ([column]) => column,

@@ -1,12 +1,12 @@
-/** Tells the calls of two overlapping runs apart, and picks those that explain a race. Pure. */
+/** Tells the calls of two overlapping executions apart, and picks those that explain a race. Pure. */
 import type { TracedCall } from '../../faults/model/call.ts';
 import { phaseOf } from '../../faults/model/call.ts';
 import type { Trace } from '../call-sites.ts';
 import type { RaceCall } from '../result/race.ts';
 
-/** The calls of both runs, in the three periods of an overlap. */
+/** The calls of both executions, in the three periods of an overlap. */
 export interface Periods {
-  /** Until the first run was held. */
+  /** Until the first execution was held. */
   readonly before: Trace;
   readonly during: Trace;
   /** After its release. */
@@ -28,13 +28,13 @@ export function interleavingOf({ before, during, after }: Periods, target: strin
   const stale = reads.findLast(touches) ?? reads.findLast(({ label }) => label.includes(' ')) ?? reads.at(-1);
   const isShown = (call: TracedCall): boolean =>
     call.label === stale?.label || call.label === held.label || (touches(call) && call.access !== 'read');
-  const rowOf = (run: RaceCall['run'], call: TracedCall, remark = ''): RaceCall => ({
-    run,
+  const rowOf = (execution: RaceCall['run'], call: TracedCall, remark = ''): RaceCall => ({
+    run: execution,
     text: `${call.server} "${call.label}"${remark}`,
   });
   const ownerOf = ({ connection }: TracedCall): RaceCall['run'] =>
     connection !== held.connection && during.some((call) => call.connection === connection) ? 'second' : 'first';
-  // On a shared connection, the calls after the release are taken to keep the order of the runs.
+  // On a shared connection, the calls after the release are taken to keep the order of the executions.
   const isShared = during.some(({ connection }) => connection === held.connection);
   const writes = during.filter((call) => call.executed ?? call.committed);
   const staling = writes.some(isShown) ? undefined : writes[0];

@@ -5,7 +5,7 @@ import { WriteJournal } from '../../../src/chaos/atomic/journal.ts';
 import { reassignLateWrites } from '../../../src/chaos/atomic/late-writes.ts';
 import { noteOf } from '../../../src/chaos/atomic/notes.ts';
 import { comparisonOf, limitLines, problemOf } from '../../../src/chaos/atomic/words.ts';
-import { anyCall, type Call, inOneCommit, learned, noLists, recordOf, write } from './runs.ts';
+import { anyCall, type Call, inOneCommit, learned, noLists, recordOf, write } from './executions.ts';
 
 function verdictOf(baseline: ReturnType<typeof learned>, calls: readonly Call[], hasSucceeded: boolean): string {
   const difference = compare(baseline, { ...recordOf(calls, 9), hasSucceeded });
@@ -252,11 +252,11 @@ describe('a late write', () => {
 
   it('belongs to the run whose id it has', () => {
     const journal = new WriteJournal();
-    journal.beginRun(1);
-    journal.endRun([]);
+    journal.beginExecution(1);
+    journal.endExecution([]);
     journal.turnPage();
-    journal.beginRun(2);
-    journal.endRun([markedOrder(1), item(2)]);
+    journal.beginExecution(2);
+    journal.endExecution([markedOrder(1), item(2)]);
     expect(journal.recordOf(1).writes).toMatchObject([{ target: 'orders', isLate: true }]);
     expect(journal.recordOf(2).writes).toMatchObject([{ target: 'items', isLate: false }]);
   });

@@ -11,7 +11,7 @@ import { comparisonOf, questionOf } from '../../../src/chaos/atomic/words.ts';
 import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
 import type { TracedCall } from '../../../src/faults/model/call.ts';
 import type { Write } from '../../../src/faults/model/write.ts';
-import { anyCall, type Call, inOneCommit, learned, noLists, recordOf, write } from './runs.ts';
+import { anyCall, type Call, inOneCommit, learned, noLists, recordOf, write } from './executions.ts';
 
 const own =
   (verb: Write['verb'], target: string, fields: Partial<Write> = {}, caller = 'web'): Call =>
@@ -186,9 +186,9 @@ describe('a default answer', () => {
       const hex = (name: string) => Buffer.from(name).toString('hex');
       const [clean, trial] = [callsOf('inClean'), callsOf('inTrial')];
       const renamed = verdictOf(strict(callsOf('inClean', hex)), callsOf('inTrial', hex), hasSucceeded);
-      const nameless = strict(clean, {}, () => null);
-      expect(verdictOf(nameless, trial, hasSucceeded)).toBe(renamed);
-      if (defaultsUsed(strict(clean), nameless, runOf(trial, hasSucceeded)).length === 0)
+      const withoutDefaults = strict(clean, {}, () => null);
+      expect(verdictOf(withoutDefaults, trial, hasSucceeded)).toBe(renamed);
+      if (defaultsUsed(strict(clean), withoutDefaults, runOf(trial, hasSucceeded)).length === 0)
         expect(verdictOf(strict(clean), trial, hasSucceeded)).toBe(renamed);
     });
     fc.assert(property, { numRuns: 1_000 });
@@ -217,8 +217,8 @@ it.each([
     journal.disown();
     journal.update([gate(prepared)(id)]);
     journal.turnPage();
-    journal.beginRun(id);
-    journal.endRun([order(id), gate('closed')(id)]);
+    journal.beginExecution(id);
+    journal.endExecution([order(id), gate('closed')(id)]);
   }
   const baseline = baselineOf(
     [1, 2, 3].map((id) => journal.recordOf(id)),

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { compareRace } from '../../../src/chaos/races/compare.ts';
 import type { Answers } from '../../../src/chaos/scenario/answers.ts';
 import { mergedAnswers } from '../../../src/chaos/scenario/answers.ts';
-import { type Call, recordOf, write } from '../atomic/runs.ts';
+import { type Call, recordOf, write } from '../atomic/executions.ts';
 
 type Pair = readonly [successes: number, ...Call[]];
 

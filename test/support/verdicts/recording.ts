@@ -2,18 +2,18 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { groupBy } from '../../../src/base/group-by.ts';
-import type { ComparedRun } from '../../../src/chaos/atomic/amounts.ts';
-import type { RunRecord } from '../../../src/chaos/atomic/journal.ts';
-import { matchedRows } from '../../../src/chaos/atomic/run-writes.ts';
+import type { ComparedExecution } from '../../../src/chaos/atomic/amounts.ts';
+import type { ExecutionRecord } from '../../../src/chaos/atomic/journal.ts';
+import { matchedRows } from '../../../src/chaos/atomic/writes.ts';
 import type { AtomicInput } from '../../../src/chaos/runner/actions/atomic-check.ts';
 
-export interface RecordedRun extends ComparedRun {
+export interface RecordedRun extends ComparedExecution {
   /** The number that labels refer to. It is unique in the recording. */
   readonly id: number;
   readonly fault: string;
 }
 
-export interface RecordedStack extends Omit<AtomicInput, 'runs'> {
+export interface RecordedStack extends Omit<AtomicInput, 'executions'> {
   readonly runs: readonly RecordedRun[];
 }
 
@@ -41,10 +41,13 @@ export function readRecording(file: string): readonly RecordedStack[] {
 }
 
 /** Lists the kinds of writes of which a run has another number than any run without faults. It uses no rule of the judge. */
-export function rawDifferences({ faultless }: Pick<RecordedStack, 'faultless'>, run: RunRecord): readonly string[] {
+export function rawDifferences(
+  { faultless }: Pick<RecordedStack, 'faultless'>,
+  run: ExecutionRecord,
+): readonly string[] {
   const all = [...faultless, run].flatMap(({ writes }) => writes);
   return [...groupBy(all, ({ kind }) => kind).keys()].flatMap((kind) => {
-    const countIn = ({ writes }: RunRecord): number => matchedRows(writes, kind);
+    const countIn = ({ writes }: ExecutionRecord): number => matchedRows(writes, kind);
     const usual = [...new Set(faultless.map(countIn))];
     return usual.includes(countIn(run)) ? [] : `${kind.trim()}: ${countIn(run)} instead of ${usual.join(' or ')}`;
   });

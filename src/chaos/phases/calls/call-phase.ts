@@ -10,7 +10,7 @@ import { callNames, type Profile } from '../../call-sites.ts';
 import { type CallSequence, sequenceOf } from '../../result/call-sequence.ts';
 import { distinctQuestions } from '../../result/write-comparison.ts';
 import type { AtomicReview, AtomicScope } from '../../runner/actions/atomic-check.ts';
-import { overwrittenNote, recheckedRuns } from '../../runner/actions/recheck.ts';
+import { overwrittenNote, recheckedExecutions } from '../../runner/actions/recheck.ts';
 import { actionPhrase } from '../../scenario/from-commands.ts';
 import type { ActionPlan, Scenario } from '../../scenario/scenario.ts';
 import type { LiveStack, Script } from '../../search/lab.ts';
@@ -65,13 +65,13 @@ export class CallPhase implements LivePhase<CallMove> {
   #hasLateWrites = false;
   #firstProposals: readonly Proposal<CallMove>[] = [];
   readonly #performed = new Set<CallTrial>();
-  /** The move of each run under faults, by its id. */
+  /** The move of each execution under faults, by its id. */
   readonly #moves = new Map<number, CallMove>();
   readonly #reviews: AtomicReview[] = [];
   /** The latest stack, until it has been reviewed. */
   #stack: LiveStack | null = null;
-  /** The time of the runs under faults so far, without `addedMs`, and of one check of `expect` in each. */
-  readonly #measured = { runs: 0, runsMs: 0, checksMs: 0 };
+  /** The time of the executions under faults so far, without `addedMs`, and of one check of `expect` in each. */
+  readonly #measured = { executions: 0, executionsMs: 0, checksMs: 0 };
 
   constructor({ name, settleWithinMs }: ActionPlan, options: CallPhaseOptions) {
     this.#action = name;
@@ -180,12 +180,12 @@ export class CallPhase implements LivePhase<CallMove> {
         sharesWait,
       );
       if (!report.ok || stack.hasEnded) break;
-      const { miss, reported, sites, checkMs, atomic, run } = report.value;
-      this.#moves.set(run.id, move);
+      const { miss, reported, sites, checkMs, atomic, execution } = report.value;
+      this.#moves.set(execution.id, move);
       if (atomic?.violation) return { hasMissed: false, detail, followUps, violation: atomic.violation };
       if (miss !== null) return { hasMissed: true, detail: missText(move, miss), followUps };
-      this.#measured.runs++;
-      this.#measured.runsMs += Math.max(0, clock.monotonicMs() - startMs - addedMs(move));
+      this.#measured.executions++;
+      this.#measured.executionsMs += Math.max(0, clock.monotonicMs() - startMs - addedMs(move));
       this.#measured.checksMs += checkMs;
       followUps.push(...(this.#plan?.followUp(move, sites, this.#dataChecks) ?? []));
       detail = `${this.#action} ${reported}`;
@@ -194,21 +194,24 @@ export class CallPhase implements LivePhase<CallMove> {
   }
 
   expectedMs(trial: CallTrial): number {
-    const { runs, runsMs } = this.#measured;
-    return trial.reduce((sum, move) => sum + move.times * ((runs === 0 ? guessMs : runsMs / runs) + addedMs(move)), 0);
+    const { executions, executionsMs } = this.#measured;
+    return trial.reduce(
+      (sum, move) => sum + move.times * ((executions === 0 ? guessMs : executionsMs / executions) + addedMs(move)),
+      0,
+    );
   }
 
   closingMs(history: CallTrial): number {
-    const { runs, checksMs } = this.#measured;
+    const { executions, checksMs } = this.#measured;
     const settleMs = this.#options.scenario.settleMs ?? this.watchMs + settleMarginMs;
-    return settleMs + (runsOf(history) * checksMs) / Math.max(1, runs);
+    return settleMs + (runsOf(history) * checksMs) / Math.max(1, executions);
   }
 
   limits(entries: readonly CallEntry[]): Limits {
     this.#review();
     const questions = distinctQuestions(this.#reviews.flatMap((review) => review.questions)).map(
-      ({ runId, ...question }) => {
-        const move = this.#moves.get(runId);
+      ({ executionId, ...question }) => {
+        const move = this.#moves.get(executionId);
         return {
           ...question,
           text: `${move ? `when ${trialClause(this.#action, move)}` : 'after a trial'}: ${question.text}`,
@@ -278,7 +281,7 @@ export class CallPhase implements LivePhase<CallMove> {
   }
 }
 
-/** Returns how much longer than usual one run of this move takes. */
+/** Returns how much longer than usual one execution of this move takes. */
 function addedMs({ faults, waitMs }: CallMove): number {
   return faults.reduce((sum, { command: { effect } }) => {
     if (effect.type === 'late') return sum + effect.delayMs;
@@ -290,6 +293,6 @@ function addedMs({ faults, waitMs }: CallMove): number {
 function overwriteGaps(entries: readonly CallEntry[]): readonly string[] {
   return entries
     .flatMap(({ checks }) => checks)
-    .filter(({ coverage }) => coverage.some(({ what, seen }) => what === recheckedRuns && seen === 0))
+    .filter(({ coverage }) => coverage.some(({ what, seen }) => what === recheckedExecutions && seen === 0))
     .map(({ name }) => `${name}: ${overwrittenNote}. To notice late retries, let each execution write data of its own`);
 }

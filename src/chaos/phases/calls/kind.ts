@@ -18,7 +18,7 @@ export const callKind: PhaseKind = {
   phasesOf,
 };
 
-/** Without any call through the relay, the first run has shown where the data goes instead. */
+/** Without any call through the relay, the first execution has shown where the data goes instead. */
 async function obstacle({ request: { subject }, baseline, topology }: Search): Promise<string | null> {
   if (!triesOnlyCalls(subject.scenario) || topology.calls.length > 0) return null;
   const missed = missedServers(topology, subject.scenario.explore);

@@ -16,13 +16,13 @@ import { type Place, placesOf } from './places.ts';
 
 export type CallTrial = readonly CallMove[];
 
-/** A run of the action. */
+/** An execution of the action. */
 export interface CallMove {
   /** One fault, and perhaps a second one at a call that only the first brings about. */
   readonly faults: readonly AimedFault[];
   /** How often the action runs under these faults. */
   readonly times: number;
-  /** About how long each run waits because its call comes late. */
+  /** About how long each execution waits because its call comes late. */
   readonly waitMs: number;
   /** Where the call of the first fault is. */
   readonly place?: Place | undefined;
@@ -66,7 +66,7 @@ export class SweepPlan {
   readonly #participants: readonly Participant[];
   readonly #lateMs: number;
   readonly #spared: readonly string[];
-  /** The ids of the calls of a run without faults. */
+  /** The ids of the calls of an execution without faults. */
   readonly #clean = new Set<string>();
   readonly #followedUp = new Set<string>();
 

@@ -1,7 +1,7 @@
 /** Groups the failures under faults at calls, and tells leaks from rate limits. Pure. */
 
 import { causeKey } from '../../result/write-comparison.ts';
-import { cleanRuns } from '../../runner/actions/learn.ts';
+import { cleanExecutions } from '../../runner/actions/learn.ts';
 import { failureWords } from '../../runner/actions/recheck.ts';
 import type { Control, Failure, Shrinking, Sighting } from '../../search/phase.ts';
 import type { Symptom } from '../../search/symptom.ts';
@@ -27,8 +27,8 @@ export function callShrinking(action: string): Shrinking<CallMove> {
     /** Or it may have run into a rate limit. */
     control({ symptom, trial }: Failure<CallMove>): Control<CallMove> | null {
       if (symptom.kind !== 'action' || runsOf(trial) < 2) return null;
-      // Beside the runs that learn the calls, each run under a fault is followed by one without.
-      const times = 2 * (1 + cleanRuns + runsOf(trial));
+      // Beside the executions that learn the calls, each execution under a fault is followed by one without.
+      const times = 2 * (1 + cleanExecutions + runsOf(trial));
       return {
         trial: [{ faults: [], times, waitMs: 0 }],
         problem: (detail) =>

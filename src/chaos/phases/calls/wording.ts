@@ -128,7 +128,7 @@ function causeClause(action: string, { trial, ran, isDelayed }: Failure<CallMove
 
 /**
  * Returns a clause such as `web loses the response to call 6 of order: db "commit"`. `hitNumbers` are the positions of
- * the calls in the failed run, which its diagram shows.
+ * the calls in the failed execution, which its diagram shows.
  */
 export function trialClause(action: string, move: CallMove, hitNumbers: readonly number[] = []): string {
   const clauses = move.faults.map(({ site: { call, number }, command }, at) => {

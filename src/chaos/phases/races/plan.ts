@@ -8,8 +8,8 @@ import { formatFault } from '../../../faults/planning/parse.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
 import { withExpiries } from '../../atomic/baseline.ts';
 import { isIncidental, roleByName } from '../../atomic/default-answers.ts';
-import type { RunWrite } from '../../atomic/run-writes.ts';
-import { writesIn } from '../../atomic/run-writes.ts';
+import type { CommittedWrite } from '../../atomic/writes.ts';
+import { writesIn } from '../../atomic/writes.ts';
 import type { CallSite, Profile } from '../../call-sites.ts';
 import { callName, faultAt, isCommit } from '../../call-sites.ts';
 import type { Overlap, Scenario } from '../../scenario/scenario.ts';
@@ -33,7 +33,7 @@ interface Point {
 
 /** Longer than the 60 s of a session in etcd's Go client. */
 const stallMinMs = 70_000;
-/** How many reads before a write are held on a connection that both runs may share. */
+/** How many reads before a write are held on a connection that both executions may share. */
 const sharedReadsMax = 3;
 
 /** `profiles` are by action. */
@@ -112,7 +112,7 @@ function pointsOf(sites: readonly CallSite[]): readonly Point[] {
     const firstWrite = calls.find(({ call }) => call.executed !== undefined) ?? site;
     // If the action writes nothing else, as a rate limiter does, its bookkeeping is its data.
     const isEssential = committed.some((write) => !hasData || isData(write));
-    // Redis and gRPC clients send all requests over one connection, where a held request would also hold the second run.
+    // Redis and gRPC clients send all requests over one connection, where a held request would also hold the second execution.
     const mayShare = !isHttp1 && committed.some(({ store }) => store === 'redis' || store === 'etcd');
     const reads = mayShare ? calls.slice(0, calls.indexOf(firstWrite)).slice(-sharedReadsMax) : [];
     points.push(
@@ -133,7 +133,7 @@ function pointsOf(sites: readonly CallSite[]): readonly Point[] {
 function holdsLock(earlier: readonly CallSite[], later: readonly CallSite[]): boolean {
   const writes = withExpiries(writesIn(earlier.map(({ call }) => call)));
   // A script or the revocation of its lease can also release a lock.
-  const isReleased = ({ server, target }: RunWrite): boolean =>
+  const isReleased = ({ server, target }: CommittedWrite): boolean =>
     later.some(
       ({ call }) =>
         call.server === server &&

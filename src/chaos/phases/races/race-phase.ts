@@ -1,4 +1,4 @@
-/** The phase of a search that overlaps two runs of its actions. Pure. */
+/** The phase of a search that overlaps two executions of its actions. Pure. */
 
 import type { Profile } from '../../call-sites.ts';
 import { actionPhrase } from '../../scenario/from-commands.ts';

@@ -33,14 +33,14 @@ export interface ActionContext
 }
 
 export interface ActionResult {
-  readonly run: ActionRun;
+  readonly execution: Execution;
   readonly attempt: AttemptResult;
   readonly tookMs: number;
   /** The failed check if the action has timed out, or null. */
   readonly hang: CheckReport | null;
 }
 
-export interface ActionRun extends Span {
+export interface Execution extends Span {
   readonly id: number;
   readonly outcome: 'succeeded' | 'failed';
   /** A fault has overlapped it. */
@@ -65,12 +65,12 @@ export class ScenarioAction {
   bypassedTargets: readonly string[] = [];
   successes = 0;
   failures = 0;
-  /** When the last successful run began. */
+  /** When the last successful execution began. */
   succeededMs = Number.NEGATIVE_INFINITY;
   /** How long the last attempt at `expect` took. */
   checkMs = 0;
-  /** All its runs so far, in their order. */
-  readonly runs: ActionRun[] = [];
+  /** All its executions so far, in their order. */
+  readonly executions: Execution[] = [];
   readonly #prepared: Preparation[] = [];
   readonly #expect: readonly ExpectedCheck[];
 
@@ -88,19 +88,19 @@ export class ScenarioAction {
   /** Runs the action once. `extraMs` is added to its timeout. */
   async run(extraMs = 0): Promise<ActionResult> {
     const { id, failure } = this.#prepared.shift() ?? (await this.prepare());
-    const result = await this.tracer.withRunId(id, () => this.#attempt(id, extraMs, failure));
-    this.runs.push(result.run);
+    const result = await this.tracer.withExecutionId(id, () => this.#attempt(id, extraMs, failure));
+    this.executions.push(result.execution);
     return result;
   }
 
-  /** Runs the action as one of a pair, with further variables. The run is not among `runs`. */
+  /** Runs the action as one of a pair, with further variables. The execution is not among `executions`. */
   runInPair(id: number, extraMs: number, variables: Readonly<Record<string, string>> = {}): Promise<ActionResult> {
     // The addresses of an observed command would replace those in `variables`.
     return this.#attempt(id, extraMs, null, variables, this.caller === observedCaller ? null : this.caller);
   }
 
-  /** Runs `prepare` for the next run now, so that it precedes the trace and the faults of that run. */
-  async prepareRun(): Promise<void> {
+  /** Runs `prepare` for the next execution now, so that it precedes the trace and the faults of that execution. */
+  async prepareExecution(): Promise<void> {
     this.#prepared.push(await this.prepare());
   }
 
@@ -154,11 +154,11 @@ export class ScenarioAction {
     const outcome = result.type === 'passed' ? 'succeeded' : 'failed';
     this.#announce(id, outcome);
     const isFaulted = context.faults.periods.some(({ toMs }) => toMs > askedMs);
-    const run = { id, outcome, isFaulted, fromMs: askedMs, toMs: answeredMs } as const;
+    const execution = { id, outcome, isFaulted, fromMs: askedMs, toMs: answeredMs } as const;
     const isHanging = result.type !== 'passed' && result.code === 'timeout';
     const detail = `hangs: not done within ${durationText(timeoutMs)} (actions.${plan.name}.timeout sets the limit)`;
     return {
-      run,
+      execution,
       attempt: result,
       tookMs: answeredMs - askedMs,
       hang: isHanging ? this.failure('hangs', detail, askedMs) : null,
@@ -223,9 +223,9 @@ export class ScenarioAction {
     return checkAnswers({ ...nothingExpected, checks: this.#expect }, this.context, endMs, endMs + expectTimeoutMs);
   }
 
-  /** Checks `expect` with the id and the outcome of this run, by default the last one. */
-  async unmetExpectation(run = this.runs.at(-1), withinMs?: number): Promise<CheckReport | null> {
-    if (run !== undefined) this.#announce(run.id, run.outcome);
+  /** Checks `expect` with the id and the outcome of this execution, by default the last one. */
+  async unmetExpectation(execution = this.executions.at(-1), withinMs?: number): Promise<CheckReport | null> {
+    if (execution !== undefined) this.#announce(execution.id, execution.outcome);
     const checks = await this.checkExpectations(withinMs);
     this.checkMs = Math.max(0, ...checks.map(({ when }) => (when === undefined ? 0 : when.toMs - when.fromMs)));
     return checks.find(({ outcome }) => outcome !== 'passed') ?? null;

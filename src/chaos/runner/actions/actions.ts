@@ -16,14 +16,14 @@ import { actionVariables, type Scenario } from '../../scenario/scenario.ts';
 import { lastHealMs } from '../crashes/crash-loop.ts';
 import { inconclusive, judge } from '../judge.ts';
 import { credentialLengthMin } from '../options/secrets.ts';
-import type { ActionRun } from './action.ts';
+import type { Execution } from './action.ts';
 import { type ActionContext, outcomeText, ScenarioAction } from './action.ts';
 import { AtomicCheck, type AtomicVerdict } from './atomic-check.ts';
 import { bypassesOf, databaseFilesOf } from './bypasses.ts';
 import { learnLateCalls, learnProfile } from './learn.ts';
 import type { RaceReport } from './race-check.ts';
 import { RaceCheck } from './race-check.ts';
-import { overwrittenNote, recheckedRuns, recheckFaultedRuns } from './recheck.ts';
+import { overwrittenNote, recheckedExecutions, recheckFaultedExecutions } from './recheck.ts';
 import { CallTracer } from './tracer.ts';
 import { runTrial, type TrialReport } from './trial.ts';
 
@@ -101,7 +101,7 @@ export class Actions {
     if (overlap && hold) return this.#turns.take(() => this.#overlapStep(name, hold, overlap));
     await this.#learnWrites(name);
     if (faults.length > 0) return this.#turns.take(() => this.#trialStep(name, faults));
-    // The writes of overlapping runs could not be told apart.
+    // The writes of overlapping executions could not be told apart.
     return this.#tracer.recordsWrites ? this.#turns.take(() => this.#plainStep(name)) : this.#plainStep(name);
   }
 
@@ -159,7 +159,7 @@ export class Actions {
     return profile;
   }
 
-  /** Call this soon after a run of an action, while its connections are open. */
+  /** Call this soon after an execution of an action, while its connections are open. */
   bypasses(): Promise<readonly Bypass[]> {
     return bypassesOf(this.#context.run);
   }
@@ -174,15 +174,15 @@ export class Actions {
     const check = this.#atomicChecks.get(name);
     const report = await runTrial(this.#named(name), profile.value, faults, check, sharesWait);
     this.#record(report.violation);
-    if (check !== undefined) await this.#testExcuses(name, profile.value, check, report.run, sharesWait);
-    const atomic = check?.verdictOf(report.run);
+    if (check !== undefined) await this.#testExcuses(name, profile.value, check, report.execution, sharesWait);
+    const atomic = check?.verdictOf(report.execution);
     const calls = sequenceOf(name, report.sites, report.reported, atomic?.violation?.writes);
     this.shownTrial = { fromMs, logStarts, calls };
     this.#trials.push(this.shownTrial);
     return ok({ ...report, atomic });
   }
 
-  /** Holds a run of the action at a call, while a second run goes on. A failure ends the steps. */
+  /** Holds an execution of the action at a call, while a second execution goes on. A failure ends the steps. */
   async overlap(
     name: string,
     hold: CallCommand,
@@ -205,30 +205,30 @@ export class Actions {
     return report;
   }
 
-  /** A default answer does not excuse a write whose failure also fails the action, which further runs find out. */
+  /** A default answer does not excuse a write whose failure also fails the action, which further executions find out. */
   async #testExcuses(
     name: string,
     profile: Profile,
     check: AtomicCheck,
-    run: ActionRun,
+    execution: Execution,
     sharesWait: boolean,
   ): Promise<void> {
-    const sites = check.takeUntestedSites(run);
+    const sites = check.takeUntestedSites(execution);
     for (const site of sites) {
       const loss = faultAt(site, { type: 'lose-request' }, this.participants);
       if (loss === null || this.hasEnded) continue;
       const report = await runTrial(this.#named(name), profile, [loss], check, sharesWait);
       this.#record(report.violation);
-      check.noteLoss(site, report.run);
+      check.noteLoss(site, report.execution);
     }
-    if (sites.length > 0 && !this.hasEnded) await check.settle(run, sharesWait);
+    if (sites.length > 0 && !this.hasEnded) await check.settle(execution, sharesWait);
   }
 
   /** Call this after the settling time. A search judges the evidence of all its stacks together, so it is not `isAlone`. */
   async checkAtomicity(isAlone: boolean): Promise<readonly CheckReport[]> {
     const reports: CheckReport[] = [];
     for (const [name, check] of this.#atomicChecks)
-      if (this.#raceChecks.size === 0 || this.#named(name).runs.some(({ isFaulted }) => isFaulted))
+      if (this.#raceChecks.size === 0 || this.#named(name).executions.some(({ isFaulted }) => isFaulted))
         reports.push(await check.conclude());
     this.#show(reports.find(({ outcome }) => outcome === 'failed') ?? null);
     if (this.#context.interrupted.aborted) return [];
@@ -248,14 +248,14 @@ export class Actions {
       if (action.successes + action.failures === 0 || healMs === 0) continue;
       const unrecovered =
         action.succeededMs >= healMs ? null : ((await action.runUntilSuccess()) ?? (await action.unmetExpectation()));
-      const rechecked = unrecovered ?? (await recheckFaultedRuns(action));
+      const rechecked = unrecovered ?? (await recheckFaultedExecutions(action));
       const failure = rechecked === 'overwritten' ? null : rechecked;
       this.#show(failure);
       if (this.#context.interrupted.aborted) break;
-      const seen = rechecked === 'overwritten' ? 0 : action.runs.filter(({ isFaulted }) => isFaulted).length;
+      const seen = rechecked === 'overwritten' ? 0 : action.executions.filter(({ isFaulted }) => isFaulted).length;
       const coverage = [
         { what: 'successes', phase: 'run', required: 1, seen: action.successes, advice: 'run the action' },
-        { what: recheckedRuns, phase: 'run', required: 0, seen, advice: '' },
+        { what: recheckedExecutions, phase: 'run', required: 0, seen, advice: '' },
       ] as const;
       reports.push(
         failure ?? {

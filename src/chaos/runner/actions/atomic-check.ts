@@ -1,11 +1,10 @@
-/** The check `atomic` of one action on one stack: waits for the writes of its runs, and reports how they differ. */
+/** The check `atomic` of one action on one stack: waits for the writes of its executions, and reports how they differ. */
 
 import { type Baseline, baselineOf, requiredOf, withVital } from '../../atomic/baseline.ts';
 import { compare, type Difference, defaultsUsed } from '../../atomic/compare.ts';
-import type { RunRecord } from '../../atomic/journal.ts';
-import { reassignLateWrites, type StackRun } from '../../atomic/late-writes.ts';
+import type { ExecutionRecord } from '../../atomic/journal.ts';
+import { reassignLateWrites, type StackExecution } from '../../atomic/late-writes.ts';
 import { mayBeCache, noteOf } from '../../atomic/notes.ts';
-import { kindOf } from '../../atomic/run-writes.ts';
 import {
   comparisonOf,
   defaultsLine,
@@ -15,6 +14,7 @@ import {
   questionOf,
   requiredText,
 } from '../../atomic/words.ts';
+import { kindOf } from '../../atomic/writes.ts';
 import type { CallSite, Profile, Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../result/result.ts';
 import type { Question } from '../../result/write-comparison.ts';
@@ -23,10 +23,10 @@ import { answersLine } from '../../scenario/answers.ts';
 import type { AtomicPlan } from '../../scenario/scenario.ts';
 import { inconclusive } from '../judge.ts';
 import { pause, pollUntil } from '../waits.ts';
-import type { ActionRun, ScenarioAction } from './action.ts';
+import type { Execution, ScenarioAction } from './action.ts';
 import type { DatabaseFiles } from './bypasses.ts';
 
-/** What the runs without faults allow the check to do. */
+/** What the executions without faults allow the check to do. */
 export interface AtomicScope {
   /** The writes that it compares, in words. */
   readonly required: string;
@@ -44,20 +44,20 @@ export interface AtomicVerdict {
 
 /** What the check could not decide by itself. */
 export interface AtomicReview {
-  /** One for each different answer, with the id of the first run that has raised it. */
-  readonly questions: readonly (Question & { readonly runId: number })[];
+  /** One for each different answer, with the id of the first execution that has raised it. */
+  readonly questions: readonly (Question & { readonly executionId: number })[];
   /** The targets whose default answers have changed a verdict. */
   readonly defaults: readonly string[];
 }
 
 /** All that the verdicts on one stack depend on. It contains digests, so it must not be stored as it is. */
 export interface AtomicInput {
-  readonly faultless: readonly RunRecord[];
+  readonly faultless: readonly ExecutionRecord[];
   readonly idle: Trace;
   readonly hidesRequests: boolean;
   /** The kinds of writes whose loss has failed the action. */
   readonly vital: readonly string[];
-  readonly runs: readonly (StackRun & { readonly id: number })[];
+  readonly executions: readonly (StackExecution & { readonly id: number })[];
 }
 
 const pollMs = 50;
@@ -69,36 +69,36 @@ export class AtomicCheck {
   readonly #action: ScenarioAction;
   readonly #plan: AtomicPlan;
   readonly #profile: Profile;
-  readonly #faultless: readonly RunRecord[];
-  /** Earlier runs were not watched for as long as this baseline requires. */
-  readonly #firstRunAt: number;
+  readonly #faultless: readonly ExecutionRecord[];
+  /** Earlier executions were not watched for as long as this baseline requires. */
+  readonly #firstExecutionAt: number;
   readonly #fullWaits = new Map<string, number>();
-  readonly #trials = new Set<ActionRun>();
-  /** The runs whose difference is already reported or explained. */
-  readonly #closed = new Set<ActionRun>();
+  readonly #trials = new Set<Execution>();
+  /** The executions whose difference is already reported or explained. */
+  readonly #closed = new Set<Execution>();
   readonly #reportedKeys = new Set<string>();
   readonly #testedKinds = new Set<string>();
   /** The trials whose wait is put off, each with the key of its difference. */
-  readonly #pending = new Map<ActionRun, string>();
+  readonly #pending = new Map<Execution, string>();
   /** When the last trial has recovered, on the clock that stops during stalls. */
   #recoveredMs = 0;
   /** The application repairs some differences, so one that has lasted says nothing about the next. */
   #hasRepaired = false;
-  /** The runs whose writes have had their time. */
-  readonly #judged = new Set<ActionRun>();
+  /** The executions whose writes have had their time. */
+  readonly #judged = new Set<Execution>();
   /** The baseline as it would be without default answers. */
-  readonly #nameless: Baseline;
+  readonly #withoutDefaults: Baseline;
   #baseline: Baseline;
 
   constructor(action: ScenarioAction, plan: AtomicPlan, profile: Profile, files: DatabaseFiles) {
     this.#action = action;
     this.#plan = plan;
     this.#profile = profile;
-    this.#firstRunAt = action.runs.length;
-    this.#faultless = profile.runIds.map((id) => action.tracer.journal.recordOf(id));
+    this.#firstExecutionAt = action.executions.length;
+    this.#faultless = profile.executionIds.map((id) => action.tracer.journal.recordOf(id));
     const hidden = action.hidesRequests && { requests: null };
     this.#baseline = { ...baselineOf(this.#faultless, profile.idle, plan), ...hidden };
-    this.#nameless = { ...baselineOf(this.#faultless, profile.idle, plan, () => null), ...hidden };
+    this.#withoutDefaults = { ...baselineOf(this.#faultless, profile.idle, plan, () => null), ...hidden };
     const declined = new Set(profile.sites.flatMap(({ call }) => (call.isTlsDeclined ? call.server : [])));
     this.scope = {
       required: requiredText(this.#baseline),
@@ -114,15 +114,15 @@ export class AtomicCheck {
   }
 
   /**
-   * Waits until the writes of a run are atomic, at most for `settleWithin`. Resolves to the difference, or null. With
+   * Waits until the writes of an execution are atomic, at most for `settleWithin`. Resolves to the difference, or null. With
    * `sharesWait`, it waits only briefly, and leaves the rest to `settlePending`.
    */
-  async settle(run: ActionRun, sharesWait = false): Promise<Difference | null> {
+  async settle(execution: Execution, sharesWait = false): Promise<Difference | null> {
     const { stalls } = this.#action.context;
     const { tailMs, windowMs } = this.#profile;
     this.#recoveredMs = stalls.runningMs();
     const shortEndMs = this.#recoveredMs + (tailMs > 0 ? 2 * windowMs : pollMs);
-    const current = (): Difference | null => compare(this.#baseline, this.#stackRun(run));
+    const current = (): Difference | null => compare(this.#baseline, this.#stackExecution(execution));
     await this.#poll(() => {
       const difference = current();
       return difference === null || ((sharesWait || this.#isLasting(difference)) && stalls.runningMs() >= shortEndMs);
@@ -130,8 +130,8 @@ export class AtomicCheck {
     const difference = current();
     if (difference === null) return null;
     if (!sharesWait) this.#countWait(this.#keyOf(difference));
-    // While other runs are pending, this difference may be the repair of one of them.
-    else if (this.hasPending || !this.#isLasting(difference)) this.#pending.set(run, this.#keyOf(difference));
+    // While other executions are pending, this difference may be the repair of one of them.
+    else if (this.hasPending || !this.#isLasting(difference)) this.#pending.set(execution, this.#keyOf(difference));
     return difference;
   }
 
@@ -140,24 +140,29 @@ export class AtomicCheck {
   }
 
   /**
-   * Gives the pending runs `settleWithin` from the last trial on. Resolves to whether each still has its difference.
-   * Otherwise a write has come late, and may have been counted for the wrong run. That is also likely unless the
+   * Gives the pending executions `settleWithin` from the last trial on. Resolves to whether each still has its difference.
+   * Otherwise a write has come late, and may have been counted for the wrong execution. That is also likely unless the
    * differences were `isRepeatable`.
    */
   async settlePending(isRepeatable: boolean): Promise<boolean> {
-    const { runs, plan, context } = this.#action;
+    const { executions, plan, context } = this.#action;
     const pending = [...this.#pending];
-    const since = runs.slice(runs.findIndex((run) => this.#pending.has(run)));
+    const since = executions.slice(executions.findIndex((execution) => this.#pending.has(execution)));
     const leftMs = this.#recoveredMs + plan.settleWithinMs - context.stalls.runningMs();
-    await this.#poll(() => [...this.#differencesOf(since).keys()].every((run) => !this.#pending.has(run)), leftMs);
+    await this.#poll(
+      () => [...this.#differencesOf(since).keys()].every((execution) => !this.#pending.has(execution)),
+      leftMs,
+    );
     this.#pending.clear();
-    const keys = new Map([...this.#differencesOf(since)].map(([run, difference]) => [run, this.#keyOf(difference)]));
-    const isSteady = isRepeatable && pending.every(([run, key]) => keys.get(run) === key);
+    const keys = new Map(
+      [...this.#differencesOf(since)].map(([execution, difference]) => [execution, this.#keyOf(difference)]),
+    );
+    const isSteady = isRepeatable && pending.every(([execution, key]) => keys.get(execution) === key);
     this.#hasRepaired ||= !isSteady;
-    if (!isSteady) for (const run of since) this.#trials.delete(run);
-    for (const [run, key] of isSteady ? pending : []) {
+    if (!isSteady) for (const execution of since) this.#trials.delete(execution);
+    for (const [execution, key] of isSteady ? pending : []) {
       this.#countWait(key);
-      this.verdictOf(run);
+      this.verdictOf(execution);
     }
     return isSteady;
   }
@@ -171,26 +176,26 @@ export class AtomicCheck {
   }
 
   /**
-   * Checks that the action still makes its writes after a trial. The first run may only complete what the trial has
-   * left, so a second run decides.
+   * Checks that the action still makes its writes after a trial. The first execution may only complete what the trial has
+   * left, so a second execution decides.
    */
-  async checkNextRun(isDecisive = false): Promise<CheckReport | null> {
-    const run = this.#action.runs.at(-1);
-    if (run === undefined) return null;
+  async checkNextExecution(isDecisive = false): Promise<CheckReport | null> {
+    const execution = this.#action.executions.at(-1);
+    if (execution === undefined) return null;
     await this.#action.tracer.read();
-    if (compare(this.#baseline, this.#stackRun(run))?.code !== 'not-done') return null;
-    const difference = await this.settle(run);
+    if (compare(this.#baseline, this.#stackExecution(execution))?.code !== 'not-done') return null;
+    const difference = await this.settle(execution);
     if (difference?.code !== 'not-done' || this.#noteOf(difference) !== null) return null;
-    if (isDecisive || difference.written.length === 0) return this.#violationOf(difference, run);
-    this.#closed.add(run);
-    return (await this.#action.runUntilSuccess()) ?? this.checkNextRun(true);
+    if (isDecisive || difference.written.length === 0) return this.#violationOf(difference, execution);
+    this.#closed.add(execution);
+    return (await this.#action.runUntilSuccess()) ?? this.checkNextExecution(true);
   }
 
   /** Returns the calls to fail in order to learn whether the action needs an excused write. Each is returned only once. */
-  takeUntestedSites(run: ActionRun): readonly CallSite[] {
-    const difference = this.#differenceOf(run);
+  takeUntestedSites(execution: Execution): readonly CallSite[] {
+    const difference = this.#differenceOf(execution);
     if (difference !== null && this.#noteOf(difference) === null) return [];
-    const { missing = [], doubled = [] } = compare(this.#nameless, this.#stackRun(run)) ?? {};
+    const { missing = [], doubled = [] } = compare(this.#withoutDefaults, this.#stackExecution(execution)) ?? {};
     const differing = [...missing, ...doubled].map(({ write }) => write.kind);
     const leftovers = difference?.code === 'half-done' && !this.#plan.isStrict ? difference.written : [];
     const kinds = [
@@ -203,46 +208,46 @@ export class AtomicCheck {
     return this.#profile.sites.filter((site) => kindsAt(site).some((kind) => kinds.includes(kind)));
   }
 
-  /** Call this with the run that has lost the request of such a call. */
-  noteLoss(site: CallSite, run: ActionRun): void {
-    if (run.outcome === 'succeeded') return;
+  /** Call this with the execution that has lost the request of such a call. */
+  noteLoss(site: CallSite, execution: Execution): void {
+    if (execution.outcome === 'succeeded') return;
     this.#baseline = withVital(this.#baseline, kindsAt(site));
     // The scenario has not asked for this fault.
-    this.#closed.add(run);
-    this.#pending.delete(run);
+    this.#closed.add(execution);
+    this.#pending.delete(execution);
   }
 
   /** Call this when a trial has settled. */
-  verdictOf(run: ActionRun): AtomicVerdict {
-    const difference = this.#differenceOf(run);
-    this.#judged.add(run);
+  verdictOf(execution: Execution): AtomicVerdict {
+    const difference = this.#differenceOf(execution);
+    this.#judged.add(execution);
     const note = difference && this.#noteOf(difference);
     if (difference === null || note !== null) return { violation: null, note };
-    if (!this.#pending.has(run)) {
-      this.#closed.add(run);
+    if (!this.#pending.has(execution)) {
+      this.#closed.add(execution);
       this.#reportedKeys.add(this.#keyOf(difference));
     }
-    return { violation: this.#violationOf(difference, run), note: null };
+    return { violation: this.#violationOf(difference, execution), note: null };
   }
 
-  /** Compares all runs once more, because a retry in the background writes later. */
+  /** Compares all executions once more, because a retry in the background writes later. */
   async conclude(): Promise<CheckReport> {
     const { problem, limits, required } = this.scope;
     const subject = this.#action.plan.name;
     if (problem !== null) return { ...inconclusive('atomic', [problem, ...limits].join('; ')), subject };
-    const runs = this.#action.runs.slice(this.#firstRunAt);
-    const open = (): readonly (readonly [ActionRun, Difference])[] =>
-      [...this.#differencesOf(runs)].filter(
-        ([run, difference]) => !this.#closed.has(run) && !this.#reportedKeys.has(this.#keyOf(difference)),
+    const executions = this.#action.executions.slice(this.#firstExecutionAt);
+    const open = (): readonly (readonly [Execution, Difference])[] =>
+      [...this.#differencesOf(executions)].filter(
+        ([execution, difference]) => !this.#closed.has(execution) && !this.#reportedKeys.has(this.#keyOf(difference)),
       );
     await this.#poll(() => open().every(([, difference]) => this.#noteOf(difference) !== null));
     const notes = new Set<string>();
-    for (const [run, difference] of open()) {
+    for (const [execution, difference] of open()) {
       const note = this.#noteOf(difference);
-      if (note === null) return this.#violationOf(difference, run);
+      if (note === null) return this.#violationOf(difference, execution);
       notes.add(`note: ${note}`);
     }
-    for (const run of runs) this.#judged.add(run);
+    for (const execution of executions) this.#judged.add(execution);
     const { questions, defaults } = this.review();
     if (this.#plan.isStrict && questions.length > 0)
       return {
@@ -250,7 +255,7 @@ export class AtomicCheck {
         subject,
       };
     if (defaults.length > 0) notes.add(defaultsLine(defaults));
-    const seen = this.#action.runs.filter(({ isFaulted }) => isFaulted).length;
+    const seen = this.#action.executions.filter(({ isFaulted }) => isFaulted).length;
     const advice = 'run the action with under, or while a fault is active';
     return {
       kind: 'atomic',
@@ -264,34 +269,37 @@ export class AtomicCheck {
     };
   }
 
-  /** Compares the runs as they are now, so a stored job that has been done in the meantime raises no question. */
+  /** Compares the executions as they are now, so a stored job that has been done in the meantime raises no question. */
   review(): AtomicReview {
-    const { runs, plan } = this.#action;
-    const questions = [...this.#differencesOf(runs.slice(this.#firstRunAt))].flatMap(([run, difference]) =>
-      difference.doubt === null || !this.#judged.has(run) || this.#closed.has(run)
-        ? []
-        : { ...questionOf(plan.name, difference, difference.doubt, this.#baseline), runId: run.id },
+    const { executions, plan } = this.#action;
+    const questions = [...this.#differencesOf(executions.slice(this.#firstExecutionAt))].flatMap(
+      ([execution, difference]) =>
+        difference.doubt === null || !this.#judged.has(execution) || this.#closed.has(execution)
+          ? []
+          : { ...questionOf(plan.name, difference, difference.doubt, this.#baseline), executionId: execution.id },
     );
-    const defaults = [...this.#judged].flatMap((run) =>
-      defaultsUsed(this.#baseline, this.#nameless, this.#stackRun(run)),
+    const defaults = [...this.#judged].flatMap((execution) =>
+      defaultsUsed(this.#baseline, this.#withoutDefaults, this.#stackExecution(execution)),
     );
     return { questions: distinctQuestions(questions), defaults: [...new Set(defaults)] };
   }
 
   hasStoredJob(): boolean {
-    const differences = this.#differencesOf(this.#action.runs.slice(this.#firstRunAt));
+    const differences = this.#differencesOf(this.#action.executions.slice(this.#firstExecutionAt));
     return [...differences.values()].some(({ doubt }) => doubt?.answers.comesLater.length);
   }
 
   input(): AtomicInput {
-    const { runs, hidesRequests } = this.#action;
-    const recorded = runs.slice(this.#firstRunAt).map((run) => ({ ...this.#stackRun(run), id: run.id }));
+    const { executions, hidesRequests } = this.#action;
+    const recorded = executions
+      .slice(this.#firstExecutionAt)
+      .map((execution) => ({ ...this.#stackExecution(execution), id: execution.id }));
     return {
       faultless: this.#faultless,
       idle: this.#profile.idle,
       hidesRequests,
       vital: this.#baseline.writes.flatMap(({ kind, isVital }) => (isVital ? kind : [])),
-      runs: reassignLateWrites(this.#baseline, recorded),
+      executions: reassignLateWrites(this.#baseline, recorded),
     };
   }
 
@@ -301,30 +309,34 @@ export class AtomicCheck {
     return reason && doubtText(difference, reason);
   }
 
-  /** The runs after a trial may have completed its writes, and the retries of earlier runs may have added to them. */
-  #differenceOf(trial: ActionRun): Difference | null {
-    const { runs } = this.#action;
+  /** The executions after a trial may have completed its writes, and the retries of earlier executions may have added to them. */
+  #differenceOf(trial: Execution): Difference | null {
+    const { executions } = this.#action;
     this.#trials.add(trial);
-    const isDoubled = compare(this.#baseline, this.#stackRun(trial))?.code === 'done-twice';
-    return this.#differencesOf(runs.slice(isDoubled ? this.#firstRunAt : runs.indexOf(trial))).get(trial) ?? null;
+    const isDoubled = compare(this.#baseline, this.#stackExecution(trial))?.code === 'done-twice';
+    return (
+      this.#differencesOf(executions.slice(isDoubled ? this.#firstExecutionAt : executions.indexOf(trial))).get(
+        trial,
+      ) ?? null
+    );
   }
 
-  #differencesOf(runs: readonly ActionRun[]): ReadonlyMap<ActionRun, Difference> {
-    const recorded = runs.map((run) => ({ ...this.#stackRun(run), run }));
+  #differencesOf(executions: readonly Execution[]): ReadonlyMap<Execution, Difference> {
+    const recorded = executions.map((execution) => ({ ...this.#stackExecution(execution), execution }));
     return new Map(
       reassignLateWrites(this.#baseline, recorded).flatMap((record) => {
         const difference = compare(this.#baseline, record);
-        return difference === null ? [] : [[record.run, difference]];
+        return difference === null ? [] : [[record.execution, difference]];
       }),
     );
   }
 
-  #stackRun(run: ActionRun): StackRun {
+  #stackExecution(execution: Execution): StackExecution {
     return {
-      ...this.#action.tracer.journal.recordOf(run.id),
-      hasSucceeded: run.outcome === 'succeeded',
-      isFaulted: run.isFaulted,
-      isTrial: this.#trials.has(run),
+      ...this.#action.tracer.journal.recordOf(execution.id),
+      hasSucceeded: execution.outcome === 'succeeded',
+      isFaulted: execution.isFaulted,
+      isTrial: this.#trials.has(execution),
     };
   }
 
@@ -345,10 +357,10 @@ export class AtomicCheck {
     return `${comparisonKey(comparisonOf(difference, this.#baseline))} ${difference.doubt?.type}`;
   }
 
-  #violationOf(difference: Difference, { fromMs, toMs, isFaulted }: ActionRun): CheckReport {
+  #violationOf(difference: Difference, { fromMs, toMs, isFaulted }: Execution): CheckReport {
     const comparison = comparisonOf(difference, this.#baseline);
-    const isLaterRun = !isFaulted && difference.code !== 'done-twice';
-    const writes = isLaterRun ? { ...comparison, title: `a later execution is ${comparison.title}` } : comparison;
+    const isLaterExecution = !isFaulted && difference.code !== 'done-twice';
+    const writes = isLaterExecution ? { ...comparison, title: `a later execution is ${comparison.title}` } : comparison;
     const counts = comparisonLines(writes).join('; ').replaceAll('  ', ' ');
     return {
       kind: 'atomic',

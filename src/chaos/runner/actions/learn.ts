@@ -1,8 +1,8 @@
-/** Learns the calls of an action from a few runs without faults. */
+/** Learns the calls of an action from a few executions without faults. */
 import { groupBy } from '../../../base/group-by.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { commandCaller, observedCaller } from '../../../supervisor/participant.ts';
-import { writesIn } from '../../atomic/run-writes.ts';
+import { writesIn } from '../../atomic/writes.ts';
 import {
   type CallSite,
   callName,
@@ -17,18 +17,18 @@ import { judge } from '../judge.ts';
 import { pause } from '../waits.ts';
 import { outcomeText, type ScenarioAction } from './action.ts';
 
-export const cleanRuns = 3;
+export const cleanExecutions = 3;
 /** Long enough to see a poll or a heartbeat that comes once a second. */
 const longWindowMs = 1_100;
 const idleWindowsMax = 5;
 const shortWindowMs = 50;
-/** A timer exceeds its rate by this factor in at most a quarter of all runs, and so rarely in three of three. */
+/** A timer exceeds its rate by this factor in at most a quarter of all executions, and so rarely in three of three. */
 const excessFactor = 4;
 
 const repeatAdvice =
   'it must be repeatable: put $CLUSTERCTL_ACTION_ID, which is unique to each execution, into names that must be unique';
 
-interface CleanRun {
+interface CleanExecution {
   readonly id: number;
   readonly trace: Trace;
   /** When the action ended, on the clock of the trace. */
@@ -37,8 +37,8 @@ interface CleanRun {
 
 /** Fails if the action or `expect` does not pass even without a fault. */
 export async function learnProfile(action: ScenarioAction): Promise<Result<Profile, string>> {
-  // The first run opens connections and fills caches, so its calls are not typical.
-  const first = await cleanRun(action, longWindowMs);
+  // The first execution opens connections and fills caches, so its calls are not typical.
+  const first = await cleanExecution(action, longWindowMs);
   if (!first.ok) return err(`${first.error}; ${repeatAdvice}`);
   const checkedMs = action.context.clock.monotonicMs();
   const checks = await action.checkExpectations();
@@ -53,31 +53,34 @@ export async function learnProfile(action: ScenarioAction): Promise<Result<Profi
   const windowMs = isSlow || hasPollingWorker || tailOf(first.value, idle) > 0 ? idleMs : shortWindowMs;
   await routeCommand(action, idle, windowMs);
 
-  const runs: CleanRun[] = [];
-  for (let count = 1; runs.length < cleanRuns; count++) {
-    const run = await cleanRun(action, windowMs);
-    if (!run.ok) return err(`${run.error}; ${repeatAdvice}`);
-    runs.push(run.value);
-    // A worker that starts slowly does the work of the first runs during a later one.
-    if (count === cleanRuns && new Set(runs.map(({ trace }) => sitesOf(trace, idle).filter(isCommit).length)).size > 1)
-      runs.length = 0;
+  const executions: CleanExecution[] = [];
+  for (let count = 1; executions.length < cleanExecutions; count++) {
+    const execution = await cleanExecution(action, windowMs);
+    if (!execution.ok) return err(`${execution.error}; ${repeatAdvice}`);
+    executions.push(execution.value);
+    // A worker that starts slowly does the work of the first executions during a later one.
+    if (
+      count === cleanExecutions &&
+      new Set(executions.map(({ trace }) => sitesOf(trace, idle).filter(isCommit).length)).size > 1
+    )
+      executions.length = 0;
   }
   const unmetLater = await action.unmetExpectation();
   if (unmetLater !== null) return brokenBaseline(unmetLater);
-  const tailMs = Math.max(...runs.map((run) => tailOf(run, idle)));
+  const tailMs = Math.max(...executions.map((execution) => tailOf(execution, idle)));
   return ok({
-    ...regularSites(runs.map(({ trace }) => sitesOf(trace, idle))),
+    ...regularSites(executions.map(({ trace }) => sitesOf(trace, idle))),
     idle,
     tailMs,
     windowMs: idleMs,
-    runIds: runs.map(({ id }) => id),
-    awaited: awaitedCalls(runs, idle),
-    disguised: disguisedCalls(runs, idle, idleMs),
+    executionIds: executions.map(({ id }) => id),
+    awaited: awaitedCalls(executions, idle),
+    disguised: disguisedCalls(executions, idle, idleMs),
   });
 }
 
 /**
- * Observes one run of a command. It goes on passing the relay only if it sends several requests, or if it drives no
+ * Observes one execution of a command. It goes on passing the relay only if it sends several requests, or if it drives no
  * process and so is the caller itself.
  */
 async function routeCommand(action: ScenarioAction, idle: Trace, windowMs: number): Promise<void> {
@@ -88,19 +91,22 @@ async function routeCommand(action: ScenarioAction, idle: Trace, windowMs: numbe
   if (check.type !== 'exec' || atomic === null) return;
   action.caller = observedCaller;
   // A command may fail under the tap, or with other ports.
-  const run = await cleanRun(action, windowMs);
+  const execution = await cleanExecution(action, windowMs);
   const requested = new Set(tracer.requests);
-  const requests = run.ok ? requested.size : 0;
+  const requests = execution.ok ? requested.size : 0;
   const isCaller =
-    run.ok && requests === 0 && tracer.observed.length > 0 && !sitesOf(run.value.trace, idle).some(isCommit);
+    execution.ok &&
+    requests === 0 &&
+    tracer.observed.length > 0 &&
+    !sitesOf(execution.value.trace, idle).some(isCommit);
   action.caller = isCaller ? commandCaller : requests > 1 ? observedCaller : null;
   const direct = isCaller ? [] : writesIn(tracer.observed.filter((call) => !requested.has(call)));
   action.bypassedTargets = [...new Set(direct.flatMap(({ verb, target }) => (verb === 'opaque' ? [] : target)))];
   action.hidesRequests = !isCaller && requests === 0 && !isOneCurl(check.command);
 }
 
-function awaitedCalls(runs: readonly CleanRun[], idle: Trace): ReadonlySet<string> {
-  const sites = runs.flatMap(({ trace, endMs }) =>
+function awaitedCalls(executions: readonly CleanExecution[], idle: Trace): ReadonlySet<string> {
+  const sites = executions.flatMap(({ trace, endMs }) =>
     sitesOf(trace, idle).map(({ id, call }) => ({ id, isLate: call.atMs > endMs })),
   );
   return new Set(
@@ -112,9 +118,9 @@ function isOneCurl(command: string): boolean {
   return /^curl\s/.test(command) && !/&&|;|\n|\$\(|--next/.test(command.trim().replace(/'[^']*'/g, ''));
 }
 
-/** Returns the idle calls that came far more often during each run than their idle rate explains. */
-function disguisedCalls(runs: readonly CleanRun[], idle: Trace, idleMs: number): Trace {
-  const leftOut = runs.map(({ trace, endMs }) => {
+/** Returns the idle calls that came far more often during each execution than their idle rate explains. */
+function disguisedCalls(executions: readonly CleanExecution[], idle: Trace, idleMs: number): Trace {
+  const leftOut = executions.map(({ trace, endMs }) => {
     const during = trace.filter(({ atMs, wasPending }) => atMs <= endMs && !wasPending);
     const [all, own] = [groupBy(during, callName), groupBy(sitesOf(during, idle), ({ call }) => callName(call))];
     return { endMs, countOf: (name: string) => (all.get(name)?.length ?? 0) - (own.get(name)?.length ?? 0) };
@@ -128,18 +134,18 @@ function disguisedCalls(runs: readonly CleanRun[], idle: Trace, idleMs: number):
 
 /**
  * Looks for calls that come later than `learnProfile` has watched, but within `settleWithin`. That takes one such period
- * if the run is quiet, and up to five more to tell a worker's call from a slow heartbeat or a retry of an earlier trial.
+ * if the execution is quiet, and up to five more to tell a worker's call from a slow heartbeat or a retry of an earlier trial.
  */
 export async function learnLateCalls(action: ScenarioAction, profile: Profile): Promise<Result<Profile, string>> {
   const windowMs = action.plan.settleWithinMs;
   if (windowMs <= longWindowMs) return ok(profile);
-  const first = await cleanRun(action, windowMs);
+  const first = await cleanExecution(action, windowMs);
   if (!first.ok) return first;
   const known = new Set(profile.sites.map(({ id }) => id));
-  const unexplained = (run: CleanRun, idle: Trace): readonly CallSite[] => {
+  const unexplained = (execution: CleanExecution, idle: Trace): readonly CallSite[] => {
     const idleNames = new Set(idle.map(callName));
-    return sitesOf(run.trace, []).filter(
-      ({ id, call }) => call.atMs > run.endMs && !known.has(id) && !idleNames.has(callName(call)),
+    return sitesOf(execution.trace, []).filter(
+      ({ id, call }) => call.atMs > execution.endMs && !known.has(id) && !idleNames.has(callName(call)),
     );
   };
   let idle: Trace = [];
@@ -147,37 +153,37 @@ export async function learnLateCalls(action: ScenarioAction, profile: Profile): 
     if (unexplained(first.value, idle).length === 0) return ok(profile);
     idle = [...idle, ...(await idleCalls(action, idleMs))];
   }
-  const runs = [first.value];
-  const isRegular = () => runs.every((run) => unexplained(run, idle).length > 0);
-  while (runs.length < cleanRuns && isRegular()) {
-    const run = await cleanRun(action, windowMs);
-    if (!run.ok) return run;
-    runs.push(run.value);
+  const executions = [first.value];
+  const isRegular = () => executions.every((execution) => unexplained(execution, idle).length > 0);
+  while (executions.length < cleanExecutions && isRegular()) {
+    const execution = await cleanExecution(action, windowMs);
+    if (!execution.ok) return execution;
+    executions.push(execution.value);
   }
   // A timer that has fired in two periods in a row also fires in the next two.
   if (isRegular()) idle = [...idle, ...(await idleCalls(action, 2 * windowMs))];
   if (!isRegular()) return ok(profile);
-  // The first run also has the late calls of earlier runs.
-  const quietRuns = runs.slice(1);
-  const tailMs = Math.max(...quietRuns.map((run) => tailOf(run, idle)));
+  // The first execution also has the late calls of earlier executions.
+  const quietExecutions = executions.slice(1);
+  const tailMs = Math.max(...quietExecutions.map((execution) => tailOf(execution, idle)));
   return ok({
     ...profile,
-    ...regularSites(quietRuns.map(({ trace }) => sitesOf(trace, idle))),
+    ...regularSites(quietExecutions.map(({ trace }) => sitesOf(trace, idle))),
     idle,
     tailMs,
     windowMs,
-    runIds: quietRuns.map(({ id }) => id),
+    executionIds: quietExecutions.map(({ id }) => id),
   });
 }
 
-async function cleanRun(action: ScenarioAction, windowMs: number): Promise<Result<CleanRun, string>> {
-  await action.prepareRun();
+async function cleanExecution(action: ScenarioAction, windowMs: number): Promise<Result<CleanExecution, string>> {
+  await action.prepareExecution();
   const read = await action.startTrace();
-  const { run, attempt, tookMs } = await action.runWhenListening();
+  const { execution, attempt, tookMs } = await action.runWhenListening();
   if (attempt.type !== 'passed') return err(`${action.plan.name} ${outcomeText(attempt)} without any fault`);
   const endMs = Math.max(tookMs, (await read()).at(-1)?.atMs ?? 0);
   await pause(windowMs, action.context.interrupted, action.context.clock);
-  return ok({ id: run.id, trace: await read(), endMs });
+  return ok({ id: execution.id, trace: await read(), endMs });
 }
 
 /** A write counts as background work only if it recurs. Otherwise it is the first job of a worker that starts slowly. */
@@ -199,7 +205,7 @@ async function idleCalls(action: ScenarioAction, windowMs: number): Promise<Trac
   return read();
 }
 
-function tailOf({ trace, endMs }: CleanRun, idle: Trace): number {
+function tailOf({ trace, endMs }: CleanExecution, idle: Trace): number {
   return Math.max(0, (sitesOf(trace, idle).at(-1)?.call.atMs ?? 0) - endMs);
 }
 

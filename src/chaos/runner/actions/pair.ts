@@ -9,8 +9,8 @@ import { formatMs } from '../../../faults/model/words.ts';
 import { portVariables } from '../../../run/variables.ts';
 import { commandCaller, isEtcd } from '../../../supervisor/participant.ts';
 import { backgroundFilter } from '../../atomic/baseline.ts';
-import type { RunWrite } from '../../atomic/run-writes.ts';
-import { writesIn } from '../../atomic/run-writes.ts';
+import type { CommittedWrite } from '../../atomic/writes.ts';
+import { writesIn } from '../../atomic/writes.ts';
 import type { Profile, Trace } from '../../call-sites.ts';
 import { betweenGroups, callName, callNames, isCommit } from '../../call-sites.ts';
 import type { PairRecord } from '../../races/compare.ts';
@@ -27,25 +27,25 @@ export interface Side {
   readonly profile: Profile;
 }
 
-export interface PairRun extends PairRecord {
+export interface PairResult extends PairRecord {
   /** Of the first action, and of the second. */
   readonly results: readonly [ActionResult, ActionResult];
 }
 
-export interface OverlappedRun extends PairRun {
+export interface OverlappedPair extends PairResult {
   readonly periods: Periods;
-  /** Why the runs have not overlapped, or null. */
+  /** Why the executions have not overlapped, or null. */
   readonly miss: string | null;
 }
 
-/** A second run that has not ended after this many times its usual duration is taken to wait for the first. */
+/** A second execution that has not ended after this many times its usual duration is taken to wait for the first. */
 const patienceFactor = 3;
 const patienceMinMs = 400;
-/** The pause before a second run that the lock has refused tries again. */
+/** The pause before a second execution that the lock has refused tries again. */
 const retryMs = 250;
 
 export class Pair {
-  /** Whether the two runs were seen to reach different instances. */
+  /** Whether the two executions were seen to reach different instances. */
   isSpread = false;
   readonly #sides: readonly [Side, Side];
   readonly #hasSameId: boolean;
@@ -63,7 +63,7 @@ export class Pair {
   }
 
   /** Fails if `prepare` does. */
-  async inRow(isReversed: boolean): Promise<Result<PairRun, string>> {
+  async inRow(isReversed: boolean): Promise<Result<PairResult, string>> {
     const ids = await this.#prepare();
     if (!ids.ok) return ids;
     const [{ action }] = this.#sides;
@@ -87,7 +87,7 @@ export class Pair {
   }
 
   /** Fails if `prepare` does, or if a fault is refused. Nothing is held or paused when it settles. */
-  async overlapping(hold: CallCommand, stallMs: number | null): Promise<Result<OverlappedRun, string>> {
+  async overlapping(hold: CallCommand, stallMs: number | null): Promise<Result<OverlappedPair, string>> {
     const ids = await this.#prepare();
     if (!ids.ok) return ids;
     const [{ action, profile }] = this.#sides;
@@ -146,7 +146,7 @@ export class Pair {
     const { stalls, interrupted, clock } = this.#context;
     const endMs = stalls.runningMs() + stallMs;
     while (await this.#until(() => second.hasEnded, endMs - stalls.runningMs())) {
-      if ((await second.result).run.outcome === 'succeeded') return resultWith(null);
+      if ((await second.result).execution.outcome === 'succeeded') return resultWith(null);
       if (stalls.runningMs() > endMs || interrupted.aborted) break;
       await pause(retryMs, interrupted, clock);
       second = startSecond();
@@ -156,7 +156,7 @@ export class Pair {
     );
   }
 
-  /** Ends the renewals of a lock. A single instance cannot be paused, because it also serves the second run. */
+  /** Ends the renewals of a lock. A single instance cannot be paused, because it also serves the second execution. */
   async #stall({ caller }: TracedCall): Promise<Result<unknown, string>> {
     const { faults, participants } = this.#context.run;
     if (this.isSpread) return faults.execute({ type: 'pause', target: caller });
@@ -185,7 +185,7 @@ export class Pair {
     return failure === null ? ok([one.id, other.id]) : err(`the pair ${outcomeText(failure.result)}`);
   }
 
-  /** The variable of an entry names its first instance, so the second run gets the last. */
+  /** The variable of an entry names its first instance, so the second execution gets the last. */
   #runSecond(id: number, extraMs = 0): Promise<ActionResult> {
     const specs = this.#context.run.supervisor.processes.flatMap(({ spec, isDown }) => (isDown ? [] : spec));
     const usual = portVariables(specs);
@@ -194,7 +194,7 @@ export class Pair {
   }
 
   /** Waits until workers have done their part. */
-  async #record(results: PairRun['results']): Promise<PairRun> {
+  async #record(results: PairResult['results']): Promise<PairResult> {
     const { interrupted, clock } = this.#context;
     const quietMs = Math.max(
       ...this.#sides.map(({ profile: { sites, awaited, windowMs } }) =>
@@ -202,9 +202,9 @@ export class Pair {
       ),
     );
     const isBackground = backgroundFilter(this.#idle);
-    const isOwn = (write: RunWrite): boolean =>
-      write.hasId ? results.some(({ run }) => write.actionIds?.includes(run.id)) : !isBackground(write);
-    const read = async (): Promise<readonly RunWrite[]> => writesIn(await this.#tracer.read()).filter(isOwn);
+    const isOwn = (write: CommittedWrite): boolean =>
+      write.hasId ? results.some(({ execution }) => write.actionIds?.includes(execution.id)) : !isBackground(write);
+    const read = async (): Promise<readonly CommittedWrite[]> => writesIn(await this.#tracer.read()).filter(isOwn);
     let writes = await read();
     const isQuiet = async (): Promise<boolean> => {
       const { length } = writes;
@@ -213,7 +213,7 @@ export class Pair {
       return writes.length === length;
     };
     await pollUntil(isQuiet, { timeoutMs: this.#sides[0].action.plan.settleWithinMs, signal: interrupted, clock });
-    return { results, writes, successes: results.filter(({ run }) => run.outcome === 'succeeded').length };
+    return { results, writes, successes: results.filter(({ execution }) => execution.outcome === 'succeeded').length };
   }
 
   /** Returns the names of the calls that the actions wait for. */

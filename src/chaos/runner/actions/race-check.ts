@@ -13,11 +13,11 @@ import type { CheckReport } from '../../result/result.ts';
 import type { Answers } from '../../scenario/answers.ts';
 import { mergedAnswers } from '../../scenario/answers.ts';
 import { briefOutcome, outcomeText, type ScenarioAction } from './action.ts';
-import type { OverlappedRun } from './pair.ts';
-import { Pair, type PairRun, type Side } from './pair.ts';
+import type { OverlappedPair } from './pair.ts';
+import { Pair, type PairResult, type Side } from './pair.ts';
 
 export interface RaceReport {
-  /** What the two runs have reported. */
+  /** What the two executions have reported. */
   readonly reported: string;
   /** Why they have not overlapped, or null. */
   readonly miss: string | null;
@@ -38,8 +38,8 @@ export class RaceCheck {
   readonly #actions: readonly [ScenarioAction, ScenarioAction];
   readonly #pair: Pair;
   readonly #answers: Answers;
-  readonly #controls: PairRun[] = [];
-  /** Whether `expect` holds after the runs in a row. With one id, it need not. */
+  readonly #controls: PairResult[] = [];
+  /** Whether `expect` holds after the executions in a row. With one id, it need not. */
   #isExpected = true;
 
   constructor(first: Side, second: Side, hasSameId: boolean) {
@@ -69,7 +69,7 @@ export class RaceCheck {
     if (!added.ok) return added;
     const difference = isSuspect ? compare() : null;
     const excused = difference === null ? excusedTargets(this.#controls, ran.value, this.#answers) : [];
-    const hasError = ({ results }: PairRun): boolean => results.some(({ attempt }) => isServerError(attempt));
+    const hasError = ({ results }: PairResult): boolean => results.some(({ attempt }) => isServerError(attempt));
     return ok({
       reported: `the first execution ${briefOutcome(first.attempt)}, and the second ${briefOutcome(second.attempt)}`,
       miss,
@@ -79,7 +79,7 @@ export class RaceCheck {
         code: difference.code,
         detail: `${raceTitles[difference.code]}: one after the other, ${difference.inRow}; overlapping, ${difference.overlapping}`,
         race: { ...difference, calls: interleavingOf(periods, difference.targets[0]) },
-        when: { fromMs: first.run.fromMs, toMs: first.run.toMs },
+        when: { fromMs: first.execution.fromMs, toMs: first.execution.toMs },
       },
       violation: violation ?? (await this.#actions[0].runUntilSuccess()),
       notes: [
@@ -119,7 +119,7 @@ export class RaceCheck {
     for (let at = 0; at < count; at++) {
       const control = await this.#pair.inRow(at % 2 === 1);
       if (!control.ok) return control;
-      // The run that comes first has nothing in its way. If it fails, as on an instance without the login, nothing can race.
+      // The execution that comes first has nothing in its way. If it fails, as on an instance without the login, nothing can race.
       const { attempt } = control.value.results[at % 2 === 1 ? 1 : 0];
       if (attempt.type !== 'passed')
         return err(`an execution ${outcomeText(attempt)} without any overlap: it must work on each instance`);
@@ -128,21 +128,21 @@ export class RaceCheck {
     return success;
   }
 
-  /** An id counts as succeeded if one of its runs has. */
-  async #unmetAfter({ results }: PairRun): Promise<CheckReport | null> {
-    for (const [at, { run }] of results.entries()) {
+  /** An id counts as succeeded if one of its executions has. */
+  async #unmetAfter({ results }: PairResult): Promise<CheckReport | null> {
+    for (const [at, { execution }] of results.entries()) {
       const isOutdone =
-        run.outcome === 'failed' &&
-        results.some((other) => other.run.id === run.id && other.run.outcome === 'succeeded');
-      const unmet = isOutdone ? null : await this.#actions[at]?.unmetExpectation(run);
+        execution.outcome === 'failed' &&
+        results.some((other) => other.execution.id === execution.id && other.execution.outcome === 'succeeded');
+      const unmet = isOutdone ? null : await this.#actions[at]?.unmetExpectation(execution);
       if (unmet) return unmet;
     }
     return null;
   }
 }
 
-/** Adds the drawing to a failure of `expect`. It shows the first target that a run writes after the release. */
-function withRace(unmet: CheckReport, { periods }: OverlappedRun): CheckReport {
+/** Adds the drawing to a failure of `expect`. It shows the first target that an execution writes after the release. */
+function withRace(unmet: CheckReport, { periods }: OverlappedPair): CheckReport {
   if (unmet.outcome !== 'failed') return unmet;
   const released = [...periods.before.filter(({ effect }) => effect !== undefined), ...periods.after];
   const [write] = released.flatMap(({ executed, committed }) => executed ?? committed ?? []);

@@ -1,34 +1,34 @@
-/** Checks `expect` again for each run under a fault, because a retry in the background does its damage later. */
+/** Checks `expect` again for each execution under a fault, because a retry in the background does its damage later. */
 
 import type { AttemptFailure } from '../../../supervisor/ready/check.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { inconclusive } from '../judge.ts';
-import type { ActionRun, ScenarioAction } from './action.ts';
+import type { Execution, ScenarioAction } from './action.ts';
 
 /** The name of the count in the check of an action. */
-export const recheckedRuns = 'runs checked for late damage';
+export const recheckedExecutions = 'runs checked for late damage';
 export const overwrittenNote =
   'later executions overwrite the data of earlier executions, which can hide late damage from expect';
 
 /** Data that has settled needs no more time than one attempt at a check. */
 const attemptMs = 2_000;
-/** Overwritten data fails every attempt, and each run would wait for the whole time. */
+/** Overwritten data fails every attempt, and each execution would wait for the whole time. */
 const overwrittenAttemptMs = 100;
 
 /**
- * A failed check has the time of the run whose data is wrong. Resolves to `overwritten` if old runs without a fault fail
+ * A failed check has the time of the execution whose data is wrong. Resolves to `overwritten` if old executions without a fault fail
  * in the same way. If they fail in another way, the check is inconclusive.
  */
-export async function recheckFaultedRuns(action: ScenarioAction): Promise<CheckReport | 'overwritten' | null> {
+export async function recheckFaultedExecutions(action: ScenarioAction): Promise<CheckReport | 'overwritten' | null> {
   let control: AttemptFailure | null = null;
-  for (const run of action.runs.filter(({ isFaulted }) => isFaulted)) {
-    const first = await unmetNow(action, run, control === null ? attemptMs : overwrittenAttemptMs);
+  for (const execution of action.executions.filter(({ isFaulted }) => isFaulted)) {
+    const first = await unmetNow(action, execution, control === null ? attemptMs : overwrittenAttemptMs);
     if (first === null) continue;
-    control ??= await overwriteFailure(action, run);
+    control ??= await overwriteFailure(action, execution);
     if (isAlike(first.failure, control)) continue;
-    const unmet = await action.unmetExpectation(run);
+    const unmet = await action.unmetExpectation(execution);
     if (unmet === null || isAlike(unmet.failure, control)) continue;
-    const when = { fromMs: run.fromMs, toMs: run.toMs };
+    const when = { fromMs: execution.fromMs, toMs: execution.toMs };
     if (control === null) return { ...unmet, when };
     const detail =
       `an earlier execution under a fault no longer meets expect (${unmet.detail}). Later executions overwrite its data, but that ` +
@@ -38,24 +38,24 @@ export async function recheckFaultedRuns(action: ScenarioAction): Promise<CheckR
   return control === null ? null : 'overwritten';
 }
 
-/** Resolves to how a new run without a fault fails `expect`, once as many runs have followed it as `run`. Null if it does not. */
-async function overwriteFailure(action: ScenarioAction, run: ActionRun): Promise<AttemptFailure | null> {
-  const { runs } = action;
-  const failureOf = async (earlier: ActionRun | undefined): Promise<AttemptFailure | null> => {
+/** Resolves to how a new execution without a fault fails `expect`, once as many executions have followed it as `execution`. Null if it does not. */
+async function overwriteFailure(action: ScenarioAction, execution: Execution): Promise<AttemptFailure | null> {
+  const { executions } = action;
+  const failureOf = async (earlier: Execution | undefined): Promise<AttemptFailure | null> => {
     const failure = (await unmetNow(action, earlier, attemptMs))?.failure;
     return failure === undefined || failure.code === 'timeout' || failure.code === 'no-response' ? null : failure;
   };
   const succeeds = async (): Promise<boolean> =>
     (await action.run()).attempt.type === 'passed' && (await action.unmetExpectation()) === null;
-  const laterRuns = runs.length - 1 - runs.indexOf(run);
-  const older = runs
-    .slice(0, runs.indexOf(run))
+  const laterCount = executions.length - 1 - executions.indexOf(execution);
+  const older = executions
+    .slice(0, executions.indexOf(execution))
     .find(({ outcome, isFaulted }) => outcome === 'succeeded' && !isFaulted);
   if (older !== undefined && (await failureOf(older)) === null) return null;
-  // A fault may also have destroyed the data of all earlier runs, so only an experiment can tell.
+  // A fault may also have destroyed the data of all earlier executions, so only an experiment can tell.
   if (!(await succeeds())) return null;
-  const control = runs.at(-1);
-  for (let count = 0; count < laterRuns && (await succeeds()); count++) {
+  const control = executions.at(-1);
+  for (let count = 0; count < laterCount && (await succeeds()); count++) {
     const failure = await failureOf(control);
     if (failure !== null) return failure;
   }
@@ -72,6 +72,10 @@ function isAlike(failure: AttemptFailure | undefined, control: AttemptFailure | 
   return failure !== undefined && control !== null && keyOf(failure) === keyOf(control);
 }
 
-function unmetNow(action: ScenarioAction, run: ActionRun | undefined, withinMs: number): Promise<CheckReport | null> {
-  return action.unmetExpectation(run, Math.min(withinMs, action.plan.settleWithinMs));
+function unmetNow(
+  action: ScenarioAction,
+  execution: Execution | undefined,
+  withinMs: number,
+): Promise<CheckReport | null> {
+  return action.unmetExpectation(execution, Math.min(withinMs, action.plan.settleWithinMs));
 }

@@ -1,4 +1,4 @@
-/** The relay's trace, which all actions of a run share, and the ids of their runs. */
+/** The relay's trace, which all actions of a run share, and the ids of their executions. */
 import { randomInt } from 'node:crypto';
 import { invariant } from '../../../base/assert.ts';
 import type { Relay } from '../../../faults/links/relay.ts';
@@ -76,7 +76,7 @@ export class CallTracer {
     return ++this.#lastId;
   }
 
-  /** Starts a trace whose writes belong to no run. */
+  /** Starts a trace whose writes belong to no execution. */
   async startUnjudged(): Promise<void> {
     if (!this.recordsWrites) return;
     await this.start();
@@ -84,12 +84,12 @@ export class CallTracer {
   }
 
   /** Calls `run`, and assigns the writes from now on to its id. */
-  async withRunId<T>(id: number, run: () => Promise<T>): Promise<T> {
+  async withExecutionId<T>(id: number, run: () => Promise<T>): Promise<T> {
     if (!this.recordsWrites) return run();
-    if (this.journal.hasRun) await this.start();
-    this.journal.beginRun(id);
+    if (this.journal.hasExecution) await this.start();
+    this.journal.beginExecution(id);
     const result = await run();
-    this.journal.endRun(await this.read());
+    this.journal.endExecution(await this.read());
     return result;
   }
 

@@ -10,7 +10,7 @@ import { type Participant, selectorsOf } from '../../../supervisor/participant.t
 import { type CallSite, callNames, type Profile, sitesOf, type Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { pause, pollUntil } from '../waits.ts';
-import { type ActionContext, type ActionRun, briefOutcome, type ScenarioAction } from './action.ts';
+import { type ActionContext, briefOutcome, type Execution, type ScenarioAction } from './action.ts';
 import type { AtomicCheck } from './atomic-check.ts';
 
 /** A clean-up may follow the response of the action by this much. */
@@ -19,7 +19,7 @@ const nestedFaultTimeoutMs = 10_000;
 const readyTimeoutMs = 60_000;
 
 export interface TrialReport {
-  readonly run: ActionRun;
+  readonly execution: Execution;
   /** What the action has reported under the faults, such as `succeeded`. */
   readonly reported: string;
   /** The calls that it has made under them. */
@@ -35,7 +35,7 @@ export interface TrialReport {
 /** Has a message for each trial of an atomic action. The recorder of the benchmark `verdicts` subscribes to it. */
 export const trialChannel = channel('clusterctl:trial');
 
-export interface TrialMessage extends Pick<TrialReport, 'run' | 'sites'> {
+export interface TrialMessage extends Pick<TrialReport, 'execution' | 'sites'> {
   readonly atomic: AtomicCheck;
 }
 
@@ -51,14 +51,14 @@ export async function runTrial(
   const activeIds = () => controller.faults().map(({ id }) => id);
   const { settleWithinMs } = action.plan;
   const isLate = faults.slice(0, 1).some((fault) => !isInProfile(fault, profile, context.run.participants));
-  // The fault must not hit the late call of an earlier run.
+  // The fault must not hit the late call of an earlier execution.
   if (isLate)
     await pause(
-      (action.runs.at(-1)?.toMs ?? 0) + settleWithinMs - context.clock.monotonicMs(),
+      (action.executions.at(-1)?.toMs ?? 0) + settleWithinMs - context.clock.monotonicMs(),
       context.interrupted,
       context.clock,
     );
-  await action.prepareRun();
+  await action.prepareExecution();
   const older = activeIds();
   const read = await action.startTrace();
   const armed = await Promise.all(
@@ -69,7 +69,7 @@ export async function runTrial(
     .flatMap(withNestedFaults)
     .reduce((sum, fault) => sum + (fault.type === 'call' ? lateMs([fault]) : (fault.forMs ?? 0)), 0);
 
-  const { run, attempt, hang, tookMs } = await action.run(addedMs);
+  const { execution, attempt, hang, tookMs } = await action.run(addedMs);
   await untilHit(context, ids, read, profile.windowMs + (isLate ? settleWithinMs : 0), lateMs(faults));
   // A worker retries on its own schedule, and does not signal completion.
   const hasHitWorker =
@@ -85,15 +85,15 @@ export async function runTrial(
   const missed = unhit.find(({ id }) => id === missedId)?.text ?? missedId;
   const refusal = [...armed, healed].find((result) => !result.ok)?.error;
   const sites = sitesOf(trace, profile.idle);
-  if (atomic !== undefined) trialChannel.publish({ run, sites, atomic } satisfies TrialMessage);
+  if (atomic !== undefined) trialChannel.publish({ execution, sites, atomic } satisfies TrialMessage);
   return {
-    run,
+    execution,
     reported: briefOutcome(attempt),
     sites,
     miss:
       refusal ??
       (missed === undefined ? null : `no call was hit (${missed}); the calls were: ${callNames(trace) || 'none'}`),
-    violation: hang ?? (await checkAftermath(action, profile, run, atomic, sharesWait)),
+    violation: hang ?? (await checkAftermath(action, profile, execution, atomic, sharesWait)),
     checkMs: action.checkMs,
   };
 }
@@ -104,7 +104,7 @@ export function aimed(fault: CallCommand, profile: Profile, participants: readon
   return { ...fault, labelsOnly: isInProfile({ ...fault, nth: 1 }, profile, participants) };
 }
 
-/** Whether the runs without faults have shown the call that a fault is aimed at. Otherwise it may come late. */
+/** Whether the executions without faults have shown the call that a fault is aimed at. Otherwise it may come late. */
 function isInProfile(fault: CallCommand, { sites }: Profile, participants: readonly Participant[]): boolean {
   const named = (name: string) => participants.filter((participant) => selectorsOf(participant).includes(name));
   // An end that names no participant is a role, such as `leader`.
@@ -118,26 +118,26 @@ function isInProfile(fault: CallCommand, { sites }: Profile, participants: reado
   return sites.filter(({ call }) => isOnLink(call) && matchesCall(fault, call)).length >= fault.nth;
 }
 
-/** `expect` is checked twice: the next run can repair the damage, or commit a transaction that was left open. */
+/** `expect` is checked twice: the next execution can repair the damage, or commit a transaction that was left open. */
 async function checkAftermath(
   action: ScenarioAction,
   profile: Profile,
-  run: ActionRun,
+  execution: Execution,
   atomic: AtomicCheck | undefined,
   sharesWait: boolean,
 ): Promise<CheckReport | null> {
   const unready = await untilReady(action);
   if (unready !== null) return unready;
   await action.untilListening();
-  const [violation] = await Promise.all([action.unmetExpectation(), atomic?.settle(run, sharesWait)]);
+  const [violation] = await Promise.all([action.unmetExpectation(), atomic?.settle(execution, sharesWait)]);
   if (violation !== null) return violation;
-  await action.prepareRun();
+  await action.prepareExecution();
   const read = await action.startTrace();
   const failure = await action.runUntilSuccess();
   if (failure !== null) return failure;
   // The calls of a worker must not reach into the next trial.
   await untilAllCalls(action.context, profile, read, profile.tailMs > 0 ? profile.windowMs : cleanUpMs);
-  return (await atomic?.checkNextRun()) ?? action.unmetExpectation();
+  return (await atomic?.checkNextExecution()) ?? action.unmetExpectation();
 }
 
 async function untilHit(

@@ -18,9 +18,9 @@ it('repeats an action for all of settleWithin after a stall, and then fails it',
     new CallTracer({ participants: [], relay: null, supervisor: { processes: [] } }, false),
   );
   vi.spyOn(action, 'untilListening').mockResolvedValue(ok(undefined));
-  const run = { id: 1, outcome: 'failed', isFaulted: false, fromMs: 0, toMs: 0 } as const;
+  const execution = { id: 1, outcome: 'failed', isFaulted: false, fromMs: 0, toMs: 0 } as const;
   const attempt = { type: 'unavailable', code: 'status', message: 'status 500' } as const;
-  vi.spyOn(action, 'run').mockResolvedValue({ run, attempt, tookMs: 0, hang: null });
+  vi.spyOn(action, 'run').mockResolvedValue({ execution, attempt, tookMs: 0, hang: null });
   expect(await clock.run(action.runUntilSuccess())).toMatchObject({ outcome: 'failed', code: 'not-recovered' });
   expect(clock.monotonicMs()).toBe(2_500);
 });

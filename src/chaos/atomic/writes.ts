@@ -1,16 +1,16 @@
-/** The writes of one run of an action, and how they are counted. Pure. */
+/** The writes of one execution of an action, and how they are counted. Pure. */
 import type { Write } from '../../faults/model/write.ts';
 import type { Trace } from '../call-sites.ts';
 import { withOpaqueWrites } from './opaque-writes.ts';
 
-export interface RunWrite extends Write {
+export interface CommittedWrite extends Write {
   readonly caller: string;
   readonly server: string;
-  /** Equal for the corresponding writes of two runs. */
+  /** Equal for the corresponding writes of two executions. */
   readonly kind: string;
   /** The same array for all writes of one commit. */
   readonly commit: readonly Write[];
-  /** It contains the id of a run. */
+  /** It contains the id of an execution. */
   readonly hasId: boolean;
   /** It was committed after the action had ended. */
   readonly isLate: boolean;
@@ -26,8 +26,8 @@ export function kindOf(server: string, { verb, target, columns = [] }: Write): s
 export function writesIn(
   trace: Trace,
   endMs = 0,
-  requestAt?: (ms: number) => RunWrite['request'],
-): readonly RunWrite[] {
+  requestAt?: (ms: number) => CommittedWrite['request'],
+): readonly CommittedWrite[] {
   // A blocked pop is sent before the push that it takes, and can get its response first.
   const timeOf = ({ atMs, respondedMs = atMs, committed = [] }: Trace[number]): number =>
     committed[0]?.store === 'redis' && committed[0].verb === 'delete' ? respondedMs : atMs;
@@ -48,7 +48,7 @@ export function writesIn(
     });
 }
 
-export function isSameTarget(a: RunWrite, b: RunWrite): boolean {
+export function isSameTarget(a: CommittedWrite, b: CommittedWrite): boolean {
   return a.server === b.server && a.target === b.target;
 }
 
@@ -62,7 +62,7 @@ export function contentOf({ key, value }: Write): string {
 }
 
 /** Counts writes of one kind. The rows that an update or a delete matches depend on older data, so statements count. */
-export function amountOf(writes: readonly RunWrite[], kind: string): number {
+export function amountOf(writes: readonly CommittedWrite[], kind: string): number {
   const alike = writes.filter((write) => write.kind === kind);
   const isIdempotent = (write: Write): boolean =>
     isOverwrite(write) ||
@@ -75,13 +75,13 @@ export function amountOf(writes: readonly RunWrite[], kind: string): number {
     );
 }
 
-export function matchedRows(writes: readonly RunWrite[], kind: string): number {
+export function matchedRows(writes: readonly CommittedWrite[], kind: string): number {
   return writes.reduce((sum, write) => sum + (write.kind === kind ? write.count : 0), 0);
 }
 
-/** Removes what the run has created and then deleted, together with its updates and that delete. */
-export function remainingOf(writes: readonly RunWrite[]): readonly RunWrite[] {
-  let remaining: RunWrite[] = [];
+/** Removes what the execution has created and then deleted, together with its updates and that delete. */
+export function remainingOf(writes: readonly CommittedWrite[]): readonly CommittedWrite[] {
+  let remaining: CommittedWrite[] = [];
   for (const write of writes) {
     if (write.verb === 'delete') remaining = afterDelete(remaining, write);
     else if (!repeatsUpsert(write, remaining.at(-1))) remaining.push(write);
@@ -90,7 +90,7 @@ export function remainingOf(writes: readonly RunWrite[]): readonly RunWrite[] {
 }
 
 /** The repetition adds no row that a delete would have to cancel. */
-function repeatsUpsert(write: RunWrite, previous: RunWrite | undefined): boolean {
+function repeatsUpsert(write: CommittedWrite, previous: CommittedWrite | undefined): boolean {
   return (
     write.verb === 'put' &&
     isOverwrite(write) &&
@@ -99,11 +99,11 @@ function repeatsUpsert(write: RunWrite, previous: RunWrite | undefined): boolean
   );
 }
 
-function afterDelete(earlier: readonly RunWrite[], deletion: RunWrite): RunWrite[] {
+function afterDelete(earlier: readonly CommittedWrite[], deletion: CommittedWrite): CommittedWrite[] {
   // An SQL insert has no key, so only the numbers of rows can be compared.
-  const isAffected = (write: RunWrite): boolean =>
+  const isAffected = (write: CommittedWrite): boolean =>
     isSameTarget(write, deletion) && (write.store === 'sql' || write.key === deletion.key);
-  const isCreation = (write: RunWrite): boolean =>
+  const isCreation = (write: CommittedWrite): boolean =>
     isAffected(write) && ['insert', 'put'].includes(write.verb) && !isReplacement(write, deletion);
   let left = deletion.count;
   const kept = earlier.flatMap((write) => {
@@ -122,6 +122,6 @@ function afterDelete(earlier: readonly RunWrite[], deletion: RunWrite): RunWrite
 }
 
 /** A commit that adds a row or a member of a Redis key and deletes one is taken to delete an older one. */
-function isReplacement(write: RunWrite, deletion: RunWrite): boolean {
+function isReplacement(write: CommittedWrite, deletion: CommittedWrite): boolean {
   return write.commit === deletion.commit && (deletion.store === 'sql' || deletion.value !== undefined);
 }

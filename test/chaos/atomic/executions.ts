@@ -2,7 +2,7 @@
 
 import { baselineOf } from '../../../src/chaos/atomic/baseline.ts';
 import type { RoleOf } from '../../../src/chaos/atomic/default-answers.ts';
-import { writesIn } from '../../../src/chaos/atomic/run-writes.ts';
+import { writesIn } from '../../../src/chaos/atomic/writes.ts';
 import { mergedAnswers } from '../../../src/chaos/scenario/answers.ts';
 import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
 import type { TracedCall } from '../../../src/faults/model/call.ts';
