@@ -1,11 +1,11 @@
 /** Counts what an execution has written, lacks and has doubled, beside the baseline. Pure. */
 
 import type { Baseline, ExpectedWrite } from './baseline.ts';
-import { balanced, expiring, withExpiries } from './baseline.ts';
 import { isIncidental } from './default-answers.ts';
 import type { ExecutionRecord } from './journal.ts';
+import { rulingOn } from './rules/rule.ts';
 import type { CommittedWrite } from './writes.ts';
-import { amountOf, isOverwrite, isSameTarget, matchedRows, remainingOf } from './writes.ts';
+import { amountOf, isOverwrite, matchedRows, remainingOf } from './writes.ts';
 
 export interface Amount {
   readonly write: ExpectedWrite;
@@ -13,6 +13,8 @@ export interface Amount {
 }
 
 export interface Amounts {
+  /** All kinds that were compared, in the order of an execution. */
+  readonly compared: readonly ExpectedWrite[];
   readonly written: readonly Amount[];
   readonly missing: readonly Amount[];
   /** The amounts beyond those of the baseline. */
@@ -32,27 +34,24 @@ export interface OwnExecution extends ComparedExecution {
 
 export function ownExecutionOf(baseline: Baseline, execution: ComparedExecution): OwnExecution {
   const expected = new Map(baseline.writes.map((write) => [write.kind, write]));
-  // An opaque write has no id or value, so only its time tells it from that of a slow timer.
-  const isTimer = ({ verb, isLate, kind }: CommittedWrite): boolean =>
-    verb === 'opaque' && isLate && !expected.get(kind)?.isDeferred;
   const isNovel = (write: CommittedWrite): boolean => {
     if (write.expires || write.verb === 'opaque' || isIncidental(baseline.roleOf(write, false))) return false;
     const usual = expected.get(write.kind);
     if (usual === undefined) return !baseline.kinds.has(write.kind);
     return isOverwrite(write) && usual.values.size <= usual.max && !usual.values.has(write.value);
   };
-  const writes = execution.writes.filter((write) => !baseline.isBackground(write) && !isTimer(write));
+  const { rules, background } = baseline;
+  const writes = execution.writes.filter(
+    (write) => rulingOn(rules, 'owner', { write, background, usual: expected.get(write.kind) })?.effect !== 'ignore',
+  );
   return { ...execution, writes, novel: writes.filter(isNovel), remaining: remainingOf(writes) };
 }
 
 export function amountsOf(baseline: Baseline, execution: OwnExecution): Amounts {
   const { writes, remaining, hasSucceeded } = execution;
-  const lasting = baseline.plan.isStrict ? withLostExpiry(baseline, execution) : [];
   const compared = baseline.writes.filter(
     (write) =>
-      write.exemption === null ||
-      (write.exemption === expiring && lasting.some((left) => isSameTarget(left, write))) ||
-      (write.exemption === balanced && hasLeftover(write, baseline, execution)),
+      write.exemption === null || rulingOn(baseline.rules, 'exception', { write, baseline, execution }) !== null,
   );
   const rows = compared.map((write) => {
     const { kind, min, max } = write;
@@ -61,7 +60,7 @@ export function amountsOf(baseline: Baseline, execution: OwnExecution): Amounts 
     const written = amountOf(write.hasId ? counted.filter(({ hasId }) => hasId) : counted, kind);
     const possible = amountOf(counted, kind);
     const missing = min === max || possible === 0 || (write.isSplit && !hasSucceeded) ? min - possible : 0;
-    // Only the rows of its own id are known not to depend on older data.
+    // A delete by the execution's id must match all rows that `prepare` has inserted. Other statements may match older rows.
     const lacksRows =
       write.isPrepared && write.hasId && write.verb !== 'insert' && matchedRows(writes, kind) < write.rowsMin;
     const inserts = counted.filter((other) => other.kind === kind && other.verb === 'insert');
@@ -73,34 +72,7 @@ export function amountsOf(baseline: Baseline, execution: OwnExecution): Amounts 
       doubled: min === max ? written - max : repeated,
     };
   });
-  // A job may be lost or delivered twice, if its work is still done once.
-  const isMadeUpFor = (at: number): boolean => {
-    const work = rows
-      .slice(at + 1)
-      .filter(({ write }) => write.isDeferred && !write.isTransient && !isIncidental(write.role));
-    return work.length > 0 && work.every(({ missing, doubled }) => missing <= 0 && doubled <= 0);
-  };
-  const column = (name: keyof Amounts): readonly Amount[] =>
-    rows.flatMap(({ write, [name]: amount }, at) =>
-      amount > 0 && (name === 'written' || !isJob(write, baseline) || !isMadeUpFor(at)) ? { write, amount } : [],
-    );
-  return { written: column('written'), missing: column('missing'), doubled: column('doubled') };
-}
-
-/** Returns the keys with the execution's id that it has left without their usual expiry. A shared key may still have an older one. */
-function withLostExpiry(baseline: Baseline, { writes }: OwnExecution): readonly CommittedWrite[] {
-  const kinds = new Set(baseline.writes.flatMap(({ kind, exemption }) => (exemption === expiring ? kind : [])));
-  return remainingOf(withExpiries(writes)).filter(({ kind, hasId, expires }) => kinds.has(kind) && hasId && !expires);
-}
-
-/** Whether the execution has kept something in the target of `write` that a delete cancels in the executions without faults. */
-export function hasLeftover(write: ExpectedWrite, { writes }: Baseline, { remaining }: OwnExecution): boolean {
-  const creations = writes.filter(
-    (other) => other.isTransient && other.verb !== 'delete' && isSameTarget(other, write),
-  );
-  return creations.some(({ kind, hasId }) => remaining.some((left) => left.kind === kind && (left.hasId || !hasId)));
-}
-
-export function isJob(write: ExpectedWrite, { outboxes }: Baseline): boolean {
-  return write.isTransient && outboxes.some(({ kind }) => kind === write.kind);
+  const column = (name: 'written' | 'missing' | 'doubled'): readonly Amount[] =>
+    rows.flatMap(({ write, [name]: amount }) => (amount > 0 ? { write, amount } : []));
+  return { compared, written: column('written'), missing: column('missing'), doubled: column('doubled') };
 }

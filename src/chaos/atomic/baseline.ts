@@ -1,9 +1,14 @@
 /** Learns from executions without faults which writes an action must make, and which only accompany it. Pure. */
 import { groupBy } from '../../base/group-by.ts';
 import type { Trace } from '../call-sites.ts';
+import { mergedAnswers } from '../scenario/answers.ts';
 import type { AtomicPlan } from '../scenario/scenario.ts';
-import { isIncidental, type Role, type RoleOf, roleByName } from './default-answers.ts';
+import { type Background, backgroundOf } from './background.ts';
+import { deferredFilter, type Exemption, factsOf, type WriteFacts, withExemption, withExpiries } from './classify.ts';
+import { isIncidental, type RoleOf, roleByName } from './default-answers.ts';
 import type { ExecutionRecord } from './journal.ts';
+import { type Rule, rulesFor, rulingOn } from './rules/rule.ts';
+import { ruleTable } from './rules/table.ts';
 import {
   amountOf,
   type CommittedWrite,
@@ -12,11 +17,10 @@ import {
   isSameTarget,
   matchedRows,
   remainingOf,
-  writesIn,
 } from './writes.ts';
 
 /** One kind of write of the executions without faults, with the fields of its first occurrence. */
-export interface ExpectedWrite extends CommittedWrite {
+export interface ExpectedWrite extends WriteFacts {
   /** The least and the greatest amount in an execution. */
   readonly min: number;
   readonly max: number;
@@ -30,18 +34,12 @@ export interface ExpectedWrite extends CommittedWrite {
   readonly isTransient: boolean;
   /** Every execution overwrites the same keys with it. */
   readonly isShared: boolean;
-  /** It changes a table into which `prepare` has inserted rows. */
-  readonly isPrepared: boolean;
   /** The fewest rows that it matches in an execution. */
   readonly rowsMin: number;
-  /** What its name suggests. Null if the user requires it. */
-  readonly role: Role | null;
-  /** The action was seen to fail when its request was lost. */
-  readonly isVital?: true;
   /** The digests of its values. */
   readonly values: ReadonlySet<string | undefined>;
-  /** Why it never causes a finding, or null. */
-  readonly exemption: string | null;
+  /** Null if it is compared. */
+  readonly exemption: Exemption | null;
 }
 
 export interface Baseline {
@@ -57,15 +55,15 @@ export interface Baseline {
   readonly plan: AtomicPlan;
   readonly roleOf: RoleOf;
   readonly idle: Trace;
-  isBackground(write: CommittedWrite): boolean;
+  readonly background: Background;
+  /** Those that apply with its `plan`. */
+  readonly rules: readonly Rule[];
 }
 
-export const accepted = 'accepted';
-/** The row may be temporary, or the delete may remove an older row. Either way, an execution must not end with one row more. */
-export const balanced = 'a delete follows, and not in atomic.require: only leftovers count';
-export const expiring = 'expires';
-const constant = 'the same in every execution';
-const irregular = 'not in every execution';
+export interface BaselineOptions {
+  readonly roleOf?: RoleOf | undefined;
+  readonly rules?: readonly Rule[] | undefined;
+}
 
 type Executions = readonly (readonly CommittedWrite[])[];
 
@@ -74,40 +72,45 @@ export function baselineOf(
   records: readonly ExecutionRecord[],
   idle: Trace,
   plan: AtomicPlan,
-  roleOf = roleByName,
+  { roleOf = roleByName, rules: table = ruleTable }: BaselineOptions = {},
 ): Baseline {
-  const isBackground = backgroundFilter(idle);
-  const executions = records.map(({ writes }) => withExpiries(writes.filter((write) => !isBackground(write))));
-  const all = executions.flat();
-  const handlers = new Set(
-    executions.map(
-      (execution) => execution.find((write) => !write.expires && !isIncidental(roleOf(write, false)))?.caller,
-    ),
+  const rules = rulesFor(table, plan.isStrict);
+  const background = backgroundOf(idle);
+  const executions = records.map(({ writes }) =>
+    withExpiries(writes.filter((write) => !isBackground(write, { rules, background }))),
   );
-  const isDeferred = ({ caller, isLate }: CommittedWrite): boolean => isLate || !handlers.has(caller);
+  const isDeferred = deferredFilter(executions, roleOf);
   const prepared = records.flatMap((record) => record.prepared ?? []);
+  // Some facts depend on which other writes are compared. The user's answers come last, so that they change no fact.
+  const unanswered = <Facts extends WriteFacts>(write: Facts) => withExemption(write, mergedAnswers(), rules);
   const expectedIn = (part: Executions): readonly ExpectedWrite[] =>
-    [...groupBy(part.flat(), ({ kind }) => kind).values()].flatMap(
-      (alike) => expectedOf(alike, part, prepared, isDeferred, roleOf) ?? [],
-    );
+    [...groupBy(part.flat(), ({ kind }) => kind).values()]
+      .flatMap((alike) => expectedOf(alike, part, prepared, isDeferred, roleOf) ?? [])
+      .map(unanswered);
   const observed = expectedIn(executions);
   const outboxes = outboxesOf(observed, executions, isDeferred);
-  const classified = observed.map((write) => ({
-    ...write,
-    exemption: write.exemption ?? servingReason(write, observed, outboxes),
-  }));
-  const writes = withPurpose(classified);
+  const related = observed.map((write) => unanswered(withRelations(write, observed, outboxes)));
+  const writes = withPurpose(related).map(unanswered);
   return {
-    writes: writes.map((write) => withPlan(write, plan)),
+    writes: writes.map((write) => withExemption(write, plan, rules)),
     outboxes: outboxes.filter(({ target }) => !plan.require.includes(target)),
-    kinds: new Set(all.map(({ kind }) => kind)),
+    kinds: new Set(executions.flat().map(({ kind }) => kind)),
     unchecked: records.flatMap(({ unchecked }) => unchecked),
     requests: requestsOf(executions, writes, expectedIn),
     plan,
     roleOf,
     idle,
-    isBackground,
+    background,
+    rules,
   };
+}
+
+/** Whether a rule takes it for work that its process also does while idle. Its time plays no part. */
+export function isBackground(
+  write: CommittedWrite,
+  { rules, background }: Pick<Baseline, 'rules' | 'background'>,
+): boolean {
+  return rulingOn(rules, 'owner', { write, background, usual: undefined })?.id === 'background';
 }
 
 function requestsOf(
@@ -131,27 +134,6 @@ function requestsOf(
   );
 }
 
-/** A key also expires if another command of the execution sets its expiry, as after `INCR`. */
-export function withExpiries(execution: readonly CommittedWrite[]): readonly CommittedWrite[] {
-  const keyOf = ({ server, key }: CommittedWrite): string => `${server} ${key}`;
-  const keys = new Set(execution.filter(({ expires }) => expires).map(keyOf));
-  return execution.map((write) => (keys.has(keyOf(write)) ? { ...write, expires: true } : write));
-}
-
-/** A heartbeat rewrites one key, so a write to another key of its table is not background work. */
-export function backgroundFilter(idle: Trace): (write: CommittedWrite) => boolean {
-  const nameOf = ({ caller, kind }: CommittedWrite): string => `${caller} ${kind}`;
-  const byName = groupBy(
-    writesIn(idle).filter(({ hasId }) => !hasId),
-    nameOf,
-  );
-  return (write) => {
-    const [first, ...others] = byName.get(nameOf(write)) ?? [];
-    if (first === undefined || write.hasId) return false;
-    return write.key === first.key || others.length === 0 || others.some(({ key }) => key !== first.key);
-  };
-}
-
 /** Returns null for the updates of a transient row. */
 function expectedOf(
   alike: readonly CommittedWrite[],
@@ -159,7 +141,7 @@ function expectedOf(
   prepared: readonly CommittedWrite[],
   isDeferred: (write: CommittedWrite) => boolean,
   roleOf: RoleOf,
-): ExpectedWrite | null {
+): Omit<ExpectedWrite, 'exemption'> | null {
   const [first] = alike;
   if (first === undefined) return null;
   const remaining = executions.map((execution) => amountOf(remainingOf(execution), first.kind));
@@ -176,7 +158,7 @@ function expectedOf(
   const roles = new Set(alike.map((write) => roleOf(write, isDeferred(write))));
   const [role = null] = roles.size === 1 ? roles : [];
   return {
-    ...first,
+    ...factsOf(first, role),
     hasId: alike.every(({ hasId }) => hasId),
     min,
     max: Math.max(...amounts),
@@ -191,13 +173,17 @@ function expectedOf(
       first.store === 'sql' &&
       remainingOf(prepared).some((write) => write.verb === 'insert' && isSameTarget(write, first)),
     rowsMin: Math.min(...executions.map((execution) => matchedRows(execution, first.kind))),
-    role,
     values: new Set(alike.map(({ value }) => value)),
-    exemption: min === 0 ? irregular : alike.every(({ expires }) => expires) ? expiring : isConstant ? constant : null,
+    isRegular: min > 0,
+    alwaysExpires: alike.every(({ expires }) => expires),
+    isConstant,
   };
 }
 
-/** A row that a worker updates may be its own outbox, unless a queue tells the worker about it. */
+/**
+ * Returns the inserts whose rows are changed or deleted later, by a worker or in a queue. An order that a worker marks as
+ * sent is its own outbox, unless the action also pushes a job to a queue.
+ */
 function outboxesOf(
   writes: readonly ExpectedWrite[],
   executions: Executions,
@@ -221,30 +207,27 @@ function outboxesOf(
   return queues.length > 0 ? queues : candidates;
 }
 
-/** Returns the exemption of a write that only serves other writes, or null. */
-function servingReason(
+/** Adds the facts that say whether a write only serves other writes. */
+function withRelations(
   write: ExpectedWrite,
   all: readonly ExpectedWrite[],
   outboxes: readonly ExpectedWrite[],
-): string | null {
+): ExpectedWrite {
   const outbox = outboxes.find((other) => isSameTarget(other, write));
-  if (write.isPrepared && outbox === undefined) return null;
-  if (isCleanup(write) || (write.isTransient && outbox?.isDeferred !== true)) return balanced;
-  const isForwarded = write.store === 'http' && all.some((other) => other.caller === write.server && isJudged(other));
-  return isForwarded ? `the writes of ${write.server} count instead` : null;
+  return {
+    ...write,
+    isInOutbox: outbox !== undefined,
+    isTemporary: isCleanup(write) || (write.isTransient && outbox?.isDeferred !== true),
+    isForwarded: write.store === 'http' && all.some((other) => other.caller === write.server && isJudged(other)),
+  };
 }
 
-/** If everything looks like bookkeeping, the purpose of the action is what contains its id, or sets a fixed value. */
+/** If the rules excuse every write, the purpose of the action is what contains its id, or sets a fixed value. */
 function withPurpose(writes: readonly ExpectedWrite[]): readonly ExpectedWrite[] {
   if (writes.some(isJudged)) return writes;
-  const isPurpose = ({ exemption, hasId, min, isTransient, role }: ExpectedWrite): boolean =>
-    (exemption === constant && !isIncidental(role)) || (hasId && min > 0 && !isTransient && exemption !== expiring);
-  return writes.map((write) => (isPurpose(write) ? { ...write, exemption: null, role: null } : write));
-}
-
-function withPlan(write: ExpectedWrite, { accept, require }: AtomicPlan): ExpectedWrite {
-  if (accept.includes(write.target)) return { ...write, exemption: accepted };
-  return require.includes(write.target) && write.min > 0 ? { ...write, exemption: null, role: null } : write;
+  const isPurpose = ({ exemption, hasId, isTransient, role }: ExpectedWrite): boolean =>
+    (exemption?.id === 'constant' && !isIncidental(role)) || (hasId && !isTransient && exemption?.id !== 'expires');
+  return writes.map((write) => ({ ...write, isPurpose: isPurpose(write) }));
 }
 
 /** Returns the baseline after the loss of these kinds of writes has failed the action. */

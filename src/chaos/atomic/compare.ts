@@ -1,27 +1,20 @@
 /** Compares the writes of an execution with the baseline: all are there once, or the action has failed and none remains. Pure. */
 
 import type { AtomicCode } from '../result/write-comparison.ts';
-import type { Answer } from '../scenario/answers.ts';
-import type { Amount, Amounts, ComparedExecution } from './amounts.ts';
+import { mergedAnswers } from '../scenario/answers.ts';
+import type { Amount, Amounts, ComparedExecution, OwnExecution } from './amounts.ts';
 import { amountsOf, ownExecutionOf } from './amounts.ts';
 import type { Baseline, ExpectedWrite } from './baseline.ts';
-import { balanced } from './baseline.ts';
-import type { Doubt } from './doubts.ts';
-import {
-  doubtOfDoubled,
-  doubtOfMissing,
-  doubtOfRequests,
-  doubtOfResponse,
-  doubtOfWorker,
-  storedJobFor,
-} from './doubts.ts';
+import { type Exemption, factsOf, withExemption } from './classify.ts';
+import { answerOfSide, type QuestionReason, questionAbout, type Side } from './questions.ts';
+import { type RequestProblem, rulingOn } from './rules/rule.ts';
 import type { CommittedWrite } from './writes.ts';
-import { amountOf, isSameTarget } from './writes.ts';
+import { amountOf } from './writes.ts';
 
 export interface Difference extends Amounts {
   readonly code: AtomicCode;
-  /** Why the wire cannot decide it, which makes it a question. Null for a finding. */
-  readonly doubt: Doubt | null;
+  /** Why the wire cannot decide it. Null for a finding. */
+  readonly question: QuestionReason | null;
 }
 
 /** Returns null if the execution is atomic, or if answers excuse all that differs. */
@@ -29,29 +22,27 @@ export function compare(baseline: Baseline, execution: ComparedExecution): Diffe
   const whole = differencesOf(baseline, execution).flatMap((difference) =>
     difference.code === 'half-done' ? byRequest(difference, baseline, execution) : difference,
   );
-  return whole.find(({ doubt }) => doubt === null) ?? whole[0] ?? unfulfilled(baseline, execution)[0] ?? null;
+  return whole.find(({ question }) => question === null) ?? whole[0] ?? unfulfilled(baseline, execution)[0] ?? null;
 }
 
 /** A command that fails between two requests is not half done, if each request is all or nothing. */
 function byRequest(whole: Difference, baseline: Baseline, execution: ComparedExecution): readonly Difference[] {
   const { requests } = baseline;
-  const inDoubt = (difference: Difference): Difference => ({
-    ...difference,
-    doubt: difference.doubt ?? doubtOfRequests(difference, baseline),
-  });
-  if (requests === null) return [inDoubt(whole)];
+  const inseparable = (difference: Difference): Difference =>
+    withProblem(difference, 'inseparable', baseline, execution);
+  if (requests === null) return [inseparable(whole)];
   if (requests.size < 2 || whole.missing.every(({ write }) => write.isLate)) return [whole];
   const partial = [...requests.keys()]
     .flatMap((name) => differencesOfRequest(name, baseline, execution))
     .filter(({ code }) => code === 'half-done')
     .map((difference) =>
       [difference.written, difference.missing].some((amounts) => amounts.every(({ write }) => write.isDeferred))
-        ? inDoubt(difference)
+        ? inseparable(difference)
         : difference,
     );
   // A worker writes during whichever request polls for its result, so no single request need lack those writes.
   if (!whole.missing[0]?.write.isDeferred) return partial;
-  return [{ ...whole, doubt: whole.doubt ?? doubtOfWorker(whole, baseline) }, ...partial];
+  return [withProblem(whole, 'worker', baseline, execution), ...partial];
 }
 
 /** Looks for a request that has reported success without its writes. A later request may have failed the command for that. */
@@ -64,20 +55,32 @@ function unfulfilled(baseline: Baseline, execution: ComparedExecution): readonly
   return (execution.acknowledged ?? [])
     .flatMap((name) => differencesOfRequest(name, baseline, { ...execution, hasSucceeded: true }))
     .filter(({ code, missing }) => code === 'not-done' && missing.some(isLacking))
-    .map((difference) => ({ ...difference, doubt: difference.doubt ?? doubtOfResponse(difference, baseline) }));
+    .map((difference) => withProblem(difference, 'acknowledged', baseline, execution));
+}
+
+/** Turns a finding into a question about the requests of the command, unless the user requires its writes. */
+function withProblem(
+  difference: Difference,
+  problem: RequestProblem,
+  baseline: Baseline,
+  execution: ComparedExecution,
+): Difference {
+  if (difference.question !== null) return difference;
+  const side = problem === 'inseparable' ? 'written' : 'missing';
+  const question = questionAbout(side, difference, baseline, ownExecutionOf(baseline, execution), problem);
+  return { ...difference, question };
 }
 
 function differencesOfRequest(name: string, baseline: Baseline, execution: ComparedExecution): readonly Difference[] {
   const usual = new Map(baseline.writes.map((write) => [write.kind, write]));
   const writes = (baseline.requests?.get(name) ?? []).map((write): ExpectedWrite => {
     const { exemption, role, isVital } = usual.get(write.kind) ?? write;
-    // What a later request deletes, such as a cart, is not temporary within this one.
-    const own = write.isTransient ? balanced : write.min > 0 ? null : write.exemption;
+    const hasOwnExemption = exemption === null || exemption.id === 'cancelled-by-delete';
     return {
       ...write,
       role,
       ...(isVital && { isVital }),
-      exemption: exemption === null || exemption === balanced ? own : exemption,
+      exemption: hasOwnExemption ? exemptionWithinRequest(write, baseline) : exemption,
     };
   });
   // A repair can come after the end of the command.
@@ -87,41 +90,46 @@ function differencesOfRequest(name: string, baseline: Baseline, execution: Compa
   return differencesOf({ ...baseline, writes }, { ...execution, writes: execution.writes.filter(isOfRequest) });
 }
 
+/** What a later request deletes, such as a cart, is not temporary within the request that inserts it. */
+function exemptionWithinRequest(write: ExpectedWrite, { rules }: Baseline): Exemption | null {
+  const facts = { ...factsOf(write, null), isRegular: write.isRegular, alwaysExpires: false };
+  const own = write.isTransient ? { ...facts, isRegular: true, isTemporary: true } : facts;
+  return withExemption(own, mergedAnswers(), rules).exemption;
+}
+
 function differencesOf(baseline: Baseline, compared: ComparedExecution): readonly Difference[] {
   const execution = ownExecutionOf(baseline, compared);
-  const all = amountsOf(baseline, execution);
-  const without = (answer: Answer, amounts: readonly Amount[]): readonly Amount[] =>
-    amounts.filter(({ write }) => !hasAnswer(answer, write, baseline));
-  const isAwaited = ({ write }: Amount): boolean =>
-    hasAnswer('comesLater', write, baseline) && storedJobFor(write, baseline, execution) !== undefined;
-  const amounts = {
-    written: without('mayRemain', all.written),
-    missing: without('mayLose', all.missing).filter((amount) => !isAwaited(amount)),
-    doubled: without('mayRepeat', all.doubled),
-  };
+  const amounts = withoutAllowed(amountsOf(baseline, execution), baseline, execution);
+  const ask = (side: Side): QuestionReason | null => questionAbout(side, amounts, baseline, execution);
   const differences: Difference[] = [];
-  if (amounts.doubled.length > 0)
-    differences.push({ ...amounts, code: 'done-twice', doubt: doubtOfDoubled(amounts, baseline, execution) });
-  if (amounts.missing.length > 0 && (execution.hasSucceeded || amounts.written.length > 0))
-    differences.push({
-      ...amounts,
-      code: execution.hasSucceeded ? 'not-done' : 'half-done',
-      doubt: doubtOfMissing(amounts, baseline, execution),
-    });
+  if (amounts.doubled.length > 0) differences.push({ ...amounts, code: 'done-twice', question: ask('doubled') });
+  if (amounts.missing.length === 0) return differences;
+  if (execution.hasSucceeded) differences.push({ ...amounts, code: 'not-done', question: ask('missing') });
+  // A failed execution is atomic if the missing writes do not matter, or if those that remain do not.
+  else if (amounts.written.length > 0)
+    differences.push({ ...amounts, code: 'half-done', question: ask('missing') ?? ask('written') });
   return differences;
 }
 
-/** The user's answer, or else the default of the write's role. */
-function hasAnswer(answer: Answer, write: ExpectedWrite, { plan, outboxes }: Baseline): boolean {
-  const { target, role, isVital, hasId } = write;
-  if (plan[answer].includes(target) || role === 'session' || role === 'read') return true;
-  if (role === 'bookkeeping') return !isVital || answer === 'mayRemain' || (answer === 'mayRepeat' && !hasId);
-  // A job that is retried goes through its states again.
-  return (
-    role === 'queue' &&
-    answer === 'mayRepeat' &&
-    outboxes.some((job) => isSameTarget(job, write) && job.kind !== write.kind)
-  );
+/** Leaves out the differences that an answer allows, or that the life of a job explains. */
+function withoutAllowed(all: Amounts, baseline: Baseline, execution: OwnExecution): Amounts {
+  const { rules, plan: answers } = baseline;
+  const unallowed = (side: Side, missing: readonly Amount[]): readonly Amount[] => {
+    const answer = answerOfSide[side];
+    return all[side].filter(
+      ({ write }) =>
+        rulingOn(rules, 'answer', { write, answer, answers, missing })?.effect !== 'allow' &&
+        rulingOn(rules, 'job', { write, answer, all, baseline, execution }) === null,
+    );
+  };
+  const missing = unallowed('missing', []);
+  return { ...all, missing, written: unallowed('written', missing), doubled: unallowed('doubled', missing) };
+}
+
+/** Returns why a scenario without `strict` only notes the difference, or null if the difference fails the check. */
+export function noteOf(difference: Difference, { rules }: Baseline): string | null {
+  const ruling = rulingOn(rules, 'note', difference);
+  return ruling?.effect === 'note' ? ruling.sentence : null;
 }
 
 /** Returns the targets whose default answers have changed the verdict on an execution. `withoutDefaults` is a baseline without roles. */
@@ -131,7 +139,7 @@ export function defaultsUsed(
   execution: ComparedExecution,
 ): readonly string[] {
   const [judged, plain] = [compare(baseline, execution), compare(withoutDefaults, execution)];
-  if (judged?.code === plain?.code && judged?.doubt?.type === plain?.doubt?.type) return [];
+  if (judged?.code === plain?.code && judged?.question?.type === plain?.question?.type) return [];
   const differing =
     plain === null ? [] : [...plain.missing, ...plain.doubled, ...(plain.code === 'half-done' ? plain.written : [])];
   const named = (writes: readonly CommittedWrite[]): readonly string[] =>

@@ -1,7 +1,7 @@
 /** Finds the execution that a late write without an id belongs to. Pure. */
 
 import type { ComparedExecution } from './amounts.ts';
-import { type Baseline, balanced, type ExpectedWrite, isCleanup, requiredOf } from './baseline.ts';
+import { type Baseline, type ExpectedWrite, isBackground, isCleanup, requiredOf } from './baseline.ts';
 import { amountOf, type CommittedWrite, contentOf, isOverwrite, remainingOf } from './writes.ts';
 
 export interface StackExecution extends ComparedExecution {
@@ -11,16 +11,16 @@ export interface StackExecution extends ComparedExecution {
 }
 
 /** Moves the surplus writes of each execution to an earlier execution that has made the same write, or that lacks it. */
-export function reassignLateWrites<Execution extends StackExecution>(
+export function reassignLateWrites<Given extends StackExecution>(
   baseline: Baseline,
-  given: readonly Execution[],
-): readonly Execution[] {
+  given: readonly Given[],
+): readonly Given[] {
   const executions = given.map((execution) => ({
     ...execution,
-    writes: execution.writes.filter((write) => !baseline.isBackground(write)),
+    writes: execution.writes.filter((write) => !isBackground(write, baseline)),
   }));
   const required = requiredOf(baseline);
-  const cleanups = baseline.writes.filter((write) => write.exemption === balanced && isCleanup(write));
+  const cleanups = baseline.writes.filter((write) => write.exemption?.id === 'cancelled-by-delete' && isCleanup(write));
   const hasBegun = ({ hasSucceeded, writes }: StackExecution): boolean =>
     hasSucceeded || required.some(({ kind }) => amountOf(remainingOf(writes), kind) > 0);
   for (const [at, execution] of executions.entries())

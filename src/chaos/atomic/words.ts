@@ -7,9 +7,9 @@ import { type AtomicCode, type WriteComparison, type WriteCount, writesText } fr
 import type { Answers } from '../scenario/answers.ts';
 import { answerKeys, givenAnswers, mergedAnswers } from '../scenario/answers.ts';
 import type { Amount } from './amounts.ts';
-import { accepted, type Baseline, isCleanup, isJudged, requiredOf } from './baseline.ts';
+import { type Baseline, isCleanup, isJudged, requiredOf } from './baseline.ts';
 import type { Difference } from './compare.ts';
-import type { Doubt } from './doubts.ts';
+import type { QuestionReason } from './questions.ts';
 import { writesIn } from './writes.ts';
 
 const titles: Readonly<Record<AtomicCode, string>> = {
@@ -63,12 +63,12 @@ export function comparisonOf({ code, written, missing, doubled }: Difference, ba
 export function questionOf(
   action: string,
   difference: Difference,
-  { text, answers }: Doubt,
+  { text, answers }: QuestionReason,
   baseline: Baseline,
 ): Question {
   return {
     action,
-    text: doubtText(difference, text),
+    text: reasonText(difference, text),
     harmless: withGiven(answers, baseline),
     harmful: withGiven({ require: Object.values(answers).flat() }, baseline),
   };
@@ -93,8 +93,8 @@ function countsOf(amounts: readonly Amount[]): readonly WriteCount[] {
   }));
 }
 
-export function doubtText({ code, written, missing, doubled, doubt }: Difference, reason: string): string {
-  if (doubt?.answers.mayRemain.length)
+export function reasonText({ code, written, missing, doubled, question }: Difference, reason: string): string {
+  if (question?.answers.mayRemain.length)
     return `a failed action leaves ${writesText(countsOf(written))} behind, but ${reason}`;
   const [name, amounts] = code === 'done-twice' ? ['doubled', doubled] : ['missing', missing];
   return `${name} ${writesText(countsOf(amounts))}, but ${reason}`;
@@ -119,7 +119,7 @@ export function limitLines(
       .filter((write) => write.exemption !== null && !isCleanup(write))
       .map(({ target, verb, exemption }) => {
         const isPartly = writes.some((other) => other.target === target && other.exemption === null);
-        return { target: isPartly ? `some ${verb}s of ${target}` : target, exemption };
+        return { target: isPartly ? `some ${verb}s of ${target}` : target, exemption: exemption?.sentence };
       }),
     ...writes.flatMap((write) =>
       write.exemption === null && write.min < write.max
@@ -157,7 +157,7 @@ export function problemOf({ writes, plan }: Baseline): string | null {
   if (
     writes.some(
       (write) =>
-        isJudged(write) || write.exemption === accepted || (plan.require.includes(write.target) && write.min > 0),
+        isJudged(write) || write.exemption?.id === 'accepted' || (plan.require.includes(write.target) && write.min > 0),
     )
   )
     return null;

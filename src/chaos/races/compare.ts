@@ -2,12 +2,13 @@
 
 import { counted } from '../../base/english.ts';
 import { groupBy } from '../../base/group-by.ts';
-import { withExpiries } from '../atomic/baseline.ts';
-import { isIncidental, roleByName } from '../atomic/default-answers.ts';
+import { type WriteFacts, withExpiries } from '../atomic/classify.ts';
+import type { Rule } from '../atomic/rules/rule.ts';
 import type { CommittedWrite } from '../atomic/writes.ts';
 import { isOverwrite, isSameTarget } from '../atomic/writes.ts';
 import type { RaceDifference } from '../result/race.ts';
 import type { Answers } from '../scenario/answers.ts';
+import { isData, raceFactsOf, raceRules } from './classify.ts';
 
 /** What two executions have left. */
 export interface PairRecord {
@@ -26,7 +27,7 @@ interface Excess {
 /** The writes to one table, key or URL. */
 interface TargetWrites {
   readonly target: string;
-  readonly writes: readonly CommittedWrite[];
+  readonly writes: readonly WriteFacts[];
   readonly usual: Controls;
 }
 
@@ -35,15 +36,16 @@ export function compareRace(
   controls: readonly PairRecord[],
   pair: PairRecord,
   answers: Answers,
+  rules = raceRules,
 ): RaceDifference | null {
-  const compared = withoutExcused(regularWrites(controls, pair, answers), answers);
+  const compared = dataOf(classified(controls, pair), answers, rules);
   const unanswered = (answer: 'mayRepeat' | 'mayLose') =>
     compared.filter(({ target }) => ![...answers.accept, ...answers[answer]].includes(target));
   const doubled = unanswered('mayRepeat').flatMap(excessIn);
   const lost = unanswered('mayLose').flatMap((one) => [...equalValuesIn(one), ...revertedValuesIn(one)]);
   const successesMax = Math.max(...controls.map(({ successes }) => successes));
   const excesses = [...doubled, ...lost];
-  // Without an unanswered excess, any excess is an answered one, which explains a further success.
+  // A further success is fine if the user has allowed its extra writes, or all writes, with `mayRepeat`.
   const isIntended =
     compared.flatMap(excessIn).length > 0 || (compared.length > 0 && unanswered('mayRepeat').length === 0);
   if (excesses.length === 0 && (pair.successes <= successesMax || isIntended)) return null;
@@ -59,7 +61,8 @@ export function compareRace(
 
 /** Returns the targets that differ if all are required. */
 export function excusedTargets(controls: readonly PairRecord[], pair: PairRecord, answers: Answers): readonly string[] {
-  const require = targetsOf(regularWrites(controls, pair, answers));
+  const all = classified(controls, pair);
+  const require = [...answers.require, ...targetsOf(all.filter(({ writes }) => writes.some(mayBePurpose)))];
   return compareRace(controls, pair, { ...answers, require })?.targets ?? [];
 }
 
@@ -67,43 +70,39 @@ function targetsOf(items: readonly { readonly target: string }[]): readonly stri
   return [...new Set(items.map(({ target }) => target))];
 }
 
-function regularWrites(
-  controls: readonly PairRecord[],
-  pair: PairRecord,
-  { require }: Answers,
-): readonly TargetWrites[] {
+function classified(controls: readonly PairRecord[], pair: PairRecord): readonly TargetWrites[] {
   const groups = groupBy(withExpiries(pair.writes), ({ server, target }) => `${server} ${target}`);
   return [...groups.values()].flatMap((writes) => {
     const [first] = writes;
     if (first === undefined) return [];
-    const { target } = first;
     const usual = controls.map((control) => control.writes.filter((write) => isSameTarget(write, first)));
     const isForwarded = first.store === 'http' && pair.writes.some(({ caller }) => caller === first.server);
-    // What few controls write comes from an error log or a timer. Half are enough, because the two orders can differ.
-    const isRare = 2 * usual.filter(({ length }) => length > 0).length < usual.length;
-    return isRare || (isForwarded && !require.includes(target)) ? [] : { target, writes, usual };
+    // An error log or a timer appears in few controls. A write that only one of the two orders makes appears in half.
+    const isRegular = 2 * usual.filter(({ length }) => length > 0).length >= usual.length;
+    const facts = writes.map((write) => ({ ...raceFactsOf(write, true), isRegular, isForwarded }));
+    return { target: first.target, writes: facts, usual };
   });
 }
 
+function mayBePurpose({ isRegular, isForwarded }: WriteFacts): boolean {
+  return isRegular && !isForwarded;
+}
+
 /** Leaves out bookkeeping, keys that expire, and times. If the action writes nothing else, those are its data. */
-function withoutExcused(all: readonly TargetWrites[], { require }: Answers): readonly TargetWrites[] {
-  const reduced = (partOf: (write: CommittedWrite) => readonly CommittedWrite[]): readonly TargetWrites[] =>
-    all.map((one) => (require.includes(one.target) ? one : { ...one, writes: one.writes.flatMap(partOf) }));
-  const remaining = reduced(unexcusedPart).filter(({ writes }) => writes.some(({ verb }) => verb !== 'opaque'));
-  return remaining.length > 0 ? remaining : reduced(withoutAddedTimes);
-}
-
-/** Keeps the times of a write that stores nothing else. */
-function withoutAddedTimes(write: CommittedWrite): readonly CommittedWrite[] {
-  const columnValues = write.columnValues?.filter(([, , isTime]) => !isTime) ?? [];
-  return [columnValues.length === 0 ? write : { ...write, columnValues }];
-}
-
-function unexcusedPart(write: CommittedWrite): readonly CommittedWrite[] {
-  const { verb, isRelative, expires, columnValues: all = [] } = write;
-  const columnValues = all.filter(([, , isTime]) => !isTime);
-  const setsOnlyTimes = verb === 'update' && !isRelative && all.length > 0 && columnValues.length === 0;
-  return expires || setsOnlyTimes || isIncidental(roleByName(write, true)) ? [] : [{ ...write, columnValues }];
+function dataOf(all: readonly TargetWrites[], { require }: Answers, rules: readonly Rule[]): readonly TargetWrites[] {
+  const partOf = (isPurpose: boolean, write: WriteFacts): readonly WriteFacts[] => {
+    if (!isData({ ...write, isPurpose: isPurpose && mayBePurpose(write) }, require, rules)) return [];
+    const columnValues = write.columnValues?.filter(([, , isTime]) => !isTime) ?? [];
+    // Two correct executions can store the same time, so times count only if required, or if nothing else is stored.
+    const keepsTimes = require.includes(write.target) || (isPurpose && columnValues.length === 0);
+    return [keepsTimes ? write : { ...write, columnValues }];
+  };
+  const reduced = (isPurpose: boolean): readonly TargetWrites[] =>
+    all
+      .map((one) => ({ ...one, writes: one.writes.flatMap((write) => partOf(isPurpose, write)) }))
+      .filter(({ writes }) => writes.some(({ verb }) => isPurpose || verb !== 'opaque'));
+  const data = reduced(false);
+  return data.length > 0 ? data : reduced(true);
 }
 
 type Controls = readonly (readonly CommittedWrite[])[];

@@ -202,7 +202,7 @@ export class LiveDriver implements Driver {
     const { urgent } = ledger;
     const offered = urgent.length > 0 || (turn.tier === 'essential' && !phase.needsStack?.()) ? urgent : ledger.waiting;
     const entry = offered.find((other) => !journal.missed.has(other));
-    // The start of a stack is not to be wasted.
+    // A new stack runs at least one trial, even if time is short.
     if (entry === undefined || journal.performed === 0) return entry;
     const leftMs = this.#options.deadline.leftMs();
     const closingMs = phase.closingMs([...historyOf(journal), ...entry.trial]);

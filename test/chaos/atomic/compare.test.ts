@@ -1,15 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { baselineOf } from '../../../src/chaos/atomic/baseline.ts';
-import { compare } from '../../../src/chaos/atomic/compare.ts';
+import { compare, noteOf } from '../../../src/chaos/atomic/compare.ts';
 import { WriteJournal } from '../../../src/chaos/atomic/journal.ts';
 import { reassignLateWrites } from '../../../src/chaos/atomic/late-writes.ts';
-import { noteOf } from '../../../src/chaos/atomic/notes.ts';
 import { comparisonOf, limitLines, problemOf } from '../../../src/chaos/atomic/words.ts';
 import { anyCall, type Call, inOneCommit, learned, noLists, recordOf, write } from './executions.ts';
 
 function verdictOf(baseline: ReturnType<typeof learned>, calls: readonly Call[], hasSucceeded: boolean): string {
   const difference = compare(baseline, { ...recordOf(calls, 9), hasSucceeded });
-  return difference === null ? 'atomic' : noteOf(difference) === null ? difference.code : 'note';
+  return difference === null ? 'atomic' : noteOf(difference, baseline) === null ? difference.code : 'note';
 }
 
 const order = write('insert', 'orders');

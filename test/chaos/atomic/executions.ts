@@ -1,4 +1,4 @@
-/** Made-up runs of an action. */
+/** Made-up executions of an action. */
 
 import { baselineOf } from '../../../src/chaos/atomic/baseline.ts';
 import type { RoleOf } from '../../../src/chaos/atomic/default-answers.ts';
@@ -8,8 +8,8 @@ import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
 import type { TracedCall } from '../../../src/faults/model/call.ts';
 import type { Write } from '../../../src/faults/model/write.ts';
 
-/** A call of the run with this id. */
-export type Call = (id: number) => TracedCall;
+/** A call of the execution with this id. */
+export type Call = (id: number) => TracedCall & { readonly request?: string };
 
 export const anyCall = {
   previous: null,
@@ -28,13 +28,44 @@ export function write(verb: Write['verb'], target: string, fields: Partial<Write
   };
 }
 
+/** A write that contains the id of its execution. */
+export function own(verb: Write['verb'], target: string, fields: Partial<Write> = {}, caller = 'web'): Call {
+  return (id) => write(verb, target, { ...fields, actionIds: [id] }, caller)(id);
+}
+
+/** By default, the call of a stored function. */
+export function unread(fields: Partial<TracedCall> = {}): Call {
+  return () => ({
+    ...anyCall,
+    caller: 'web',
+    server: 'sql',
+    label: 'select',
+    unchecked: [{ reason: 'procedure', what: 'the function f' }],
+    ...fields,
+  });
+}
+
+/** The call comes after the end of the action. */
+export function late(call: Call): Call {
+  return (id) => ({ ...call(id), atMs: 5_000 });
+}
+
+/** The call belongs to this request of the action's command. */
+export function inRequest(request: string, call: Call): Call {
+  return (id) => ({ ...call(id), request });
+}
+
 export function inOneCommit(first: Call, ...others: readonly Call[]): Call {
   return (id) => ({ ...first(id), committed: [first, ...others].flatMap((call) => call(id).committed ?? []) });
 }
 
 export function recordOf(calls: readonly Call[], id: number) {
   const trace = calls.map((call) => call(id));
-  return { writes: writesIn(trace), unchecked: trace.filter(({ unchecked }) => unchecked), isTruncated: false };
+  const writes = writesIn(trace).map((one) => {
+    const request = trace.find(({ committed }) => committed === one.commit)?.request;
+    return request === undefined ? one : { ...one, request };
+  });
+  return { writes, unchecked: trace.filter(({ unchecked }) => unchecked), isTruncated: false };
 }
 
 export function learned(
@@ -48,6 +79,6 @@ export function learned(
     records,
     idle.map((call) => call(0)),
     { ...noLists, ...plan },
-    roleOf,
+    { roleOf },
   );
 }

@@ -9,31 +9,16 @@ import { WriteJournal } from '../../../src/chaos/atomic/journal.ts';
 import { reassignLateWrites } from '../../../src/chaos/atomic/late-writes.ts';
 import { comparisonOf, questionOf } from '../../../src/chaos/atomic/words.ts';
 import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
-import type { TracedCall } from '../../../src/faults/model/call.ts';
 import type { Write } from '../../../src/faults/model/write.ts';
-import { anyCall, type Call, inOneCommit, learned, noLists, recordOf, write } from './executions.ts';
+import { type Call, inOneCommit, learned, noLists, own, recordOf, unread, write } from './executions.ts';
 
-const own =
-  (verb: Write['verb'], target: string, fields: Partial<Write> = {}, caller = 'web'): Call =>
-  (id) =>
-    write(verb, target, { ...fields, actionIds: [id] }, caller)(id);
-const unread =
-  (fields: Partial<TracedCall> = {}): Call =>
-  () => ({
-    ...anyCall,
-    caller: 'web',
-    server: 'sql',
-    label: 'select',
-    unchecked: [{ reason: 'procedure', what: 'the function f' }],
-    ...fields,
-  });
 const strict = (clean: readonly Call[], plan: Partial<AtomicPlan> = {}, roleOf?: RoleOf) =>
   learned(clean, [], { ...plan, isStrict: true }, roleOf);
 const runOf = (calls: readonly Call[], hasSucceeded: boolean) => ({ ...recordOf(calls, 9), hasSucceeded });
 
 function verdictOf(baseline: Baseline, calls: readonly Call[], hasSucceeded: boolean): string {
   const difference = compare(baseline, runOf(calls, hasSucceeded));
-  return difference === null ? 'atomic' : (difference.doubt?.type ?? 'finding');
+  return difference === null ? 'atomic' : (difference.question?.type ?? 'finding');
 }
 
 const [order, item, job] = [own('insert', 'orders'), own('insert', 'items'), own('insert', 'job')];
@@ -110,9 +95,9 @@ describe.each<[string, string, Call[], Call[], boolean]>([
     const answered = (plan: Partial<AtomicPlan>) => verdictOf(strict(clean, plan), trial, hasSucceeded);
     expect(answered({})).toBe(verdict);
     const difference = compare(baseline, runOf(trial, hasSucceeded));
-    if (difference?.doubt === null) expect(answered(comparisonOf(difference, baseline).answers)).toBe('atomic');
-    if (!difference?.doubt) return;
-    const { harmless, harmful } = questionOf('order', difference, difference.doubt, baseline);
+    if (difference?.question === null) expect(answered(comparisonOf(difference, baseline).answers)).toBe('atomic');
+    if (!difference?.question) return;
+    const { harmless, harmful } = questionOf('order', difference, difference.question, baseline);
     expect([answered(harmless), answered(harmful)]).toEqual(['atomic', 'finding']);
   });
 });
@@ -237,7 +222,7 @@ it('asks about a worker that stops halfway while the command polls for it', () =
   };
   const records = [1, 2, 3].map((id) => polled([order, invoice, receipt], id));
   const baseline = baselineOf(records, [], { ...noLists, isStrict: true });
-  expect(compare(baseline, polled([order, invoice], 9))?.doubt?.type).toBe('requests');
+  expect(compare(baseline, polled([order, invoice], 9))?.question?.type).toBe('requests');
 });
 
 describe('the rows that prepare has inserted', () => {

@@ -66,7 +66,7 @@ function scoreOf(
     return runs.map((run) => ({ run, baseline, difference: compare(baseline, run) }));
   });
   const violations = verdicts.flatMap(({ run, baseline, difference }) =>
-    difference?.doubt === null ? { run, code: difference.code, writes: comparisonOf(difference, baseline) } : [],
+    difference?.question === null ? { run, code: difference.code, writes: comparisonOf(difference, baseline) } : [],
   );
   const findings = [
     ...groupBy(violations, ({ writes, code }) => causeKey(writes, code === 'done-twice')).values(),
@@ -76,7 +76,7 @@ function scoreOf(
       isDamaged(run) === damage ? `run ${run.id}, ${writes.title}: ${comparisonLines(writes).slice(1).join('; ')}` : [],
     );
   const questions = verdicts.flatMap(({ run, baseline, difference }) =>
-    difference?.doubt ? { ...questionOf(action, difference, difference.doubt, baseline), run } : [],
+    difference?.question ? { ...questionOf(action, difference, difference.question, baseline), run } : [],
   );
   return {
     trueFindings: findingsWith(true),

@@ -3,15 +3,14 @@
 import { groupBy } from '../../../base/group-by.ts';
 import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import { formatMs } from '../../../faults/model/words.ts';
-import type { Write } from '../../../faults/model/write.ts';
 import { formatFault } from '../../../faults/planning/parse.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
-import { withExpiries } from '../../atomic/baseline.ts';
-import { isIncidental, roleByName } from '../../atomic/default-answers.ts';
+import { withExpiries } from '../../atomic/classify.ts';
 import type { CommittedWrite } from '../../atomic/writes.ts';
 import { writesIn } from '../../atomic/writes.ts';
 import type { CallSite, Profile } from '../../call-sites.ts';
 import { callName, faultAt, isCommit } from '../../call-sites.ts';
+import { isData, raceFactsOf } from '../../races/classify.ts';
 import type { Overlap, Scenario } from '../../scenario/scenario.ts';
 import { actionText } from '../../scenario/schedule.ts';
 import type { WrittenStep } from '../../search/lab.ts';
@@ -43,6 +42,8 @@ export function raceProposals(
   { explore, expect }: Scenario,
 ): readonly Proposal<RaceMove>[] {
   const stallMs = Math.max(explore.holdMs ?? 0, stallMinMs);
+  // A double click finds most races, so it comes first. With an `expect` it comes last, because it can leave that unmet for good.
+  const prefersSameId = expect.checks.length === 0;
   return [...profiles].flatMap(([action, profile]) => {
     const seconds = [...profiles].flatMap(([name, other]) =>
       name === action || touches(profile, other) || touches(other, profile) ? name : [],
@@ -61,12 +62,7 @@ export function raceProposals(
         {
           trial: [move],
           kind: 'race',
-          // A stall waits for a TTL. A double click shows most races, but can leave `expect` unmet for good.
-          rank:
-            (isStall ? 8 : 0) +
-            (isEssential ? 0 : 4) +
-            (second === action ? 0 : 2) +
-            Number(hasSameId === expect.checks.length > 0),
+          rank: rankBy(isStall === true, !isEssential, second !== action, hasSameId !== prefersSameId),
           shardKey: moveWords(move),
           essential: isEssential ? name : undefined,
           mayMiss: true,
@@ -79,27 +75,30 @@ export function raceProposals(
   });
 }
 
+/** Returns a number that sorts false before true, by the criteria from left to right. */
+function rankBy(...criteria: readonly boolean[]): number {
+  return criteria.reduce((rank, isLater) => 2 * rank + Number(isLater), 0);
+}
+
 /** The label of a read names its table, but no key, so any call to the server of a key may read that key. */
 function touches(writer: Profile, other: Profile): boolean {
-  return writer.sites.some(({ call: { server, committed = [] } }) =>
-    committed
-      .filter(isData)
-      .some(({ store, target }) =>
-        other.sites.some(
-          ({ call }) =>
-            call.server === server &&
-            (store === 'etcd' ||
-              store === 'redis' ||
-              call.label.split(/,? /).includes(target) ||
-              call.executed?.some((write) => write.target === target)),
-        ),
+  return writer.sites.some((site) =>
+    dataAt(site).some(({ server, store, target }) =>
+      other.sites.some(
+        ({ call }) =>
+          call.server === server &&
+          (store === 'etcd' ||
+            store === 'redis' ||
+            call.label.split(/,? /).includes(target) ||
+            call.executed?.some((write) => write.target === target)),
       ),
+    ),
   );
 }
 
 function pointsOf(sites: readonly CallSite[]): readonly Point[] {
   const points: Point[] = [];
-  const hasData = sites.some(({ call }) => call.committed?.some(isData));
+  const hasData = sites.some((site) => dataAt(site).length > 0);
   /** For each server, the calls since its last commit. */
   const open = new Map<string, readonly CallSite[]>();
   for (const [at, site] of sites.entries()) {
@@ -111,7 +110,7 @@ function pointsOf(sites: readonly CallSite[]): readonly Point[] {
     if (!isEnd) continue;
     const firstWrite = calls.find(({ call }) => call.executed !== undefined) ?? site;
     // If the action writes nothing else, as a rate limiter does, its bookkeeping is its data.
-    const isEssential = committed.some((write) => !hasData || isData(write));
+    const isEssential = hasData ? dataAt(site).length > 0 : committed.length > 0;
     // Redis and gRPC clients send all requests over one connection, where a held request would also hold the second execution.
     const mayShare = !isHttp1 && committed.some(({ store }) => store === 'redis' || store === 'etcd');
     const reads = mayShare ? calls.slice(0, calls.indexOf(firstWrite)).slice(-sharedReadsMax) : [];
@@ -152,8 +151,9 @@ function holdsLock(earlier: readonly CallSite[], later: readonly CallSite[]): bo
   );
 }
 
-function isData(write: Write): boolean {
-  return !write.expires && !isIncidental(roleByName(write, false));
+/** Returns the readable data that a call commits. The action waits for the calls that are held, so no worker makes them. */
+function dataAt({ call }: CallSite): readonly CommittedWrite[] {
+  return writesIn([call]).filter((write) => write.verb !== 'opaque' && isData(raceFactsOf(write, false)));
 }
 
 export function moveWords({ action, hold, overlap }: RaceMove): string {

@@ -1,17 +1,17 @@
 /** The check `atomic` of one action on one stack: waits for the writes of its executions, and reports how they differ. */
 
 import { type Baseline, baselineOf, requiredOf, withVital } from '../../atomic/baseline.ts';
-import { compare, type Difference, defaultsUsed } from '../../atomic/compare.ts';
+import { compare, type Difference, defaultsUsed, noteOf } from '../../atomic/compare.ts';
 import type { ExecutionRecord } from '../../atomic/journal.ts';
 import { reassignLateWrites, type StackExecution } from '../../atomic/late-writes.ts';
-import { mayBeCache, noteOf } from '../../atomic/notes.ts';
+import { mayBeCache } from '../../atomic/lenient.ts';
 import {
   comparisonOf,
   defaultsLine,
-  doubtText,
   limitLines,
   problemOf,
   questionOf,
+  reasonText,
   requiredText,
 } from '../../atomic/words.ts';
 import { kindOf } from '../../atomic/writes.ts';
@@ -98,7 +98,7 @@ export class AtomicCheck {
     this.#faultless = profile.executionIds.map((id) => action.tracer.journal.recordOf(id));
     const hidden = action.hidesRequests && { requests: null };
     this.#baseline = { ...baselineOf(this.#faultless, profile.idle, plan), ...hidden };
-    this.#withoutDefaults = { ...baselineOf(this.#faultless, profile.idle, plan, () => null), ...hidden };
+    this.#withoutDefaults = { ...baselineOf(this.#faultless, profile.idle, plan, { roleOf: () => null }), ...hidden };
     const declined = new Set(profile.sites.flatMap(({ call }) => (call.isTlsDeclined ? call.server : [])));
     this.scope = {
       required: requiredText(this.#baseline),
@@ -274,9 +274,9 @@ export class AtomicCheck {
     const { executions, plan } = this.#action;
     const questions = [...this.#differencesOf(executions.slice(this.#firstExecutionAt))].flatMap(
       ([execution, difference]) =>
-        difference.doubt === null || !this.#judged.has(execution) || this.#closed.has(execution)
+        difference.question === null || !this.#judged.has(execution) || this.#closed.has(execution)
           ? []
-          : { ...questionOf(plan.name, difference, difference.doubt, this.#baseline), executionId: execution.id },
+          : { ...questionOf(plan.name, difference, difference.question, this.#baseline), executionId: execution.id },
     );
     const defaults = [...this.#judged].flatMap((execution) =>
       defaultsUsed(this.#baseline, this.#withoutDefaults, this.#stackExecution(execution)),
@@ -286,7 +286,7 @@ export class AtomicCheck {
 
   hasStoredJob(): boolean {
     const differences = this.#differencesOf(this.#action.executions.slice(this.#firstExecutionAt));
-    return [...differences.values()].some(({ doubt }) => doubt?.answers.comesLater.length);
+    return [...differences.values()].some(({ question }) => question?.answers.comesLater.length);
   }
 
   input(): AtomicInput {
@@ -305,8 +305,8 @@ export class AtomicCheck {
 
   /** Returns null for a violation. */
   #noteOf(difference: Difference): string | null {
-    const reason = this.#plan.isStrict ? (difference.doubt?.text ?? null) : noteOf(difference);
-    return reason && doubtText(difference, reason);
+    const reason = this.#plan.isStrict ? (difference.question?.text ?? null) : noteOf(difference, this.#baseline);
+    return reason && reasonText(difference, reason);
   }
 
   /** The executions after a trial may have completed its writes, and the retries of earlier executions may have added to them. */
@@ -354,7 +354,7 @@ export class AtomicCheck {
   }
 
   #keyOf(difference: Difference): string {
-    return `${comparisonKey(comparisonOf(difference, this.#baseline))} ${difference.doubt?.type}`;
+    return `${comparisonKey(comparisonOf(difference, this.#baseline))} ${difference.question?.type}`;
   }
 
   #violationOf(difference: Difference, { fromMs, toMs, isFaulted }: Execution): CheckReport {

@@ -8,11 +8,13 @@ import { isHold } from '../../../faults/model/call.ts';
 import { formatMs } from '../../../faults/model/words.ts';
 import { portVariables } from '../../../run/variables.ts';
 import { commandCaller, isEtcd } from '../../../supervisor/participant.ts';
-import { backgroundFilter } from '../../atomic/baseline.ts';
+import { backgroundOf } from '../../atomic/background.ts';
+import { isBackground } from '../../atomic/baseline.ts';
 import type { CommittedWrite } from '../../atomic/writes.ts';
 import { writesIn } from '../../atomic/writes.ts';
 import type { Profile, Trace } from '../../call-sites.ts';
 import { betweenGroups, callName, callNames, isCommit } from '../../call-sites.ts';
+import { raceRules } from '../../races/classify.ts';
 import type { PairRecord } from '../../races/compare.ts';
 import type { Periods } from '../../races/interleaving.ts';
 import { groupsOf } from '../../topology.ts';
@@ -201,9 +203,11 @@ export class Pair {
         sites.some((site) => isCommit(site) && !awaited.has(site.id)) ? windowMs : 0,
       ),
     );
-    const isBackground = backgroundFilter(this.#idle);
+    const judge = { rules: raceRules, background: backgroundOf(this.#idle) };
     const isOwn = (write: CommittedWrite): boolean =>
-      write.hasId ? results.some(({ execution }) => write.actionIds?.includes(execution.id)) : !isBackground(write);
+      write.hasId
+        ? results.some(({ execution }) => write.actionIds?.includes(execution.id))
+        : !isBackground(write, judge);
     const read = async (): Promise<readonly CommittedWrite[]> => writesIn(await this.#tracer.read()).filter(isOwn);
     let writes = await read();
     const isQuiet = async (): Promise<boolean> => {

@@ -1,0 +1,44 @@
+/** Asks the rules whether the wire can decide a difference. A difference without a question is a finding. Pure. */
+
+import type { Answer, Answers } from '../scenario/answers.ts';
+import { mergedAnswers } from '../scenario/answers.ts';
+import type { Amounts, OwnExecution } from './amounts.ts';
+import type { Baseline } from './baseline.ts';
+import { type RequestProblem, type Ruling, rulingOn } from './rules/rule.ts';
+
+/** Why a difference is a question. */
+export interface QuestionReason extends Pick<Ruling<'question'>, 'id' | 'type' | 'lenient'> {
+  /** Completes "missing orders, but". */
+  readonly text: string;
+  /** The answers that declare the difference harmless. */
+  readonly answers: Answers;
+}
+
+/** Which answer allows the writes on each side of a difference. */
+export const answerOfSide = { written: 'mayRemain', missing: 'mayLose', doubled: 'mayRepeat' } as const;
+
+export type Side = keyof typeof answerOfSide;
+
+/** Returns null unless each write on that side raises a question. */
+export function questionAbout(
+  side: Side,
+  amounts: Amounts,
+  baseline: Baseline,
+  execution: OwnExecution,
+  problem: RequestProblem | null = null,
+): QuestionReason | null {
+  const answer = answerOfSide[side];
+  const reasons: QuestionReason[] = [];
+  for (const { write } of amounts[side]) {
+    const ruling = rulingOn(baseline.rules, 'question', { write, answer, amounts, baseline, execution, problem });
+    if (ruling?.effect !== 'question') return null;
+    const { sentence: text, ...rule } = ruling;
+    const key: Answer = side === 'missing' && rule.type === 'job' ? 'comesLater' : answer;
+    reasons.push({ ...rule, text, answers: mergedAnswers({ [key]: [write.target] }) });
+  }
+  // A write that fails a scenario must not become a note beside a write that is one.
+  const severest = reasons.find(({ lenient }) => lenient === 'fails') ?? reasons[0];
+  return severest === undefined
+    ? null
+    : { ...severest, answers: mergedAnswers(...reasons.map(({ answers }) => answers)) };
+}

@@ -1,0 +1,440 @@
+/**
+ * Every rule by which the judge of writes excuses a write, asks about it, or insists on it. Within a stage, the first rule
+ * whose condition holds decides. Races use the stages `owner`, `kind` and `answer`.
+ *
+ * Each rule has an example in test/chaos/atomic/rule-examples.ts, whose verdict changes without the rule.
+ * docs/internals/design/0014-rules-of-the-judge.md gives the reasons. Pure.
+ */
+
+import {
+  hasLeftover,
+  hasLostExpiry,
+  hasUsualLastValue,
+  isJob,
+  isWorkDoneOnce,
+  mayBeUndone,
+  storedJobFor,
+  unreadCallIn,
+} from '../evidence.ts';
+import { isAfterthought, isQuantity, mayAccompany } from '../lenient.ts';
+import { isOverwrite, isSameTarget } from '../writes.ts';
+import type { Rule } from './rule.ts';
+
+const undone = 'a later write may have undone it';
+const leftover = "it lacks the action's id, so it may only accompany the request";
+
+export const ruleTable = [
+  // Whose write is it?
+  {
+    stage: 'owner',
+    id: 'background',
+    when: ({ write, background }) => background.hasWrite(write),
+    effect: 'ignore',
+    lenient: 'same',
+    sentence: 'background work',
+  },
+  {
+    stage: 'owner',
+    id: 'late-opaque',
+    // An opaque write has neither id nor value, so only its time tells it from the script of a slow timer.
+    when: ({ write, usual }) => write.verb === 'opaque' && write.isLate && !usual?.isDeferred,
+    effect: 'ignore',
+    lenient: 'same',
+    sentence: 'an unreadable call after the end of the action',
+  },
+
+  // Which kinds of writes are compared?
+  {
+    stage: 'kind',
+    id: 'accepted',
+    when: ({ write, answers }) => answers.accept.includes(write.target),
+    effect: 'ignore',
+    lenient: 'same',
+    sentence: 'accepted',
+  },
+  {
+    stage: 'kind',
+    id: 'irregular',
+    when: ({ write }) => !write.isRegular,
+    effect: 'ignore',
+    lenient: 'same',
+    sentence: 'not in every execution',
+  },
+  {
+    stage: 'kind',
+    id: 'required',
+    when: ({ write, answers }) => answers.require.includes(write.target),
+    effect: 'require',
+    lenient: 'same',
+    sentence: 'required',
+  },
+  {
+    stage: 'kind',
+    id: 'purpose',
+    when: ({ write }) => write.isPurpose,
+    effect: 'require',
+    lenient: 'same',
+    sentence: 'the action writes nothing else',
+  },
+  {
+    stage: 'kind',
+    id: 'expires',
+    when: ({ write }) => write.alwaysExpires,
+    effect: 'ignore',
+    lenient: 'same',
+    sentence: 'expires',
+  },
+  {
+    stage: 'kind',
+    id: 'only-times',
+    when: ({ write }) => write.setsOnlyTimes,
+    effect: 'ignore',
+    lenient: 'same',
+    sentence: 'it sets only times',
+  },
+  {
+    stage: 'kind',
+    id: 'constant',
+    when: ({ write }) => write.isConstant,
+    effect: 'ignore',
+    lenient: 'same',
+    sentence: 'the same in every execution',
+  },
+  {
+    stage: 'kind',
+    id: 'prepared',
+    // An insert and a delete do not cancel each other if the delete may remove the row of `prepare`.
+    when: ({ write }) => write.isPrepared && !write.isInOutbox,
+    effect: 'compare',
+    lenient: 'same',
+    sentence: 'prepare inserts into its table',
+  },
+  {
+    stage: 'kind',
+    id: 'cancelled-by-delete',
+    when: ({ write }) => write.isTemporary,
+    effect: 'ignore',
+    lenient: 'same',
+    sentence: 'a delete follows, and not in atomic.require: only leftovers count',
+  },
+  {
+    stage: 'kind',
+    id: 'forwarded',
+    when: ({ write }) => write.isForwarded,
+    effect: 'ignore',
+    lenient: 'same',
+    sentence: ({ write }) => `the writes of ${write.server} count instead`,
+  },
+
+  // Which ignored kinds count in one execution?
+  {
+    stage: 'exception',
+    id: 'lost-expiry',
+    when: ({ write, baseline, execution }) =>
+      write.exemption?.id === 'expires' && hasLostExpiry(write, baseline, execution),
+    effect: 'compare',
+    lenient: 'off',
+    sentence: "a key with the action's id is left without its expiry",
+  },
+  {
+    stage: 'exception',
+    id: 'lost-clean-up',
+    when: ({ write, baseline, execution }) =>
+      write.exemption?.id === 'cancelled-by-delete' && hasLeftover(write, baseline, execution),
+    effect: 'compare',
+    lenient: 'same',
+    sentence: 'a row remains that every execution without faults deletes',
+  },
+
+  // Which differences does an answer allow?
+  {
+    stage: 'answer',
+    id: 'answered',
+    when: ({ write, answer, answers }) => answers[answer].includes(write.target),
+    effect: 'allow',
+    lenient: 'same',
+    sentence: 'your answer allows it',
+  },
+  {
+    stage: 'answer',
+    id: 'default-session',
+    when: ({ write }) => write.role === 'session',
+    effect: 'allow',
+    lenient: 'same',
+    sentence: "it is named like a framework's sessions",
+  },
+  {
+    stage: 'answer',
+    id: 'default-read',
+    when: ({ write }) => write.role === 'read',
+    effect: 'allow',
+    lenient: 'same',
+    sentence: 'it is named like a read',
+  },
+  {
+    stage: 'answer',
+    id: 'vital-loss',
+    when: ({ write, answer }) => write.isVital === true && answer === 'mayLose',
+    effect: 'compare',
+    lenient: 'same',
+    sentence: 'the action fails if this write fails',
+  },
+  {
+    stage: 'answer',
+    id: 'vital-repetition',
+    // A ledger entry with the id is doubled. A counter of requests without the id only counts the retry.
+    when: ({ write, answer }) => write.isVital === true && answer === 'mayRepeat' && write.hasId,
+    effect: 'compare',
+    lenient: 'same',
+    sentence: "the action fails if this write fails, and it has the action's id",
+  },
+  {
+    stage: 'answer',
+    id: 'default-bookkeeping',
+    when: ({ write }) => write.role === 'bookkeeping',
+    effect: 'allow',
+    lenient: 'same',
+    sentence: 'it is named like bookkeeping',
+  },
+
+  // Which differences does a job explain?
+  {
+    stage: 'job',
+    id: 'work-done-once',
+    when: ({ write, answer, baseline, all }) =>
+      answer !== 'mayRemain' && isJob(write, baseline) && isWorkDoneOnce(write, all),
+    effect: 'allow',
+    lenient: 'same',
+    sentence: 'the job is lost or delivered twice, but its work is done once',
+  },
+  {
+    stage: 'job',
+    id: 'default-job-state',
+    when: ({ write, answer, baseline }) =>
+      answer === 'mayRepeat' &&
+      write.role === 'queue' &&
+      baseline.outboxes.some((job) => isSameTarget(job, write) && job.kind !== write.kind),
+    effect: 'allow',
+    lenient: 'same',
+    sentence: 'a job that is retried goes through its states again',
+  },
+  {
+    stage: 'job',
+    id: 'comes-later',
+    when: ({ write, answer, baseline, execution }) =>
+      answer === 'mayLose' &&
+      baseline.plan.comesLater.includes(write.target) &&
+      storedJobFor(write, baseline, execution) !== undefined,
+    effect: 'allow',
+    lenient: 'same',
+    sentence: 'it comes later, and its job is stored',
+  },
+
+  // Which differences can the wire not decide?
+  {
+    stage: 'question',
+    id: 'required-difference',
+    when: ({ write, baseline }) => baseline.plan.require.includes(write.target),
+    effect: 'finding',
+    lenient: 'off',
+    sentence: 'you require it',
+  },
+  {
+    stage: 'question',
+    id: 'inseparable-requests',
+    when: ({ problem }) => problem === 'inseparable',
+    effect: 'question',
+    type: 'requests',
+    lenient: 'fails',
+    sentence: "that may be the whole work of one request, and the command's requests cannot be told apart",
+  },
+  {
+    stage: 'question',
+    id: 'unstarted-worker',
+    when: ({ problem }) => problem === 'worker',
+    effect: 'question',
+    type: 'requests',
+    lenient: 'fails',
+    sentence: 'the command may have ended before the request that starts this work',
+  },
+  {
+    stage: 'question',
+    id: 'error-in-body',
+    when: ({ problem }) => problem === 'acknowledged',
+    effect: 'question',
+    type: 'response',
+    lenient: 'note',
+    sentence:
+      'its request got a status of success with a body that may report the error; if so, let the command stop there',
+  },
+  {
+    stage: 'question',
+    id: 'stored-job',
+    when: ({ write, answer, baseline, execution }) =>
+      answer === 'mayLose' && storedJobFor(write, baseline, execution) !== undefined,
+    effect: 'question',
+    type: 'job',
+    lenient: 'note',
+    sentence: ({ write, baseline, execution }) =>
+      `a job in ${storedJobFor(write, baseline, execution)?.target} may be left for later`,
+  },
+  {
+    stage: 'question',
+    id: 'unread-call',
+    when: ({ answer, amounts, baseline, execution }) =>
+      answer === 'mayLose' && unreadCallIn(amounts, baseline, execution) !== undefined,
+    effect: 'question',
+    type: 'opaque',
+    lenient: 'note',
+    sentence: ({ amounts, baseline, execution }) =>
+      `the relay cannot read ${unreadCallIn(amounts, baseline, execution)}`,
+  },
+  {
+    stage: 'question',
+    id: 'opaque',
+    when: ({ write }) => write.verb === 'opaque',
+    effect: 'question',
+    type: 'opaque',
+    lenient: 'note',
+    sentence: ({ write }) => `the relay cannot read ${write.target}`,
+  },
+  {
+    stage: 'question',
+    id: 'replaced',
+    when: ({ write, answer, execution }) =>
+      answer === 'mayLose' &&
+      execution.hasSucceeded &&
+      execution.novel.some((other) => isSameTarget(other, write) && other.verb !== 'delete'),
+    effect: 'question',
+    type: 'undone',
+    lenient: 'note',
+    sentence: ({ write }) => `another write to ${write.target} may replace it`,
+  },
+  {
+    stage: 'question',
+    id: 'second-job',
+    when: ({ write, answer, baseline }) =>
+      answer === 'mayRepeat' && (isJob(write, baseline) || (write.role === 'queue' && write.verb === 'insert')),
+    effect: 'question',
+    type: 'job',
+    lenient: 'note',
+    sentence: 'it may be another job, or one that the worker recognizes',
+  },
+  {
+    stage: 'question',
+    id: 'usual-last-value',
+    when: ({ write, answer, execution }) => answer === 'mayRepeat' && hasUsualLastValue(write, execution),
+    effect: 'question',
+    type: 'undone',
+    lenient: 'note',
+    sentence: 'the last value is that of an execution without faults',
+  },
+  {
+    stage: 'question',
+    id: 'own-upsert',
+    when: ({ write, answer }) =>
+      answer === 'mayRepeat' && isOverwrite(write) && write.store === 'sql' && write.verb === 'put' && write.hasId,
+    effect: 'question',
+    type: 'upsert',
+    lenient: 'note',
+    sentence: "the upsert may only have rewritten the execution's own row",
+  },
+  {
+    stage: 'question',
+    id: 'repeated-and-deleted',
+    when: ({ write, answer, baseline, execution }) =>
+      answer === 'mayRepeat' && write.isTransient && !hasLeftover(write, baseline, execution),
+    effect: 'question',
+    type: 'undone',
+    lenient: 'note',
+    sentence: undone,
+  },
+  {
+    stage: 'question',
+    id: 'compensated',
+    when: ({ write, answer, execution }) =>
+      (answer === 'mayRemain' || (answer === 'mayRepeat' && !write.isTransient)) && mayBeUndone(write, execution),
+    effect: 'question',
+    type: 'undone',
+    lenient: 'note',
+    sentence: undone,
+  },
+  {
+    stage: 'question',
+    id: 'prepared-row-kept',
+    // The execution has inserted a row and deleted one, which may be the new row instead of the one of `prepare`.
+    when: ({ write, answer, execution }) =>
+      answer === 'mayRemain' && write.isPrepared && !execution.remaining.some((left) => isSameTarget(left, write)),
+    effect: 'question',
+    type: 'undone',
+    lenient: 'note',
+    sentence: undone,
+  },
+  {
+    stage: 'question',
+    id: 'leftover-overwrite',
+    when: ({ write, answer }) => answer === 'mayRemain' && !write.hasId && isOverwrite(write),
+    effect: 'question',
+    type: 'leftover',
+    lenient: 'fails',
+    sentence: leftover,
+  },
+  {
+    stage: 'question',
+    id: 'leftover-entry',
+    // If no write of the action has the id, the action's own row lacks the id too.
+    when: ({ write, answer, baseline }) =>
+      answer === 'mayRemain' && !write.hasId && write.verb === 'insert' && baseline.writes.some(({ hasId }) => hasId),
+    effect: 'question',
+    type: 'leftover',
+    lenient: 'fails',
+    sentence: leftover,
+  },
+  {
+    stage: 'question',
+    id: 'leftover-eviction',
+    when: ({ write, answer }) =>
+      answer === 'mayRemain' && !write.hasId && write.verb === 'delete' && write.store === 'redis',
+    effect: 'question',
+    type: 'leftover',
+    lenient: 'fails',
+    sentence: leftover,
+  },
+
+  // Which differences does a scenario without `strict` only note?
+  {
+    stage: 'note',
+    id: 'doubled-quantity',
+    when: ({ question, doubled }) => question?.type === 'upsert' && doubled.some(({ write }) => isQuantity(write)),
+    effect: 'finding',
+    lenient: 'only',
+    sentence: 'an upsert that is named like a quantity is repeated with another value',
+  },
+  {
+    stage: 'note',
+    id: 'noted-question',
+    when: ({ question }) => question?.lenient === 'note',
+    effect: 'note',
+    lenient: 'only',
+    sentence: ({ question }) => question?.text ?? '',
+  },
+  {
+    stage: 'note',
+    id: 'accompanying',
+    when: ({ code, written }) => code === 'half-done' && written.every(({ write }) => mayAccompany(write)),
+    effect: 'note',
+    lenient: 'only',
+    sentence: 'what remains may only accompany the request',
+  },
+  {
+    stage: 'note',
+    id: 'afterthought',
+    when: (difference) =>
+      difference.code !== 'done-twice' && difference.missing.every(({ write }) => isAfterthought(write, difference)),
+    effect: 'note',
+    lenient: 'only',
+    sentence: 'it may be a cache or "last seen"',
+  },
+] as const satisfies readonly Rule[];
+
+export type RuleId = (typeof ruleTable)[number]['id'];

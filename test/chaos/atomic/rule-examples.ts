@@ -1,0 +1,161 @@
+/** One example for each rule of the judge: the verdict with the rule, and the verdict without it. */
+
+import type { RuleId } from '../../../src/chaos/atomic/rules/table.ts';
+import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
+import { type Call, inRequest, late, own, unread, write } from './executions.ts';
+
+export type Verdict = 'pass' | 'note' | 'question' | 'finding';
+
+export interface RuleExample {
+  /** The calls of each execution without faults. In a race, those of each control. */
+  readonly clean: readonly Call[];
+  /** Further calls of the first execution without faults. */
+  readonly once?: readonly Call[];
+  readonly idle?: readonly Call[];
+  readonly prepare?: readonly Call[];
+  readonly trial: readonly Call[];
+  readonly outcome: 'succeeded' | 'failed' | 'overlapped';
+  /** `isStrict` is true by default. */
+  readonly plan?: Partial<AtomicPlan>;
+  /** The loss of any write fails the action. */
+  readonly isVital?: true;
+  readonly hidesRequests?: true;
+  /** The requests that have got a status of success. */
+  readonly acknowledged?: readonly string[];
+  readonly verdicts: readonly [withRule: Verdict, withoutRule: Verdict];
+}
+
+const [order, item] = [own('insert', 'orders'), own('insert', 'items')];
+const [charge, refund] = [
+  own('send', 'POST /charges', { store: 'http' }),
+  own('send', 'POST /refunds', { store: 'http' }),
+];
+const log = write('insert', 'audit_log');
+const ledger = own('insert', 'ledger_log');
+const beat = write('update', 'workers', { key: 'web' });
+const script = unread();
+const funds = write('update', 'accounts', { columns: ['funds'], key: 'me' });
+const price = write('put', 'price', { store: 'redis', expires: true });
+const grant = own('put', 'access', { store: 'redis' });
+const expire = own('update', 'access', { store: 'redis', isTouch: true, expires: true });
+const [seat, unseat] = [own('insert', 'seats'), own('delete', 'seats')];
+const [push, pop] = [
+  own('insert', 'welcome', { store: 'redis' }),
+  own('delete', 'welcome', { store: 'redis' }, 'worker'),
+];
+const [invoice, receipt] = [own('insert', 'invoices', {}, 'worker'), own('insert', 'receipts', {}, 'worker')];
+const job = own('insert', 'jobs');
+const attempt = own('update', 'jobs', { isRelative: true }, 'worker');
+const done = (key: string) => own('update', 'tasks', { key, value: 'done' }, 'worker');
+const upsert =
+  (table: string, value: string): Call =>
+  (id) =>
+    own('put', table, { value: value + id })(id);
+const seen = (at: string) => write('update', 'users', { columnValues: [['at', at, true]] });
+const unanswered = unread({ label: 'insert', unchecked: [{ reason: 'outcome', what: 'a write without a response' }] });
+const lenient = { isStrict: false };
+
+/** The execution has succeeded, or has failed, with these calls. */
+const succeeded = (...trial: readonly Call[]) => ({ trial, outcome: 'succeeded' }) as const;
+const failed = (...trial: readonly Call[]) => ({ trial, outcome: 'failed' }) as const;
+const overlapped = (...trial: readonly Call[]) => ({ trial, outcome: 'overlapped' }) as const;
+
+const excuses = { verdicts: ['pass', 'finding'] } as const;
+const insists = { verdicts: ['finding', 'pass'] } as const;
+const asks = { verdicts: ['question', 'finding'] } as const;
+const notes = { plan: lenient, verdicts: ['note', 'finding'] } as const;
+
+export const ruleExamples: Readonly<Record<RuleId, RuleExample>> = {
+  background: { ...excuses, idle: [beat], clean: [order, beat], ...succeeded(order) },
+  'late-opaque': { verdicts: ['pass', 'question'], clean: [script, order], ...succeeded(script, order, late(script)) },
+
+  accepted: { ...excuses, plan: { accept: ['items'] }, clean: [order, item], ...succeeded(order) },
+  irregular: { ...excuses, clean: [order], once: [item], ...failed(item) },
+  required: { ...insists, plan: { require: ['audit_log'] }, clean: [order, log], ...succeeded(order) },
+  purpose: { ...insists, clean: [ledger], ...succeeded() },
+  expires: { ...excuses, clean: [order, price], ...succeeded(order) },
+  'only-times': {
+    ...insists,
+    // Without the rule, the update is data, and the log is no longer what the action exists for.
+    clean: [log, seen('1')],
+    ...overlapped(log, log, seen('2')),
+  },
+  constant: { ...excuses, clean: [order, write('put', 'shops', { key: 'a', value: 'a' })], ...succeeded(order) },
+  prepared: { ...insists, prepare: [seat], clean: [order, seat, unseat], ...succeeded(order) },
+  'cancelled-by-delete': { ...excuses, clean: [seat, order, unseat], ...succeeded(order) },
+  forwarded: {
+    ...excuses,
+    clean: [own('insert', 'charges', {}, 'http'), charge],
+    ...succeeded(own('insert', 'charges', {}, 'http'), charge, charge),
+  },
+
+  'lost-expiry': { ...insists, clean: [grant, expire, order], ...succeeded(grant, order) },
+  'lost-clean-up': { ...insists, clean: [order, seat, unseat], ...succeeded(order, seat) },
+
+  answered: { ...excuses, plan: { mayLose: ['items'] }, clean: [order, item], ...succeeded(order) },
+  'default-session': { ...excuses, clean: [order, write('insert', 'django_session')], ...succeeded(order) },
+  'default-read': { ...excuses, clean: [order, write('send', 'POST /search', { store: 'http' })], ...succeeded(order) },
+  'vital-loss': { ...insists, isVital: true, clean: [order, log], ...failed(order) },
+  'vital-repetition': { ...insists, isVital: true, clean: [order, ledger], ...succeeded(order, ledger, ledger) },
+  'default-bookkeeping': { ...excuses, isVital: true, clean: [order, log], ...succeeded(order, log, log) },
+
+  'work-done-once': { ...excuses, clean: [order, push, pop, invoice], ...succeeded(order, invoice) },
+  'default-job-state': { ...excuses, clean: [job, attempt, invoice], ...succeeded(job, attempt, attempt, invoice) },
+  'comes-later': {
+    verdicts: ['pass', 'question'],
+    plan: { comesLater: ['invoices', 'welcome'] },
+    clean: [order, push, pop, invoice],
+    ...succeeded(order, push),
+  },
+
+  'required-difference': {
+    verdicts: ['finding', 'question'],
+    plan: { require: ['accounts'] },
+    clean: [funds, order],
+    ...failed(funds),
+  },
+  'inseparable-requests': { ...asks, hidesRequests: true, clean: [order, item], ...failed(order) },
+  'unstarted-worker': {
+    ...asks,
+    clean: [inRequest('POST', order), inRequest('GET', invoice), inRequest('GET', receipt)],
+    ...failed(inRequest('POST', order)),
+  },
+  'error-in-body': {
+    ...asks,
+    acknowledged: ['cart'],
+    clean: [inRequest('cart', item), inRequest('checkout', order)],
+    ...failed(),
+  },
+  'stored-job': { ...asks, clean: [order, push, pop, invoice], ...succeeded(order, push) },
+  'unread-call': { ...asks, clean: [order, item], ...failed(order, unanswered) },
+  opaque: { ...asks, clean: [script, order], ...failed(script) },
+  replaced: { ...asks, clean: [order, item], ...succeeded(order, own('put', 'items')) },
+  'second-job': { ...asks, clean: [order, job], ...succeeded(order, job, job) },
+  'usual-last-value': { ...asks, clean: [order, done('a')], ...succeeded(order, done('a'), done('b')) },
+  'own-upsert': { ...asks, clean: [upsert('tokens', 'a')], ...succeeded(upsert('tokens', 'a'), upsert('tokens', 'b')) },
+  'repeated-and-deleted': {
+    ...asks,
+    prepare: [seat],
+    clean: [order, seat, unseat],
+    ...succeeded(order, seat, unseat, seat, unseat),
+  },
+  compensated: { ...asks, clean: [charge, order], ...failed(charge, refund) },
+  'prepared-row-kept': { ...asks, prepare: [seat], clean: [seat, unseat, order], ...failed(seat, unseat) },
+  'leftover-overwrite': { ...asks, clean: [funds, order], ...failed(funds) },
+  'leftover-entry': { ...asks, clean: [write('insert', 'tries'), order], ...failed(write('insert', 'tries')) },
+  'leftover-eviction': {
+    ...asks,
+    clean: [write('delete', 'page', { store: 'redis' }), order],
+    ...failed(write('delete', 'page', { store: 'redis' })),
+  },
+
+  'doubled-quantity': {
+    verdicts: ['finding', 'note'],
+    plan: lenient,
+    clean: [upsert('stock', 'a')],
+    ...succeeded(upsert('stock', 'a'), upsert('stock', 'b')),
+  },
+  'noted-question': { ...notes, clean: [charge, order], ...failed(charge, refund) },
+  accompanying: { ...notes, clean: [funds, order], ...failed(funds) },
+  afterthought: { ...notes, clean: [order, funds], ...succeeded(order) },
+};
