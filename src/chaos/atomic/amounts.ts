@@ -1,36 +1,11 @@
 /** Counts what an execution has written, lacks and has doubled, beside the baseline. Pure. */
 
-import type { Baseline, ExpectedWrite } from './baseline.ts';
+import type { Baseline } from './baseline.ts';
 import { isIncidental } from './default-answers.ts';
-import type { ExecutionRecord } from './journal.ts';
+import type { Amount, Amounts, ComparedExecution, OwnExecution } from './model.ts';
 import { rulingOn } from './rules/rule.ts';
 import type { CommittedWrite } from './writes.ts';
 import { amountOf, isOverwrite, matchedRows, remainingOf } from './writes.ts';
-
-export interface Amount {
-  readonly write: ExpectedWrite;
-  readonly amount: number;
-}
-
-export interface Amounts {
-  /** All kinds that were compared, in the order of an execution. */
-  readonly compared: readonly ExpectedWrite[];
-  readonly written: readonly Amount[];
-  readonly missing: readonly Amount[];
-  /** The amounts beyond those of the baseline. */
-  readonly doubled: readonly Amount[];
-}
-
-export interface ComparedExecution extends ExecutionRecord {
-  readonly hasSucceeded: boolean;
-}
-
-/** An execution without its background work. */
-export interface OwnExecution extends ComparedExecution {
-  readonly remaining: readonly CommittedWrite[];
-  /** The new kinds of writes, and the new states, that only the fault has brought about. */
-  readonly novel: readonly CommittedWrite[];
-}
 
 export function ownExecutionOf(baseline: Baseline, execution: ComparedExecution): OwnExecution {
   const expected = new Map(baseline.writes.map((write) => [write.kind, write]));

@@ -1,12 +1,14 @@
 /** Learns from executions without faults which writes an action must make, and which only accompany it. Pure. */
+
 import { groupBy } from '../../base/group-by.ts';
 import type { Trace } from '../call-sites.ts';
 import { mergedAnswers } from '../scenario/answers.ts';
 import type { AtomicPlan } from '../scenario/scenario.ts';
-import { type Background, backgroundOf } from './background.ts';
-import { deferredFilter, type Exemption, factsOf, type WriteFacts, withExemption, withExpiries } from './classify.ts';
+import { backgroundOf } from './background.ts';
+import { deferredFilter, factsOf, withExemption, withExpiries } from './classify.ts';
 import { isIncidental, type RoleOf, roleByName } from './default-answers.ts';
 import type { ExecutionRecord } from './journal.ts';
+import type { BaselineFacts, ExpectedWrite, WriteFacts } from './model.ts';
 import { type Rule, rulesFor, rulingOn } from './rules/rule.ts';
 import { ruleTable } from './rules/table.ts';
 import {
@@ -19,43 +21,7 @@ import {
   remainingOf,
 } from './writes.ts';
 
-/** One kind of write of the executions without faults, with the fields of its first occurrence. */
-export interface ExpectedWrite extends WriteFacts {
-  /** The least and the greatest amount in an execution. */
-  readonly min: number;
-  readonly max: number;
-  /** How many statements make it, or null if that varies. */
-  readonly statements: number | null;
-  /** An execution spreads it over several commits. */
-  readonly isSplit: boolean;
-  /** A worker makes it, or it follows the end of the action. */
-  readonly isDeferred: boolean;
-  /** It is half of a creation and a delete that cancel each other in each execution, as for a job. Its amounts ignore that. */
-  readonly isTransient: boolean;
-  /** Every execution overwrites the same keys with it. */
-  readonly isShared: boolean;
-  /** The fewest rows that it matches in an execution. */
-  readonly rowsMin: number;
-  /** The digests of its values. */
-  readonly values: ReadonlySet<string | undefined>;
-  /** Null if it is compared. */
-  readonly exemption: Exemption | null;
-}
-
-export interface Baseline {
-  /** In the order of an execution. */
-  readonly writes: readonly ExpectedWrite[];
-  /** The inserts that stand for work to be done later. Here `isDeferred` says that a worker does it. */
-  readonly outboxes: readonly ExpectedWrite[];
-  /** The kinds of all writes of the executions, including those that cancel each other. */
-  readonly kinds: ReadonlySet<string>;
-  readonly unchecked: Trace;
-  /** The writes of each request of the action's command. Null if its requests cannot be told apart. */
-  readonly requests: ReadonlyMap<string, readonly ExpectedWrite[]> | null;
-  readonly plan: AtomicPlan;
-  readonly roleOf: RoleOf;
-  readonly idle: Trace;
-  readonly background: Background;
+export interface Baseline extends BaselineFacts {
   /** Those that apply with its `plan`. */
   readonly rules: readonly Rule[];
 }

@@ -2,35 +2,9 @@
 
 import type { Answers } from '../scenario/answers.ts';
 import { isIncidental, type Role, type RoleOf } from './default-answers.ts';
-import { type Rule, type Ruling, rulingOn } from './rules/rule.ts';
+import type { Exemption, WriteFacts } from './model.ts';
+import { type Rule, rulingOn } from './rules/rule.ts';
 import type { CommittedWrite } from './writes.ts';
-
-export interface WriteFacts extends CommittedWrite {
-  /** What its name suggests. Null if a rule requires it. */
-  readonly role: Role | null;
-  /** Every execution without faults makes it. In a race, at least half of the controls do. */
-  readonly isRegular: boolean;
-  readonly alwaysExpires: boolean;
-  /** All values that it stores look like times. Only races compare the values of columns. */
-  readonly setsOnlyTimes: boolean;
-  /** Every execution stores the same value at the same key, and `prepare` does not reset it. */
-  readonly isConstant: boolean;
-  /** It changes a table into which `prepare` has inserted rows. */
-  readonly isPrepared: boolean;
-  /** Its table or key holds jobs. */
-  readonly isInOutbox: boolean;
-  /** It is an insert that a delete cancels, or that delete. The insert of a job for a worker is not temporary. */
-  readonly isTemporary: boolean;
-  /** It is a request to a process whose own writes are compared. */
-  readonly isForwarded: boolean;
-  /** The rules would excuse all writes of the action, and this is one that the action exists for. */
-  readonly isPurpose: boolean;
-  /** The action was seen to fail when the request of this write was lost. */
-  readonly isVital?: true;
-}
-
-/** The rule that leaves a kind of write out of the comparison. */
-export type Exemption = Pick<Ruling<'kind'>, 'id' | 'sentence'>;
 
 /** Returns the facts that one write shows by itself. The others are those of ordinary data. */
 export function factsOf(write: CommittedWrite, role: Role | null): WriteFacts {

@@ -1,21 +1,23 @@
 /** Compares the writes of an execution with the baseline: all are there once, or the action has failed and none remains. Pure. */
 
-import type { AtomicCode } from '../result/write-comparison.ts';
 import { mergedAnswers } from '../scenario/answers.ts';
-import type { Amount, Amounts, ComparedExecution, OwnExecution } from './amounts.ts';
 import { amountsOf, ownExecutionOf } from './amounts.ts';
-import type { Baseline, ExpectedWrite } from './baseline.ts';
-import { type Exemption, factsOf, withExemption } from './classify.ts';
-import { answerOfSide, type QuestionReason, questionAbout, type Side } from './questions.ts';
+import type { Baseline } from './baseline.ts';
+import { factsOf, withExemption } from './classify.ts';
+import type {
+  Amount,
+  Amounts,
+  ComparedExecution,
+  Difference,
+  Exemption,
+  ExpectedWrite,
+  OwnExecution,
+  QuestionReason,
+} from './model.ts';
+import { answerOfSide, questionAbout, type Side } from './questions.ts';
 import { type RequestProblem, rulingOn } from './rules/rule.ts';
 import type { CommittedWrite } from './writes.ts';
 import { amountOf } from './writes.ts';
-
-export interface Difference extends Amounts {
-  readonly code: AtomicCode;
-  /** Why the wire cannot decide it. Null for a finding. */
-  readonly question: QuestionReason | null;
-}
 
 /** Returns null if the execution is atomic, or if answers excuse all that differs. */
 export function compare(baseline: Baseline, execution: ComparedExecution): Difference | null {

@@ -1,10 +1,9 @@
 /** Looks in the writes of an execution for the evidence that the rules ask for. Pure. */
 
 import { callName } from '../call-sites.ts';
-import type { Amount, Amounts, OwnExecution } from './amounts.ts';
-import type { Baseline, ExpectedWrite } from './baseline.ts';
 import { withExpiries } from './classify.ts';
 import { isIncidental } from './default-answers.ts';
+import type { Amount, Amounts, BaselineFacts, ExpectedWrite, OwnExecution } from './model.ts';
 import type { CommittedWrite } from './writes.ts';
 import { amountOf, isOverwrite, isSameTarget, remainingOf } from './writes.ts';
 
@@ -12,7 +11,7 @@ import { amountOf, isOverwrite, isSameTarget, remainingOf } from './writes.ts';
  * Whether the execution has left a key of this pattern without its usual expiry. Only keys with the execution's id count,
  * because a shared key may still have the expiry of an earlier execution.
  */
-export function hasLostExpiry(write: ExpectedWrite, baseline: Baseline, { writes }: OwnExecution): boolean {
+export function hasLostExpiry(write: ExpectedWrite, baseline: BaselineFacts, { writes }: OwnExecution): boolean {
   const kinds = new Set(baseline.writes.flatMap(({ kind, exemption }) => (exemption?.id === 'expires' ? kind : [])));
   return remainingOf(withExpiries(writes)).some(
     (left) => kinds.has(left.kind) && left.hasId && !left.expires && isSameTarget(left, write),
@@ -20,7 +19,7 @@ export function hasLostExpiry(write: ExpectedWrite, baseline: Baseline, { writes
 }
 
 /** Whether the execution has kept something in the target of `write` that a delete cancels in the executions without faults. */
-export function hasLeftover(write: ExpectedWrite, { writes }: Baseline, { remaining }: OwnExecution): boolean {
+export function hasLeftover(write: ExpectedWrite, { writes }: BaselineFacts, { remaining }: OwnExecution): boolean {
   const creations = writes.filter(
     (other) => other.isTransient && other.verb !== 'delete' && isSameTarget(other, write),
   );
@@ -28,7 +27,7 @@ export function hasLeftover(write: ExpectedWrite, { writes }: Baseline, { remain
 }
 
 /** Whether it stores a job that is deleted when its work is done. */
-export function isJob(write: ExpectedWrite, { outboxes }: Baseline): boolean {
+export function isJob(write: ExpectedWrite, { outboxes }: BaselineFacts): boolean {
   return write.isTransient && outboxes.some(({ kind }) => kind === write.kind);
 }
 
@@ -50,7 +49,7 @@ export function hasUsualLastValue(write: ExpectedWrite, { remaining }: OwnExecut
 /** Returns an unreadable call that only this execution has made, and that may have made the missing writes. */
 export function unreadCallIn(
   { written, missing }: Amounts,
-  baseline: Baseline,
+  baseline: BaselineFacts,
   execution: OwnExecution,
 ): string | undefined {
   if (execution.isTruncated) return 'so many calls';
@@ -91,7 +90,7 @@ export function mayBeUndone(write: ExpectedWrite, { writes, novel, hasSucceeded 
 /** Returns an unfinished entry from which the application can still make the missing write. */
 export function storedJobFor(
   missing: ExpectedWrite,
-  { writes, outboxes }: Baseline,
+  { writes, outboxes }: BaselineFacts,
   execution: OwnExecution,
 ): CommittedWrite | undefined {
   // The usual job is stored, and has not reached its usual last state.

@@ -1,7 +1,7 @@
 /** Finds the execution that a late write without an id belongs to. Pure. */
 
-import type { ComparedExecution } from './amounts.ts';
-import { type Baseline, type ExpectedWrite, isBackground, isCleanup, requiredOf } from './baseline.ts';
+import { type Baseline, isBackground, isCleanup, requiredOf } from './baseline.ts';
+import type { ComparedExecution, ExpectedWrite } from './model.ts';
 import { amountOf, type CommittedWrite, contentOf, isOverwrite, remainingOf } from './writes.ts';
 
 export interface StackExecution extends ComparedExecution {

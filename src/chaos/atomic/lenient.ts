@@ -1,8 +1,7 @@
 /** The conditions of the rules that apply only in a scenario without `strict`. They guess from names and shapes. Pure. */
 
-import type { ExpectedWrite } from './baseline.ts';
-import type { Difference } from './compare.ts';
 import { snakeCase } from './default-answers.ts';
+import type { Difference, ExpectedWrite } from './model.ts';
 import { isOverwrite } from './writes.ts';
 
 const quantityName =

@@ -1,18 +1,10 @@
 /** Asks the rules whether the wire can decide a difference. A difference without a question is a finding. Pure. */
 
-import type { Answer, Answers } from '../scenario/answers.ts';
+import type { Answer } from '../scenario/answers.ts';
 import { mergedAnswers } from '../scenario/answers.ts';
-import type { Amounts, OwnExecution } from './amounts.ts';
 import type { Baseline } from './baseline.ts';
-import { type RequestProblem, type Ruling, rulingOn } from './rules/rule.ts';
-
-/** Why a difference is a question. */
-export interface QuestionReason extends Pick<Ruling<'question'>, 'id' | 'type' | 'lenient'> {
-  /** Completes "missing orders, but". */
-  readonly text: string;
-  /** The answers that declare the difference harmless. */
-  readonly answers: Answers;
-}
+import type { Amounts, OwnExecution, QuestionReason } from './model.ts';
+import { type RequestProblem, rulingOn } from './rules/rule.ts';
 
 /** Which answer allows the writes on each side of a difference. */
 export const answerOfSide = { written: 'mayRemain', missing: 'mayLose', doubled: 'mayRepeat' } as const;

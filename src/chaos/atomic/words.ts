@@ -1,4 +1,5 @@
 /** Describes baselines and differences, without any value or digest. Pure. */
+
 import { groupBy } from '../../base/group-by.ts';
 import type { Unchecked } from '../../faults/model/write.ts';
 import { sitesOf } from '../call-sites.ts';
@@ -6,10 +7,8 @@ import type { Question } from '../result/write-comparison.ts';
 import { type AtomicCode, type WriteComparison, type WriteCount, writesText } from '../result/write-comparison.ts';
 import type { Answers } from '../scenario/answers.ts';
 import { answerKeys, givenAnswers, mergedAnswers } from '../scenario/answers.ts';
-import type { Amount } from './amounts.ts';
 import { type Baseline, isCleanup, isJudged, requiredOf } from './baseline.ts';
-import type { Difference } from './compare.ts';
-import type { QuestionReason } from './questions.ts';
+import type { Amount, Difference, QuestionReason } from './model.ts';
 import { writesIn } from './writes.ts';
 
 const titles: Readonly<Record<AtomicCode, string>> = {

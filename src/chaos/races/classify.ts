@@ -1,7 +1,8 @@
 /** Decides by the rules of the judge which writes are data in a race. The planner and the comparison share it. Pure. */
 
-import { factsOf, type WriteFacts, withExemption } from '../atomic/classify.ts';
+import { factsOf, withExemption } from '../atomic/classify.ts';
 import { roleByName } from '../atomic/default-answers.ts';
+import type { WriteFacts } from '../atomic/model.ts';
 import { type Rule, rulesFor, rulingOn } from '../atomic/rules/rule.ts';
 import { ruleTable } from '../atomic/rules/table.ts';
 import type { CommittedWrite } from '../atomic/writes.ts';

@@ -2,7 +2,8 @@
 
 import { counted } from '../../base/english.ts';
 import { groupBy } from '../../base/group-by.ts';
-import { type WriteFacts, withExpiries } from '../atomic/classify.ts';
+import { withExpiries } from '../atomic/classify.ts';
+import type { WriteFacts } from '../atomic/model.ts';
 import type { Rule } from '../atomic/rules/rule.ts';
 import type { CommittedWrite } from '../atomic/writes.ts';
 import { isOverwrite, isSameTarget } from '../atomic/writes.ts';

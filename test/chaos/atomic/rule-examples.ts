@@ -46,7 +46,7 @@ const [push, pop] = [
 const [invoice, receipt] = [own('insert', 'invoices', {}, 'worker'), own('insert', 'receipts', {}, 'worker')];
 const job = own('insert', 'jobs');
 const attempt = own('update', 'jobs', { isRelative: true }, 'worker');
-const done = (key: string) => own('update', 'tasks', { key, value: 'done' }, 'worker');
+const done = (key: string) => (id: number) => own('update', 'tasks', { key: key + id, value: 'done' }, 'worker')(id);
 const upsert =
   (table: string, value: string): Call =>
   (id) =>

@@ -1,9 +1,10 @@
 /** The writes of one real search, as they are stored. Numbers stand for digests and commits. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { groupBy } from '../../../src/base/group-by.ts';
-import type { ComparedExecution } from '../../../src/chaos/atomic/amounts.ts';
 import type { ExecutionRecord } from '../../../src/chaos/atomic/journal.ts';
+import type { ComparedExecution } from '../../../src/chaos/atomic/model.ts';
 import { matchedRows } from '../../../src/chaos/atomic/writes.ts';
 import type { AtomicInput } from '../../../src/chaos/runner/actions/atomic-check.ts';
 

@@ -1,16 +1,23 @@
 /** The shape of a rule of the judge, and the lookup in a list of rules. Pure. */
 
 import type { Answer, Answers } from '../../scenario/answers.ts';
-import type { Amount, Amounts, OwnExecution } from '../amounts.ts';
 import type { Background } from '../background.ts';
-import type { Baseline, ExpectedWrite } from '../baseline.ts';
-import type { WriteFacts } from '../classify.ts';
-import type { Difference } from '../compare.ts';
+import type {
+  Amount,
+  Amounts,
+  BaselineFacts,
+  Difference,
+  ExpectedWrite,
+  LenientQuestion,
+  OwnExecution,
+  QuestionType,
+  WriteFacts,
+} from '../model.ts';
 import type { CommittedWrite } from '../writes.ts';
 
 export interface ExecutionCase {
   readonly write: ExpectedWrite;
-  readonly baseline: Baseline;
+  readonly baseline: BaselineFacts;
   readonly execution: OwnExecution;
 }
 
@@ -47,9 +54,6 @@ interface Stages {
 export type Stage = keyof Stages;
 export type CaseOf<S extends Stage> = Readonly<Stages[S]['case']>;
 
-/** Questions of one type are the same difference to the wait for repairs. */
-export type QuestionType = 'job' | 'opaque' | 'undone' | 'upsert' | 'leftover' | 'requests' | 'response';
-
 export type RuleOf<S extends Stage> = {
   readonly stage: S;
   readonly id: string;
@@ -58,7 +62,7 @@ export type RuleOf<S extends Stage> = {
    * - `same`: it applies as in a search. `off`: it does not apply. `only`: it applies nowhere else.
    * - `note`: its question is a note. `fails`: its question fails the check, unless a rule of the stage `note` applies.
    */
-  readonly lenient: S extends 'question' ? 'note' | 'fails' | 'off' : 'same' | 'off' | 'only';
+  readonly lenient: S extends 'question' ? LenientQuestion : 'same' | 'off' | 'only';
   readonly effect: Stages[S]['effect'];
   /** The reason, as users read it. That of a question completes "missing orders, but". */
   readonly sentence: string | ((subject: CaseOf<S>) => string);

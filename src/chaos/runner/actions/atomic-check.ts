@@ -1,10 +1,11 @@
 /** The check `atomic` of one action on one stack: waits for the writes of its executions, and reports how they differ. */
 
 import { type Baseline, baselineOf, requiredOf, withVital } from '../../atomic/baseline.ts';
-import { compare, type Difference, defaultsUsed, noteOf } from '../../atomic/compare.ts';
+import { compare, defaultsUsed, noteOf } from '../../atomic/compare.ts';
 import type { ExecutionRecord } from '../../atomic/journal.ts';
 import { reassignLateWrites, type StackExecution } from '../../atomic/late-writes.ts';
 import { mayBeCache } from '../../atomic/lenient.ts';
+import type { Difference } from '../../atomic/model.ts';
 import {
   comparisonOf,
   defaultsLine,
