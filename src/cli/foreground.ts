@@ -8,7 +8,7 @@ import { launch } from '../base/launch/handover.ts';
 import { ignoring } from '../base/launch/ignoring.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { defaultGraceMs } from '../run/options.ts';
-import { GroupStop } from '../supervisor/process/stop-group.ts';
+import { GroupStop, ignoredStopEvents } from '../supervisor/process/stop-group.ts';
 import { complain } from './complain.ts';
 import { signalCode } from './exit-codes.ts';
 
@@ -63,7 +63,7 @@ function stopTree(pid: number, waitMs: number): GroupStop {
   const grace = setTimeout(() => stop.expire(), waitMs).unref();
   const stop: GroupStop = new GroupStop(
     { pid, scope: 'tree', signal: 'SIGTERM', settings: { signalChildren: false, signalForeground: true } },
-    { onTurn: () => grace.refresh(), onOverdue() {}, onStuck() {} },
+    { ...ignoredStopEvents, onTurn: () => grace.refresh() },
   );
   return stop;
 }

@@ -10,6 +10,7 @@ import { HistoryReader } from '../supervisor/history/reader.ts';
 import { isEtcd, type Observation } from '../supervisor/observe/model.ts';
 import { lastLines } from '../supervisor/output/last-lines.ts';
 import { describeExit, type Exit } from '../supervisor/process/machine.ts';
+import type { SupervisedProcess } from '../supervisor/process/process.ts';
 
 /** All failed processes share this many lines. */
 const linesMax = 12;
@@ -51,6 +52,14 @@ export function lastWords(
   });
   if (failures.size > shown.length) lines.push(`clusterctl: ${failures.size - shown.length} more have failed`);
   return plainText(lines.map((line) => `${line}\n`).join(''));
+}
+
+/** Names the processes that the stop of the run had to kill, or that needed another signal. */
+export function stopTroubles(processes: readonly SupervisedProcess[]): string {
+  const lines = processes.flatMap(({ spec, grace }) =>
+    grace.trouble === null ? [] : `clusterctl: ${spec.name}: ${grace.trouble}\n`,
+  );
+  return plainText(lines.join(''));
 }
 
 function causeOf(history: string, name: string, sinceMs: number, count: number): string[] {

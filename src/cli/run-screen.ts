@@ -19,7 +19,7 @@ import { nearby, wordsNaming } from './control-target.ts';
 import { actOn } from './dashboard-actions.ts';
 import { RunLoad } from './dashboard-load.ts';
 import type { DashboardSettings } from './dashboard-settings.ts';
-import { lastWords, watchFailures } from './last-words.ts';
+import { lastWords, stopTroubles, watchFailures } from './last-words.ts';
 
 /** How many lines of the log are left on the screen if the dashboard closes unexpectedly. */
 const linesLeft = 10;
@@ -172,7 +172,8 @@ function closingOutputOf(run: Run, logs: string | null): ClosingOutput {
     needsLines: () => (failures.size === 0 ? areDone() : run.history === null),
     text() {
       const observation = run.observer.observation();
-      return lastWords(failures, run.history, observation) + summaryOf(observation, logs);
+      const troubles = stopTroubles(run.supervisor.processes);
+      return lastWords(failures, run.history, observation) + troubles + summaryOf(observation, logs);
     },
   };
 }

@@ -338,6 +338,9 @@ async function nameIfSlow(process: SupervisedProcess): Promise<void> {
   await process.until(() => !process.queued);
   const { graceMs, stop } = process.spec;
   if (graceMs <= slowAfterMs || (await process.until(() => process.isDown, slowAfterMs))) return;
+  if (process.group?.isStopShortened === true) return;
   const after = `${slowAfterMs / 1000} s after its stop ${stop ? 'command' : 'signal'}`;
-  process.note(`still running ${after}: killed in ${(graceMs - slowAfterMs) / 1000} s, or by Ctrl-C`);
+  // The time of SIGKILL is not known yet, because wrappers and traps get grace periods of their own.
+  const remaining = Math.round(process.grace.remainingMs / 1000);
+  process.note(`still running ${after}: its grace period ends in ${remaining} s; Ctrl-C kills it now`);
 }

@@ -3,6 +3,7 @@ import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, existsSync, readdirSync } from 'node:fs';
 import { connect } from 'node:net';
+import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
@@ -53,7 +54,11 @@ for (const [row, { name, way, system }] of cases.entries())
     skip(!hasServers, 'needs postgresql, nginx-light, gunicorn and celery');
     const entries = Object.entries(commands).map(([entry, command], column) => [
       entry,
-      { command: forms[(row + column) % forms.length]?.(command), dependsOn: entry === 'db' ? ['init'] : [] },
+      {
+        command: forms[(row + column) % forms.length]?.(command),
+        grace: '2m',
+        dependsOn: entry === 'db' ? ['init'] : [],
+      },
     ]);
     const init = { command: `[ -d data ] || ${asUser} ${postgres}/initdb -N -U app -A trust data`, ready: 'finished' };
     const run = new StoppedRun(
@@ -88,3 +93,36 @@ for (const [row, { name, way, system }] of cases.entries())
     await run.until(() => run.screen.includes('database system is shut down'));
     await stopped;
   });
+
+/** Each listens on the socket `server.sock`. Resque is missing, because Debian does not package it. */
+const listeningServers = {
+  nginx: 'nginx -p . -e nginx.log -c silent.conf',
+  gunicorn: 'gunicorn -b unix:server.sock work:web',
+  unicorn: 'unicorn -l ./server.sock',
+  'php-fpm8.2': 'php-fpm8.2 -R -F -p . -y fpm.conf',
+  uwsgi: 'uwsgi --plugin python3 --master --http-socket server.sock --socket-timeout 600 --module work:web',
+  mariadbd: `mkdir -p data && mariadbd --no-defaults --user=${userInfo().username} --datadir=$PWD/data --socket=$PWD/server.sock --skip-networking --skip-grant-tables --innodb-log-file-size=8M`,
+  erl: `erl -noshell -eval 'spawn(fun() -> gen_tcp:listen(0, [{ifaddr, {local, "server.sock"}}]), timer:sleep(infinity) end).'`,
+};
+const configurations = {
+  'silent.conf': 'daemon off; pid nginx.pid; events {} http { access_log off; server { listen unix:server.sock; } }',
+  'config.ru': 'run ->(_) { [200, {}, []] }',
+  'fpm.conf':
+    '[global]\nerror_log=fpm.log\nprocess_control_timeout=600\n[www]\nlisten=server.sock\npm=static\npm.max_children=1\n',
+};
+
+it.for(Object.entries(listeningServers))(
+  'Ctrl-C stops %s without SIGKILL, although a connection is open',
+  async ([program, command], { skip }) => {
+    skip(spawnSync('which', [program]).status !== 0, `needs ${program}`);
+    const way = ways['Ctrl-C'] ?? expect.unreachable();
+    const run = new StoppedRun(way, { server: { command } }, { ...files, ...configurations });
+    await run.until(() => existsSync(join(run.cwd, 'server.sock')));
+    const connection = connect(join(run.cwd, 'server.sock')).on('error', () => {});
+    onTestFinished(() => void connection.destroy());
+    await once(connection, 'connect');
+    await way.stop(run);
+    await run.until(() => /server.*\| .*(?:exited with code|terminated by)/.test(run.screen));
+    expect(run.screen).not.toContain('SIGKILL');
+  },
+);

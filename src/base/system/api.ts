@@ -27,6 +27,8 @@ export interface System {
    * it, or null if that is impossible, as it always is on macOS.
    */
   holdPipe(pid: number, descriptor: number): (() => void) | null;
+  /** Whether a process, or a child that it has reaped, has ever written to any descriptor. Null if the system does not tell. */
+  hasWritten(pid: number): boolean | null;
   /** Returns the paths that these processes have open for writing. On macOS this blocks while `lsof` runs. */
   writableFiles(pids: readonly number[]): readonly string[];
   /** Kills a process and its descendants, including those in other sessions. Never rejects. */

@@ -48,6 +48,10 @@ export const linux: System = {
   openFile,
   openFiles: () => ({ target: openFile, pipes: pipesOf }),
   holdPipe,
+  hasWritten(pid) {
+    const [, bytes] = /^wchar: (\d+)$/m.exec(readProc(`${pid}/io`) ?? '') ?? [];
+    return bytes === undefined ? null : bytes !== '0';
+  },
   writableFiles: (pids) => pids.flatMap(writableFilesOf),
   killTree,
   searchScript,

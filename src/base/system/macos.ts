@@ -58,6 +58,7 @@ export const macos: System = {
   openFile: () => '',
   openFiles: (pids) => parseLsofFiles(outputOf(lsof, ['-nPw', '-a', '-p', pids.join(), '-d', '0-255', '-Fpfatdin'])),
   holdPipe: () => null,
+  hasWritten: () => null,
   writableFiles,
   killTree,
   searchScript,

@@ -18,9 +18,10 @@ import { startOnTerminal, type TerminalLeader } from './on-terminal.ts';
 import { partsOf, type RunningInstance, sharedTable } from './parts.ts';
 import type { Pipes } from './pipes.ts';
 import { groupExists, type Leftovers, outputsOf, type ProcessScan, tagVariable } from './scan.ts';
-import { type StopSettings, stopMethod } from './servers.ts';
+import { fallbackOf, type StopSettings, stopMethod } from './servers.ts';
 import type { ProcessSpec } from './spec.ts';
-import { GroupStop, type StopEvents } from './stop-group.ts';
+import { DaemonStop } from './stop-daemon.ts';
+import { GroupStop, ignoredStopEvents, type StopEvents } from './stop-group.ts';
 
 /** The explanation of the system error E2BIG. */
 const tooLong =
@@ -103,7 +104,9 @@ export class ProcessGroup {
   #isGone = false;
   /** Null until `stop` is called. */
   #stop: GroupStop | null = null;
-  stopEvents: StopEvents = { onTurn() {}, onOverdue() {}, onStuck() {} };
+  /** Null unless a daemon outside the group is stopping, and has a fallback signal. */
+  #daemonStop: DaemonStop | null = null;
+  stopEvents: StopEvents = ignoredStopEvents;
 
   constructor(
     leader: GroupLeader,
@@ -127,6 +130,7 @@ export class ProcessGroup {
   /** Treats this process as a part of the group, or no longer with null. */
   follow(daemon: number | null): void {
     this.#daemon = daemon;
+    if (daemon === null) this.#daemonStop?.close('exited');
   }
 
   /** Returns true at the first call that finds no member. Call this often while a daemon outlives the leader. */
@@ -199,6 +203,7 @@ export class ProcessGroup {
   /** Calls `listener` when the leader has exited. During a stop, it also waits for the programs behind the leader. */
   onExit(listener: (exit: Exit) => void): void {
     this.leader.once('exit', (code, signal) => {
+      this.#stop?.wake();
       if (this.#stop === null) listener({ code, signal });
       else
         void this.#stop.done.then(() =>
@@ -216,14 +221,23 @@ export class ProcessGroup {
     this.resume();
     if (!this.#isGone)
       this.#stop ??= new GroupStop({ pid: this.id, scope: 'group', signal, settings }, this.stopEvents);
-    if (this.#daemon === null) return;
-    const method = stopMethod(nameOf(this.#daemon), settings);
+    const pid = this.#outsideDaemon();
+    if (pid === null) return;
+    const name = nameOf(pid);
+    const method = stopMethod(name, settings);
+    const fallback = fallbackOf(name, method.signal ?? signal, signal, settings);
+    if (fallback !== null) this.#daemonStop ??= new DaemonStop({ pid, name }, fallback, this.stopEvents);
     this.#sendToDaemon(method.signal ?? signal, method.signalChildren);
+  }
+
+  /** True if a web server gets its fast shutdown before the end of its grace period. */
+  get isStopShortened(): boolean {
+    return this.#stop?.isShortened === true || this.#daemonStop?.isShortened === true;
   }
 
   /** Ends the current grace period. Returns true if a stop is in progress, which then raises one of `stopEvents`. */
   expireGrace(): boolean {
-    return this.#stop?.expire() ?? false;
+    return [this.#stop?.expire(), this.#daemonStop?.expire()].includes(true);
   }
 
   /** Returns the processes that may still run: the daemon, the members of the group, and strays. */
@@ -236,8 +250,11 @@ export class ProcessGroup {
   /** Sends a signal to all processes of the group at once. */
   signal(signal: Signal): void {
     this.#send(signal);
-    if (signal === 'SIGKILL') this.#stop?.signal(signal);
-    if (signal === 'SIGKILL') for (const pid of this.#livingOutsiders()) trySignal(pid, signal);
+    if (signal === 'SIGKILL') {
+      this.#stop?.signal(signal);
+      this.#daemonStop?.close('killed');
+      for (const pid of this.#livingOutsiders()) trySignal(pid, signal);
+    }
     this.resume(); // a suspended process reacts to no signal but SIGKILL
   }
 
@@ -252,9 +269,14 @@ export class ProcessGroup {
   }
 
   #sendToDaemon(signal: NodeJS.Signals, signalChildren = true): void {
+    const daemon = this.#outsideDaemon();
+    if (daemon !== null) trySignal(signalChildren && groupExists(daemon) ? -daemon : daemon, signal);
+  }
+
+  /** Returns the daemon, unless a signal to the group reaches it. */
+  #outsideDaemon(): number | null {
     const daemon = this.#daemon;
-    if (daemon !== null && daemon !== this.id && system.status(daemon)?.groupId !== this.id)
-      trySignal(signalChildren && groupExists(daemon) ? -daemon : daemon, signal);
+    return daemon !== null && daemon !== this.id && system.status(daemon)?.groupId !== this.id ? daemon : null;
   }
 
   signalStrays(signal: Signal): void {

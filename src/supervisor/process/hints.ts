@@ -5,7 +5,6 @@ import { system } from '../../base/system/system.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import { checkedAddresses } from '../ready/checked-addresses.ts';
 import type { ProcessGroup } from './group.ts';
-import { nameOf } from './inspect.ts';
 import { runsBufferedPython } from './interpreter.ts';
 import type { ProcessSpec } from './spec.ts';
 
@@ -99,17 +98,4 @@ export class Hints {
 /** Resolves to true after this time, or to false when `signal` aborts. */
 function elapses(ms: number, signal: AbortSignal): Promise<boolean> {
   return sleep(ms, true, { signal, ref: false }).catch(() => false);
-}
-
-const overdueNamesMax = 3;
-
-/** Names the processes that have outlived their grace period, and the settings that help. Null if all have exited. */
-export function overdueHint(pids: readonly number[]): string | null {
-  const names = pids.flatMap((pid) => {
-    const name = nameOf(pid);
-    return name === '' ? [] : `${name} (pid ${pid})`;
-  });
-  if (names.length === 0) return null;
-  const more = names.length > overdueNamesMax ? ` and ${names.length - overdueNamesMax} more` : '';
-  return `${names.slice(0, overdueNamesMax).join(', ')}${more} held up the stop: set stopSignal, signalChildren or grace in clusterctl.yaml`;
 }

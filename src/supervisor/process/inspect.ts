@@ -13,6 +13,8 @@ import { type GroupProcess, shellCommand } from './stop-tree.ts';
 
 /** Where bash, dash and zsh keep their script open. */
 const scriptDescriptors = [255, 10, 11];
+/** Where a program has the first files that it has opened itself. */
+const firstDescriptors = [3, 4, 5, 6, 7, 8, 9];
 const scriptBytesMax = 256 * 1024;
 
 let snapshot: ProgramTable | null = null;
@@ -57,6 +59,13 @@ export function inspect(pids: readonly number[], signal: Signal): readonly Group
     const pipes = files?.pipes(pid) ?? [];
     const fileOf = (descriptor: number) =>
       pipes.find((end) => end.descriptor === descriptor)?.pipe ?? files?.target(pid, descriptor) ?? '';
+    const handlers = {
+      catches: catches(constants.signals[signal]),
+      ignores: ignores(constants.signals[signal]),
+      catchesSigterm: catches(constants.signals.SIGTERM),
+    };
+    // A background job ignores SIGINT, and gets SIGTERM instead.
+    const outlivesSignal = handlers.catches || handlers.catchesSigterm || (handlers.ignores && signal !== 'SIGINT');
     return {
       pid,
       parentId: status.parentId,
@@ -64,15 +73,22 @@ export function inspect(pids: readonly number[], signal: Signal): readonly Group
       command,
       name: programName(command, isFile),
       script: scriptOf(command, fileOf),
-      catches: catches(constants.signals[signal]),
-      ignores: ignores(constants.signals[signal]),
-      catchesSigterm: catches(constants.signals.SIGTERM),
+      ...handlers,
+      isSilent: outlivesSignal !== true && fileOf(1).startsWith('pipe:') && hasNoOutput(pid, fileOf),
       stdin: fileOf(0),
       stdout: fileOf(1),
       stderr: fileOf(2),
       pipes,
     };
   });
+}
+
+/** macOS does not count what a process writes. There, a process has no output if its only input is /dev/null. */
+function hasNoOutput(pid: number, fileOf: (descriptor: number) => string): boolean {
+  const hasWritten = system.hasWritten(pid);
+  if (hasWritten !== null) return !hasWritten;
+  const [first, ...others] = firstDescriptors.map(fileOf);
+  return first === '/dev/null' && !others.some((file) => file.startsWith('/') || file.startsWith('pipe:'));
 }
 
 /** Returns the command string of a shell, or its script with the sourced files that are found from the script's folder. */

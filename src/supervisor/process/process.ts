@@ -10,8 +10,9 @@ import { reusesContainer } from '../ready/container-command.ts';
 import { findPriorListeners, type PriorListener, type PriorServers } from '../ready/prior-listeners.ts';
 import { Readiness } from '../ready/readiness.ts';
 import { Daemon } from './daemon.ts';
+import { GracePeriod } from './grace-period.ts';
 import { type ProcessGroup, type Streams, startGroup, taggedEnvironment } from './group.ts';
-import { Hints, overdueHint } from './hints.ts';
+import { Hints } from './hints.ts';
 import { InProcessGroup } from './in-process-group.ts';
 import { describeExit, type Effect, type Exit, type Input, idle, type Signal, type State, step } from './machine.ts';
 import { needsPipes, type PipePool } from './pipes.ts';
@@ -68,7 +69,7 @@ export class SupervisedProcess {
   #led: ProcessGroup | null = null;
   /** Null unless the newest instance has a stop command or a pid file. */
   #daemon: Daemon | null = null;
-  #grace: NodeJS.Timeout | null = null;
+  readonly #grace: GracePeriod;
   readonly #inputs: Input[] = [];
   #stepping = false;
   #draining = 0;
@@ -108,6 +109,7 @@ export class SupervisedProcess {
     this.#events = events;
     this.#readiness = new Readiness(log, () => this.#changed());
     this.#hints = new Hints(log);
+    this.#grace = new GracePeriod(log);
     this.#restarts = new Restarts(log);
   }
 
@@ -146,6 +148,10 @@ export class SupervisedProcess {
   /** How to fix a likely mistake in its setup, or null. */
   get hint(): string | null {
     return this.#hints.latest;
+  }
+
+  get grace(): Pick<GracePeriod, 'trouble' | 'remainingMs'> {
+    return this.#grace;
   }
 
   /** True if it runs and has been ready, but its check fails now. */
@@ -255,6 +261,7 @@ export class SupervisedProcess {
 
   kill(): void {
     this.wish = null;
+    this.#grace.cutShort();
     this.#feed({ type: 'kill' });
   }
 
@@ -334,16 +341,13 @@ export class SupervisedProcess {
         else this.#daemon.end(effect.signal);
         return;
       case 'armGrace':
-        clearTimeout(this.#grace ?? undefined);
-        this.#grace = setTimeout(() => this.#graceElapsed(), this.#spec.graceMs);
+        this.#grace.begin(this.#spec.graceMs, () => this.#graceElapsed());
         return;
       case 'armLast':
-        clearTimeout(this.#grace ?? undefined);
-        this.#grace = setTimeout(() => this.#feed({ type: 'graceElapsed' }), this.#lastMs);
+        this.#grace.begin(this.#lastMs, () => this.#feed({ type: 'graceElapsed' }));
         return;
       case 'disarmGrace':
-        clearTimeout(this.#grace ?? undefined);
-        this.#grace = null;
+        this.#grace.cancel();
         return;
       case 'armDelay':
         this.#delay = setTimeout(() => this.#feed({ type: 'delayElapsed' }), effect.delayMs);
@@ -420,6 +424,7 @@ export class SupervisedProcess {
     this.#starts++;
     this.#told = false;
     this.#leftBehind = false;
+    this.#grace.forget();
     this.#startedAt = new Date();
     const { greeting, cwd, ready, inProcess } = this.#spec;
     for (const line of greeting) this.#log.note(line, { type: 'starting' });
@@ -434,7 +439,9 @@ export class SupervisedProcess {
     this.#group = group;
     this.#led = group;
     group.stopEvents = {
-      onTurn: () => this.#led === group && this.#grace?.refresh(),
+      onTurn: () => this.#led === group && this.#grace.restart(),
+      onFallback: (program, fallback) => this.#grace.noteFallback(program, fallback),
+      onEndedByFallback: (program, fallback) => this.#grace.noteEndedByFallback(program, fallback),
       onOverdue: (pids) => this.#noteOverdue(pids),
       onStuck: () => this.#led === group && this.#feed({ type: 'graceElapsed' }),
     };
@@ -467,8 +474,8 @@ export class SupervisedProcess {
   }
 
   #leaderOver(exit: Exit): void {
-    this.#led = null;
     this.#daemon?.close();
+    this.#led = null;
     this.#readiness.end();
     // Processes that the leader leaves behind must not stay suspended, or they would miss the stop signal.
     this.#group?.resume();
@@ -495,9 +502,7 @@ export class SupervisedProcess {
   }
 
   #noteOverdue(pids: readonly number[]): void {
-    const killing = `still running after ${this.#spec.graceMs / 1000} s: killing ${this.#group?.describe()}`;
-    const hint = overdueHint(pids);
-    this.#log.note(hint === null ? killing : `${killing}; ${hint}`);
+    this.#grace.noteKill(this.#group?.describe() ?? 'it', pids);
   }
 
   #abandoned(): void {

@@ -5,7 +5,7 @@ import { system } from '../../base/system/system.ts';
 import { isAlive, trySignal } from './alive.ts';
 import { groupMembers, inspect, sharedPrograms, treeMembers } from './inspect.ts';
 import type { Signal } from './machine.ts';
-import type { StopSettings } from './servers.ts';
+import type { Fallback, StopSettings } from './servers.ts';
 import { planStop, type StopStep } from './stop-plan.ts';
 import { StopProgress } from './stop-progress.ts';
 
@@ -23,31 +23,48 @@ export interface StopRequest {
   readonly settings: StopSettings;
 }
 
+export type StoppedProgram = Pick<StopStep, 'pid' | 'name'>;
+
 export interface StopEvents {
   /** The turn of a process has come. Restart the grace period, and call `expire` when it is over. */
   onTurn(): void;
+  /** This program has outlived its stop signal, and gets its fallback signal now. */
+  onFallback(program: StoppedProgram, fallback: Fallback): void;
+  /** It had outlived its grace period, and has exited after its fallback signal. */
+  onEndedByFallback(program: StoppedProgram, fallback: Fallback): void;
   /** Every process has had its grace period, and these still run. Called at most once, and only for a `group`. */
   onOverdue(pids: readonly number[]): void;
   /** Follows `onOverdue` once no trap is left to run: kill the group. */
   onStuck(): void;
 }
 
+export const ignoredStopEvents: StopEvents = {
+  onTurn() {},
+  onFallback() {},
+  onEndedByFallback() {},
+  onOverdue() {},
+  onStuck() {},
+};
+
 /** Groups that stop together share this listing, which runs `ps` on macOS. */
 let pendingTable: Promise<EnvironmentTable> | null = null;
 
 export class GroupStop {
-  /** Resolves when the programs and their wrappers have exited or were killed, or at once for a single process. */
+  /** Resolves when the programs and their wrappers have exited or were killed, or at once for a single process without a fallback signal. */
   readonly done: Promise<void>;
   readonly #request: StopRequest;
   readonly #events: StopEvents;
   readonly #steps: readonly StopStep[];
   readonly #progress: StopProgress;
-  readonly #killed = new AbortController();
   readonly #suspended = new Set<number>();
   /** The functions that close the pipes held for each pid. */
   readonly #heldPipes = new Map<number, readonly (() => void)[]>();
   /** False if all processes get the same signal at once. */
   readonly #isOrdered: boolean;
+  /** The leader is the only process, so the process table is not needed. */
+  readonly #isLone: boolean;
+  /** Ends the pause of the current poll. */
+  #pause = new AbortController();
   /** Null before the first poll, and if the system does not tell. */
   #table: EnvironmentTable | null = null;
   #delayMs = pollMs.min;
@@ -55,6 +72,7 @@ export class GroupStop {
   #isOverdue = false;
   #hasSignalledUnlisted = false;
   #isDone = false;
+  #isKilled = false;
 
   /** Sends the first signals before it returns. */
   constructor(request: StopRequest, events: StopEvents) {
@@ -63,13 +81,26 @@ export class GroupStop {
     const processes = inspect(scope === 'group' ? groupMembers(pid) : treeMembers(pid, all), signal);
     this.#request = request;
     this.#events = events;
-    this.#steps = planStop(processes, all.get(pid)?.groupId ?? pid, signal, settings).map((step) => this.#hold(step));
-    this.#isOrdered = this.#steps.some(
-      (step) => scope === 'tree' || step.signal !== signal || step.after.length + step.wraps.length + step.holdMs > 0,
-    );
-    this.#progress = new StopProgress(this.#isOrdered || processes.length > 1 ? this.#steps : [], {
+    this.#steps = planStop(processes, all.get(pid)?.groupId ?? pid, signal, settings)
+      .map((step) => this.#hold(step))
+      // Whoever stops a tree decides alone how long its programs may take.
+      .map((step) => (scope === 'tree' ? { ...step, fallback: null } : step));
+    const mustWait = ({ after, wraps, holdMs }: StopStep) => after.length > 0 || wraps.length > 0 || holdMs > 0;
+    // One signal to the whole group is enough, unless a process must wait or needs another signal.
+    this.#isOrdered = this.#steps.some((step) => scope === 'tree' || step.signal !== signal || mustWait(step));
+    this.#isLone = !this.#isOrdered && processes.length <= 1;
+    const isFollowed = !this.#isLone || this.#steps.some(({ fallback }) => fallback !== null);
+    this.#progress = new StopProgress(isFollowed ? this.#steps : [], {
       suspend: (step) => this.#suspend(step),
       signal: (step, sent) => this.#signal(step, sent),
+      fallBack: (step, fallback, workers) => {
+        if (step.isAwaited) events.onFallback(step, fallback);
+        for (const { pid } of [step, ...workers]) trySignal(pid, fallback.signal);
+        this.#delayMs = pollMs.min;
+      },
+      onEndedByFallback: (step) => {
+        if (step.isAwaited && step.fallback !== null) events.onEndedByFallback(step, step.fallback);
+      },
       onTurn: () => {
         this.#isExpired = false;
         events.onTurn();
@@ -87,6 +118,16 @@ export class GroupStop {
     return this.#isOverdue;
   }
 
+  /** True if a web server gets its fast shutdown before the end of its grace period. */
+  get isShortened(): boolean {
+    return this.#steps.some(({ fallback }) => fallback !== null && fallback.afterMs !== null);
+  }
+
+  /** Polls at once. Call this when a process has exited. */
+  wake(): void {
+    this.#pause.abort();
+  }
+
   /** Ends the current grace period. Returns false if the stop is done; otherwise an event follows. */
   expire(): boolean {
     this.#isExpired = true;
@@ -97,7 +138,8 @@ export class GroupStop {
   /** Sends a further signal at once, which skips workers unless it is SIGKILL. Returns false if the stop is done. */
   signal(signal: NodeJS.Signals): boolean {
     if (this.#isDone) return false;
-    if (signal === 'SIGKILL') this.#killed.abort();
+    this.#isKilled ||= signal === 'SIGKILL';
+    this.wake();
     for (const step of this.#steps)
       if (this.#isRunning(step) && (signal === 'SIGKILL' || !step.isWorker)) trySignal(step.pid, signal);
     return true;
@@ -132,14 +174,16 @@ export class GroupStop {
 
   /** Waits, and reads the process table. Resolves to false if the processes have been killed. */
   async #poll(): Promise<boolean> {
-    await pause(this.#delayMs, this.#killed.signal);
+    await pause(this.#delayMs, this.#pause.signal);
+    if (this.#pause.signal.aborted) this.#pause = new AbortController();
     this.#delayMs = Math.min(2 * this.#delayMs, pollMs.max);
+    if (this.#isLone) return !this.#isKilled;
     pendingTable ??= system.environments().finally(() => {
       pendingTable = null;
     });
     const table = await pendingTable;
     this.#table = table.status(process.pid) === null ? null : table;
-    return !this.#killed.signal.aborted;
+    return !this.#isKilled;
   }
 
   /** This needs the process table: the child of a suspended wrapper stays a zombie, which `isAlive` misses on macOS. */

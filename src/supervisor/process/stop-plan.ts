@@ -5,7 +5,7 @@
  * time, or exits and hangs up the terminal. The reader of a pipeline exits and breaks the program's output.
  */
 import type { Signal } from './machine.ts';
-import { type StopSettings, serverSignals, stopMethod } from './servers.ts';
+import { type Fallback, fallbackOf, type StopSettings, servers, stopMethod } from './servers.ts';
 import type { Traps } from './shell-traps.ts';
 import {
   type GroupProcess,
@@ -20,15 +20,17 @@ import {
   withAncestors,
 } from './stop-tree.ts';
 
-/** How long a reader may take to finish its input: any reader, and a shell that only collects a `$(…)`. */
-const drainMs = { reader: 2_000, substitution: 100 };
+/** How long a reader may take to finish its input: any reader, and a shell that only collects a `$(…)` or has no input. */
+const drainMs = { reader: 2_000, brief: 100 };
 /** How long a trap may take to forward the signal. */
 const forwardMs = 200;
 
-export interface StopStep extends Pick<TreeNode, 'pid' | 'groupId' | 'role'> {
+export interface StopStep extends Pick<TreeNode, 'pid' | 'groupId' | 'role' | 'name'> {
   readonly ancestors: readonly number[];
   readonly trap: Traps['condition'];
   readonly signal: Signal;
+  /** Null for a wrapper, which gets SIGTERM by rules of its own. */
+  readonly fallback: Fallback | null;
   readonly signalChildren: boolean;
   /** The step begins when these processes have exited. */
   readonly after: readonly number[];
@@ -82,37 +84,43 @@ export function planStop(
     (signal === 'SIGINT' && !settings.stopSignal && !node.ignores && scriptsAbove(node).some(forwardsAtOnce)) ||
     // bash discards SIGINT if its child has exited normally.
     (node.role === 'wrapper' && node.traps.condition === 'other');
-  const awaited = nodes.filter((node) => getsSigterm(node) || serverSignals.has(node.name) || respondsTo(node, signal));
+  const awaited = nodes.filter((node) => getsSigterm(node) || servers.has(node.name) || respondsTo(node, signal));
   const readers = new Map(nodes.map((node) => [node, readersOf(node, nodes)]));
   const feeds = (writer: TreeNode, reader: TreeNode) =>
     readers.get(writer)?.has(reader) === true && readers.get(reader)?.has(writer) === false;
   const writersOf = (node: TreeNode) => awaited.filter((writer) => feeds(writer, node) && mainOf(writer) !== node);
   const foreground = awaited.filter(
-    (node) => node.role !== 'wrapper' && !jobs.includes(node) && writersOf(node).length === 0,
+    (node) => node.role !== 'wrapper' && !jobs.includes(node) && writersOf(node).every(({ isSilent }) => isSilent),
   );
 
   return nodes.map((node) => {
     const { pid, role, traps } = node;
     const main = mainOf(node);
     const method = stopMethod(node.name, settings);
-    const writers = writersOf(node);
+    const sources = writersOf(node);
+    const heldDescriptors = heldInputs(node, sources);
+    // A silent writer only keeps the input of a server open, so there is no output to wait for.
+    const writers = sources.filter(({ isSilent }) => !isSilent || heldDescriptors.length > 0);
     const isLast = role !== 'wrapper' && jobs.includes(node) && writers.length === 0;
     const below = awaited.filter(({ ancestors }) => ancestors.includes(node));
-    const heldDescriptors = heldInputs(node, writers);
     const isSubstitution = heldDescriptors.length > 0 && !heldDescriptors.includes(0);
+    const isBrief = isSubstitution || writers.every(({ isSilent }) => isSilent);
+    const sent = method.signal ?? (getsSigterm(node) ? 'SIGTERM' : signal);
     return {
       pid,
       groupId: node.groupId,
       role,
+      name: node.name,
       ancestors: ids(node.ancestors),
       trap: traps.condition,
-      signal: method.signal ?? (getsSigterm(node) ? 'SIGTERM' : signal),
+      signal: sent,
+      fallback: role === 'wrapper' ? null : fallbackOf(node.name, sent, signal, settings),
       signalChildren: method.signalChildren,
       after: ids([...(isLast ? foreground : writers), ...(main === undefined ? [] : [main])]),
-      drainMs: writers.length === 0 ? 0 : drainMs[isSubstitution ? 'substitution' : 'reader'],
+      drainMs: writers.length === 0 ? 0 : drainMs[isBrief ? 'brief' : 'reader'],
       holdMs: writers.length === 0 && main === undefined ? forwardMs * scriptsAbove(node).length : 0,
       wraps: role === 'wrapper' ? ids(below.filter((other) => !feeds(node, other))) : [],
-      isRelay: role === 'wrapper' && relays(node, below, writers),
+      isRelay: role === 'wrapper' && relays(node, below, sources),
       heldDescriptors,
       isWorker: main?.role === 'other',
       isAwaited: awaited.includes(node),

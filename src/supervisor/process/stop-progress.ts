@@ -1,10 +1,12 @@
 /**
  * Executes the steps of stop-plan.ts as processes exit and time passes. Pure: it acts through `StopActions`.
  *
- * The order never blocks a stop. A process that outlives its grace period is overdue, and is no longer waited for. The
- * steps behind it then get their signals and grace periods, and SIGKILL is due only when none is left.
+ * The order never blocks a stop. A process that outlives its grace period, and its fallback signal if it has one, is
+ * overdue and is no longer waited for. The steps behind it then get their signals and grace periods, and SIGKILL is due
+ * only when none is left.
  */
 import type { Signal } from './machine.ts';
+import { type Fallback, fallbackGraceMs } from './servers.ts';
 import type { StopStep } from './stop-plan.ts';
 
 /** How long a wrapper without a trap may outlive its signal. */
@@ -14,6 +16,10 @@ export interface StopActions {
   suspend(step: StopStep): void;
   /** Sends the signal, and resumes the process if it is suspended. */
   signal(step: StopStep, signal: Signal): void;
+  /** Sends the fallback signal to a program and its `workers`. */
+  fallBack(step: StopStep, fallback: Fallback, workers: readonly StopStep[]): void;
+  /** A program that had outlived its grace period has exited after its fallback signal. */
+  onEndedByFallback(step: StopStep): void;
   /** Restarts the grace period. */
   onTurn(): void;
 }
@@ -26,6 +32,9 @@ export class StopProgress {
   readonly #begunMs = new Map<StopStep, number>();
   readonly #sent = new Map<StopStep, { readonly signal: Signal; readonly atMs: number }>();
   readonly #overdue = new Set<StopStep>();
+  readonly #fallenBack = new Set<StopStep>();
+  /** When each step that has got its fallback signal after its grace period becomes overdue again. */
+  readonly #reprievedUntilMs = new Map<StopStep, number>();
 
   constructor(steps: readonly StopStep[], actions: StopActions) {
     this.#steps = steps;
@@ -42,6 +51,8 @@ export class StopProgress {
   /** Executes the steps that are due. Returns `stuck` if only SIGKILL can end the remaining processes. */
   advance(isRunning: (step: StopStep) => boolean, nowMs: number): 'waiting' | 'done' | 'stuck' {
     this.#steps = this.#steps.filter(isRunning);
+    this.#endReprieves(nowMs);
+    this.#hurryPrograms(nowMs);
     const begun = this.#unsignalled.filter((step) => !this.#anyRuns(step.after));
     for (const step of begun) if (!this.#begunMs.has(step)) this.#begunMs.set(step, nowMs);
     const elapsedMs = (step: StopStep) => nowMs - (this.#begunMs.get(step) ?? nowMs);
@@ -56,7 +67,7 @@ export class StopProgress {
     if (delayed.length > 0) this.#actions.onTurn();
     const awaited = this.#steps.filter((step) => step.isAwaited && this.#sent.has(step));
     if (delayed.length > 0 || awaited.some((step) => !this.#overdue.has(step))) return 'waiting';
-    if (this.#skipAhead(nowMs)) return 'waiting';
+    if (this.#skipAhead(nowMs) || this.#hurryScripts(nowMs)) return 'waiting';
     return awaited.length > 0 ? 'stuck' : 'done';
   }
 
@@ -76,7 +87,7 @@ export class StopProgress {
 
   /** Call this when the grace period is over. */
   expire(): void {
-    for (const step of this.#sent.keys()) this.#overdue.add(step);
+    for (const step of this.#sent.keys()) if (!this.#reprievedUntilMs.has(step)) this.#overdue.add(step);
   }
 
   get #unsignalled(): readonly StopStep[] {
@@ -90,11 +101,53 @@ export class StopProgress {
   #signal(step: StopStep, signal: Signal, nowMs: number): void {
     this.#sent.set(step, { signal, atMs: nowMs });
     this.#overdue.delete(step);
-    // The trap of a script may have been waiting for this process.
-    for (const other of this.#overdue)
-      if (other.trap !== 'none' && step.ancestors.includes(other.pid)) this.#overdue.delete(other);
+    this.#reprieveTraps(step);
     this.#actions.signal(step, signal);
     this.#actions.onTurn();
+  }
+
+  /** The trap of a script may have been waiting for this process, so the script is not overdue. Returns false if there is none. */
+  #reprieveTraps({ ancestors }: StopStep): boolean {
+    const shells = [...this.#overdue].filter(({ trap, pid }) => trap !== 'none' && ancestors.includes(pid));
+    for (const shell of shells) this.#overdue.delete(shell);
+    return shells.length > 0;
+  }
+
+  #endReprieves(nowMs: number): void {
+    for (const [step, untilMs] of this.#reprievedUntilMs) {
+      const hasExited = !this.#steps.includes(step);
+      if (!hasExited && nowMs < untilMs) continue;
+      this.#reprievedUntilMs.delete(step);
+      if (hasExited) this.#actions.onEndedByFallback(step);
+      else this.#overdue.add(step);
+      if (hasExited && this.#reprieveTraps(step)) this.#actions.onTurn();
+    }
+  }
+
+  #hurryPrograms(nowMs: number): void {
+    for (const step of this.#steps) {
+      const sent = this.#sent.get(step);
+      if (sent === undefined || step.role !== 'other') continue;
+      if (this.#overdue.has(step) || nowMs - sent.atMs >= (step.fallback?.afterMs ?? Infinity))
+        this.#fallBack(step, nowMs);
+    }
+  }
+
+  /** SIGTERM would cost a script its trap for SIGINT, so it waits until no program blocks that trap. Returns false if none is sent. */
+  #hurryScripts(nowMs: number): boolean {
+    const scripts = this.overdue.filter(({ role }) => role === 'script');
+    return scripts.filter((script) => this.#fallBack(script, nowMs)).length > 0;
+  }
+
+  /** Returns false if the step has no fallback signal left. */
+  #fallBack(step: StopStep, nowMs: number): boolean {
+    const { fallback, pid, name } = step;
+    if (fallback === null || this.#fallenBack.has(step)) return false;
+    this.#fallenBack.add(step);
+    if (this.#overdue.delete(step)) this.#reprievedUntilMs.set(step, nowMs + fallbackGraceMs);
+    const workers = this.#unsignalled.filter((other) => other.name === name && other.ancestors.includes(pid));
+    this.#actions.fallBack(step, fallback, fallback.kind === 'fast-shutdown' ? workers : []);
+    return true;
   }
 
   /** bash discards SIGINT if its child has exited normally, and npm waits for a child that is overdue. */

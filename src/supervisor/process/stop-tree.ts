@@ -1,7 +1,7 @@
 /** Describes the processes of a command for stop-plan.ts: their roles, and the pipes between them. Pure. */
 import type { PipeEnd } from '../../base/system/api.ts';
 import type { Signal } from './machine.ts';
-import { isAbortedBySigterm, type StopSettings, serverSignals } from './servers.ts';
+import { isAbortedBySigterm, type StopSettings, servers } from './servers.ts';
 import { readTraps, type Traps } from './shell-traps.ts';
 
 export interface GroupProcess {
@@ -18,6 +18,8 @@ export interface GroupProcess {
   readonly catches: boolean | null;
   readonly ignores: boolean | null;
   readonly catchesSigterm: boolean | null;
+  /** It has no output, and the stop signal ends it before it could have any: `tail -f /dev/null`, for example. */
+  readonly isSilent: boolean;
   /** Its standard streams, as `System.openFiles` names them. */
   readonly stdin: string;
   readonly stdout: string;
@@ -119,7 +121,7 @@ function roleOf(
 /** Whether a job is stopped by a signal that SIGTERM must not accompany. */
 function needsOtherSignal(job: Descendant, { stopSignal }: StopSettings): boolean {
   if (!stopSignal) return isAbortedBySigterm(job.name);
-  const getsSignal = serverSignals.has(job.name) || (job.stdin === '/dev/null' && !isBackgroundJob(job, stopSignal));
+  const getsSignal = servers.has(job.name) || (job.stdin === '/dev/null' && !isBackgroundJob(job, stopSignal));
   return stopSignal !== 'SIGTERM' && getsSignal;
 }
 

@@ -1,8 +1,13 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { readIfThere } from '../../../src/supervisor/small-files.ts';
+import { recordingWorker } from '../../support/drawn-scripts.ts';
 import { setsid } from '../../support/processes.ts';
+import { until } from '../../support/until.ts';
 import { endlessGrace, startHarness } from './start-harness.ts';
 
-const { clusterctl, runIn, procfile, startCase } = startHarness();
+const { place, clusterctl, runIn, procfile, startCase } = startHarness();
 
 describe('clusterctl start', () => {
   it('runs all entries, and ends when they have ended', async () => {
@@ -54,6 +59,17 @@ describe('clusterctl start', () => {
     expect(tookMs).toBeGreaterThan(950);
     expect(run.stdout.toString()).toContain('still running after 1 s');
     expect(run.lines.filter((line) => line.endsWith('terminated by SIGKILL')).length).toBe(3);
+  });
+
+  it('stops a program before the reader of its output and before its script', async () => {
+    writeFileSync(join(place.cwd, 'worker.pl'), recordingWorker);
+    writeFileSync(join(place.cwd, 'a.sh'), `trap 'echo cleaned >> a.events' EXIT; perl worker.pl a | cat`);
+    procfile('a: bash a.sh\n');
+    const events = () => readIfThere(join(place.cwd, 'a.events'));
+    const run = clusterctl('start', ...endlessGrace);
+    await until(() => events() === 'up\n');
+    await run.endBy('SIGTERM');
+    expect(events()).toBe('up\nsignal\nsaved\ncleaned\n');
   });
 
   it('leaves nothing when it is killed itself', async () => {

@@ -14,6 +14,7 @@ function planWith(settings: StopSettings, signal: Signal, ...processes: Partial<
     catches: null,
     catchesSigterm: null,
     ignores: null,
+    isSilent: false,
     stdin: '',
     stdout: '',
     stderr: '',
@@ -111,6 +112,19 @@ it.each([
 ])('only a reader waits when a runner relays the streams of %s', (_, first, second, writers) => {
   const steps = plan('SIGTERM', { command: 'node yarn.js dev' }, first, second);
   expect(steps.map(({ after }) => after)).toEqual([[], [], writers]);
+});
+
+it('a server whose input a silent writer keeps open is signalled at once, and before its own reader and background jobs', () => {
+  const steps = plan(
+    'SIGINT',
+    shell('db & tail -f /dev/null | server | tee log'),
+    { ignores: true },
+    { stdout: 'pipe:[1]', isSilent: true },
+    { stdin: 'pipe:[1]', stdout: 'pipe:[2]' },
+    { stdin: 'pipe:[2]' },
+  );
+  expect(steps.map(({ after }) => after)).toEqual([[], [3, 4], [], [], [4]]);
+  expect(steps.map(({ drainMs }) => drainMs)).toEqual([0, 0, 0, 0, 2_000]);
 });
 
 it('processes that read from each other do not wait for each other', () => {
