@@ -18,6 +18,8 @@ export interface ReportedTopology extends Topology {
   readonly undeclared?: readonly UndeclaredAddress[];
   /** Present if no step is a fault. */
   readonly openFiles?: readonly OpenFile[];
+  /** Present if no step is a fault, and a container holds data that outlives the run. */
+  readonly containerData?: readonly ContainerData[];
   readonly processes: readonly {
     readonly name: string;
     readonly group: string;
@@ -33,6 +35,13 @@ export interface ReportedTopology extends Topology {
 export interface OpenFile {
   readonly process: string;
   readonly path: string;
+}
+
+/** A container that the engine keeps, a named volume, or a folder outside the state folder, of which `name` is the path. */
+export interface ContainerData {
+  readonly process: string;
+  readonly type: 'container' | 'volume' | 'folder';
+  readonly name: string;
 }
 
 export function peersIn({ participants }: Topology, group: string): readonly Participant[] {

@@ -4,6 +4,8 @@ import { randomInt } from 'node:crypto';
 import { pause } from '../base/pause.ts';
 import { err, ok } from '../base/result.ts';
 import { recoveryVariable } from '../etcd/recovery.ts';
+import { isAlive } from '../supervisor/containers/container.ts';
+import { containerAddresses } from '../supervisor/containers/container-addresses.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
 import { clusterHintOf, joiningEnv } from '../supervisor/etcd/members.ts';
 import { leadersIn } from '../supervisor/observe/cluster-progress.ts';
@@ -16,6 +18,7 @@ import { isWanted } from '../supervisor/process/process-status.ts';
 import { isGroupPartlySuspended } from '../supervisor/process/scan.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import { FaultController } from './control/controller.ts';
+import { OutsideServers } from './control/outside-servers.ts';
 import { Procedures } from './control/procedures.ts';
 import { memberDisk, tracedDisk } from './disk/disk.ts';
 import type { DiskTracers } from './disk/tracers.ts';
@@ -26,7 +29,7 @@ import type { ClusterFabric } from './links/cluster-fabric.ts';
 import { linksOf } from './links/link-carriers.ts';
 import type { Relay } from './links/relay.ts';
 import type { LiveParticipant } from './model/live-state.ts';
-import type { FaultProcesses, ProcessHandle } from './model/processes.ts';
+import type { ContainerHandle, FaultProcesses, ProcessHandle } from './model/processes.ts';
 import { type FaultTools, firstFailure, type Outcome, success } from './model/tools.ts';
 import type { FaultPlan } from './planning/plan.ts';
 import type { ProxyThread } from './proxy/thread.ts';
@@ -78,7 +81,8 @@ export function newRunFaults({
   ofRun,
 }: RunFaultsOptions): FaultController {
   const standIns = new StandIns(supervisor, observer, answers);
-  const processes = new SupervisedFaultProcesses(supervisor, standIns, note);
+  const outsideServers = new OutsideServers(supervisor);
+  const processes = new SupervisedFaultProcesses(supervisor, standIns, outsideServers, note);
   const factsOf = async () => factsIn(await observer.poll(viewTimeoutMs));
   const admin = new AdminBackend(processes, async () => {
     const facts = [...(await factsOf())];
@@ -121,6 +125,9 @@ export function newRunFaults({
     ...tools,
     ...(remote !== null && { adopt: (plan: FaultPlan) => remote.faults.adopt(plan) }),
     standIns,
+    outsideServers,
+    emptiedContainers: async (name, isGraceful) =>
+      supervisor.processes.find(({ spec }) => spec.name === name)?.containers.emptiedByExit(isGraceful) ?? [],
     mayTestApplication: () => isTest || supervisor.processes.some(({ spec }) => spec.endpoint === null),
     membersWithDefaultRecovery: () =>
       supervisor.processes.flatMap(({ spec: { name, adminSocket, env, command } }) =>
@@ -188,11 +195,18 @@ class SupervisedFaultProcesses implements FaultProcesses {
   /** How often each process had been started when a fault last killed or stopped it. */
   readonly #endedAt = new WeakMap<SupervisedProcess, number>();
   readonly #standIns: StandIns;
+  readonly #outsideServers: OutsideServers;
   readonly note: FaultProcesses['note'];
 
-  constructor(supervisor: Supervisor, standIns: StandIns, note: FaultProcesses['note']) {
+  constructor(
+    supervisor: Supervisor,
+    standIns: StandIns,
+    outsideServers: OutsideServers,
+    note: FaultProcesses['note'],
+  ) {
     this.#supervisor = supervisor;
     this.#standIns = standIns;
+    this.#outsideServers = outsideServers;
     this.note = note;
   }
 
@@ -213,6 +227,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
       signal: (signal) => process.group?.signalParts(signal),
       pids: () => (process.isDown ? [] : (process.group?.findParts(table) ?? [])),
       needs: () => needs(process.spec.name),
+      ...(process.containers.owned !== null && { containers: containerHandle(process) }),
       starts: process.starts,
       endpoint: process.spec.endpoint,
       cluster: () => clusterHintOf(process.spec.command, process.spec.env),
@@ -233,15 +248,22 @@ class SupervisedFaultProcesses implements FaultProcesses {
     const process = this.#find(name);
     if (command === 'stop') this.#noteEnd(process);
     if (command !== 'start') noteParts(process);
-    const isDoubtful = command === 'restart' && process?.state.type === 'running' && this.#standIns.isSuspect(name);
-    return isDoubtful ? this.#restartSuspect(name) : this.#execute(command, name);
+    const owned = process?.containers.owned;
+    const isSuspect = this.#standIns.isSuspect(name) || this.#outsideServers.isDoubtful(name);
+    const isDoubtful = command === 'restart' && process?.state.type === 'running' && isSuspect;
+    const done = await (isDoubtful ? this.#restartSuspect(name) : this.#execute(command, name));
+    const survivor = command === 'restart' ? owned?.all.find(isAlive) : undefined;
+    return survivor === undefined
+      ? done
+      : err(`the engine has not stopped container ${survivor.name}: see clusterctl logs ${name}`);
   }
 
-  /** Checks between the stop and the start that the etcd has exited too. */
+  /** Checks between the stop and the start that the server has exited too. */
   async #restartSuspect(name: string): Promise<Outcome> {
     const release = this.hold();
     await this.#execute('stop', name);
-    const confirmed = await this.#standIns.confirm(name);
+    const witness = this.#standIns.isSuspect(name) ? this.#standIns : this.#outsideServers;
+    const confirmed = await witness.confirm(name, new AbortController().signal);
     return firstFailure([await this.#execute('restart', name).finally(release), confirmed]);
   }
 
@@ -288,6 +310,14 @@ class SupervisedFaultProcesses implements FaultProcesses {
   #find(name: string): SupervisedProcess | undefined {
     return this.#supervisor.processes.find(({ spec }) => spec.name === name);
   }
+}
+
+function containerHandle({ spec, containers }: SupervisedProcess): ContainerHandle {
+  return {
+    states: () => containers.running.map(({ state }) => (state === 'paused' ? state : 'running')),
+    addresses: () => containerAddresses(containers.running, spec),
+    settled: async () => containers.owned?.settled() ?? success,
+  };
 }
 
 /**

@@ -1,7 +1,10 @@
 /** Runs processes for a program instead of a person: without a screen, and beside any other run in the same folder. */
+import { warning } from '../base/notice.ts';
 import { ok, type Result } from '../base/result.ts';
+import { messageOf } from '../base/thrown.ts';
 import { Output } from '../supervisor/output/output.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
+import { removeContainerFiles } from './container-files.ts';
 import { checkTrust } from './file-trust.ts';
 import { type IsolatedRun, isolatedRun } from './isolated.ts';
 import { defaultOptions, type RunOptions } from './options.ts';
@@ -29,7 +32,20 @@ export async function withHeadlessRun<T>(
     run = opened.value;
     return ok(await use(run, isolated));
   } finally {
-    await Promise.resolve(run?.close()).finally(() => isolated.removeFolders());
+    await Promise.resolve(run?.close()).finally(() => removeFolders(isolated, run, report));
+  }
+}
+
+/** The result of the run is worth more than its folders, so a failure is only a warning. */
+async function removeFolders(isolated: IsolatedRun, run: Run | null, report: Report): Promise<void> {
+  const { folders, stateDir } = isolated;
+  if (folders.includes(stateDir)) await removeContainerFiles(run?.supervisor.processes ?? [], stateDir);
+  try {
+    isolated.removeFolders();
+  } catch (error) {
+    report(
+      warning(`cannot remove the state folder ${stateDir}: ${messageOf(error)}: remove it as the owner of its files`),
+    );
   }
 }
 

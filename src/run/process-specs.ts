@@ -262,6 +262,7 @@ async function processSpec(
     env,
     entry: spec.entry,
     port,
+    ...(ofProcess.own.port !== null && { isPortDeclared: true }),
     ...(Object.keys(ports).length > 0 && { ports }),
     endpoint,
     ...(etcdName !== null && { etcdName }),

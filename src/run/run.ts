@@ -16,6 +16,7 @@ import type { FaultController } from '../faults/control/controller.ts';
 import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';
 import type { Warn } from '../supervisor/commands.ts';
 import type { Groups } from '../supervisor/config/settings.ts';
+import { containerAddresses, withContainers } from '../supervisor/containers/container-addresses.ts';
 import type { Source } from '../supervisor/control/path.ts';
 import type { ControlRequest, DashboardSetup } from '../supervisor/control/protocol.ts';
 import { filledIn } from '../supervisor/env-file/template.ts';
@@ -249,7 +250,7 @@ export class Run {
   get participants(): readonly Participant[] {
     return [
       ...this.#remoteSpecs().map(remoteParticipant),
-      ...this.supervisor.processes.map(({ spec }) => spec.participant),
+      ...this.supervisor.processes.map(({ spec, containers }) => withContainers(spec, containers.known)),
       ...this.services.declared.map(serviceParticipant),
     ];
   }
@@ -533,6 +534,8 @@ export class Run {
 
   #changed(): void {
     this.observer.changed();
+    for (const { spec, containers } of this.relay === null ? [] : this.supervisor.processes)
+      if (containers.running.length > 0) this.relay?.publish(spec.name, containerAddresses(containers.running, spec));
     // Stopping processes must not wait for messages that a fault holds forever.
     if (this.supervisor.stopping) {
       void this.faults.close();

@@ -31,6 +31,20 @@ export interface ProcessTraits {
   /** Names of participants. */
   readonly dependsOn: readonly string[];
   readonly data?: DataFolder;
+  /** The containers that it owns, or last owned. Only a running process shows them, so a plan has none. */
+  readonly containers?: readonly ContainerTraits[];
+}
+
+export interface ContainerTraits {
+  readonly name: string;
+  readonly isRunning: boolean;
+  /** The engine removes it when it exits, as with `--rm`. */
+  readonly isAutoRemoved: boolean;
+  /** It can write to a volume that is removed with it. */
+  readonly hasAnonymousVolume: boolean;
+  /** The named volumes, and the paths on the host, to which it can write. */
+  readonly volumes: readonly string[];
+  readonly folders: readonly string[];
 }
 
 export interface DataFolder {
@@ -72,6 +86,10 @@ export function isEtcd({ etcd }: Participant): boolean {
 
 export function hasDataFolder({ process }: Participant): boolean {
   return process?.data !== undefined;
+}
+
+export function hasContainers({ process }: Participant): boolean {
+  return process?.containers?.some(({ isRunning }) => isRunning) === true;
 }
 
 export function isInCluster({ cluster }: Participant): boolean {

@@ -275,7 +275,10 @@ export class ProcessSet {
   /** Call this after changes. Removes the processes that were leaving and have exited. */
   removeLeft(): void {
     const left = [...this.#leaving].filter((process) => process.isDown);
-    for (const process of left) this.#leaving.delete(process);
+    for (const process of left) {
+      this.#leaving.delete(process);
+      process.containers.close();
+    }
     if (left.length > 0) this.#all = this.#all.filter((process) => !left.includes(process));
   }
 }

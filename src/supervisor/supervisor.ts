@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import type { Result } from '../base/result.ts';
 import { type Change, Commands, type Requester, type RunFiles, type Warn } from './commands.ts';
+import { ClientShims } from './containers/client-shims.ts';
 import type { ControlRequest } from './control/protocol.ts';
 import type { ServiceFacts } from './observe/model.ts';
 import type { LogChannel } from './output/log-mux.ts';
@@ -83,6 +84,7 @@ export class Supervisor {
   #running = false;
   readonly #policy: ExitPolicy;
   readonly #guard: Guard;
+  readonly #shims: ClientShims;
   readonly #result: Promise<RunResult>;
   #finish: (result: RunResult) => void = () => {};
   #failure: RunResult['failure'] = null;
@@ -111,6 +113,7 @@ export class Supervisor {
     this.#watcher = watcher;
     this.#runTag = `${process.pid}.${randomBytes(6).toString('hex')}.`;
     this.#guard = new Guard(this.#runTag);
+    this.#shims = new ClientShims(this.#runTag, (folder) => this.#guard.ownFolder(folder));
     this.#pipes.prepare(specs);
     const { stopSignal } = policy;
     this.#processes = new ProcessSet(specs, (spec) => this.#create(spec), stopSignal);
@@ -171,18 +174,26 @@ export class Supervisor {
 
   #create(spec: ProcessSpec): SupervisedProcess {
     const tag = this.newTag();
-    const created: SupervisedProcess = new SupervisedProcess(spec, tag, this.#log(spec), this.#scan, this.#pipes, {
-      onStarting: () => this.instanceVariables(created.spec),
-      onStarted: (groupId, outputs) => {
-        if (groupId !== noGroup) this.#guard.groupStarted(groupId, outputs);
-        this.#watcher.started(created.spec, groupId === noGroup ? process.pid : groupId);
+    const created: SupervisedProcess = new SupervisedProcess(
+      spec,
+      tag,
+      this.#log(spec),
+      this.#scan,
+      this.#pipes,
+      this.#shims,
+      {
+        onStarting: () => this.instanceVariables(created.spec),
+        onStarted: (groupId, outputs) => {
+          if (groupId !== noGroup) this.#guard.groupStarted(groupId, outputs);
+          this.#watcher.started(created.spec, groupId === noGroup ? process.pid : groupId);
+        },
+        onExited: (exit) => this.#watcher.exited(created.spec, exit),
+        onDaemon: (pid) => this.#guard.groupStarted(pid, []),
+        onGone: (groupId) => this.#guard.groupOver(groupId),
+        onEnded: (exit, wanted, again) => this.#ended(spec.name, exit, wanted, again),
+        onChanged: () => this.#changed(),
       },
-      onExited: (exit) => this.#watcher.exited(created.spec, exit),
-      onDaemon: (pid) => this.#guard.groupStarted(pid, []),
-      onGone: (groupId) => this.#guard.groupOver(groupId),
-      onEnded: (exit, wanted, again) => this.#ended(spec.name, exit, wanted, again),
-      onChanged: () => this.#changed(),
-    });
+    );
     return created;
   }
 
@@ -321,6 +332,8 @@ export class Supervisor {
     this.#watches.close();
     clearInterval(this.#keepAlive ?? undefined);
     this.#pipes.close();
+    for (const { containers } of this.processes) containers.close();
+    this.#shims.close();
     void this.#guard.close().then(() => {
       this.#finish({ failure: this.#failure, ends: [...this.#ends.values()], wasOrdered: this.#wasOrdered });
     });

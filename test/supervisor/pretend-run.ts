@@ -2,6 +2,7 @@
 import type { InProcessProgram } from '../../src/base/in-process.ts';
 import { err, ok, type Result } from '../../src/base/result.ts';
 import { Commands } from '../../src/supervisor/commands.ts';
+import { ClientShims } from '../../src/supervisor/containers/client-shims.ts';
 import type { LogChannel } from '../../src/supervisor/output/log-mux.ts';
 import { PipePool } from '../../src/supervisor/process/pipes.ts';
 import { SupervisedProcess } from '../../src/supervisor/process/process.ts';
@@ -113,15 +114,23 @@ export class PretendRun {
       note() {},
       async drain() {},
     };
-    return new SupervisedProcess(spec, spec.name, log, new ProcessScan(), new PipePool(), {
-      onStarting: () => ({}),
-      onStarted() {},
-      onExited() {},
-      onDaemon() {},
-      onGone() {},
-      onEnded() {},
-      onChanged: () => this.#changed(),
-    });
+    return new SupervisedProcess(
+      spec,
+      spec.name,
+      log,
+      new ProcessScan(),
+      new PipePool(),
+      new ClientShims('', () => {}),
+      {
+        onStarting: () => ({}),
+        onStarted() {},
+        onExited() {},
+        onDaemon() {},
+        onGone() {},
+        onEnded() {},
+        onChanged: () => this.#changed(),
+      },
+    );
   }
 
   #changed(): void {

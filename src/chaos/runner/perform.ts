@@ -9,6 +9,7 @@ import type { Run } from '../../run/run.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
+import { fromUnixMs } from '../clock.ts';
 import { openRecording } from '../recording/recorder.ts';
 import {
   type CheckReport,
@@ -40,6 +41,7 @@ import { callWaiter } from './startup/await-calls.ts';
 import { Startup } from './startup/startup.ts';
 import { checkRecovery, untilStable, type Watchers } from './steps/recovery.ts';
 import { StepRunner } from './steps/steps.ts';
+import { containerDataOf, excusedByLoss } from './usage/container-data.ts';
 import { Disks, unusedFolderWarnings } from './usage/disks.ts';
 import { EtcdWaits } from './usage/etcd-waits.ts';
 import { findIdleCuts } from './usage/idle-cuts.ts';
@@ -161,15 +163,17 @@ class ScenarioRun {
     const heal = () => void this.#run.faults.close();
     if (this.#run.remote !== null) interrupted.addEventListener('abort', heal);
     await this.#startAndRun().finally(() => interrupted.removeEventListener('abort', heal));
-    if (this.#request.scenario.isFair)
+    if (this.#request.scenario.isFair) {
+      const isBaseline = this.#request.scenario.steps.every(({ action }) => action.type !== 'fault');
+      const containerData = isBaseline ? await containerDataOf(this.#run, this.#stateDir) : [];
       this.#topology = {
         ...topologyOf(this.#run),
         ...(this.#followsEtcd && { etcdUses: await this.#etcdUses() }),
         undeclared: await this.#run.undeclared(),
-        ...(this.#request.scenario.steps.every(({ action }) => action.type !== 'fault') && {
-          openFiles: openFilesOf(this.#run, this.#stateDir),
-        }),
+        ...(isBaseline && { openFiles: openFilesOf(this.#run, this.#stateDir) }),
+        ...(containerData.length > 0 && { containerData }),
       };
+    }
     if (!interrupted.aborted) await this.#judgeOutput();
   }
 
@@ -311,7 +315,10 @@ class ScenarioRun {
   result(checks: readonly CheckResult[] = this.#checks): ScenarioResult {
     const { shownTrial } = this.#actions;
     const { scenario, file, seed, flags } = this.#request;
-    const { results: steps } = this.#steps;
+    const steps = this.#steps.results.map((step) => {
+      const loss = step.outcome === 'failed' ? this.#lossBefore(step.endMs) : null;
+      return loss === null ? step : excusedByLoss(step, loss);
+    });
     const { results: disks } = this.#disks;
     const { processes } = this.#run.observer.observation();
     const version = processes.find(({ member }) => member?.version != null)?.member?.version ?? 'unknown';
@@ -376,9 +383,18 @@ class ScenarioRun {
   }
 
   #check(report: CheckReport): void {
-    const result = judge(report);
+    const loss = report.outcome === 'failed' ? this.#lossBefore(report.when?.toMs) : null;
+    const result = judge(
+      loss === null ? report : { ...excusedByLoss(report, loss), outcome: 'inconclusive', code: 'undecided' },
+    );
     this.#checks.push(result);
     this.#request.progress.check(result);
+  }
+
+  /** Describes the fault that has removed the files of a container by this time. Null if none has. */
+  #lossBefore(atMs = Number.POSITIVE_INFINITY): string | null {
+    const loss = this.#run.faults.dataLoss;
+    return loss && fromUnixMs(loss.atMs, this.#context.clock) <= atMs ? loss.text : null;
   }
 
   async #judge(watchers: Watchers): Promise<void> {

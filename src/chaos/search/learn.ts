@@ -6,6 +6,7 @@ import { listed } from '../../base/english.ts';
 import { awaitedEtcdOf } from '../etcd-uses.ts';
 import { folderOf, runOptionsOf } from '../runner/options/run-options.ts';
 import { groupsOf, type ReportedTopology } from '../topology.ts';
+import { sharedContainerData } from './containers.ts';
 import { type DataFile, dataFilesOf, dataNames } from './data-files.ts';
 import { lacksEvidence, type Ran, recovered } from './lab.ts';
 import type { ProcessLab } from './process-lab.ts';
@@ -41,12 +42,21 @@ export async function learn(subject: Subject, lab: ProcessLab): Promise<Ran | nu
 export function protectData(first: Ran, topology: ReportedTopology, lab: ProcessLab, note: Note): readonly string[] {
   const { scenario, file } = lab.subject;
   const files = sharedFiles(first, topology, lab.subject);
-  const names = dataNames(files, realpathSync(folderOf(scenario, file)));
+  const cwd = realpathSync(folderOf(scenario, file));
+  const contained = sharedContainerData(topology, scenario.explore.notData, cwd);
+  const names = [...dataNames(files, cwd), ...new Set(contained.map(({ type, name }) => `${type} ${name}`))];
   runInTurn([...sharedServers(topology, scenario.explore), ...names], lab, note);
-  if (files.length === 0) return [];
-  note('trials change these files: keep data in $CLUSTERCTL_STATE_DIR, or list what is not data in explore.notData');
+  if (names.length === 0) return [];
+  if (files.length > 0)
+    note('trials change these files: keep data in $CLUSTERCTL_STATE_DIR, or list what is not data in explore.notData');
+  if (contained.length > 0)
+    note(
+      'trials change the data of these containers: use run --rm with folders below $CLUSTERCTL_STATE_DIR, or list the entry in explore.notData',
+    );
   if (scenario.explore.only.some((pattern) => pattern.split(/\s+/).includes('kill'))) return [];
-  const owners = groupsOf(topology.participants.filter(({ name }) => files.some(({ process }) => process === name)));
+  const owners = groupsOf(
+    topology.participants.filter(({ name }) => [...files, ...contained].some(({ process }) => process === name)),
+  );
   if (owners.length > 0)
     note(`to protect the files, kill spares ${listed(owners, 'and')} unless explore.only names kill`);
   return owners;

@@ -8,6 +8,7 @@ import { undeclaredLines } from '../../supervisor/services/undeclared.ts';
 import { newUses } from '../etcd-uses.ts';
 import type { ExplorePlan, Scenario } from '../scenario/scenario.ts';
 import type { ReportedTopology } from '../topology.ts';
+import { containerGaps } from './containers.ts';
 import { triesOnlyCalls } from './selection.ts';
 
 /** Adds the calls, addresses and uses of etcd that only a later run has shown. Returns `known` if there are none. */
@@ -80,7 +81,7 @@ export function sharedServers(
 /** Returns a paragraph for each thing that limits what the search can find. */
 export function gapsOf(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
   const { processes, calls, undeclared = [] } = topology;
-  const gaps: string[] = [];
+  const gaps = [...containerGaps(topology)];
   const hasOnlyStores = topology.participants.length > 0 && topology.participants.every(({ process }) => process?.data);
   if (!hasOnlyStores && calls.length + undeclared.length === 0 && processes.some(({ type }) => type === 'service'))
     gaps.push(

@@ -10,6 +10,7 @@ import { pause } from '../../base/pause.ts';
 import type { Random } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { Turns } from '../../base/turns.ts';
+import { keepDataAdvice } from '../../supervisor/containers/container-data.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import { isSevered } from '../../supervisor/observe/links.ts';
 import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
@@ -31,13 +32,14 @@ import {
 } from '../model/tools.ts';
 import { planFaults } from '../planning/all-target.ts';
 import { faultProblem } from '../planning/dry-run.ts';
-import { nestedFault } from '../planning/parse.ts';
+import { formatFault, nestedFault } from '../planning/parse.ts';
 import type { FaultPlan } from '../planning/plan.ts';
 import { dependsOnRecovery, recoveryNote } from '../planning/recovery-note.ts';
 import { carrierOf, type FaultCommand, type Injection } from '../table.ts';
 import { type ActiveFault, ActiveFaults } from './active-faults.ts';
 import { settleLeftovers } from './leftovers.ts';
 import { lift, startAgain } from './lifting.ts';
+import type { OutsideServers } from './outside-servers.ts';
 import type { Procedures } from './procedures.ts';
 
 export interface FaultOptions extends FaultTools {
@@ -45,6 +47,9 @@ export interface FaultOptions extends FaultTools {
   /** Adapts a plan to the fault commands of a remote cluster. Absent if the run has none. */
   adopt?(plan: FaultPlan): Result<FaultPlan, string>;
   readonly standIns?: StandIns;
+  readonly outsideServers?: OutsideServers;
+  /** Resolves to the containers of a process that lose their files if it exits now. */
+  emptiedContainers?(name: string, isGraceful: boolean): Promise<readonly string[]>;
   /** Returns the bundled members for which the user has chosen no recovery. */
   membersWithDefaultRecovery?(): readonly string[];
   /** False if the run has only etcd members and is not a test, so that advice about their recovery would not apply. */
@@ -83,6 +88,8 @@ const pollMs = 250;
 export class FaultController {
   /** The `note` of any fault so far, or null. */
   note: string | null = null;
+  /** The first fault that has removed the files of a container, with its Unix time. Null if none has. */
+  dataLoss: { readonly text: string; readonly atMs: number } | null = null;
   readonly #options: FaultOptions;
   readonly #turns = new Turns();
   readonly #active: ActiveFaults;
@@ -224,9 +231,12 @@ export class FaultController {
       for (const plan of planned.value) {
         const admitted = this.#admit(plan);
         if (!admitted.ok) return admitted;
+        const reached = await this.#reachesServers(admitted.value);
+        if (!reached.ok) return reached;
         plans.push(admitted.value);
       }
-      return ok(await Promise.all(plans.map((plan) => this.#begin(plan, command))));
+      const described = await Promise.all(plans.map((plan) => this.#withDataLoss(plan)));
+      return ok(await Promise.all(described.map((plan) => this.#begin(plan, command))));
     });
     if (!begun.ok) return begun;
     const faults = begun.value.flatMap((result) => (result.ok ? result.value : []));
@@ -269,6 +279,33 @@ export class FaultController {
     const hit = kind.onProcess === undefined ? [] : plan.targets.map((name) => this.checkRunsHere(name));
     const admitted = firstFailure([...hit, kind.admit?.(plan, this.#options, this.#active.plans) ?? success]);
     return admitted.ok ? adopted : admitted;
+  }
+
+  /** Fails if a process fault would miss the server of one of its targets. */
+  async #reachesServers(plan: FaultPlan): Promise<Outcome> {
+    const { outsideServers } = this.#options;
+    const { family, onProcess, ends } = carrierOf(plan);
+    if (outsideServers === undefined || (family !== 'process' && onProcess === undefined)) return success;
+    return firstFailure(
+      await Promise.all(plan.targets.map((name) => outsideServers.admit(name, ends === 'gracefully'))),
+    );
+  }
+
+  /** Adds to the text of a fault that it removes the files of a container. */
+  async #withDataLoss(plan: FaultPlan): Promise<FaultPlan> {
+    const { ends } = carrierOf(plan);
+    if (ends === undefined) return plan;
+    const emptied = plan.targets.map(
+      async (name) => this.#options.emptiedContainers?.(name, ends === 'gracefully') ?? [],
+    );
+    const names = (await Promise.all(emptied)).flat();
+    if (names.length === 0) return plan;
+    const loss = `--rm removes the files of container ${names.join(', ')}`;
+    this.dataLoss ??= {
+      text: `at \`${formatFault(plan.command)}\`, ${loss}: ${keepDataAdvice}`,
+      atMs: this.#options.now(),
+    };
+    return { ...plan, text: `${plan.text}; ${loss}` };
   }
 
   #describe(active: ActiveFault): { readonly line: string; readonly hint: string | null } {
@@ -326,13 +363,15 @@ export class FaultController {
 
   /** Marks a fault as effective when `poll` resolves, or heals it if it has hit only a stand-in. */
   async #observe(active: ActiveFault, poll: () => Promise<void>): Promise<Outcome> {
-    const { standIns, processes } = this.#options;
+    const { standIns, outsideServers, processes } = this.#options;
     const { kind, plan, lifetime } = active;
-    const isDoubtful = kind.onProcess === 'silences' && standIns?.isSuspect(plan.process) === true;
+    const isSuspect = standIns?.isSuspect(plan.process) === true;
+    const witness = isSuspect ? standIns : outsideServers?.isDoubtful(plan.process) ? outsideServers : undefined;
+    const isDoubtful = kind.onProcess === 'silences' && witness !== undefined;
     // The stand-in may be all that runs.
     const release = isDoubtful ? processes.hold() : null;
     await poll();
-    const confirmed = isDoubtful ? standIns.confirm(plan.process, lifetime.signal) : success;
+    const confirmed = isDoubtful ? witness.confirm(plan.process, lifetime.signal) : success;
     return this.#conclude(active, await confirmed).finally(() => release?.());
   }
 

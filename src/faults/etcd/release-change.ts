@@ -39,6 +39,7 @@ export function defineRestartFault<C extends Command & ReleaseChange>(
       { flag: '--etcd-version', isSet: ({ etcdVersion }) => etcdVersion !== undefined, requires: ['bundled'] },
     ],
     onProcess: 'hinders',
+    ends: 'gracefully',
     causesExits: true,
     parse(words) {
       const command = kind.parse(words);

@@ -55,7 +55,9 @@ export class StandIns {
   /** Fails if the process is known to be a stand-in. */
   admit(name: string): Outcome {
     const spec = this.#find(name)?.spec;
-    return spec !== undefined && this.#known.has(spec) ? refusal(spec) : success;
+    // `compose up` takes over a container whose etcd has responded before the run.
+    const isKnown = spec !== undefined && this.#known.has(spec) && this.#find(name)?.containers.running.length === 0;
+    return isKnown ? standInRefusal(spec) : success;
   }
 
   /** Call this when the process has exited or is suspended. Fails if its etcd is still running. */
@@ -66,7 +68,7 @@ export class StandIns {
     const { endpoint } = process.spec;
     const poll = async () => {
       const livesOn = (await this.#answers(endpoint)) || (!process.paused && (await this.#hasPeers(spec.name)));
-      return livesOn ? refusal(spec) : success;
+      return livesOn ? standInRefusal(spec) : success;
     };
     return pollUntil(poll, { timeoutMs, pause: () => sleep(pollMs), signal });
   }
@@ -88,7 +90,7 @@ export class StandIns {
   }
 }
 
-function refusal({ name, endpoint }: ProcessSpec): Outcome {
+export function standInRefusal({ name, endpoint }: ProcessSpec): Outcome {
   return err(
     `${name} only points to the etcd at ${endpoint?.url}, which runs without it: use --endpoints, and name commands with --faults`,
   );

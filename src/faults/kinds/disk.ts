@@ -100,6 +100,7 @@ export const disk = defineProcessFault<DiskCommand>({
   ],
   harm: (command) => (isFatal(command) ? 'stops' : 'slows'),
   requires: [
+    'uncontained',
     'data',
     'traceable',
     { flag: '--fail', isSet: ({ rule, isForced }) => rule.error !== null && !isForced, requires: ['disposable'] },

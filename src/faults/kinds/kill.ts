@@ -123,14 +123,14 @@ const common: Verb<KillCommand> & Traits<KillCommand, ProcessTools> = {
     {
       flag: '--lose-unsynced',
       isSet: ({ losesUnsynced }) => losesUnsynced,
-      requires: ['data', 'traceable', 'unshared', 'fsync'],
+      requires: ['uncontained', 'data', 'traceable', 'unshared', 'fsync'],
     },
     {
       flag: '--lose-unsynced',
       isSet: ({ losesUnsynced, isForced }) => losesUnsynced && !isForced,
       requires: ['disposable'],
     },
-    { flag: '--before', isSet: ({ before }) => before !== undefined, requires: ['data', 'traceable'] },
+    { flag: '--before', isSet: ({ before }) => before !== undefined, requires: ['uncontained', 'data', 'traceable'] },
     { flag: '--tear-wal', isSet: ({ tearsWal }) => tearsWal, requires: ['generated'] },
   ],
   alternative: (target) => ({ supervised: `partition --isolate ${target} --mode refuse`, process: `stop ${target}` }),
@@ -181,6 +181,7 @@ export const kill = defineProcessFault<KillCommand>({
   ...common,
   variantFor: ({ before }) => (before === undefined ? undefined : aimedKill),
   onProcess: 'silences',
+  ends: 'abruptly',
   keepsDown: () => true,
   // A member may exit by itself when it loses power.
   explainsExit: ({ isMember, isHealed }) => isMember && !isHealed,

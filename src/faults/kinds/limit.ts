@@ -82,7 +82,7 @@ export const limit = defineProcessFault<LimitCommand>({
   ],
   samples: [[3, 'PROCESS --files', 'PROCESS can open no more files']],
   harm: () => 'slows',
-  requires: ['process', 'linux'],
+  requires: ['process', 'uncontained', 'linux'],
   alternative: (target) => ({ supervised: `partition --isolate ${target} --mode reset` }),
   plan(command, resolver) {
     const found = resolver.running(command.target);

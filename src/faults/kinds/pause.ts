@@ -32,13 +32,16 @@ export const pause = defineProcessFault<CommandOn<'pause'>>({
   onProcess: 'silences',
   healsFirst: true,
   isUndone: (_, process) => process?.paused !== true,
-  watch: async (plan, tools) => () => findProcess(plan.process, tools)?.isSuspended() !== false,
-  async apply({ command }, { processes }) {
-    processes.pause(command.target);
-    return success;
+  watch: async (plan, tools) => () => {
+    const process = findProcess(plan.process, tools);
+    return process?.isSuspended() !== false && process?.containers?.states().includes('running') !== true;
   },
-  async lift({ command }, { processes }) {
-    processes.resume(command.target);
-    return success;
+  async apply({ command }, tools) {
+    tools.processes.pause(command.target);
+    return findProcess(command.target, tools)?.containers?.settled() ?? success;
+  },
+  async lift({ command }, tools) {
+    tools.processes.resume(command.target);
+    return findProcess(command.target, tools)?.containers?.settled() ?? success;
   },
 });

@@ -22,6 +22,7 @@ export const stop = defineProcessFault<CommandOn<'stop'>>({
     return found.ok ? ok(planOn(found.value.name, command, `${found.value.name} is stopped`)) : found;
   },
   onProcess: 'silences',
+  ends: 'gracefully',
   keepsDown: () => true,
   isUndone: (hasStarted) => hasStarted,
   watch: async ({ command }, tools) => watchEnd(command.target, tools),

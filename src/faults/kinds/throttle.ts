@@ -40,7 +40,7 @@ export const throttle = defineProcessFault<ThrottleCommand>({
   memberOffers: (target) => [[`Throttle ${target} to 20 % of the time`, { type: 'throttle', target, share: 0.2 }]],
   samples: [[3, 'PROCESS 20%', 'PROCESS is short of CPU time']],
   harm: () => 'slows',
-  requires: ['process'],
+  requires: ['process', 'uncontained'],
   alternative: (target) => ({
     supervised: `delay 200ms --member ${target}`,
     process: `delay 200ms --member ${target}`,

@@ -15,7 +15,7 @@ export interface Bypass {
   readonly text: string;
 }
 
-type Process = Pick<ProcessHandle, 'name' | 'pids'>;
+type Process = Pick<ProcessHandle, 'name' | 'pids' | 'containers'>;
 
 /** The names under which common databases create their sockets. */
 const databaseSockets = {

@@ -13,7 +13,7 @@ import type { ProcessHandle } from '../model/processes.ts';
  */
 export function directLinks(
   links: readonly Link[],
-  processes: readonly Pick<ProcessHandle, 'name' | 'pids'>[],
+  processes: readonly Pick<ProcessHandle, 'name' | 'pids' | 'containers'>[],
   services: readonly Pick<Participant, 'name' | 'addresses'>[],
   counts = (_end: Connection) => true,
 ): readonly Link[] {
@@ -27,8 +27,9 @@ export function directLinks(
       .filter(counts)
       .some(({ localPort, remotePort }) => theirs.has(`${localPort} ${remotePort}`));
   };
+  const published = meant.map(({ name, containers }) => ({ name, addresses: containers?.addresses() ?? [] }));
   const callsService = (caller: string, server: string) =>
-    services
+    [...services, ...published]
       .flatMap(({ name, addresses }) => (name === server ? addresses : []))
       .some((address) => endsOf(caller).some((connection) => leadsTo(address, connection)));
   return links.filter((link) => isDirect(link) || callsService(link.from, link.to) || callsService(link.to, link.from));

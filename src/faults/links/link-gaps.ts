@@ -23,7 +23,7 @@ interface End {
 /** Returns a clause for each gap. Skips stopped processes, and members, which use only TCP. Takes milliseconds. */
 export function gapsOf(
   rules: readonly LinkRule[],
-  processes: readonly Pick<ProcessHandle, 'name' | 'pids' | 'endpoint'>[],
+  processes: readonly Pick<ProcessHandle, 'name' | 'pids' | 'endpoint' | 'containers'>[],
   launchers: readonly LauncherFacts[],
   services: readonly Service[],
 ): string[] {
@@ -37,6 +37,11 @@ export function gapsOf(
     }))
     .filter(({ pids }) => pids.length > 0);
   return [
+    ...processes.flatMap(({ name, containers }) =>
+      names.includes(name) && containers?.states().length
+        ? `connections that the containers of ${name} open are not hit`
+        : [],
+    ),
     ...datagramGaps(rules, ends),
     ...multicastGaps(rules, ends),
     ...ends.flatMap((end) => [...unixGaps(end, rules, ends), ...hiddenGaps(end)]),

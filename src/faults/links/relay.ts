@@ -25,6 +25,8 @@ export class Relay {
   /** The servers for which each caller has an address of its own. */
   readonly ownServers = new Map<string, Set<string>>();
   #services: readonly Service[] = [];
+  /** The addresses of each process's containers, as JSON. */
+  readonly #published = new Map<string, string>();
   readonly #proxy: ProxyThread;
   /** Null if the relay can drop packets. */
   readonly #whyNoDrop: string | null;
@@ -67,6 +69,14 @@ export class Relay {
     await this.#proxy.ask('setServices', await Promise.all(local));
   }
 
+  /** Makes connections to these addresses of containers links to the process, also while it is down. */
+  publish(name: string, addresses: readonly Address[]): void {
+    const key = JSON.stringify(addresses);
+    if (this.#published.get(name) === key) return;
+    this.#published.set(name, key);
+    void this.#proxy.ask('publish', name, addresses);
+  }
+
   /** Says which connection on these links bypasses the relay now, and how to change that. Null if none does. */
   bypass(links: readonly Link[], processes: readonly ProcessHandle[]): string | null {
     const [direct] = directLinks(links, processes, this.#services);
@@ -82,7 +92,9 @@ export class Relay {
   }
 
   /** Resolves to the connections of these processes to each other and to services that the relay does not carry. */
-  async bypasses(processes: readonly Pick<ProcessHandle, 'name' | 'pids'>[]): Promise<readonly Bypass[]> {
+  async bypasses(
+    processes: readonly Pick<ProcessHandle, 'name' | 'pids' | 'containers'>[],
+  ): Promise<readonly Bypass[]> {
     const services = this.#services;
     const direct = await tcpBypasses(processes, services, (server) =>
       addressAdvice(services.find(({ name }) => name === server)),
@@ -109,6 +121,11 @@ export class Relay {
   /** See `LinkBackend.whyUnused`. `tapped` has the names of the processes that run under the tap. */
   whyUnused(links: readonly Link[], tapped: readonly string[], processes: readonly ProcessHandle[]): string | null {
     if (links.some(({ from, to }) => this.#hasCalled(from, to) || this.#hasCalled(to, from))) return null;
+    const contained = processes.filter(
+      ({ name, containers }) => endsOf(links).includes(name) && containers?.states().length,
+    );
+    if (contained.length > 0)
+      return `no connection on these links has passed the relay, which carries only those from processes of the run to the published ports of ${contained.map(({ name }) => name).join(', ')}`;
     const isTapped = tapped.some((name) => endsOf(links).includes(name));
     const hidden = processes.find(
       ({ name, pids }) => isTapped && endsOf(links).includes(name) && pids().some(isHidden),

@@ -151,6 +151,8 @@ interface ProcessEffects<C extends Command> {
   isUndone?(hasStarted: boolean, process: ProcessHandle | undefined): boolean;
   /** The fault reaches an etcd only through its process. `silences`: the etcd stops responding. */
   readonly onProcess?: 'silences' | 'hinders';
+  /** The fault ends the instance that it hits, by SIGKILL or by its stop signal or command. */
+  readonly ends?: 'abruptly' | 'gracefully';
   /** Processes may exit because of the fault, although it does not keep them down. */
   readonly causesExits?: true;
   /** Whether the fault explains an unrequested exit of its process. By default, such an exit is a crash. */

@@ -1,6 +1,7 @@
 import type { Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { ClusterHint } from '../../supervisor/etcd/members.ts';
+import type { Address } from '../../supervisor/participant.ts';
 
 /** A handle with which a fault observes and signals the process of a participant. */
 export interface ProcessHandle {
@@ -26,6 +27,8 @@ export interface ProcessHandle {
   pids(): readonly number[];
   /** Returns the names of the processes that it waits for when it is started, directly or indirectly. */
   needs(): ReadonlySet<string>;
+  /** Absent unless a container client of its newest instance has connected to an engine. */
+  readonly containers?: ContainerHandle;
   /** How often it has been started. */
   readonly starts: number;
   /** How clients reach it, if it is an etcd. */
@@ -36,6 +39,15 @@ export interface ProcessHandle {
   readonly adminSocket: string | null;
   /** Null unless it is a member of a generated cluster. Faults never touch the data of other processes. */
   readonly generated: GeneratedMember | null;
+}
+
+export interface ContainerHandle {
+  /** The states of its live containers, as the engine has last reported them. */
+  states(): readonly ('running' | 'paused')[];
+  /** The ports of the host that lead to them. */
+  addresses(): readonly Address[];
+  /** Resolves when the engine has carried out the pauses, resumes and kills so far, or has refused the last one. */
+  settled(): Promise<Result<void, string>>;
 }
 
 export interface GeneratedMember {

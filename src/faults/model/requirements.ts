@@ -1,6 +1,6 @@
 /** What a fault kind can require of its targets and links, and the refusal if that is missing. Pure. */
 import { isWithin } from '../../base/paths.ts';
-import { hasDataFolder, type Participant } from '../../supervisor/participant.ts';
+import { hasContainers, hasDataFolder, type Participant } from '../../supervisor/participant.ts';
 import type { Link } from './link-backend.ts';
 
 interface TargetRequirement {
@@ -25,6 +25,11 @@ const targetRules = {
   process: {
     isMet: ({ process }) => process?.runtime !== 'in-process',
     refusal: () => inProcessRefusal,
+  },
+  uncontained: {
+    isMet: (target) => !hasContainers(target),
+    refusal: (name) =>
+      `would hit only Docker's client, because ${name} runs a container: use kill, pause, stop, restart or a fault on its links`,
   },
   linux: {
     isMet: ({ process }) => process?.runtime === 'linux',

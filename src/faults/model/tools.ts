@@ -211,7 +211,8 @@ export function watchEnd(name: string, tools: ProcessTools): () => boolean {
   const starts = findProcess(name, tools)?.starts ?? 0;
   return () => {
     const process = findProcess(name, tools);
-    return process === undefined || process.state === 'stopped' || process.starts > starts;
+    if (process === undefined || process.starts > starts) return true;
+    return process.state === 'stopped' && (process.containers?.states().length ?? 0) === 0;
   };
 }
 

@@ -32,6 +32,8 @@ export interface ProxyCommands {
   portFor(call: Call, address: Address): Promise<number>;
   setRunning(name: string, isRunning: boolean): Promise<void>;
   setServices(services: LinkProxy['services']): Promise<void>;
+  /** Replaces the addresses at which the containers of a process are reached. */
+  publish(name: string, addresses: readonly Address[]): void;
   outsideCalls(): readonly OutsideCall[];
   /** Resolves to the name of the socket that launchers connect to. */
   openTap(): Promise<string>;

@@ -80,6 +80,8 @@ export class LinkProxy {
   etcdClients: EtcdClients | null = null;
   /** The declared services, each with those of its addresses that are on this machine, as IP addresses. */
   services: readonly Pick<Participant, 'name' | 'addresses'>[] = [];
+  /** The processes that have containers, with the addresses of those. The last one to publish comes first. */
+  published: LinkProxy['services'] = [];
 
   /** `onCall` is invoked for each new call through the relay, and whenever the number of its connections changes. */
   constructor(random: Random, onCall: (call: CallFacts) => void, max = connectionsMax) {
@@ -277,10 +279,10 @@ export class LinkProxy {
     const farEndOf = farEnds();
     for (const { caller, server, connections } of healed) {
       const isUnheard = { up: dropping.ignoresMute(server), down: dropping.ignoresMute(caller) };
-      // The socket of a service may be in a container or on another machine, where it cannot be seen.
-      const isService = this.services.some(({ name }) => name === server);
+      // A socket in a container or on another machine cannot be seen.
+      const isUnseen = [...this.services, ...this.published].some(({ name }) => name === server);
       const endOf = (socket: Socket, direction: Direction) =>
-        isService && direction === 'down' ? 'open' : farEndOf(socket);
+        isUnseen && direction === 'down' ? 'open' : farEndOf(socket);
       for (const connection of connections) connection.settle(endOf, (direction) => isUnheard[direction]);
     }
   }

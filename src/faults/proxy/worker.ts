@@ -94,6 +94,9 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
       proxy.services = services;
       return ports.applyRules();
     },
+    publish(name, addresses) {
+      proxy.published = [{ name, addresses }, ...proxy.published.filter((other) => other.name !== name)];
+    },
     outsideCalls: () => tap.outsideCalls,
     openTap: () => tap.open(),
     launchers: () => tap.launchers.facts,

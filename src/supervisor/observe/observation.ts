@@ -22,7 +22,9 @@ import type { UsageMeter } from './process-usage.ts';
 import type { RemoteMember } from './remote-member.ts';
 
 /** What the observer needs of a process. */
-export type ObservedProcess = Pick<SupervisedProcess, 'spec' | 'pid' | 'paused' | 'state' | 'wish' | 'status'>;
+export type ObservedProcess = Pick<SupervisedProcess, 'spec' | 'pid' | 'paused' | 'state' | 'wish' | 'status'> & {
+  readonly containers?: Pick<SupervisedProcess['containers'], 'running'>;
+};
 
 export interface Observed {
   readonly processes: readonly ObservedProcess[];
@@ -76,6 +78,8 @@ function processFacts(process: ObservedProcess, observed: Observed): ProcessFact
   return {
     ...facts,
     ...(isStoppedByUser(process, facts, observed.faults) && { idle: 'stopped' }),
+    // What was measured is Docker's client.
+    ...(process.containers?.running.length ? { cpu: null, rssBytes: null } : {}),
     ...(proxy !== null && { proxy }),
     ...(process.spec.data && { hasData: true }),
   };

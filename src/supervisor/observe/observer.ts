@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { within } from '../../base/within.ts';
 import type { AdminMessage } from '../../etcd/admin-protocol.ts';
 import type { Membership } from '../config/clusters.ts';
+import { containerAddresses } from '../containers/container-addresses.ts';
 import type { Exit } from '../process/machine.ts';
 import type { ProcessSpec } from '../process/spec.ts';
 import type { RoleSample } from './claims.ts';
@@ -470,7 +471,8 @@ export class Observer {
   #runningProcesses(): readonly RunningProcess[] {
     return this.#processes().flatMap((process) => {
       const { pid, ready } = process.status(new Date());
-      return pid === null || process.spec.inProcess !== undefined ? [] : { spec: process.spec, pid, ready };
+      const published = containerAddresses(process.containers?.running ?? [], process.spec);
+      return pid === null || process.spec.inProcess !== undefined ? [] : { spec: process.spec, pid, ready, published };
     });
   }
 

@@ -14,6 +14,8 @@ export interface RunningProcess {
   readonly spec: ProcessSpec;
   readonly pid: number;
   readonly ready: boolean;
+  /** The addresses of its containers, which may have no socket on the host. */
+  readonly published?: readonly Address[];
 }
 
 /** The share of a core that periodic scans take in an idle run. */
@@ -78,7 +80,16 @@ export class PortObserver {
     const entries = running.map((process) => {
       const delegated = delegatedPorts(process);
       const outside = listeners.all.filter(({ id, port }) => delegated.includes(port) && !ownedIds.has(id));
-      const addresses = rankedAddresses([...(owned.get(process.pid) ?? []), ...outside], listeners.all, process.spec);
+      const published = (process.published ?? []).map(({ host, port }) => ({
+        id: '',
+        host: host === 'localhost' ? '*' : host,
+        port,
+      }));
+      const addresses = rankedAddresses(
+        [...(owned.get(process.pid) ?? []), ...outside, ...published],
+        listeners.all,
+        process.spec,
+      );
       const previous = this.of(process.pid) ?? addresses;
       return [process.pid, isDeepStrictEqual(previous, addresses) ? previous : addresses] as const;
     });
@@ -88,7 +99,7 @@ export class PortObserver {
 }
 
 function keyOf(running: readonly RunningProcess[]): string {
-  return running.map(({ pid, ready }) => `${pid} ${ready}`).join();
+  return running.map(({ pid, ready, published = [] }) => `${pid} ${ready} ${published.map(({ port }) => port)}`).join();
 }
 
 /** Returns a function that lists a process, the members of its process group, and the descendants of all these. */

@@ -14,6 +14,8 @@ const delayMs = { first: 2_500, max: 60_000 };
 const searchedBytes = 4 * 1024;
 /** ENXIO, as Linux, macOS and Node spell it. */
 const noTerminalError = /no such device|device not configured|ENXIO/i;
+/** The errors of `docker run -it`, before and since Docker 29. */
+const dockerTerminalErrors = ['the input device is not a TTY', 'cannot attach stdin to a TTY-enabled container'];
 
 export interface HintedInstance {
   readonly group: ProcessGroup;
@@ -58,14 +60,9 @@ export class Hints {
     this.#log.listen((block, stream) => {
       hasStdout ||= stream === 'stdout';
       const end = block.subarray(-searchedBytes);
-      if (
-        end.includes('/dev/tty') &&
-        end
-          .toString()
-          .split('\n')
-          .some((line) => /\/dev\/tty\b(?!\.)/.test(line) && noTerminalError.test(line))
-      )
-        this.#give('the program needs a terminal: set tty: true for it in clusterctl.yaml');
+      if (lacksTerminal(end)) this.#give('the program needs a terminal: set tty: true for it in clusterctl.yaml');
+      if (end.includes('is already in use by container'))
+        this.#give('an earlier container still has this name: add --rm to docker run, or leave out --name');
     }, signal);
     if ((await elapses(delayMs.first, signal)) && !hasStdout && runsBufferedPython(spec))
       this.#give(
@@ -93,6 +90,12 @@ export class Hints {
     if (!this.#logged.has(hint)) this.#log.note(`hint: ${hint}`);
     this.#logged.add(hint);
   }
+}
+
+function lacksTerminal(output: Buffer): boolean {
+  if (dockerTerminalErrors.some((error) => output.includes(error))) return true;
+  const isError = (line: string) => /\/dev\/tty\b(?!\.)/.test(line) && noTerminalError.test(line);
+  return output.includes('/dev/tty') && output.toString().split('\n').some(isError);
 }
 
 /** Resolves to true after this time, or to false when `signal` aborts. */

@@ -3,6 +3,8 @@
 import { unreachable } from '../../base/assert.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { system } from '../../base/system/system.ts';
+import type { ClientShims } from '../containers/client-shims.ts';
+import { ProcessContainers } from '../containers/process-containers.ts';
 import type { ProcessStatus } from '../control/protocol.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import { checkedAddresses } from '../ready/checked-addresses.ts';
@@ -91,6 +93,7 @@ export class SupervisedProcess {
   readonly #restarts: Restarts;
   readonly #waiters = new Waiters();
   readonly terminal = new ProcessTerminal();
+  readonly containers: ProcessContainers;
 
   /** `tag` marks everything that the process starts. It must be unique on this machine. */
   constructor(
@@ -99,6 +102,7 @@ export class SupervisedProcess {
     log: LogChannel,
     scan: ProcessScan,
     pipes: PipePool,
+    shims: ClientShims,
     events: ProcessEvents,
   ) {
     this.#spec = spec;
@@ -111,6 +115,7 @@ export class SupervisedProcess {
     this.#hints = new Hints(log);
     this.#grace = new GracePeriod(log);
     this.#restarts = new Restarts(log);
+    this.containers = new ProcessContainers(shims, tag, () => this.#changed());
   }
 
   get spec(): ProcessSpec {
@@ -193,16 +198,18 @@ export class SupervisedProcess {
     return this.#group?.paused ?? false;
   }
 
-  /** Suspends the whole process group until it is resumed or stopped. Does nothing unless the process runs. */
+  /** Suspends the whole process group and its containers until it is resumed or stopped. Does nothing unless the process runs. */
   pause(): void {
     if (this.#state.type !== 'running' || this.#group === null || this.#group.paused) return;
     this.#group.pause();
+    this.containers.owned?.setPaused(true);
     this.#changed();
   }
 
   resume(): void {
     if (!this.paused) return;
     this.#group?.resume();
+    this.containers.owned?.setPaused(false);
     this.#changed();
   }
 
@@ -332,6 +339,7 @@ export class SupervisedProcess {
         this.#trySpawn();
         return;
       case 'signal':
+        this.#signalContainers(effect);
         if (this.#spawnWaits) {
           this.#spawnWaits = false;
           this.#feed({ type: 'exited', exit: { code: null, signal: effect.signal } });
@@ -375,6 +383,14 @@ export class SupervisedProcess {
     }
   }
 
+  /** A client passes the stop signal on to its containers. Those that outlive it are stopped like strays. */
+  #signalContainers({ signal, target }: Extract<Effect, { type: 'signal' }>): void {
+    const { owned } = this.containers;
+    if (signal === 'SIGKILL') owned?.kill();
+    else if (target === 'strays') owned?.stop(this.#spec.graceMs);
+    else if (this.paused) owned?.setPaused(false);
+  }
+
   /** An object cannot be killed. It has to close its files. */
   get #lastMs(): number {
     return this.#spec.inProcess === undefined ? lastMs : Math.max(lastMs, this.#spec.graceMs);
@@ -397,7 +413,10 @@ export class SupervisedProcess {
 
   #priorServers(listeners: readonly PriorListener[]): PriorServers {
     const isClient = (pid: number) => reusesContainer(system.program(pid).command);
-    const isOwnContainer = () => reusesContainer(this.#spec.command) || (this.#group?.findParts() ?? []).some(isClient);
+    const isOwnContainer = () =>
+      this.containers.running.length > 0 ||
+      reusesContainer(this.#spec.command) ||
+      (this.#group?.findParts() ?? []).some(isClient);
     return { listeners, isOwnContainer };
   }
 
@@ -434,7 +453,9 @@ export class SupervisedProcess {
     const group =
       inProcess !== undefined
         ? new InProcessGroup(inProcess, this.#spec.command, env)
-        : startGroup(this.#spec, env, streams, (exit) => this.#feed({ type: 'exited', exit }));
+        : startGroup(this.#spec, this.#spec.adminSocket === null ? this.containers.begin(env) : env, streams, (exit) =>
+            this.#feed({ type: 'exited', exit }),
+          );
     if (group === null) return;
     this.#group = group;
     this.#led = group;
@@ -478,20 +499,23 @@ export class SupervisedProcess {
     this.#led = null;
     this.#readiness.end();
     // Processes that the leader leaves behind must not stay suspended, or they would miss the stop signal.
+    if (this.paused) this.containers.owned?.setPaused(false);
     this.#group?.resume();
     this.#events.onExited(exit);
   }
 
   #survey(): void {
     const found = this.#group?.survey(this.#scan, this.#tag) ?? Promise.resolve({ group: false, strays: [] });
-    void found.then(({ group, strays }) => {
+    void found.then(async ({ group, strays }) => {
+      const { owned } = this.containers;
+      const hasContainers = owned !== null && (await owned.survivors()).length > 0;
       const state = this.#state;
       const isFirstAfterSuccess = state.type === 'sweeping' && !state.told && !state.graced && state.exit.code === 0;
       if (isFirstAfterSuccess && (group || strays.length > 0) && this.#daemon === null)
         this.#log.note(
           'terminating its remaining child processes; to keep a daemon, set pidFile or stop in clusterctl.yaml',
         );
-      this.#feed({ type: 'surveyed', group, strays: strays.length > 0 });
+      this.#feed({ type: 'surveyed', group, strays: strays.length > 0 || hasContainers });
     });
   }
 
@@ -502,12 +526,18 @@ export class SupervisedProcess {
   }
 
   #noteOverdue(pids: readonly number[]): void {
-    this.#grace.noteKill(this.#group?.describe() ?? 'it', pids);
+    this.#grace.noteKill(this.#describe(), pids);
+  }
+
+  #describe(): string {
+    return [this.#group?.describe() ?? 'it', ...this.containers.running.map(({ name }) => `container ${name}`)].join(
+      ' and ',
+    );
   }
 
   #abandoned(): void {
     const reason = this.#group?.isForeign() === true ? ': it belongs to another user' : '';
-    this.#log.note(`left behind: ${this.#group?.describe()} survives SIGKILL${reason}`);
+    this.#log.note(`left behind: ${this.#describe()} survives SIGKILL${reason}`);
     this.#leftBehind = true;
   }
 
@@ -517,7 +547,7 @@ export class SupervisedProcess {
     this.#draining++;
     const wanted = this.#told;
     const leftBehind = this.#leftBehind;
-    void Promise.all([this.#log.drain(), this.#daemon?.closed]).then(() => {
+    void Promise.all([this.#log.drain(), this.#daemon?.closed, this.containers.end()]).then(() => {
       this.#draining--;
       this.#hints.end();
       this.#exit = exit;

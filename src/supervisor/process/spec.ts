@@ -36,6 +36,8 @@ export interface ProcessSpec extends CopiedSettings {
   readonly entry: string;
   /** Its PORT, if it has one. */
   readonly port: number | null;
+  /** Its PORT comes from its setting `port`, so its server is expected there. */
+  readonly isPortDeclared?: true;
   /** Its further ports, keyed by their names. Absent if it has none. */
   readonly ports?: Readonly<Record<string, number>>;
   /** How clients reach it, if it is an etcd. */

@@ -35,6 +35,18 @@ export function checkedAddresses(spec: CheckedSpec): readonly Address[] {
   return [...new Set([...used, ...served])].flatMap(onLoopback);
 }
 
+/** Returns the local addresses of the server that a process stands for: those of its ready check, its setting `port` and its etcd. */
+export function serverAddresses(
+  spec: CheckedSpec & Pick<ProcessSpec, 'isPortDeclared' | 'endpoint'>,
+): readonly Address[] {
+  const { port, isPortDeclared, endpoint } = spec;
+  return [
+    ...checkedAddresses(spec),
+    ...(isPortDeclared && port !== null ? loopbackHosts.map((host) => ({ host, port })) : []),
+    ...(endpoint === null ? [] : localAddressesOf(endpoint.url)),
+  ];
+}
+
 /** Returns PORT and the named ports. */
 export function assignedPorts({ port, ports = {} }: Pick<ProcessSpec, 'port' | 'ports'>): readonly number[] {
   return [...(port === null ? [] : [port]), ...Object.values(ports)];

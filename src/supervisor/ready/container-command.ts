@@ -15,6 +15,12 @@ export function reusesContainer(command: string): boolean {
   return reuses(last) || (/^\s*(?:exec )?(?:sleep|tail) /.test(last) && parts.some(reuses));
 }
 
+/** Whether the arguments of a process are those of a container client that runs a container in the foreground. */
+export function runsContainer(processCommand: string): boolean {
+  const isClient = /^(?:\S*\/)?(?:python[\d.]* \S*\/)?(?:docker|podman|nerdctl)(?:-compose)? /.test(processCommand);
+  return isClient && /^(?:run|up|start)$/.test(subcommandOf(processCommand));
+}
+
 function subcommandOf(command: string): string {
   const words = command.split(/[\s'"]+/);
   const client = words.findIndex((word) => /(?:^|\/)(?:docker|podman|nerdctl)(?:-compose)?$/.test(word));

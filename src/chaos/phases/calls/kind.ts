@@ -4,6 +4,7 @@ import { listed } from '../../../base/english.ts';
 import { sqliteAmong } from '../../../faults/disk/sqlite-files.ts';
 import { commandCaller } from '../../../supervisor/participant.ts';
 import { isRacePattern } from '../../scenario/scenario.ts';
+import { emptiedGroups } from '../../search/containers.ts';
 import { sharedFiles, sparedAtCalls } from '../../search/learn.ts';
 import type { Phase } from '../../search/phase.ts';
 import { missedServers } from '../../search/reach.ts';
@@ -38,7 +39,12 @@ async function phasesOf(
   const { actions, explore, expect, probes } = scenario;
   const triesOnlyRaces = explore.only.length > 0 && explore.only.every(isRacePattern);
   if (actions.length === 0 || triesOnlyRaces || explore.except.includes('call')) return [];
-  const spared = [commandCaller, ...owners, ...sparedAtCalls(baseline, topology, subject, note)];
+  const spared = [
+    commandCaller,
+    ...owners,
+    ...emptiedGroups(topology),
+    ...sparedAtCalls(baseline, topology, subject, note),
+  ];
   const isChecked = expect.checks.length > 0 || probes.some((probe) => probe.type === 'polled' && probe.isInvariant);
   if (!isChecked && actions.some(({ atomic }) => atomic === null))
     note(

@@ -137,7 +137,8 @@ export class Tap {
   async #route(request: Request): Promise<number> {
     const { caller, host, port, inode } = request;
     const service = this.#proxy.services.find((candidate) => hasAddress(candidate, request));
-    const server = service?.name ?? (await this.#serverAt(request));
+    const container = this.#proxy.published.find(({ addresses }) => addresses.some((own) => leadsTo(request, own)));
+    const server = service?.name ?? (await this.#serverAt(request)) ?? container?.name ?? null;
     if (server === null && inode !== 0 && !this.#relayPorts.has(port))
       remember(this.#outsideCalls, `${caller} ${host} ${port}`, { caller, host, port });
     if (server === null || server === caller) return direct;
@@ -149,7 +150,8 @@ export class Tap {
     }
     if (this.#proxy.dropsPackets(call)) this.#proxy.countCut(call);
     // Docker can publish a port by firewall rules alone, without a listening socket.
-    const isUp = inode !== 0 || (service !== undefined && (await connectionError({ host, port }, 1)) === null);
+    const isUp =
+      inode !== 0 || ((service ?? container) !== undefined && (await connectionError({ host, port }, 1)) === null);
     // Without a listener, the launcher gets the error directly from the kernel.
     return isRefused(rules, isUp) ? direct : this.#portFor(call, request);
   }
@@ -209,6 +211,13 @@ export class Tap {
     );
     return { call, address, server, port, sourcePorts };
   }
+}
+
+/** `localhost` also stands for a port that is published on all addresses. */
+function leadsTo({ host, port }: Address, published: Address): boolean {
+  return (
+    port === published.port && (host === published.host || (published.host === 'localhost' && isOfThisMachine(host)))
+  );
 }
 
 function parseRequest(line: string): Request | null {

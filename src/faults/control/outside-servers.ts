@@ -1,0 +1,97 @@
+/**
+ * Keeps a process fault from claiming an effect on a server that it does not reach, as one behind `systemctl start`.
+ * If the owner of the server's port is unknown, the fault is carried out, and counts once the server has gone silent.
+ */
+import { pause } from '../../base/pause.ts';
+import { pollUntil } from '../../base/poll-until.ts';
+import { err } from '../../base/result.ts';
+import type { Address } from '../../supervisor/participant.ts';
+import { holderText } from '../../supervisor/ports/holder.ts';
+import { locateServer } from '../../supervisor/ports/server-location.ts';
+import { nameOf } from '../../supervisor/process/inspect.ts';
+import type { SupervisedProcess } from '../../supervisor/process/process.ts';
+import { attempt } from '../../supervisor/ready/attempt.ts';
+import { shellRunner } from '../../supervisor/ready/command.ts';
+import { connectionError } from '../../supervisor/services/network.ts';
+import type { Supervisor } from '../../supervisor/supervisor.ts';
+import { standInRefusal } from '../etcd/stand-ins.ts';
+import { type Outcome, success } from '../model/tools.ts';
+
+/** How long a server may take to go silent after its process. */
+const timeoutMs = 3_000;
+const pollMs = 100;
+/** A forwarder without a server closes a connection within this time. */
+const forwarderMs = 500;
+
+export class OutsideServers {
+  readonly #supervisor: Pick<Supervisor, 'processes'>;
+  /** For each process, the address whose owner was unknown at its last fault. */
+  readonly #doubts = new Map<string, Address>();
+
+  constructor(supervisor: Pick<Supervisor, 'processes'>) {
+    this.#supervisor = supervisor;
+  }
+
+  /** Fails if the fault would miss the server. `isGraceful`: the fault runs the stop command, if there is one. */
+  async admit(name: string, isGraceful: boolean): Promise<Outcome> {
+    const { processes } = this.#supervisor;
+    const process = this.#find(name);
+    this.#doubts.delete(name);
+    if (process?.state.type !== 'running' || process.spec.generated !== null || process.spec.adminSocket !== null)
+      return success;
+    const { spec } = process;
+    const location = await locateServer(process, processes);
+    if (location.type === 'inside') return success;
+    const hasStopCommand = isGraceful && spec.stop !== undefined;
+    if (location.type === 'unobserved')
+      return hasStopCommand
+        ? success
+        : err(
+            `the fault would hit only ${nameOf(location.pid)} (process ${location.pid}), not the container that ${name} runs with it: ` +
+              `call docker by its name on the PATH, with an engine on a unix socket, or declare the server under services in clusterctl.yaml`,
+          );
+    if (location.type === 'outside' && !hasStopCommand)
+      return spec.endpoint === null ? missed(name, location.address, 'would miss') : standInRefusal(spec);
+    // `StandIns` confirms the effect on an etcd, and a replica may answer in place of this instance.
+    const hasReplicas = processes.some((other) => other !== process && other.spec.entry === spec.entry);
+    if (spec.endpoint === null && !hasReplicas) this.#doubts.set(name, location.address);
+    return success;
+  }
+
+  /** Whether the effect of the fault that was last admitted for this process needs `confirm`. */
+  isDoubtful(name: string | undefined): boolean {
+    return name !== undefined && this.#doubts.has(name);
+  }
+
+  /** Call this when the process has exited or is suspended. Fails if its server still responds. */
+  async confirm(name: string | undefined, signal: AbortSignal): Promise<Outcome> {
+    const process = this.#find(name);
+    const address = this.#doubts.get(name ?? '');
+    if (process === undefined || address === undefined) return success;
+    const { starts } = process;
+    const isSilent = async () => process.starts > starts || !(await responds(process, address, signal));
+    const hasEffect = await pollUntil(isSilent, { timeoutMs, pause: () => pause(pollMs, signal), signal });
+    return hasEffect ? success : missed(process.spec.name, address, 'has missed');
+  }
+
+  #find(name: string | undefined): SupervisedProcess | undefined {
+    return this.#supervisor.processes.find(({ spec }) => spec.name === name);
+  }
+}
+
+async function responds({ spec, paused }: SupervisedProcess, address: Address, signal: AbortSignal): Promise<boolean> {
+  const { ready, cwd } = spec;
+  // The kernel accepts the connections of a suspended server, so only a request shows a pause.
+  if (ready.type !== 'http' && ready.type !== 'exec')
+    return !paused && (await connectionError(address, forwarderMs)) === null;
+  const env = { ...spec.env, ...spec.readyEnv };
+  const context = { timeoutMs: ready.timeoutMs, signal, run: shellRunner({ cwd, env }) };
+  return (await attempt(ready, { ...context, variable: (name) => env[name] })).type === 'passed';
+}
+
+function missed(name: string, { port }: Address, verb: string): Outcome {
+  return err(
+    `the fault ${verb} the server of ${name}: port ${port} is in use${holderText(port)}, which is neither among the processes of ${name} nor in its containers: ` +
+      'run the server in the foreground, set pidFile, or declare it under services in clusterctl.yaml',
+  );
+}

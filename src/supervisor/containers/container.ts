@@ -1,0 +1,78 @@
+/** A container as the Docker Engine API describes it. Pure. */
+import { isObject, type JsonObject } from '../../base/json-check.ts';
+import type { Address, ContainerTraits } from '../participant.ts';
+
+export interface Container extends Omit<ContainerTraits, 'isRunning'> {
+  readonly id: string;
+  /** The id of its image. */
+  readonly image: string;
+  /** `running` includes the delay of a restart policy. */
+  readonly state: 'created' | 'running' | 'paused' | 'stopped' | 'removed';
+  /** Its TCP ports on the host. Before the start, those that the engine chooses are missing. */
+  readonly published: readonly Address[];
+  /** It listens on the host's ports directly, and publishes none. */
+  readonly hasHostNetwork: boolean;
+}
+
+/** Parses the response to `GET /containers/ID/json`. Returns null if it has no id. */
+export function parseContainer(json: JsonObject): Container | null {
+  const id = textOf(json['Id']);
+  if (!/^[\da-f]+$/.test(id)) return null;
+  const host = objectOf(json['HostConfig']);
+  const state = stateOf(objectOf(json['State']));
+  const isUp = state === 'running' || state === 'paused';
+  const writable = listOf(json['Mounts']).filter((mount) => mount['RW'] === true);
+  const volumes = writable.filter((mount) => mount['Type'] === 'volume').map((mount) => textOf(mount['Name']));
+  // The engine removes a volume with its container unless the request has named it, or another container has it.
+  const requested = JSON.stringify([host['Binds'], host['Mounts']]);
+  const isBorrowed = Array.isArray(host['VolumesFrom']) && host['VolumesFrom'].length > 0;
+  const named = volumes.filter((name) => isBorrowed || requested.includes(name));
+  return {
+    id,
+    image: textOf(json['Image']),
+    name: textOf(json['Name']).replace(/^\//, '') || id.slice(0, 12),
+    state,
+    published: publishedIn(objectOf(isUp ? objectOf(json['NetworkSettings'])['Ports'] : host['PortBindings'])),
+    hasHostNetwork: host['NetworkMode'] === 'host',
+    isAutoRemoved: host['AutoRemove'] === true,
+    hasAnonymousVolume: volumes.length > named.length,
+    volumes: named,
+    folders: writable.filter((mount) => mount['Type'] === 'bind').map((mount) => textOf(mount['Source'])),
+  };
+}
+
+export function isAlive({ state }: Container): boolean {
+  return state === 'running' || state === 'paused';
+}
+
+export function traitsOf(container: Container): ContainerTraits {
+  const { name, isAutoRemoved, hasAnonymousVolume, volumes, folders } = container;
+  return { name, isRunning: isAlive(container), isAutoRemoved, hasAnonymousVolume, volumes, folders };
+}
+
+function stateOf(state: JsonObject): Container['state'] {
+  if (state['Paused'] === true) return 'paused';
+  if (state['Running'] === true || state['Restarting'] === true) return 'running';
+  return state['Status'] === 'created' ? 'created' : 'stopped';
+}
+
+function publishedIn(ports: JsonObject): readonly Address[] {
+  const addresses = Object.entries(ports)
+    .flatMap(([port, bindings]) => (/^\d+(?:\/tcp)?$/.test(port) ? listOf(bindings) : []))
+    .map((binding) => ({ host: textOf(binding['HostIp']), port: Number(binding['HostPort']) }))
+    .filter(({ port }) => port > 0)
+    .map(({ host, port }) => ({ host: ['', '0.0.0.0', '::', '127.0.0.1'].includes(host) ? 'localhost' : host, port }));
+  return [...new Map(addresses.map((address) => [`${address.host} ${address.port}`, address])).values()];
+}
+
+function objectOf(value: unknown): JsonObject {
+  return isObject(value) ? value : {};
+}
+
+function listOf(value: unknown): readonly JsonObject[] {
+  return Array.isArray(value) ? value.filter(isObject) : [];
+}
+
+function textOf(value: unknown): string {
+  return typeof value === 'string' ? value : '';
+}

@@ -1,0 +1,79 @@
+/** A client of the Docker Engine API on a unix socket. Its methods never reject. */
+import { createConnection } from 'node:net';
+import { type HttpAnswer, httpGet } from '../../base/http-get.ts';
+import { parseObject } from '../../base/json-check.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { messageOf } from '../../base/thrown.ts';
+import { type Container, parseContainer } from './container.ts';
+
+const defaultTimeoutMs = 15_000;
+const commandTimeoutMs = 60_000;
+const bodyBytesMax = 16 * 1024 * 1024;
+
+export class Engine {
+  readonly socket: string;
+
+  constructor(socket: string) {
+    this.socket = socket;
+  }
+
+  /** `reference` is an id or a name. Resolves to null if there is no such container. */
+  async inspect(reference: string): Promise<Result<Container | null, string>> {
+    const response = await this.#request('GET', `${reference}/json`);
+    if (!response.ok) return response;
+    if (response.value.status === 404) return ok(null);
+    const container = parseContainer(parseObject(response.value.body) ?? {});
+    return container === null ? err(errorOf(response.value)) : ok(container);
+  }
+
+  /** Whether the container has written files outside its mounts. True if the engine does not tell. */
+  async hasChangedFiles({ id }: Container): Promise<boolean> {
+    const response = await this.#request('GET', `${id}/changes`);
+    return !response.ok || !['null', '[]'].includes(response.value.body.trim());
+  }
+
+  /** The engine responds to `kill` and `stop` when the container has exited. Neither triggers its restart policy. */
+  act({ id }: Container, action: 'kill' | 'pause' | 'unpause'): Promise<Result<void, string>> {
+    return this.#change('POST', `${id}/${action}`);
+  }
+
+  /** Sends the container's own stop signal, and SIGKILL after `graceMs`. */
+  stop({ id }: Container, graceMs: number): Promise<Result<void, string>> {
+    return this.#change('POST', `${id}/stop?t=${Math.ceil(graceMs / 1000)}`, graceMs + defaultTimeoutMs);
+  }
+
+  /** Removes a container that does not run, with its anonymous volumes, as `--rm` does. */
+  remove({ id }: Pick<Container, 'id'>): Promise<Result<void, string>> {
+    return this.#change('DELETE', `${id}?v=1`);
+  }
+
+  /** Runs a command in a new container of the same image, without a network, and removes that. `bind` is `SOURCE:TARGET`. */
+  async runAsRoot({ image }: Container, command: readonly string[], bind: string): Promise<void> {
+    const config = { Image: image, User: '0', Entrypoint: command, HostConfig: { Binds: [bind], NetworkMode: 'none' } };
+    const created = await this.#request('POST', 'create', defaultTimeoutMs, JSON.stringify(config));
+    const id = created.ok ? parseObject(created.value.body)?.['Id'] : undefined;
+    if (typeof id !== 'string') return;
+    if ((await this.#change('POST', `${id}/start`)).ok) await this.#change('POST', `${id}/wait`, commandTimeoutMs);
+    await this.remove({ id });
+  }
+
+  async #change(method: string, path: string, timeoutMs?: number): Promise<Result<void, string>> {
+    const response = await this.#request(method, path, timeoutMs);
+    if (!response.ok) return response;
+    return response.value.status < 400 ? ok(undefined) : err(errorOf(response.value));
+  }
+
+  #request(method: string, path: string, timeoutMs = defaultTimeoutMs, body = ''): Promise<Result<HttpAnswer, string>> {
+    return httpGet(`http://localhost/containers/${path}`, {
+      request: { method, headers: { 'Content-Type': 'application/json' }, body },
+      signal: AbortSignal.timeout(timeoutMs),
+      bodyBytesMax,
+      connect: () => createConnection(this.socket),
+    }).then(ok, (error) => err(`no response from the engine at ${this.socket}: ${messageOf(error)}`));
+  }
+}
+
+function errorOf({ status, body }: HttpAnswer): string {
+  const message = parseObject(body)?.['message'];
+  return typeof message === 'string' ? message : `the engine responded with status ${status}`;
+}

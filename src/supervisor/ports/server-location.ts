@@ -1,0 +1,69 @@
+/** Finds out whether the server that an entry stands for is among its processes or in its containers. */
+import { errnoCode } from '../../base/go/errno.ts';
+import { answers } from '../../base/system/bind.ts';
+import { isHidden } from '../../base/system/proc.ts';
+import { system } from '../../base/system/system.ts';
+import type { Address } from '../participant.ts';
+import { sharedTable } from '../process/parts.ts';
+import type { SupervisedProcess } from '../process/process.ts';
+import { portsIn, serverAddresses } from '../ready/checked-addresses.ts';
+import { runsContainer } from '../ready/container-command.ts';
+
+export type ServerLocation =
+  /** The server belongs to the run, or the entry has none. */
+  | { readonly type: 'inside' }
+  | { readonly type: 'outside'; readonly address: Address }
+  /** The port may belong to a forwarder, or to a process or container of the entry that cannot be inspected. */
+  | { readonly type: 'unknown'; readonly address: Address }
+  /** The entry runs a container through a client whose requests the run does not see. */
+  | { readonly type: 'unobserved'; readonly pid: number };
+
+const inside = { type: 'inside' } as const;
+
+/** `all` are the processes of the run. Takes tens of milliseconds if the entry has a port that answers. */
+export async function locateServer(
+  process: SupervisedProcess,
+  all: readonly SupervisedProcess[],
+): Promise<ServerLocation> {
+  const { spec, containers } = process;
+  const table = sharedTable();
+  const partsOf = ({ isDown, group }: SupervisedProcess) => (isDown ? [] : (group?.findParts(table) ?? []));
+  const parts = partsOf(process);
+  const expected = serverAddresses(spec);
+  const mentioned = spec.ready.type === 'exec' ? portsIn(spec.ready.command, { ...spec.env, ...spec.readyEnv }) : [];
+  const published = all.flatMap((other) => other.containers.running.flatMap((container) => container.published));
+  const candidates = [
+    ...expected,
+    ...mentioned.filter((port) => port < 65_536).map((port) => ({ host: '127.0.0.1', port })),
+  ].filter(({ port }) => !published.some((address) => address.port === port));
+  const client = containers.isObserved ? undefined : parts.find((pid) => runsContainer(system.program(pid).command));
+  if (candidates.length === 0 && client === undefined) return inside;
+
+  const listeners = await system.listeners();
+  const portsOf = (pids: readonly number[]) => pids.flatMap((pid) => listeners?.of(pid) ?? []).map(({ port }) => port);
+  const own = portsOf(parts);
+  if (client !== undefined && !expected.some(({ port }) => own.includes(port)))
+    return { type: 'unobserved', pid: client };
+  const notOwn = candidates.filter(({ port }) => !own.includes(port));
+  if (notOwn.length === 0) return inside;
+  // Replicas may share a port, and a check may go through a reverse proxy of the run.
+  const ofRun = portsOf(all.flatMap((other) => (other === process ? [] : partsOf(other))));
+  const called = system.connections(parts).map(({ remotePort }) => remotePort);
+  const hasServer = own.length > 0 || containers.running.length > 0;
+  for (const address of notOwn.filter(({ port }) => !ofRun.includes(port))) {
+    // The command of a check may also name a server of which the entry is a client.
+    const isDependency = !expected.includes(address) && (hasServer || called.includes(address.port));
+    if (isDependency || !(await answers(address.host, address.port))) continue;
+    return { type: hasServer || listeners === null || parts.some(isOfOtherUser) ? 'unknown' : 'outside', address };
+  }
+  return inside;
+}
+
+function isOfOtherUser(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    return isHidden(pid);
+  } catch (error) {
+    return errnoCode(error) === 'EPERM';
+  }
+}
