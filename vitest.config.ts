@@ -68,6 +68,17 @@ export default defineConfig({
         },
       },
       {
+        // A real Docker engine or Kubernetes node, which the scripts in test/engines provide.
+        test: {
+          ...onPrograms,
+          name: 'engines',
+          include: ['test/engines/**/*.test.ts'],
+          env: offlineEnv,
+          testTimeout: 300_000,
+          maxConcurrency: 2,
+        },
+      },
+      {
         // The built programs, with only what this repository holds.
         test: {
           ...onPrograms,
@@ -86,7 +97,7 @@ export default defineConfig({
           ...common,
           name: 'unit',
           include: ['test/**/*.test.ts'],
-          exclude: ['test/{e2e,interop,long}/**', ...slowFiles],
+          exclude: ['test/{e2e,engines,interop,long}/**', ...slowFiles],
           setupFiles: [...common.setupFiles, 'test/support/runner/unit-setup.ts'],
           env: offlineEnv,
           // Files share a worker's modules, because loading them for each file takes a third of the time.

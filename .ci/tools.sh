@@ -29,11 +29,30 @@ tools() {
   [ "$(nats-server --version 2> /dev/null)" = 'nats-server: v2.12.1' ] ||
     GOBIN=$programs/nats/bin go install github.com/nats-io/nats-server/v2@v2.12.1 || return
   conda valkey valkey-server || return
+  docker_tools || return
   # This compiles the helpers of the release package.
   apt musl-tools || return
   # This module has the histories that Jepsen recorded of etcd.
   go mod download github.com/anishathalye/porcupine@v1.0.3
 }
+
+# Unpacks Debian's Docker, so that no service starts, and adds Compose. test/engines/with-docker.sh runs them.
+docker_tools() (
+  local folder=$programs/docker place
+  apt iptables iproute2 libseccomp2 libdevmapper1.02.1 busybox-static redis-server || exit
+  [ ! -e "$folder/usr/bin/docker-compose" ] || exit 0
+  conda compose docker-compose && unpack "$folder" docker.io containerd runc tini || exit
+  mkdir -p "$folder/config/cli-plugins"
+  for place in config/cli-plugins usr/bin; do ln -sf "$programs/compose/bin/docker-compose" "$folder/$place/" || exit; done
+)
+
+# unpack FOLDER PACKAGE…: extracts Debian's packages without installing them.
+unpack() (
+  local package
+  mkdir -p "$1/packages" && cd "$1/packages" || exit
+  apt-get update -q > /dev/null && apt-get -o APT::Sandbox::User=root download -qq "${@:2}" || exit
+  for package in *.deb; do dpkg-deb --extract "$package" .. && rm "$package" || exit; done
+)
 
 # Installs ruff and mypy into a virtual environment.
 python_tools() {

@@ -30,6 +30,7 @@ import {
   success,
   type Trigger,
 } from '../model/tools.ts';
+import { formatMs } from '../model/words.ts';
 import { planFaults } from '../planning/all-target.ts';
 import { faultProblem } from '../planning/dry-run.ts';
 import { formatFault, nestedFault } from '../planning/parse.ts';
@@ -311,7 +312,7 @@ export class FaultController {
   #describe(active: ActiveFault): { readonly line: string; readonly hint: string | null } {
     const { id, text, injectedMs, effectiveMs } = active.facts;
     const { kind, plan } = active;
-    const hint = effectiveMs === null && 'hint' in kind ? kind.hint(plan, this.#options) : null;
+    const hint = effectiveMs === null && 'hint' in kind ? kind.hint(plan, this.#options) : outlasted(active);
     const shown = effectiveMs === null ? unseen(active, hint) : `after ${effectiveMs - injectedMs} ms`;
     return { line: `${id}: ${text} (${shown})`, hint };
   }
@@ -562,6 +563,12 @@ export class FaultController {
       `${target} is not paused (${names.length === 0 ? 'no process is paused' : `paused: ${names.join(', ')}`})`,
     );
   }
+}
+
+/** Says that the time of a fault on a remote member was over before its effect showed. Null if it was not. */
+function outlasted({ plan: { isRemote, command }, facts, lifetime }: ActiveFault): string | null {
+  if (!isRemote || command.forMs === undefined || facts.effectiveMs !== null || !lifetime.signal.aborted) return null;
+  return `the command and its effect took longer than \`for\` (${formatMs(command.forMs)}), which includes both: raise \`for\``;
 }
 
 function unseen({ lifetime, kind }: ActiveFault, hint: string | null): string {

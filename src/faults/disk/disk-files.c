@@ -99,7 +99,20 @@ bool needs_space(Link link, const struct stat *status, off_t start, off_t end) {
 /* Returns whether all bytes were read. Those before an unmapped page are read in any case. */
 bool read_memory(pid_t thread, uint64_t address, void *buffer, size_t size) {
   struct iovec local = {buffer, size}, remote = {(void *)(uintptr_t)address, size};
-  return process_vm_readv(thread, &local, 1, &remote, 1, 0) == (ssize_t)size;
+  ssize_t got = process_vm_readv(thread, &local, 1, &remote, 1, 0);
+  if (got >= 0 || errno != EPERM) return got == (ssize_t)size;
+  /* Docker 20.10 refuses that call although it allows ptrace. EPERM still means that the thread is hidden. */
+  char path[32];
+  snprintf(path, sizeof path, "/proc/%d/mem", thread);
+  int memory = open(path, O_RDONLY | O_CLOEXEC);
+  if (memory < 0) {
+    errno = errno == ENOENT || errno == ESRCH ? ESRCH : EPERM;
+    return false;
+  }
+  errno = 0;
+  got = pread(memory, buffer, size, address);
+  close(memory);
+  return got == (ssize_t)size;
 }
 
 /* Reads the file position and the open flags of a descriptor. */

@@ -29,6 +29,14 @@ it('a scenario breaks the cluster through commands, and judges the history', asy
   expect((await outside.status()).faults).toEqual([]);
 });
 
+it('names `for` if a command outlasts it', async () => {
+  const { endpoints, run, write } = await elsewhere({ members: 1 });
+  const cluster = { endpoints, faults: { stop: { run: 'sleep 2', heal: 'true' } } };
+  const steps = [{ fault: 'stop leader', for: '500ms' }];
+  const { exitCode, all } = await run(['chaos', 'run', write('a.yaml', { cluster, load: false, steps })]);
+  expect([exitCode, all]).toEqual([3, expect.stringContaining('took longer than `for` (500ms)')]);
+});
+
 it('commands that do nothing, fail or hang give no green verdict, and are healed', async () => {
   const { endpoints, faults, run, write, cwd } = await elsewhere(members);
   const play = async (name: string, fault: string, lines: object, within = '3s') => {

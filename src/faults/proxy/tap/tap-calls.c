@@ -11,8 +11,7 @@ static ino_t answering, unanswered;
 static bool read_address(struct seccomp_notif *call, const Shared *shared, Address *to) {
   size_t size = (socklen_t)call->data.args[2];
   if (size > sizeof *to) size = sizeof *to;
-  struct iovec here = {to, size}, there = {(void *)(uintptr_t)call->data.args[1], size};
-  ssize_t got = process_vm_readv(call->pid, &here, 1, &there, 1, 0);
+  ssize_t got = read_memory(call->pid, call->data.args[1], to, size);
   if (got >= 0 || errno != EPERM) return got == (ssize_t)size;
   if (loans < 0) warn("the kernel does not let the tap look into it");
   if (shared == NULL) return false;

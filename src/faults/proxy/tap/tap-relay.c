@@ -9,8 +9,27 @@ static int relay = -1;
 /* Says once that connections go past the relay. */
 void warn(const char *why) {
   static bool has_warned;
-  if (!has_warned) dprintf(2, "clusterctl: warning: faults miss connections of %s: %s: %s\n", own_name, why, strerror(errno));
+  /* The check has no relay, and reports its own error. */
+  if (!has_warned && relay_name != NULL)
+    dprintf(2, "clusterctl: warning: faults miss connections of %s: %s: %s\n", own_name, why, strerror(errno));
   has_warned = true;
+}
+
+/* Like process_vm_readv, which Docker 20.10 refuses although it allows ptrace. Fails with EPERM if the thread is hidden. */
+ssize_t read_memory(pid_t thread, uint64_t address, void *buffer, size_t size) {
+  struct iovec here = {buffer, size}, there = {(void *)(uintptr_t)address, size};
+  ssize_t got = process_vm_readv(thread, &here, 1, &there, 1, 0);
+  if (got >= 0 || errno != EPERM) return got;
+  char path[32];
+  snprintf(path, sizeof path, "/proc/%d/mem", thread);
+  int memory = open(path, O_RDONLY | O_CLOEXEC);
+  if (memory < 0) {
+    errno = errno == ENOENT || errno == ESRCH ? ESRCH : EPERM;
+    return -1;
+  }
+  got = pread(memory, buffer, size, address);
+  close(memory);
+  return got;
 }
 
 /* If this fails, so does the first use of the connection. */
@@ -66,8 +85,8 @@ int route(Address *to) {
 void report_unix_socket(struct seccomp_notif *call) {
   struct sockaddr_un to = {0};
   size_t size = (socklen_t)call->data.args[2];
-  struct iovec here = {&to, sizeof to - 1}, there = {(void *)(uintptr_t)call->data.args[1], size};
-  if (process_vm_readv(call->pid, &here, 1, &there, 1, 0) < 0 || to.sun_family != AF_UNIX) return;
+  if (size >= sizeof to) size = sizeof to - 1;
+  if (read_memory(call->pid, call->data.args[1], &to, size) < 0 || to.sun_family != AF_UNIX) return;
   char given[64 + sizeof to], path[PATH_MAX];
   snprintf(given, sizeof given, "/proc/%u/%s/%s", call->pid, to.sun_path[0] == '/' ? "root" : "cwd", to.sun_path);
   if (to.sun_path[0] == '\0') snprintf(path, sizeof path, "@%s", to.sun_path + 1);

@@ -127,7 +127,7 @@ int main(int count, char **words) {
   sigset_t all, before;
   sigfillset(&all);
   sigprocmask(SIG_SETMASK, &all, &before);
-  relay_name = words[1];
+  relay_name = is_check ? NULL : words[1];
   own_name = is_check ? "the check" : words[3];
   diagnostics = socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
   if (diagnostics < 0) fail("sock_diag");

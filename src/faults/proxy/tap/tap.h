@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -68,6 +69,7 @@ extern const char *relay_name, *own_name;
 /* The connection on which the launcher is told of cuts. */
 extern int orders;
 void warn(const char *why);
+ssize_t read_memory(pid_t thread, uint64_t address, void *buffer, size_t size);
 int connect_to_relay(void);
 int route(Address *to);
 void report_unix_socket(struct seccomp_notif *call);

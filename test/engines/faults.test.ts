@@ -1,0 +1,101 @@
+/** Process faults and link faults on entries that run containers. */
+import { it } from 'vitest';
+import { z } from 'zod';
+import { importImage } from '../support/images.ts';
+import { freePorts } from '../support/ports.ts';
+import { programOnPath, realProgram } from '../support/real-etcd.ts';
+import { dockerProjects, neverReconnects, redis } from './docker-project.ts';
+
+const open = dockerProjects();
+const ping = 'redis-cli -p @PORT ping';
+const stack = (command: string) => ({
+  Procfile: `cache: ${command}\nweb: node web.cjs`,
+  'web.cjs': neverReconnects,
+  'clusterctl.yaml': `processes: { cache: { ready: { exec: ${ping} } }, web: { dependsOn: [cache], ready: port } }`,
+});
+const scenario = (fault: string) => `
+cluster: { procfile: Procfile }
+probes: { page: { http: "http://localhost:$CLUSTERCTL_PORT_WEB/", outage: < 2s } }
+steps: [{ fault: ${fault}, for: 500ms }]`;
+
+it.concurrent.for([
+  ['kill cache', 'docker compose up cache'],
+  ['kill cache', `docker run --rm --name @NAME -p @PORT:6379 @IMAGE ${redis}`],
+  ['partition --link web=cache --mode reset', 'docker compose up cache'],
+  [
+    'partition --link web=cache --mode reset',
+    `docker run --rm --name @NAME --network host @IMAGE ${redis} --port @PORT`,
+  ],
+] as const)('no false pass: %s fails an application that never reconnects to %s', async ([fault, command], test) => {
+  const project = await open(test, { ...stack(command), 's.yaml': scenario(fault) });
+  test.expect(await project.attempt('chaos run s.yaml --fail-fast')).toMatch(/^Cause: probe page.*exit 1$/ms);
+  test.expect(await project.states()).not.toContain('running');
+});
+
+it.concurrent('pause, kill, stop and restart act on the container, whatever its restart policy', async (test) => {
+  const project = await open(test, stack('docker compose up cache'));
+  const startedAt = () => project.shell('docker inspect -f {{.State.StartedAt}} @NAME-cache-1');
+  await project.start();
+  for (const [fault, state] of Object.entries({ pause: 'paused', kill: 'exited', stop: 'exited' })) {
+    test.expect(await project.clusterctl(`fault ${fault} cache`)).toMatch(/\(after \d+ ms\)/);
+    test.expect(await project.states()).toEqual([state]);
+    await test.expect(project.shell(`timeout 1 ${ping}`)).rejects.toThrow();
+    await project.clusterctl('fault heal all');
+    await test.expect.poll(() => project.shell(ping)).toBe('PONG');
+  }
+  const before = await startedAt();
+  await project.clusterctl('fault restart cache');
+  await project.untilStates('running');
+  test.expect(await startedAt()).not.toBe(before);
+  for (const fault of ['throttle cache 20%', 'limit cache --files', 'kill cache --lose-unsynced'])
+    test.expect(await project.attempt(`fault ${fault}`)).toMatch(/would hit only Docker's client.*exit 1/s);
+  await project.clusterctl('fault pause cache');
+  await project.clusterctl('stop');
+  test.expect(await project.shell('docker inspect -f {{.State.ExitCode}} @NAME-cache-1')).toBe('0');
+});
+
+it.concurrent('status has the port that the engine has chosen, and not the usage of the client', async (test) => {
+  const project = await open(test, {
+    Procfile: `cache: docker run --rm --name @NAME -p 127.0.0.1::6379 @IMAGE ${redis}\nworker: sleep 1000`,
+    'clusterctl.yaml': 'processes: { cache: { ready: { log: Ready to accept } } }',
+  });
+  await project.start();
+  const port = Number((await project.shell('docker port @NAME 6379')).split(':')[1]);
+  await test.expect.poll(async () => (await project.status()).processes[0]).toMatchObject({ listening: [{ port }] });
+  const usage = z.object({ processes: z.array(z.object({ rssBytes: z.number().nullable() })) });
+  const { processes } = usage.parse(JSON.parse(await project.clusterctl('status --cluster --json')));
+  test.expect(processes).toEqual([{ rssBytes: null }, { rssBytes: test.expect.any(Number) }]);
+});
+
+it.concurrent('no false pass: faults on a client that bypasses the shim are refused', async (test) => {
+  const project = await open(test, {
+    Procfile: `side: ${programOnPath('docker')} run --rm --init --name @NAME @IMAGE sleep 1000`,
+  });
+  await project.start();
+  await project.untilStates('running');
+  test.expect(await project.attempt('fault kill side')).toMatch(/would hit only docker.*exit 1/s);
+});
+
+it.concurrent('the kill of a leader in a container causes an election', async (test) => {
+  await importImage('etcd-member', [realProgram('etcd') ?? 'etcd']);
+  const urls = (await freePorts(6)).map((port) => `http://127.0.0.1:${port}`);
+  const members = ['e1', 'e2', 'e3'].map((name, at) => ({ name, client: urls[at], peer: urls[at + 3] }));
+  const lines = members.map(
+    ({ name, client, peer }) =>
+      `${name}: docker run --rm --name @NAME-${name} --network host -v @NAME-${name}:/data etcd-member etcd --name ${name} --data-dir /data` +
+      ` --listen-client-urls ${client} --advertise-client-urls ${client} --listen-peer-urls ${peer} --initial-advertise-peer-urls ${peer}` +
+      ` --initial-cluster ${members.map((member) => `${member.name}=${member.peer}`)}`,
+  );
+  const processes = Object.fromEntries(members.map(({ name, client }) => [name, { etcd: { endpoint: client } }]));
+  const settings = { defaults: { grace: '1s' }, processes };
+  const project = await open(test, { Procfile: lines.join('\n'), 'clusterctl.yaml': JSON.stringify(settings) });
+  await project.start();
+  for (const fault of ['kill', 'pause']) {
+    await project.clusterctl(`fault ${fault} leader`);
+    await project.clusterctl('wait --for new-leader --timeout 60s');
+    await project.clusterctl('fault heal all');
+    await project.clusterctl('wait --for caught-up --timeout 60s');
+  }
+  await project.clusterctl('stop');
+  test.expect(await project.states()).toEqual([]);
+});

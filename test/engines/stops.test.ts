@@ -1,0 +1,95 @@
+/** Which containers an entry owns, and how stops reach them. */
+import { it } from 'vitest';
+import { until } from '../support/until.ts';
+import { dockerProjects, redis } from './docker-project.ts';
+
+const open = dockerProjects();
+const deaf = 'docker run --rm --name @NAME @IMAGE sleep 1000';
+
+it.concurrent('a restart replaces a container that ignores SIGTERM, and a stop leaves nothing', async (test) => {
+  const project = await open(test, { Procfile: `side: ${deaf}`, 'clusterctl.yaml': 'defaults: { grace: 1s }' });
+  await project.start();
+  await project.untilStates('running');
+  const first = await project.ids();
+  await project.clusterctl('restart side');
+  await project.untilStates('running');
+  test.expect(await project.ids()).not.toEqual(first);
+  test.expect(await project.clusterctl('logs')).toContain(`and container ${project.name}`);
+  await project.clusterctl('stop');
+  test.expect([await project.states(), project.leftovers()]).toEqual([[], []]);
+});
+
+it.concurrent('a container that outlives its client is stopped gracefully, and kept', async (test) => {
+  const project = await open(test, {
+    Procfile: 'cache: sh cache.sh',
+    'cache.sh': `docker run --sig-proxy=false --restart always --name @NAME @IMAGE ${redis}`,
+    'clusterctl.yaml': 'defaults: { grace: 1h, ready: { log: Ready to accept } }',
+  });
+  await project.start();
+  await project.clusterctl('stop');
+  test.expect(await project.shell('docker inspect -f "{{.State.Status}} {{.State.ExitCode}}" @NAME')).toBe('exited 0');
+});
+
+it.concurrent.for(['a second Ctrl-C', 'the death of the supervisor'])('no container survives %s', async (how, test) => {
+  const project = await open(test, {
+    Procfile: `side: ${deaf}\ncache: docker compose up cache`,
+    'clusterctl.yaml': 'defaults: { grace: 1h }',
+  });
+  const pid = Number(/supervisor (\d+)/.exec(await project.start('2>&1'))?.[1]);
+  await project.untilStates('running', 'running');
+  if (how === 'a second Ctrl-C') {
+    process.kill(pid, 'SIGINT');
+    await until(async () => (await project.clusterctl('logs')).includes('or by Ctrl-C'), { everyMs: 200 });
+    process.kill(pid, 'SIGINT');
+  } else {
+    await project.clusterctl('fault pause side');
+    process.kill(pid, 'SIGKILL');
+  }
+  await project.untilStates('exited');
+});
+
+it.concurrent("containers that are started detached, or only followed, stay the user's", async (test) => {
+  const project = await open(test, {
+    Procfile: [
+      'detached: docker run -d --name @NAME-own @IMAGE sleep 1000 && docker attach --sig-proxy=false @NAME-own',
+      'logs: docker compose logs -f cache',
+      'attach: docker compose attach --no-stdin --sig-proxy=false cache',
+      'exec: docker compose exec -T cache sh -c "echo entered; sleep 1000"',
+    ].join('\n'),
+    'clusterctl.yaml': 'processes: { logs: { port: @PORT, ready: { log: Ready } }, exec: { ready: { log: entered } } }',
+  });
+  await project.shell('docker compose up -d');
+  await project.start();
+  await project.untilStates('running', 'running');
+  test.expect(await project.attempt('fault kill logs')).toMatch(/would miss the server of logs.*exit 1/s);
+  for (const entry of ['detached', 'attach', 'exec']) await project.clusterctl(`fault kill ${entry}`);
+  await project.clusterctl('stop');
+  test.expect(await project.states()).toEqual(['running', 'running']);
+});
+
+it.concurrent.for(['docker compose', 'docker-compose'])(
+  '%s up owns a container that it finds running',
+  async (compose, test) => {
+    const project = await open(test, {
+      Procfile: `cache: ${compose} up cache`,
+      'clusterctl.yaml': 'defaults: { ready: { port: @PORT } }',
+    });
+    await project.shell('docker compose up -d');
+    await project.start();
+    await project.clusterctl('fault kill cache');
+    test.expect(await project.states()).toEqual(['exited']);
+  },
+);
+
+it.concurrent('only the client gets another socket, and its input passes', async (test) => {
+  const project = await open(test, {
+    Procfile:
+      'task: echo "host=$DOCKER_HOST" | docker run -i --rm --name @NAME -e DOCKER_HOST @IMAGE sh -c \'cat; echo "inner=$DOCKER_HOST"; exit 7\'',
+  });
+  test.expect(await project.attempt('start')).toMatch(/host=\n.*inner=\n.*exited with code 7/s);
+});
+
+it.concurrent('docker run -it without a terminal gets a hint', async (test) => {
+  const project = await open(test, { Procfile: 'shell: docker run -it --rm @IMAGE sh' });
+  test.expect(await project.attempt('start')).toContain('hint: the program needs a terminal: set tty: true');
+});
