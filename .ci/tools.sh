@@ -46,6 +46,12 @@ docker_tools() (
   for place in config/cli-plugins usr/bin; do ln -sf "$programs/compose/bin/docker-compose" "$folder/$place/" || exit; done
 )
 
+# Adds what test/engines/with-kubernetes.sh needs beside Docker's containerd.
+kubernetes_tools() {
+  apt openssl && conda kubernetes kubernetes-server kubernetes-node kubernetes-client coredns || return
+  [ -d $programs/cni/usr ] || unpack $programs/cni containernetworking-plugins
+}
+
 # unpack FOLDER PACKAGE…: extracts Debian's packages without installing them.
 unpack() (
   local package

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # with-docker.sh COMMAND…: runs a command beside an empty Docker engine, which the group nogroup may use too. The engine has private
 # network, mount and pid namespaces, so it cannot pull, changes no firewall rule of the machine, and ends with the command.
-# Needs root, and the programs that `docker_tools` in .ci/tools.sh installs.
+# PRIVATE_DOCKER is a folder that is removed with it. Needs root, and the programs that `docker_tools` in .ci/tools.sh installs.
 set -euo pipefail
 tools=/var/tmp/clusterctl-ci/docker
 if [ "$1" != --inside ]; then
@@ -13,7 +13,7 @@ if [ "$1" != --inside ]; then
 fi
 data=$2
 unset "${!DOCKER_@}"
-export PATH=$tools/usr/bin:$tools/usr/sbin:$PATH DOCKER_CONFIG=$tools/config PRIVATE_DOCKER=1
+export PATH=$tools/usr/bin:$tools/usr/sbin:$PATH DOCKER_CONFIG=$tools/config PRIVATE_DOCKER=$data
 ip link set lo up
 mount -t tmpfs -o mode=755 run /run
 echo '{ "group": "nogroup" }' > "$data/daemon.json"

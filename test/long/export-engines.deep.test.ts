@@ -1,23 +1,25 @@
-/** `export compose` and `export kubernetes`, judged by Docker Compose, by Kubernetes' API server, and by real etcd. */
+/** `export compose` and `export kubernetes`, judged by Docker Compose and by Kubernetes' API server. test/engines runs them. */
 
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { startCluster } from 'clusterctl';
 import { execa } from 'execa';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { shellWord } from '../../src/base/shell-word.ts';
 import { readyMade } from '../../src/faults/remote/ready-made.ts';
-import { trySignal } from '../../src/supervisor/process/alive.ts';
-import { program } from '../support/elsewhere.ts';
-import { type ExportedMember, exportedCluster, saveSnapshot } from '../support/exported-cluster.ts';
-import { documentsIn, exportProject, hostile, project, secretValue } from '../support/exported-project.ts';
-import { canMakeHosts, on } from '../support/hosts.ts';
+import {
+  documentsIn,
+  exportProject,
+  hostile,
+  project,
+  saveSnapshot,
+  secretValue,
+} from '../support/exported-project.ts';
 import { freePorts } from '../support/ports.ts';
-import { programOnPath, realProgram } from '../support/real-etcd.ts';
+import { programOnPath } from '../support/real-etcd.ts';
 
 const patience = { timeout: 120_000, interval: 500 };
 /** Both engines read `$$` as `$`, and Compose prints it that way again. */
@@ -170,100 +172,4 @@ async function apiServer(folder: string) {
   const kubectl = (...words: string[]) => execa('kubectl', words, { env });
   await expect.poll(() => kubectl('get', 'namespace/default'), patience).toBeDefined();
   return kubectl;
-}
-
-const hasHosts = canMakeHosts && realProgram('etcd') !== null && programOnPath('busybox') !== null;
-
-/** The partition leaves the way of clients open. */
-const ownCommands = {
-  kill: { run: 'kill -9 "$(cat "$MEMBER.pid")"', heal: 'sh "$MEMBER.start"' },
-  partition: {
-    run: 'sh "$MEMBER.ip" route add blackhole 10.9.0.0/29',
-    heal: 'sh "$MEMBER.ip" route del blackhole 10.9.0.0/29',
-  },
-};
-
-describe.skipIf(!hasHosts)('on three hosts (needs root, busybox, REAL_ETCD_DIR)', () => {
-  it.each(['compose', 'kubernetes'] as const)(
-    'the members of %s have the keys of the snapshot, and keep later ones',
-    async (engine) => {
-      const { client, members } = await exportedCluster(engine);
-      const startAll = async () => {
-        for (const [program = '', ...words] of members.map(({ seed }) => seed)) await execa(program, words);
-        return members.map(({ start }) => background(start));
-      };
-      const ask = (url: string, words: string) => on(client, `${realProgram('etcdctl')} --endpoints=${url} ${words}`);
-      const allHave = async (value: string) => {
-        for (const { url } of members)
-          await expect.poll(() => ask(url, 'get seeded --print-value-only'), patience).toBe(value);
-      };
-      const running = await startAll();
-      await allHave('at home');
-      await ask(members.map(({ url }) => url).join(), 'put seeded abroad');
-      await allHave('abroad');
-      for (const member of running) await member.kill();
-      await startAll();
-      await allHave('abroad');
-    },
-  );
-
-  it.each([
-    ['compose', 'the ready-made commands', 'compose', { majority: 'accepts' }],
-    ['kubernetes', 'commands of its own', ownCommands, { majority: 'accepts', minority: 'refuses' }],
-  ] as const)('a scenario kills and partitions the members of %s through %s', async (engine, _, faults, whileCut) => {
-    const { folder, client, members } = await exportedCluster(engine);
-    for (const [program = '', ...words] of members.map(({ seed }) => seed)) await execa(program, words);
-    const endpoints = members.map(({ url }) => url);
-    const steps = [
-      { fault: 'kill leader' },
-      { wait: 'new-leader', within: '1m', expect: { majority: 'accepts' } },
-      { fault: 'heal --all' },
-      { fault: 'partition --isolate leader' },
-      { wait: 'new-leader', within: '1m', expect: whileCut },
-      { fault: 'heal --all' },
-      { wait: 'caught-up', within: '1m' },
-    ];
-    const promises = { lostWrites: 0, linearizable: true, watches: true, hashes: true };
-    const scenario = { cluster: { endpoints, faults, writePrefix: 'chaos/' }, steps, expect: promises };
-    writeFileSync(join(folder, 'scenario.yaml'), JSON.stringify(scenario));
-    writeControls(folder, members);
-    const here = (line: string) => on(client, `cd ${shellWord(folder)}; PATH=$PWD:$PATH; ${line}`);
-    const etcdctl = `${realProgram('etcdctl')} --endpoints=${endpoints.join()}`;
-    for (const { name } of members) await here(`sh ${name}.start`);
-    await expect.poll(() => here(`${etcdctl} endpoint health`), patience).toBeDefined();
-
-    expect(await here(`${shellWord(program)} chaos run scenario.yaml`)).toMatch(/is killed.*is cut off from.*passed/s);
-    expect((await here(`${etcdctl} get '' --prefix --keys-only`)).split(/\s+/)).toEqual(['large', 'seeded', '']);
-  });
-});
-
-/** Stands in for Docker. It knows only the lines that a real one should get, and does to the hosts what that would do to containers. */
-const docker = `#!/bin/sh
-for member; do :; done
-member=\${member#id-}
-case "$*" in
-  "compose kill $member") kill -9 "$(cat "$member.pid")" ;;
-  "compose start $member") sh "$member.start" ;;
-  "compose ps --all --quiet $member") echo "id-$member" ;;
-  "inspect --format "*com.docker.compose.project*" id-$member") echo shop ;;
-  "network disconnect shop_default id-$member") sh "$member.ip" link set eth0 down ;;
-  "network connect --alias $member shop_default id-$member") sh "$member.ip" link set eth0 up ;;
-  *) echo "unknown: $*"; exit 64 ;;
-esac
-`;
-
-/** Writes `docker`, and for each member the scripts NAME.start and NAME.ip. What they start ends with the test. */
-function writeControls(folder: string, members: readonly ExportedMember[]): void {
-  writeFileSync(join(folder, 'docker'), docker, { mode: 0o755 });
-  for (const { name, start, network } of members) {
-    writeFileSync(
-      join(folder, `${name}.start`),
-      `${start.map(shellWord).join(' ')} >> ${name}.log 2>&1 & echo $! > ${name}.pid`,
-    );
-    writeFileSync(join(folder, `${name}.ip`), `${network.join(' ')} ip "$@"`);
-  }
-  onTestFinished(() => {
-    for (const file of readdirSync(folder).filter((one) => one.endsWith('.pid')))
-      trySignal(Number(readFileSync(join(folder, file), 'utf8')), 'SIGKILL');
-  });
 }

@@ -1,8 +1,10 @@
 /** A project with every kind of setting and with hostile texts, and its export for an engine for containers. */
+import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { startCluster } from 'clusterctl';
 import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
 import { parseAllDocuments } from 'yaml';
@@ -58,4 +60,20 @@ export function documentsIn(folder: string): unknown[] {
   return files.flatMap((name) =>
     parseAllDocuments(readFileSync(join(folder, name), 'utf8'), options).map((one) => one.toJS()),
   );
+}
+
+/** The value cannot be compressed, so that Kubernetes needs several Secrets. */
+export async function saveSnapshot(file: string): Promise<void> {
+  const cluster = await startCluster({ members: 1 });
+  const etcdctl = (line: string[], input = '') =>
+    execa(new URL('../../dist/shims/etcdctl', import.meta.url), ['--endpoints', cluster.endpoints.join(), ...line], {
+      input,
+    });
+  try {
+    await etcdctl(['put', 'large'], randomBytes(300_000).toString('hex'));
+    await etcdctl(['put', 'seeded', 'at home']);
+    await etcdctl(['snapshot', 'save', file]);
+  } finally {
+    await cluster.close();
+  }
 }
