@@ -45,7 +45,7 @@ export function exportedShop(engine: 'compose' | 'kubernetes') {
     folder,
     async create(): Promise<void> {
       const real = (name: string) => realProgram(name) ?? name;
-      await importImage('shop:1', [real('etcdctl'), 'redis-server', 'redis-cli']);
+      await importImage('shop:1', [real('etcdctl'), 'redis-server', 'redis-cli', 'bash']);
       await importImage('etcd:v3.6.5', ['etcd', 'etcdctl', 'etcdutl'].map(real));
       await importImage(shellCopy.image, []);
       for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
