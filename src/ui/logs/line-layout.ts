@@ -9,6 +9,8 @@ const keptLinesMax = 1000;
 const sideStep = 16;
 /** Enough for a deep path in a stack trace at 80 columns. */
 const lineRowsMax = 4;
+/** A JSON record with a stack trace may take this many. */
+const traceRowsMax = 12;
 
 export interface Row {
   readonly place: LinePlace;
@@ -58,7 +60,9 @@ export class LineLayout {
 
   /** No line takes more than half of the pane, unless the user wraps all lines. */
   setSize(width: number, height: number): void {
-    this.#change({ width, rowsMax: Math.min(lineRowsMax, Math.ceil(height / 2)), isBrief: this.#lines.isBrief });
+    const half = Math.ceil(height / 2);
+    const rows = { rowsMax: Math.min(lineRowsMax, half), traceRowsMax: Math.min(traceRowsMax, half) };
+    this.#change({ width, ...rows, isBrief: this.#lines.isBrief });
   }
 
   setMembers(members: MemberNames): void {
@@ -102,7 +106,8 @@ export class LineLayout {
     const known = own.get(line);
     const count = this.#lines.countOf(process, line);
     if (known?.facts.count === count) return known;
-    const rows = lineRows({ ...factsOf(process, line), count }, options);
+    const isEtcd = this.#lines.notableLevels.has(process.history.name);
+    const rows = lineRows({ ...factsOf(process, line), count, isEtcd }, options);
     own.set(line, rows);
     this.#keptCount++;
     return rows;

@@ -1,24 +1,26 @@
 /**
- * Decides what a log line looks like. A zap line is shortened to its message and fields. Any other line stays as it is, except for what
+ * Decides what a log line looks like. A JSON record is shortened to its message, fields and stack traces. Any other line stays as it is, except for what
  * could harm the screen. Pure.
  */
 
-import { parseZapLine, type ZapLine } from '../../supervisor/observe/zap.ts';
 import { containedText } from '../../supervisor/output/line-format.ts';
 import type { StyleName } from '../theme.ts';
 import type { Span } from '../view-model/line.ts';
+import { type JsonRecord, parseRecord } from './json-record.ts';
 
 /** `sgr` holds the parameters of the process's own colours, which take precedence over the style. */
 export interface LogSpan extends Span {
   readonly sgr: string;
+  /** A line of a stack trace, which begins a row if there is room. Its first character is a space that is then left out. */
+  readonly startsRow?: true;
 }
 
-/** Returns the spans of a line without its end. With `raw`, zap lines are shown as they were written. */
+/** Returns the spans of a line without its end. With `raw`, JSON records are shown as they were written. */
 export function lineSpans(line: string, raw: boolean): readonly LogSpan[] {
-  const zap = raw ? null : parseZapLine(line);
-  if (zap === null) return plainSpans(line);
+  const record = raw ? null : parseRecord(line);
+  if (record === null) return plainSpans(line);
   try {
-    return zapSpans(zap);
+    return recordSpans(record);
   } catch {
     return plainSpans(line); // a value is nested so deeply that it can be read but not written
   }
@@ -38,12 +40,14 @@ export function shownText(line: string): string {
     .join('');
 }
 
-function zapSpans({ msg, fields }: ZapLine): readonly LogSpan[] {
-  const spans: LogSpan[] = [span('text', escaped(msg))];
-  for (const [key, value] of Object.entries(fields)) {
-    if (key === 'logger') continue; // it is raft on each of its lines, and the message says so anyway
-    spans.push(span('dim', ` ${escaped(key)}=`), span(key === 'error' ? 'warn' : 'dim', valueText(value)));
+function recordSpans({ message, fields, traces }: JsonRecord): readonly LogSpan[] {
+  const spans: LogSpan[] = message === '' ? [] : [span('text', escaped(message))];
+  for (const [key, value] of fields) {
+    const name = `${spans.length === 0 ? '' : ' '}${escaped(key)}=`;
+    spans.push(span('dim', name), span(key === 'error' || key === 'err' ? 'warn' : 'dim', valueText(value)));
   }
+  for (const line of traces.flatMap((trace) => trace.trimEnd().split(/\r?\n/)))
+    spans.push({ ...span('dim', ` ${escaped(line.replaceAll('\t', '  '))}`), startsRow: true });
   return spans;
 }
 

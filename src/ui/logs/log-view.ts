@@ -54,7 +54,7 @@ export class LogView {
       return paintRow(rows, row, options, { highlights, matches, selected: selected?.has(place) ?? false }, theme);
     });
     const plain = { highlights: [], matches: false, selected: false };
-    const oneRow = { ...options, wrap: false, rowsMax: 1 };
+    const oneRow = { ...options, wrap: false, rowsMax: 1, traceRowsMax: 1 };
     return [...whole, ...unfinished.map((facts) => paintRow(lineRows(facts, oneRow), 0, oneRow, plain, theme))];
   }
 

@@ -6,11 +6,13 @@ import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
 import { ClockSteps } from '../../supervisor/history/clock-steps.ts';
 import { agesOf, historyFile, olderFile } from '../../supervisor/history/files.ts';
 import { FileIndex, type StoredLine } from './file-index.ts';
-import { gradeOf, isRecord, type LevelFilter, levelOf } from './level.ts';
+import { gradeOf, type Level, type LevelFilter } from './level.ts';
+import { LevelReader } from './level-reader.ts';
 import { AllLines, type LineSelection, LineSet } from './line-set.ts';
 import type { PageCache } from './page-table.ts';
 import type { VisitLine } from './record-walker.ts';
 import { Repeats } from './repeats.ts';
+import { isRecord } from './stated-level.ts';
 
 const infoGrade = gradeOf('info');
 const warnGrade = gradeOf('warn');
@@ -38,7 +40,11 @@ export class ProcessHistory {
   readonly #all = new AllLines(() => this.end);
   /** The lines that pass a filter of each level. */
   readonly #levels = { info: new LineSet(), warn: new LineSet(), error: new LineSet() };
-  /** The same without repetitions. */
+  /** The lines that state no level, and those whose level is `unknown`. */
+  readonly #unranked = { none: new LineSet(), unknown: new LineSet() };
+  /** A stack trace continues a line of its own stream. */
+  readonly #readers = { o: new LevelReader(), e: new LevelReader() };
+  /** The lines of `#levels` without repetitions. */
   readonly #folded = { all: new LineSet(), info: new LineSet(), warn: new LineSet(), error: new LineSet() };
   /** The folded lines of these levels, and all output that is not a log record. */
   readonly notable = { warn: new LineSet(), error: new LineSet() };
@@ -66,7 +72,19 @@ export class ProcessHistory {
     return filter === 'all' ? this.#all : this.#levels[filter];
   }
 
-  /** Returns the same lines without those that repeat an earlier one. */
+  /** Returns the level of a line of the process. A note of the supervisor counts as an error. */
+  levelOf(line: number): Level {
+    if (this.#unranked.unknown.has(line)) return 'unknown';
+    return (['error', 'warn', 'info'] as const).find((level) => this.#levels[level].has(line)) ?? 'debug';
+  }
+
+  /** Returns how many lines from `from` on state no level. Empty lines do not count. */
+  countWithoutLevel(from: number): number {
+    const { none } = this.#unranked;
+    return none.rank(this.end) - none.rank(Math.max(from, this.first));
+  }
+
+  /** Returns the lines of `atLevel` without those that repeat an earlier one. */
   foldedAtLevel(filter: LevelFilter): LineSelection {
     return this.#folded[filter];
   }
@@ -113,7 +131,11 @@ export class ProcessHistory {
     const { orderMs } = position;
     if (orderMs < this.#lastMs) this.#steps.add(this.end - 1, orderMs);
     this.#lastMs = orderMs;
-    const level = position.stream === 'n' ? 'note' : levelOf(bytes, from, to);
+    const { stream, timeMs } = position;
+    const level =
+      stream === 'n' ? 'note' : (stream === 'o' ? this.#readers.o : this.#readers.e).next(bytes, from, to, timeMs);
+    this.#unranked.none.add(level === 'none' && to > from);
+    this.#unranked.unknown.add(level === 'unknown');
     const grade = gradeOf(level);
     this.#levels.info.add(grade >= infoGrade);
     this.#levels.warn.add(grade >= warnGrade);
@@ -193,6 +215,7 @@ export class ProcessHistory {
       [oldest] = this.#parts;
       for (const set of [
         ...Object.values(this.#levels),
+        ...Object.values(this.#unranked),
         ...Object.values(this.#folded),
         ...Object.values(this.notable),
         this.repeats,

@@ -5,7 +5,7 @@ import { exactTimeOfDay, timeOfDay } from '../../base/time-of-day.ts';
 import { processStyle, type StyleName, type Theme } from '../theme.ts';
 import { padTo, shortName } from '../view-model/line.ts';
 import type { StoredLine } from './file-index.ts';
-import { type Level, levelOf } from './level.ts';
+import type { Level } from './level.ts';
 import { lineSpans } from './line-text.ts';
 import { type MemberNames, withNames } from './member-names.ts';
 import {
@@ -13,6 +13,7 @@ import {
   type Highlight,
   oneColumnEach,
   paintRange,
+  partsOf,
   type Range,
   type StyledLine,
   styledLine,
@@ -26,9 +27,11 @@ export interface RowOptions {
   readonly wrap: boolean;
   /** Otherwise, how many rows a line may take before it is cut. The default is 1. */
   readonly rowsMax?: number;
+  /** The same for a JSON record with a stack trace. The default is `rowsMax`. */
+  readonly traceRowsMax?: number;
   /** Whether routine lines are left out. If not, JSON records below the level `error` keep to one row. */
   readonly isBrief?: boolean;
-  /** Whether zap lines are shown as they were written. */
+  /** Whether JSON records are shown as they were written. */
   readonly raw: boolean;
   /** How many columns of the message are left out on the left. Only for lines that are not wrapped. */
   readonly offset: number;
@@ -42,6 +45,10 @@ export interface RowOptions {
 export interface LineFacts extends StoredLine {
   readonly name: string;
   readonly colourIndex: number;
+  /** The default is `none`. */
+  readonly level?: Level;
+  /** etcd adds a stack trace to every error, which is not worth a row. */
+  readonly isEtcd?: boolean;
   /** How many identical lines it stands for. The default is 1. */
   readonly count?: number;
 }
@@ -78,33 +85,39 @@ export function nameColumns(names: readonly string[], width: number): number {
 
 export function lineRows(facts: LineFacts, options: RowOptions): LineRows {
   const { bytes, length, stream, count = 1 } = facts;
-  const level = stream === 'n' ? 'note' : levelOf(bytes, 0, bytes.length);
+  const level = stream === 'n' ? 'note' : (facts.level ?? 'none');
   const text = bytes.toString('utf8');
   const cut = length > bytes.length ? [{ text: ` … ${length} bytes`, style: 'dim' as const, sgr: '' }] : [];
   const spans = lineSpans(text, options.raw || stream === 'n').map((span) => ({
     ...span,
     text: options.raw ? span.text : withNames(span.text, options.members),
-    style: stream === 'n' && span.sgr === '' ? 'accent' : span.style,
+    style: span.style === 'text' && span.sgr === '' ? (messageStyles[level] ?? 'text') : span.style,
   }));
   // The count comes first, because the end of a line is often cut off.
   const repeats = count > 1 ? [{ text: `×${count} `, style: 'accent' as const, sgr: '' }] : [];
   const body = styledLine([...repeats, ...spans, ...cut]);
   const bodyWidth = options.width - prefixWidth(options);
   const isRoutine = options.isBrief !== true && text.startsWith('{') && level !== 'error';
-  const { wrap, offset, rowsMax = 1 } = options;
+  const { wrap, offset, rowsMax = 1, traceRowsMax = rowsMax } = options;
   if (wrap) return { facts, level, body, ranges: wrapped(body, bodyWidth, bodyWidth) };
-  const ranges = isRoutine || offset > 0 ? [visible(body, offset, bodyWidth)] : firstRows(body, bodyWidth, rowsMax);
+  if (isRoutine || offset > 0) return { facts, level, body, ranges: [visible(body, offset, bodyWidth)] };
+  const [start = { from: 0, to: 0 }, ...trace] = partsOf(body);
+  const traceRows = facts.isEtcd === true ? 0 : Math.min(trace.length, traceRowsMax - 1);
+  // The fields leave at least half of the rows to the stack trace.
+  const startRows = Math.min(rowsMax, Math.max(1, traceRowsMax - Math.min(traceRows, Math.floor(traceRowsMax / 2))));
+  const ranges = firstRows(body, start, bodyWidth, startRows);
+  for (const part of trace.slice(0, traceRows))
+    if (ranges.length < traceRowsMax)
+      ranges.push(...firstRows(body, part, bodyWidth, Math.min(rowsMax, traceRowsMax - ranges.length)));
   return { facts, level, body, ranges };
 }
 
-/** Returns at most `count` rows. They end after a space or a slash in their second half, so that a file's name stays whole. */
-function firstRows(body: StyledLine, width: number, count: number): readonly Range[] {
+/** Returns at most `count` rows of a part. They end after a space or a slash in their second half, so that a file's name stays whole. */
+function firstRows(body: StyledLine, part: Range, width: number, count: number): Range[] {
   const rows: Range[] = [];
-  // The stack trace of a zap record is not worth another row.
-  const stackStart = body.text.indexOf(' stacktrace=');
-  const end = stackStart < 0 ? body.text.trimEnd().length : stackStart;
-  for (let from = 0; ; ) {
-    const { to } = columnsFrom(body, from, width);
+  const end = part.from + body.text.slice(part.from, part.to).trimEnd().length;
+  for (let { from } = part; ; ) {
+    const to = Math.min(part.to, columnsFrom(body, from, width).to);
     if (to >= end || to === from || rows.length + 1 >= count) return [...rows, { from, to }];
     const row = body.text.slice(from, to);
     const length = Math.max(row.lastIndexOf(' '), row.lastIndexOf('/')) + 1;
@@ -130,7 +143,8 @@ export function paintRow(rows: LineRows, row: number, options: RowOptions, marks
   const range = rows.ranges[row] ?? { from: 0, to: 0 };
   const prefix = prefixWidth(options);
   const paint = marks.selected ? selecting(theme) : theme;
-  const isWrapped = options.wrap || row < rows.ranges.length - 1;
+  // Before the next line of a stack trace is a space, which no row has.
+  const isWrapped = options.wrap || (rows.ranges[row + 1]?.from ?? Infinity) <= range.to + 1;
   const cut = isWrapped ? null : cutRange(rows.body, range, options.width - prefix, row);
   const body =
     cut === null
@@ -169,7 +183,8 @@ function cutRange(body: StyledLine, range: Range, width: number, row: number): C
   let from = cutLeft ? columnsFrom(body, range.from, 1).to : range.from;
   // At the end of a line, a wide character makes room for the ellipsis only as a whole.
   if (cutLeft && !cutRight && from === range.from) from += characterAt(body.text, from).length;
-  const to = cutRight ? columnsFrom(body, from, Math.max(0, width - 1 - (cutLeft ? 1 : 0))).to : range.to;
+  const fitting = cutRight ? columnsFrom(body, from, Math.max(0, width - 1 - (cutLeft ? 1 : 0))).to : range.to;
+  const to = Math.min(range.to, fitting);
   return { from, to: Math.max(from, to), cutLeft, cutRight };
 }
 
@@ -195,6 +210,7 @@ export function markRow(timeMs: number, width: number, theme: Theme): string {
 const levelLetters: Readonly<Record<Level, string>> = {
   debug: 'D',
   info: ' ',
+  none: ' ',
   warn: 'W',
   error: 'E',
   unknown: '?',
@@ -204,11 +220,15 @@ const levelLetters: Readonly<Record<Level, string>> = {
 const levelStyles: Readonly<Record<Level, StyleName>> = {
   debug: 'dim',
   info: 'dim',
+  none: 'dim',
   warn: 'warn',
   error: 'bad',
   unknown: 'dim',
   note: 'accent',
 };
+
+/** The style of a message that has no colours of its own. */
+const messageStyles: Readonly<Partial<Record<Level, StyleName>>> = { error: 'bad', note: 'accent' };
 
 /** Returns the time with a space after it, or an empty text if there is no room. */
 function timeText(timeMs: number, width: number): string {

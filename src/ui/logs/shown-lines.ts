@@ -96,6 +96,14 @@ export class ShownLines {
     this.#rescan();
   }
 
+  /** How many lines the level hides although they state none, and so may be errors. */
+  get hiddenWithoutLevel(): number {
+    if (this.#level === 'all' || this.#level === 'info') return 0;
+    return this.#processes
+      .filter(({ history }) => !this.#hidden.has(history.name))
+      .reduce((count, process) => count + process.history.countWithoutLevel(this.#floors.get(process) ?? 0), 0);
+  }
+
   /** Only lines that match this are shown. Null shows all. */
   get filter(): Query | null {
     return this.#filter;
@@ -293,7 +301,13 @@ function progressOf(scans: Iterable<LineScan>): Progress {
 /** The most that is shown of a line. Of a longer one it is the beginning. */
 export const shownBytesMax = 16 * 1024;
 
+/** A JSON record up to this length is read whole, because its beginning cannot be parsed. */
+const recordBytesMax = 256 * 1024;
+
 /** Reads a line, which must still be kept. */
 export function factsOf({ history, colourIndex }: LogProcess, line: number): LineFacts {
-  return { ...history.read(line, shownBytesMax), name: history.name, colourIndex };
+  const start = history.read(line, shownBytesMax);
+  const isLongRecord = start.length > shownBytesMax && start.length <= recordBytesMax && start.bytes[0] === 0x7b;
+  const stored = isLongRecord ? history.read(line, recordBytesMax) : start;
+  return { ...stored, name: history.name, colourIndex, level: history.levelOf(line) };
 }

@@ -32,6 +32,8 @@ export function statusText(view: LogView, notes: StatusNotes, width: number, the
 function parts(view: LogView, { note, isWanted }: StatusNotes): readonly Span[] {
   const { lines } = view;
   const unread = Math.ceil(lines.unread() / 2 ** 20);
+  const unranked = lines.hiddenWithoutLevel;
+  const unrankedLines = `${grouped(unranked)} ${unranked === 1 ? 'line' : 'lines'}`;
   return [
     followPart(view),
     ...(unread > 1 ? [{ text: `reading, ${grouped(unread)} MB to go`, style: 'warn' as const }] : []),
@@ -50,6 +52,7 @@ function parts(view: LogView, { note, isWanted }: StatusNotes): readonly Span[] 
     ...(lines.level === 'all'
       ? []
       : [{ text: lines.level === 'error' ? 'errors' : `${lines.level} and up`, style: 'accent' as const }]),
+    ...(unranked === 0 ? [] : [{ text: `${unrankedLines} without a level hidden`, style: 'warn' as const }]),
     ...(lines.isCleared ? [{ text: 'cleared', style: 'accent' as const }] : []),
     ...(view.layout.options.wrap ? [{ text: 'wrapped', style: 'dim' as const }] : []),
     ...(view.layout.options.raw ? [{ text: 'JSON', style: 'dim' as const }] : []),

@@ -21,6 +21,8 @@ export interface StyledLine {
   readonly text: string;
   /** In order. Each run ends at its `to`, and the last one at the end of the text. */
   readonly runs: readonly { readonly to: number; readonly style: StyleName; readonly sgr: string }[];
+  /** The spaces in place of which a new row begins, in order. */
+  readonly breaks: readonly number[];
   /** True if every character takes one column. */
   readonly isPlain: boolean;
 }
@@ -32,11 +34,13 @@ export const oneColumnEach = /^[\x20-\x7e]*$/;
 /** Joins spans. A tab becomes spaces up to the next tab stop. */
 export function styledLine(spans: readonly LogSpan[]): StyledLine {
   const runs: { to: number; style: StyleName; sgr: string }[] = [];
+  const breaks: number[] = [];
   let text = '';
   // The column is known only from tab to tab. What stands after the last tab is measured at the next one.
   let column = 0;
   let unmeasured = '';
   for (const span of spans) {
+    if (span.startsRow) breaks.push(text.length);
     if (span.text.includes('\t')) {
       const parts = span.text.split('\t');
       const last = parts.pop() ?? '';
@@ -55,7 +59,7 @@ export function styledLine(spans: readonly LogSpan[]): StyledLine {
     }
     runs.push({ to: text.length, style: span.style, sgr: span.sgr });
   }
-  return { text, runs, isPlain: oneColumnEach.test(text) };
+  return { text, runs, breaks, isPlain: oneColumnEach.test(text) };
 }
 
 /** Returns how much of the text, beginning at `from`, fits into `columns` columns. */
@@ -74,15 +78,22 @@ export function columnsFrom(
 /** Returns the rows of the text, at least one. The first has `first` columns, and the others have `others`. */
 export function wrapped(line: StyledLine, first: number, others: number): readonly Range[] {
   const rows: Range[] = [];
-  let from = 0;
-  do {
-    const { to } = columnsFrom(line, from, rows.length === 0 ? first : others);
-    // A wide character in a row of one column gets the row to itself, but is not drawn there.
-    const end = to > from ? to : from + characterAt(line.text, from).length;
-    rows.push({ from, to: end });
-    from = end;
-  } while (from < line.text.length);
+  for (const part of partsOf(line)) {
+    let { from } = part;
+    do {
+      const { to } = columnsFrom(line, from, rows.length === 0 ? first : others);
+      // A wide character in a row of one column gets the row to itself, but is not drawn there.
+      const end = Math.min(part.to, to > from ? to : from + characterAt(line.text, from).length);
+      rows.push({ from, to: end });
+      from = end;
+    } while (from < part.to);
+  }
   return rows;
+}
+
+/** Returns the text between the breaks, at least one part. */
+export function partsOf({ text, breaks }: StyledLine): readonly Range[] {
+  return [...breaks, text.length].map((to, at) => ({ from: (breaks[at - 1] ?? -1) + 1, to }));
 }
 
 /** Paints a part of the text with its styles. */

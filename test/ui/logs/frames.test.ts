@@ -50,7 +50,12 @@ beforeEach(() => {
     host: { changed: () => {}, copy: () => {}, report: () => {}, handOver: (run) => run() },
     keymap,
     named: [],
-    processes: () => [...members, 'web'].map((name, colourIndex) => ({ name, colourIndex })),
+    processes: () =>
+      [...members, 'web'].map((name, colourIndex) => ({
+        name,
+        colourIndex,
+        notableLevel: name === 'web' ? undefined : 'error',
+      })),
     now: () => startMs + 8000,
     environment: {},
   });

@@ -2,88 +2,12 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { displayWidth } from '../../../src/base/display-width.ts';
 import { timeOfDay } from '../../../src/base/time-of-day.ts';
-import { levelOf } from '../../../src/ui/logs/level.ts';
 import { lineSpans, shownText } from '../../../src/ui/logs/line-text.ts';
 import { lineRows, nameColumns, paintRow } from '../../../src/ui/logs/row-view.ts';
 import { columnsFrom, matchesIn, paintRange, styledLine, wrapped } from '../../../src/ui/logs/styled-line.ts';
 import { plainText, visibleWidth } from '../../../src/ui/terminal/ansi.ts';
 import { themeOf } from '../../../src/ui/theme.ts';
 import { cpuMsOf } from '../../support/cpu-time.ts';
-
-function level(line: string): string {
-  const bytes = Buffer.from(`xx${line}yy`);
-  return levelOf(bytes, 2, bytes.length - 2);
-}
-
-describe('the level of a line', () => {
-  it('is what zap says', () => {
-    const words = [
-      'debug',
-      'info',
-      'warn',
-      'error',
-      'dpanic',
-      'panic',
-      'fatal',
-      'WARN',
-      'trace',
-      'warning',
-      'information',
-    ];
-    expect(words.map((word) => level(`{"level":"${word}","msg":"m"}`))).toEqual([
-      'debug',
-      'info',
-      'warn',
-      'error',
-      'error',
-      'error',
-      'error',
-      'warn',
-      'unknown',
-      'warn',
-      'unknown',
-    ]);
-    expect(level('{"ts":"2026-11-22T06:47:40Z","level":"warn","msg":"m"}')).toBe('warn');
-    expect(level('{"level":"warn')).toBe('unknown');
-    expect(level('{"level":"')).toBe('unknown');
-    expect(level('{"msg":"m"}')).toBe('info');
-    expect(level(`{"pad":"${'x'.repeat(300)}","level":"error"}`)).toBe('info');
-  });
-
-  it('is what other logs of etcd say', () => {
-    expect(level('2026-11-22T06:47:53.756204Z\twarn\tembed/config.go:1209\ttext')).toBe('warn');
-    expect(level('2026-11-22 06:48:44.307393 I | etcdmain: text')).toBe('info');
-    expect(level('2026-11-22 06:48:44.307393 E | etcdmain: text')).toBe('error');
-    expect(level('2026-11-22 06:48:44.307393 C | etcdmain: text')).toBe('error');
-    expect(level('raft2026/11/22 06:48:46 INFO: raft.node: text')).toBe('info');
-    expect(level('raft2026/11/22 06:48:46 WARN: raft.node: text')).toBe('warn');
-  });
-
-  it('of any other line is info', () => {
-    for (const line of [
-      '',
-      'error: no',
-      '2',
-      '2026',
-      '2026-11-22',
-      '2026-11-22 06:48:44.307393 I',
-      'raft',
-      '[]',
-      '{',
-    ]) {
-      expect(level(line)).toBe('info');
-    }
-  });
-
-  it('never depends on what stands around the line', () => {
-    fc.assert(
-      fc.property(fc.string({ maxLength: 60 }), (line) => {
-        const bytes = Buffer.from(line);
-        expect(level(line)).toBe(levelOf(bytes, 0, bytes.length));
-      }),
-    );
-  });
-});
 
 describe('the text of a line', () => {
   it('is the message and the fields of a zap line', () => {

@@ -634,3 +634,21 @@ it('shows the file of a traceback in five rows of 80 columns', () =>
     driver.append('web', 1, `Traceback (most recent call last):\n${frame}\n    1 / 0\nZeroDivisionError\n`);
     expect((await driver.rows(5)).join('\n')).toContain('order_processing.py", line 7, in total');
   }));
+
+it('keeps the errors of an application under the level "errors", and says what else it hides', () =>
+  withPane(async (driver) => {
+    const stack = 'TypeError: declined\n    at charge (/app/pay.js:3:9)';
+    const record = JSON.stringify({ level: 50, time: 1_700_000_000_000, pid: 7, msg: 'charge failed', stack });
+    driver.append('web', 1, `listening\nINFO:shop:ready\n${record}\nRangeError: late\n    at main (a.js:1:1)\nbye\n`);
+    driver.type('eee');
+    expect((await driver.rows(12)).map((row) => row.slice('00:00:00 web   '.length))).toEqual([
+      'E charge failed pid=7',
+      '  TypeError: declined',
+      '      at charge (/app/pay.js:3:9)',
+      'E RangeError: late',
+      'E     at main (a.js:1:1)',
+    ]);
+    expect(driver.status).toContain('errors · 2 lines without a level hidden');
+    const dark = themeOf('dark');
+    expect(driver.pane.rows(80, 12, dark).join('')).toContain(dark.paint('bad', 'charge failed'));
+  }));

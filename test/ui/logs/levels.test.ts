@@ -1,0 +1,100 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import type { Level } from '../../../src/ui/logs/level.ts';
+import { LevelReader } from '../../../src/ui/logs/level-reader.ts';
+import { shownText } from '../../../src/ui/logs/line-text.ts';
+import { cpuMsOf } from '../../support/cpu-time.ts';
+
+const folder = join(import.meta.dirname, '../../testdata/logs');
+const labelColumns = 6;
+
+/** Line `n` arrives at `n * gapMs`. */
+function levelsOf(lines: readonly string[], gapMs = 0, around = 'xx'): Level[] {
+  const reader = new LevelReader();
+  return lines.map((line, at) => {
+    const bytes = Buffer.from(around + line + around);
+    return reader.next(bytes, around.length, bytes.length - around.length, at * gapMs);
+  });
+}
+
+const captured = (file: string) => readFileSync(join(folder, file), 'utf8').slice(0, -1).split('\n');
+
+it.each(readdirSync(folder).filter((file) => file.endsWith('.txt')))('the lines of %s have their levels', (file) => {
+  const lines = captured(file).map((line) => line.slice(labelColumns));
+  expect(levelsOf(lines).map((level, at) => level.padEnd(labelColumns) + lines[at])).toEqual(captured(file));
+});
+
+it.each<[string, Level]>([
+  ['{"level":"dpanic","msg":"m"}', 'error'],
+  ['{"level":"odd","msg":"m"}', 'unknown'],
+  ['{"level":"warn","msg":"cut off', 'warn'],
+  [`{"pad":"${'x'.repeat(3_000)}","level":"error"}`, 'error'],
+  ['{"player":{"level":50},"msg":"m"}', 'none'],
+  ['{"level":3,"severity":"ERROR"}', 'error'],
+  ['2026-11-22T06:47:53.756204Z\twarn\tembed/config.go:1209\ttext', 'warn'],
+  ['2026-11-22 06:48:44.307393 I | etcdmain: text', 'info'],
+  ['2026-11-22 06:48:44.307393 C | etcdmain: text', 'error'],
+  ['raft2026/11/22 06:48:46 WARN: raft.node: text', 'warn'],
+  ['db-1  | 2026-11-22 06:48:46.120 UTC [61] FATAL:  role "root" does not exist', 'error'],
+  ['2026/11/22 06:48:46 [emerg] 12#12: bind() failed', 'error'],
+  ['msg="set level=error" level=info', 'info'],
+  ['INFO: ERROR is a word', 'info'],
+  ['Found 0 errors. Watching for file changes.', 'none'],
+  ['12:00:01 compiled with one ERROR less', 'none'],
+  ['127.0.0.1 - - [22/Nov/2026:06:48:46 +0000] "GET /error HTTP/1.1" 200 2', 'none'],
+  ['127.0.0.1 - - [22/Nov/2026:06:48:46 +0000] "GET /api/ERROR HTTP/1.1" 200 2', 'none'],
+  ['error pages are in public/', 'none'],
+  ['', 'none'],
+  ['{', 'none'],
+])('the level of %j is %s', (line, level) => {
+  expect(levelsOf([line])).toEqual([level]);
+});
+
+const traceback = ['Traceback (most recent call last):', '  File "a.py", line 3, in retry', 'shop.Declined: no'];
+
+it.each<[string, number, Level]>([
+  ['WARNING:shop:retrying', 0, 'warn'],
+  ['DEBUG:shop:retrying', 0, 'debug'],
+  ['WARNING:shop:retrying', 5, 'error'],
+  ['INFO:shop:started', 0, 'error'],
+])('a traceback that follows %j after %i ms is of level %s', (line, gapMs, level) => {
+  expect(levelsOf([line, ...traceback, 'plain'], gapMs).slice(1)).toEqual([level, level, level, 'none']);
+});
+
+it('an indented line continues nothing after a pause', () => {
+  expect(levelsOf(['ERROR: failed', '  ready in 3 s'], 5_000)).toEqual(['error', 'none']);
+});
+
+it('a level never depends on the bytes around the line', () => {
+  const line = fc.string({
+    unit: fc.constantFrom('{"level":', '"', 'warn', '50', ',', '}', 'ERROR', ' ', ':'),
+    maxLength: 6,
+  });
+  fc.assert(
+    fc.property(fc.array(line), (lines) => void expect(levelsOf(lines, 0, '",')).toEqual(levelsOf(lines, 0, ''))),
+  );
+});
+
+it('no line makes a pattern run away', () => {
+  const lines = ['a.', 'a/b.', 'a="" ', '[', 'a:1', '(', '1 ', 'A'].map((unit) => `${unit.repeat(5_000)}!`);
+  expect(cpuMsOf(() => void levelsOf(lines.flatMap((line) => ['ERROR: x', line])))).toBeLessThan(1_000);
+});
+
+it.each([
+  ['pino.txt', 'charge failed err={"type":"TypeError","message":"card declined: timeout"} order=7 pid='],
+  ['winston.txt', 'card declined TypeError: card declined     at fail'],
+  ['structlog-json.txt', `charge failed exception="KeyError: 'card'" Traceback`],
+  ['loguru-json.txt', `charge failed exception="KeyError: 'card'" Traceback`],
+  ['slog-json.txt', 'charge failed err="card declined"'],
+  ['hclog-json.txt', 'charge failed @module=shop err="card declined"'],
+  ['logstash-logback.txt', 'charge failed logger_name=shop'],
+])('the first error in %s is shown as %j', (file, start) => {
+  const line = captured(file).find((one) => one.startsWith('error')) ?? '';
+  expect(shownText(line.slice(labelColumns)).slice(0, start.length)).toBe(start);
+});
+
+it('JSON that is not a log record is shown as it was written', () => {
+  expect(shownText('{"event":"click","time":3}')).toBe('{"event":"click","time":3}');
+});
