@@ -1,8 +1,11 @@
 /** Watches a started process by its check: first until it is ready, then whether it stays so. */
 
 import type { ShellPlace } from '../../base/shell.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { LinePattern } from '../output/line-pattern.ts';
 import { holderText } from '../ports/holder.ts';
+import { QuietCheck } from '../ports/quiet-check.ts';
+import { isLocalhost } from '../services/connection-string.ts';
 import { attempt, stillListens } from './attempt.ts';
 import { type AttemptResult, describeCheck, type PolledCheck, type ReadyCheck } from './check.ts';
 import { shellRunner } from './command.ts';
@@ -129,11 +132,13 @@ export class ReadyWatch {
 
   async #keepPolling(check: PolledCheck, environment: ShellPlace): Promise<void> {
     const { signal } = this.#abort;
+    const quiet = quietCheckOf(check);
     let failures = 0;
     for (;;) {
       await pause(failures > 0 ? check.intervalMs : Math.max(check.intervalMs, livenessIntervalMs));
       if (signal.aborted) return;
       // After a failure, only a correct response shows that the process is back.
+      if (failures === 0 && (await quiet?.showsUp())) continue;
       if (failures === 0 && check.type === 'http' && check.isQuiet && (await stillListens(check, signal))) continue;
       const result = await this.#attempt(check, environment);
       if (signal.aborted) return;
@@ -175,6 +180,14 @@ export class ReadyWatch {
     };
     watched.listen(onOutput, this.#abort.signal);
   }
+}
+
+/** Returns null if each repetition of the check must reach the server. */
+function quietCheckOf(check: PolledCheck): QuietCheck | null {
+  if (check.type === 'port') return new QuietCheck({ host: 'localhost', port: check.port }, 'port');
+  const url = check.type === 'http' && check.isQuiet ? tryOr(() => new URL(check.url), null) : null;
+  if (url === null || url.port === '' || !isLocalhost(url.hostname)) return null;
+  return new QuietCheck({ host: 'localhost', port: Number(url.port) }, 'port');
 }
 
 /** Resolves to false after this time. */

@@ -1,4 +1,5 @@
 import type { ServiceFacts } from '../observe/model.ts';
+import { QuietCheck, type Target } from '../ports/quiet-check.ts';
 import { formatAddress } from './connection-string.ts';
 import { connectionError } from './network.ts';
 import type { Service } from './service.ts';
@@ -11,6 +12,8 @@ interface Watched {
   readonly service: Service;
   /** Null if the last attempt has succeeded. */
   error: string | null;
+  /** Watches the address or socket that has accepted the last connection. Null while the service is down. */
+  quiet: { readonly target: Target; readonly check: QuietCheck } | null;
   /** When the last attempt began, on the monotonic clock. */
   attemptedMs: number;
   attempt: Promise<void>;
@@ -39,15 +42,17 @@ export class ServiceMonitor {
   /** Replaces the services. Resolves when the state of each is known. */
   async watch(services: readonly Service[]): Promise<void> {
     const attemptedMs = performance.now();
-    const errors = await Promise.all(services.map((service) => failureOf(service)));
+    const states = await Promise.all(
+      services.map(async (service) => ({ service, ...(await connectTo(service, null)) })),
+    );
     for (const { timer } of this.#watched) clearTimeout(timer);
     const attempt = Promise.resolve();
-    this.#watched = services.map((service, index) => ({ service, error: errors[index] ?? null, attemptedMs, attempt }));
+    this.#watched = states.map((state) => ({ ...state, attemptedMs, attempt }));
     for (const watched of this.#watched) this.#pollIfDown(watched);
     if (services.length > 0) this.onChanged();
   }
 
-  /** Contacts the services that were last seen up longer ago than this. */
+  /** Checks the services that were last seen up longer ago than this. */
   async refresh(maxAgeMs: number): Promise<void> {
     const up = this.#watched.filter(({ error }) => error === null);
     for (const watched of up)
@@ -62,10 +67,12 @@ export class ServiceMonitor {
 
   async #attempt(watched: Watched): Promise<void> {
     watched.attemptedMs = performance.now();
-    const error = await failureOf(watched.service);
+    if (await watched.quiet?.check.showsUp()) return;
+    const { error, quiet } = await connectTo(watched.service, watched.quiet);
     if (this.#isClosed || !this.#watched.includes(watched)) return;
     const hasChanged = error !== watched.error;
     watched.error = error;
+    watched.quiet = quiet;
     this.#pollIfDown(watched);
     if (hasChanged) this.onChanged();
   }
@@ -77,10 +84,18 @@ export class ServiceMonitor {
   }
 }
 
-/** Resolves to null if any address or socket of the service accepts a connection, or else to the first error. */
-async function failureOf({ addresses, sockets, unset }: Service): Promise<string | null> {
-  if (unset !== undefined) return unset.message;
-  const targets = [...addresses, ...sockets.map((path) => ({ path }))];
+/** The error is null if any address or socket accepts a connection, or else the first one. `before` is kept if its target does. */
+async function connectTo(
+  { addresses, sockets, unset }: Service,
+  before: Watched['quiet'],
+): Promise<Pick<Watched, 'error' | 'quiet'>> {
+  if (unset !== undefined) return { error: unset.message, quiet: null };
+  const targets: readonly Target[] = [...addresses, ...sockets.map((path) => ({ path }))];
+  // The other addresses are spared while this one is up.
+  if (before !== null && (await connectionError(before.target, closeWaitMs)) === null)
+    return { error: null, quiet: before };
   const errors = await Promise.all(targets.map((target) => connectionError(target, closeWaitMs)));
-  return errors.includes(null) ? null : (errors[0] ?? null);
+  const target = targets[errors.indexOf(null)];
+  if (target === undefined) return { error: errors[0] ?? null, quiet: null };
+  return { error: null, quiet: { target, check: new QuietCheck(target, 'server') } };
 }

@@ -8,12 +8,24 @@ import { isLocalhost } from './connection-string.ts';
 
 const connectTimeoutMs = 1_000;
 
-/** Connects, sends nothing, and disconnects. Resolves to null if the server keeps the connection for `keepMs`. */
-export function connectionError(target: NetConnectOpts, keepMs: number): Promise<string | null> {
+/** Resolves to null if the server sends something, or keeps the connection for `keepMs`. */
+export async function connectionError(target: NetConnectOpts, keepMs: number): Promise<string | null> {
+  return (await probe(target, keepMs)).error;
+}
+
+export interface ProbeResult {
+  /** Null if the server has sent something, or has kept the connection. */
+  readonly error: string | null;
+  readonly hasGreeted: boolean;
+}
+
+/** Connects, sends nothing, and disconnects after `keepMs` at most. `beforeClose` is called first, unless it has failed. */
+export function probe(target: NetConnectOpts, keepMs: number, beforeClose = () => {}): Promise<ProbeResult> {
   return new Promise((resolve) => {
     const socket = connect({ ...target, timeout: connectTimeoutMs });
     const finish = (error: string | null) => {
-      resolve(error);
+      if (error === null && !socket.destroyed) beforeClose();
+      resolve({ error, hasGreeted: socket.bytesRead > 0 });
       socket.destroy();
     };
     socket.on('connect', () => socket.setTimeout(keepMs));
