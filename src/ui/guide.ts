@@ -56,7 +56,7 @@ export class Guide {
       load.read(member, 'linearizable'),
     ]);
     const { tour } = this.#scene.state;
-    const reads = { fresh: fresh ?? '-', stale: stale ?? '-', ...(linearizable !== null && { linearizable }) };
+    const reads = { leader, fresh: fresh ?? '-', stale: stale ?? '-', ...(linearizable !== null && { linearizable }) };
     if (tour !== null) this.#scene.state = { ...this.#scene.state, tour: withReads(tour, reads) };
   }
 }

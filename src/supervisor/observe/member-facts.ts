@@ -180,7 +180,10 @@ export function withMetrics(
 export function highestAround(record: TrackedMember, members: readonly TrackedMember[], nowMs: number): number {
   const own = record.reports[0]?.atMs ?? 0;
   const untilMs = nowMs - own > silentMs ? nowMs : own + momentMs;
-  const known = members.map(({ reports }) => reports.find(({ atMs }) => atMs <= untilMs)?.index ?? 0);
+  // A follower learns the commit index from its leader, so only a later term can be ahead of a leader.
+  const { role, term } = record.facts;
+  const rivals = members.filter(({ facts }) => role !== 'leader' || facts.term !== term);
+  const known = rivals.map(({ reports }) => reports.find(({ atMs }) => atMs <= untilMs)?.index ?? 0);
   return Math.max(0, ...known);
 }
 

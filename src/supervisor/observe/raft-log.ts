@@ -1,6 +1,6 @@
 /** Reads the Raft logs that members report. Pure. */
 import type { AdminLog, AdminStatus } from '../../etcd/admin-protocol.ts';
-import type { MemberFacts, RaftLogFacts } from './model.ts';
+import type { MemberFacts, ProcessFacts, RaftLogFacts } from './model.ts';
 
 /** Returns the term of an entry, or null if the log ends before it or the report begins after it. */
 export function termAt({ lastIndex, terms }: AdminLog, index: number): number | null {
@@ -25,13 +25,29 @@ export function logAfter(
 }
 
 /**
- * Adds to a leader's report what a later report of its follower proves: the entries of a term, and the commit index, come
- * from that term's leader. Returns the report of any other member unchanged.
+ * Brings the figures of each leader up to the reports of its followers, which may be later, so that it does not seem to lag behind them.
  */
-export function withFollowerReport(leader: MemberFacts, { term, log, raftIndex, updatedMs }: MemberFacts): MemberFacts {
-  if (leader.role !== 'leader' || term !== leader.term || updatedMs < leader.updatedMs) return leader;
+export function withLeadersUpToDate<T extends ProcessFacts>(processes: readonly T[]): readonly T[] {
+  const reports = processes.flatMap(({ state, member }) =>
+    state === 'stopped' || state === 'waiting' || member === null || member.appliedIndex === null ? [] : member,
+  );
+  return processes.map((process) =>
+    process.member?.role === 'leader' && reports.includes(process.member)
+      ? { ...process, member: reports.reduce(withFollowerReport, process.member) }
+      : process,
+  );
+}
+
+/**
+ * Adds to a leader's report what the report of its follower proves: the entries of a term, and the commit index, come from that term's
+ * leader. Its applied index keeps its distance from the commit index.
+ */
+function withFollowerReport(leader: MemberFacts, { clusterId, term, log, raftIndex }: MemberFacts): MemberFacts {
+  if (clusterId !== leader.clusterId || term !== leader.term) return leader;
   if (log !== undefined && termAt(log, log.lastIndex) !== term) return leader;
-  const committed = Math.max(leader.raftIndex ?? 0, raftIndex ?? 0);
+  const gained = Math.max(0, (raftIndex ?? 0) - (leader.raftIndex ?? 0));
+  const committed = (leader.raftIndex ?? 0) + gained;
   const lastIndex = Math.max(leader.log?.lastIndex ?? 0, log?.lastIndex ?? committed);
-  return { ...leader, raftIndex: committed, log: leader.log && { ...leader.log, lastIndex } };
+  const appliedIndex = (leader.appliedIndex ?? 0) + gained;
+  return { ...leader, raftIndex: committed, appliedIndex, log: leader.log && { ...leader.log, lastIndex } };
 }

@@ -65,7 +65,13 @@ interface Page {
 
 function pageOf(lesson: Lesson, { page, begun, outcome, answer }: TourState, now: Observation, texts: Texts): Page {
   const { name } = lesson;
-  const values = { linearizable: texts.text('reads.none'), ...valuesOf(now), ...outcome };
+  // During an election, `now` has no leader to name.
+  const values = {
+    linearizable: texts.text('reads.none'),
+    ...(begun && valuesOf(begun)),
+    ...valuesOf(now),
+    ...outcome,
+  };
   switch (page) {
     case 'task': {
       if (begun === null) return { text: texts.line('tour.prepares'), choices: [], tail: [] };

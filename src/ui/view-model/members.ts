@@ -10,6 +10,7 @@ import {
   type ProcessFacts,
   type ServiceFacts,
 } from '../../supervisor/observe/model.ts';
+import { withLeadersUpToDate } from '../../supervisor/observe/raft-log.ts';
 import { processStyle } from '../theme.ts';
 import { addressesOf, addressesText } from './addresses.ts';
 import { clip, type Line, lineWidth, padTo, printable, type Span, shortName, span } from './line.ts';
@@ -264,7 +265,8 @@ export function membersView(
   width: number,
   height: number,
 ): MembersView {
-  const { processes, services = [] } = observation;
+  const { services = [] } = observation;
+  const processes = withLeadersUpToDate(observation.processes);
   const names = rowNames(observation);
   const useful = columnsFor(processes);
   const cells = [

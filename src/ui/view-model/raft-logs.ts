@@ -2,7 +2,7 @@
 import { displayWidth } from '../../base/display-width.ts';
 import { clustersOf } from '../../supervisor/observe/cluster-progress.ts';
 import { isEtcd, type Member, type MemberFacts, type Observation } from '../../supervisor/observe/model.ts';
-import { termAt, withFollowerReport } from '../../supervisor/observe/raft-log.ts';
+import { termAt, withLeadersUpToDate } from '../../supervisor/observe/raft-log.ts';
 import { processStyle } from '../theme.ts';
 import type { Size } from './layout.ts';
 import { type Line, padTo, printable, type Span, shortName, span } from './line.ts';
@@ -24,8 +24,7 @@ export function raftMembers({ processes }: Observation, selected: string | null)
 
 /** Returns a row for each member, below a row of indexes if there is room. */
 export function raftLogLines(sampled: readonly Member[], { width, height }: Size): readonly Line[] {
-  const samples = sampled.flatMap((one) => reportOf(one) ?? []);
-  const members = sampled.map((one) => ({ ...one, member: samples.reduce(withFollowerReport, one.member) }));
+  const members = withLeadersUpToDate(sampled);
   const reports = members.flatMap((one) => reportOf(one) ?? []);
   const labelWidth =
     Math.min(nameWidthMax, Math.max('index'.length, ...members.map(({ name }) => displayWidth(name)))) + 1;

@@ -4,7 +4,7 @@
  */
 
 import { groupBy } from '../../base/group-by.ts';
-import { campaignBehind } from '../../supervisor/observe/campaigns.ts';
+import { campaignBehind, lastElected } from '../../supervisor/observe/campaigns.ts';
 import { clockMsText } from '../../supervisor/observe/format.ts';
 import type { MessageFacts, Observation, RunEvent } from '../../supervisor/observe/model.ts';
 import { type NameOf, namesIn } from '../../supervisor/observe/process-names.ts';
@@ -61,6 +61,24 @@ export function winningSteps(observation: Observation, toMs: number): readonly S
     return type.includes('Vote') && candidate === campaign.member && isOfRound;
   });
   return stepsOf({ messages, events: [] }).filter(({ atMs }) => atMs <= (change?.atMs ?? 0) + skewMs);
+}
+
+/**
+ * Returns the index of the first step of the last election: the loss of the old leader, or the winner's first request for votes if that
+ * came first. Null if there was no election.
+ */
+export function electionStart(steps: readonly Step[], observation: Observation): number | null {
+  const elected = lastElected(observation.events);
+  if (elected?.type !== 'leader-changed') return null;
+  const before = observation.events
+    .slice(0, observation.events.indexOf(elected))
+    .filter((event) => 'cluster' in event && event.cluster === elected.cluster);
+  const since = before.slice(before.findLastIndex(({ type }) => type === 'leader-changed') + 1);
+  const begins = (event: RunEvent) =>
+    event.type === 'leader-lost' || (event.type === 'election' && event.term === elected.term);
+  const starts = [elected, since.find(begins), campaignBehind(elected, observation)];
+  const startMs = Math.min(...starts.map((start) => start?.atMs ?? Infinity));
+  return steps.findIndex(({ atMs }) => atMs >= startMs);
 }
 
 /** A step that somebody has stopped at: its moment, and its index at that time. */

@@ -1,7 +1,6 @@
 /** The state of the dashboard that the user controls, and how keys and clicks change it. Pure. */
 
 import { unreachable } from '../../base/assert.ts';
-import { lastElected } from '../../supervisor/observe/campaigns.ts';
 import type { Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
 import type { InputModes } from '../../supervisor/process/leader.ts';
 import type { Binding } from '../input/bindings.ts';
@@ -25,7 +24,7 @@ import { type Layout, type SectionName, sectionAt, type ViewName, viewNames } fr
 import { rowNames } from './members.ts';
 import { isOffered } from './offers.ts';
 import { relayIntent } from './relay-actions.ts';
-import { placeOf, type Stop, stepsOf } from './steps.ts';
+import { electionStart, placeOf, type Stop, stepsOf } from './steps.ts';
 import { defaultZoom, type TimelineWindow, windowOf, zoomLevels } from './timeline.ts';
 
 /** What the status line says. */
@@ -405,12 +404,10 @@ function scroll(state: UiState, observation: Observation, share: number): UiStat
   return { ...state, window: { ...state.window, endMs: endMs >= observation.atMs ? null : endMs } };
 }
 
-/** Shows the last election as it was decided, or the last thing that happened if there was none. */
+/** Shows the start of the last election, or the last thing that happened if there was none. */
 export function freeze(state: UiState, { newest }: Pick<Context, 'newest'>): UiState {
   const steps = stepsOf(newest);
-  const elected = lastElected(newest.events);
-  const voted = steps.findLastIndex((step) => step.type === 'event' && step.event === elected);
-  return at(withView(state, 'leadership'), steps, voted < 0 ? steps.length - 1 : voted);
+  return at(withView(state, 'leadership'), steps, electionStart(steps, newest) ?? steps.length - 1);
 }
 
 function stepBy(state: UiState, { newest }: Pick<Context, 'newest'>, by: number): UiState {

@@ -115,6 +115,9 @@ describe('the facts of a member', () => {
     expect(highestAround(follower, [follower, leader], 1_503)).toBe(503);
     // A paused member falls behind, although it had reported everything when it stopped.
     expect(highestAround(follower, [follower, leader], 9_000)).toBe(903);
+    // A follower that reports a moment later than its leader is not ahead of it.
+    const earlyLeader = withPolled(unknownMember(url), { ...polled, raftIndex: 495 }, 'leader', 998);
+    expect(withLag(earlyLeader, highestAround(earlyLeader, [follower, earlyLeader], 1_100)).facts.lag).toEqual([0]);
   });
 
   it('of an ended one say what is on its disk, not what it does', () => {

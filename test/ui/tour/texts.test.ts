@@ -143,3 +143,19 @@ it.each([
 ])('takes the language from %j', (env, language) => {
   expect(languageOf(env)).toBe(language);
 });
+
+it.each(lessons.map((lesson, at) => [lesson.name, at] as const))(
+  'the task of %s names its members during an election',
+  (_, lesson) => {
+    const begun = stranded(1, 0, 2);
+    const processes = begun.processes.map((one) => ({
+      ...one,
+      member: one.member && { ...one.member, role: 'candidate' as const, leader: '0' },
+    }));
+    const { lines } = panelView({ ...firstPage, lesson, begun }, { ...begun, processes }, new Texts('en', keymap), {
+      width: 100,
+      height: 20,
+    });
+    expect(lines.map(textOf).join(' ')).not.toContain('…');
+  },
+);

@@ -272,3 +272,13 @@ describe('text', () => {
     expect(fuzzyFilter('', ['b', 'a'], (one) => one)).toEqual(['b', 'a']);
   });
 });
+
+it('a leader does not seem to lag behind a follower that has reported later', () => {
+  const at = (raftIndex: number) => ({ term: 3, raftIndex, appliedIndex: raftIndex });
+  const processes = [
+    facts(1, { member: member(1, { role: 'leader', ...at(500) }) }),
+    facts(2, { member: member(2, { role: 'follower', ...at(512) }) }),
+    facts(3, { member: member(3, { role: 'follower', ...at(900), term: 4 }) }),
+  ];
+  expect(text(membersView({ ...calm, processes }, null, 200, 9).rows[0] ?? null)).toMatch(/leader +3 +512 +512 /);
+});

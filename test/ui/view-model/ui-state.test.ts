@@ -232,9 +232,10 @@ describe('typing into a process', () => {
 describe('the frozen view', () => {
   const shown = (...keys: readonly string[]) => press(leaderCutOff, ...keys).state.frozen;
 
-  it('begins at the last election, and goes through its messages one by one', () => {
-    expect(shown('space')?.atMs).toBe(startMs + 71_230);
-    expect(shown('space', 'left')?.atMs).toBe(startMs + 71_192);
+  it('begins at the start of the last election, and goes through its messages one by one', () => {
+    const { step = 0, atMs } = shown('space') ?? {};
+    expect(atMs).toBe(leaderCutOff.events.findLast(({ type }) => type === 'leader-lost')?.atMs);
+    expect(shown('space', 'right')?.step).toBe(step + 1);
     expect(shown('space', 'left', 'right')).toEqual(shown('space'));
     expect(shown('space', 'home')?.step).toBe(0);
     expect(shown('space', 'home', 'left')?.step).toBe(0);
