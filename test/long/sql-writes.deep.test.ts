@@ -3,12 +3,16 @@
  * database changes, and the relay's record must equal that log. WRITES_SEED and WRITES_SESSIONS choose the transactions.
  */
 import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { Random } from '../../src/base/ports.ts';
 import { seededRandom } from '../../src/base/prng.ts';
+import { amountOf, writesIn } from '../../src/chaos/atomic/writes.ts';
+import { storedFunctionIn } from '../../src/faults/protocols/sql/functions.ts';
+import { tokenize } from '../../src/faults/protocols/sql/tokens.ts';
 import { recorded } from '../faults/calls/recorded.ts';
 import { freePorts } from '../support/ports.ts';
 import { until } from '../support/until.ts';
@@ -16,12 +20,27 @@ import { until } from '../support/until.ts';
 type Server = 'postgres' | 'mariadb';
 type Statement = readonly [sql: string, values: readonly (number | string)[]];
 
+interface MysqlDriver {
+  createConnection(options: object): Promise<{ query(sql: string): Promise<unknown>; end(): Promise<void> }>;
+}
+
 /** SQL_DRIVERS is a node_modules folder with pg, mysql2 and mariadb. */
 const { SQL_DRIVERS = '', WRITES_SEED = '1', WRITES_SESSIONS = '150' } = process.env;
 const installations = '/usr/lib/postgresql';
 const canRun = process.getuid?.() === 0 && [installations, '/usr/sbin/mariadbd', SQL_DRIVERS].every(existsSync);
 const python = ['/usr/bin/python3', join(import.meta.dirname, 'sql-drivers/run.py')] as const;
 const node = [process.execPath, join(import.meta.dirname, 'sql-drivers/run.cjs')] as const;
+
+/** The functions that an application calls, except those that write large objects. */
+const catalogueQueries: Readonly<Record<Server, string>> = {
+  postgres: `select distinct proname from pg_proc
+    where pronamespace = 'pg_catalog'::regnamespace and proname ~ '^[a-z]'
+      and not (proargtypes::regtype[] || prorettype::regtype) && '{internal,cstring,trigger,event_trigger}'::regtype[]
+      and prorettype::regtype::text !~ '_handler$'
+      and coalesce(obj_description(oid, 'pg_proc'), '') !~ '^(implementation of|I/O|less-equal-greater|hash$|aggregate [a-z ]+ function$|window RANGE support)'
+      and proname !~ '^(binary_upgrade|plpgsql)_|^lo_(creat|import|from_bytea|put|truncate|unlink)|^lowrite$|(larger|smaller|_subdiff|_canonical|_validator|_transfn)$'`,
+  mariadb: 'select lower(`function`) from information_schema.sql_functions',
+};
 
 function schema(server: Server): string {
   const isPostgres = server === 'postgres';
@@ -157,6 +176,51 @@ describe.skipIf(!canRun)('recorded writes (needs root, PostgreSQL, MariaDB and t
   );
 
   it.each([
+    ['postgres', 'postgres'],
+    ['mariadb', 'mysql'],
+  ] as const)('take no function in the catalogue of %s for a stored one', async (server, dialect) => {
+    const names = (await direct(server, catalogueQueries[server])).stdout.split('\n');
+    const isStored = (name: string) => storedFunctionIn(tokenize(`select ${name}()`, dialect)[0] ?? [], dialect);
+    expect(names.length).toBeGreaterThan(200);
+    expect([...names, 'place_order'].filter(isStored)).toEqual(['place_order']);
+  });
+
+  it('count an upsert of MariaDB as often as it has inserted, or say that they cannot tell', async () => {
+    const tables = {
+      serial_only: 'id serial, ref int',
+      serial_unique: 'id serial, ref int unique',
+      no_key: 'ref int',
+      natural_key: 'ref int primary key',
+    };
+    const forms = [
+      'insert into T (ref) values (1) on duplicate key update ref = values(ref)',
+      'insert into T (ref) values (1), (2) on duplicate key update ref = values(ref)',
+      'replace into T (ref) values (1)',
+      'replace into T (ref) values (1), (2)',
+    ];
+    const mysql: MysqlDriver = createRequire(import.meta.url)(join(SQL_DRIVERS, 'mysql2/promise'));
+    for (const [table, columns] of Object.entries(tables))
+      for (const form of forms)
+        for (const flag of ['FOUND_ROWS', '-FOUND_ROWS']) {
+          await direct('mariadb', `create or replace table ${table} (${columns})`);
+          const relay = recorded();
+          const address = { host: '127.0.0.1', port: await relay.portFor(ports.mariadb), user: 'app', database: 'app' };
+          const connection = await mysql.createConnection({ ...address, flags: [flag] });
+          for (let count = 0; count < 2; count++) await connection.query(form.replace('T', table));
+          await connection.end();
+          const writes = writesIn(relay.ledger.trace());
+          const copies = Number((await direct('mariadb', `select count(*) from ${table} where ref = 1`)).stdout);
+          const mayBeUnknown = !table.startsWith('serial') && (flag === 'FOUND_ROWS' || form.startsWith('replace'));
+          const isUnknown = writes.every(({ ambiguity }) => ambiguity === 'insertion');
+          if (!(mayBeUnknown && isUnknown))
+            expect([isUnknown, amountOf(writes, writes[0]?.kind ?? '')], `${table} ${flag} ${form}`).toEqual([
+              false,
+              copies,
+            ]);
+        }
+  }, 300_000);
+
+  it.each([
     ['caller', 'sslmode=require'],
     ['server', 'dbname=postgres'],
   ])('are unchecked from the second connection on when the %s requires TLS', async (requiredBy, settings) => {
@@ -168,6 +232,6 @@ describe.skipIf(!canRun)('recorded writes (needs root, PostgreSQL, MariaDB and t
     await expect(usesTls(settings)).rejects.toThrow();
     expect(await usesTls(settings)).toBe('t');
     expect(relay.recording.tlsFallbacks).toMatchObject([{ requiredBy }]);
-    expect(relay.unchecked()).toContain('TLS');
+    expect(relay.unchecked()).toContain('PostgreSQL with TLS');
   });
 });

@@ -17,7 +17,9 @@ export function ownExecutionOf(baseline: Baseline, execution: ComparedExecution)
   };
   const { rules, background } = baseline;
   const writes = execution.writes.filter(
-    (write) => rulingOn(rules, 'owner', { write, background, usual: expected.get(write.kind) })?.effect !== 'ignore',
+    (write) =>
+      rulingOn(rules, 'owner', { write, background, mayBeLate: expected.get(write.kind)?.isDeferred === true })
+        ?.effect !== 'ignore',
   );
   return { ...execution, writes, novel: writes.filter(isNovel), remaining: remainingOf(writes) };
 }

@@ -1,20 +1,22 @@
 /** Learns from executions without faults which writes an action must make, and which only accompany it. Pure. */
 
 import { groupBy } from '../../base/group-by.ts';
-import type { Trace } from '../call-sites.ts';
+import { regularSites, sitesOf, type Trace } from '../call-sites.ts';
 import { mergedAnswers } from '../scenario/answers.ts';
 import type { AtomicPlan } from '../scenario/scenario.ts';
 import { backgroundOf } from './background.ts';
-import { deferredFilter, factsOf, withExemption, withExpiries } from './classify.ts';
+import { deferredFilter, factsOf, withExemption, withExpiries, withOperations } from './classify.ts';
 import { isIncidental, type RoleOf, roleByName } from './default-answers.ts';
 import type { ExecutionRecord } from './journal.ts';
 import type { BaselineFacts, ExpectedWrite, WriteFacts } from './model.ts';
+import { unreadDatabaseOf } from './opaque-writes.ts';
 import { type Rule, rulesFor, rulingOn } from './rules/rule.ts';
 import { ruleTable } from './rules/table.ts';
 import {
   amountOf,
   type CommittedWrite,
   contentOf,
+  insertedRowsIn,
   isOverwrite,
   isSameTarget,
   matchedRows,
@@ -29,6 +31,10 @@ export interface Baseline extends BaselineFacts {
 export interface BaselineOptions {
   readonly roleOf?: RoleOf | undefined;
   readonly rules?: readonly Rule[] | undefined;
+  /** The scenario checks the data with `expect`. */
+  readonly hasExpect?: boolean;
+  /** A search judges, and not `chaos run`. Its plan is strict. */
+  readonly isSearch?: boolean;
 }
 
 type Executions = readonly (readonly CommittedWrite[])[];
@@ -37,11 +43,18 @@ type Executions = readonly (readonly CommittedWrite[])[];
 export function baselineOf(
   records: readonly ExecutionRecord[],
   idle: Trace,
-  plan: AtomicPlan,
-  { roleOf = roleByName, rules: table = ruleTable }: BaselineOptions = {},
+  given: AtomicPlan,
+  { roleOf = roleByName, rules: table = ruleTable, hasExpect = false, isSearch = false }: BaselineOptions = {},
 ): Baseline {
-  const rules = rulesFor(table, plan.isStrict);
-  const background = backgroundOf(idle);
+  const plan = {
+    ...given,
+    ...withOperations(
+      given,
+      records.flatMap(({ writes }) => writes),
+    ),
+  };
+  const rules = rulesFor(table, !plan.isStrict ? 'lenient' : isSearch ? 'search' : 'strict');
+  const background = backgroundOf(idle, regularSites(records.map(({ unchecked }) => sitesOf(unchecked, idle))).sites);
   const executions = records.map(({ writes }) =>
     withExpiries(writes.filter((write) => !isBackground(write, { rules, background }))),
   );
@@ -52,7 +65,7 @@ export function baselineOf(
   const expectedIn = (part: Executions): readonly ExpectedWrite[] =>
     [...groupBy(part.flat(), ({ kind }) => kind).values()]
       .flatMap((alike) => expectedOf(alike, part, prepared, isDeferred, roleOf) ?? [])
-      .map(unanswered);
+      .map((write) => unanswered({ ...write, isLeftToExpect: hasExpect && isInUnreadDatabase(write) }));
   const observed = expectedIn(executions);
   const outboxes = outboxesOf(observed, executions, isDeferred);
   const related = observed.map((write) => unanswered(withRelations(write, observed, outboxes)));
@@ -76,7 +89,7 @@ export function isBackground(
   write: CommittedWrite,
   { rules, background }: Pick<Baseline, 'rules' | 'background'>,
 ): boolean {
-  return rulingOn(rules, 'owner', { write, background, usual: undefined })?.id === 'background';
+  return rulingOn(rules, 'owner', { write, background, mayBeLate: true })?.effect === 'ignore';
 }
 
 function requestsOf(
@@ -100,6 +113,10 @@ function requestsOf(
   );
 }
 
+function isInUnreadDatabase({ origin }: CommittedWrite): boolean {
+  return origin !== undefined && unreadDatabaseOf(origin) !== undefined;
+}
+
 /** Returns null for the updates of a transient row. */
 function expectedOf(
   alike: readonly CommittedWrite[],
@@ -117,7 +134,11 @@ function expectedOf(
   const min = Math.min(...amounts);
   const statements = new Set(executions.map((execution) => execution.filter(({ kind }) => kind === first.kind).length));
   const keys = new Set(alike.map(({ key }) => key));
-  const isShared = alike.every(isOverwrite) && keys.size <= min && (first.key !== undefined || !first.hasId);
+  const isShared =
+    alike.every(isOverwrite) &&
+    insertedRowsIn(alike) < executions.length &&
+    keys.size <= min &&
+    (first.key !== undefined || !first.hasId);
   const contents = new Set(alike.map(contentOf));
   const isReset = prepared.some((write) => isSameTarget(write, first) && !contents.has(contentOf(write)));
   const isConstant = isShared && !isReset && !first.isTouch && first.value !== undefined && contents.size === keys.size;
@@ -209,8 +230,14 @@ export function isJudged({ exemption, role, verb }: ExpectedWrite): boolean {
   return exemption === null && !isIncidental(role) && verb !== 'opaque';
 }
 
-export function requiredOf({ writes }: Baseline): readonly ExpectedWrite[] {
-  return writes.filter(({ exemption, role, isVital }) => exemption === null && (isVital || !isIncidental(role)));
+/** Returns the writes that are compared, and whose loss no default answer allows. */
+export function requiredOf({ writes, rules }: Baseline): readonly ExpectedWrite[] {
+  const [answer, answers] = ['mayLose', mergedAnswers()] as const;
+  return writes.filter(
+    (write) =>
+      write.exemption === null &&
+      (write.isVital || rulingOn(rules, 'answer', { write, answer, answers, missing: [] })?.effect !== 'allow'),
+  );
 }
 
 /** Whether it is the delete that cancels an earlier write in each execution. */

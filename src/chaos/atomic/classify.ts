@@ -1,6 +1,6 @@
 /** The facts about a write that the rules read. `atomic`, the planner of races and their judge all state them. Pure. */
 
-import type { Answers } from '../scenario/answers.ts';
+import { type Answers, mapAnswers } from '../scenario/answers.ts';
 import { isIncidental, type Role, type RoleOf } from './default-answers.ts';
 import type { Exemption, WriteFacts } from './model.ts';
 import { type Rule, rulingOn } from './rules/rule.ts';
@@ -16,6 +16,8 @@ export function factsOf(write: CommittedWrite, role: Role | null): WriteFacts {
     setsOnlyTimes: false,
     isConstant: false,
     isPrepared: false,
+    isLeftToExpect: false,
+    queuesJob: false,
     isInOutbox: false,
     isTemporary: false,
     isForwarded: false,
@@ -49,6 +51,17 @@ export function deferredFilter(
     executions.map((writes) => writes.find((write) => !write.expires && !isIncidental(roleOf(write, false)))?.caller),
   );
   return ({ caller, isLate }) => isLate || !handlers.has(caller);
+}
+
+/** Replaces a name such as `POST /` with those of the operations that are sent to that URL, such as `POST / PutItem`. */
+export function withOperations(answers: Answers, writes: readonly CommittedWrite[]): Answers {
+  const namesFor = (name: string): readonly string[] => {
+    const named = writes.filter(
+      ({ target, ambiguity }) => target === name || (ambiguity === 'operation' && target.replace(/ \w+$/, '') === name),
+    );
+    return named.length === 0 ? [name] : named.map(({ target }) => target);
+  };
+  return mapAnswers((answer) => [...new Set(answers[answer].flatMap(namesFor))]);
 }
 
 /** A key also expires if another command of the execution sets its expiry, as after `INCR`. */

@@ -24,7 +24,11 @@ export function compare(baseline: Baseline, execution: ComparedExecution): Diffe
   const whole = differencesOf(baseline, execution).flatMap((difference) =>
     difference.code === 'half-done' ? byRequest(difference, baseline, execution) : difference,
   );
-  return whole.find(({ question }) => question === null) ?? whole[0] ?? unfulfilled(baseline, execution)[0] ?? null;
+  // A repeated upsert that has probably changed nothing must not hide another difference.
+  const [first] = whole.filter(({ question }) => question?.type !== 'insertion');
+  return (
+    whole.find(({ question }) => question === null) ?? first ?? unfulfilled(baseline, execution)[0] ?? whole[0] ?? null
+  );
 }
 
 /** A command that fails between two requests is not half done, if each request is all or nothing. */

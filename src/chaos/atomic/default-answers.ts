@@ -32,8 +32,8 @@ export type Role = 'bookkeeping' | 'session' | 'read' | 'queue';
 /** `isDeferred`: a worker makes the write. */
 export type RoleOf = (write: Write, isDeferred: boolean) => Role | null;
 
-export const roleByName: RoleOf = ({ store, target, verb, columns = [], actionIds = [] }, isDeferred) => {
-  if (verb === 'opaque') return null;
+export const roleByName: RoleOf = ({ store, target, verb, columns = [], actionIds = [], ambiguity }, isDeferred) => {
+  if (verb === 'opaque' || ambiguity === 'operation') return null;
   if (store === 'http' && readPath.test(target)) return 'read';
   const name = snakeCase(target);
   const hasId = actionIds.length > 0;
@@ -49,6 +49,14 @@ export const roleByName: RoleOf = ({ store, target, verb, columns = [], actionId
   if (isBookkeeping) return 'bookkeeping';
   return queueName.test(name) ? 'queue' : null;
 };
+
+/** Whether the name of its table or key has a word for a queue, or begins like the keys of a job library. */
+export function isNamedLikeQueue({ store, target }: Write): boolean {
+  const name = snakeCase(target);
+  return store === 'redis'
+    ? jobLibraryKey.test(name) || queueName.test(name)
+    : queueName.test(name) && !tableName.test(name);
+}
 
 export function isIncidental(role: Role | null): boolean {
   return role !== null && role !== 'queue';

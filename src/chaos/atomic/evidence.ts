@@ -3,9 +3,9 @@
 import { callName } from '../call-sites.ts';
 import { withExpiries } from './classify.ts';
 import { isIncidental } from './default-answers.ts';
-import type { Amount, Amounts, BaselineFacts, ExpectedWrite, OwnExecution } from './model.ts';
+import type { Amount, Amounts, BaselineFacts, ExpectedWrite, OwnExecution, WriteFacts } from './model.ts';
 import type { CommittedWrite } from './writes.ts';
-import { amountOf, isOverwrite, isSameTarget, remainingOf } from './writes.ts';
+import { amountOf, contentOf, insertedRowsIn, isOverwrite, isSameTarget, remainingOf } from './writes.ts';
 
 /**
  * Whether the execution has left a key of this pattern without its usual expiry. Only keys with the execution's id count,
@@ -32,10 +32,15 @@ export function isJob(write: ExpectedWrite, { outboxes }: BaselineFacts): boolea
 }
 
 /** Whether workers write something after the job, and all of that is there exactly once. */
-export function isWorkDoneOnce(job: ExpectedWrite, { compared, missing, doubled }: Amounts): boolean {
+export function isWorkDoneOnce(
+  job: ExpectedWrite,
+  { compared, missing, doubled }: Amounts,
+  { background }: BaselineFacts,
+): boolean {
   const work = compared
     .slice(compared.indexOf(job) + 1)
-    .filter(({ isDeferred, isTransient, role }) => isDeferred && !isTransient && !isIncidental(role));
+    .filter(({ isDeferred, isTransient, role }) => isDeferred && !isTransient && !isIncidental(role))
+    .filter((write) => !background.hasWrite(write));
   return work.length > 0 && ![...missing, ...doubled].some(({ write }) => work.includes(write));
 }
 
@@ -44,6 +49,36 @@ export function hasUsualLastValue(write: ExpectedWrite, { remaining }: OwnExecut
   const alike = remaining.filter(({ kind }) => kind === write.kind);
   const hasUsualRows = write.isDeferred || new Set(alike.map(({ key }) => key)).size <= write.max;
   return isOverwrite(write) && hasUsualRows && write.values.has(alike.at(-1)?.value);
+}
+
+/** Whether the execution has made this kind of write with more different keys or values than usual. */
+export function hasOtherContent({ kind, max }: ExpectedWrite, { remaining }: OwnExecution): boolean {
+  return new Set(remaining.filter((write) => write.kind === kind).map(contentOf)).size > max;
+}
+
+/** Whether the server has reported more new rows for this kind of upsert than an execution has statements. */
+export function insertsMoreRows({ kind, max }: ExpectedWrite, { remaining }: OwnExecution): boolean {
+  return insertedRowsIn(remaining.filter((write) => write.kind === kind)) > max;
+}
+
+/** Whether the same statement was repeated with the same values, and the wire does not show the effect of that. */
+export function isRepeatedAmbiguously(
+  write: ExpectedWrite,
+  ambiguity: CommittedWrite['ambiguity'],
+  execution: OwnExecution,
+): boolean {
+  const alike = execution.writes.filter(({ kind }) => kind === write.kind);
+  return alike.some((one) => one.ambiguity === ambiguity) && !hasOtherContent(write, execution);
+}
+
+/** Whether it updates a table that `prepare` has filled, and the usual delete from that table is missing. */
+export function isBesideMissingDelete(write: WriteFacts, missing: readonly Amount[]): boolean {
+  const isUpdate = write.verb === 'update' || write.verb === 'put';
+  return (
+    write.isPrepared &&
+    isUpdate &&
+    missing.some((other) => other.write.verb === 'delete' && isSameTarget(other.write, write))
+  );
 }
 
 /** Returns an unreadable call that only this execution has made, and that may have made the missing writes. */
@@ -90,7 +125,7 @@ export function mayBeUndone(write: ExpectedWrite, { writes, novel, hasSucceeded 
 /** Returns an unfinished entry from which the application can still make the missing write. */
 export function storedJobFor(
   missing: ExpectedWrite,
-  { writes, outboxes }: BaselineFacts,
+  { writes, outboxes, background }: BaselineFacts,
   execution: OwnExecution,
 ): CommittedWrite | undefined {
   // The usual job is stored, and has not reached its usual last state.
@@ -117,6 +152,7 @@ export function storedJobFor(
     outboxes.find(isPending) ??
     writes.find(isExtraJob) ??
     remainingOf(execution.novel).find(isNewEntry) ??
-    writes.find(mayHaveQueued)
+    // An unreadable link on which the process also polls is in use anyway, so it is no sign of a job.
+    writes.find((write) => mayHaveQueued(write) && !background.hasWrite(write))
   );
 }

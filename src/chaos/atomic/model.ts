@@ -21,6 +21,10 @@ export interface WriteFacts extends CommittedWrite {
   readonly isConstant: boolean;
   /** It changes a table into which `prepare` has inserted rows. */
   readonly isPrepared: boolean;
+  /** It goes to a database that the relay cannot read, and the scenario has an `expect`. */
+  readonly isLeftToExpect: boolean;
+  /** In a race: the action itself stores a job with it. */
+  readonly queuesJob: boolean;
   /** Its table or key holds jobs. */
   readonly isInOutbox: boolean;
   /** It is an insert that a delete cancels, or that delete. The insert of a job for a worker is not temporary. */
@@ -111,10 +115,19 @@ export interface Difference extends Amounts {
 }
 
 /** Questions of one type are the same difference to the wait for repairs. */
-export type QuestionType = 'job' | 'opaque' | 'undone' | 'upsert' | 'leftover' | 'requests' | 'response';
+export type QuestionType =
+  | 'job'
+  | 'opaque'
+  | 'undone'
+  | 'upsert'
+  | 'leftover'
+  | 'requests'
+  | 'response'
+  | 'insertion'
+  | 'ambiguous';
 
 /** What a question is in a scenario without `strict`. `RuleOf.lenient` explains the values. */
-export type LenientQuestion = 'note' | 'fails' | 'off' | 'only';
+export type LenientQuestion = 'note' | 'fails' | 'off' | 'only' | 'search';
 
 /** Why a difference is a question. */
 export interface QuestionReason {

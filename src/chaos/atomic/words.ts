@@ -7,8 +7,8 @@ import type { Question } from '../result/write-comparison.ts';
 import { type AtomicCode, type WriteComparison, type WriteCount, writesText } from '../result/write-comparison.ts';
 import type { Answers } from '../scenario/answers.ts';
 import { answerKeys, givenAnswers, mergedAnswers } from '../scenario/answers.ts';
-import { type Baseline, isCleanup, isJudged, requiredOf } from './baseline.ts';
-import type { Amount, Difference, QuestionReason } from './model.ts';
+import { type Baseline, isCleanup, requiredOf } from './baseline.ts';
+import type { Amount, Difference, ExpectedWrite, QuestionReason } from './model.ts';
 import { writesIn } from './writes.ts';
 
 const titles: Readonly<Record<AtomicCode, string>> = {
@@ -118,14 +118,18 @@ export function limitLines(
       .filter((write) => write.exemption !== null && !isCleanup(write))
       .map(({ target, verb, exemption }) => {
         const isPartly = writes.some((other) => other.target === target && other.exemption === null);
-        return { target: isPartly ? `some ${verb}s of ${target}` : target, exemption: exemption?.sentence };
+        const part = verb === 'opaque' ? `some of ${target}` : `some ${verb}s of ${target}`;
+        return { target: isPartly ? part : target, exemption: exemption?.sentence };
       }),
     ...writes.flatMap((write) =>
       write.exemption === null && write.min < write.max
         ? { target: `the exact number of ${write.target}`, exemption: 'varies' }
         : [],
     ),
-    ...writesIn(idle).flatMap((write) => (write.hasId ? [] : { ...write, exemption: 'background work' })),
+    ...writesIn(idle).flatMap(({ hasId, target, verb }) => {
+      const isPartly = verb === 'opaque' && writes.some((own) => own.target === target);
+      return hasId ? [] : { target: isPartly ? `${target} while idle` : target, exemption: 'background work' };
+    }),
   ];
   const reasons = [...groupBy(exempt, ({ exemption }) => exemption)].map(
     ([reason, group]) => `${unique(group.map(({ target }) => target)).join(', ')} (${reason})`,
@@ -148,18 +152,16 @@ export function limitLines(
 }
 
 /** Returns why the check cannot compare what it must, or null. */
-export function problemOf({ writes, plan }: Baseline): string | null {
+export function problemOf(baseline: Baseline): string | null {
+  const { writes, plan } = baseline;
   const regular = unique(writes.flatMap(({ target, min }) => (min > 0 ? target : [])));
   const absent = plan.require.filter((target) => !regular.includes(target));
   if (absent.length > 0 && regular.length > 0)
     return `atomic.require lists ${absent.join(', ')}, but every execution writes only to ${regular.join(', ')}: correct the name, or remove it`;
-  if (
-    writes.some(
-      (write) =>
-        isJudged(write) || write.exemption?.id === 'accepted' || (plan.require.includes(write.target) && write.min > 0),
-    )
-  )
-    return null;
+  const isSettled = (write: ExpectedWrite): boolean =>
+    ['accepted', 'left-to-expect'].includes(write.exemption?.id ?? '') ||
+    (plan.require.includes(write.target) && write.isRegular);
+  if (writes.some(isSettled) || requiredOf(baseline).some(({ verb }) => verb !== 'opaque')) return null;
   return writes.some(({ min, verb }) => min > 0 && verb !== 'opaque')
     ? 'all its writes look like bookkeeping: list those that matter in atomic: { require: [NAME] }, or choose another action'
     : 'the relay can read no write that it makes in every execution: let it store new data each time, as with $CLUSTERCTL_ACTION_ID, or check the data with expect';

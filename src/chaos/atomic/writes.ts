@@ -1,9 +1,10 @@
 /** The writes of one execution of an action, and how they are counted. Pure. */
+import { groupBy } from '../../base/group-by.ts';
 import type { Write } from '../../faults/model/write.ts';
 import type { Trace } from '../call-sites.ts';
-import { withOpaqueWrites } from './opaque-writes.ts';
+import { type TracedWrite, withOpaqueWrites } from './opaque-writes.ts';
 
-export interface CommittedWrite extends Write {
+export interface CommittedWrite extends TracedWrite {
   readonly caller: string;
   readonly server: string;
   /** Equal for the corresponding writes of two executions. */
@@ -29,7 +30,11 @@ export function writesIn(
   requestAt?: (ms: number) => CommittedWrite['request'],
 ): readonly CommittedWrite[] {
   // A blocked pop is sent before the push that it takes, and can get its response first.
-  const timeOf = ({ atMs, respondedMs = atMs, committed = [] }: Trace[number]): number =>
+  const timeOf = ({
+    atMs,
+    respondedMs = atMs,
+    committed = [],
+  }: Pick<Trace[number], 'atMs' | 'respondedMs' | 'committed'>): number =>
     committed[0]?.store === 'redis' && committed[0].verb === 'delete' ? respondedMs : atMs;
   return withOpaqueWrites(trace)
     .toSorted((a, b) => timeOf(a) - timeOf(b))
@@ -67,12 +72,21 @@ export function amountOf(writes: readonly CommittedWrite[], kind: string): numbe
   const isIdempotent = (write: Write): boolean =>
     isOverwrite(write) ||
     (!write.isRelative && (write.verb === 'opaque' || (write.verb === 'delete' && write.store !== 'redis')));
-  return alike
-    .filter((write) => !isIdempotent(write))
-    .reduce(
-      (sum, { verb, count }) => sum + (verb === 'insert' || verb === 'send' ? count : 1),
-      new Set(alike.filter(isIdempotent).map(contentOf)).size,
-    );
+  const amounts = [
+    ...alike.flatMap((write) => (isIdempotent(write) ? [] : ['insert', 'send'].includes(write.verb) ? write.count : 1)),
+    ...[...groupBy(alike.filter(isIdempotent), contentOf).values()].map(amountOfEqual),
+  ];
+  return amounts.reduce((sum, amount) => sum + amount, 0);
+}
+
+/** Equal overwrites count once, unless they are upserts that have each inserted a row, or may have. */
+function amountOfEqual(equal: readonly Write[]): number {
+  return equal.every(({ ambiguity }) => ambiguity === 'insertion') ? equal.length : Math.max(1, insertedRowsIn(equal));
+}
+
+/** Counts the upserts that the server has reported as inserts of different rows. */
+export function insertedRowsIn(writes: readonly Write[]): number {
+  return new Set(writes.flatMap(({ insertedRow }) => insertedRow ?? [])).size;
 }
 
 export function matchedRows(writes: readonly CommittedWrite[], kind: string): number {
@@ -95,7 +109,8 @@ function repeatsUpsert(write: CommittedWrite, previous: CommittedWrite | undefin
     write.verb === 'put' &&
     isOverwrite(write) &&
     previous?.kind === write.kind &&
-    contentOf(previous) === contentOf(write)
+    contentOf(previous) === contentOf(write) &&
+    amountOfEqual([previous, write]) === 1
   );
 }
 

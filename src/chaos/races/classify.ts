@@ -1,23 +1,32 @@
 /** Decides by the rules of the judge which writes are data in a race. The planner and the comparison share it. Pure. */
 
-import { factsOf, withExemption } from '../atomic/classify.ts';
-import { roleByName } from '../atomic/default-answers.ts';
+import { deferredFilter, factsOf, withExemption } from '../atomic/classify.ts';
+import { isNamedLikeQueue, roleByName } from '../atomic/default-answers.ts';
 import type { WriteFacts } from '../atomic/model.ts';
 import { type Rule, rulesFor, rulingOn } from '../atomic/rules/rule.ts';
 import { ruleTable } from '../atomic/rules/table.ts';
-import type { CommittedWrite } from '../atomic/writes.ts';
+import { type CommittedWrite, isSameTarget } from '../atomic/writes.ts';
 import { mergedAnswers } from '../scenario/answers.ts';
 
 /** A step with `overlap` judges as a search does, with or without `strict`. */
-export const raceRules = rulesFor(ruleTable, true);
+export const raceRules = rulesFor(ruleTable, 'search');
 
-/** `isDeferred`: a worker makes the write. */
-export function raceFactsOf(write: CommittedWrite, isDeferred: boolean): WriteFacts {
-  const { verb, isRelative, columnValues = [] } = write;
-  const hasOnlyTimes = columnValues.length > 0 && columnValues.every(([, , isTime]) => isTime);
-  return {
-    ...factsOf(write, roleByName(write, isDeferred)),
-    setsOnlyTimes: verb === 'update' && !isRelative && hasOnlyTimes,
+/** Returns a function that states the facts about a write. `executions` have the writes of the action, and of its workers. */
+export function classifierOf(
+  executions: readonly (readonly CommittedWrite[])[],
+): (write: CommittedWrite) => WriteFacts {
+  const all = executions.flat();
+  const isDeferred = deferredFilter(executions, roleByName);
+  const taken = all.filter((write) => isDeferred(write) && (write.verb === 'delete' || write.verb === 'update'));
+  return (write) => {
+    const { verb, isRelative, expires, columnValues = [] } = write;
+    const hasOnlyTimes = columnValues.length > 0 && columnValues.every(([, , isTime]) => isTime);
+    const isQueue = isNamedLikeQueue(write) || taken.some((other) => isSameTarget(other, write));
+    return {
+      ...factsOf(write, roleByName(write, isDeferred(write))),
+      setsOnlyTimes: verb === 'update' && !isRelative && hasOnlyTimes,
+      queuesJob: verb === 'insert' && !expires && !isDeferred(write) && isQueue,
+    };
   };
 }
 

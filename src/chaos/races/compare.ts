@@ -2,14 +2,15 @@
 
 import { counted } from '../../base/english.ts';
 import { groupBy } from '../../base/group-by.ts';
-import { withExpiries } from '../atomic/classify.ts';
+import { withExpiries, withOperations } from '../atomic/classify.ts';
+import { isIncidental, roleByName } from '../atomic/default-answers.ts';
 import type { WriteFacts } from '../atomic/model.ts';
 import type { Rule } from '../atomic/rules/rule.ts';
 import type { CommittedWrite } from '../atomic/writes.ts';
-import { isOverwrite, isSameTarget } from '../atomic/writes.ts';
+import { insertedRowsIn, isOverwrite, isSameTarget } from '../atomic/writes.ts';
 import type { RaceDifference } from '../result/race.ts';
 import type { Answers } from '../scenario/answers.ts';
-import { isData, raceFactsOf, raceRules } from './classify.ts';
+import { classifierOf, isData, raceRules } from './classify.ts';
 
 /** What two executions have left. */
 export interface PairRecord {
@@ -36,9 +37,10 @@ interface TargetWrites {
 export function compareRace(
   controls: readonly PairRecord[],
   pair: PairRecord,
-  answers: Answers,
+  given: Answers,
   rules = raceRules,
 ): RaceDifference | null {
+  const answers = withOperations(given, pair.writes);
   const compared = dataOf(classified(controls, pair), answers, rules);
   const unanswered = (answer: 'mayRepeat' | 'mayLose') =>
     compared.filter(({ target }) => ![...answers.accept, ...answers[answer]].includes(target));
@@ -72,15 +74,16 @@ function targetsOf(items: readonly { readonly target: string }[]): readonly stri
 }
 
 function classified(controls: readonly PairRecord[], pair: PairRecord): readonly TargetWrites[] {
+  const classify = classifierOf([...controls, pair].map(({ writes }) => withExpiries(writes)));
   const groups = groupBy(withExpiries(pair.writes), ({ server, target }) => `${server} ${target}`);
   return [...groups.values()].flatMap((writes) => {
     const [first] = writes;
     if (first === undefined) return [];
-    const usual = controls.map((control) => control.writes.filter((write) => isSameTarget(write, first)));
+    const usual = controls.map((control) => control.writes.filter((write) => isSameTarget(write, first)).map(classify));
     const isForwarded = first.store === 'http' && pair.writes.some(({ caller }) => caller === first.server);
     // An error log or a timer appears in few controls. A write that only one of the two orders makes appears in half.
     const isRegular = 2 * usual.filter(({ length }) => length > 0).length >= usual.length;
-    const facts = writes.map((write) => ({ ...raceFactsOf(write, true), isRegular, isForwarded }));
+    const facts = writes.map((write) => ({ ...classify(write), isRegular, isForwarded }));
     return { target: first.target, writes: facts, usual };
   });
 }
@@ -103,10 +106,14 @@ function dataOf(all: readonly TargetWrites[], { require }: Answers, rules: reado
       .map((one) => ({ ...one, writes: one.writes.flatMap((write) => partOf(isPurpose, write)) }))
       .filter(({ writes }) => writes.some(({ verb }) => isPurpose || verb !== 'opaque'));
   const data = reduced(false);
-  return data.length > 0 ? data : reduced(true);
+  // An action that updates a counter with a TTL and queues a job in `celery` still exists for that counter.
+  const isExcusedByName = (write: WriteFacts): boolean =>
+    write.queuesJob && !require.includes(write.target) && isIncidental(roleByName(write, true));
+  const hasData = data.some(({ writes }) => writes.some((write) => write.verb !== 'opaque' && !isExcusedByName(write)));
+  return hasData ? data : reduced(true);
 }
 
-type Controls = readonly (readonly CommittedWrite[])[];
+type Controls = readonly (readonly WriteFacts[])[];
 
 function excessIn({ target, writes, usual: controls }: TargetWrites): readonly Excess[] {
   // A debit that is put back is a second relative update, with a value that no control has.
@@ -116,26 +123,34 @@ function excessIn({ target, writes, usual: controls }: TargetWrites): readonly E
   const mayBeUndone =
     new Set(relative(writes).map(({ value }) => value)).size > 1 &&
     relative(writes).some(({ value }) => !known.has(value));
-  const measures = [
-    {
-      amountOf: (all: readonly CommittedWrite[]) => rowsOf(all, target),
-      text: (count: number) =>
-        writes[0]?.verb === 'send'
-          ? `${target} ×${count}`
-          : `${counted(count, writes[0]?.store === 'sql' ? 'row' : 'item')} in ${target}`,
-    },
-    {
-      amountOf: (all: readonly CommittedWrite[]) => (mayBeUndone ? 0 : relative(all).length),
-      text: (count: number) => `${counted(count, 'update')} of ${target}`,
-    },
-  ];
-  return measures.flatMap(({ amountOf, text }) => {
+  const excessOf = (
+    amountOf: (all: readonly WriteFacts[]) => number,
+    text: (count: number) => string,
+  ): Excess | null => {
     const [max, amount] = [Math.max(0, ...controls.map(amountOf)), amountOf(writes)];
-    return amount > max ? { target, inRow: text(max), overlapping: text(amount) } : [];
-  });
+    return amount > max ? { target, inRow: text(max), overlapping: text(amount) } : null;
+  };
+  const rowsText = (count: number): string =>
+    writes[0]?.verb === 'send'
+      ? `${target} ×${count}`
+      : `${counted(count, writes[0]?.store === 'sql' ? 'row' : 'item')} in ${target}`;
+  // An upsert of a shared row, such as a counter for each minute, inserts only now and then.
+  const upsertsInsert = controls.every((control) => insertedRowsIn(control) > 0);
+  const rows = excessOf((all) => rowsOf(all, target) + (upsertsInsert ? insertedRowsIn(all) : 0), rowsText);
+  // A worker takes both copies of a job, so its deletes do not cancel them. A delete that no control has may withdraw one.
+  const isTaken = controls.flat().some(({ verb }) => verb === 'delete');
+  const jobs = excessOf(
+    (all) => all.reduce((sum, { queuesJob, count }) => sum + (isTaken && queuesJob ? count : 0), 0),
+    (count) => `${counted(count, 'job')} in ${target}`,
+  );
+  const updates = excessOf(
+    (all) => (mayBeUndone ? 0 : relative(all).length),
+    (count) => `${counted(count, 'update')} of ${target}`,
+  );
+  return [rows ?? jobs, updates].filter((excess) => excess !== null);
 }
 
-/** Counts the rows, keys and messages that the writes add. Whether an SQL upsert has added a row is unknown. */
+/** Counts the rows, keys and messages that the writes add. It leaves out SQL upserts. */
 function rowsOf(all: readonly CommittedWrite[], target: string): number {
   const writes = all.filter((write) => write.target === target);
   const sum = (...verbs: readonly CommittedWrite['verb'][]): number =>

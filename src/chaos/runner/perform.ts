@@ -131,11 +131,12 @@ class ScenarioRun {
       interrupted: AbortSignal.any([request.interrupted, run.ending, this.#crashes.fatal]),
       scenario: request.scenario,
       failsFast: request.failsFast ?? false,
+      warn: (text) => request.report(warning(text)),
     });
     this.#load = new ScenarioLoad(request, this.#context);
     this.#untilStarted = callWaiter(request.scenario.awaitCalls, this.#context);
     this.#stateDir = stateDir;
-    this.#actions = new Actions(request.scenario, this.#context, () => logs.sizes());
+    this.#actions = new Actions(request.scenario, this.#context, () => logs.sizes(), request.drive !== undefined);
     this.#steps = new StepRunner(
       this.#context,
       request.progress,
@@ -406,12 +407,15 @@ class ScenarioRun {
       for (const check of await this.#probes.judgeAnswers()) this.#check(check);
       return;
     }
-    this.#check(await checkRecovery(this.#request, this.#context, watchers));
+    // No check could show late damage, so the wait for it would be in vain.
+    const isBlind = scenario.probes.length === 0 && this.#actions.checksNoData;
+    const recovery = isBlind ? { ...this.#request, scenario: { ...scenario, settleMs: 0 } } : this.#request;
+    this.#check(await checkRecovery(recovery, this.#context, watchers));
     if (!this.#actions.hasEnded) {
       const nowMs = this.#context.clock.monotonicMs();
       const answers = await checkAnswers(expect, this.#context, nowMs + answerMs, nowMs + commandMs);
       for (const answer of answers) this.#check(answer);
-      for (const check of await this.#actions.checkAtomicity(this.#request.drive === undefined)) this.#check(check);
+      for (const check of await this.#actions.checkAtomicity()) this.#check(check);
       if (answers.every(({ outcome }) => outcome === 'passed'))
         for (const check of await this.#actions.checkRecovery()) this.#check(check);
     }

@@ -8,6 +8,7 @@ import { Http1Reader } from '../protocols/http/http1-writes.ts';
 import { isHttp2 } from '../protocols/http/http2-decoder.ts';
 import { Http2Reader } from '../protocols/http/http2-writes.ts';
 import { openExchange } from '../protocols/http/requests.ts';
+import { isMongo } from '../protocols/mongo.ts';
 import { isMysql } from '../protocols/mysql/packets.ts';
 import { MysqlReader } from '../protocols/mysql/writes.ts';
 import { isPostgres } from '../protocols/postgres/messages.ts';
@@ -17,7 +18,14 @@ import { isRedis, RedisReader } from '../protocols/redis/writes.ts';
 import { SmtpReader } from '../protocols/smtp.ts';
 import { isTlsRecord } from '../protocols/turn-decoder.ts';
 import type { WriteContext } from '../protocols/write-context.ts';
-import { type CallLog, encrypted, UnreadableError, type WriteReader } from '../protocols/write-reader.ts';
+import {
+  type CallLog,
+  encrypted,
+  expectRemedy,
+  UnreadableError,
+  unreadableDatabase,
+  type WriteReader,
+} from '../protocols/write-reader.ts';
 import type { CallLedger } from './ledger.ts';
 
 const greetingBytesMax = 1_024;
@@ -33,7 +41,7 @@ export class WriteRecorder {
   #unreadable: Unchecked | null = null;
   /** What the server has sent before the caller. */
   #greeting = Buffer.alloc(0);
-  #call: CallLog = { add() {}, awaitOutcome: () => () => {} };
+  #call: CallLog = { add() {}, retract() {}, awaitOutcome: () => () => {} };
   #awaitedOutcomes = 0;
   #onSettled: (() => void) | null = null;
 
@@ -47,6 +55,7 @@ export class WriteRecorder {
   begin(call: CallRecord): void {
     this.#call = {
       add: (writes) => this.#ledger.writesOf(call)?.add(writes),
+      retract: (unchecked) => this.#ledger.writesOf(call)?.retract(unchecked),
       awaitOutcome: () => {
         const settle = this.#ledger.writesOf(call)?.awaitOutcome();
         this.#awaitedOutcomes++;
@@ -114,6 +123,7 @@ function readerFor(chunk: Buffer, greeting: Buffer, context: WriteContext): Writ
   }
   if (/^(?:ehlo|helo)\s/i.test(chunk.toString('latin1', 0, 5))) return new SmtpReader(context);
   if (isTlsRecord(chunk, 0)) throw encrypted('connect without TLS for the test');
+  if (isMongo(chunk)) throw unreadableDatabase('protocol', 'MongoDB', expectRemedy);
   if (isPostgres(chunk)) return new PostgresReader(context);
   if (isHttp1(chunk)) return new Http1Reader(open);
   if (greeting.length === 0 && isRedis(chunk)) return new RedisReader(context);

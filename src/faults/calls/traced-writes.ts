@@ -20,7 +20,8 @@ export class TracedWrites implements CallLog {
   readonly #budget: WriteBudget;
   readonly #executed: Write[] = [];
   readonly #committed: Write[] = [];
-  readonly #unchecked: Unchecked[] = [];
+  /** By `what`, each with the number of its statements. */
+  readonly #unchecked = new Map<string, { readonly entry: Unchecked; count: number }>();
   #flags: CallWrites = {};
   #awaitedOutcomes = 0;
 
@@ -36,6 +37,11 @@ export class TracedWrites implements CallLog {
     for (const write of committed) this.#addWrite(this.#committed, write);
   }
 
+  retract({ what }: Unchecked): void {
+    const known = this.#unchecked.get(what);
+    if (known !== undefined && --known.count === 0) this.#unchecked.delete(what);
+  }
+
   awaitOutcome(): () => void {
     this.#awaitedOutcomes++;
     return () => {
@@ -45,7 +51,10 @@ export class TracedWrites implements CallLog {
 
   /** Empty lists are left out. */
   snapshot(): CallWrites {
-    const unchecked = [...this.#unchecked, ...(this.#awaitedOutcomes > 0 ? [noResponse] : [])];
+    const unchecked = [
+      ...[...this.#unchecked.values()].map(({ entry }) => entry),
+      ...(this.#awaitedOutcomes > 0 ? [noResponse] : []),
+    ];
     return {
       ...this.#flags,
       ...(this.#executed.length > 0 && { executed: [...this.#executed] }),
@@ -60,7 +69,8 @@ export class TracedWrites implements CallLog {
   }
 
   #addUnchecked(entry: Unchecked): void {
-    if (this.#unchecked.length < uncheckedMax && !this.#unchecked.some(({ what }) => what === entry.what))
-      this.#unchecked.push(entry);
+    const known = this.#unchecked.get(entry.what);
+    if (known !== undefined) known.count++;
+    else if (this.#unchecked.size < uncheckedMax) this.#unchecked.set(entry.what, { entry, count: 1 });
   }
 }

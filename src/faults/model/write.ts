@@ -25,6 +25,17 @@ export interface Write {
   readonly columnValues?: readonly (readonly [column: string, value: Digest, isTime?: true])[];
   /** The value or the row depends on stored data, as with `x = x - 1`, `INCR` or `limit 1`, so a repetition changes more. */
   readonly isRelative?: true;
+  /** An upsert in MySQL has inserted a row. Equal if the server has reported the same insert id. */
+  readonly insertedRow?: Digest;
+  /** This insert has the form of an upsert that overwrites, but does not supply its conflict column. */
+  readonly hasUpsertForm?: true;
+  /**
+   * What the wire does not show:
+   * - `insertion`: whether the upsert has inserted a row, or has found an equal one.
+   * - `concatenation`: whether `||` appends, as to a text, or merges, as into a JSON object.
+   * - `operation`: whether the operation that a header of the request names is a read.
+   */
+  readonly ambiguity?: 'insertion' | 'concatenation' | 'operation';
   /** The columns that an SQL `update` or upsert assigns, sorted. */
   readonly columns?: readonly string[];
   /** It sets nothing but timestamps or an expiry, like an update of "last seen". */
@@ -42,6 +53,8 @@ export interface Unchecked {
   /** Such as `TLS` or `the procedure place_order`. */
   readonly what: string;
   readonly remedy?: string;
+  /** The server is a database, and no call of the connection can be read. */
+  readonly isDatabase?: true;
   /** Identifies the first key of a script. */
   readonly key?: Digest;
 }

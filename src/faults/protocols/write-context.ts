@@ -25,6 +25,7 @@ export class WriteContext {
   readonly #hideCredentials: (text: string) => string;
   readonly #idempotencyKeys = new Map<Digest, true>();
   #lastTransaction = 0;
+  #lastUnique = 0;
 
   /** `startedAtMs` is a Unix time. */
   constructor(salt: string, firstActionId: number, startedAtMs: number, hideCredentials: (text: string) => string) {
@@ -37,6 +38,11 @@ export class WriteContext {
   digest(values: readonly string[]): Digest {
     const text = values.map((value) => `${value.length}:${value}`).join('');
     return createHash('sha256').update(this.#salt).update(text, 'latin1').digest('base64url');
+  }
+
+  /** Returns a digest that equals no other. */
+  uniqueDigest(): Digest {
+    return `#${++this.#lastUnique}`;
   }
 
   /**

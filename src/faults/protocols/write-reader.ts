@@ -12,6 +12,8 @@ export interface WriteReader {
 /** Collects what a reader learns about one call. */
 export interface CallLog {
   add(writes: CallWrites): void;
+  /** Takes back one `add` of this entry, because the server has refused its statement. */
+  retract(unchecked: Unchecked): void;
   /** The outcome of the call is unknown until the returned function is called. Call that function once. */
   awaitOutcome(): () => void;
 }
@@ -31,6 +33,11 @@ export class UnreadableError extends Error {
 
 export function encrypted(remedy: string): UnreadableError {
   return new UnreadableError({ reason: 'tls', what: 'TLS', remedy });
+}
+
+/** `what` names the database and the reason, as in `MySQL with TLS`. */
+export function unreadableDatabase(reason: 'tls' | 'protocol', what: string, remedy: string): UnreadableError {
+  return new UnreadableError({ reason, what, remedy, isDatabase: true });
 }
 
 /** How much of a statement or a body is read. */

@@ -45,6 +45,12 @@ export function unread(fields: Partial<TracedCall> = {}): Call {
   });
 }
 
+/** A call to a database behind TLS, which only its size tells from another. */
+export function encrypted(requestBytes: number): Call {
+  const unchecked = [{ reason: 'tls', what: 'MySQL with TLS', remedy: 'turn TLS off', isDatabase: true }] as const;
+  return unread({ server: 'db', label: 'TLS', access: 'unknown', requestBytes, unchecked });
+}
+
 /** The call comes after the end of the action. */
 export function late(call: Call): Call {
   return (id) => ({ ...call(id), atMs: 5_000 });

@@ -2,7 +2,7 @@
 
 import type { RuleId } from '../../../src/chaos/atomic/rules/table.ts';
 import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
-import { type Call, inRequest, late, own, unread, write } from './executions.ts';
+import { type Call, encrypted, inRequest, late, own, unread, write } from './executions.ts';
 
 export type Verdict = 'pass' | 'note' | 'question' | 'finding';
 
@@ -19,6 +19,7 @@ export interface RuleExample {
   readonly plan?: Partial<AtomicPlan>;
   /** The loss of any write fails the action. */
   readonly isVital?: true;
+  readonly hasExpect?: true;
   readonly hidesRequests?: true;
   /** The requests that have got a status of success. */
   readonly acknowledged?: readonly string[];
@@ -53,6 +54,16 @@ const upsert =
     own('put', table, { value: value + id })(id);
 const seen = (at: string) => write('update', 'users', { columnValues: [['at', at, true]] });
 const unanswered = unread({ label: 'insert', unchecked: [{ reason: 'outcome', what: 'a write without a response' }] });
+const [lock, unlock] = [own('insert', 'locks'), write('delete', 'locks')];
+const metric = own('insert', 'metrics', { store: 'redis' });
+const takeMetric = own('delete', 'metrics', { store: 'redis' }, 'worker');
+const inserted =
+  (row: string, value: string): Call =>
+  (id) =>
+    own('put', 'payments', { insertedRow: row + id, value: value + id })(id);
+const mayInsert = write('put', 'payments', { ambiguity: 'insertion' });
+const merge = own('update', 'profiles', { isRelative: true, ambiguity: 'concatenation' });
+const getItem = own('send', 'POST / GetItem', { store: 'http', ambiguity: 'operation' });
 const lenient = { isStrict: false };
 
 /** The execution has succeeded, or has failed, with these calls. */
@@ -66,13 +77,25 @@ const asks = { verdicts: ['question', 'finding'] } as const;
 const notes = { plan: lenient, verdicts: ['note', 'finding'] } as const;
 
 export const ruleExamples: Readonly<Record<RuleId, RuleExample>> = {
-  background: { ...excuses, idle: [beat], clean: [order, beat], ...succeeded(order) },
   'late-opaque': { verdicts: ['pass', 'question'], clean: [script, order], ...succeeded(script, order, late(script)) },
+  'told-apart': {
+    verdicts: ['question', 'pass'],
+    idle: [encrypted(30)],
+    clean: [charge, encrypted(50)],
+    ...failed(charge, encrypted(30)),
+  },
+  background: { ...excuses, idle: [beat], clean: [order, beat], ...succeeded(order) },
 
   accepted: { ...excuses, plan: { accept: ['items'] }, clean: [order, item], ...succeeded(order) },
   irregular: { ...excuses, clean: [order], once: [item], ...failed(item) },
   required: { ...insists, plan: { require: ['audit_log'] }, clean: [order, log], ...succeeded(order) },
   purpose: { ...insists, clean: [ledger], ...succeeded() },
+  'left-to-expect': {
+    verdicts: ['pass', 'question'],
+    hasExpect: true,
+    clean: [charge, encrypted(50)],
+    ...failed(charge),
+  },
   expires: { ...excuses, clean: [order, price], ...succeeded(order) },
   'only-times': {
     ...insists,
@@ -93,6 +116,18 @@ export const ruleExamples: Readonly<Record<RuleId, RuleExample>> = {
   'lost-clean-up': { ...insists, clean: [order, seat, unseat], ...succeeded(order, seat) },
 
   answered: { ...excuses, plan: { mayLose: ['items'] }, clean: [order, item], ...succeeded(order) },
+  'prepared-delete': { ...insists, prepare: [lock], clean: [order, unlock], ...succeeded(order) },
+  'prepared-update': {
+    ...insists,
+    prepare: [lock],
+    clean: [write('update', 'locks'), unlock, order],
+    ...failed(write('update', 'locks')),
+  },
+  'queued-job': {
+    ...insists,
+    clean: [order, metric, takeMetric],
+    ...overlapped(order, metric, takeMetric, metric, takeMetric),
+  },
   'default-session': { ...excuses, clean: [order, write('insert', 'django_session')], ...succeeded(order) },
   'default-read': { ...excuses, clean: [order, write('send', 'POST /search', { store: 'http' })], ...succeeded(order) },
   'vital-loss': { ...insists, isVital: true, clean: [order, log], ...failed(order) },
@@ -131,6 +166,13 @@ export const ruleExamples: Readonly<Record<RuleId, RuleExample>> = {
   opaque: { ...asks, clean: [script, order], ...failed(script) },
   replaced: { ...asks, clean: [order, item], ...succeeded(order, own('put', 'items')) },
   'second-job': { ...asks, clean: [order, job], ...succeeded(order, job, job) },
+  'rewritten-upsert': { ...notes, clean: [inserted('a', 'a')], ...succeeded(inserted('a', 'a'), inserted('b', 'b')) },
+  'inserted-again': {
+    verdicts: ['finding', 'question'],
+    clean: [inserted('a', 'a')],
+    ...succeeded(inserted('a', 'a'), inserted('b', 'a')),
+  },
+  'ambiguous-insertion': { ...asks, clean: [mayInsert], ...succeeded(mayInsert, mayInsert) },
   'usual-last-value': { ...asks, clean: [order, done('a')], ...succeeded(order, done('a'), done('b')) },
   'own-upsert': { ...asks, clean: [upsert('tokens', 'a')], ...succeeded(upsert('tokens', 'a'), upsert('tokens', 'b')) },
   'repeated-and-deleted': {
@@ -141,6 +183,12 @@ export const ruleExamples: Readonly<Record<RuleId, RuleExample>> = {
   },
   compensated: { ...asks, clean: [charge, order], ...failed(charge, refund) },
   'prepared-row-kept': { ...asks, prepare: [seat], clean: [seat, unseat, order], ...failed(seat, unseat) },
+  'half-deleted': {
+    verdicts: ['finding', 'question'],
+    prepare: [seat],
+    clean: [write('update', 'seats'), unseat],
+    ...failed(write('update', 'seats')),
+  },
   'leftover-overwrite': { ...asks, clean: [funds, order], ...failed(funds) },
   'leftover-entry': { ...asks, clean: [write('insert', 'tries'), order], ...failed(write('insert', 'tries')) },
   'leftover-eviction': {
@@ -148,6 +196,8 @@ export const ruleExamples: Readonly<Record<RuleId, RuleExample>> = {
     clean: [write('delete', 'page', { store: 'redis' }), order],
     ...failed(write('delete', 'page', { store: 'redis' })),
   },
+  'ambiguous-concatenation': { ...asks, clean: [merge], ...succeeded(merge, merge) },
+  'ambiguous-operation': { ...asks, clean: [getItem, order], ...succeeded(getItem, getItem, order) },
 
   'doubled-quantity': {
     verdicts: ['finding', 'note'],

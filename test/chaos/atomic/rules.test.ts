@@ -18,11 +18,11 @@ function verdictOf(example: RuleExample, rules: readonly Rule[]): Verdict {
   if (outcome === 'overlapped') {
     const controls = records.map(({ writes }) => ({ writes, successes: 2 }));
     const pair = { ...recordOf(trial, 9), successes: 2 };
-    return compareRace(controls, pair, plan, rulesFor(rules, true)) === null ? 'pass' : 'finding';
+    return compareRace(controls, pair, plan, rulesFor(rules, 'search')) === null ? 'pass' : 'finding';
   }
   const idleCalls = idle.map((call) => call(0));
   const learned = {
-    ...baselineOf(records, idleCalls, plan, { rules }),
+    ...baselineOf(records, idleCalls, plan, { rules, isSearch: true, hasExpect: example.hasExpect === true }),
     ...(example.hidesRequests && { requests: null }),
   };
   const baseline = withVital(learned, example.isVital ? [...learned.kinds] : []);

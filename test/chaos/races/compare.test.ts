@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { compareRace } from '../../../src/chaos/races/compare.ts';
 import type { Answers } from '../../../src/chaos/scenario/answers.ts';
 import { mergedAnswers } from '../../../src/chaos/scenario/answers.ts';
@@ -99,4 +99,37 @@ it('finds a save that puts back the old value of a column that the other run has
   const lost: Pair = [2, save('old', 'new'), save('new', 'old')];
   const verdicts = [titleFirst, colourFirst, lost].map((pair) => verdictOf([titleFirst, colourFirst], pair));
   expect(verdicts).toEqual(['none', 'none', 'lost-update']);
+});
+
+describe('a job that is queued twice', () => {
+  const push = (queue: string) => write('insert', queue, { store: 'redis' });
+  const pop = (queue: string) => write('delete', queue, { store: 'redis' }, 'worker');
+
+  it.each(['tasks', 'celery', 'rq:queue:default', 'queue:metrics'])('is a race in %s', (queue) => {
+    const control: Pair = [2, user, push(queue)];
+    const twice: Pair = [2, user, push(queue), push(queue)];
+    expect(verdictOf([control], twice)).toBe('done-twice');
+    expect(verdictOf([control], twice, { mayRepeat: [queue] })).toBe('none');
+  });
+
+  it.each(['tasks', 'celery', 'analytics'])('is a race if a worker takes both from %s', (queue) => {
+    const job = [push(queue), pop(queue)];
+    expect(verdictOf([[2, user, ...job]], [2, user, ...job, ...job])).toBe('done-twice');
+  });
+
+  it("is not a worker's own state", () => {
+    const state = write('insert', 'rq:finished', { store: 'redis' }, 'worker');
+    expect(verdictOf([[2, user, state]], [2, user, state, state])).toBe('none');
+  });
+
+  it('does not hide a lost update of a key with a TTL', () => {
+    expect(
+      verdictOf([[2, cached('1'), cached('2'), push('celery')]], [2, cached('3'), cached('3'), push('celery')]),
+    ).toBe('lost-update');
+  });
+});
+
+it('counts the rows that the upserts of MySQL have inserted', () => {
+  const upsert = (insertedRow: string) => write('put', 'payments', { insertedRow });
+  expect(verdictOf([[2, upsert('1')]], [2, upsert('2'), upsert('3')])).toBe('done-twice');
 });

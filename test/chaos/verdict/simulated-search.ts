@@ -150,7 +150,7 @@ class SimulatedLab implements Lab {
     const scenario = this.#scenario;
     const shop = new SimulatedShop(this.#draw, scenario, clock, signal);
     const { context } = shop;
-    const actions = new Actions(scenario, context);
+    const actions = new Actions(scenario, context, undefined, drive !== undefined);
     const runner = new StepRunner(context, { begin() {}, end() {}, check() {} }, undefined, undefined, actions);
     const probes = new Probes(script.isQuiet ? [] : scenario.probes, context, clock.monotonicMs());
     const observe = (reports: readonly CheckReport[]) => ({
@@ -170,7 +170,7 @@ class SimulatedLab implements Lab {
       reports.push(
         ...(await checkAnswers(scenario.expect, context, clock.monotonicMs() + 10_000, Number.MAX_SAFE_INTEGER)),
       );
-      reports.push(...(await actions.checkAtomicity(drive === undefined)));
+      reports.push(...(await actions.checkAtomicity()));
       if (reports.every(({ outcome }) => outcome === 'passed')) reports.push(...(await actions.checkRecovery()));
     }
     reports.push(...(await probes.judgeAnswers()));

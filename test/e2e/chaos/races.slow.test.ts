@@ -18,7 +18,33 @@ let last = Promise.resolve();
   response.end();
 }))).listen(process.env.PORT);`;
 
+/** A rate limiter that reads and then writes, before a sign-up that checks and then creates. */
+const limited = `const call = async (path, body) =>
+  (await fetch(process.env.CLUSTERCTL_ENDPOINTS + '/v3/kv/' + path, { method: 'POST', body: JSON.stringify(body) })).json();
+(await import('http')).createServer(async ({ url }, response) => {
+  const { kvs = [{ value: '' }] } = await call('range', { key: btoa('/buckets' + url) });
+  await call('put', { key: btoa('/buckets' + url), value: btoa(Number(atob(kvs[0].value)) + 1) });
+  const { count } = await call('range', { key: btoa('/users' + url), range_end: btoa('/users' + url + '0') });
+  if (!Number(count)) await call('put', { key: btoa('/users' + url + '/' + crypto.randomUUID()), value: btoa('a') });
+  response.end();
+}).listen(process.env.PORT);`;
+
 describe.concurrent('overlapping runs', () => {
+  it('show a double account behind a race in a rate limiter', async (context) => {
+    const scenario = `cluster: { members: 1, procfile: Procfile }
+actions: { add: { http: 'POST http://127.0.0.1:$CLUSTERCTL_PORT_WEB/$CLUSTERCTL_ACTION_ID', settleWithin: 1s } }
+settle: 0s
+explore: { only: [race same] }`;
+    const files = {
+      ...example,
+      'clusterctl.yaml': 'defaults: { ready: port }',
+      'tickets.mjs': limited,
+      'add.yaml': scenario,
+    };
+    const output = await chaosProject(context, files).chaos('explore add.yaml', 1);
+    expect(output).toMatch(/✗ lost update.*\/buckets.*✗ done twice.*2 items in \/users/s);
+  });
+
   it('show a holder that stalls, until its write is fenced', async (context) => {
     const env = { APP: '' };
     const { chaos } = chaosProject(context, example, env);

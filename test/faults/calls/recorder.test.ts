@@ -16,6 +16,7 @@ import {
   postgresLogin,
   query,
   redis,
+  uint32,
 } from './conversations.ts';
 import { recorded, type Turn } from './recorded.ts';
 
@@ -135,7 +136,7 @@ it.each<[string, string, readonly Turn[]]>([
       ['\x17\x03\x03\0\x01x', ''],
     ],
   ],
-  ['TLS', 'MySQL', mysqlLogin('\0\x0a\0\0')],
+  ['MySQL with TLS', 'MySQL', mysqlLogin('\0\x0a\0\0')],
   [
     'TLS',
     'SMTP',
@@ -144,7 +145,7 @@ it.each<[string, string, readonly Turn[]]>([
       ['STARTTLS\r\n', '220 go\r\n'],
     ],
   ],
-  ['compression', 'MySQL', mysqlLogin('\x20\x02\0\0')],
+  ['MySQL with compression', 'MySQL', mysqlLogin('\x20\x02\0\0')],
   ['an unsupported protocol', 'NATS', [['CONNECT {}\r\n', '']]],
   ['an unsupported protocol', 'memcached', [['get a\r\n', 'END\r\n']]],
   ['a Lua script', 'Redis', [[redis('EVALSHA abc 0'), ':1\r\n']]],
@@ -154,6 +155,16 @@ it.each<[string, string, readonly Turn[]]>([
     'the gRPC method Shop/GetOrAdd',
     'gRPC',
     [http2Preface, grpc('/a.Shop/GetOrder', '', ''), grpc('/a.Shop/GetOrAdd', '', '')],
+  ],
+  [
+    'the gRPC method Payments/Charge',
+    'a package named grpc',
+    [http2Preface, grpc('/grpc.health.v1.Health/Check', '', ''), grpc('/grpc.Payments/Charge', '', '')],
+  ],
+  [
+    'an unsupported protocol',
+    "Kafka's Metadata",
+    [[`${uint32(19)}\0\x03\0\x01${uint32(1)}\0\x05kafka${uint32(0)}`, '']],
   ],
   ['the gRPC method Shop/Buy', 'gRPC', [http2Preface, grpc('/a.Shop/GetCart', '', ''), grpc('/a.Shop/Buy', '', '')]],
   [

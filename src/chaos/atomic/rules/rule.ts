@@ -26,9 +26,9 @@ export type RequestProblem = 'inseparable' | 'worker' | 'acknowledged';
 
 /** What the rules of each stage look at, and the effects that they can have. The judge passes the stages in this order. */
 interface Stages {
-  /** Is a write the execution's own? `usual` is its kind in the baseline. */
+  /** Is a write the execution's own? `mayBeLate`: its kind may follow the end of the action. */
   owner: {
-    case: { write: CommittedWrite; background: Background; usual: ExpectedWrite | undefined };
+    case: { write: CommittedWrite; background: Background; mayBeLate: boolean };
     effect: 'ignore' | 'compare';
   };
   /** Is a kind of write compared? `require` also removes its default answers. */
@@ -61,6 +61,7 @@ export type RuleOf<S extends Stage> = {
    * What becomes of the rule in a scenario without `strict`:
    * - `same`: it applies as in a search. `off`: it does not apply. `only`: it applies nowhere else.
    * - `note`: its question is a note. `fails`: its question fails the check, unless a rule of the stage `note` applies.
+   * - `search`: it applies only in a search, so that such a difference fails a saved scenario even with `strict`.
    */
   readonly lenient: S extends 'question' ? LenientQuestion : 'same' | 'off' | 'only';
   readonly effect: Stages[S]['effect'];
@@ -74,9 +75,16 @@ export type Rule = { [S in Stage]: RuleOf<S> }[Stage];
 /** The rule that has decided a case. */
 export type Ruling<S extends Stage> = Omit<RuleOf<S>, 'when' | 'sentence'> & { readonly sentence: string };
 
-/** Returns the rules that apply with or without `strict`. */
-export function rulesFor(rules: readonly Rule[], isStrict: boolean): readonly Rule[] {
-  return rules.filter(({ lenient }) => lenient !== (isStrict ? 'only' : 'off'));
+/** For each way of judging, the values of `lenient` whose rules do not apply. */
+const skipped: Readonly<Record<'search' | 'strict' | 'lenient', readonly Rule['lenient'][]>> = {
+  search: ['only'],
+  strict: ['only', 'search'],
+  lenient: ['off', 'search'],
+};
+
+/** Returns the rules of a search, or of a scenario with or without `strict`. */
+export function rulesFor(rules: readonly Rule[], mode: keyof typeof skipped): readonly Rule[] {
+  return rules.filter(({ lenient }) => !skipped[mode].includes(lenient));
 }
 
 /** Returns the first rule of the stage whose condition holds, or null. */

@@ -9,8 +9,12 @@
 import {
   hasLeftover,
   hasLostExpiry,
+  hasOtherContent,
   hasUsualLastValue,
+  insertsMoreRows,
+  isBesideMissingDelete,
   isJob,
+  isRepeatedAmbiguously,
   isWorkDoneOnce,
   mayBeUndone,
   storedJobFor,
@@ -27,20 +31,29 @@ export const ruleTable = [
   // Whose write is it?
   {
     stage: 'owner',
+    id: 'late-opaque',
+    // An opaque write has neither id nor value, so only its time tells it from the script of a slow timer.
+    when: ({ write, mayBeLate }) => write.verb === 'opaque' && write.isLate && !mayBeLate,
+    effect: 'ignore',
+    lenient: 'same',
+    sentence: 'an unreadable call after the end of the action',
+  },
+  {
+    stage: 'owner',
+    id: 'told-apart',
+    // All opaque writes on one link look alike, so an idle poll would otherwise excuse a whole database.
+    when: ({ write, background }) => background.isToldApart(write),
+    effect: 'compare',
+    lenient: 'off',
+    sentence: 'the sweep has told its call from the idle ones',
+  },
+  {
+    stage: 'owner',
     id: 'background',
     when: ({ write, background }) => background.hasWrite(write),
     effect: 'ignore',
     lenient: 'same',
     sentence: 'background work',
-  },
-  {
-    stage: 'owner',
-    id: 'late-opaque',
-    // An opaque write has neither id nor value, so only its time tells it from the script of a slow timer.
-    when: ({ write, usual }) => write.verb === 'opaque' && write.isLate && !usual?.isDeferred,
-    effect: 'ignore',
-    lenient: 'same',
-    sentence: 'an unreadable call after the end of the action',
   },
 
   // Which kinds of writes are compared?
@@ -75,6 +88,14 @@ export const ruleTable = [
     effect: 'require',
     lenient: 'same',
     sentence: 'the action writes nothing else',
+  },
+  {
+    stage: 'kind',
+    id: 'left-to-expect',
+    when: ({ write }) => write.isLeftToExpect,
+    effect: 'ignore',
+    lenient: 'off',
+    sentence: 'unreadable, so expect must check them',
   },
   {
     stage: 'kind',
@@ -157,6 +178,30 @@ export const ruleTable = [
   },
   {
     stage: 'answer',
+    id: 'prepared-delete',
+    when: ({ write, answer }) => answer === 'mayLose' && write.isPrepared && write.verb === 'delete',
+    effect: 'compare',
+    lenient: 'off',
+    sentence: 'it deletes from a table into which prepare has inserted rows',
+  },
+  {
+    stage: 'answer',
+    id: 'prepared-update',
+    when: ({ write, answer, missing }) => answer === 'mayRemain' && isBesideMissingDelete(write, missing),
+    effect: 'compare',
+    lenient: 'off',
+    sentence: 'the row of prepare is changed, but not deleted',
+  },
+  {
+    stage: 'answer',
+    id: 'queued-job',
+    when: ({ write, answer }) => answer === 'mayRepeat' && write.queuesJob,
+    effect: 'compare',
+    lenient: 'same',
+    sentence: 'it queues a job, whatever its queue is called',
+  },
+  {
+    stage: 'answer',
     id: 'default-session',
     when: ({ write }) => write.role === 'session',
     effect: 'allow',
@@ -202,7 +247,7 @@ export const ruleTable = [
     stage: 'job',
     id: 'work-done-once',
     when: ({ write, answer, baseline, all }) =>
-      answer !== 'mayRemain' && isJob(write, baseline) && isWorkDoneOnce(write, all),
+      answer !== 'mayRemain' && isJob(write, baseline) && isWorkDoneOnce(write, all, baseline),
     effect: 'allow',
     lenient: 'same',
     sentence: 'the job is lost or delivered twice, but its work is done once',
@@ -322,6 +367,39 @@ export const ruleTable = [
   },
   {
     stage: 'question',
+    id: 'rewritten-upsert',
+    // Without `strict`, an upsert with new values is a note, whatever it has done.
+    when: ({ write, answer, execution }) =>
+      answer === 'mayRepeat' &&
+      (write.hasUpsertForm === true || (write.insertedRow !== undefined && isOverwrite(write))) &&
+      write.hasId &&
+      hasOtherContent(write, execution),
+    effect: 'question',
+    type: 'upsert',
+    lenient: 'only',
+    sentence: "the upsert may have inserted a second row with the execution's id, which fails with strict",
+  },
+  {
+    stage: 'question',
+    id: 'inserted-again',
+    when: ({ write, answer, execution }) => answer === 'mayRepeat' && insertsMoreRows(write, execution),
+    effect: 'finding',
+    lenient: 'fails',
+    sentence: 'the server has reported a further row for the upsert',
+  },
+  {
+    stage: 'question',
+    id: 'ambiguous-insertion',
+    when: ({ write, answer, execution }) =>
+      answer === 'mayRepeat' && isRepeatedAmbiguously(write, 'insertion', execution),
+    effect: 'question',
+    type: 'insertion',
+    lenient: 'note',
+    sentence:
+      'the server does not say whether the repeated upsert has inserted a second row, which only a unique key prevents',
+  },
+  {
+    stage: 'question',
     id: 'usual-last-value',
     when: ({ write, answer, execution }) => answer === 'mayRepeat' && hasUsualLastValue(write, execution),
     effect: 'question',
@@ -372,6 +450,14 @@ export const ruleTable = [
   },
   {
     stage: 'question',
+    id: 'half-deleted',
+    when: ({ write, answer, amounts }) => answer === 'mayRemain' && isBesideMissingDelete(write, amounts.missing),
+    effect: 'finding',
+    lenient: 'off',
+    sentence: 'the row of prepare is changed, but not deleted',
+  },
+  {
+    stage: 'question',
     id: 'leftover-overwrite',
     when: ({ write, answer }) => answer === 'mayRemain' && !write.hasId && isOverwrite(write),
     effect: 'question',
@@ -400,6 +486,28 @@ export const ruleTable = [
     lenient: 'fails',
     sentence: leftover,
   },
+  {
+    stage: 'question',
+    id: 'ambiguous-concatenation',
+    when: ({ write, answer, execution }) =>
+      answer === 'mayRepeat'
+        ? isRepeatedAmbiguously(write, 'concatenation', execution)
+        : answer === 'mayRemain' && write.ambiguity === 'concatenation' && !write.hasId,
+    effect: 'question',
+    type: 'ambiguous',
+    lenient: 'search',
+    sentence:
+      'the type of the column is unknown: || appends to a text or an array, and only overwrites the keys of a JSON object',
+  },
+  {
+    stage: 'question',
+    id: 'ambiguous-operation',
+    when: ({ write }) => write.ambiguity === 'operation',
+    effect: 'question',
+    type: 'ambiguous',
+    lenient: 'search',
+    sentence: 'only a header names the operation, which may be a read or idempotent',
+  },
 
   // Which differences does a scenario without `strict` only note?
   {
@@ -413,7 +521,7 @@ export const ruleTable = [
   {
     stage: 'note',
     id: 'noted-question',
-    when: ({ question }) => question?.lenient === 'note',
+    when: ({ question }) => question?.lenient === 'note' || question?.lenient === 'only',
     effect: 'note',
     lenient: 'only',
     sentence: ({ question }) => question?.text ?? '',

@@ -5,6 +5,7 @@ import type { Bypass } from '../../../faults/links/bypasses.ts';
 import { phaseOf } from '../../../faults/model/call.ts';
 import { delayMaxMs, formatMs } from '../../../faults/model/words.ts';
 import type { Unchecked } from '../../../faults/model/write.ts';
+import { unreadDatabaseOf } from '../../atomic/opaque-writes.ts';
 import { defaultsLine } from '../../atomic/words.ts';
 import { callNames, type Profile } from '../../call-sites.ts';
 import { type CallSequence, sequenceOf } from '../../result/call-sequence.ts';
@@ -94,7 +95,7 @@ export class CallPhase implements LivePhase<CallMove> {
     const profile = await (this.#hasLateWrites ? stack.lateProfile(this.#action) : stack.profile(this.#action));
     const scope = stack.atomicCheck(this.#action)?.scope;
     // A later stack that has nothing to compare would pass every trial.
-    if (scope?.problem) this.#scope = scope;
+    if (scope?.problem || scope?.passBlockers.length) this.#scope = scope;
     if (!profile.ok || stack.hasEnded || this.#plan !== null) return [];
     this.#plan = new SweepPlan(stack.participants, this.#options.scenario.explore.holdMs, this.#options.spared);
     this.#firstProposals = await this.#propose(stack, profile.value, 0);
@@ -123,7 +124,8 @@ export class CallPhase implements LivePhase<CallMove> {
     for (const bypass of await stack.bypasses()) this.#addGap(bypass, '');
     // A worker that the action wakes also polls sooner, so only the process that handles the action counts.
     for (const call of profile.disguised ?? []) {
-      if (call.access !== 'write' || call.caller !== profile.sites[0]?.call.caller) continue;
+      const mayWrite = call.access === 'write' || unreadDatabaseOf(call) !== undefined;
+      if (!mayWrite || call.caller !== profile.sites[0]?.call.caller) continue;
       const text = `${this.#action} makes the call ${callNames([call])}, which looks like one of the background: turn that work off for the search`;
       this.#addGap({ ...call, text }, call.label);
     }
@@ -233,6 +235,9 @@ export class CallPhase implements LivePhase<CallMove> {
     const unseen = [...this.#unseen.values()];
     const subject = `${actionPhrase(this.#action)}${this.#hasWatched ? '' : ' without its late calls'}`;
     if (this.#scope?.problem) unseen.push(`atomic cannot judge ${subject}: ${this.#scope.problem}`);
+    unseen.push(
+      ...(this.#scope?.passBlockers ?? []).map((text) => `${actionPhrase(this.#action)} cannot pass: ${text}`),
+    );
     if (!this.#hasWatched || this.sequence !== null) return unseen;
     return [
       ...unseen,

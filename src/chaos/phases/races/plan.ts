@@ -10,7 +10,7 @@ import type { CommittedWrite } from '../../atomic/writes.ts';
 import { writesIn } from '../../atomic/writes.ts';
 import type { CallSite, Profile } from '../../call-sites.ts';
 import { callName, faultAt, isCommit } from '../../call-sites.ts';
-import { isData, raceFactsOf } from '../../races/classify.ts';
+import { classifierOf, isData } from '../../races/classify.ts';
 import type { Overlap, Scenario } from '../../scenario/scenario.ts';
 import { actionText } from '../../scenario/schedule.ts';
 import type { WrittenStep } from '../../search/lab.ts';
@@ -21,6 +21,8 @@ export interface RaceMove {
   readonly site: CallSite;
   readonly hold: CallCommand;
   readonly overlap: Overlap;
+  /** The tables, keys and requests of the commit that the held call leads up to. Empty if the relay cannot read any. */
+  readonly targets: readonly string[];
 }
 
 interface Point {
@@ -48,7 +50,9 @@ export function raceProposals(
     const seconds = [...profiles].flatMap(([name, other]) =>
       name === action || touches(profile, other) || touches(other, profile) ? name : [],
     );
-    const points = pointsOf(profile.sites.filter(({ id }) => profile.awaited.has(id)));
+    const awaited = profile.sites.filter(({ id }) => profile.awaited.has(id));
+    const dataAt = dataFinder(profile);
+    const points = pointsOf(awaited, dataAt);
     const proposalOf = (
       { site, type, isEssential, isStall }: Point,
       second: string,
@@ -56,7 +60,13 @@ export function raceProposals(
     ): readonly Proposal<RaceMove>[] => {
       const hold = faultAt(site, { type }, participants);
       if (hold === null) return [];
-      const move = { action, site, hold, overlap: { action: second, hasSameId, stallMs: isStall ? stallMs : null } };
+      const move = {
+        action,
+        site,
+        hold,
+        targets: targetsAfter(site, awaited, dataAt),
+        overlap: { action: second, hasSameId, stallMs: isStall ? stallMs : null },
+      };
       const name = `${isStall ? 'a stalled holder' : 'an overlap'} at ${callName(site.call)} (call ${site.number} of ${action}, against ${second} with ${hasSameId ? 'one id' : 'two ids'})`;
       return [
         {
@@ -82,6 +92,7 @@ function rankBy(...criteria: readonly boolean[]): number {
 
 /** The label of a read names its table, but no key, so any call to the server of a key may read that key. */
 function touches(writer: Profile, other: Profile): boolean {
+  const dataAt = dataFinder(writer);
   return writer.sites.some((site) =>
     dataAt(site).some(({ server, store, target }) =>
       other.sites.some(
@@ -96,7 +107,7 @@ function touches(writer: Profile, other: Profile): boolean {
   );
 }
 
-function pointsOf(sites: readonly CallSite[]): readonly Point[] {
+function pointsOf(sites: readonly CallSite[], dataAt: DataAt): readonly Point[] {
   const points: Point[] = [];
   const hasData = sites.some((site) => dataAt(site).length > 0);
   /** For each server, the calls since its last commit. */
@@ -151,9 +162,23 @@ function holdsLock(earlier: readonly CallSite[], later: readonly CallSite[]): bo
   );
 }
 
-/** Returns the readable data that a call commits. The action waits for the calls that are held, so no worker makes them. */
-function dataAt({ call }: CallSite): readonly CommittedWrite[] {
-  return writesIn([call]).filter((write) => write.verb !== 'opaque' && isData(raceFactsOf(write, false)));
+/** Returns the targets of the next commit to the server of this call. Bookkeeping counts only if the commit has no data. */
+function targetsAfter(site: CallSite, sites: readonly CallSite[], dataAt: DataAt): readonly string[] {
+  const commit = sites
+    .slice(sites.indexOf(site))
+    .find((later) => later.call.server === site.call.server && isCommit(later));
+  const data = commit === undefined ? [] : dataAt(commit);
+  return [...new Set((data.length > 0 ? data : (commit?.call.committed ?? [])).map(({ target }) => target))];
+}
+
+/** Returns the readable data that a call commits. */
+type DataAt = (site: CallSite) => readonly CommittedWrite[];
+
+function dataFinder({ sites, awaited }: Profile): DataAt {
+  const writesAt = ({ id, call }: CallSite): readonly CommittedWrite[] =>
+    writesIn([call]).map((write) => ({ ...write, isLate: !awaited.has(id) }));
+  const classify = classifierOf([sites.flatMap(writesAt)]);
+  return (site) => writesAt(site).filter((write) => write.verb !== 'opaque' && isData(classify(write)));
 }
 
 export function moveWords({ action, hold, overlap }: RaceMove): string {

@@ -1,6 +1,8 @@
 /** The phase of a search that overlaps two executions of its actions. Pure. */
 
+import { unreadDatabaseLines } from '../../atomic/unread-databases.ts';
 import type { Profile } from '../../call-sites.ts';
+import { mergedAnswers } from '../../scenario/answers.ts';
 import { actionPhrase } from '../../scenario/from-commands.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import type { LiveStack, Script } from '../../search/lab.ts';
@@ -22,11 +24,13 @@ export class RacePhase implements LivePhase<RaceMove> {
   readonly wording = raceWording;
   readonly shrinking: Shrinking<RaceMove> = {
     causesOf: ({ key, race }, trial) => [
-      race?.targets.length ? `${race.code} ${race.targets[0]}` : `${key} ${trial.map(pairOf).at(-1)}`,
+      race?.targets.length ? `${race.code} ${race.targets.toSorted().join()}` : `${key} ${trial.map(pairOf).at(-1)}`,
     ],
   };
   readonly #scenario: Scenario;
   readonly #notes = new Set<string>();
+  /** The databases whose writes no overlap can compare, each with its remedies. */
+  readonly #unread: string[] = [];
   /** The actions without a call to hold. Null until the trials are planned. */
   #unheld: readonly string[] | null = null;
 
@@ -37,10 +41,16 @@ export class RacePhase implements LivePhase<RaceMove> {
   async learn(stack: LiveStack): Promise<readonly Proposal<RaceMove>[]> {
     if (this.#unheld !== null) return [];
     const profiles = new Map<string, Profile>();
-    for (const { name } of this.#scenario.actions) {
+    for (const { name, atomic } of this.#scenario.actions) {
       const profile = await stack.profile(name);
       if (!profile.ok || stack.hasEnded) return [];
       profiles.set(name, profile.value);
+      const lines = unreadDatabaseLines(
+        profile.value.sites,
+        mergedAnswers(atomic ?? {}),
+        this.#scenario.expect.checks.length > 0,
+      );
+      this.#unread.push(...lines.map((line) => `${actionPhrase(name)} cannot pass: ${line}`));
     }
     const proposals = raceProposals(profiles, stack.participants, this.#scenario);
     this.#unheld = [...profiles.keys()].filter((name) => !proposals.some(({ trial }) => trial[0]?.action === name));
@@ -61,10 +71,23 @@ export class RacePhase implements LivePhase<RaceMove> {
     return { hasMissed: false, detail, followUps: [] };
   }
 
-  /** A race between two actions shows at most of their calls, and a lock that has not expired would cost each stall its whole time. */
-  supersedes({ outcome, finding, hasMissed, detail, trial: [done] }: Entry<RaceMove>, [move]: Trial): string | null {
+  /**
+   * A race shows at most calls that lead up to its table or key, but says nothing about another table. A lock that has not
+   * expired would cost each stall its whole time.
+   */
+  supersedes(
+    { outcome, finding, symptom, hasMissed, detail, trial: [done] }: Entry<RaceMove>,
+    [move]: Trial,
+  ): string | null {
     if (done === undefined || move === undefined || pairOf(done) !== pairOf(move)) return null;
-    if (outcome === 'failed' && finding?.repeated) return `skipped: ${finding.file} is a race of the same actions`;
+    // If only `expect` or the number of successes differs, the held commit is all that is known of the place.
+    const raced = symptom?.race?.targets.length ? symptom.race.targets : done.targets;
+    const isSamePlace =
+      move.targets.length === 0
+        ? move.site.id === done.site.id
+        : move.targets.every((target) => raced.includes(target));
+    if (outcome === 'failed' && finding?.repeated && isSamePlace)
+      return `skipped: ${finding.file} is a race of the same actions at the same table or key`;
     return hasMissed && done.overlap.stallMs !== null && move.overlap.stallMs !== null ? detail : null;
   }
 
@@ -72,9 +95,13 @@ export class RacePhase implements LivePhase<RaceMove> {
     const isUnchecked =
       this.#scenario.expect.checks.length === 0 && entries.some(({ outcome }) => outcome === 'passed');
     return {
-      doubts: (this.#unheld ?? []).map(
-        (name) => `no race of ${actionPhrase(name)} was tried, because it waits for no write`,
-      ),
+      doubts: [
+        ...(this.#unheld ?? []).map(
+          (name) => `no race of ${actionPhrase(name)} was tried, because it waits for no write`,
+        ),
+        ...(this.#unread.length === 0 ? [] : ['the races could not compare all writes']),
+      ],
+      gaps: this.#unread,
       caveats: [
         ...this.#notes,
         ...(isUnchecked ? ['a lost update with two different values shows only with an expect'] : []),

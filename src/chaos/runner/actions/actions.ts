@@ -49,6 +49,8 @@ export class Actions {
   shownTrial: TrialRecord | undefined;
   readonly #tracer: CallTracer;
   readonly #logSizes: () => LogSizes;
+  /** A search drives the actions, instead of the steps of a scenario. */
+  readonly #isSearch: boolean;
   readonly #atomicChecks = new Map<string, AtomicCheck>();
   readonly #raceChecks = new Map<string, RaceCheck>();
   /** The atomic actions that steps run, each with the learning of its writes once that has begun. */
@@ -64,6 +66,7 @@ export class Actions {
     { actions, expect, steps, explore }: Pick<Scenario, 'explore' | 'actions' | 'expect' | 'steps'>,
     context: ActionContext,
     logSizes: () => LogSizes = () => ({}),
+    isSearch = false,
   ) {
     const atomic = actions.flatMap((plan) => (plan.atomic === null ? [] : plan.name));
     const inSteps = leavesOf(steps).flatMap(({ action }) =>
@@ -71,6 +74,7 @@ export class Actions {
     );
     this.#context = context;
     this.#logSizes = logSizes;
+    this.#isSearch = isSearch;
     const hasRaces =
       (explore.hasRaces === true && context.run.relay !== null) ||
       leavesOf(steps).some(({ action }) => action.type === 'action' && action.overlap);
@@ -89,6 +93,16 @@ export class Actions {
   /** Whether a violation, a crash or the user has ended the steps. */
   get hasEnded(): boolean {
     return this.violation !== null || this.#context.interrupted.aborted;
+  }
+
+  /** Whether a search cannot pass, because it has no `expect`, and `atomic` can judge none of the actions that have run. */
+  get checksNoData(): boolean {
+    const executed = [...this.#actions.values()].filter(({ executions }) => executions.length > 0);
+    return (
+      this.#isSearch &&
+      executed.length > 0 &&
+      executed.every(({ hasExpect, plan }) => !hasExpect && this.#atomicChecks.get(plan.name)?.scope.problem)
+    );
   }
 
   /** Call this before any process starts. */
@@ -131,7 +145,7 @@ export class Actions {
     const action = this.#named(name);
     if (!profile.ok || action.plan.atomic === null) return;
     const files = await databaseFilesOf(this.#context.run);
-    this.#atomicChecks.set(name, new AtomicCheck(action, action.plan.atomic, profile.value, files));
+    this.#atomicChecks.set(name, new AtomicCheck(action, action.plan.atomic, profile.value, files, this.#isSearch));
   }
 
   /** Is undefined unless the action is atomic, and its profile is known. */
@@ -224,15 +238,15 @@ export class Actions {
     if (sites.length > 0 && !this.hasEnded) await check.settle(execution, sharesWait);
   }
 
-  /** Call this after the settling time. A search judges the evidence of all its stacks together, so it is not `isAlone`. */
-  async checkAtomicity(isAlone: boolean): Promise<readonly CheckReport[]> {
+  /** Call this after the settling time. A search gets no inconclusive report, because it judges all its stacks together. */
+  async checkAtomicity(): Promise<readonly CheckReport[]> {
     const reports: CheckReport[] = [];
     for (const [name, check] of this.#atomicChecks)
       if (this.#raceChecks.size === 0 || this.#named(name).executions.some(({ isFaulted }) => isFaulted))
         reports.push(await check.conclude());
     this.#show(reports.find(({ outcome }) => outcome === 'failed') ?? null);
     if (this.#context.interrupted.aborted) return [];
-    return reports.filter((report) => isAlone || judge(report).outcome !== 'inconclusive');
+    return reports.filter((report) => !this.#isSearch || judge(report).outcome !== 'inconclusive');
   }
 
   #show(failure: CheckReport | null): void {

@@ -6,6 +6,7 @@ import type { ExecutionRecord } from '../../atomic/journal.ts';
 import { reassignLateWrites, type StackExecution } from '../../atomic/late-writes.ts';
 import { mayBeCache } from '../../atomic/lenient.ts';
 import type { Difference } from '../../atomic/model.ts';
+import { unreadDatabaseLines } from '../../atomic/unread-databases.ts';
 import {
   comparisonOf,
   defaultsLine,
@@ -35,6 +36,8 @@ export interface AtomicScope {
   readonly limits: readonly string[];
   /** Why it is inconclusive, or null. */
   readonly problem: string | null;
+  /** Why it must not pass, although it can compare some writes and find bugs in those. */
+  readonly passBlockers: readonly string[];
 }
 
 export interface AtomicVerdict {
@@ -91,15 +94,19 @@ export class AtomicCheck {
   readonly #withoutDefaults: Baseline;
   #baseline: Baseline;
 
-  constructor(action: ScenarioAction, plan: AtomicPlan, profile: Profile, files: DatabaseFiles) {
+  constructor(action: ScenarioAction, plan: AtomicPlan, profile: Profile, files: DatabaseFiles, isSearch: boolean) {
     this.#action = action;
     this.#plan = plan;
     this.#profile = profile;
     this.#firstExecutionAt = action.executions.length;
     this.#faultless = profile.executionIds.map((id) => action.tracer.journal.recordOf(id));
     const hidden = action.hidesRequests && { requests: null };
-    this.#baseline = { ...baselineOf(this.#faultless, profile.idle, plan), ...hidden };
-    this.#withoutDefaults = { ...baselineOf(this.#faultless, profile.idle, plan, { roleOf: () => null }), ...hidden };
+    const options = { hasExpect: action.hasExpect, isSearch };
+    this.#baseline = { ...baselineOf(this.#faultless, profile.idle, plan, options), ...hidden };
+    this.#withoutDefaults = {
+      ...baselineOf(this.#faultless, profile.idle, plan, { ...options, roleOf: () => null }),
+      ...hidden,
+    };
     const declined = new Set(profile.sites.flatMap(({ call }) => (call.isTlsDeclined ? call.server : [])));
     this.scope = {
       required: requiredText(this.#baseline),
@@ -111,6 +118,7 @@ export class AtomicCheck {
         ...[...declined].map((server) => `the relay declines optional TLS to ${server}, in order to read the writes`),
       ],
       problem: problemOf(this.#baseline),
+      passBlockers: plan.isStrict ? unreadDatabaseLines(profile.sites, plan, action.hasExpect) : [],
     };
   }
 
@@ -233,9 +241,10 @@ export class AtomicCheck {
 
   /** Compares all executions once more, because a retry in the background writes later. */
   async conclude(): Promise<CheckReport> {
-    const { problem, limits, required } = this.scope;
+    const { problem, passBlockers, limits, required } = this.scope;
     const subject = this.#action.plan.name;
-    if (problem !== null) return { ...inconclusive('atomic', [problem, ...limits].join('; ')), subject };
+    if (problem !== null)
+      return { ...inconclusive('atomic', [problem, ...passBlockers, ...limits].join('; ')), subject };
     const executions = this.#action.executions.slice(this.#firstExecutionAt);
     const open = (): readonly (readonly [Execution, Difference])[] =>
       [...this.#differencesOf(executions)].filter(
@@ -250,11 +259,9 @@ export class AtomicCheck {
     }
     for (const execution of executions) this.#judged.add(execution);
     const { questions, defaults } = this.review();
-    if (this.#plan.isStrict && questions.length > 0)
-      return {
-        ...inconclusive('atomic', questions.flatMap((question) => questionLines(question)).join('; ')),
-        subject,
-      };
+    const undecided = [...passBlockers, ...questions.flatMap((question) => questionLines(question))];
+    if (this.#plan.isStrict && undecided.length > 0)
+      return { ...inconclusive('atomic', undecided.join('; ')), subject };
     if (defaults.length > 0) notes.add(defaultsLine(defaults));
     const seen = this.#action.executions.filter(({ isFaulted }) => isFaulted).length;
     const advice = 'run the action with under, or while a fault is active';

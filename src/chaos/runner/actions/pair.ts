@@ -203,12 +203,21 @@ export class Pair {
         sites.some((site) => isCommit(site) && !awaited.has(site.id)) ? windowMs : 0,
       ),
     );
-    const judge = { rules: raceRules, background: backgroundOf(this.#idle) };
+    const sites = this.#sides.flatMap(({ profile }) => profile.sites);
+    const judge = { rules: raceRules, background: backgroundOf(this.#idle, sites) };
     const isOwn = (write: CommittedWrite): boolean =>
       write.hasId
         ? results.some(({ execution }) => write.actionIds?.includes(execution.id))
         : !isBackground(write, judge);
-    const read = async (): Promise<readonly CommittedWrite[]> => writesIn(await this.#tracer.read()).filter(isOwn);
+    // The executions end at different times, so only the profiles show which writes follow the end of an action.
+    const awaitedKinds = new Set(this.#sides.flatMap(({ profile }) => awaitedKindsOf(profile)));
+    const lateKinds = new Set(
+      writesIn(sites.map(({ call }) => call)).flatMap(({ kind }) => (awaitedKinds.has(kind) ? [] : kind)),
+    );
+    const read = async (): Promise<readonly CommittedWrite[]> =>
+      writesIn(await this.#tracer.read())
+        .filter(isOwn)
+        .map((write) => ({ ...write, isLate: lateKinds.has(write.kind) }));
     let writes = await read();
     const isQuiet = async (): Promise<boolean> => {
       const { length } = writes;
@@ -238,6 +247,10 @@ export class Pair {
       nowMs: () => stalls.runningMs(),
     });
   }
+}
+
+function awaitedKindsOf({ sites, awaited }: Profile): readonly string[] {
+  return writesIn(sites.flatMap(({ id, call }) => (awaited.has(id) ? call : []))).map(({ kind }) => kind);
 }
 
 interface Tracked {

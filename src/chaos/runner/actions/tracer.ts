@@ -6,11 +6,13 @@ import { requiresTls } from '../../../faults/protocols/postgres/optional-tls.ts'
 import type { Run } from '../../../run/run.ts';
 import { observedCaller } from '../../../supervisor/participant.ts';
 import { WriteJournal } from '../../atomic/journal.ts';
+import { databasesAmong, withDatabases } from '../../atomic/unread-databases.ts';
 import { betweenGroups, type Trace } from '../../call-sites.ts';
 
 type TracedCalls = Pick<Relay['calls'], 'startTrace' | 'trace' | 'hideCredentials' | 'recordWrites' | 'tlsFallbacks'>;
 
 export interface TracedRun extends Pick<Run, 'participants'> {
+  readonly services?: Pick<Run['services'], 'declared'>;
   readonly supervisor: Pick<Run['supervisor'], 'processes'>;
   readonly relay: (Pick<Relay, 'bypasses'> & { readonly calls: TracedCalls }) | null;
 }
@@ -23,6 +25,8 @@ export class CallTracer {
   ungrouped: Trace = [];
   readonly #comparesColumns: boolean;
   readonly #run: TracedRun;
+  /** The kind of database that each service is, as far as its URL says. */
+  #databases: ReadonlyMap<string, string> = new Map();
   /** Ids have nine digits: they fit an INTEGER column, and do not change the size of a request. */
   #lastId = randomInt(100_000_000, 900_000_000);
 
@@ -39,6 +43,8 @@ export class CallTracer {
     const tlsCallers = this.#run.supervisor.processes.flatMap(({ spec }) =>
       requiresTls(spec.env, spec.command) ? spec.name : [],
     );
+    const environments = this.#run.supervisor.processes.map(({ spec }) => spec.env);
+    this.#databases = databasesAmong(this.#run.services?.declared ?? [], environments);
     if (this.recordsWrites) await this.#calls.recordWrites(this.#lastId, tlsCallers, this.#comparesColumns);
     await this.start();
   }
@@ -94,7 +100,7 @@ export class CallTracer {
   }
 
   #record(all: Trace): Trace {
-    const trace = betweenGroups(all, this.#run.participants);
+    const trace = withDatabases(betweenGroups(all, this.#run.participants), this.#databases);
     this.ungrouped = all;
     if (this.recordsWrites) this.journal.update(trace, all.length, this.requests);
     return trace;

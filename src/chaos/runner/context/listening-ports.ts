@@ -6,6 +6,7 @@ import { err, ok, type Result } from '../../../base/result.ts';
 import { shellWords } from '../../../base/shell-word.ts';
 import { system } from '../../../base/system/system.ts';
 import { tryOr } from '../../../base/try-or.ts';
+import { formatMs } from '../../../faults/model/words.ts';
 import type { Run } from '../../../run/run.ts';
 import { portVariablesOf } from '../../../run/variables.ts';
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
@@ -25,12 +26,23 @@ export class ListeningPorts {
   readonly #cwd: string;
   readonly #startMaxMs: number;
   readonly #signal: AbortSignal;
-  /** For each text, the sum of the processes' starts at its last wait. */
-  readonly #awaited = new Map<string, number>();
+  /** For each text, the sum of the processes' starts at its last wait, and the result of that wait. */
+  readonly #awaited = new Map<string, { readonly starts: number; readonly result: Result<void, string> }>();
+  /** The texts for which a fixed port has been seen to listen. */
+  readonly #reached = new Set<string>();
   readonly #clock: Clock;
+  readonly #warn: (text: string) => void;
 
   /** A process that has run for `startMaxMs` is not waited for. */
-  constructor(run: Run, cwd: string, startMaxMs: number, signal: AbortSignal, clock: Clock) {
+  constructor(
+    run: Run,
+    cwd: string,
+    startMaxMs: number,
+    signal: AbortSignal,
+    clock: Clock,
+    warn: (text: string) => void,
+  ) {
+    this.#warn = warn;
     this.#clock = clock;
     this.#cwd = cwd;
     this.#run = run;
@@ -40,12 +52,13 @@ export class ListeningPorts {
 
   /**
    * Waits for the ports in a URL, or in a command and the files that it names, once after each start of a process. Fails
-   * if a variable stays unset.
+   * if a variable stays unset, or if nothing listens on a fixed port while a process listens on another.
    */
   async until(target: string): Promise<Result<void, string>> {
     const { processes } = this.#run.supervisor;
     const starts = processes.reduce((sum, process) => sum + process.starts, 0);
-    if (this.#awaited.get(target) === starts) return ok(undefined);
+    const last = this.#awaited.get(target);
+    if (last?.starts === starts) return last.result;
     const text = [target, ...(shellWords(target) ?? []).map((word) => scriptAt(resolve(this.#cwd, word)))].join('\n');
     const fixed = [...new Set([...text.matchAll(localAddress)].map(([, port]) => Number(port)))];
     // By the convention of Procfiles, `web` serves HTTP.
@@ -58,11 +71,57 @@ export class ListeningPorts {
       if (port === null) return err(`$${name} has no value, because ${process.spec.name} listens on no port`);
       this.variables[name] = String(port);
     }
+    const result = fixed.length > 0 ? await this.#untilFixed(target, fixed) : ok(undefined);
+    this.#awaited.set(target, { starts, result });
+    return result;
+  }
+
+  /** Warns once if a process has listened on another port for a while, and goes on waiting: it may open this port later. */
+  async #untilFixed(target: string, ports: readonly number[]): Promise<Result<void, string>> {
     const isAnyStarting = (): boolean =>
-      processes.some((process) => process.spec.ready.type === 'started' && this.#isStarting(process));
-    if (fixed.length > 0) await this.#poll(async () => !isAnyStarting() || (await system.listening(fixed)).length > 0);
-    this.#awaited.set(target, starts);
-    return ok(undefined);
+      this.#run.supervisor.processes.some(
+        (process) => process.spec.ready.type === 'started' && this.#isStarting(process),
+      );
+    let problem: string | null = null;
+    let warnAtMs = this.#clock.monotonicMs() + otherPortMs;
+    await this.#poll(async () => {
+      const isListening = (await system.listening(ports)).length > 0;
+      if (isListening) this.#reached.add(target);
+      problem = this.#reached.has(target) ? null : await this.#otherPortText(ports);
+      if (isListening || !isAnyStarting()) return true;
+      if (problem === null) warnAtMs = Math.max(warnAtMs, this.#clock.monotonicMs() + otherPortMs);
+      else if (this.#clock.monotonicMs() >= warnAtMs) {
+        this.#warn(`${problem}. Still waiting, for at most cluster.readyWithin (${formatMs(this.#startMaxMs)})`);
+        warnAtMs = Number.POSITIVE_INFINITY;
+      }
+      return false;
+    });
+    return problem === null ? ok(undefined) : err(problem);
+  }
+
+  /** Returns null unless a process of the application listens. By the convention of Procfiles, `web` is the one that is meant. */
+  async #otherPortText(wanted: readonly number[]): Promise<string | null> {
+    const { observer, supervisor } = this.#run;
+    await observer.ports.scan();
+    const servers = supervisor.processes.flatMap(({ spec }) => {
+      const ports = this.#listeningPortsOf(spec.name);
+      return spec.endpoint === null && ports.length > 0 ? { spec, ports } : [];
+    });
+    if (servers.some(({ ports }) => ports.some((port) => wanted.includes(port)))) return null;
+    const hasWeb = supervisor.processes.some(({ spec }) => spec.entry === 'web');
+    const server = servers.find(({ spec }) => !hasWeb || spec.entry === 'web');
+    if (server === undefined) return null;
+    const { spec, ports } = server;
+    return (
+      `nothing listens on port ${wanted.join(' or ')}, but ${spec.name} listens on ${ports.join(', ')}: use ` +
+      `$${portVariablesOf(spec).at(-1)} in the action, or set "port: ${wanted[0]}" for ${spec.entry} in clusterctl.yaml`
+    );
+  }
+
+  /** As of the last scan, in ascending order. */
+  #listeningPortsOf(name: string): readonly number[] {
+    const { listening = [] } = this.#run.observer.observation().processes.find((other) => other.name === name) ?? {};
+    return [...new Set(listening.map(({ port }) => port))].filter((port) => port !== inspectorPort);
   }
 
   async #portOf(process: SupervisedProcess): Promise<number | null> {
@@ -73,14 +132,13 @@ export class ListeningPorts {
     await this.#poll(async () => {
       if (assigned !== null && (await system.listening([assigned])).length > 0) return true;
       await observer.ports.scan();
-      const { listening = [] } = observer.observation().processes.find((other) => other.name === name) ?? {};
-      const chosen = listening.find((address) => address.port !== inspectorPort);
+      const [chosen] = this.#listeningPortsOf(name);
       if (chosen === undefined) {
         silentMs = this.#clock.monotonicMs();
         return !this.#isStarting(process);
       }
       if (assigned !== null && this.#clock.monotonicMs() - silentMs < otherPortMs) return false;
-      port = chosen.port;
+      port = chosen;
       return true;
     });
     return port;

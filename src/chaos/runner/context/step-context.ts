@@ -44,6 +44,8 @@ export interface StepContextOptions {
   readonly scenario: Scenario;
   /** Whether the first violation aborts `interrupted`. */
   readonly failsFast?: boolean;
+  /** Shows a warning at once. */
+  readonly warn?: (text: string) => void;
 }
 
 export class StepContext {
@@ -82,6 +84,7 @@ export class StepContext {
       options.scenario.cluster.readyWithinMs,
       this.interrupted,
       this.clock,
+      (text) => options.warn?.(text),
     );
     this.isFair = options.scenario.isFair;
     this.awaitsEtcd = options.scenario.awaitEtcd !== undefined;

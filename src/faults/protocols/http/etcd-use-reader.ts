@@ -24,7 +24,7 @@ const methodFeatures: ReadonlyMap<string, EtcdFeature> = new Map([
   ['authenticate', 'login'],
 ]);
 const tlsHandshake = 0x16;
-const noLog: CallLog = { add() {}, awaitOutcome: () => () => {} };
+const noLog: CallLog = { add() {}, retract() {}, awaitOutcome: () => () => {} };
 
 export class EtcdUseReader {
   readonly #client: EtcdClientState;

@@ -12,7 +12,7 @@ const safeMethods = ['GET', 'HEAD', 'OPTIONS', 'TRACE', 'QUERY', 'SEARCH', 'PROP
 const readPath = /\/(?:_m?search|_count|_mget|oauth2?\/token|v1\/(?:traces|metrics|logs))$/;
 /** Reads, and etcd's leases, locks and elections. A compound name, such as GetOrCreate, may write. */
 const readGrpcMethod =
-  /^\/(?:v3(?:lock|election)pb|etcdserverpb\.(?:KV|Lease|Maintenance)|opentelemetry|grpc)\b|\/(?:(?:Batch)?Get|List|Search|Watch|MemberList|Authenticate|AuthStatus)(?![a-z]|\w{0,64}(?:Or|And)[A-Z])\w*$/;
+  /^\/(?:v3(?:lock|election)pb|etcdserverpb\.(?:KV|Lease|Maintenance)|opentelemetry|grpc\.(?:health|reflection|channelz|lb))\b|\/(?:(?:Batch)?Get|List|Search|Watch|MemberList|Authenticate|AuthStatus)(?![a-z]|\w{0,64}(?:Or|And)[A-Z])\w*$/;
 const readGatewayPath =
   /^\/v3(?:alpha|beta)?\/(?:kv\/(?:range|compaction|lease\/\w+)|watch|(?:lease|lock|election|maintenance)\/\w+|cluster\/member\/list|auth\/(?:authenticate|status))$/;
 const graphqlQuery = /"query"\s*:\s*"(?:\s|\\n)*(?:query\b|\{)/;
@@ -34,7 +34,8 @@ export function openExchange(headers: Headers, call: CallLog, context: WriteCont
   }
   if (method === 'POST' && (readPath.test(path) || readGatewayPath.test(path))) return null;
 
-  const target = context.name(httpLabel(method, url));
+  const operation = method === 'POST' ? operationIn(headers) : undefined;
+  const target = context.name(httpLabel(method, url) + (operation === undefined ? '' : ` ${operation}`));
   const idempotencyKey = headers.get('idempotency-key') || headers.get('x-idempotency-key');
   const key = context.digest(idempotencyKey ? [method, url, idempotencyKey] : [url]);
   const [body, settle] = [new Body(inspectedBytesMax), call.awaitOutcome()];
@@ -47,7 +48,8 @@ export function openExchange(headers: Headers, call: CallLog, context: WriteCont
     if (idempotencyKey && !context.claimIdempotencyKey(key)) return;
     const value = context.digest([text, String(body.length)]);
     const ids = context.actionIdsIn([url, text, idempotencyKey ?? '']);
-    const writes: readonly Write[] = [{ store: 'http', target, verb: verbOf(method), count: 1, key, value, ...ids }];
+    const write: Write = { store: 'http', target, verb: verbOf(method), count: 1, key, value, ...ids };
+    const writes: readonly Write[] = [operation === undefined ? write : { ...write, ambiguity: 'operation' }];
     call.add({ executed: writes, committed: writes });
   }
 
@@ -62,6 +64,12 @@ export function openExchange(headers: Headers, call: CallLog, context: WriteCont
     responseData() {},
     responseEnd() {},
   };
+}
+
+/** The JSON protocols of AWS, and SOAP, send reads and writes to one URL, and name the operation in a header. */
+function operationIn(headers: Headers): string | undefined {
+  const name = headers.get('x-amz-target') ?? headers.get('soapaction') ?? '';
+  return /(?:^|[."/#:])([a-z]\w{0,63})"?$/i.exec(name.slice(-200))?.[1];
 }
 
 function verbOf(method: string): Write['verb'] {

@@ -19,6 +19,8 @@ export interface Success {
   readonly type: 'ok' | 'rows';
   /** Affected or returned. */
   readonly rows: number;
+  /** The value of an AUTO_INCREMENT column in hexadecimal, because it has 64 bits. Null if it is 0. */
+  readonly insertId: string | null;
   readonly status: number;
   readonly warnings: number;
   /** Contains a text such as `Rows matched: 1  Changed: 0  Warnings: 0`. */
@@ -83,7 +85,7 @@ export class ResultReader {
     this.#awaitsColumnsEnd = false;
     if (rowsFollow) return null;
     this.#rows = null;
-    return { type: 'rows', rows, status, warnings, info: '' };
+    return { type: 'rows', rows, insertId: null, status, warnings, info: '' };
   }
 
   #prepared(body: Cursor): MysqlResult {
@@ -101,6 +103,13 @@ export class ResultReader {
 }
 
 function readOk(body: Cursor): Success {
-  const [rows, _lastInsertId] = [body.lengthEncoded(), body.lengthEncoded()];
-  return { type: 'ok', rows, status: body.uintLE(2), warnings: body.uintLE(2), info: body.text() };
+  const [rows, id] = [body.lengthEncoded(), body.lengthEncodedBytes().toString('hex')];
+  return {
+    type: 'ok',
+    rows,
+    insertId: /[^0]/.test(id) ? id : null,
+    status: body.uintLE(2),
+    warnings: body.uintLE(2),
+    info: body.text(),
+  };
 }

@@ -2,21 +2,16 @@
 import { remember } from '../remember.ts';
 import { Cursor } from '../sql/cursor.ts';
 import { type Statement, StatementParser, type StatementPlan, unknownStatement } from '../sql/statement.ts';
-import { Transaction } from '../sql/transaction.ts';
+import { refuse, Transaction } from '../sql/transaction.ts';
 import type { WriteContext } from '../write-context.ts';
-import {
-  type CallLog,
-  encrypted,
-  enqueue,
-  inspectedBytesMax,
-  UnreadableError,
-  type WriteReader,
-} from '../write-reader.ts';
+import { type CallLog, enqueue, inspectedBytesMax, unreadableDatabase, type WriteReader } from '../write-reader.ts';
 import { command, headerBytes, lastStatementId, packetReader } from './packets.ts';
 import { type ParameterState, readParameters } from './parameters.ts';
 import { type ResponseShape, ResultReader, type Success, serverStatus } from './results.ts';
+import { withInsertion, writtenRows } from './rows.ts';
 
 const capability = {
+  foundRows: 2,
   compress: 0x20,
   ssl: 0x800,
   deprecateEof: 1 << 24,
@@ -98,13 +93,10 @@ export class MysqlReader implements WriteReader {
 
   #logIn(capabilities: number, call: CallLog): void {
     this.#capabilities &= capabilities;
-    if (this.#capabilities & capability.ssl) throw encrypted('turn TLS off in the driver, as with ssl-mode=DISABLED');
+    if (this.#capabilities & capability.ssl)
+      throw unreadableDatabase('tls', 'MySQL with TLS', 'turn TLS off in the driver, as with ssl-mode=DISABLED');
     if (this.#capabilities & (capability.compress | capability.zstd))
-      throw new UnreadableError({
-        reason: 'protocol',
-        what: 'compression',
-        remedy: 'turn compression off in the driver',
-      });
+      throw unreadableDatabase('protocol', 'MySQL with compression', 'turn compression off in the driver');
     this.#results.hasEofPackets = (this.#capabilities & capability.deprecateEof) === 0;
     this.#state = 'commands';
     this.#pending.push({ call, shape: 'login' });
@@ -184,25 +176,19 @@ export class MysqlReader implements WriteReader {
       call.add({
         unchecked: [{ reason: 'outcome', what: 'a rollback in a table without transactions', remedy: 'use InnoDB' }],
       });
-    this.#transaction.apply(statement, writtenRows(statement, result), call);
+    const countsFoundRows = (this.#capabilities & capability.foundRows) !== 0;
+    const answered = withInsertion(statement, result, countsFoundRows, this.#context);
+    this.#transaction.apply(answered, writtenRows(statement, result), call);
     if (result.status & serverStatus.inTransaction) this.#transaction.join(call);
     else this.#transaction.commit(call);
     this.#parser.dialect = result.status & serverStatus.noBackslashEscapes ? 'mysql-verbatim' : 'mysql';
   }
 
-  #fail({ call, statements: [statement] = [] }: Request, code: number): void {
+  #fail({ call, statements = [] }: Request, code: number): void {
+    const [statement] = statements;
+    refuse(statements, call);
     if (code === syntaxError) return;
     if (statement?.type === 'ddl') this.#transaction.commit(call);
     else if (statement?.type === 'commit' || rollbackErrors.includes(code)) this.#transaction.rollBack(call);
   }
-}
-
-/** Counts as PostgreSQL does. The affected rows omit a row that keeps its values, and have a replaced row twice. */
-function writtenRows({ change }: Statement, { type, rows, info }: Success): number {
-  const verb = change?.fields.verb;
-  if (type === 'rows' || (verb !== 'update' && verb !== 'put')) return rows;
-  // The words depend on the server's language. The first of the three numbers counts matched rows or records.
-  const [, reported] = /: (\d+) [^:]+: \d+ [^:]+: \d/.exec(info) ?? [];
-  if (reported !== undefined) return Number(reported);
-  return verb === 'put' ? 1 : rows;
 }

@@ -7,7 +7,9 @@ export const negotiationVersion = 1234;
 /** Whether the chunk begins with a StartupMessage of version 3, an SSLRequest, or a query. */
 export function isPostgres(chunk: Buffer): boolean {
   const start = chunk.toString('latin1', 0, 6);
-  return (start.startsWith('\0\0') && ['\0\x03', '\x04\xd2'].includes(start.slice(4))) || /^[PQ]\0\0/.test(start);
+  // Kafka's Metadata request has the same 3. It goes on with a small number, where PostgreSQL has the name of a parameter.
+  const isStartup = start.slice(4) === '\0\x03' && chunk[8] !== 0;
+  return (start.startsWith('\0\0') && (isStartup || start.slice(4) === '\x04\xd2')) || /^[PQ]\0\0/.test(start);
 }
 
 /** Messages before the login have no type, and begin with NUL. Any other control character begins a TLS record. */

@@ -5,14 +5,14 @@ import { remember } from '../remember.ts';
 import { binaryTimestamp, nullParameter } from '../sql/change.ts';
 import { Cursor } from '../sql/cursor.ts';
 import { type Statement, StatementParser, unknownStatement } from '../sql/statement.ts';
-import { Transaction } from '../sql/transaction.ts';
+import { refuse, Transaction } from '../sql/transaction.ts';
 import type { WriteContext } from '../write-context.ts';
 import {
   type CallLog,
-  encrypted,
   enqueue,
   inspectedBytesMax,
   UnreadableError,
+  unreadableDatabase,
   type WriteReader,
 } from '../write-reader.ts';
 import { headerBytes, messageAt, negotiationVersion } from './messages.ts';
@@ -84,7 +84,8 @@ export class PostgresReader implements WriteReader {
 
   down(chunk: Buffer): void {
     const start = this.#isNegotiating ? 1 : 0;
-    if (this.#isNegotiating && chunk.toString('latin1', 0, 1) !== 'N') throw encrypted('connect with sslmode=disable');
+    if (this.#isNegotiating && chunk.toString('latin1', 0, 1) !== 'N')
+      throw unreadableDatabase('tls', 'PostgreSQL with TLS', 'connect with sslmode=disable');
     this.#isNegotiating = false;
     for (const { head } of this.#responses.read(chunk.subarray(start))) {
       const [type, text] = [head.toString('latin1', 0, 1), new Cursor(head, headerBytes).cString()];
@@ -130,8 +131,11 @@ export class PostgresReader implements WriteReader {
 
   #ready(isIdle: boolean): void {
     // After an error, the server has skipped each Execute up to the Sync.
-    const request = this.#pending.splice(0, this.#pending.findIndex(({ type }) => type === 'query') + 1).at(-1);
+    const open = this.#pending.splice(0, this.#pending.findIndex(({ type }) => type === 'query') + 1);
+    const request = open.at(-1);
     if (request?.type !== 'query') throw new UnreadableError();
+    if (this.#hasFailed)
+      for (const one of open) refuse(one.type === 'query' ? one.statements : [one.portal.statement], one.call);
     if (!isIdle) this.#transaction.join(request.call);
     else if (this.#hasFailed) this.#transaction.rollBack(request.call);
     else this.#transaction.commit(request.call);

@@ -2,6 +2,8 @@
 
 import type { Digest, Write } from '../../model/write.ts';
 import type { WriteContext } from '../write-context.ts';
+import { type Assignment, assignmentsOf, mergeActionsOf } from './assignments.ts';
+import { conflictOf } from './conflict.ts';
 import { after, before, indexOf, is, isName, splitList, type Tokens } from './tokens.ts';
 
 /** A part of a statement, reduced so that it can be kept for as long as the statement is prepared. */
@@ -18,18 +20,14 @@ export interface ChangePlan {
   readonly stored: readonly (readonly [column: string, expression: Tokens])[];
   /** The statement sets only timestamps if all of these parameters are timestamps. Null if it never does. */
   readonly touchParameters: readonly number[] | null;
+  /** An upsert may insert again if one of these parameters is NULL. */
+  readonly conflictParameters: readonly number[];
   /** The number of rows, if success implies it. */
   readonly rows: number | null;
 }
 
 /** A write whose count the response will tell. */
 export type Change = Pick<ChangePlan, 'fields' | 'rows'>;
-
-interface Assignment {
-  readonly columns: readonly string[];
-  readonly qualifier: string | undefined;
-  readonly expression: Tokens;
-}
 
 /** Stands for a parameter that is a timestamp in a binary format. */
 export const binaryTimestamp = '2000-01-01 00:00:00';
@@ -38,7 +36,6 @@ export const nullParameter = '\0null';
 const timestamp = /^'?\d{4}-\d\d-\d\d[ T]\d\d:\d\d[\d:. +Z-]*'?$/;
 const clockFunction = /^(?:now|sysdate|localtimestamp|(?:current|clock|statement|transaction|utc|unix)_timestamp)$/;
 const modifiers = ['low_priority', 'high_priority', 'delayed', 'quick', 'ignore', 'into', 'only'];
-const accumulators = [...'+-*/|^!', 'not', 'concat', 'concat_ws', 'date_add', 'date_sub'];
 
 /** Returns null if the statement does not name exactly one table that it changes. */
 export function planChange(tokens: Tokens, context: WriteContext): ChangePlan | null {
@@ -46,31 +43,40 @@ export function planChange(tokens: Tokens, context: WriteContext): ChangePlan | 
   const assignments = assignmentsOf(body);
   const table = changedTable(body, assignments);
   if (table === null) return null;
-  const verb = verbOf(body, assignments);
-  const data = assignments.filter((assignment) => !setsTimestamp(assignment, context));
+  const conflict = assignments.length > 0 && is(body[0], 'insert') ? conflictOf(body) : null;
+  const verb = conflict?.supplied === 'none' ? 'insert' : verbOf(body, assignments);
+  const assigned = verb === 'insert' ? [] : assignments;
+  const data = assigned.filter((assignment) => !setsTimestamp(assignment, context));
   const inserted = verb === 'insert' || verb === 'put' ? before(body, 'on') : [];
-  const columns = assignments.flatMap(({ columns }) => columns.map((column) => context.name(column))).sort();
+  const columns = assigned.flatMap(({ columns }) => columns.map((column) => context.name(column)));
   const expressions = data.flatMap(({ expression }) => expression);
   const mayTouch = verb === 'update' && data.every(({ expression }) => expression[0]?.type === 'parameter');
+  // A `merge` may have its values in its source, in its condition, or in any action.
+  const isMerge = is(body[0], 'merge');
+  const key = isMerge ? before(body, 'when') : verb === 'put' ? inserted : after(body, 'where');
+  const mayInsertAgain = conflict?.supplied === 'some' || conflict?.values.some((value) => is(value, 'null'));
   return {
     fields: {
       store: 'sql',
       target: context.name(table),
       verb,
-      ...(columns.length > 0 && { columns }),
-      ...((assignments.some(isRelative) || picksRows(verb, body)) && { isRelative: true }),
+      ...(columns.length > 0 && { columns: [...new Set(columns)].sort() }),
+      ...(verb === 'insert' && assignments.length > 0 && !assignments.some(isRelative) && { hasUpsertForm: true }),
+      ...(mayInsertAgain && { ambiguity: 'insertion' }),
+      ...relativityOf(verb, body, assigned),
       ...context.actionIdsIn(body.flatMap(({ type, text }) => (type === 'parameter' ? [] : text))),
     },
-    key: verb === 'insert' ? null : clauseOf(verb === 'put' ? inserted : after(body, 'where'), context),
-    value: verb === 'delete' ? null : clauseOf([...inserted, ...expressions], context),
-    stored: context.comparesColumns ? storedBy(inserted, assignments) : [],
+    key: verb === 'insert' ? null : clauseOf(key, context),
+    value: verb === 'delete' ? null : clauseOf(isMerge ? body : [...inserted, ...expressions], context),
+    stored: context.comparesColumns ? storedBy(inserted, assigned) : [],
     touchParameters: mayTouch ? parametersIn(expressions) : null,
-    rows: verb === 'insert' ? listedRows(body) : null,
+    conflictParameters: parametersIn(conflict?.values ?? []),
+    rows: verb === 'insert' && !isMerge ? listedRows(body) : null,
   };
 }
 
 export function bindChange(plan: ChangePlan, parameters: readonly string[], context: WriteContext): Change {
-  const { fields, key, value, touchParameters, rows } = plan;
+  const { fields, key, value, touchParameters, conflictParameters, rows } = plan;
   const valuesAt = (indexes: readonly number[]) =>
     indexes.map((index) => parameters[index] ?? '').filter((text) => !timestamp.test(text));
   // In a key, a number that looks like a time may be an id.
@@ -78,6 +84,7 @@ export function bindChange(plan: ChangePlan, parameters: readonly string[], cont
   return {
     rows,
     fields: {
+      ...(conflictParameters.some((index) => parameters[index] === nullParameter) && { ambiguity: 'insertion' }),
       ...fields,
       ...(key !== null && { key: context.digest([key.digest, ...valuesAt(key.parameters)]) }),
       ...(value !== null && { value: context.digest([value.digest, ...dataAt(value.parameters)]) }),
@@ -104,7 +111,29 @@ export function leadingName(tokens: Tokens): string | null {
 function verbOf(body: Tokens, assignments: readonly Assignment[]): Write['verb'] {
   if (is(body[0], 'update')) return 'update';
   if (is(body[0], 'delete')) return 'delete';
-  return is(body[0], 'replace', 'merge') || assignments.length > 0 ? 'put' : 'insert';
+  if (is(body[0], 'replace') || assignments.length > 0) return 'put';
+  if (!is(body[0], 'merge') || !mergesWith(body, 'delete')) return 'insert';
+  return mergesWith(body, 'insert') ? 'put' : 'delete';
+}
+
+function mergesWith(body: Tokens, action: string): boolean {
+  return mergeActionsOf(body).some(([first]) => is(first, action));
+}
+
+function relativityOf(
+  verb: Write['verb'],
+  body: Tokens,
+  assignments: readonly Assignment[],
+): Pick<Write, 'isRelative' | 'ambiguity'> {
+  // A `merge` that deletes the row which it otherwise inserts undoes itself when it is repeated.
+  const toggles = verb === 'put' && is(body[0], 'merge') && assignments.length === 0;
+  if (toggles || picksRows(verb, body) || assignments.some(({ accumulation }) => accumulation === 'certain'))
+    return { isRelative: true };
+  return assignments.some(isRelative) ? { isRelative: true, ambiguity: 'concatenation' } : {};
+}
+
+function isRelative({ accumulation }: Assignment): boolean {
+  return accumulation !== null;
 }
 
 function changedTable(body: Tokens, assignments: readonly Assignment[]): string | null {
@@ -122,45 +151,9 @@ function changedTable(body: Tokens, assignments: readonly Assignment[]): string 
   return first.length === tables.length || changed.every((name) => names.has(name)) ? leadingName(tables) : null;
 }
 
-function assignmentsOf(body: Tokens): readonly Assignment[] {
-  const update = after(before(body, 'for'), 'update');
-  // MySQL's `on duplicate key update` has no `set`.
-  const list = indexOf(update, 'set') < update.length ? after(update, 'set') : update;
-  return splitList(before(list, 'where', 'from', 'order', 'limit')).map((item) => {
-    const left = before(item, '=');
-    const names = before(left, '[')
-      .filter(isName)
-      .map(({ text }) => text);
-    const isQualified = is(left[1], '.');
-    return {
-      columns: isQualified ? names.slice(-1) : names,
-      qualifier: isQualified ? names.at(-2) : undefined,
-      expression: after(item, '='),
-    };
-  });
-}
-
 /** Whether an update or a delete chooses its rows or values by a subquery or a limit, like "take the next free seat". */
 export function picksRows(verb: Write['verb'], tokens: Tokens): boolean {
   return (verb === 'update' || verb === 'delete') && tokens.some((token) => is(token, 'select', 'limit'));
-}
-
-/** `x = coalesce(?, x)` and `x = excluded.x + 1` are not relative. */
-function isRelative({ columns, expression }: Assignment): boolean {
-  const names = new Set(columns.map((column) => column.toLowerCase()));
-  const readsColumn = expression.some(
-    (token, at) =>
-      isName(token) &&
-      names.has(token.text.toLowerCase()) &&
-      !is(expression[at + 1], '(', '.') &&
-      !['excluded', 'values', 'new'].includes(expression[at - 2]?.text ?? ''),
-  );
-  const accumulates = expression.some(
-    (token, at) =>
-      (is(token, ...accumulators) && !is(expression[at - 1], 'is') && !is(expression[at + 1], '=', '>')) ||
-      (token.type === 'word' && /array_(?:append|prepend|cat)$/.test(token.text)),
-  );
-  return readsColumn && accumulates;
 }
 
 function setsTimestamp({ expression: [first] }: Assignment, context: WriteContext): boolean {

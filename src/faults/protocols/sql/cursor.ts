@@ -39,8 +39,17 @@ export class Cursor {
 
   /** Reads a length-encoded integer of MySQL. Of 64 bits it returns the lower 48, which any count or length fits. */
   lengthEncoded(): number {
-    const first = this.uintLE(1);
-    if (first === 0xfe) return this.bytes(8).readUIntLE(0, 6);
-    return first < 0xfc ? first : this.uintLE(first === 0xfc ? 2 : 3);
+    const bytes = this.lengthEncodedBytes();
+    return bytes.readUIntLE(0, Math.min(bytes.length, 6));
+  }
+
+  /** Returns all bytes of a length-encoded integer, with the lowest first. */
+  lengthEncodedBytes(): Buffer {
+    const first = this.bytes(1);
+    const marker = first.readUInt8();
+    if (marker < 0xfc) return first;
+    const length = marker === 0xfe ? 8 : marker === 0xfc ? 2 : 3;
+    if (this.remaining < length) throw new RangeError('truncated integer');
+    return this.bytes(length);
   }
 }

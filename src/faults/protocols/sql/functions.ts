@@ -1,7 +1,8 @@
 /** Finds calls of stored functions, whose writes no response reports. Pure. */
 
 import { readOnlyNames } from './calls.ts';
-import { is, isName, type Tokens } from './tokens.ts';
+import { mysqlFunctions, postgresFunctions } from './catalogues.ts';
+import { type Dialect, is, isName, type Tokens } from './tokens.ts';
 
 /** Further keywords and built-in functions. Some change a sequence, a lock or a setting, but none changes a table. */
 const builtInNames = new Set(
@@ -20,11 +21,14 @@ const builtInFamily =
   /^(?:_?pg|jsonb?|array|string|regexp|date|current|st|ts|txid|percentile)_|^to_reg|_privilege$|_tsquery$/;
 
 /** Returns the name of the first function in a statement that is not known to be built in. */
-export function storedFunctionIn(tokens: Tokens): string | undefined {
+export function storedFunctionIn(tokens: Tokens, dialect: Dialect): string | undefined {
+  const catalogue = dialect === 'postgres' ? postgresFunctions : mysqlFunctions;
   return tokens.find((token, at) => {
     if (!isName(token) || !is(tokens[at + 1], '(')) return false;
     // An alias, a type or a table can precede a parenthesis too.
     if (is(tokens[at - 1], 'as', ')', ':', 'with', 'recursive') || tokens[at - 2]?.text === 'pg_catalog') return false;
+    // With a schema, as in `billing.area(…)`, the name is not that of the built-in function.
+    if (catalogue.has(token.text) && !is(tokens[at - 1], '.')) return false;
     return !readOnlyNames.has(token.text) && !builtInNames.has(token.text) && !builtInFamily.test(token.text);
   })?.text;
 }

@@ -107,7 +107,7 @@ export class StatementParser {
     if (is(first, 'with')) return (first?.depth ?? 0) > withDepthMax ? unknownStatement : this.#with(tokens);
     const isImport = is(first, 'copy', 'load') && after(tokens, 'from', 'infile').length > 0;
     if (isImport || is(first, ...changeVerbs)) return this.#change(tokens);
-    const name = is(first, 'select', 'values', 'do', '(') ? storedFunctionIn(tokens) : undefined;
+    const name = is(first, 'select', 'values', 'do', '(') ? storedFunctionIn(tokens, this.dialect) : undefined;
     if (name !== undefined) return { ...this.#call(`the function ${name}`), type: 'other' };
     return is(first, 'select') && this.dialect === 'postgres' ? this.#select(tokens) : { type: 'other' };
   }
@@ -140,10 +140,7 @@ export class StatementParser {
     const { change } = main;
     return {
       ...main,
-      ...(change &&
-        picksRows(change.fields.verb, tokens) && {
-          change: { ...change, fields: { ...change.fields, isRelative: true } },
-        }),
+      ...(change && picksRows(change.fields.verb, tokens) && { change: asRelative(change) }),
       nested: changes.filter(({ rows }) => rows !== null),
       unchecked: uncounted
         ? uncheckedStatement(`a write to ${uncounted.fields.target} in a with clause`)
@@ -165,6 +162,11 @@ export class StatementParser {
   #call(what: string): StatementPlan {
     return { type: 'call', unchecked: { reason: 'procedure', what: this.#context.name(what), remedy: expectRemedy } };
   }
+}
+
+/** A statement that picks its rows changes more when it is repeated, whatever `||` does. */
+function asRelative({ fields: { ambiguity: _, ...fields }, ...change }: ChangePlan): ChangePlan {
+  return { ...change, fields: { ...fields, isRelative: true } };
 }
 
 function uncheckedStatement(what: string): Unchecked {

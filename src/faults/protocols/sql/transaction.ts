@@ -3,7 +3,7 @@
 import type { Digest, Write } from '../../model/write.ts';
 import type { WriteContext } from '../write-context.ts';
 import { type CallLog, enqueue } from '../write-reader.ts';
-import type { Statement } from './statement.ts';
+import { type Statement, unknownStatement } from './statement.ts';
 
 /** MySQL commits before `begin` and DDL. */
 const committingTypes: readonly Statement['type'][] = ['commit', 'conditional-commit', 'begin', 'ddl'];
@@ -15,6 +15,8 @@ export class Transaction {
   /** Null outside of an explicit transaction. */
   #id: number | null = null;
   #hasUnchecked = false;
+  /** The unchecked statements that have succeeded outside of an explicit transaction, and are not committed yet. */
+  #implicit: { readonly statement: Statement; readonly call: CallLog }[] = [];
 
   constructor(context: WriteContext) {
     this.#context = context;
@@ -34,7 +36,9 @@ export class Transaction {
   }
 
   /** Call this when a statement has succeeded. `rows` is the count in its response. */
-  apply({ type, savepoint, change, nested = [], unchecked }: Statement, rows: number, call: CallLog): void {
+  apply(statement: Statement, rows: number, call: CallLog): void {
+    const { type, savepoint, change, nested = [], unchecked } = statement;
+    if (unchecked !== undefined && this.#id === null) enqueue(this.#implicit, { statement, call });
     this.#hasUnchecked ||= unchecked !== undefined;
     const executed = [...nested, ...(change === undefined ? [] : [{ ...change, rows }])].flatMap(({ fields, rows }) =>
       rows ? { ...fields, count: rows } : [],
@@ -62,6 +66,7 @@ export class Transaction {
   }
 
   rollBack(call: CallLog): void {
+    for (const undone of this.#implicit) refuse([undone.statement], undone.call);
     if (this.#id !== null || this.#writes.length > 0) call.add({ isRolledBack: true });
     this.#end(call);
   }
@@ -70,7 +75,17 @@ export class Transaction {
     if (this.#id !== null) this.join(call);
     this.#id = null;
     this.#hasUnchecked = false;
+    this.#implicit = [];
     this.#writes = [];
     this.#savepoints = [];
   }
+}
+
+/**
+ * Call this for the statements that the server has refused, skipped or undone. They have written nothing. A procedure may have
+ * committed before its error, and a statement whose text is unknown may be one.
+ */
+export function refuse(statements: readonly Statement[], call: CallLog): void {
+  for (const { unchecked } of statements)
+    if (unchecked?.reason === 'statement' && unchecked !== unknownStatement.unchecked) call.retract(unchecked);
 }

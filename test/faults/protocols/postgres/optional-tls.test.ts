@@ -26,7 +26,7 @@ it('optional TLS is kept for a server on another host', async () => {
   const relay = recorded();
   const { isDeclined, down } = await askForTls(relay, '192.0.2.1');
   down('S');
-  expect([isDeclined, relay.unchecked()]).toEqual([false, ['TLS']]);
+  expect([isDeclined, relay.unchecked()]).toEqual([false, ['PostgreSQL with TLS']]);
 });
 
 it.each(['caller', 'server'])('TLS is kept on later connections when the %s requires it', async (requiredBy) => {

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { nullParameter } from '../../../../src/faults/protocols/sql/change.ts';
 import { StatementParser } from '../../../../src/faults/protocols/sql/statement.ts';
 import type { Dialect } from '../../../../src/faults/protocols/sql/tokens.ts';
 import { WriteContext } from '../../../../src/faults/protocols/write-context.ts';
@@ -13,6 +14,8 @@ function read(sql: string, parameters: readonly string[] = [], dialect: Dialect 
   return parser.bind(parser.parse(sql).at(-1) ?? expect.fail(), () => parameters);
 }
 
+const merge = (actions: string) => `merge into a t using (select $1 as id, 1 as n) s on t.id = s.id ${actions}`;
+
 it.each<[Dialect, string, string]>([
   ['postgres', "/* a /* ; */ ; */ INSERT INTO \"public\".\"Order\" VALUES ($a$;$a$, E'\\';', '\\')", 'insert Order'],
   ['postgres', 'insert into shop.a select * from b for update on conflict do nothing', 'insert shop.a'],
@@ -20,6 +23,15 @@ it.each<[Dialect, string, string]>([
   ['postgres', 'with old (id) as (select id from b for update) delete from only a using old', 'delete a'],
   ['postgres', 'prepare p (int) as update a set n = $1; execute p (2)', 'update a'],
   ['postgres', 'copy a (id) from stdin', 'insert a'],
+  ['postgres', 'insert into a (n) values (1) on conflict (id) do update set n = excluded.n', 'insert a'],
+  ['postgres', 'insert into "a" ("id", n) values (default, 1) on conflict ("id") do update set n = 1', 'insert a'],
+  ['postgres', 'insert into a (n) select n from b on conflict (id) do update set n = 1', 'insert a'],
+  ['postgres', 'insert into a as x (n, "id") values (1, $1) on conflict (id) do update set n = 1', 'put a'],
+  ['postgres', 'insert into a (mail) values ($1) on conflict (lower(mail)) do update set n = 1', 'put a'],
+  ['postgres', 'insert into a (n) values (1) on conflict on constraint a_n do update set n = 1', 'put a'],
+  ['postgres', 'merge into a using b on a.id = b.id when not matched then insert values (b.id)', 'insert a'],
+  ['postgres', 'merge into a using b on a.id = b.id when matched then delete', 'delete a'],
+  ['postgres', 'merge into a using b on a.id = b.id when matched then update set n = 1', 'put a'],
   ['mysql', '# ;\ninsert ignore `a` set n = "\\";"', 'insert a'],
   ['mysql', 'delete x from a as x join b on x.id = b.id', 'delete a'],
   ['mysql', 'update a join b on a.id = b.id set a.n = b.n', 'update a'],
@@ -38,6 +50,12 @@ it.each([
   ["update a set log = log || 'x'", true],
   ['insert into a values (1) on conflict (id) do update set n = a.n + excluded.n', true],
   ['insert into a values (1) on duplicate key update n = values(n) + 1', undefined],
+  ['update a set due = timestampadd(day, 30, due)', true],
+  [merge('when matched then update set n = s.n when not matched then insert (n) values (s.n)'), undefined],
+  [merge('when matched then update set n = s.n + 1'), undefined],
+  [merge('when matched and s.n = 0 then do nothing when matched then update set n = t.n + s.n'), true],
+  [merge('when matched then update set n = case when s.n > 0 then t.n + 1 end when not matched then do nothing'), true],
+  [merge('when matched then delete when not matched then insert values (1)'), true],
   ['update a set n = coalesce($1, n), m = n + 1 where m = m + 0', undefined],
 ])('%s is relative: %s', (sql, expected) => {
   expect(read(sql).change?.fields.isRelative).toBe(expected);
@@ -54,6 +72,35 @@ it.each([
   ['seen = null', '', undefined],
 ])('an update of %s with %j is a touch: %s', (assignments, parameter, expected) => {
   expect(read(`update a set ${assignments} where id = 1`, [parameter]).change?.fields.isTouch).toBe(expected);
+});
+
+it.each([
+  ['update a set meta = meta || $1', '{}', 'concatenation'],
+  ['update a set meta = meta || $1, n = n + 1', '{}', undefined],
+  ['update a set log = log || $1 where id = (select min(id) from a)', 'x', undefined],
+  ['with b as (select id from a limit 1) update a set log = log || $1 from b', 'x', undefined],
+  ['insert into a (day) values ($1) on conflict (id, day) do update set n = 1', '1', 'insertion'],
+  ['insert into a (ref) values ($1) on conflict (ref) do update set n = 1', nullParameter, 'insertion'],
+  ['insert into a (ref) values (null) on conflict (ref) do update set n = 1', '', 'insertion'],
+  ['insert into a (ref) values ($1) on conflict (ref) do update set n = 1', 'a', undefined],
+])('%s with %j has the ambiguity %s', (sql, parameter, expected) => {
+  expect(read(sql, [parameter]).change?.fields.ambiguity).toBe(expected);
+});
+
+it('the digest of a merge depends on the values in its actions', () => {
+  const sql = merge('when matched then update set n = 1 when not matched then insert values ($2)');
+  const [a, b] = ['a', 'b'].map((value) => read(sql, ['1', value]).change?.fields);
+  expect([a?.key === b?.key, a?.value === b?.value, a?.columns]).toEqual([true, false, ['n']]);
+});
+
+it.each<[Dialect, string, string | undefined]>([
+  ['postgres', 'select statement_timestamp(), make_interval(1), stddev(n) from a', undefined],
+  ['mysql', 'select uuid_to_bin(?), timestampadd(day, 1, now()), sha2(?, 256)', undefined],
+  ['postgres', 'select sha2(1)', 'the function sha2'],
+  ['postgres', 'select billing.area(1)', 'the function area'],
+  ['postgres', 'select lo_unlink(1)', 'the function lo_unlink'],
+])('in %s, %s is unchecked as: %s', (dialect, sql, what) => {
+  expect(read(sql, [], dialect).unchecked?.what).toBe(what);
 });
 
 it('the digests of an update depend on its row and its values, but not on timestamps', () => {

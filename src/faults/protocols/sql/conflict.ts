@@ -1,0 +1,48 @@
+/** Decides whether an upsert of PostgreSQL can meet the row of its own repetition. Pure. */
+
+import { after, before, is, isName, splitList, type Token, type Tokens } from './tokens.ts';
+
+export interface Conflict {
+  /** How many columns of its `on conflict (…)` the statement supplies. The others get a default, such as a serial. */
+  readonly supplied: 'all' | 'some' | 'none';
+  /** The values of the supplied columns that are a single token. NULL conflicts only in an index with NULLS NOT DISTINCT. */
+  readonly values: readonly Token[];
+}
+
+const generators = ['default', 'nextval', 'gen_random_uuid', 'uuid_generate_v4', 'uuidv4', 'uuidv7'];
+
+/** Returns null unless the statement lists both the inserted columns and the conflict columns. */
+export function conflictOf(body: Tokens): Conflict | null {
+  const start = body.findIndex(
+    (token, at) =>
+      is(token, 'conflict') && is(body[at - 1], 'on') && is(body[at + 1], '(') && token.depth === body[0]?.depth,
+  );
+  if (start < 0) return null;
+  const inserted = body.slice(0, start - 1);
+  const listed = splitList(enclosed(before(inserted, 'values', 'select', 'with')));
+  if (listed.length === 0 || is(listed[0]?.[0], 'select', 'values', 'with')) return null;
+  const rows = splitList(after(inserted, 'values')).map((row) => splitList(enclosed(row)));
+  // An element of the index is a column, or an expression such as `lower(email)`.
+  const elements = splitList(enclosed(body.slice(start))).map((element) => {
+    const positions = listed.flatMap(([column], at) =>
+      element.some((token) => isName(token) && token.text === column?.text) ? at : [],
+    );
+    const values = rows.flatMap((row) => positions.map((at) => row[at] ?? []));
+    const isGenerated = values.length > 0 && values.every(([first]) => is(first, ...generators));
+    return { isSupplied: positions.length > 0 && !isGenerated, values };
+  });
+  const supplied = elements.filter(({ isSupplied }) => isSupplied);
+  return {
+    supplied: supplied.length === elements.length ? 'all' : supplied.length > 0 ? 'some' : 'none',
+    values: supplied.flatMap(({ values }) =>
+      values.flatMap(([first, next]) => (next === undefined || is(next, ':') ? (first ?? []) : [])),
+    ),
+  };
+}
+
+/** Returns what the first pair of parentheses encloses. */
+function enclosed(tokens: Tokens): Tokens {
+  const open = tokens.findIndex((token) => is(token, '('));
+  const close = tokens.findIndex((token, at) => at > open && token.depth === tokens[open]?.depth);
+  return open < 0 ? [] : tokens.slice(open + 1, close < 0 ? undefined : close);
+}
