@@ -25,17 +25,24 @@ export function callGrid({ action, calls }: CallSequence, all: readonly TrialRes
 }
 
 /** Lists the commits of each action that a fault between two of them has left incomplete. */
-export function commitLines({ actions = [], trials, findings }: Exploration): readonly string[] {
+export function commitLines({
+  actions = [],
+  trials,
+  findings,
+}: Pick<Exploration, 'actions' | 'trials' | 'findings'>): readonly string[] {
   const files = findings.flatMap(({ file, writes }) => (writes?.missing.length ? file : []));
   return actions.flatMap(({ action, calls }) => {
     const commits = calls.filter(({ committed }) => committed !== undefined);
     // By the number of commits before the gap.
     const gaps = new Map<number, { readonly file: string; readonly missing: ReadonlySet<string> }>();
-    const tried = new Set([0]);
+    const judged = new Set([0]);
+    // Another trial in such a gap may have passed, which says nothing about this one.
+    const undecided = new Set<number>();
     for (const { target, call, outcome, finding, missing = [] } of trials) {
       if (target !== action || call === undefined || outcome === 'not-tried') continue;
       const done = commits.filter(({ number }) => number < call.number + Number(call.phase === 'response')).length;
-      tried.add(done);
+      if (outcome === 'inconclusive' || (outcome === 'failed' && finding === null)) undecided.add(done);
+      else judged.add(done);
       if (finding !== null && files.includes(finding) && done > 0 && done < commits.length)
         gaps.set(done, { file: finding, missing: new Set([...(gaps.get(done)?.missing ?? []), ...missing]) });
     }
@@ -43,7 +50,7 @@ export function commitLines({ actions = [], trials, findings }: Exploration): re
       const gap = gaps.get(at);
       return [
         ...(gap ? [`     ✗ unsafe gap  ${gap.file}  missing ${[...gap.missing].join(', ')}`] : []),
-        ...(tried.has(at) ? [] : ['     – no verdict']),
+        ...(gap || (judged.has(at) && (at === 0 || !undecided.has(at))) ? [] : ['     – no verdict']),
         `  ${at + 1}. ${server}: ${committed}`,
       ];
     });

@@ -8,11 +8,14 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
 import { text as readAll } from 'node:stream/consumers';
 import { invariant } from '../../base/assert.ts';
 import { parseObject } from '../../base/json-check.ts';
 import { noticeText } from '../../base/notice.ts';
 import { argumentsOfSelf } from '../../base/own-files.ts';
+import { plainText } from '../../base/plain-text.ts';
 import type { Redactor } from '../../base/redactor.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { createEvidenceFolder } from '../evidence/folder.ts';
@@ -59,6 +62,9 @@ interface Stack {
   readonly failures: ScenarioResult[];
   textOf(script: Script): string;
 }
+
+/** How `chaos run` begins a warning on standard error. */
+const warningPrefix = 'clusterctl: warning: ';
 
 export class ProcessLab implements Lab {
   readonly slots: Slots;
@@ -180,7 +186,6 @@ export class ProcessLab implements Lab {
   }
 
   async #play(words: readonly string[], interrupted: AbortSignal): Promise<ScenarioResult | null> {
-    const { warn } = this.#options;
     // In our process group, a run would get Ctrl-C twice, and take that for an order to exit without cleaning up.
     const child = spawn(process.execPath, argumentsOfSelf([], ['chaos', 'run', ...words]), {
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -190,18 +195,30 @@ export class ProcessLab implements Lab {
     interrupted.addEventListener('abort', stop);
     const [output, errors] = await Promise.all([
       readAll(child.stdout),
-      readAll(child.stderr),
+      this.#relayWarnings(child.stderr),
       once(child, 'close'),
     ]).finally(() => interrupted.removeEventListener('abort', stop));
     const [result] = (parseObject(output)?.['scenarios'] ?? []) as ScenarioResult[]; // this very program has printed it
-    for (const text of result?.warnings ?? []) {
-      if (!this.#warnings.has(text)) warn(text);
-      this.#warnings.add(text);
-    }
+    for (const text of result?.warnings ?? []) this.#warnOnce(text);
     if (result !== undefined || interrupted.aborted) return result ?? null;
     throw new Error(
       `the process of a trial exited with ${child.signalCode ?? `code ${child.exitCode}`} and no result: ${errors.trim() || 'if memory ran out, lower --jobs'}`,
     );
+  }
+
+  /** Shows the warnings of a run while it still waits, as for a port. Resolves to all that the run has printed. */
+  async #relayWarnings(errors: Readable): Promise<string> {
+    const lines: string[] = [];
+    for await (const line of createInterface({ input: errors })) {
+      lines.push(line);
+      if (line.startsWith(warningPrefix)) this.#warnOnce(line.slice(warningPrefix.length));
+    }
+    return lines.join('\n');
+  }
+
+  #warnOnce(text: string): void {
+    if (!this.#warnings.has(plainText(text))) this.#options.warn(text);
+    this.#warnings.add(plainText(text));
   }
 }
 

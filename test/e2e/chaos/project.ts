@@ -17,13 +17,18 @@ export function chaosProject(
   onTestFinished(remove);
   mkdirSync(join(folder, 'run'));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  const start = (words: string): Run =>
+    new Run(
+      { folder, bin, remove },
+      { cwd: folder, args: ['chaos', ...words.split(' ')], env: { ...env, TMPDIR: folder } },
+    );
   return {
     folder,
+    start,
     read: (file: string) => readFileSync(join(folder, file), 'utf8'),
     /** Asserts the exit code, and resolves to all output. */
     async chaos(words: string, expectedCode: number): Promise<string> {
-      const args = ['chaos', ...words.split(' ')];
-      const run = new Run({ folder, bin, remove }, { cwd: folder, args, env: { ...env, TMPDIR: folder } });
+      const run = start(words);
       const { code } = await run.ended;
       const output = `${run.stdout}${run.stderr}`;
       expect(code, output).toBe(expectedCode);
