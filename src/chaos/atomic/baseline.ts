@@ -226,7 +226,7 @@ export function withVital(baseline: Baseline, kinds: readonly string[]): Baselin
 }
 
 /** Whether it is readable and compared, and no default answer excuses it. */
-export function isJudged({ exemption, role, verb }: ExpectedWrite): boolean {
+function isJudged({ exemption, role, verb }: ExpectedWrite): boolean {
   return exemption === null && !isIncidental(role) && verb !== 'opaque';
 }
 
