@@ -98,11 +98,17 @@ for (const [row, { name, way, system }] of cases.entries())
 const listeningServers = {
   nginx: 'nginx -p . -e nginx.log -c silent.conf',
   gunicorn: 'gunicorn -b unix:server.sock work:web',
-  unicorn: 'unicorn -l ./server.sock',
+  unicorn: 'unicorn -l unix:server.sock',
   'php-fpm8.2': 'php-fpm8.2 -R -F -p . -y fpm.conf',
   uwsgi: 'uwsgi --plugin python3 --master --http-socket server.sock --socket-timeout 600 --module work:web',
   mariadbd: `mkdir -p data && mariadbd --no-defaults --user=${userInfo().username} --datadir=$PWD/data --socket=$PWD/server.sock --skip-networking --skip-grant-tables --innodb-log-file-size=8M`,
   erl: `erl -noshell -eval 'spawn(fun() -> gen_tcp:listen(0, [{ifaddr, {local, "server.sock"}}]), timer:sleep(infinity) end).'`,
+};
+const readyLines: Readonly<Record<string, string>> = {
+  gunicorn: 'Booting worker',
+  unicorn: 'worker=0 ready',
+  uwsgi: 'spawned uWSGI worker',
+  mariadbd: 'ready for connections',
 };
 const configurations = {
   'silent.conf': 'daemon off; pid nginx.pid; events {} http { access_log off; server { listen unix:server.sock; } }',
@@ -117,7 +123,10 @@ it.for(Object.entries(listeningServers))(
     skip(spawnSync('which', [program]).status !== 0, `needs ${program}`);
     const way = ways['Ctrl-C'] ?? expect.unreachable();
     const run = new StoppedRun(way, { server: { command } }, { ...files, ...configurations });
-    await run.until(() => existsSync(join(run.cwd, 'server.sock')));
+    // A server may lose a signal while it loads its application.
+    await run.until(
+      () => existsSync(join(run.cwd, 'server.sock')) && new RegExp(readyLines[program] ?? '').test(run.screen),
+    );
     const connection = connect(join(run.cwd, 'server.sock')).on('error', () => {});
     onTestFinished(() => void connection.destroy());
     await once(connection, 'connect');
