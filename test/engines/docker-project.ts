@@ -1,6 +1,6 @@
 /** A project whose commands run as an ordinary user with access to the engine of with-docker.sh. */
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readdirSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, type TestContext } from 'vitest';
@@ -22,6 +22,9 @@ export function dockerProjects() {
   if (process.env['PRIVATE_DOCKER'] === undefined)
     throw new Error('these tests need their own engine: run npm run test:docker');
   const runs = new UserRuns();
+  // `tty` needs the optional package.
+  const terminals = 'node_modules/@lydell';
+  cpSync(join(import.meta.dirname, '../..', terminals), join(runs.home, terminals), { recursive: true });
   const image = `redis-${randomBytes(4).toString('hex')}`;
   beforeAll(() => importImage(image, ['redis-server']));
   afterAll(() => runs.remove());

@@ -89,6 +89,16 @@ it.concurrent('only the client gets another socket, and its input passes', async
   test.expect(await project.attempt('start')).toMatch(/host=\n.*inner=\n.*exited with code 7/s);
 });
 
+it.concurrent('a container on a terminal ends with the run, although its client passes no signal on', async (test) => {
+  const project = await open(test, {
+    Procfile: `cache: docker run -it --rm --name @NAME @IMAGE ${redis}`,
+    'clusterctl.yaml': 'defaults: { tty: true, grace: 1h, ready: { log: Ready to accept } }',
+  });
+  await project.start();
+  await project.clusterctl('stop');
+  test.expect(await project.states()).toEqual([]);
+});
+
 it.concurrent('docker run -it without a terminal gets a hint', async (test) => {
   const project = await open(test, { Procfile: 'shell: docker run -it --rm @IMAGE sh' });
   test.expect(await project.attempt('start')).toContain('hint: the program needs a terminal: set tty: true');

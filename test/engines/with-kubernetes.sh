@@ -26,7 +26,7 @@ vm/panic_on_oom 0
 END
 mount --make-rshared /
 ip address add $address/32 dev lo
-ip route add 10.77.2.0/24 dev lo
+ip route add 10.77.2.0/24 dev lo src $address
 iptables --policy FORWARD ACCEPT
 
 token=$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')

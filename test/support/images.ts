@@ -22,8 +22,9 @@ export async function importImage(
     cpSync(pathOf('busybox'), join(root, 'bin/busybox'));
     const { stdout: applets } = await execa({ lines: true })`busybox --list`;
     for (const applet of applets) if (applet !== 'busybox') symlinkSync('busybox', join(root, 'bin', applet));
-    for (const program of programs) {
-      cpSync(pathOf(program), join(root, 'usr/local/bin', basename(program)));
+    for (const program of programs) cpSync(pathOf(program), join(root, 'usr/local/bin', basename(program)));
+    // ldd omits the loader of a program that has no libraries, so the shell's is always there.
+    for (const program of ['/bin/sh', ...programs]) {
       const { stdout } = await execa('ldd', [pathOf(program)], { reject: false });
       for (const library of stdout.match(/\/\S+/g) ?? []) cpSync(realpathSync(library), join(root, library));
     }

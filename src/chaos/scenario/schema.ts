@@ -369,7 +369,7 @@ const exploreSchema = z
       except: faultPatterns.describe('Leaves out these faults, or those on these processes'),
       notData: z
         .array(text(notDataError), { error: notDataError })
-        .describe('Paths, services and addresses that trials may use at the same time'),
+        .describe('Paths, services, addresses and containers that trials may use at the same time'),
       races: z.boolean({ error: 'expected true or false' }).describe('Also overlap two executions of the actions'),
       failOnNotes: z
         .boolean({ error: flagError })

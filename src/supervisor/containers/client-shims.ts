@@ -49,7 +49,7 @@ export class ClientShims {
     if (this.#folder === undefined) this.#folder = tryOr(() => this.#create(), null);
     if (this.#folder === null) return null;
     const socket = join(this.#folder, 's', tag.slice(this.#runTag.length));
-    if (Buffer.byteLength(socket) > socketPathBytesMax) return null;
+    if (Buffer.byteLength(socket) > socketPathBytesMax || socket.includes(delimiter)) return null;
     // Scripts test whether docker-compose is installed, so it gets a shim only if it is.
     const shims = join(this.#folder, found.hasCompose ? 'both' : 'docker');
     return { path: shims + delimiter + path, client: resolve(found.client), socket, engineFile: `${socket}.engine` };

@@ -37,13 +37,13 @@ export async function locateServer(
     ...mentioned.filter((port) => port < 65_536).map((port) => ({ host: '127.0.0.1', port })),
   ].filter(({ port }) => !published.some((address) => address.port === port));
   const client = containers.isObserved ? undefined : parts.find((pid) => runsContainer(system.program(pid).command));
-  if (candidates.length === 0 && client === undefined) return inside;
+  // Podman's client has the published ports open itself, so they say nothing about its container.
+  if (client !== undefined) return { type: 'unobserved', pid: client };
+  if (candidates.length === 0) return inside;
 
   const listeners = await system.listeners();
   const portsOf = (pids: readonly number[]) => pids.flatMap((pid) => listeners?.of(pid) ?? []).map(({ port }) => port);
   const own = portsOf(parts);
-  if (client !== undefined && !expected.some(({ port }) => own.includes(port)))
-    return { type: 'unobserved', pid: client };
   const notOwn = candidates.filter(({ port }) => !own.includes(port));
   if (notOwn.length === 0) return inside;
   // Replicas may share a port, and a check may go through a reverse proxy of the run.

@@ -4,9 +4,11 @@ import { unreachable } from '../../base/assert.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { system } from '../../base/system/system.ts';
 import type { ClientShims } from '../containers/client-shims.ts';
+import { containerAddresses } from '../containers/container-addresses.ts';
 import { ProcessContainers } from '../containers/process-containers.ts';
 import type { ProcessStatus } from '../control/protocol.ts';
 import type { LogChannel } from '../output/log-mux.ts';
+import type { Address } from '../participant.ts';
 import { checkedAddresses } from '../ready/checked-addresses.ts';
 import { reusesContainer } from '../ready/container-command.ts';
 import { findPriorListeners, type PriorListener, type PriorServers } from '../ready/prior-listeners.ts';
@@ -413,8 +415,9 @@ export class SupervisedProcess {
 
   #priorServers(listeners: readonly PriorListener[]): PriorServers {
     const isClient = (pid: number) => reusesContainer(system.program(pid).command);
+    const isPrior = ({ port }: Address) => listeners.some((listener) => listener.port === port);
     const isOwnContainer = () =>
-      this.containers.running.length > 0 ||
+      containerAddresses(this.containers.running, this.#spec).some(isPrior) ||
       reusesContainer(this.#spec.command) ||
       (this.#group?.findParts() ?? []).some(isClient);
     return { listeners, isOwnContainer };

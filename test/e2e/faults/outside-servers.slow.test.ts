@@ -45,6 +45,17 @@ it('no false pass: a kill does not count if the entry has only another port', as
   expect(await command('fault', 'kill', 'db')).toEqual(['', expect.stringContaining('has missed the server of db'), 1]);
 });
 
+it('no false pass: faults on Podman are refused, although its client has the port', async () => {
+  const [port = 0] = await freePorts(1);
+  write({
+    Procfile: `db: node podman.cjs ${port}`,
+    'podman.cjs': `process.title = 'podman run db'; ${server}`,
+    'clusterctl.yaml': `processes: { db: { ready: { port: ${port} } } }`,
+  });
+  await run('start', '--base-port=auto').seen(/ready/);
+  expect(await command('fault', 'kill', 'db')).toEqual(['', expect.stringContaining('would hit only podman'), 1]);
+});
+
 it('kills and pauses a server behind a forwarder', async () => {
   const [port = 0, own = 0] = await freePorts(2);
   await startBeside(`node server.cjs ${own}`, `{ port: ${port}, ready: { http: / } }`, port, (_, response) => {
