@@ -6,7 +6,7 @@ import { sitesOf } from '../call-sites.ts';
 import type { Question } from '../result/write-comparison.ts';
 import { type AtomicCode, type WriteComparison, type WriteCount, writesText } from '../result/write-comparison.ts';
 import type { Answers } from '../scenario/answers.ts';
-import { answerKeys, givenAnswers, mergedAnswers } from '../scenario/answers.ts';
+import { answerKeys, answerTable, givenAnswers, mergedAnswers } from '../scenario/answers.ts';
 import { type Baseline, isCleanup, requiredOf } from './baseline.ts';
 import type { Amount, Difference, ExpectedWrite, QuestionReason } from './model.ts';
 import { writesIn } from './writes.ts';
@@ -141,7 +141,11 @@ export function limitLines(
     ...files,
   ];
   const targets = unique(writes.map(({ target }) => target));
+  const allowed = (['mayLose', 'mayRepeat', 'mayRemain', 'comesLater'] as const).flatMap((answer) =>
+    plan[answer].flatMap((target) => (targets.includes(target) ? `${target} ${answerTable[answer].meaning}` : [])),
+  );
   return unique([
+    ...(allowed.length === 0 ? [] : [`your answers: ${allowed.join('; ')}`]),
     ...(reasons.length === 0 ? [] : [`not compared: ${reasons.join('; ')}`]),
     ...unread.map(({ process, what, remedy }) => `unchecked: ${what} (${process})${remedy ? `: ${remedy}` : ''}`),
     ...answerKeys

@@ -9,7 +9,7 @@ import type { Rule } from '../atomic/rules/rule.ts';
 import type { CommittedWrite } from '../atomic/writes.ts';
 import { insertedRowsIn, isOverwrite, isSameTarget } from '../atomic/writes.ts';
 import type { RaceDifference } from '../result/race.ts';
-import type { Answers } from '../scenario/answers.ts';
+import { type Answers, mergedAnswers } from '../scenario/answers.ts';
 import { classifierOf, isData, raceRules } from './classify.ts';
 
 /** What two executions have left. */
@@ -67,6 +67,26 @@ export function excusedTargets(controls: readonly PairRecord[], pair: PairRecord
   const all = classified(controls, pair);
   const require = [...answers.require, ...targetsOf(all.filter(({ writes }) => writes.some(mayBePurpose)))];
   return compareRace(controls, pair, { ...answers, require })?.targets ?? [];
+}
+
+/**
+ * Returns why the wire cannot decide a difference, or null. That is so if the only excess is in writes that may be reads or
+ * idempotent, such as the `GetItem` with which a refused execution tries again.
+ */
+export function raceQuestionText(
+  controls: readonly PairRecord[],
+  pair: PairRecord,
+  given: Answers,
+  { targets }: RaceDifference,
+): string | null {
+  const answers = withOperations(given, pair.writes);
+  const writes = pair.writes.filter(({ target }) => targets.includes(target));
+  const isAmbiguous = ({ ambiguity, target }: CommittedWrite): boolean =>
+    (ambiguity === 'operation' || ambiguity === 'concatenation') && !answers.require.includes(target);
+  const hasUsualSuccesses = controls.some(({ successes }) => successes >= pair.successes);
+  if (writes.length === 0 || !writes.every(isAmbiguous) || !hasUsualSuccesses) return null;
+  if (compareRace(controls, pair, mergedAnswers(answers, { mayRepeat: targets })) !== null) return null;
+  return `overlapping executions repeat ${targets.join(', ')}, but the wire does not show whether that changes anything`;
 }
 
 function targetsOf(items: readonly { readonly target: string }[]): readonly string[] {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { compareRace } from '../../../src/chaos/races/compare.ts';
+import { compareRace, raceQuestionText } from '../../../src/chaos/races/compare.ts';
 import type { Answers } from '../../../src/chaos/scenario/answers.ts';
 import { mergedAnswers } from '../../../src/chaos/scenario/answers.ts';
 import { type Call, recordOf, write } from '../atomic/executions.ts';
@@ -29,8 +29,10 @@ const seen = (at: string) =>
   });
 const move = (value: string) => write('update', 'funds', { isRelative: true, value });
 
+const getItem = write('send', 'POST / GetItem', { store: 'http', ambiguity: 'operation' });
+const pairOf = ([successes, ...calls]: Pair) => ({ successes, writes: recordOf(calls, 1).writes });
+
 function verdictOf(controls: readonly Pair[], overlapped: Pair, answers: Partial<Answers> = {}): string {
-  const pairOf = ([successes, ...calls]: Pair) => ({ successes, writes: recordOf(calls, 1).writes });
   return compareRace(controls.map(pairOf), pairOf(overlapped), mergedAnswers(answers))?.code ?? 'none';
 }
 
@@ -132,4 +134,15 @@ describe('a job that is queued twice', () => {
 it('counts the rows that the upserts of MySQL have inserted', () => {
   const upsert = (insertedRow: string) => write('put', 'payments', { insertedRow });
   expect(verdictOf([[2, upsert('1')]], [2, upsert('2'), upsert('3')])).toBe('done-twice');
+});
+
+it.each<[boolean, string, Pair, Partial<Answers>]>([
+  [true, 'only a possible read is repeated', [2, user, getItem, getItem], {}],
+  [false, 'it is required', [2, user, getItem, getItem], { require: ['POST /'] }],
+  [false, 'a row is doubled too', [2, user, user, getItem, getItem], {}],
+  [false, 'a further execution succeeds', [3, user, getItem, getItem], {}],
+])('a race is a question: %s, if %s', (isQuestion, _, overlapped, given) => {
+  const [controls, pair, answers] = [[pairOf([2, user, getItem])], pairOf(overlapped), mergedAnswers(given)];
+  const difference = compareRace(controls, pair, answers) ?? expect.fail();
+  expect(raceQuestionText(controls, pair, answers, difference) !== null).toBe(isQuestion);
 });

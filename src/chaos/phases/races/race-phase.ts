@@ -2,6 +2,7 @@
 
 import { unreadDatabaseLines } from '../../atomic/unread-databases.ts';
 import type { Profile } from '../../call-sites.ts';
+import { distinctQuestions, type Question } from '../../result/write-comparison.ts';
 import { mergedAnswers } from '../../scenario/answers.ts';
 import { actionPhrase } from '../../scenario/from-commands.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
@@ -28,6 +29,7 @@ export class RacePhase implements LivePhase<RaceMove> {
     ],
   };
   readonly #scenario: Scenario;
+  readonly #questions: Question[] = [];
   readonly #notes = new Set<string>();
   /** The databases whose writes no overlap can compare, each with its remedies. */
   readonly #unread: string[] = [];
@@ -62,8 +64,9 @@ export class RacePhase implements LivePhase<RaceMove> {
     for (const { action, hold, overlap } of trial) {
       const report = await stack.overlap(action, hold, overlap);
       if (!report.ok || stack.hasEnded) break;
-      const { reported, miss, race, notes } = report.value;
+      const { reported, miss, race, question, notes } = report.value;
       if (race !== null) return { hasMissed: false, detail, followUps: [], violation: race };
+      if (question !== null) this.#questions.push(question);
       if (miss !== null) return { hasMissed: true, detail: miss, followUps: [] };
       for (const note of notes) this.#notes.add(note);
       detail = reported;
@@ -102,6 +105,7 @@ export class RacePhase implements LivePhase<RaceMove> {
         ...(this.#unread.length === 0 ? [] : ['the races could not compare all writes']),
       ],
       gaps: this.#unread,
+      questions: distinctQuestions(this.#questions),
       caveats: [
         ...this.#notes,
         ...(isUnchecked ? ['a lost update with two different values shows only with an expect'] : []),

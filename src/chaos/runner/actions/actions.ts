@@ -212,6 +212,7 @@ export class Actions {
         { action: this.#named(name), profile: first.value },
         { action: this.#named(action), profile: second.value },
         hasSameId,
+        this.#isSearch,
       );
     this.#raceChecks.set(key, check);
     const report = await check.overlap(hold, stallMs);

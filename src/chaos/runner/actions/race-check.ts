@@ -6,12 +6,14 @@ import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import { success } from '../../../faults/model/tools.ts';
 import { commandCaller } from '../../../supervisor/participant.ts';
 import type { AttemptResult } from '../../../supervisor/ready/check.ts';
-import { compareRace, excusedTargets } from '../../races/compare.ts';
+import { compareRace, excusedTargets, raceQuestionText } from '../../races/compare.ts';
 import { interleavingOf } from '../../races/interleaving.ts';
+import type { RaceDifference } from '../../result/race.ts';
 import { raceTitles } from '../../result/race.ts';
 import type { CheckReport } from '../../result/result.ts';
+import type { Question } from '../../result/write-comparison.ts';
 import type { Answers } from '../../scenario/answers.ts';
-import { mergedAnswers } from '../../scenario/answers.ts';
+import { givenAnswers, mergedAnswers } from '../../scenario/answers.ts';
 import { briefOutcome, outcomeText, type ScenarioAction } from './action.ts';
 import type { OverlappedPair } from './pair.ts';
 import { Pair, type PairResult, type Side } from './pair.ts';
@@ -23,6 +25,8 @@ export interface RaceReport {
   readonly miss: string | null;
   /** This check compares differences, so the stack can go on after it has failed. */
   readonly race: CheckReport | null;
+  /** In a search, this replaces a race that the wire cannot decide. */
+  readonly question: Question | null;
   /** Another check that has not passed. The stack cannot serve a further trial. */
   readonly violation: CheckReport | null;
   /** What limits a pass. */
@@ -38,11 +42,13 @@ export class RaceCheck {
   readonly #actions: readonly [ScenarioAction, ScenarioAction];
   readonly #pair: Pair;
   readonly #answers: Answers;
+  readonly #isSearch: boolean;
   readonly #controls: PairResult[] = [];
   /** Whether `expect` holds after the executions in a row. With one id, it need not. */
   #isExpected = true;
 
-  constructor(first: Side, second: Side, hasSameId: boolean) {
+  constructor(first: Side, second: Side, hasSameId: boolean, isSearch: boolean) {
+    this.#isSearch = isSearch;
     this.#actions = [first.action, second.action];
     this.#pair = new Pair(first, second, hasSameId);
     this.#answers = mergedAnswers(...this.#actions.map(({ plan }) => plan.atomic ?? {}));
@@ -67,12 +73,15 @@ export class RaceCheck {
     const added =
       isSuspect && this.#controls.length === firstControls ? await this.#addControls(laterControls) : success;
     if (!added.ok) return added;
-    const difference = isSuspect ? compare() : null;
-    const excused = difference === null ? excusedTargets(this.#controls, ran.value, this.#answers) : [];
+    const found = isSuspect ? compare() : null;
+    const question = found !== null && this.#isSearch ? this.#questionAbout(found, ran.value) : null;
+    const difference = question === null ? found : null;
+    const excused = found === null ? excusedTargets(this.#controls, ran.value, this.#answers) : [];
     const hasError = ({ results }: PairResult): boolean => results.some(({ attempt }) => isServerError(attempt));
     return ok({
       reported: `the first execution ${briefOutcome(first.attempt)}, and the second ${briefOutcome(second.attempt)}`,
       miss,
+      question,
       race: difference && {
         kind: 'race',
         outcome: 'failed',
@@ -97,6 +106,21 @@ export class RaceCheck {
             ]),
       ],
     });
+  }
+
+  #questionAbout(difference: RaceDifference, pair: PairResult): Question | null {
+    const text = raceQuestionText(this.#controls, pair, this.#answers, difference);
+    const answered = (answers: Partial<Answers>) =>
+      Object.fromEntries(givenAnswers(mergedAnswers(this.#answers, answers)));
+    if (text === null) return null;
+    const { targets } = difference;
+    const [{ plan }] = this.#actions;
+    return {
+      action: plan.name,
+      text,
+      harmless: answered({ mayRepeat: targets }),
+      harmful: answered({ require: targets }),
+    };
   }
 
   async #learn(): Promise<Result<void, string>> {
