@@ -1,6 +1,6 @@
 /** Which containers an entry owns, and how stops reach them. */
 import { it } from 'vitest';
-import { until } from '../support/until.ts';
+import { pressedAgain } from '../e2e/supervisor-harness.ts';
 import { dockerProjects, redis } from './docker-project.ts';
 
 const open = dockerProjects();
@@ -39,7 +39,8 @@ it.concurrent.for(['a second Ctrl-C', 'the death of the supervisor'])('no contai
   await project.untilStates('running', 'running');
   if (how === 'a second Ctrl-C') {
     process.kill(pid, 'SIGINT');
-    await until(async () => (await project.clusterctl('logs')).includes('or by Ctrl-C'), { everyMs: 200 });
+    await project.untilStates('exited', 'running');
+    await pressedAgain();
     process.kill(pid, 'SIGINT');
   } else {
     await project.clusterctl('fault pause side');
