@@ -244,6 +244,16 @@ class SupervisedFaultProcesses implements FaultProcesses {
     await process?.until(() => process.isDown);
   }
 
+  setVariables(name: string, variables: Readonly<Record<string, string>>): () => void {
+    const process = this.#find(name);
+    if (process === undefined) return () => {};
+    const before = process.variables;
+    process.variables = { ...before, ...variables };
+    return () => {
+      process.variables = before;
+    };
+  }
+
   async control(command: 'start' | 'stop' | 'restart', name: string): Promise<Outcome> {
     const process = this.#find(name);
     if (command === 'stop') this.#noteEnd(process);

@@ -31,7 +31,7 @@ describe('completion', () => {
     ],
     [
       ['fault', 'kill', ''],
-      ['words', 'web.1', 'web.2', 'leader', 'follower', 'random', 'all'],
+      ['words', 'web.1', 'web.2', 'leader', 'follower', 'random', 'all', 'majority', 'minority'],
     ],
     [
       ['fault', 'partition', '--is'],
@@ -59,7 +59,7 @@ describe('completion', () => {
     ],
     [
       ['fault', 'disk', 'web.1', '--fail', 'EIO', ''],
-      ['words', 'web.2', 'leader', 'follower', 'random', 'all'],
+      ['words', 'web.2', 'leader', 'follower', 'random', 'all', 'majority', 'minority'],
     ],
     [
       ['fault', 'heal', 'f1', ''],

@@ -5,7 +5,7 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { isSecretName, maskPasswords, passwordsIn } from '../../base/shown-url.ts';
 
 const mask = '***';
-const assignment = /(?<=^|\s)([A-Z_][A-Z\d_]*)(=["']?)([^\s"'$;]+)/g;
+const assignment = /(?<=^|\s|--env[= ]['"]?)([A-Z_][A-Z\d_]*)(=["']?)([^\s"'$;]+)/g;
 const variable = /^(?:\w+[ :])?\$\{?[A-Z_]\w*\}?$/;
 
 /** A scalar value of a scenario, with its offsets in the text. */

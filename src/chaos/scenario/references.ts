@@ -2,8 +2,7 @@
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
-import { roleTargets } from '../../faults/model/target-resolver.ts';
-import { allTarget } from '../../faults/planning/all-target.ts';
+import { groupTargets, roleTargets } from '../../faults/model/target-resolver.ts';
 import { faultProblem } from '../../faults/planning/dry-run.ts';
 import { withNestedFaults } from '../../faults/planning/parse.ts';
 import { type FaultCommand, faultKinds, faultVerbs, isInjection } from '../../faults/table.ts';
@@ -21,6 +20,7 @@ import {
   actionVariables,
   type Expectations,
   isInstanceOf,
+  operationsPattern,
   type PolledProbe,
   type Probe,
   type PromiseName,
@@ -184,7 +184,14 @@ export function referenceWarnings(scenario: Scenario, scope: Scope): readonly Co
 function* patternWarnings({ explore }: Scenario, { participants }: Scope): Generator<Complaint> {
   const names = [...new Set(participants.flatMap(selectorsOf))];
   const samples = faultKinds.flatMap((kind) => [...(kind.samples ?? []), ...(kind.dataSamples ?? [])]);
-  const known = [...names, ...faultVerbs, ...roleTargets, allTarget, ...samples.flatMap(([, text]) => text.split(' '))];
+  const known = [
+    ...names,
+    ...faultVerbs,
+    ...roleTargets,
+    ...groupTargets,
+    operationsPattern,
+    ...samples.flatMap(([, text]) => text.split(' ')),
+  ];
   for (const key of ['only', 'except'] as const)
     for (const [index, pattern] of explore[key].entries()) {
       const words = pattern.split(/\s+/);

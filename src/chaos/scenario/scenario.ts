@@ -309,3 +309,6 @@ export function withRaces(explore: ExplorePlan): ExplorePlan {
   const { only } = explore;
   return { ...explore, hasRaces: true, only: only.length === 0 || only.some(isRacePattern) ? only : [...only, 'race'] };
 }
+
+/** The word by which `only` and `except` name the trial of routine operations. */
+export const operationsPattern = 'operations';

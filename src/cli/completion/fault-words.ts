@@ -1,7 +1,7 @@
 /** Finds out what comes next in the words of a fault, which have flags of their own. Pure. */
 
+import { groupTargets } from '../../faults/model/target-resolver.ts';
 import type { Flag } from '../../faults/model/words.ts';
-import { allTarget } from '../../faults/planning/all-target.ts';
 import { flagsOf } from '../../faults/planning/parse.ts';
 import { verbCalled } from '../../faults/table.ts';
 import type { Wanted } from './wanted.ts';
@@ -20,7 +20,7 @@ export function wantedOfFault(operands: readonly string[], current: string): Wan
     const own = [...flags].map(([name, { summary }]) => ({ word: `--${name}`, summary }));
     return { type: 'candidates', candidates: [...own, { word: '--json', summary: 'Print JSON' }] };
   }
-  if (verb.takesAll) return { type: 'kind', kind: { type: 'targets', more: [allTarget] }, prefix: '', used: operands };
+  if (verb.takesAll) return { type: 'kind', kind: { type: 'targets', more: groupTargets }, prefix: '', used: operands };
   return { type: 'kind', kind: { type: verb.operands ?? 'anything' }, prefix: '', used: operands };
 }
 

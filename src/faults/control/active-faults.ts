@@ -4,8 +4,8 @@ import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
 import { effectiveAt } from '../../supervisor/observe/upgrade.ts';
 import type { FaultKind } from '../model/kind.ts';
 import type { FaultProcesses } from '../model/processes.ts';
+import { groupIn } from '../model/target-resolver.ts';
 import { findProcess, type Outcome } from '../model/tools.ts';
-import { allTarget } from '../planning/all-target.ts';
 import { formatFault } from '../planning/parse.ts';
 import { type FaultPlan, targetsOf } from '../planning/plan.ts';
 import { carrierOf, type Injection } from '../table.ts';
@@ -89,11 +89,12 @@ export class ActiveFaults {
     const kind = carrierOf(plan);
     const forMs = kind.defers ? undefined : command.forMs;
     const injectedMs = this.#options.now();
+    const shown = kind.withoutSecrets?.(command) ?? command;
     const facts: FaultFacts = {
       id: `f${++this.#lastId}`,
       type,
-      command: formatFault(command),
-      injection: command,
+      command: formatFault(shown),
+      injection: shown,
       delayMs: links[0]?.delayMs || null,
       text,
       targets,
@@ -113,7 +114,7 @@ export class ActiveFaults {
     const flapping = flapMs === undefined ? null : new Flapping(flapMs, () => this.#options.flap());
     const lifetime = new AbortController();
     const active = { facts, request, plan, kind, starts: process?.starts ?? 0, wasRunning, lifetime, timer, flapping };
-    if (targetsOf(request).includes(allTarget)) {
+    if (targetsOf(request).some((target) => groupIn(target) !== null)) {
       // All processes may be down, but a heal is expected.
       const release = this.#options.processes.hold();
       lifetime.signal.addEventListener('abort', () => void this.#options.turns.done.then(release));

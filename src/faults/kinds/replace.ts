@@ -5,7 +5,8 @@
 
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { flag, orElse } from '../../base/json-check.ts';
+import { flag, numberFrom, orElse } from '../../base/json-check.ts';
+import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -14,18 +15,32 @@ import { dropFaultNote, hasToBeReplaced, writeFaultNote } from '../../supervisor
 import { callOptions, clientWithout, endpointsWithout, insist, requireRoot } from '../etcd/cluster-calls.ts';
 import { type CommandOn, defineEtcdFault, planOn } from '../model/kind.ts';
 import { type FaultTools, type Outcome, ownMember, processCalled, success } from '../model/tools.ts';
-import { type Flag, flagWords, targetField, whichMember, withTarget } from '../model/words.ts';
+import {
+  type Flag,
+  flagValue,
+  flagWords,
+  formatMs,
+  milliseconds,
+  targetField,
+  whichMember,
+  withTarget,
+} from '../model/words.ts';
 
 interface ReplaceCommand extends CommandOn<'replace'> {
   readonly isLearnerFirst: boolean;
   readonly isForced: boolean;
   /** The new member has other ports for clients and peers. Absent if not, because earlier releases refuse the field. */
   readonly hasNewAddress?: boolean | undefined;
+  /** How long the new member runs as a learner before it is promoted. Absent if that happens at once. */
+  readonly learnerMs?: number | undefined;
 }
 
 const startTimeoutMs = 60_000;
 /** How long to wait for members that do not learn of the new one, because they are cut off, for example. */
 const newsTimeoutMs = 5_000;
+
+const learnerMaxMs = 60 * 60_000;
+const needsLearner = '--promote-after needs --learner';
 
 export const forceFlag: Flag = { summary: 'Even if no quorum is left' };
 
@@ -36,20 +51,41 @@ export const replace = defineEtcdFault<ReplaceCommand>({
   operands: 'targets',
   flags: {
     learner: { summary: 'The new member joins as a learner' },
+    'promote-after': { takes: 'value', valueName: 'TIME', summary: 'With --learner, it stays a learner for this time' },
     'new-address': { summary: 'The new member has other ports' },
     force: forceFlag,
   },
-  fields: { target: targetField, isLearnerFirst: flag, isForced: flag, hasNewAddress: orElse(flag, undefined) },
-  parse: (words) =>
-    withTarget(words, whichMember, {
+  fields: {
+    target: targetField,
+    isLearnerFirst: flag,
+    isForced: flag,
+    hasNewAddress: orElse(flag, undefined),
+    learnerMs: orElse(numberFrom(1, learnerMaxMs), undefined),
+  },
+  parse(words) {
+    const time = flagValue(words, 'promote-after');
+    const learnerMs = time === null ? undefined : milliseconds(time, learnerMaxMs);
+    if (learnerMs === null || (learnerMs ?? 1) < 1)
+      return err(`--promote-after ${time}: expected a time such as 5s, of ${formatMs(learnerMaxMs)} at most`);
+    if (learnerMs !== undefined && !words.flags.has('learner')) return err(needsLearner);
+    return withTarget(words, whichMember, {
       type: 'replace',
       isLearnerFirst: words.flags.has('learner'),
       isForced: words.flags.has('force'),
       ...(words.flags.has('new-address') && { hasNewAddress: true }),
-    }),
-  format: ({ target, isLearnerFirst, isForced, hasNewAddress = false }) => [
+      ...(learnerMs !== undefined && { learnerMs }),
+    });
+  },
+  checkTogether: ({ learnerMs, isLearnerFirst }) =>
+    learnerMs === undefined || isLearnerFirst ? success : err(needsLearner),
+  format: ({ target, isLearnerFirst, isForced, hasNewAddress = false, learnerMs }) => [
     target,
-    ...flagWords({ learner: isLearnerFirst, 'new-address': hasNewAddress, force: isForced }),
+    ...flagWords({
+      learner: isLearnerFirst,
+      'promote-after': learnerMs !== undefined && formatMs(learnerMs),
+      'new-address': hasNewAddress,
+      force: isForced,
+    }),
   ],
   memberOffers: (target) => [
     [
@@ -62,7 +98,8 @@ export const replace = defineEtcdFault<ReplaceCommand>({
   plan(command, resolver) {
     const name = resolver.removable(command.target, command.isForced);
     if (!name.ok) return name;
-    const learns = command.isLearnerFirst ? ', which learns before it votes' : '';
+    const time = command.learnerMs === undefined ? '' : ` for ${formatMs(command.learnerMs)}`;
+    const learns = command.isLearnerFirst ? `, which learns${time} before it votes` : '';
     const where = command.hasNewAddress ? ' at a new address' : '';
     return ok(planOn(name.value, command, `${name.value} is replaced by a new member without data${where}${learns}`));
   },
@@ -80,7 +117,7 @@ export function membershipOf({ target }: CommandOn<string>): string {
 }
 
 async function replaceMember(
-  { target, isLearnerFirst, hasNewAddress }: ReplaceCommand,
+  { target, isLearnerFirst, hasNewAddress, learnerMs = 0 }: ReplaceCommand,
   tools: FaultTools,
   signal: AbortSignal,
 ): Promise<Outcome> {
@@ -102,6 +139,7 @@ async function replaceMember(
     writeFaultNote(dataDir, { type: 'joining' });
     const started = await startNewMember(target, tools, signal);
     if (!started.ok) return started;
+    await pause(learnerMs, signal);
     if (isLearnerFirst)
       await insist(() => client.call('/etcdserverpb.Cluster/MemberPromote', { id }, callOptions), signal);
     return await becomesReady(target, tools, signal);

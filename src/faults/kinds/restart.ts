@@ -1,17 +1,17 @@
 /** Stops a process if it runs, and starts it again. */
 
 import { ok } from '../../base/result.ts';
-import { defineRestartFault, type ReleaseChange, releaseFields } from '../etcd/release-change.ts';
+import { defineRestartFault, type RestartChange, restartFields } from '../etcd/restart-change.ts';
 import { type CommandOn, planOn } from '../model/kind.ts';
 import { targetField, whom, withTarget } from '../model/words.ts';
 
-export const restart = defineRestartFault<CommandOn<'restart'> & ReleaseChange>({
+export const restart = defineRestartFault<CommandOn<'restart'> & RestartChange>({
   type: 'restart',
   usage: 'restart NAME',
   summary: 'Stop a process and start it again',
   operands: 'targets',
   takesAll: true,
-  fields: { target: targetField, ...releaseFields },
+  fields: { target: targetField, ...restartFields },
   parse: (words) => withTarget(words, whom, { type: 'restart' }),
   format: ({ target }) => [target],
   samples: [[2, 'PROCESS', 'PROCESS is restarted']],

@@ -36,7 +36,7 @@ export interface Verb<C extends Command> {
   readonly example?: string;
   /** What completion offers after the verb: targets, ids of active faults, or flags. */
   readonly operands?: 'targets' | 'faults' | 'flags';
-  /** The operand may be `all`. */
+  /** The operand may be a group, such as `all` or `minority:etcd`. */
   readonly takesAll?: true;
   readonly flags?: Flags;
   /** The fault stays until it is healed, and takes `--for`. Without this, it is over as soon as its steps are done. */
@@ -57,6 +57,8 @@ export interface Verb<C extends Command> {
   format(command: C): readonly string[];
   /** The checks of the command as JSON. docs/reference/control-protocol.md describes its fields. */
   readonly fields: Fields<Omit<C, keyof Command>>;
+  /** Returns the command as logs and the timeline may show it. */
+  withoutSecrets?(command: C): C;
   /** Checks what depends on several fields. */
   checkTogether?(command: C): Outcome;
   /** Replaces each target of the command. Needed only for targets that are not in the field `target`. */

@@ -66,6 +66,8 @@ export interface FaultProcesses {
   startNewMember(name: string): Promise<Result<void, string>>;
   /** Restarts these processes one after the other, as `clusterctl run restart --rolling` does. */
   rollingRestart(names: readonly string[]): Promise<Result<void, string>>;
+  /** Adds variables to the environment of the process from its next start on. Returns the function that takes them back. */
+  setVariables(name: string, variables: Readonly<Record<string, string>>): () => void;
   pause(name: string): void;
   resume(name: string): void;
   /** Keeps the run from ending while nothing runs, until the returned function is called. */

@@ -29,6 +29,20 @@ export function roleIn(target: Target): RoleTarget | null {
   return role === undefined ? null : { role, cluster };
 }
 
+/** Words that stand for several members of the main cluster, or with `:NAME` of that cluster. A process with such a name has priority. */
+export const groupTargets = ['all', 'majority', 'minority'] as const;
+
+export interface GroupTarget extends Pick<RoleTarget, 'cluster'> {
+  readonly share: (typeof groupTargets)[number];
+}
+
+/** Returns what a target such as `all` or `minority:etcd` stands for, or null if it is none of these. */
+export function groupIn(target: Target): GroupTarget | null {
+  const [, word = target, cluster = null] = /^(\w+):(.+)$/.exec(target) ?? [];
+  const share = groupTargets.find((candidate) => candidate === word);
+  return share === undefined ? null : { share, cluster };
+}
+
 /** Returns NAME if the target is `used-by:NAME`, which stands for the member that this process uses. Otherwise null. */
 export function userIn(target: Target): string | null {
   return /^used-by:(.+)$/.exec(target)?.[1] ?? null;
@@ -56,6 +70,7 @@ export class TargetResolver {
     if (role !== null) return this.#byRole(role);
     const user = userIn(target);
     if (user !== null) return this.#usedBy(user);
+    if (this.groupOf(target) !== null) return err(`${target} stands for several processes: name one`);
     const [member, other] = this.#targets.filter(({ etcd }) => etcd?.name === target);
     if (member !== undefined)
       return other === undefined
@@ -67,15 +82,59 @@ export class TargetResolver {
     return err(`there is no process ${target} (${known}; or leader, follower, random)`);
   }
 
-  /** Resolves one end of a link: a process, a client, all instances of an entry, or for `etcd` all members. */
+  /** Resolves one end of a link: a process, a client, all instances of an entry, for `etcd` all members, or one of the `groupTargets`. */
   ends(target: Target): Result<readonly LiveParticipant[], string> {
     const named = this.everybody.filter(({ name }) => name === target);
     if (named.length > 0) return ok(named);
     const instances = this.#targets.filter(({ entry }) => entry === target);
     if (instances.length > 0) return ok(instances);
     if (target === 'etcd' && this.members().length > 0) return ok(this.members());
+    const group = this.groupOf(target);
+    if (group !== null) return this.group(group);
     const found = this.process(target);
     return found.ok ? ok([found.value]) : found;
+  }
+
+  /** Like `groupIn`, but null if a participant or an entry has this name. */
+  groupOf(target: Target): GroupTarget | null {
+    const isTaken = this.everybody.some(({ name, entry, etcd }) => [name, entry, etcd?.name].includes(target));
+    return isTaken ? null : groupIn(target);
+  }
+
+  /**
+   * Returns the members that are meant, whether they run or not. The minority is the most that the cluster can lose. It takes
+   * members that are down first, and the leader last. The majority is all the others.
+   */
+  group({ share, cluster: name }: GroupTarget): Result<readonly LiveParticipant[], string> {
+    if (name === null && !this.hasCluster)
+      return err(
+        `there is no ${share}, because the run has no cluster: write ${share}:ENTRY, or declare clusters in clusterctl.yaml`,
+      );
+    const cluster = name === null ? this.mainCluster() : this.clusterOrEntry(name);
+    if (!cluster.ok || share === 'all') return cluster;
+    const members = cluster.value;
+    const rankOf = (member: LiveParticipant) => (isAwake(member) ? (member.role === 'leader' ? 2 : 1) : 0);
+    const spare = members.length - quorumOf(members.length);
+    const minority = members
+      .toReversed()
+      .sort((a, b) => rankOf(a) - rankOf(b))
+      .slice(0, spare);
+    if (share === 'minority' && spare === 0)
+      return err(
+        `a cluster of ${members.length} has no minority, because it needs every member: use 3 or more, or name a member`,
+      );
+    return ok(members.filter((member) => minority.includes(member) === (share === 'minority')));
+  }
+
+  /** Returns the members of the cluster with this name, or else the instances of the entry. */
+  clusterOrEntry(name: string): Result<readonly LiveParticipant[], string> {
+    const instances = this.#targets.filter(({ entry, process }) => entry === name && process !== undefined);
+    if (instances.length > 0 && !clusterNames(this.#targets).includes(name)) return ok(instances);
+    const cluster = this.#clusterCalled(name);
+    if (cluster.ok || name === etcdCluster) return cluster;
+    const entries = this.#targets.flatMap(({ entry, process }) => (process === undefined ? [] : entry));
+    const known = new Set([...clusterNames(this.#targets), ...entries]);
+    return err(`there is no cluster or entry ${name} (there are: ${[...known].join(', ')})`);
   }
 
   /** Returns the etcd that is meant, whether it runs or not. */
@@ -169,7 +228,9 @@ export class TargetResolver {
     const names = declaredClusters(this.#targets);
     const [only = etcdCluster] = names;
     if (names.length < 2) return this.#clusterCalled(only);
-    return err(`the run has several clusters (${names.join(', ')}): name a member or a cluster, as in leader:${only}`);
+    return err(
+      `the run has several clusters (${names.join(', ')}): name a member or a cluster, as in leader:${only} or all:${only}`,
+    );
   }
 
   /** Whether any process is a member of a cluster. */

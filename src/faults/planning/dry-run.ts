@@ -12,7 +12,7 @@ import { namesOf, othersThan } from '../model/link-resolver.ts';
 import type { LiveParticipant } from '../model/live-state.ts';
 import { TargetResolver, userIn } from '../model/target-resolver.ts';
 import { type FaultCommand, type Injection, isInjection } from '../table.ts';
-import { allTarget, planFaults } from './all-target.ts';
+import { planFaults } from './all-target.ts';
 import { withNestedFaults } from './parse.ts';
 import { type FaultPlan, isOnDisk, isOnLinks, targetsOf } from './plan.ts';
 
@@ -75,7 +75,9 @@ export function faultProblem(command: FaultCommand, participants: readonly Parti
     healthyRun(participants, () => members),
     { below: () => 0 },
   );
-  const targets = targetsOf(command).flatMap((target) => (target === allTarget ? [] : resolver.ends(target)));
+  const targets = targetsOf(command).flatMap((target) =>
+    resolver.groupOf(target) === null ? resolver.ends(target) : [],
+  );
   const unknown = targets.find((found) => !found.ok);
   if (unknown !== undefined) return unknown.error;
   // The size of a cluster that runs elsewhere is unknown, and the user's commands decide what it allows.

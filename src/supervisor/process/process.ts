@@ -58,6 +58,8 @@ export class SupervisedProcess {
   wish: Wish | null = null;
   /** How often a start or restart has been requested. Restarts by the restart policy do not count. */
   startRequests = 0;
+  /** What faults have set for its later starts. These override the spec, and outlast a reload. */
+  variables: EnvironmentVariables = {};
   #spec: ProcessSpec;
   readonly #tag: string;
   readonly #log: LogChannel;
@@ -450,7 +452,7 @@ export class SupervisedProcess {
     this.#startedAt = new Date();
     const { greeting, cwd, ready, inProcess } = this.#spec;
     for (const line of greeting) this.#log.note(line, { type: 'starting' });
-    const env = taggedEnvironment({ ...this.#spec.env, ...this.#events.onStarting() }, this.#tag);
+    const env = taggedEnvironment({ ...this.#spec.env, ...this.variables, ...this.#events.onStarting() }, this.#tag);
     const stalePidFile = Daemon.stampOf(this.#spec);
     this.#daemon = null;
     const group =

@@ -81,6 +81,10 @@ class FakeProcesses implements FaultProcesses {
     this.#change(name, { state: 'stopped', isWanted });
   }
 
+  setVariables(): () => void {
+    return () => {};
+  }
+
   async control(command: 'start' | 'stop' | 'restart', name: string): Promise<Outcome> {
     this.calls.push(`${command} ${name}`);
     if (command === 'start') {

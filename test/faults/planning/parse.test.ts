@@ -110,7 +110,7 @@ describe('the arguments of a fault', () => {
     ['kill a --for -5s', /^fault kill: --for -5s: expected/],
     ['kill a --for 0s', /^fault kill: --for 0s: expected/],
     ['kill a --for 25h', /^fault kill: --for 25h: expected/],
-    ['restart a --for 5s', /^fault restart: unknown flag --for; the flags are --etcd-version$/],
+    ['restart a --for 5s', /^fault restart: unknown flag --for; the flags are --env, --etcd-version$/],
     [
       'partition',
       /^fault partition: missing partition type; the flags are --isolate, --halves, .*--messages, --flap, --for$/,

@@ -8,8 +8,7 @@ import { noticeText } from '../../../base/notice.ts';
 import { err, type Result } from '../../../base/result.ts';
 import { shellWords } from '../../../base/shell-word.ts';
 import { defaultRelease, releases } from '../../../etcd/releases.ts';
-import { roleIn } from '../../../faults/model/target-resolver.ts';
-import { allTarget } from '../../../faults/planning/all-target.ts';
+import { groupIn, roleIn } from '../../../faults/model/target-resolver.ts';
 import { Etcds } from '../../../run/etcds.ts';
 import { headlessOptions } from '../../../run/headless.ts';
 import { plannedParticipants } from '../../../run/inventory.ts';
@@ -102,7 +101,7 @@ export async function errorsAndWarnings(
   const mayWrite = options.remote?.writePrefix != null;
   // Without the members, a role such as `follower` counts as a name, because their number is unknown.
   const mayBeMember = (target: string) =>
-    (roleIn(target)?.cluster ?? etcdCluster) === etcdCluster && ![allTarget, ...local].includes(target);
+    (roleIn(target)?.cluster ?? etcdCluster) === etcdCluster && groupIn(target) === null && !local.includes(target);
   const named = [...new Set(members ?? targetsIn(scenario).filter(mayBeMember))];
   const withMembers = [...participants, ...named.map((name) => remoteParticipant({ name }))];
   const ofRemote = remoteComplaints(scenario, { commands: remote.commands, mayWrite, local });

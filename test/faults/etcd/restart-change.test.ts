@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { err, ok } from '../../../src/base/result.ts';
-import { restartAs } from '../../../src/faults/etcd/release-change.ts';
+import { restartAs } from '../../../src/faults/etcd/restart-change.ts';
 import { type FaultTools, success } from '../../../src/faults/model/tools.ts';
 
 /** Restarts a, b and c as 3.7. `real` is no bundled member, and `failing` exits at its start. Resolves to the error and the versions. */

@@ -1,0 +1,2 @@
+processes:
+  kv: { cwd: ., ready: port, env: { VERSION: "1" } }
