@@ -154,7 +154,8 @@ function listenerOf(
     },
     sighted(failure, phase) {
       if (phase.type === 'batch') {
-        note(`! seen once, repeating: ${sightingText(failure.symptom, phase.wording.describe(failure.trial).faults)}`);
+        const faults = phase.wording.faultsOf?.(failure) ?? phase.wording.describe(failure.trial).faults;
+        note(`! seen once, repeating: ${sightingText(failure.symptom, faults)}`);
         return () => {};
       }
       // These repetitions run one after the other, so the user gets the cause and a draft of the scenario first.

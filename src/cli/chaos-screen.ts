@@ -1,6 +1,7 @@
 /** Shows the progress of a scenario on the terminal: a line for each step and check, and below them what is happening now. */
 
 import { isatty } from 'node:tty';
+import { counted } from '../base/english.ts';
 import type { Notice } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import type { Redacted } from '../base/redactor.ts';
@@ -84,6 +85,15 @@ export class ChaosScreen {
     const { file, seed, outcome } = result;
     this.#print(`\n${oneLine(file)} with seed ${seed}: ${this.#coloured(outcome, outcome)}`);
     this.#printCause(result);
+  }
+
+  /** Ends repeated runs with how many have had each outcome. */
+  total(outcomes: readonly Outcome[]): void {
+    const counts = (['passed', 'failed', 'inconclusive'] as const).flatMap((outcome) => {
+      const count = outcomes.filter((one) => one === outcome).length;
+      return count === 0 ? [] : `${count} ${this.#coloured(outcome, outcome)}`;
+    });
+    this.#print(`\n${counted(outcomes.length, 'run')}: ${counts.join(', ')}`);
   }
 
   #printCause(result: ScenarioResult): void {

@@ -62,14 +62,14 @@ export class BatchDriver implements Driver {
 
   async work(turn: Turn): Promise<void> {
     const { lab, deadline } = this.#options;
-    let mostlyWaits = this.#hasLongEssential();
+    let mostlyWaits = this.#nextMostlyWaits(turn.tier);
     while (!turn.isOver() && deadline.leftForStepsMs() > 0 && this.#errors.length === 0 && this.problem === null) {
       if (!(await lab.hasRoom(mostlyWaits))) continue;
       const batch = this.#nextBatch(turn.tier);
       if (batch.length > 0) this.#start(this.#try(batch));
       else if (this.#tasks.size > 0) await Promise.race(this.#tasks);
       else break;
-      mostlyWaits = this.#hasLongEssential();
+      mostlyWaits = this.#nextMostlyWaits(turn.tier);
     }
     while (this.#tasks.size > 0) await Promise.all(this.#tasks);
     if (this.#errors.length > 0) throw this.#errors[0];
@@ -89,9 +89,11 @@ export class BatchDriver implements Driver {
     return `${this.phase.wording.progress(this.ledger.entries)}; ${this.#running.size} running${confirming === 0 ? '' : `, ${confirming} to confirm`}`;
   }
 
-  #hasLongEssential(): boolean {
+  #nextMostlyWaits(tier: Tier): boolean {
+    const { phase, ledger } = this;
     const leftMs = this.#options.deadline.leftForStepsMs();
-    const times = this.ledger.urgent.map(({ trial }) => this.phase.expectedMs(trial));
+    const early = tier === 'essential' ? [] : ledger.waiting.filter((entry) => phase.mostlyWaits?.(entry));
+    const times = [...ledger.urgent, ...early].map(({ trial }) => phase.expectedMs(trial));
     return times.some((ms) => ms >= waitingMs && ms <= leftMs);
   }
 
@@ -158,6 +160,7 @@ export class BatchDriver implements Driver {
     }
     if (last === undefined || symptom === undefined) return;
     const history = begun.flatMap(({ trial }) => trial);
-    this.#start(this.#findings.followUp({ trial: last.trial, history, symptom, ran, isDelayed: false }, last, begun));
+    const suspects = phase.suspectsIn?.(ran, batch) ?? { trial: last.trial, history };
+    this.#start(this.#findings.followUp({ ...suspects, symptom, ran, isDelayed: false }, last, begun));
   }
 }

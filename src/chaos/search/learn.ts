@@ -5,6 +5,7 @@ import { dirname, resolve } from 'node:path';
 import { listed } from '../../base/english.ts';
 import { awaitedEtcdOf } from '../etcd-uses.ts';
 import { folderOf, runOptionsOf } from '../runner/options/run-options.ts';
+import type { Scenario } from '../scenario/scenario.ts';
 import { groupsOf, type ReportedTopology } from '../topology.ts';
 import { sharedContainerData } from './containers.ts';
 import { type DataFile, dataFilesOf, dataNames } from './data-files.ts';
@@ -25,7 +26,7 @@ const evidenceMs = { min: 2_000, max: 12_000 };
 export async function learn(subject: Subject, lab: ProcessLab): Promise<Ran | null> {
   lab.subject = { ...subject, awaitCalls: true, awaitEtcd: triesOnlyCalls(subject.scenario) ? undefined : true };
   const ms = Math.max(evidenceMs.min, Math.min(holdOf(subject.scenario), evidenceMs.max));
-  const short = judgesInTheEnd(subject.scenario) ? null : await lab.run({ steps: [recovered] }, 'baseline');
+  const short = needsLongFirstRun(subject.scenario) ? null : await lab.run({ steps: [recovered] }, 'baseline');
   const isEnough = short !== null && !lacksEvidence(short);
   const first = isEnough ? short : await lab.run({ steps: [{ wait: `${ms}ms` }, recovered] }, 'baseline');
   const topology = first?.result.topology;
@@ -36,6 +37,12 @@ export async function learn(subject: Subject, lab: ProcessLab): Promise<Ran | nu
     .filter((name) => calls.some(({ caller, server }) => caller === name || server === name));
   lab.subject = { ...subject, awaitCalls, awaitEtcd: topology && awaitedEtcdOf(topology) };
   return first;
+}
+
+/** With actions, `expect` judges their executions, and the sweep runs those without faults first. */
+function needsLongFirstRun(scenario: Scenario): boolean {
+  const { actions, expect } = scenario;
+  return judgesInTheEnd(actions.length === 0 ? scenario : { ...scenario, expect: { ...expect, checks: [] } });
 }
 
 /** Gives the lab one job if the trials would share data. Returns the groups that must not be killed. */

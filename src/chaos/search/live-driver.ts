@@ -21,7 +21,11 @@ const failedStartsMax = 2;
 /** A guess at the time for the essential trials of a phase that has not planned any yet. */
 const unplannedMs = 30_000;
 /** Trials go on for this share of a wait before it begins, which delays their first finding. */
-const gatheringShare = 0.25;
+const gatheringShares = { quick: 1, slow: 0.25 };
+/** A trial is quick if it is expected to take less than this, which rules out a restart. */
+const quickMs = 2_000;
+/** Quick trials go first for as long as another stack would cost, and at least for this long. */
+const quickTurnMinMs = 10_000;
 /** If the watch sees late calls, it takes up to so many periods to learn them. */
 const watchPeriodsMax = 6;
 
@@ -29,6 +33,8 @@ const watchPeriodsMax = 6;
 interface Journal {
   /** How many trials have ended, in any way. */
   performed: number;
+  /** The time of those that were not essential. */
+  optionalMs: number;
   readonly survived: Attempt[];
   /** These get their second try on another stack. */
   readonly missed: Set<Entry>;
@@ -134,7 +140,14 @@ export class LiveDriver implements Driver {
   async #runStack(turn: Turn | null, purpose: Purpose): Promise<void> {
     const { phase, ledger } = this;
     const { lab, deadline } = this.#options;
-    const journal: Journal = { performed: 0, survived: [], missed: new Set(), current: null, pending: [] };
+    const journal: Journal = {
+      performed: 0,
+      optionalMs: 0,
+      survived: [],
+      missed: new Set(),
+      current: null,
+      pending: [],
+    };
     const startMs = deadline.elapsedMs();
     this.#begin('starting a stack');
     const ran = await lab.run(phase.scriptOf([]), purpose, async (stack, snapshot) => {
@@ -182,7 +195,9 @@ export class LiveDriver implements Driver {
     const { deadline } = this.#options;
     if (first === undefined) return false;
     if (next === undefined || !phase.canShareWait?.(next.trial) || deadline.leftMs() < phase.watchMs) return true;
-    return deadline.clock.monotonicMs() + phase.expectedMs(next.trial) - first.toMs > gatheringShare * phase.watchMs;
+    const nextMs = phase.expectedMs(next.trial);
+    const gatheringMs = gatheringShares[nextMs < quickMs ? 'quick' : 'slow'] * phase.watchMs;
+    return deadline.clock.monotonicMs() + nextMs - first.toMs > gatheringMs;
   }
 
   /**
@@ -200,7 +215,8 @@ export class LiveDriver implements Driver {
   #next(turn: Turn, journal: Journal): Entry | undefined {
     const { phase, ledger } = this;
     const { urgent } = ledger;
-    const offered = urgent.length > 0 || (turn.tier === 'essential' && !phase.needsStack?.()) ? urgent : ledger.waiting;
+    const others = turn.tier === 'essential' && !phase.needsStack?.() ? [] : ledger.waiting;
+    const offered = urgent.length > 0 ? urgent : [...this.#quickTrials(journal), ...others];
     const entry = offered.find((other) => !journal.missed.has(other));
     // A new stack runs at least one trial, even if time is short.
     if (entry === undefined || journal.performed === 0) return entry;
@@ -208,6 +224,13 @@ export class LiveDriver implements Driver {
     const closingMs = phase.closingMs([...historyOf(journal), ...entry.trial]);
     const fits = urgent.length > 0 || phase.expectedMs(entry.trial) + closingMs <= leftMs;
     return fits && !turn.isOver() ? entry : undefined;
+  }
+
+  /** Returns the trials that cost less on the running stack than another stack with its waits would. */
+  #quickTrials({ optionalMs }: Journal): readonly Entry[] {
+    const { phase } = this;
+    if (optionalMs >= Math.max(quickTurnMinMs, this.#openingMs + phase.closingMs([]))) return [];
+    return this.ledger.waiting.filter(({ trial }) => phase.expectedMs(trial) < quickMs);
   }
 
   async #watch(stack: LiveStack): Promise<void> {
@@ -221,6 +244,7 @@ export class LiveDriver implements Driver {
     const { ledger } = this;
     const { clock } = this.#options.deadline;
     this.#begin('');
+    const isOptional = !ledger.urgent.includes(entry);
     ledger.start(entry);
     journal.current = entry;
     const fromMs = clock.monotonicMs();
@@ -232,6 +256,7 @@ export class LiveDriver implements Driver {
     if (stack.hasEnded) return;
     const failed = performed.violation === undefined ? null : snapshot(performed.violation);
     const attempt = { ...performed, entry, failed, fromMs, toMs: clock.monotonicMs() };
+    if (isOptional) journal.optionalMs += attempt.toMs - fromMs;
     if (attempt.isPending) journal.pending.push(attempt);
     else await this.#record(attempt, journal, (trial) => this.#repeat(stack, snapshot, trial, false));
     if (stack.hasEnded) return;

@@ -107,6 +107,8 @@ export interface Wording<Move> {
   readonly name: string;
   describe(trial: readonly Move[]): Pick<TrialResult, 'faults' | 'target' | 'description' | 'call'>;
   explain(failure: Failure<Move>): FailureText;
+  /** Returns the faults that were injected before a failure. The default is all of its trial. */
+  faultsOf?(failure: Failure<Move>): string;
   /** Returns the lines that introduce newly planned trials. */
   announce(added: readonly Entry<Move>[]): readonly string[];
   progress(entries: readonly Entry<Move>[]): string;
@@ -155,7 +157,13 @@ export interface BatchPhase<Move = unknown> extends CommonPhase<Move> {
   isShort(entry: Entry<Move>): boolean;
   /** Returns from how many of these trials the run has recovered. */
   completedIn(ran: Ran, batch: readonly Entry<Move>[]): number;
+  /** Narrows the moves that may have caused the failure of a run. Null if it is the last trial that has begun. */
+  suspectsIn?(ran: Ran, batch: readonly Entry<Move>[]): Suspects<Move> | null;
+  /** Whether it may start without idle CPU time although it is not essential. */
+  mostlyWaits?(entry: Entry<Move>): boolean;
 }
+
+export type Suspects<Move> = Pick<Sighting<Move>, 'trial' | 'history'>;
 
 export interface Queue<Move> {
   readonly entries: readonly Entry<Move>[];

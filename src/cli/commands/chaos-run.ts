@@ -123,6 +123,7 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
   }
   const worst = results.findLast((result) => result.outcome === outcome);
   if (worst !== undefined && worst !== results.at(-1)) screen.recall(worst);
+  if (rounds > 1) screen.total(results.map((result) => result.outcome));
   const isMistaken = outcome !== 'failed' && played.some(({ type }) => type === 'usage');
   return isMistaken ? exitCode.usage : exitCodes[outcome];
 }

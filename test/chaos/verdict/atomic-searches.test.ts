@@ -54,7 +54,7 @@ describe.each(isFull ? [1, 2, 3, 4] : [2])('a search of an atomic action with se
 });
 
 it('a search keeps the stack of its essential trials for as long as a job is stored', async ({ onTestFinished }) => {
-  const fields = { commits: [orders], stalls: [], explore: 'only: [call --lose-response, call --close, restart]' };
+  const fields = { commits: [orders], stalls: [], explore: 'only: [call --lose-response, call --late, restart]' };
   onTestFinished(() => void vi.restoreAllMocks());
   const stacks = vi.spyOn(CallPhase.prototype, 'learn');
   await search(1, fields);

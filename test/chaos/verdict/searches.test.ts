@@ -130,3 +130,13 @@ describe('a search of an action', () => {
     });
   });
 });
+
+it('a short search makes the quick trials on the stack of the essential ones, before it waits for late damage', async () => {
+  const { trials } = await simulateSearch({
+    ...drawSearch(1),
+    ...{ variant: 'none', calls: ['insert into a', 'insert into b', 'insert into c'], callMs: 20, heartbeatMs: null },
+    ...{ settleWithinMs: 10_000, forMs: 50_000, startupMs: 1_000, stalls: [] },
+  });
+  const quick = trials.filter(({ faults }) => /^[^,]*--(?:lose-re\w+|close)$/.test(faults));
+  expect(quick.map(({ outcome }) => outcome)).toEqual(Array(9).fill('passed'));
+});

@@ -6,7 +6,7 @@ import { planFaults } from '../../../faults/planning/all-target.ts';
 import { faultWords, parseFault } from '../../../faults/planning/parse.ts';
 import { isOnDisk } from '../../../faults/planning/plan.ts';
 import { faultKinds, type Injection, isInjection } from '../../../faults/table.ts';
-import { groupOf, hasDataFolder, isEtcd } from '../../../supervisor/participant.ts';
+import { clusterNames, declaredClusters, groupOf, hasDataFolder, isEtcd } from '../../../supervisor/participant.ts';
 import type { Terms } from '../../search/selection.ts';
 import { calledBy, groupsOf, peersIn, type Topology } from '../../topology.ts';
 import { healthyRunOf, type LinkAim, linkAims, type ProcessAim, processAims } from './aims.ts';
@@ -34,6 +34,8 @@ export interface Candidate {
   /** The processes that are restarted after a disk fault, because damage to their files shows only at a start. */
   readonly reopens?: readonly string[];
   readonly aim: Aim;
+  /** It is a step of the trial of routine operations. `ms` is a guess at its duration. */
+  readonly operation?: { readonly ms: number };
 }
 
 export interface Aim {
@@ -63,11 +65,16 @@ export const samples = {
   kill: 'kill PROCESS',
   powerFailure: 'kill PROCESS --lose-unsynced',
   killAll: 'kill all',
+  restore: 'restore',
+  rotation: 'rotate-certificates',
   isolate: 'partition --isolate MEMBER',
   slowDisks: 'disk all --slow 300ms',
   cut: 'partition --link CALLER=SERVER',
   refuse: 'partition --link CALLER=SERVER --mode refuse',
 } as const;
+
+/** The reason for a fault that `only` or `except` rule out. */
+export const leftOutByUser = 'left out by explore';
 
 const processWord = /PROCESS|MEMBER/g;
 const linkWord = /CALLER|SERVER/g;
@@ -117,7 +124,9 @@ export function candidatesOf(topology: Topology): readonly Candidate[] {
 
   return faultKinds.flatMap((kind) =>
     samplesOf(kind).flatMap((sample) =>
-      fill(sample, processes, links).flatMap((filled) => fitting(kind, sample, filled)),
+      [...fill(sample, processes, links), ...onOtherClusters(kind, sample, topology)].flatMap((filled) =>
+        fitting(kind, sample, filled),
+      ),
     ),
   );
 }
@@ -139,7 +148,8 @@ function aliasesOf(terms: string, topology: Topology): readonly string[] {
     return terms.replace(/[^\s,=>]+/g, (target) => (isUsed(target) ? `used-by:${user.name}` : target));
   });
   const byMember = terms.replace(/used-by:([^\s,=>]+)/g, (target, user: string) => membersOf(user)[0] ?? target);
-  return [...byUser, byMember.replace(samples.slowDisks, 'disk all --slow 1500ms')];
+  const withAll = byMember.replace(/\ball:\S+/, 'all');
+  return [...byUser, withAll, withAll.replace(samples.slowDisks, 'disk all --slow 1500ms')];
 }
 
 /** Returns the isolation of each member of etcd by its name. Only the essential trials of etcd's clients use these. */
@@ -184,6 +194,22 @@ function fill([, text, says]: Sample, processes: readonly ProcessAim[], links: r
     }));
 }
 
+/** `all` and a rolling restart without a name mean only the main cluster, so each other cluster gets them by name. */
+function onOtherClusters(
+  kind: FaultKind<Injection>,
+  [, text, says]: Sample,
+  { participants }: Topology,
+): readonly Filled[] {
+  const words = text.split(' ').filter((word) => word !== '');
+  if (!words.includes('all') && kind.type !== 'rolling-restart') return [];
+  const clusters = clusterNames(participants);
+  return clusters.slice(declaredClusters(participants).length < 2 ? 1 : 0).map((cluster) => ({
+    words: words.includes('all') ? words.map((word) => (word === 'all' ? `all:${cluster}` : word)) : [cluster],
+    says: says?.replace(/\ball(?: members)?/, () => `all members of ${cluster}`),
+    aim: null,
+  }));
+}
+
 function onLink(words: readonly string[], says: string | undefined, link: LinkAim): Filled {
   const { caller, servers, group, isMain } = link;
   const between = (text: string, from: string, to: string) =>
@@ -196,7 +222,7 @@ function onLink(words: readonly string[], says: string | undefined, link: LinkAi
   };
 }
 
-function aimAtAll(groups: readonly string[]): Aim {
+export function aimAtAll(groups: readonly string[]): Aim {
   const group = groups.length === 1 ? groups.join() : 'all';
   return { process: group, server: null, group, neighbours: [], names: groups, isMain: true };
 }

@@ -4,12 +4,12 @@ import type { Complaint } from '../../../base/files/checked-yaml.ts';
 import { faultVerbs } from '../../../faults/table.ts';
 import { scenarioProblems } from '../../runner/lint/lint.ts';
 import { parseScenario } from '../../scenario/parse.ts';
-import type { ExplorePlan } from '../../scenario/scenario.ts';
+import { type ExplorePlan, operationsPattern } from '../../scenario/scenario.ts';
 import { isAddress } from '../../search/reach.ts';
 import { Selection } from '../../search/selection.ts';
 import { type Subject, scenarioText } from '../../search/subject.ts';
 import { holdOf } from '../../search/timing.ts';
-import { type Candidate, termsOf } from './candidates.ts';
+import { type Candidate, leftOutByUser, termsOf } from './candidates.ts';
 import { stepsOf } from './trial.ts';
 
 /** Resolves to the reason for each fault that is left out. `spared` are the groups that must not be killed. */
@@ -21,7 +21,7 @@ export async function exclusionsOf(
 ): Promise<ReadonlyMap<Candidate, string>> {
   const reasons = new Map<Candidate, string>();
   for (const candidate of candidates) {
-    if (!selection.allows(termsOf(candidate))) reasons.set(candidate, 'left out by explore');
+    if (!selection.allows(termsOf(candidate))) reasons.set(candidate, leftOutByUser);
     else if (candidate.verb === 'kill' && candidate.aim.names.some((name) => spared.includes(name)))
       reasons.set(candidate, 'it could damage data outside the state folder');
   }
@@ -39,7 +39,10 @@ export function* patternComplaints(
   const selection = new Selection(explore);
   const allowed = candidates.filter((candidate) => selection.allows(termsOf(candidate)));
   for (const { key, at, pattern } of selection.unmatched()) {
-    if (isOtherwiseValid(pattern) || (key === 'except' && (faultVerbs.includes(pattern) || isAddress(pattern))))
+    if (
+      isOtherwiseValid(pattern) ||
+      (key === 'except' && ([...faultVerbs, operationsPattern].includes(pattern) || isAddress(pattern)))
+    )
       continue;
     const nearest = selection.nearest(pattern);
     const message = `explore.${key}: no fault of this run matches ${pattern}`;

@@ -3,18 +3,36 @@ import { groupOf, selectorsOf } from '../../../supervisor/participant.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import type { Failure, FailureText } from '../../search/phase.ts';
 import { calledBy, groupsOf, peersIn } from '../../topology.ts';
-import { isPermanent, type TrialFault, takesBackData, trialSentence } from './trial.ts';
+import { samples } from './candidates.ts';
+import { injectedIn } from './injected.ts';
+import { isPermanent, type Trial, type TrialFault, takesBackData, trialSentence } from './trial.ts';
 
 type Failed = Failure<TrialFault>;
 
 export function failureText(failed: Failed, scenario: Scenario): FailureText {
-  const { symptom, trial } = failed;
+  const { symptom } = failed;
+  const trial = injectedIn(failed.ran.result, failed.trial);
   return {
     name: symptom.subject,
     title: `${symptom.says} ${trialSentence(trial)}${takesBackData(trial) ? ' (this takes back data on purpose)' : ''}`,
-    hint: scratchHint(failed) ?? silenceHint(failed) ?? needsHint(failed, scenario) ?? slownessHint(failed, scenario),
+    hint:
+      disasterHint(trial) ??
+      scratchHint(failed) ??
+      silenceHint(failed) ??
+      needsHint(failed, scenario) ??
+      slownessHint(failed, scenario),
     takesBackData: takesBackData(trial),
   };
+}
+
+/** Ordinary clients fail these two, and operators know it. */
+function disasterHint(trial: Trial): string | undefined {
+  const verbs: readonly string[] = [samples.restore, samples.rotation];
+  const verb = trial.map(({ candidate }) => candidate.verb).find((one) => verbs.includes(one));
+  return (
+    verb &&
+    `most clients of etcd fail this, and the usual remedy is to restart the application afterwards. If that is your procedure, leave the fault out: explore: { except: [${verb}] }`
+  );
 }
 
 /** The search chooses its key by the ranges of earlier runs, and a process may open a wider one later. */

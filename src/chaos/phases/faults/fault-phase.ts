@@ -1,34 +1,60 @@
+import { listed } from '../../../base/english.ts';
 import type { Random } from '../../../base/ports.ts';
 import { groupUses } from '../../etcd-uses.ts';
-import type { Scenario } from '../../scenario/scenario.ts';
+import { operationsPattern, type Scenario } from '../../scenario/scenario.ts';
 import type { Ran, Script } from '../../search/lab.ts';
-import type { BatchPhase, Limits, Proposal, Queue, Shrinking, Wording } from '../../search/phase.ts';
+import type { BatchPhase, Limits, Proposal, Queue, Shrinking, Suspects, Wording } from '../../search/phase.ts';
 import { learnedText } from '../../search/result.ts';
 import type { Shard, Terms } from '../../search/selection.ts';
 import { holdOf, judgesInTheEnd } from '../../search/timing.ts';
 import type { Topology } from '../../topology.ts';
 import { type Batching, batchOf, type FaultEntry, isLong } from './batches.ts';
-import { type Candidate, candidatesOf, isolationsOf, samples, termsOf } from './candidates.ts';
+import { Breadth, pathOf, type Tier } from './breadth.ts';
+import { type Candidate, candidatesOf, isolationsOf, leftOutByUser, samples, termsOf } from './candidates.ts';
 import { etcdCaveats, etcdDoubts, slowReconnects } from './etcd-caveats.ts';
 import { type EtcdTrial, etcdTrials } from './etcd-trials.ts';
+import { injectedIn } from './injected.ts';
+import { operationsOf } from './operations.ts';
 import { planOf, sequenceOf } from './plan.ts';
 import { faultShrinking } from './shrinking.ts';
 import { lostDependency, rolesOf } from './singles.ts';
-import { expectedMs, isPlain, recoveriesOf, stepsOf, type Trial, type TrialFault, trialWords } from './trial.ts';
+import {
+  expectedMs,
+  isOperations,
+  isPlain,
+  recoveriesOf,
+  stepsOf,
+  type Trial,
+  type TrialFault,
+  trialWords,
+} from './trial.ts';
 import { faultWording } from './wording.ts';
 
 interface FaultPhaseOptions {
   readonly scenario: Scenario;
   /** The processes that a probe sends its requests to. */
   readonly probed: readonly string[];
+  /** A probe belongs to no process, as one with `exec`, or there is no probe. */
+  readonly mayProbeAnything?: boolean;
+  /** What etcd's members report, such as `3.6.5`. */
+  readonly etcdVersion?: string;
   readonly shard?: Shard | undefined;
   readonly random: Random;
   /** Resolves to the reason for each fault that is left out. */
   exclusionsOf(candidates: readonly Candidate[]): Promise<ReadonlyMap<Candidate, string>>;
 }
 
-/** Single faults have negative ranks, so that those on a newly seen link come first. */
-const ranks = { pair: 1, sequence: 2, excluded: 3 } as const;
+/** Within a tier, the single faults on a newly seen link come first: each proposal subtracts one more from the rank. */
+const tierRanks: Readonly<Record<Tier, number>> = { 'first-of-kind': -30_000, 'on-path': -20_000, 'off-path': -10_000 };
+const ranks = {
+  essential: -50_000,
+  operations: -40_002,
+  restore: -40_001,
+  rotation: -40_000,
+  pair: 1,
+  sequence: 2,
+  excluded: 3,
+} as const;
 /** So many sequences are drawn to find one that fits into the remaining time. */
 const drawsMax = 20;
 export class FaultPhase implements BatchPhase<TrialFault> {
@@ -44,6 +70,9 @@ export class FaultPhase implements BatchPhase<TrialFault> {
   /** The names of the essential trials of etcd's clients, by their words. */
   readonly #essentialNames = new Map<string, string>();
   #singleRank = 0;
+  readonly #breadth = new Breadth();
+  /** What the trial of routine operations leaves out. Null until that trial is planned. */
+  #leftOutOperations: readonly string[] | null = null;
   readonly #slowReconnects = new Map<string, string>();
   #topology: Topology = { participants: [], tasks: [], calls: [] };
 
@@ -66,15 +95,29 @@ export class FaultPhase implements BatchPhase<TrialFault> {
     const rank = --this.#singleRank;
     const ofEtcd = await this.#etcdTrials(topology);
     const covered = ofEtcd.map(({ fault }) => lostDependency(fault.candidate, roles, topology));
+    const essentials = ofEtcd.flatMap(({ fault, essential }) =>
+      this.#takeEssential([fault], essential, ranks.essential + rank),
+    );
+    const operations = await this.#operations(topology);
+    const added = this.#takeNew(singles, 'single', rank).map((single) => {
+      const [lost] = single.trial.flatMap(({ candidate }) => lostDependency(candidate, roles, topology) ?? []);
+      return {
+        ...single,
+        essential: lost && !covered.includes(lost) ? `the loss of ${lost}` : this.#durabilityOf(single.trial),
+      };
+    });
+    const disasters = added.flatMap((single) => {
+      const own = ofEtcd.length + operations.length > 0 ? disasterRankOf(single.trial) : undefined;
+      return own === undefined ? [] : { ...single, rank: own };
+    });
+    const others = added.filter(({ trial }) => !disasters.some((disaster) => disaster.trial === trial));
+    this.#breadth.cover([...essentials, ...operations, ...disasters]);
+    const tiers = this.#breadth.tiersOf(others, this.#options.mayProbeAnything ? null : pathOf(probed, topology));
     return [
-      ...ofEtcd.flatMap(({ fault, essential }) => this.#takeEssential([fault], essential, rank)),
-      ...this.#takeNew(singles, 'single', rank).map((single) => {
-        const [lost] = single.trial.flatMap(({ candidate }) => lostDependency(candidate, roles, topology) ?? []);
-        return {
-          ...single,
-          essential: lost && !covered.includes(lost) ? `the loss of ${lost}` : this.#durabilityOf(single.trial),
-        };
-      }),
+      ...essentials,
+      ...operations,
+      ...disasters,
+      ...others.map((single, at) => ({ ...single, rank: rank + tierRanks[tiers[at] ?? 'off-path'] })),
       ...this.#takeNew(pairs, 'pair', ranks.pair),
       ...[...exclusions].map(
         ([candidate, exclusion]): Proposal<TrialFault> => ({
@@ -95,6 +138,25 @@ export class FaultPhase implements BatchPhase<TrialFault> {
     return etcdTrials(this.#options.scenario, topology, this.#allowed, allowed);
   }
 
+  /** Resolves to the trial of routine operations, once the application has been seen to use etcd. */
+  async #operations(topology: Topology): Promise<readonly Proposal<TrialFault>[]> {
+    if (this.#leftOutOperations !== null || groupUses(topology).length === 0) return [];
+    const { holdMs: ms } = this.#batching;
+    const { candidates, leftOut } = operationsOf(topology, this.#options.etcdVersion ?? '', ms);
+    this.#leftOutOperations = [];
+    const exclusions = await this.#options.exclusionsOf(candidates);
+    const trial = candidates.flatMap((candidate) =>
+      exclusions.has(candidate) ? [] : { candidate, ms, isBehind: false },
+    );
+    // A pattern that leaves only one ordinary fault needs no second trial of it.
+    if (trial.length === 0 || (trial.length === 1 && this.#knownFaults.has(trialWords(trial)))) return [];
+    const refused = [...exclusions].flatMap(([{ words }, reason]) =>
+      reason === leftOutByUser ? [] : `${words} (${reason})`,
+    );
+    this.#leftOutOperations = [...leftOut, ...refused];
+    return [{ trial, kind: 'sequence', rank: ranks.operations, shardKey: operationsPattern }];
+  }
+
   /** A later run may show a use that changes an essential trial. The earlier form then does not stand for it. */
   #takeEssential(trial: Trial, name: string, rank: number): readonly Proposal<TrialFault>[] {
     const words = trialWords(trial);
@@ -110,9 +172,14 @@ export class FaultPhase implements BatchPhase<TrialFault> {
   }
 
   limits(entries: readonly FaultEntry[]): Limits {
+    const leftOut = this.#leftOutOperations ?? [];
     return {
       doubts: etcdDoubts(this.#options.scenario, entries),
-      caveats: [...etcdCaveats(this.#options.scenario, this.#topology, entries), ...this.#slowReconnects.values()],
+      caveats: [
+        ...etcdCaveats(this.#options.scenario, this.#topology, entries),
+        ...(leftOut.length === 0 ? [] : [`the trial of routine operations leaves out ${listed(leftOut, 'and')}`]),
+        ...this.#slowReconnects.values(),
+      ],
     };
   }
 
@@ -177,6 +244,18 @@ export class FaultPhase implements BatchPhase<TrialFault> {
     return batch.length;
   }
 
+  /** An operation is tried alone first, because the earlier ones have passed. */
+  suspectsIn({ result }: Ran, batch: readonly FaultEntry[]): Suspects<TrialFault> | null {
+    const [entry] = batch;
+    if (entry === undefined || !isOperations(entry.trial)) return null;
+    const history = entry.trial.slice(0, Math.max(1, injectedIn(result, entry.trial).length));
+    return { trial: history.slice(-1), history };
+  }
+
+  mostlyWaits({ rank }: FaultEntry): boolean {
+    return rank >= ranks.operations && rank <= ranks.rotation;
+  }
+
   /** A fault gets no more trials if it has failed by itself, or has had no effect. */
   supersedes({ kind, outcome, detail, hasMissed, trial: [fault] }: FaultEntry, trial: Trial): string | null {
     const { holdMs } = this.#batching;
@@ -200,4 +279,10 @@ export class FaultPhase implements BatchPhase<TrialFault> {
 
 function shardKeyOf(trial: Trial): string {
   return trial.map(({ candidate }) => candidate.words).join();
+}
+
+/** A restore and a rotation of the certificates follow the routine operations. */
+function disasterRankOf([fault]: Trial): number | undefined {
+  const sample = fault?.candidate.sample;
+  return sample === samples.restore ? ranks.restore : sample === samples.rotation ? ranks.rotation : undefined;
 }

@@ -5,15 +5,19 @@ import { groupUses } from '../../etcd-uses.ts';
 import type { Phase } from '../../search/phase.ts';
 import type { PhaseKind, Search } from '../../search/search.ts';
 import { triesOnlyCalls } from '../../search/selection.ts';
+import { holdOf } from '../../search/timing.ts';
 import { candidatesOf, isolationsOf } from './candidates.ts';
 import { exclusionsOf, patternComplaints } from './choose.ts';
 import { FaultPhase } from './fault-phase.ts';
+import { operationsOf } from './operations.ts';
 
 export const faultKind: PhaseKind = {
-  complaints({ request, topology }, isOtherwiseValid) {
+  complaints({ request, baseline, topology }, isOtherwiseValid) {
     const candidates = candidatesOf(topology);
-    const isolations = groupUses(topology).length > 0 ? isolationsOf(candidates, topology) : [];
-    return patternComplaints(request.subject.scenario.explore, [...candidates, ...isolations], isOtherwiseValid);
+    const { scenario } = request.subject;
+    const operations = () => operationsOf(topology, baseline.result.etcd.version, holdOf(scenario)).candidates;
+    const ofEtcd = groupUses(topology).length > 0 ? [...isolationsOf(candidates, topology), ...operations()] : [];
+    return patternComplaints(scenario.explore, [...candidates, ...ofEtcd], isOtherwiseValid);
   },
   phasesOf,
 };
@@ -21,9 +25,15 @@ export const faultKind: PhaseKind = {
 function phasesOf({ request, lab, baseline, selection }: Search, spared: readonly string[]): readonly Phase[] {
   const { scenario } = request.subject;
   if (triesOnlyCalls(scenario)) return [];
+  const { probes = [], etcd } = baseline.result;
+  const polled = probes.filter(({ name }) =>
+    scenario.probes.some((probe) => probe.name === name && probe.type === 'polled'),
+  );
   const phase = new FaultPhase({
     scenario,
-    probed: baseline.result.probes?.flatMap(({ processes = [] }) => processes) ?? [],
+    probed: probes.flatMap(({ processes = [] }) => processes),
+    mayProbeAnything: polled.length === 0 || polled.some(({ processes = [] }) => processes.length === 0),
+    etcdVersion: etcd.version,
     shard: request.shard,
     random: seededRandom(request.seed),
     exclusionsOf: (candidates) => exclusionsOf(lab.subject, selection, candidates, spared),

@@ -155,6 +155,10 @@ export function isPermanent({ candidate }: TrialFault): boolean {
   return candidate.timing === 'instant' && candidate.harm === 'resets';
 }
 
+export function isOperations(trial: Trial): boolean {
+  return trial.length > 0 && trial.every(({ candidate }) => candidate.operation !== undefined);
+}
+
 export function takesBackData(trial: Trial): boolean {
   return trial.some(({ candidate }) => candidate.goesBackTo !== null);
 }
@@ -164,6 +168,7 @@ export function expectedMs(trial: Trial): number {
     (sum, fault) =>
       sum +
       (fault.afterMs ?? 0) +
+      (fault.candidate.operation?.ms ?? 0) +
       (isTimed(fault) ? fault.ms : 0) +
       (fault.idleMs ?? 0) +
       (fault.times ?? 1) * recoveryMs,

@@ -6,8 +6,9 @@ import type { TrialResult } from '../../search/result.ts';
 import type { Shard } from '../../search/selection.ts';
 import type { FaultEntry } from './batches.ts';
 import { failureText } from './failure-text.ts';
+import { injectedIn } from './injected.ts';
 import type { Trial, TrialFault } from './trial.ts';
-import { trialSentence, trialWords, unrolled } from './trial.ts';
+import { isOperations, trialSentence, trialWords, unrolled } from './trial.ts';
 
 /** `learned` describes the application as it is known so far. */
 export function faultWording(scenario: Scenario, shard: Shard | undefined, learned: () => string): Wording<TrialFault> {
@@ -15,6 +16,7 @@ export function faultWording(scenario: Scenario, shard: Shard | undefined, learn
     name: 'a single fault',
     progress: progressText,
     summary: summaryText,
+    faultsOf: ({ ran, trial }) => trialWords(injectedIn(ran.result, trial)),
     explain: (failure) => failureText(failure, scenario),
 
     describe(trial: Trial): Pick<TrialResult, 'faults' | 'target' | 'description'> {
@@ -26,7 +28,9 @@ export function faultWording(scenario: Scenario, shard: Shard | undefined, learn
 
     announce(added: readonly FaultEntry[]): readonly string[] {
       const singles = added.filter(({ kind }) => kind === 'single').length;
-      const counts = `${counted(singles, 'single fault')} and ${counted(added.length - singles, 'pair')}`;
+      const pairs = added.filter(({ kind }) => kind === 'pair').length;
+      const operations = added.some(({ trial }) => isOperations(trial)) ? 'The routine operations, ' : '';
+      const counts = `${operations}${counted(singles, 'single fault')} and ${counted(pairs, 'pair')}`;
       return [`${learned()}.  ${counts} planned${shard ? ` for shard ${shard.index}/${shard.count}` : ''}`];
     },
   };

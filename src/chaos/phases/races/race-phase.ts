@@ -1,5 +1,6 @@
 /** The phase of a search that overlaps two executions of its actions. Pure. */
 
+import type { Clock } from '../../../base/ports.ts';
 import { unreadDatabaseLines } from '../../atomic/unread-databases.ts';
 import type { Profile } from '../../call-sites.ts';
 import { distinctQuestions, type Question } from '../../result/write-comparison.ts';
@@ -29,6 +30,9 @@ export class RacePhase implements LivePhase<RaceMove> {
     ],
   };
   readonly #scenario: Scenario;
+  readonly #clock: Clock;
+  /** The overlaps without a stall that have run, and their total time. */
+  readonly #measured = { overlaps: 0, ms: 0 };
   readonly #questions: Question[] = [];
   readonly #notes = new Set<string>();
   /** The databases whose writes no overlap can compare, each with its remedies. */
@@ -36,8 +40,9 @@ export class RacePhase implements LivePhase<RaceMove> {
   /** The actions without a call to hold. Null until the trials are planned. */
   #unheld: readonly string[] | null = null;
 
-  constructor(scenario: Scenario) {
+  constructor(scenario: Scenario, clock: Clock) {
     this.#scenario = scenario;
+    this.#clock = clock;
   }
 
   async learn(stack: LiveStack): Promise<readonly Proposal<RaceMove>[]> {
@@ -62,8 +67,13 @@ export class RacePhase implements LivePhase<RaceMove> {
   async perform(stack: LiveStack, trial: Trial): Promise<Performed<RaceMove>> {
     let detail = '';
     for (const { action, hold, overlap } of trial) {
+      const startMs = this.#clock.monotonicMs();
       const report = await stack.overlap(action, hold, overlap);
       if (!report.ok || stack.hasEnded) break;
+      if (overlap.stallMs === null) {
+        this.#measured.overlaps += 1;
+        this.#measured.ms += this.#clock.monotonicMs() - startMs;
+      }
       const { reported, miss, race, question, notes } = report.value;
       if (race !== null) return { hasMissed: false, detail, followUps: [], violation: race };
       if (question !== null) this.#questions.push(question);
@@ -124,7 +134,9 @@ export class RacePhase implements LivePhase<RaceMove> {
   }
 
   expectedMs(trial: Trial): number {
-    return trial.reduce((sum, { overlap }) => sum + (overlap.stallMs === null ? guessMs.overlap : guessMs.stall), 0);
+    const { overlaps, ms } = this.#measured;
+    const overlapMs = overlaps === 0 ? guessMs.overlap : ms / overlaps;
+    return trial.reduce((sum, { overlap }) => sum + (overlap.stallMs === null ? overlapMs : guessMs.stall), 0);
   }
 
   closingMs(): number {

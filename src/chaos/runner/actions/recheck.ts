@@ -14,6 +14,7 @@ export const overwrittenNote =
 const attemptMs = 2_000;
 /** Overwritten data fails every attempt, and each execution would wait for the whole time. */
 const overwrittenAttemptMs = 100;
+const experimentsMax = 3;
 
 /**
  * A failed check has the time of the execution whose data is wrong. Resolves to `overwritten` if old executions without a fault fail
@@ -24,7 +25,7 @@ export async function recheckFaultedExecutions(action: ScenarioAction): Promise<
   for (const execution of action.executions.filter(({ isFaulted }) => isFaulted)) {
     const first = await unmetNow(action, execution, control === null ? attemptMs : overwrittenAttemptMs);
     if (first === null) continue;
-    control ??= await overwriteFailure(action, execution);
+    control ??= await unstalledOverwriteFailure(action, execution);
     if (isAlike(first.failure, control)) continue;
     const unmet = await action.unmetExpectation(execution);
     if (unmet === null || isAlike(unmet.failure, control)) continue;
@@ -36,6 +37,16 @@ export async function recheckFaultedExecutions(action: ScenarioAction): Promise<
     return { ...inconclusive('action', detail), subject: action.plan.name, when };
   }
   return control === null ? null : 'overwritten';
+}
+
+/** A stall of the machine makes an execution or a check time out, which would hide that data is overwritten. */
+async function unstalledOverwriteFailure(action: ScenarioAction, execution: Execution): Promise<AttemptFailure | null> {
+  const { clock, stalls } = action.context;
+  for (let left = experimentsMax; ; left--) {
+    const fromMs = clock.monotonicMs();
+    const failure = await overwriteFailure(action, execution);
+    if (failure !== null || left === 1 || !stalls.explain({ fromMs, toMs: clock.monotonicMs() })) return failure;
+  }
 }
 
 /** Resolves to how a new execution without a fault fails `expect`, once as many executions have followed it as `execution`. Null if it does not. */

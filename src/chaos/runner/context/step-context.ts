@@ -64,6 +64,8 @@ export class StepContext {
   readonly goodMs = new Map<string, number | null>();
   /** The probes that have had no successful attempt yet, and have not failed. */
   readonly unprovenProbes = new Set<string>();
+  /** The probes that have failed, and are still down long after their limit. */
+  readonly lostProbes = new Set<string>();
   /** The variables that describe the last action to commands and URLs. */
   actionVariables: Readonly<Record<string, string>> = {};
   readonly #violated = new AbortController();

@@ -43,6 +43,8 @@ export interface PollOptions {
   readonly faults?: () => readonly FaultPeriod[];
   /** Called after each attempt, with its start time if it succeeded. */
   readonly onAttempt?: (goodMs: number | null, isViolated: boolean) => void;
+  /** Called after each attempt, with whether the current outage has exceeded the probe's limit by `lingerMinMs`. */
+  readonly onOutage?: (staysDown: boolean) => void;
 }
 
 export interface ProbeReport {
@@ -65,6 +67,7 @@ export async function pollProbe(
     isUnderCut = () => false,
     faults = () => [],
     onAttempt,
+    onOutage,
   }: PollOptions,
 ): Promise<ProbeReport> {
   const { name, everyMs, limits } = probe;
@@ -99,6 +102,7 @@ export async function pollProbe(
       if (counted?.isOverdue) lingerEndMs = clock.monotonicMs() + lingerMs;
       const isLingering = tally.downSinceMs !== null && clock.monotonicMs() < lingerEndMs;
       onAttempt?.(counted?.result.type === 'passed' ? counted.askedMs : null, unstalled.isViolated && !isLingering);
+      onOutage?.(unstalled.isViolated && unstalled.staysDown);
       const isAwaited = counted === null && clock.monotonicMs() < (endMs ?? 0) + excusedMaxMs + (limits.outageMs ?? 0);
       if (endMs !== null && !isAwaited && isDecided(limits, tally.downSinceMs, endMs, stalls)) {
         cutShort = null;
@@ -116,7 +120,7 @@ export async function pollProbe(
   }
   const result = { name, fromMs, toMs: clock.monotonicMs(), bad: tally.bad, excused: tally.excusedWrongAnswers };
   const coverage = observed.coverage(faults(), fromMs, idleGate.periods);
-  const verdict = tally.verdict(coverage);
+  const verdict = tally.verdict(coverage, cutShort !== null);
   // An outage that was cut short might have ended in time.
   if (verdict.outcome === 'failed' && (cutShort === null || tally.isViolated)) {
     const isExcused = unstalled.verdict(coverage).outcome !== 'failed';

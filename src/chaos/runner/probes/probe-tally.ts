@@ -158,7 +158,8 @@ export class ProbeTally {
     addSpan(this.#bad, { fromMs: open.fromMs, toMs: open.toMs });
   }
 
-  verdict(coverage: Coverage): Conclusion {
+  /** `isCutShort`: the polling has stopped before the end of the steps. */
+  verdict(coverage: Coverage, isCutShort = false): Conclusion {
     if (this.#violation !== null) {
       const { when, failure } = this.#violation;
       const share = `${this.#wrong?.count} of ${this.#attempts + this.#excused} answers were wrong`;
@@ -167,7 +168,7 @@ export class ProbeTally {
     }
     if (this.#attempts + this.#excused === 0)
       return { outcome: 'inconclusive', code: 'undecided', detail: 'no attempt was made' };
-    const problems = [this.#outageProblem(), this.#shareProblem(), this.#latencyProblem()].filter(
+    const problems = [this.#outageProblem(isCutShort), this.#shareProblem(), this.#latencyProblem()].filter(
       (problem) => problem !== null,
     );
     if (problems.length > 0) {
@@ -204,11 +205,11 @@ export class ProbeTally {
       code: 'not-recovered',
       when,
       failure,
-      ...(this.#open?.fromMs === fromMs ? this.#staysDown && { staysDown: true } : { backAfterMs: toMs - fromMs }),
+      ...(this.#open?.fromMs === fromMs ? this.staysDown && { staysDown: true } : { backAfterMs: toMs - fromMs }),
     };
   }
 
-  #outageProblem(): string | null {
+  #outageProblem(isCutShort = false): string | null {
     const { outageMs, goodPercent } = this.#probe.limits;
     const [first, longest, open] = [this.#first, this.#longest, this.#open];
     if (first === null || longest === null) return null;
@@ -216,7 +217,10 @@ export class ProbeTally {
     if (decisive?.isOverdue && lengthOf(decisive) > (outageMs ?? 0)) return this.#comebackProblem(decisive);
     if (outageMs === null && goodPercent === null)
       return `${this.#failures} of ${this.#attempts} attempts failed, the first at ${this.#begin(first)}`;
-    if (open !== null) return `still down in the end, for ${durationText(lengthOf(open))} from ${this.#begin(open)}`;
+    if (open !== null && isCutShort && outageMs !== null && lengthOf(open) > outageMs)
+      return `down for more than ${durationText(outageMs)}, from ${this.#begin(open)}`;
+    if (open !== null)
+      return `still down ${isCutShort ? 'when the run was stopped' : 'in the end'}, for ${durationText(lengthOf(open))} from ${this.#begin(open)}`;
     if (outageMs === null || lengthOf(longest) <= outageMs) return null;
     return `down for ${durationText(lengthOf(longest))}, more than ${durationText(outageMs)}, from ${this.#begin(longest)}`;
   }
@@ -226,10 +230,11 @@ export class ProbeTally {
     const time = durationText(lengthOf(outage));
     const limit = `limit ${durationText(limitMs)}, counted from ${this.#begin(outage)}`;
     if (outage !== this.#open) return `back after ${time}, ${limit}`;
-    return `${this.#staysDown ? 'never came back in' : 'not back after'} ${time}, ${limit}`;
+    return `${this.staysDown ? 'never came back in' : 'not back after'} ${time}, ${limit}`;
   }
 
-  get #staysDown(): boolean {
+  /** Whether the current outage has lasted so far beyond its limit that the probe is not expected back. */
+  get staysDown(): boolean {
     return this.#open !== null && lengthOf(this.#open) >= (this.#probe.limits.outageMs ?? comebackMs) + lingerMinMs;
   }
 

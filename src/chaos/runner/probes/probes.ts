@@ -22,6 +22,7 @@ type ProbesContext = ProbeContext &
     | 'awaitsEtcd'
     | 'goodMs'
     | 'unprovenProbes'
+    | 'lostProbes'
     | 'noteViolation'
   > & { readonly run: ObservedRun & Pick<Run, 'listen' | 'allUnfinished'> };
 
@@ -109,7 +110,8 @@ export class Probes {
           if (isViolated) context.noteViolation();
           asked();
         };
-        this.#polls.push(pollProbe(probe, context, { ...options, ...fairness, onAttempt }).finally(asked));
+        const onOutage = (staysDown: boolean) => void context.lostProbes[staysDown ? 'add' : 'delete'](probe.name);
+        this.#polls.push(pollProbe(probe, context, { ...options, ...fairness, onAttempt, onOutage }).finally(asked));
       });
     await Promise.all(this.#polled.map(askOnce));
   }

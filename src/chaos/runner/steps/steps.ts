@@ -7,6 +7,7 @@ import type { EnvironmentVariables } from '../../../base/environment-variables.t
 import type { Clock } from '../../../base/ports.ts';
 import { ok, type Result } from '../../../base/result.ts';
 import { shellWord } from '../../../base/shell-word.ts';
+import { groupIn } from '../../../faults/model/target-resolver.ts';
 import { ledClustersOf, retarget, targetsOf } from '../../../faults/planning/plan.ts';
 import { isInjection, verbOf } from '../../../faults/table.ts';
 import { bundledFolders } from '../../../run/bundled-folders.ts';
@@ -176,7 +177,7 @@ export class StepRunner {
       await (isInjection(task.command) ? this.#rechecks.beforeFault() : this.#rechecks.beforeHeal());
     const { text, name, line, expect } = step;
     this.#rechecks.replace(expect);
-    const isOnAll = task.type === 'fault' && text.split(' ').includes('all');
+    const isOnAll = task.type === 'fault' && targetsOf(task.command).some((target) => groupIn(target) !== null);
     const done = await (isOnAll
       ? this.#context.faults.asOne(text.replace('fault ', ''), () => this.#do(task))
       : this.#do(task));
@@ -353,8 +354,15 @@ export class StepRunner {
   async #wait(until: Milestone, withinMs: number): Promise<Done> {
     const startMs = this.#clock.monotonicMs();
     const problemOf = until === 'recovered' ? recoveredCheck(this.#context, checkOf('caught-up')) : checkOf(until);
-    const waited = await this.#context.until(withinMs, problemOf);
+    let lost: string | undefined;
+    const waited = await this.#context.until(withinMs, (now) => {
+      // The verdict is known, so the rest of the time would only delay it.
+      if (until === 'recovered' && now.faults.length === 0) [lost] = this.#context.lostProbes;
+      return lost === undefined ? problemOf(now) : null;
+    });
     const tookMs = Math.round(this.#clock.monotonicMs() - startMs);
+    if (lost !== undefined)
+      return this.#late(startMs, `not after ${tookMs} ms: the probe ${lost} has missed its limit, and is still down`);
     if (!waited.ok)
       return this.#late(startMs, `not within ${withinMs} ms: ${waited.error}${await this.#context.memberTrouble()}`);
     return {

@@ -1,0 +1,43 @@
+/** Finds out how far a run has got in its trial, which ends at the first violation. Pure. */
+import type { ScenarioResult } from '../../result/result.ts';
+import { type Trial, type TrialFault, unrolled } from './trial.ts';
+
+/**
+ * Returns the faults of a trial that its run has injected, with one for each later target. The trial must be the last
+ * of the run. Returns all faults if the run shows none of them.
+ */
+export function injectedIn({ faults: periods = [] }: Pick<ScenarioResult, 'faults'>, moves: Trial): Trial {
+  const trial = unrolled(moves).map(({ later: _, ...fault }): TrialFault => fault);
+  const begun = periods.filter(({ partOf }, at) => partOf === undefined || periods[at - 1]?.partOf?.id !== partOf.id);
+  const verbs = begun.map(({ type }) => type).join(' ');
+  // Earlier trials may have used the stack, so the longest beginning of this trial that ends the run counts.
+  const beginnings = trial.flatMap((fault, at) => {
+    const [earlier, { meanwhile, ...before }] = [trial.slice(0, at), fault];
+    const times = Array.from({ length: fault.times ?? 1 }, (_, count) => count + 1);
+    return [
+      ...(meanwhile?.compacts ? [{ faults: [...earlier, before], verbs: verbsOf([...earlier, before]) }] : []),
+      ...times.map((count) => ({
+        faults: [...earlier, fault],
+        verbs: verbsOf([...earlier, { ...fault, times: count }]),
+      })),
+    ];
+  });
+  const matches = beginnings.filter((beginning) => ` ${verbs}`.endsWith(` ${beginning.verbs}`));
+  return matches.at(-1)?.faults ?? trial;
+}
+
+/** Returns the verbs of the faults that the steps of a trial inject, in order. */
+function verbsOf(trial: readonly TrialFault[]): string {
+  return trial
+    .flatMap(({ candidate: { verb, goesBackTo }, before, meanwhile, times = 1 }) =>
+      Array.from({ length: times }, () => [
+        goesBackTo,
+        before?.compacts && 'compact',
+        verb,
+        meanwhile?.compacts && 'compact',
+      ]),
+    )
+    .flat()
+    .filter(Boolean)
+    .join(' ');
+}
