@@ -32,19 +32,19 @@ async function call(urls, path, body) {
 }
 const seeds = process.env.CLUSTERCTL_ENDPOINTS.split(',');
 let isBroken = false;
-createServer(async (_, response) => {
+createServer(async ({ url }, response) => {
   const { members = [] } = (await call(seeds, 'cluster/member/list', {})) ?? {};
   const learners = members.filter((member) => member.isLearner).flatMap((member) => member.clientURLs ?? []);
   const isWritten = await call(learners.length > 0 ? learners : seeds, 'kv/put', { key: 'aw==', value: 'dg==' });
   isBroken ||= !isWritten && process.env.APP === 'gives-up';
-  response.writeHead(isWritten && !isBroken ? 200 : 503).end();
+  response.writeHead(isWritten && (!isBroken || url === '/ready') ? 200 : 503).end();
 }).listen(process.env.PORT, '127.0.0.1');`;
 
 const etcdProject = (members: number, rest: string) =>
   project({
     'app.mjs': client,
     Procfile: 'etcd: etcd\napp: node app.mjs\n',
-    'clusterctl.yaml': 'processes: { app: { ready: { http: / } } }',
+    'clusterctl.yaml': 'processes: { app: { ready: { http: /ready } } }',
     's.yaml': `cluster: { members: ${members}, procfile: Procfile }
 load: false
 probes: { write: { http: "http://127.0.0.1:$CLUSTERCTL_PORT_APP/", outage: < 4s } }
