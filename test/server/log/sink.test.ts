@@ -10,17 +10,21 @@ import { DescriptorSink, pendingMax, type SinkIo } from '../../../src/server/log
 class FakeIo implements SinkIo {
   capacity = Number.POSITIVE_INFINITY;
   code = 'EAGAIN';
-  written = '';
+  readonly #chunks: Buffer[] = [];
   calls = 0;
   sleptMs = 0;
   onSleep = (): void => {};
+
+  get written(): string {
+    return Buffer.concat(this.#chunks).toString();
+  }
 
   write(_descriptor: number, bytes: Uint8Array): number {
     this.calls++;
     if (this.capacity === 0) throw Object.assign(new Error(this.code), { code: this.code });
     const taken = Math.min(this.capacity, bytes.length);
     this.capacity -= taken;
-    this.written += Buffer.from(bytes.subarray(0, taken)).toString();
+    this.#chunks.push(Buffer.from(bytes.subarray(0, taken)));
     return taken;
   }
 
@@ -49,9 +53,7 @@ describe('a sink', () => {
     await nextTurn();
     io.capacity = Number.POSITIVE_INFINITY;
     await expect.poll(() => io.calls).toBeGreaterThan(2);
-    expect(Buffer.byteLength(io.written)).toBeGreaterThan(3);
-    expect(io.written.startsWith('x')).toBe(true);
-    expect(io.written.endsWith('\n')).toBe(true);
+    expect(io.written).toBe('xé\n');
   });
 
   test('flush waits for a slow reader, but not for ever', () => {
