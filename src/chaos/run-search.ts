@@ -100,7 +100,7 @@ async function runEngine(search: Search): Promise<Exploration> {
     ...start,
     ...verdict,
     learned: learnedText(topology),
-    summary: verdict.summary + (sweeps.length === phases.length ? '; not tried: all other faults' : ''),
+    summary: verdict.summary + (sweeps.length === phases.length ? ' Other kinds of faults were not tried.' : ''),
     gaps: [...gapsOf(topology, explore), ...verdict.gaps],
     caveats: [
       ...verdict.caveats,
@@ -167,7 +167,7 @@ function listenerOf(
         : draft.race
           ? []
           : detailLines(draft);
-      note([`! seen once, repeating: ${draft.title}  ${draft.file}`, ...details].join('\n'));
+      note([`! seen once, repeating: ${draft.faults}  ${draft.file}`, ...details].join('\n'));
       return draft.isKnown ? () => {} : () => rmSync(draft.file, { force: true });
     },
     recall: (failure, phase) => saved.replay(failure, phase),

@@ -2,19 +2,23 @@
 
 import { type Answer, answersLine, answerTable, givenAnswers, mapAnswers } from '../chaos/scenario/answers.ts';
 import type { ActionCommands } from '../chaos/scenario/from-commands.ts';
-import { listFlag, textFlag, type Values } from './flags.ts';
+import { grouped, listFlag, taking, textFlag, type Values } from './flags.ts';
 
 const answerFlag = (answer: Answer) => listFlag(`This table or key ${answerTable[answer].meaning}`, 'NAME');
 
 export const actionFlags = {
-  action: listFlag('Check that this command is atomic; can be repeated', 'COMMAND'),
-  prepare: textFlag('Run this command before each execution of an action'),
-  'may-lose': answerFlag('mayLose'),
-  'may-repeat': answerFlag('mayRepeat'),
-  'may-remain': answerFlag('mayRemain'),
-  'comes-later': answerFlag('comesLater'),
-  require: answerFlag('require'),
-  accept: answerFlag('accept'),
+  ...grouped('What to test', {
+    action: listFlag('Check that this command is atomic; can be repeated', 'COMMAND'),
+    prepare: taking('COMMAND', textFlag('Run this command before each execution of an action')),
+  }),
+  ...grouped('Answers to questions', {
+    'may-lose': answerFlag('mayLose'),
+    'may-repeat': answerFlag('mayRepeat'),
+    'may-remain': answerFlag('mayRemain'),
+    'comes-later': answerFlag('comesLater'),
+    require: answerFlag('require'),
+    accept: answerFlag('accept'),
+  }),
 };
 
 export function actionCommandsOf(flags: Values<typeof actionFlags>): ActionCommands {

@@ -11,7 +11,6 @@ import { clockMs } from '../chaos/recording/recorder.ts';
 import { drawingLines } from '../chaos/result/race.ts';
 import {
   type CheckResult,
-  checkText,
   type Outcome,
   type ScenarioResult,
   type StepResult,
@@ -57,9 +56,9 @@ export class ChaosScreen {
     );
   }
 
-  check({ name, outcome, detail, coverage, witness, race }: Redacted<CheckResult>): void {
+  check({ name, outcome, detail, witness, race }: Redacted<CheckResult>): void {
     this.#print(
-      `${this.#time()}  ${this.#mark(outcome)}  ${oneLine(name)}: ${oneLine(checkText({ detail, coverage }))}`,
+      `${this.#time()}  ${this.#mark(outcome)}  ${oneLine(name)}${detail === '' ? '' : `: ${oneLine(detail)}`}`,
     );
     for (const line of race === undefined ? [] : drawingLines(race)) this.#print(`  ${plainText(line)}`);
     if (witness.length > 0)

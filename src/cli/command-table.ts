@@ -1,4 +1,4 @@
-/** The commands of `clusterctl`, in help order. The overview describes the first ones, and only lists the rest. */
+/** The commands of `clusterctl`, in the order in which help names them. */
 import type { CommandTable } from './command.ts';
 
 export const commands: CommandTable = {

@@ -8,6 +8,9 @@ import { anything, type Kind, oneOf } from './completion/wanted.ts';
 
 /** The headings of the help, in order. */
 export const flagGroups = [
+  'What to test',
+  'Limits',
+  'Answers to questions',
   'Project',
   'etcd',
   'Faults',
@@ -69,6 +72,11 @@ export function unlisted<F extends Flags>(flags: F): F {
 /** Returns the same flags, under a heading of the help. */
 export function grouped<F extends Flags>(group: (typeof flagGroups)[number], flags: F): F {
   return withFields(flags, { group });
+}
+
+/** Returns the same flag, with a placeholder that says what its value is. */
+export function taking<T>(valueName: string, flag: Flag<T>): Flag<T> {
+  return { ...flag, valueName };
 }
 
 function withFields<F extends Flags>(flags: F, fields: Partial<Flag<unknown>>): F {

@@ -6,19 +6,29 @@ import { type Flag, type Flags, flagGroups } from './flags.ts';
 const columnsMax = 80;
 /** A longer term gets its description on the next line. */
 const termLengthMax = 29;
-/** This many commands get a line of their own, so that the overview fits a screen of 80 by 24. */
-const describedMax = 17;
 
 type NamedCommands = readonly (readonly [string, Command])[];
 
+/** The commands that the overview describes, by job. It only names the others, in order to fit a screen of 80 by 24. */
+const jobs = {
+  'Run processes': ['init', 'start', 'stop', 'restart', 'status', 'logs', 'test'],
+  'Watch and break a cluster': ['tour', 'fault', 'wait', 'timeline', 'etcdctl'],
+  'Find bugs': ['chaos init', 'chaos explore', 'chaos run'],
+} as const;
+
+/** `commands` includes subcommands, under names such as `chaos run`. */
 export function overview(commands: NamedCommands): string {
-  const others = commands.slice(describedMax).map(([name]) => name);
+  const described: readonly string[] = Object.values(jobs).flat();
+  const rows = rowLines(commandRows(described.flatMap((name) => commands.filter(([other]) => other === name))));
+  const sections = Object.entries(jobs).flatMap(([job, names]) => [
+    `${job}:`,
+    ...rows.slice(described.indexOf(names[0])).slice(0, names.length),
+  ]);
+  const others = commands.flatMap(([name]) => (described.includes(name) || name.includes(' ') ? [] : name));
   return `Usage: clusterctl COMMAND [names] [flags]
-Runs the processes of a Procfile, or a whole etcd cluster, in one terminal.
-${rowLines(commandRows(commands.slice(0, describedMax))).join('\n')}
-${wrap(`Also ${others.join(', ')}`, columnsMax).join('\n')}
-More: clusterctl help COMMAND, clusterctl help variables
-Example: clusterctl start --members 3     New to etcd? clusterctl tour
+Runs a Procfile or an etcd cluster, injects faults, and searches for bugs.
+${[...sections, ...wrap(`Also ${others.join(', ')}`, columnsMax)].join('\n')}
+Try clusterctl start --members 3. More: clusterctl help COMMAND, help variables
 `;
 }
 
@@ -88,9 +98,11 @@ function isChoice(kind: Kind): kind is Extract<Kind, { readonly type: 'words' }>
   return kind.type === 'words' && kind.words.every((word) => !/^\d+$/.test(word));
 }
 
+/** The default placeholder. A choice is followed by its words. */
 function nameOfValue({ type }: Kind): string {
   if (type === 'files') return 'FILE';
-  return type === 'folders' ? 'DIR' : 'VALUE';
+  if (type === 'folders') return 'DIR';
+  return type === 'words' || type === 'wordsOrFiles' ? 'NAME' : 'TEXT';
 }
 
 function rowLines(rows: HelpSection['rows']): readonly string[] {

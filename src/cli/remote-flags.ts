@@ -2,28 +2,31 @@
 import { err, ok, type Result } from '../base/result.ts';
 import type { RemoteOptions } from '../run/options.ts';
 import { files } from './completion/wanted.ts';
-import { grouped, switchFlag, textFlag, type Values, valueFlag } from './flags.ts';
+import { grouped, switchFlag, taking, textFlag, type Values, valueFlag } from './flags.ts';
 
 /** How to reach the cluster. */
 export const reachFlags = grouped('Remote cluster', {
-  endpoints: valueFlag('URLs of a cluster that runs elsewhere', parseEndpoints),
+  endpoints: taking('URLS', valueFlag('URLs of a cluster that runs elsewhere', parseEndpoints)),
   cacert: textFlag('CA certificate that verifies the members', files),
   cert: textFlag('Client certificate', files),
   key: textFlag('Key of the client certificate', files),
   'insecure-skip-tls-verify': switchFlag('Do not verify the certificates of the members'),
   // `user` is the account of `export`, which `.foreman` can set.
-  login: { ...textFlag('Log in as NAME or NAME:PASSWORD'), localAliases: ['user'], spelling: 'user' },
-  password: textFlag('Password of --user; ETCDCTL_PASSWORD is safer'),
+  login: { ...taking('NAME', textFlag('Log in as NAME or NAME:PASSWORD')), localAliases: ['user'], spelling: 'user' },
+  password: taking('PASSWORD', textFlag('Password of --user; ETCDCTL_PASSWORD is safer')),
 });
 
 /** The same, and what may be done to it. */
 export const remoteFlags = grouped('Remote cluster', {
   ...reachFlags,
-  'write-prefix': textFlag('Allow a load to write below this key prefix'),
-  faults: textFlag('How to inject faults: kubectl, compose or a file', {
-    type: 'wordsOrFiles',
-    words: ['kubectl', 'compose'],
-  }),
+  'write-prefix': taking('PREFIX', textFlag('Allow a load to write below this key prefix')),
+  faults: taking(
+    'METHOD',
+    textFlag('How to inject faults: kubectl, compose or a file', {
+      type: 'wordsOrFiles',
+      words: ['kubectl', 'compose'],
+    }),
+  ),
 });
 
 export type RemoteValues = Partial<Omit<Values<typeof remoteFlags>, 'fileDefaults'>>;

@@ -16,6 +16,7 @@ import {
   numberFlag,
   optional,
   switchFlag,
+  taking,
   textFlag,
   valueFlag,
 } from './flags.ts';
@@ -56,11 +57,14 @@ export const fileFlags = {
 /** How many instances there are, and which PORT each gets. */
 export const formationFlags = {
   formation: {
-    ...valueFlag('Instances: web=2 (and no others), or all=1,web=2', parseFormation, { type: 'formation' }),
+    ...taking(
+      'COUNTS',
+      valueFlag('Instances: web=2 (and no others), or all=1,web=2', parseFormation, { type: 'formation' }),
+    ),
     aliases: ['m'],
   },
   'base-port': {
-    ...valueFlag('PORT of the first entry (default 5000), or auto', parseBasePort),
+    ...taking('PORT', valueFlag('PORT of the first entry (default 5000), or auto', parseBasePort)),
     aliases: ['b', 'p', 'port'],
   },
   ...grouped('Project', {
@@ -74,28 +78,37 @@ export const processFlags = {
   ...formationFlags,
   ...grouped('etcd', {
     'client-port': portFlag('Client port of the first generated member'),
-    'etcd-flags': textFlag('Flags of etcd for generated members'),
-    etcd: textFlag('The etcd to run: bundled (default), system, or a path', {
-      type: 'wordsOrFiles',
-      words: ['bundled', 'system'],
-    }),
-    'etcd-version': valueFlag("Bundled etcd's version (default 3.6)", parseReleaseName, oneOf(...releaseNames)),
+    'etcd-flags': taking('FLAGS', textFlag('Flags of etcd for generated members')),
+    etcd: taking(
+      'PROGRAM',
+      textFlag('The etcd to run: bundled (default), system, or a path', {
+        type: 'wordsOrFiles',
+        words: ['bundled', 'system'],
+      }),
+    ),
+    'etcd-version': taking(
+      'VERSION',
+      valueFlag("Bundled etcd's version (default 3.6)", parseReleaseName, oneOf(...releaseNames)),
+    ),
   }),
   ...grouped('Project', {
     'state-dir': textFlag('Data and logs of the run (default .clusterctl)', folders),
   }),
   ...grouped('Stopping', {
     grace: { ...durationFlag('Time from the stop signal to SIGKILL (default 10s)'), aliases: ['t', 'timeout'] },
-    'stop-signal': valueFlag(
-      'Signal that stops processes (default same)',
-      parseStopSignal,
-      oneOf('TERM', 'INT', 'HUP', 'QUIT', 'same'),
+    'stop-signal': taking(
+      'SIGNAL',
+      valueFlag(
+        'Signal that stops processes (default same)',
+        parseStopSignal,
+        oneOf('TERM', 'INT', 'HUP', 'QUIT', 'same'),
+      ),
     ),
   }),
 };
 
 const recoveryFlags = grouped('etcd', {
-  recovery: valueFlag('Recovery from faults (default fast)', parseRecovery, oneOf(...recoveries)),
+  recovery: taking('MODE', valueFlag('Recovery from faults (default fast)', parseRecovery, oneOf(...recoveries))),
 });
 
 /** The flags that override the `cluster` of a chaos scenario. */
@@ -119,7 +132,7 @@ export const runFlags = {
     snapshot: textFlag('Restore generated clusters from this snapshot', files),
   }),
   ...grouped('Faults', {
-    fabric: choiceFlag('Proxy between real members, for link faults', 'auto', 'off', 'socks'),
+    fabric: taking('MODE', choiceFlag('Proxy between real members, for link faults', 'auto', 'off', 'socks')),
     disks: switchFlag('Trace data folders, for disk faults on any process'),
     links: switchFlag('Relay between all processes, for link faults'),
   }),
@@ -136,13 +149,13 @@ export const runFlags = {
       aliases: ['control'],
       spelling: 'control=false',
     },
-    'control-tcp': valueFlag('Loopback port of the remote control', parseLoopback),
+    'control-tcp': taking('PORT', valueFlag('Loopback port of the remote control', parseLoopback)),
     'control-token-file': textFlag('File with the token for that port', files),
   }),
   ...grouped('Output', {
     history: { ...switchFlag('Keep no logs', true), spelling: 'history=false' },
     'history-files': numberFlag('Log files kept for each process (default 2)', 1, historyFilesMax),
-    'history-size': valueFlag('Begin a new log file after this size (default 16M)', parseSize),
+    'history-size': taking('SIZE', valueFlag('Begin a new log file after this size (default 16M)', parseSize)),
   }),
 };
 
@@ -158,11 +171,14 @@ export const targetFlags = {
 /** Text or JSON, for `output.ts`. */
 export const outputFlags = grouped('Output', {
   json: switchFlag('Print JSON'),
-  output: { ...optional(choiceFlag('Output format', 'text', 'json', 'ndjson')), aliases: ['findings'] },
+  output: {
+    ...optional(taking('FORMAT', choiceFlag('Output format', 'text', 'json', 'ndjson'))),
+    aliases: ['findings'],
+  },
 });
 
 const color: Flag<ColourChoice> = {
-  ...choiceFlag('When to use colours', 'auto', 'always', 'never'),
+  ...taking('WHEN', choiceFlag('When to use colours', 'auto', 'always', 'never')),
   group: 'Output',
   aliases: ['c', 'colour'],
   standsAlone: true,
@@ -194,15 +210,18 @@ export const screenFlags = {
     tui: { ...optional(switchFlag('Print lines instead of the dashboard')), spelling: 'tui=false' },
   }),
   ...grouped('Stopping', {
-    'exit-code': choiceFlag('Exit with 0 (goreman), or with a code of the processes', 'goreman', 'first', 'max'),
+    'exit-code': taking(
+      'RULE',
+      choiceFlag('Exit with 0 (goreman), or with a code of the processes', 'goreman', 'first', 'max'),
+    ),
   }),
 };
 
 /** Which lines of the log history are printed. */
 export const lineFlags = {
   lines: { ...numberFlag('How many past lines to print', 0, 999_999_999, 'a number of lines'), localAliases: ['n'] },
-  since: valueFlag('Only lines newer than this, such as 5m', parseAge),
-  grep: valueFlag('Only lines that match this pattern', parsePattern),
+  since: taking('TIME', valueFlag('Only lines newer than this, such as 5m', parseAge)),
+  grep: taking('REGEXP', valueFlag('Only lines that match this pattern', parsePattern)),
 };
 
 /** How long a command waits. Where a command does not wait, `-t` and `--timeout` mean `--grace`. */
@@ -216,8 +235,8 @@ export const deadlineFlags = {
 
 /** What `export` calls the application, and how it is run. `.foreman` may set these. */
 export const applicationFlags = {
-  app: textFlag('Name of the application (default app)'),
-  user: textFlag('User of the processes (default --app; empty for none)'),
+  app: taking('NAME', textFlag('Name of the application (default app)')),
+  user: taking('NAME', textFlag('User of the processes (default --app; empty for none)')),
   log: textFlag('Log folder (default the journal, or /var/log/APP)', folders),
 };
 

@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { noticeText } from '../../src/base/notice.ts';
 import { findFlag, flagWarnings } from '../../src/cli/arguments.ts';
@@ -103,16 +105,28 @@ describe('a flag', () => {
 describe('help', () => {
   it('names every command, on one screen', async () => {
     const listed = await listCommands(commands);
-    const text = overview(listed);
+    const text = overview(await listAllCommands(commands));
     expect(text.trimEnd().split('\n').length).toBeLessThanOrEqual(24);
     expectToFit(text);
     for (const [name] of listed) expect(text).toMatch(new RegExp(`(^ *|Also |, )${name}\\b`, 'm'));
+  });
+
+  it('describes each command that the README uses', async () => {
+    const text = overview(await listAllCommands(commands));
+    const readme = readFileSync(join(import.meta.dirname, '../../README.md'), 'utf8');
+    const used = [...readme.matchAll(/(?:^|[`/]|\$ )clusterctl ((?:chaos )?[a-z]+)(?=[ `\n])/gm)].map(
+      ([, name]) => name,
+    );
+    const known = used.filter((name) => all.some(([other]) => other === name));
+    expect(known).toContain('timeline');
+    for (const name of known) expect(text).toMatch(new RegExp(`^  ${name} .* [A-Z][a-z]+ `, 'm'));
   });
 
   it.each(all)('on %s fits 80 columns, and lists only accepted flags and values', async (name, command) => {
     const text = commandHelp(name, command);
     expect(text).toMatch(new RegExp(`^Usage: clusterctl ${name}`));
     expectToFit(text);
+    expect(text).not.toMatch(/--[a-z-]+(?: |\[=)(?:VALUE|TEXT)\b/);
     for (const [spelling, flag] of listedFlags(command.flags)) {
       expect(flag.summary.length).toBeLessThanOrEqual(60);
       for (const word of flag.value.type === 'words' ? flag.value.words : [])

@@ -47,9 +47,7 @@ it.for(banks)('the assertions of $file are checks, across a kill', async ({ file
   expect(broken).toMatch(
     /Cause: assertion adds up: bank found it false at \S*bank\.\w+:5: {"balance":-5}\n.*\nexit 1$/,
   );
-  expect(await run()).toMatch(
-    /passed +assertions: 2 held; 1 not reached: "retries" at \S*bank\.\w+:7 \[programs: 1\]\n.*\nexit 0$/,
-  );
+  expect(await run()).toMatch(/passed +assertions: 2 held; 1 not reached: "retries" at \S*bank\.\w+:7\n.*\nexit 0$/);
 });
 
 it.for([

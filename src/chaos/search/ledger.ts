@@ -119,3 +119,9 @@ export class Ledger {
 function update(entry: Entry, change: Partial<Entry>): void {
   Object.assign(entry, change);
 }
+
+/** Continues a sentence that counts the tried trials. Empty if none is inconclusive. */
+export function inconclusiveClause(entries: readonly Pick<Entry, 'outcome'>[]): string {
+  const count = entries.filter(({ outcome }) => outcome === 'inconclusive').length;
+  return count === 0 ? '' : `, ${count} of them inconclusive`;
+}

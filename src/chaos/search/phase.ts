@@ -112,6 +112,7 @@ export interface Wording<Move> {
   /** Returns the lines that introduce newly planned trials. */
   announce(added: readonly Entry<Move>[]): readonly string[];
   progress(entries: readonly Entry<Move>[]): string;
+  /** Returns whole sentences. */
   summary(entries: readonly Entry<Move>[]): string;
 }
 

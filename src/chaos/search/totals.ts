@@ -38,11 +38,21 @@ export function passedCounts({ checks }: ScenarioResult): readonly CheckCounts[]
   return checks.filter(({ outcome }) => outcome === 'passed').map(({ name, coverage }) => ({ name, coverage }));
 }
 
-export function countsLine({ name, coverage }: CheckCounts): string {
-  const shown = name.replace(new RegExp(`(?<=^(?:action|atomic)) ${soleActionName}$`), '');
-  return `${shown} [${countsText(coverage)}]`;
+function shownName(name: string): string {
+  return name.replace(new RegExp(`(?<=^(?:action|atomic)) ${soleActionName}$`), '');
 }
 
+export function countsLine({ name, coverage }: CheckCounts): string {
+  return `${shownName(name)} [${countsText(coverage)}]`;
+}
+
+/** Returns a line for each check with its counts, as reports show them. */
 export function totalsLines({ checks, probes }: Totals): readonly string[] {
   return [...checks.map((check) => `checked: ${countsLine(check)}`), ...wrongAnswerLines(probes)];
+}
+
+/** Names the checks without their counts, for the terminal. */
+export function checkedLines({ checks, probes }: Totals): readonly string[] {
+  const names = checks.map(({ name }) => shownName(name));
+  return [...(names.length === 0 ? [] : [`Checked: ${names.join('; ')}.`]), ...wrongAnswerLines(probes)];
 }

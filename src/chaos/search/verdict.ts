@@ -76,11 +76,11 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, doub
     ...totals,
     outcome: severest([...findings.map(({ outcome }) => outcome), hasPassed ? 'passed' : 'inconclusive']),
     summary: [
-      ...(shard ? [`shard ${shard.index}/${shard.count}`] : []),
+      ...(shard ? [`This is shard ${shard.index}/${shard.count}.`] : []),
       ...drivers.map(({ phase, ledger }) => phase.wording.summary(ledger.entries)),
-      ...(notes.length === 0 ? [] : [counted(notes.length, 'note')]),
-      ...objections,
-    ].join('; '),
+      ...(notes.length === 0 ? [] : [`Made ${counted(notes.length, 'note')}.`]),
+      ...(objections.length === 0 ? [] : [`Incomplete: ${objections.join('; ')}.`]),
+    ].join(' '),
     extent: {
       planned: entries.length,
       tried: tried.length,

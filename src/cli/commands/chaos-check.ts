@@ -20,7 +20,7 @@ import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
 import { oneOf } from '../completion/wanted.ts';
 import { exitCode } from '../exit-codes.ts';
-import { choiceFlag, durationFlag, optional, textFlag, type Values, valueFlag } from '../flags.ts';
+import { choiceFlag, durationFlag, optional, taking, textFlag, type Values, valueFlag } from '../flags.ts';
 import { outputTaken, print, printResult, wantsJson } from '../output.ts';
 import { outputFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
@@ -46,11 +46,11 @@ interface Report {
 
 const checkFlags = {
   'write-gap': durationFlag('Fail if no write was acknowledged for this long'),
-  consistency: optional(choiceFlag('The consistency model to check', ...consistencies)),
-  allow: valueFlag('Anomalies to allow', parseAnomalies, oneOf(...anomalies)),
+  consistency: optional(taking('MODEL', choiceFlag('The consistency model to check', ...consistencies))),
+  allow: taking('NAMES', valueFlag('Anomalies to allow', parseAnomalies, oneOf(...anomalies))),
   workload: optional(choiceFlag('The workload of a Jepsen history', ...workloads)),
-  initial: textFlag('The value of a register before its first write'),
-  to: optional(choiceFlag("Print in Jepsen's format", 'edn', 'json', 'elle-edn', 'elle-json')),
+  initial: taking('CONTENT', textFlag('The value of a register before its first write')),
+  to: optional(taking('FORMAT', choiceFlag("Print in Jepsen's format", 'edn', 'json', 'elle-edn', 'elle-json'))),
 };
 type CheckFlags = Values<typeof checkFlags>;
 

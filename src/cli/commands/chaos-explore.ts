@@ -25,7 +25,7 @@ import { baselineLines, closingLines } from '../../chaos/search/report.ts';
 import { type Exploration, extentText, suitesOf } from '../../chaos/search/result.ts';
 import type { Shard } from '../../chaos/search/selection.ts';
 import { completed, type Subject } from '../../chaos/search/subject.ts';
-import { totalsLines } from '../../chaos/search/totals.ts';
+import { checkedLines } from '../../chaos/search/totals.ts';
 import { notReached } from '../../chaos/search/verdict.ts';
 import { writeReport } from '../../chaos/search/write.ts';
 import { defaultProcfile } from '../../run/options.ts';
@@ -36,7 +36,17 @@ import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { ExploreScreen } from '../explore-screen.ts';
-import { durationFlag, numberFlag, switchFlag, textFlag, unlisted, type Values, valueFlag } from '../flags.ts';
+import {
+  durationFlag,
+  grouped,
+  numberFlag,
+  switchFlag,
+  taking,
+  textFlag,
+  unlisted,
+  type Values,
+  valueFlag,
+} from '../flags.ts';
 import { HostConsent } from '../host-consent.ts';
 import { printResult, wantsJson } from '../output.ts';
 import { remoteFlags } from '../remote-flags.ts';
@@ -54,20 +64,29 @@ const passwordWarning = `--action contains a credential, which found scenarios m
 
 const ownFlags = {
   ...actionFlags,
-  races: switchFlag('Also overlap two executions of the actions'),
-  for: durationFlag('End the search after this time (default 10m)'),
-  out: textFlag(`Write scenarios into this folder (default ${outDefault})`, { type: 'folders' }),
-  'max-findings': numberFlag('End the search after so many findings', 1, 1_000),
-  jobs: numberFlag('Run so many trials at once (default: by CPU use)', 1, 64),
-  shard: valueFlag('Try only this part of the plan, such as 2/5', parseShard),
-  plan: switchFlag('Run without faults, and only print the trials'),
-  seed: runFlags.seed,
   ...scenarioFlags,
+  ...grouped('What to test', {
+    races: switchFlag('Also overlap two executions of the actions'),
+    members: scenarioFlags.members,
+    procfile: scenarioFlags.procfile,
+    formation: scenarioFlags.formation,
+  }),
+  ...grouped('Limits', {
+    for: durationFlag('End the search after this time (default 10m)'),
+    'max-findings': numberFlag('End the search after so many findings', 1, 1_000),
+    jobs: numberFlag('Run so many trials at once (default: by CPU use)', 1, 64),
+    shard: taking('I/N', valueFlag('Try only this part of the plan, such as 2/5', parseShard)),
+    plan: switchFlag('Run without faults, and only print the trials'),
+    seed: runFlags.seed,
+  }),
   recovery: { ...scenarioFlags.recovery, summary: 'Recovery from faults (default etcd with an application)' },
   // They are known only to be refused with the reason.
   ...unlisted(remoteFlags),
-  report: runFlags.report,
-  junit: runFlags.junit,
+  ...grouped('Output', {
+    out: textFlag(`Write scenarios into this folder (default ${outDefault})`, { type: 'folders' }),
+    report: runFlags.report,
+    junit: runFlags.junit,
+  }),
   ...outputFlags,
   color: runFlags.color,
 };
@@ -76,7 +95,16 @@ type OwnValues = Values<typeof ownFlags>;
 export const command = defineCommand({
   summary: 'Search for faults that your application does not survive',
   usage: '[FILE]',
-  example: 'clusterctl chaos explore shop.yaml --for 10m',
+  details: `
+Examples, in the folder of a Procfile:
+  clusterctl chaos explore --for 5m
+  clusterctl chaos explore --action \\
+    'curl -f -d id=$CLUSTERCTL_ACTION_ID localhost:$CLUSTERCTL_PORT_WEB/orders'
+
+The first injects faults into the processes and links, and watches their ready
+checks. The second fails each call of one request, and compares its writes.
+$CLUSTERCTL_ACTION_ID is new in each execution. FILE is a scenario with probes.
+Exit codes: 0 passed, 1 failed, 2 invalid input, 3 inconclusive.`,
   operands: [{ type: 'files' }],
   flags: ownFlags,
   async run({ words: [file, another], flags }) {
@@ -182,7 +210,7 @@ function conclude(
       suitesOf(result).map((suite) => redactor.redact(suite)),
     );
   for (const trial of trials) if (trial.outcome === 'inconclusive') screen.note(`? ${trial.faults}: ${trial.detail}`);
-  for (const line of totalsLines(result)) screen.note(line);
+  for (const line of checkedLines(result)) screen.note(line);
   for (const line of [...result.caveats, ...result.gaps, ...baselineLines(result)]) screen.note(line);
   screen.note(summary);
   for (const line of closingLines(result, flags.action.length > 0 ? answersFlags : answersLine)) screen.note(line);

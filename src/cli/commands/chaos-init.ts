@@ -1,6 +1,6 @@
 /** `clusterctl chaos init` copies an example scenario, with its application if any, and writes the JSON Schema. */
 
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { invariant } from '../../base/assert.ts';
 import { errnoCode, errnoText } from '../../base/go/errno.ts';
@@ -13,7 +13,7 @@ import { programsFolder } from '../../run/programs.ts';
 import { actionCommandsOf, actionFlags, actionFlagsProblem } from '../action-flags.ts';
 import { defineCommand } from '../command.ts';
 import { failed, misused } from '../complain.ts';
-import { textFlag, type Values } from '../flags.ts';
+import { taking, textFlag, type Values } from '../flags.ts';
 import { printResult } from '../output.ts';
 import { outputFlags, scenarioFlags } from '../shared-flags.ts';
 
@@ -28,7 +28,7 @@ export const command = defineCommand({
   example: 'clusterctl chaos init',
   operands: [{ type: 'files' }],
   flags: {
-    from: textFlag('Which example to copy'),
+    from: taking('NAME', textFlag('Which example to copy')),
     ...actionFlags,
     procfile: { ...scenarioFlags.procfile, summary: 'With --action: the Procfile of the application' },
     ...outputFlags,
@@ -55,10 +55,14 @@ export const command = defineCommand({
         writeFileSync(file, hasActions ? actionsText(file, flags) : readOwnFile(join(examplesFolder, `${name}.yaml`)), {
           flag: 'wx',
         });
+      const search = join(path, 'explore.yaml');
       const schema = join(dirname(file), schemaFile);
       writeFileSync(schema, `${JSON.stringify(scenarioJsonSchema(), null, 2)}\n`);
       return printResult(flags, { version: 1, file, schema }, [
         `${path} is written; clusterctl chaos ${hasActions ? 'explore' : 'run'} ${shellWord(file)} runs it`,
+        ...(isApplication && existsSync(search)
+          ? [`clusterctl chaos explore ${shellWord(search)} searches for its bug`]
+          : []),
       ]);
     } catch (error) {
       return failed(

@@ -34,7 +34,7 @@ import { files, oneOf } from '../completion/wanted.ts';
 import { exitCode } from '../exit-codes.ts';
 import { containerUnits, type Exported, localUnits, settingsLeftOut } from '../export/units.ts';
 import { writeExport } from '../export/write.ts';
-import { switchFlag, textFlag } from '../flags.ts';
+import { switchFlag, taking, textFlag } from '../flags.ts';
 import { makeLogFolder } from '../log-folder.ts';
 import { printResult } from '../output.ts';
 import { runOptions } from '../run-options.ts';
@@ -49,8 +49,8 @@ const ownFlags = {
   app: { ...applicationFlags.app, localAliases: ['a'] },
   user: { ...applicationFlags.user, localAliases: ['u'] },
   log: { ...applicationFlags.log, localAliases: ['l'] },
-  image: textFlag('Image that runs every entry but etcd'),
-  'etcd-image': textFlag("Image that runs the members (default etcd's own)"),
+  image: taking('IMAGE', textFlag('Image that runs every entry but etcd')),
+  'etcd-image': taking('IMAGE', textFlag("Image that runs the members (default etcd's own)")),
   snapshot: textFlag('The cluster begins with the data of this snapshot', files),
   force: switchFlag("Replace others' files, or change a cluster's members"),
   ...outputFlags,

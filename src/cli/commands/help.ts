@@ -1,6 +1,6 @@
 /** `clusterctl help` and `--help` print the overview, or the help of one command. */
 
-import { defineCommand, listCommands, loadCommand, namesIn } from '../command.ts';
+import { defineCommand, listAllCommands, listCommands, loadCommand, namesIn } from '../command.ts';
 import { commandHelp, overview, sectionText } from '../help.ts';
 import { print } from '../output.ts';
 import { variableSections } from '../variable-table.ts';
@@ -16,7 +16,7 @@ export const command = defineCommand({
   async run({ words: [name = '', word = ''], commands }) {
     if (name === 'variables') return print(`${variableSections.map(sectionText).join('\n\n')}\n`);
     const named = await loadCommand(commands, name);
-    if (named === null) return print(overview(await listCommands(commands)));
+    if (named === null) return print(overview(await listAllCommands(commands)));
     const subcommands = (await named.subcommands?.()) ?? {};
     const subcommand = await loadCommand(subcommands, word);
     if (subcommand !== null) return print(commandHelp(`${name} ${word}`, subcommand));

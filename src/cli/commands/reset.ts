@@ -3,7 +3,7 @@ import { environmentUser } from '../../etcd/client/environment-user.ts';
 import { changeRun } from '../change-run.ts';
 import { defineCommand } from '../command.ts';
 import { misused } from '../complain.ts';
-import { textFlag } from '../flags.ts';
+import { taking, textFlag } from '../flags.ts';
 import { deadlineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
 
 const defaultTimeoutMs = 30_000;
@@ -15,7 +15,7 @@ export const command = defineCommand({
     ...targetFlags,
     ...outputFlags,
     ...deadlineFlags,
-    'root-password': textFlag('Password of root, if authentication is enabled'),
+    'root-password': taking('PASSWORD', textFlag('Password of root, if authentication is enabled')),
   },
   run({ words: [word], flags }) {
     if (word !== undefined)

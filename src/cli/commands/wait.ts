@@ -31,7 +31,7 @@ import {
   processNames,
 } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
-import { choiceFlag, type Values } from '../flags.ts';
+import { choiceFlag, taking, type Values } from '../flags.ts';
 import { noCluster } from '../observed-run.ts';
 import { printResult } from '../output.ts';
 import { deadlineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
@@ -57,7 +57,7 @@ interface Goal {
 
 const ownFlags = {
   ...targetFlags,
-  for: choiceFlag('What to wait for', 'ready', 'leader', 'new-leader', 'caught-up', 'exit'),
+  for: taking('STATE', choiceFlag('What to wait for', 'ready', 'leader', 'new-leader', 'caught-up', 'exit')),
   ...deadlineFlags,
   ...outputFlags,
 };

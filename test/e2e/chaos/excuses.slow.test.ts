@@ -48,7 +48,7 @@ describe.concurrent('a run', { timeout: 180_000 }, () => {
     const { chaos, read } = shop(test, probes, fair('kill db.1, for: 2s'));
     const output = await chaos('run a.yaml --junit junit.xml', 1);
     expect(output).toMatch(/failed +probe strict: \d+ of \d+ answers were wrong/);
-    expect(output).toMatch(/passed +probe honest: .*\[good answers: \d+ before, \d+ after; attempts: \d+ during\]/);
+    expect(output).toMatch(/passed +probe honest: [^[]*$/m);
     expect(output).toMatch(/probe lax: \d+ wrong answers excused; set invariant: true.*\n.*"bob"/);
     expect(output).toMatch(/inconclusive +probe rare: too little evidence: no attempts during kill db/);
     expect(read('junit.xml')).toMatch(/passed probe honest: .*good answers: \d+ before/);

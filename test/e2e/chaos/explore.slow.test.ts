@@ -119,7 +119,7 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
 
   it('does not pass without a trial', async () => {
     const run = await exitsWith(3, project().chaos('explore shop.yaml --for 1ms'));
-    expect(run.stdout.toString()).toContain('0 of 1 single fault tried');
+    expect(run.stdout.toString()).toContain('Tried 0 of 1 single fault');
   });
 
   it('plans from the Procfile alone, with its ready checks as probes', async () => {

@@ -421,7 +421,7 @@ describe('clusterctl chaos init and lint', () => {
     const init = chaos('init', 'my locks', '--from', 'two-holders');
     expect((await init.ended).code, init.stderr).toBe(0);
     expect(init.stdout.toString()).toBe(
-      "my locks is written; clusterctl chaos run 'my locks/two-holders.yaml' runs it\n",
+      "my locks is written; clusterctl chaos run 'my locks/two-holders.yaml' runs it\nclusterctl chaos explore 'my locks/explore.yaml' searches for its bug\n",
     );
     expect(readdirSync(join(folder, 'my locks'))).toEqual(expect.arrayContaining(['buggy.mjs', 'chaos.schema.json']));
     expect(readFileSync(join(folder, 'my locks/two-holders.yaml'), 'utf8')).toContain('$schema=./chaos.schema.json');

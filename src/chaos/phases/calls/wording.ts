@@ -12,7 +12,7 @@ import type { AtomicScope } from '../../runner/actions/atomic-check.ts';
 import { actionPhrase, soleActionName } from '../../scenario/from-commands.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { actionText } from '../../scenario/schedule.ts';
-import { isTried } from '../../search/ledger.ts';
+import { inconclusiveClause, isTried } from '../../search/ledger.ts';
 import type { Entry, Failure, FailureText, Wording } from '../../search/phase.ts';
 import type { TrialResult } from '../../search/result.ts';
 import { type CallMove, type CallTrial, faultsOf } from './plan.ts';
@@ -74,7 +74,7 @@ export function callWording(action: string, scenario: Scenario, learned: () => L
     },
 
     summary(entries: readonly Entry<CallMove>[]): string {
-      return `${scenario.actions.length > 1 ? `${action}: ` : ''}${sweepSummary(entries)}`;
+      return sweepSummary(entries, scenario.actions.length > 1 ? `the calls of ${action}` : 'calls');
     },
   };
 }
@@ -180,23 +180,20 @@ export function missText({ faults }: CallMove, miss: string): string {
 }
 
 /** Accounts for every trial, so that the numbers add up to those that were announced. */
-function sweepSummary(entries: readonly Entry<CallMove>[]): string {
-  const unlessZero = (count: number, text: string) => (count === 0 ? '' : `, ${count} ${text}`);
-  const added = entries.filter(({ trial }) => trial.some(({ faults }) => faults.length > 1)).length;
+function sweepSummary(entries: readonly Entry<CallMove>[], calls: string): string {
   const untried = entries.filter((entry) => !isTried(entry));
   const skipped = untried.filter(({ state }) => state === 'skipped').length;
   const missed = untried.filter(({ state, hasMissed }) => state !== 'skipped' && hasMissed).length;
   const unchecked = untried.filter(
     ({ state, hasMissed, hasBegun }) => state !== 'skipped' && !hasMissed && hasBegun,
   ).length;
-  return [
-    `${counted(entries.length - added, 'trial')} planned at calls`,
-    unlessZero(added, 'added for retries and clean-ups'),
-    `: ${entries.length - untried.length} tried`,
-    unlessZero(entries.filter(({ outcome }) => outcome === 'inconclusive').length, 'of them inconclusive'),
-    unlessZero(skipped, 'skipped after a finding'),
-    unlessZero(missed, 'not tried because the call did not come'),
-    unlessZero(unchecked, 'begun but not checked for late damage'),
-    unlessZero(untried.length - skipped - missed - unchecked, 'not tried because the search ended'),
-  ].join('');
+  const reasons = [
+    [skipped, 'skipped after a finding'],
+    [missed, 'whose call did not come'],
+    [unchecked, 'begun but not checked for late damage'],
+    [untried.length - skipped - missed - unchecked, 'because the search ended'],
+  ] as const;
+  const rest = reasons.flatMap(([count, reason]) => (count === 0 ? [] : `${count} ${reason}`));
+  const tried = `Tried ${entries.length - untried.length} of ${counted(entries.length, 'fault')} at ${calls}${inconclusiveClause(entries)}.`;
+  return rest.length === 0 ? tried : `${tried} Not tried: ${rest.join(', ')}.`;
 }

@@ -1,6 +1,7 @@
 /** Puts single faults, pairs and sequences into words, and says how many a search has tried. Pure. */
-import { counted } from '../../../base/english.ts';
+import { counted, listed } from '../../../base/english.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
+import { inconclusiveClause } from '../../search/ledger.ts';
 import type { Wording } from '../../search/phase.ts';
 import type { TrialResult } from '../../search/result.ts';
 import type { Shard } from '../../search/selection.ts';
@@ -51,14 +52,15 @@ function summaryText(all: readonly FaultEntry[]): string {
     new Set(some.flatMap(({ trial }) => trial.map(({ candidate }) => candidate.verb)));
   const tried = verbsOf(entries.filter(({ outcome }) => outcome !== 'not-tried'));
   const untried = [...verbsOf(all)].filter((verb) => !tried.has(verb)).sort();
-  const undecided = entries.filter(({ outcome }) => outcome === 'inconclusive').length;
-  const missed = (kind: FaultEntry['kind']) =>
-    entries.filter((entry) => entry.kind === kind && entry.outcome === 'not-tried').length;
+  const shares = (['single', 'pair', 'sequence'] as const).flatMap((kind) => {
+    const planned = entries.filter((entry) => entry.kind === kind);
+    const count = planned.filter(({ outcome }) => outcome !== 'not-tried').length;
+    const total = counted(planned.length, kind === 'single' ? 'single fault' : kind);
+    return planned.length === 0 ? [] : `${count} of ${total}`;
+  });
   return [
-    progressText(entries),
-    ...(undecided === 0 ? [] : [`${undecided} inconclusive`]),
-    `not tried: ${counted(missed('single'), 'single fault')} and ${counted(missed('pair'), 'pair')}`,
-    ...(leftOut === 0 ? [] : [`${counted(leftOut, 'more single fault')} left out of the plan`]),
-    ...(untried.length === 0 ? [] : [`never tried: ${untried.join(', ')}`]),
-  ].join('; ');
+    `Tried ${shares.length === 0 ? 'no fault' : listed(shares, 'and')}${inconclusiveClause(entries)}.`,
+    ...(leftOut === 0 ? [] : [`The plan leaves out ${counted(leftOut, 'more single fault')}.`]),
+    ...(untried.length === 0 ? [] : [`Never tried: ${untried.join(', ')}.`]),
+  ].join(' ');
 }

@@ -51,7 +51,8 @@ export function powerWording({ explore }: Scenario): Wording<Cut> {
 
     summary(entries: readonly Entry<Cut>[]): string {
       const missed = entries.filter(({ hasMissed }) => hasMissed).length;
-      return `${this.progress(entries)}${missed === 0 ? '' : `, ${missed} more did not count`}`;
+      const tried = `Tried ${entries.filter(isTried).length} of ${counted(entries.length, 'power failure')} at file calls`;
+      return `${tried}${missed === 0 ? '' : `; ${missed} more did not count`}.`;
     },
   };
 }

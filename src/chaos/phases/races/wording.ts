@@ -32,7 +32,8 @@ export const raceWording: Wording<RaceMove> = {
 
   summary(entries) {
     const skipped = entries.filter(({ state }) => state === 'skipped').length;
-    return progress(entries) + (skipped === 0 ? '' : `, ${skipped} skipped`);
+    const tried = `Tried ${entries.filter(isTried).length} of ${counted(entries.length, 'overlap')}`;
+    return `${tried}${skipped === 0 ? '' : `, and skipped ${skipped}`}.`;
   },
 };
 
