@@ -4,7 +4,7 @@
  * A code block is a file if it has a name: in a comment on its first line, or after its language. The commands of all `console` blocks run
  * in one shell. Each must print the lines below it, in any order, and exit with 0, or with 1 if those lines show a failure. `…` stands for
  * any text. Words with digits, such as times and ports, may differ, unless the block is `console exact`. A block without prompts has
- * only commands, so that people can paste it.
+ * only commands, so that people can paste it. The command in PAGE_SET_UP, if any, runs first, for what the page asks for in words.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -33,7 +33,9 @@ const script = steps.map(({ command, shown }) => {
   return `{ ${command}\n} 2>&1; code=$?; [ $code = ${code} ] || { echo "exit code $code"; exit; }; printf '\\0'`;
 });
 const setUp = `set -u; unset CLUSTERCTL_RUN CLUSTERCTL_ENDPOINTS; trap 'clusterctl stop > /dev/null' EXIT`;
-const outputs = spawnSync('bash', ['-c', [setUp, ...script].join('\n')], { encoding: 'utf8' }).stdout.split('\0');
+const outputs = spawnSync('bash', ['-c', [setUp, process.env.PAGE_SET_UP ?? '', ...script].join('\n')], {
+  encoding: 'utf8',
+}).stdout.split('\0');
 
 for (const [at, { command, shown, mask }] of steps.entries()) {
   const missing = shown.split(/[…\n]/).find((text) => !mask(outputs[at]).includes(mask(text)));
