@@ -2,7 +2,9 @@
 
 import { groupBy } from '../../base/group-by.ts';
 import { matchesCall } from '../../faults/model/call.ts';
-import type { CallSite, Trace } from '../call-sites.ts';
+import type { CallSite, Profile, Trace } from '../call-sites.ts';
+import { type Answers, answersFlags, answersLine } from '../scenario/answers.ts';
+import { isIncidental, roleByName } from './default-answers.ts';
 import { type CommittedWrite, writesIn } from './writes.ts';
 
 export interface Background {
@@ -33,4 +35,28 @@ export function backgroundOf(idle: Trace, sites: readonly CallSite[]): Backgroun
       return write.key === first.key || others.length === 0 || others.some(({ key }) => key !== first.key);
     },
   };
+}
+
+/**
+ * Returns a line with the remedies for each target to which the action itself makes a write that counts as background work,
+ * unless it is accepted. Writes that may be lost and repeated anyway, such as those with an expiry, get none.
+ */
+export function backgroundLines(
+  { sites, idle, awaited }: Pick<Profile, 'sites' | 'idle' | 'awaited'>,
+  answers: Answers,
+): readonly string[] {
+  const { hasWrite } = backgroundOf(idle, sites);
+  // The commit of a transaction may look like an idle one, although its statements do not.
+  const calls = sites.flatMap(({ id, call }) =>
+    awaited.has(id) ? { ...call, committed: [...(call.executed ?? []), ...(call.committed ?? [])] } : [],
+  );
+  const matters = (write: CommittedWrite): boolean =>
+    write.verb !== 'opaque' && !write.expires && !isIncidental(roleByName(write, false));
+  const lines = writesIn(calls)
+    .filter((write) => hasWrite(write) && matters(write) && !answers.accept.includes(write.target))
+    .map(
+      ({ caller, target }) =>
+        `its write to ${target} looks like one that ${caller} makes while idle, so a lost or doubled one would go unnoticed: let it store $CLUSTERCTL_ACTION_ID, or turn that work off, or leave it out with ${answersFlags({ accept: [target] })}, which in a file is ${answersLine({ ...answers, accept: [...answers.accept, target] })}`,
+    );
+  return [...new Set(lines)];
 }

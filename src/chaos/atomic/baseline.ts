@@ -156,15 +156,24 @@ function expectedOf(
       (execution) => new Set(execution.flatMap((write) => (write.kind === first.kind ? [write.commit] : []))).size > 1,
     ),
     isShared,
-    isPrepared:
-      first.store === 'sql' &&
-      remainingOf(prepared).some((write) => write.verb === 'insert' && isSameTarget(write, first)),
+    isPrepared: remainingOf(prepared).some((created) =>
+      alike.some((write) => changesCreated(write, created, isTransient)),
+    ),
     rowsMin: Math.min(...executions.map((execution) => matchedRows(execution, first.kind))),
     values: new Set(alike.map(({ value }) => value)),
     isRegular: min > 0,
     alwaysExpires: alike.every(({ expires }) => expires),
     isConstant,
   };
+}
+
+/** `created` is a write of `prepare`. SQL does not show which rows a statement changes, so there the table decides. */
+function changesCreated(write: CommittedWrite, created: CommittedWrite, isTransient: boolean): boolean {
+  if (!isSameTarget(write, created) || (created.verb !== 'insert' && created.verb !== 'put')) return false;
+  if (write.store === 'sql') return created.verb === 'insert' || (write.verb === 'delete' && !isTransient);
+  // The delete of a member, such as the pop of a job, may take the one that the execution itself has added.
+  const mayTakeOwn = isTransient && write.value !== undefined;
+  return write.verb === 'delete' && write.key === created.key && !mayTakeOwn;
 }
 
 /**

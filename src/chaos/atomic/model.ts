@@ -19,7 +19,7 @@ export interface WriteFacts extends CommittedWrite {
   readonly setsOnlyTimes: boolean;
   /** Every execution stores the same value at the same key, and `prepare` does not reset it. */
   readonly isConstant: boolean;
-  /** It changes a table into which `prepare` has inserted rows. */
+  /** It changes a table into which `prepare` has inserted rows, or deletes what `prepare` has created. */
   readonly isPrepared: boolean;
   /** It goes to a database that the relay cannot read, and the scenario has an `expect`. */
   readonly isLeftToExpect: boolean;

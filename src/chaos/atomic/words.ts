@@ -113,6 +113,7 @@ export function limitLines(
   { writes, unchecked, idle, plan }: Baseline,
   files: readonly (Unchecked & { readonly process: string })[],
 ): readonly string[] {
+  const idleWrites = writesIn(idle);
   const exempt = [
     ...writes
       .filter((write) => write.exemption !== null && !isCleanup(write))
@@ -126,7 +127,7 @@ export function limitLines(
         ? { target: `the exact number of ${write.target}`, exemption: 'varies' }
         : [],
     ),
-    ...writesIn(idle).flatMap(({ hasId, target, verb }) => {
+    ...idleWrites.flatMap(({ hasId, target, verb }) => {
       const isPartly = verb === 'opaque' && writes.some((own) => own.target === target);
       return hasId ? [] : { target: isPartly ? `${target} while idle` : target, exemption: 'background work' };
     }),
@@ -150,7 +151,7 @@ export function limitLines(
     ...unread.map(({ process, what, remedy }) => `unchecked: ${what} (${process})${remedy ? `: ${remedy}` : ''}`),
     ...answerKeys
       .flatMap((answer) => (answer === 'require' ? [] : plan[answer]))
-      .filter((target) => !targets.includes(target))
+      .filter((target) => !targets.includes(target) && !idleWrites.some((write) => write.target === target))
       .map((target) => `no write matches ${target}: the action writes to ${targets.join(', ') || 'nothing'}`),
   ]);
 }

@@ -41,7 +41,8 @@ export function compareRace(
   rules = raceRules,
 ): RaceDifference | null {
   const answers = withOperations(given, pair.writes);
-  const compared = dataOf(classified(controls, pair), answers, rules);
+  const assumed = (record: PairRecord) => withInsertedRows(record, (target) => answers.require.includes(target));
+  const compared = dataOf(classified(controls.map(assumed), assumed(pair)), answers, rules);
   const unanswered = (answer: 'mayRepeat' | 'mayLose') =>
     compared.filter(({ target }) => ![...answers.accept, ...answers[answer]].includes(target));
   const doubled = unanswered('mayRepeat').flatMap(excessIn);
@@ -62,6 +63,24 @@ export function compareRace(
   };
 }
 
+/** Returns the difference that there is if each upsert has inserted a row, unless the wire shows otherwise. */
+export function possibleRace(
+  controls: readonly PairRecord[],
+  pair: PairRecord,
+  answers: Answers,
+): RaceDifference | null {
+  const assumed = (record: PairRecord) => withInsertedRows(record, () => true);
+  return compareRace(controls.map(assumed), assumed(pair), answers);
+}
+
+/** Takes each upsert whose effect the wire does not show for the insert of a new row, in the chosen targets. */
+function withInsertedRows(record: PairRecord, isChosen: (target: string) => boolean): PairRecord {
+  const writes = record.writes.map((write, at) =>
+    write.ambiguity === 'insertion' && isChosen(write.target) ? { insertedRow: `upsert ${at}`, ...write } : write,
+  );
+  return { ...record, writes };
+}
+
 /** Returns the targets that differ if all are required. */
 export function excusedTargets(controls: readonly PairRecord[], pair: PairRecord, answers: Answers): readonly string[] {
   const all = classified(controls, pair);
@@ -71,7 +90,7 @@ export function excusedTargets(controls: readonly PairRecord[], pair: PairRecord
 
 /**
  * Returns why the wire cannot decide a difference, or null. That is so if the only excess is in writes that may be reads or
- * idempotent, such as the `GetItem` with which a refused execution tries again.
+ * idempotent, such as the `GetItem` with which a refused execution tries again, or if it is only a `possibleRace`.
  */
 export function raceQuestionText(
   controls: readonly PairRecord[],
@@ -79,14 +98,15 @@ export function raceQuestionText(
   given: Answers,
   { targets }: RaceDifference,
 ): string | null {
+  const text = `overlapping executions repeat ${targets.join(', ')}, but the wire does not show whether that changes anything`;
+  if (compareRace(controls, pair, given) === null) return text;
   const answers = withOperations(given, pair.writes);
   const writes = pair.writes.filter(({ target }) => targets.includes(target));
   const isAmbiguous = ({ ambiguity, target }: CommittedWrite): boolean =>
     (ambiguity === 'operation' || ambiguity === 'concatenation') && !answers.require.includes(target);
   const hasUsualSuccesses = controls.some(({ successes }) => successes >= pair.successes);
   if (writes.length === 0 || !writes.every(isAmbiguous) || !hasUsualSuccesses) return null;
-  if (compareRace(controls, pair, mergedAnswers(answers, { mayRepeat: targets })) !== null) return null;
-  return `overlapping executions repeat ${targets.join(', ')}, but the wire does not show whether that changes anything`;
+  return compareRace(controls, pair, mergedAnswers(answers, { mayRepeat: targets })) === null ? text : null;
 }
 
 function targetsOf(items: readonly { readonly target: string }[]): readonly string[] {

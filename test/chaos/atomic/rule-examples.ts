@@ -39,6 +39,7 @@ const funds = write('update', 'accounts', { columns: ['funds'], key: 'me' });
 const price = write('put', 'price', { store: 'redis', expires: true });
 const grant = own('put', 'access', { store: 'redis' });
 const expire = own('update', 'access', { store: 'redis', isTouch: true, expires: true });
+const revoke = own('delete', 'access', { store: 'redis' });
 const [seat, unseat] = [own('insert', 'seats'), own('delete', 'seats')];
 const [push, pop] = [
   own('insert', 'welcome', { store: 'redis' }),
@@ -96,6 +97,7 @@ export const ruleExamples: Readonly<Record<RuleId, RuleExample>> = {
     clean: [charge, encrypted(50)],
     ...failed(charge),
   },
+  'prepared-key': { ...insists, prepare: [grant, expire], clean: [expire, revoke, order], ...succeeded(expire, order) },
   expires: { ...excuses, clean: [order, price], ...succeeded(order) },
   'only-times': {
     ...insists,

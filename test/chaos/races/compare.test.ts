@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { compareRace, raceQuestionText } from '../../../src/chaos/races/compare.ts';
+import { compareRace, possibleRace, raceQuestionText } from '../../../src/chaos/races/compare.ts';
 import type { Answers } from '../../../src/chaos/scenario/answers.ts';
 import { mergedAnswers } from '../../../src/chaos/scenario/answers.ts';
 import { type Call, recordOf, write } from '../atomic/executions.ts';
@@ -145,4 +145,15 @@ it.each<[boolean, string, Pair, Partial<Answers>]>([
   const [controls, pair, answers] = [[pairOf([2, user, getItem])], pairOf(overlapped), mergedAnswers(given)];
   const difference = compareRace(controls, pair, answers) ?? expect.fail();
   expect(raceQuestionText(controls, pair, answers, difference) !== null).toBe(isQuestion);
+});
+
+it('asks about a further upsert that may have inserted a row, unless it is answered', () => {
+  const upsert = write('put', 'orders', { ambiguity: 'insertion' });
+  const [controls, pair, answers] = [[pairOf([2, upsert])], pairOf([2, upsert, upsert]), mergedAnswers()];
+  const difference = possibleRace(controls, pair, answers) ?? expect.fail();
+  expect(raceQuestionText(controls, pair, answers, difference)).toContain('repeat orders');
+  expect(compareRace(controls, pair, answers)).toBeNull();
+  expect(compareRace(controls, pair, mergedAnswers({ require: ['orders'] }))?.code).toBe('done-twice');
+  expect(possibleRace(controls, pair, mergedAnswers({ mayRepeat: ['orders'] }))).toBeNull();
+  expect(possibleRace([pair], pair, answers)).toBeNull();
 });

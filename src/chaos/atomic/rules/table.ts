@@ -99,6 +99,15 @@ export const ruleTable = [
   },
   {
     stage: 'kind',
+    id: 'prepared-key',
+    // A session may have an expiry, and the action may renew it before the delete, but a logout must still remove it.
+    when: ({ write }) => write.isPrepared && write.store !== 'sql' && !write.isInOutbox,
+    effect: 'compare',
+    lenient: 'off',
+    sentence: 'it deletes a key that prepare has created',
+  },
+  {
+    stage: 'kind',
     id: 'expires',
     when: ({ write }) => write.alwaysExpires,
     effect: 'ignore',
@@ -125,7 +134,7 @@ export const ruleTable = [
     stage: 'kind',
     id: 'prepared',
     // An insert and a delete do not cancel each other if the delete may remove the row of `prepare`.
-    when: ({ write }) => write.isPrepared && !write.isInOutbox,
+    when: ({ write }) => write.isPrepared && write.store === 'sql' && !write.isInOutbox,
     effect: 'compare',
     lenient: 'same',
     sentence: 'prepare inserts into its table',
@@ -182,7 +191,7 @@ export const ruleTable = [
     when: ({ write, answer }) => answer === 'mayLose' && write.isPrepared && write.verb === 'delete',
     effect: 'compare',
     lenient: 'off',
-    sentence: 'it deletes from a table into which prepare has inserted rows',
+    sentence: 'it deletes what prepare has created',
   },
   {
     stage: 'answer',
@@ -395,8 +404,7 @@ export const ruleTable = [
     effect: 'question',
     type: 'insertion',
     lenient: 'note',
-    sentence:
-      'the server does not say whether the repeated upsert has inserted a second row, which only a unique key prevents',
+    sentence: 'the server does not say whether the repeated upsert has inserted a second row or stored another value',
   },
   {
     stage: 'question',

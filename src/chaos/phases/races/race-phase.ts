@@ -1,6 +1,7 @@
 /** The phase of a search that overlaps two executions of its actions. Pure. */
 
 import type { Clock } from '../../../base/ports.ts';
+import { backgroundLines } from '../../atomic/background.ts';
 import { unreadDatabaseLines } from '../../atomic/unread-databases.ts';
 import type { Profile } from '../../call-sites.ts';
 import { distinctQuestions, type Question } from '../../result/write-comparison.ts';
@@ -35,7 +36,7 @@ export class RacePhase implements LivePhase<RaceMove> {
   readonly #measured = { overlaps: 0, ms: 0 };
   readonly #questions: Question[] = [];
   readonly #notes = new Set<string>();
-  /** The databases whose writes no overlap can compare, each with its remedies. */
+  /** The databases and writes that no overlap can compare, each with its remedies. */
   readonly #unread: string[] = [];
   /** The actions without a call to hold. Null until the trials are planned. */
   #unheld: readonly string[] | null = null;
@@ -52,11 +53,11 @@ export class RacePhase implements LivePhase<RaceMove> {
       const profile = await stack.profile(name);
       if (!profile.ok || stack.hasEnded) return [];
       profiles.set(name, profile.value);
-      const lines = unreadDatabaseLines(
-        profile.value.sites,
-        mergedAnswers(atomic ?? {}),
-        this.#scenario.expect.checks.length > 0,
-      );
+      const answers = mergedAnswers(atomic ?? {});
+      const lines = [
+        ...unreadDatabaseLines(profile.value.sites, answers, this.#scenario.expect.checks.length > 0),
+        ...backgroundLines(profile.value, answers),
+      ];
       this.#unread.push(...lines.map((line) => `${actionPhrase(name)} cannot pass: ${line}`));
     }
     const proposals = raceProposals(profiles, stack.participants, this.#scenario);

@@ -1,5 +1,6 @@
 /** The check `atomic` of one action on one stack: waits for the writes of its executions, and reports how they differ. */
 
+import { backgroundLines } from '../../atomic/background.ts';
 import { type Baseline, baselineOf, requiredOf, withVital } from '../../atomic/baseline.ts';
 import { compare, defaultsUsed, noteOf } from '../../atomic/compare.ts';
 import type { ExecutionRecord } from '../../atomic/journal.ts';
@@ -118,7 +119,9 @@ export class AtomicCheck {
         ...[...declined].map((server) => `the relay declines optional TLS to ${server}, in order to read the writes`),
       ],
       problem: problemOf(this.#baseline),
-      passBlockers: plan.isStrict ? unreadDatabaseLines(profile.sites, plan, action.hasExpect) : [],
+      passBlockers: plan.isStrict
+        ? [...unreadDatabaseLines(profile.sites, plan, action.hasExpect), ...backgroundLines(profile, plan)]
+        : [],
     };
   }
 

@@ -6,7 +6,7 @@ import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import { success } from '../../../faults/model/tools.ts';
 import { commandCaller } from '../../../supervisor/participant.ts';
 import type { AttemptResult } from '../../../supervisor/ready/check.ts';
-import { compareRace, excusedTargets, raceQuestionText } from '../../races/compare.ts';
+import { compareRace, excusedTargets, possibleRace, raceQuestionText } from '../../races/compare.ts';
 import { interleavingOf } from '../../races/interleaving.ts';
 import type { RaceDifference } from '../../result/race.ts';
 import { raceTitles } from '../../result/race.ts';
@@ -65,7 +65,9 @@ export class RaceCheck {
       miss,
       periods,
     } = ran.value;
-    const compare = () => compareRace(this.#controls, ran.value, this.#answers);
+    const compare = () =>
+      compareRace(this.#controls, ran.value, this.#answers) ??
+      (this.#isSearch ? possibleRace(this.#controls, ran.value, this.#answers) : null);
     const hang = first.hang ?? second.hang;
     const unmet = hang === null && this.#isExpected ? await this.#unmetAfter(ran.value) : null;
     const violation = hang ?? (unmet && withRace(unmet, ran.value));

@@ -22,6 +22,8 @@ export interface ChangePlan {
   readonly touchParameters: readonly number[] | null;
   /** An upsert may insert again if one of these parameters is NULL. */
   readonly conflictParameters: readonly number[];
+  /** It may also insert again if one of these is a timestamp, which its key leaves out. */
+  readonly keyParameters: readonly number[];
   /** The number of rows, if success implies it. */
   readonly rows: number | null;
 }
@@ -54,7 +56,13 @@ export function planChange(tokens: Tokens, context: WriteContext): ChangePlan | 
   // A `merge` may have its values in its source, in its condition, or in any action.
   const isMerge = is(body[0], 'merge');
   const key = isMerge ? before(body, 'when') : verb === 'put' ? inserted : after(body, 'where');
-  const mayInsertAgain = conflict?.supplied === 'some' || conflict?.values.some((value) => is(value, 'null'));
+  const relativity = relativityOf(verb, body, assigned);
+  // A repetition of a relative upsert changes more, whichever row it meets.
+  const overwrites = verb === 'put' && relativity.isRelative !== true;
+  const conflictValues = conflict?.values ?? [];
+  const mayInsertAgain = conflict?.supplied === 'some' || conflictValues.some((value) => is(value, 'null'));
+  const hidesValues =
+    conflict?.supplied === 'unknown' || conflictValues.some(({ text }) => timestamp.test(text)) || readsTable(body);
   return {
     fields: {
       store: 'sql',
@@ -62,29 +70,33 @@ export function planChange(tokens: Tokens, context: WriteContext): ChangePlan | 
       verb,
       ...(columns.length > 0 && { columns: [...new Set(columns)].sort() }),
       ...(verb === 'insert' && assignments.length > 0 && !assignments.some(isRelative) && { hasUpsertForm: true }),
-      ...(mayInsertAgain && { ambiguity: 'insertion' }),
-      ...relativityOf(verb, body, assigned),
+      ...((mayInsertAgain || (overwrites && hidesValues)) && { ambiguity: 'insertion' }),
+      ...relativity,
       ...context.actionIdsIn(body.flatMap(({ type, text }) => (type === 'parameter' ? [] : text))),
     },
     key: verb === 'insert' ? null : clauseOf(key, context),
     value: verb === 'delete' ? null : clauseOf(isMerge ? body : [...inserted, ...expressions], context),
     stored: context.comparesColumns ? storedBy(inserted, assigned) : [],
     touchParameters: mayTouch ? parametersIn(expressions) : null,
-    conflictParameters: parametersIn(conflict?.values ?? []),
+    conflictParameters: parametersIn(conflictValues),
+    keyParameters: overwrites ? parametersIn(conflictValues) : [],
     rows: verb === 'insert' && !isMerge ? listedRows(body) : null,
   };
 }
 
 export function bindChange(plan: ChangePlan, parameters: readonly string[], context: WriteContext): Change {
-  const { fields, key, value, touchParameters, conflictParameters, rows } = plan;
+  const { fields, key, value, touchParameters, conflictParameters, keyParameters, rows } = plan;
   const valuesAt = (indexes: readonly number[]) =>
     indexes.map((index) => parameters[index] ?? '').filter((text) => !timestamp.test(text));
   // In a key, a number that looks like a time may be an id.
   const dataAt = (indexes: readonly number[]) => valuesAt(indexes).filter((text) => !context.isCurrentTime(text));
+  const mayInsertAgain =
+    conflictParameters.some((index) => parameters[index] === nullParameter) ||
+    valuesAt(keyParameters).length < keyParameters.length;
   return {
     rows,
     fields: {
-      ...(conflictParameters.some((index) => parameters[index] === nullParameter) && { ambiguity: 'insertion' }),
+      ...(mayInsertAgain && { ambiguity: 'insertion' }),
       ...fields,
       ...(key !== null && { key: context.digest([key.digest, ...valuesAt(key.parameters)]) }),
       ...(value !== null && { value: context.digest([value.digest, ...dataAt(value.parameters)]) }),
@@ -154,6 +166,13 @@ function changedTable(body: Tokens, assignments: readonly Assignment[]): string 
 /** Whether an update or a delete chooses its rows or values by a subquery or a limit, like "take the next free seat". */
 export function picksRows(verb: Write['verb'], tokens: Tokens): boolean {
   return (verb === 'update' || verb === 'delete') && tokens.some((token) => is(token, 'select', 'limit'));
+}
+
+/** Whether an upsert may take its values from stored rows, which its first execution may have changed. */
+function readsTable(body: Tokens): boolean {
+  if (is(body[0], 'merge') && isName(after(body, 'using')[0])) return true;
+  const selectAt = body.findIndex((token) => is(token, 'select'));
+  return selectAt >= 0 && body.some((token, at) => at > selectAt && is(token, 'from') && !is(body[at - 1], 'distinct'));
 }
 
 function setsTimestamp({ expression: [first] }: Assignment, context: WriteContext): boolean {

@@ -15,6 +15,8 @@ function read(sql: string, parameters: readonly string[] = [], dialect: Dialect 
 }
 
 const merge = (actions: string) => `merge into a t using (select $1 as id, 1 as n) s on t.id = s.id ${actions}`;
+const upsert = (rows: string) =>
+  `insert into a (ref, at, n) ${rows} on conflict (ref, at) do update set n = excluded.n`;
 
 it.each<[Dialect, string, string]>([
   ['postgres', "/* a /* ; */ ; */ INSERT INTO \"public\".\"Order\" VALUES ($a$;$a$, E'\\';', '\\')", 'insert Order'],
@@ -83,6 +85,21 @@ it.each([
   ['insert into a (ref) values ($1) on conflict (ref) do update set n = 1', nullParameter, 'insertion'],
   ['insert into a (ref) values (null) on conflict (ref) do update set n = 1', '', 'insertion'],
   ['insert into a (ref) values ($1) on conflict (ref) do update set n = 1', 'a', undefined],
+  [upsert('values ($1, now(), 5)'), 'a', 'insertion'],
+  [upsert('values ($1, current_date, 5)'), 'a', 'insertion'],
+  [upsert("values ($1, 'a' || random(), 5)"), 'a', 'insertion'],
+  [upsert('values (1, $1, 5)'), '2026-01-02 03:04:05.678', 'insertion'],
+  [upsert("values (1, '2026-01-02 03:04:05'::timestamp, 5)"), '', 'insertion'],
+  [upsert('select $1, now(), 5'), 'a', 'insertion'],
+  [upsert('values ($1, 1, (select max(n) + 5 from a))'), 'a', 'insertion'],
+  [upsert('values ($1::character varying(9), cast(-1 as bigint), now())'), 'a', undefined],
+  [upsert('values ($1, true, 5)'), 'a', undefined],
+  ['insert into a values ($1) on conflict (id) do update set n = 1', 'a', 'insertion'],
+  ['insert into a (ref) values ($1) on conflict on constraint a_pkey do update set n = 1', 'a', 'insertion'],
+  ['insert into a (ref) values ($1) on conflict on constraint a_pkey do update set n = a.n + 1', 'a', undefined],
+  ['insert into a select $1, max(n) + 5 from a on duplicate key update n = values(n)', 'a', 'insertion'],
+  ['merge into a using b on a.id = b.id when matched then update set n = b.n', '', 'insertion'],
+  [merge('when matched then update set n = s.n'), 'a', undefined],
 ])('%s with %j has the ambiguity %s', (sql, parameter, expected) => {
   expect(read(sql, [parameter]).change?.fields.ambiguity).toBe(expected);
 });
