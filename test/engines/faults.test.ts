@@ -8,6 +8,7 @@ import { dockerProjects, neverReconnects, redis } from './docker-project.ts';
 
 const open = dockerProjects();
 const ping = 'redis-cli -p @PORT ping';
+const slowly = { timeout: 30_000, interval: 300 };
 const stack = (command: string) => ({
   Procfile: `cache: ${command}\nweb: node web.cjs`,
   'web.cjs': neverReconnects,
@@ -65,6 +66,65 @@ it.concurrent('status has the port that the engine has chosen, and not the usage
   const usage = z.object({ processes: z.array(z.object({ rssBytes: z.number().nullable() })) });
   const { processes } = usage.parse(JSON.parse(await project.clusterctl('status --cluster --json')));
   test.expect(processes).toEqual([{ rssBytes: null }, { rssBytes: test.expect.any(Number) }]);
+});
+
+const byLog = 'processes: { cache: { ready: { log: Ready to accept } } }';
+
+it.concurrent('no false pass: compose up owns the successor of its container, and compose logs does not', async (test) => {
+  const project = await open(test, {
+    Procfile: 'cache: docker compose up\nlogs: docker compose logs -f',
+    'clusterctl.yaml':
+      'processes: { cache: { ready: { log: Ready to } }, logs: { dependsOn: [cache], ready: { log: Ready to } } }',
+  });
+  const pid = Number(/supervisor (\d+)/.exec(await project.start('2>&1'))?.[1]);
+  await project.shell('docker compose up -d --force-recreate');
+  await test.expect.poll(() => project.clusterctl('logs cache'), slowly).toMatch(/Ready to accept.*Ready to accept/s);
+  await project.clusterctl('fault kill logs');
+  test.expect(await project.states()).toEqual(['running']);
+  await project.clusterctl('fault pause cache');
+  test.expect(await project.states()).toEqual(['paused']);
+  process.kill(pid, 'SIGKILL');
+  await project.untilStates('exited');
+});
+
+it.concurrent('the published port is known after each restart by a restart policy', async (test) => {
+  const cache = { image: '@IMAGE', command: redis, ports: ['127.0.0.1::6379'], restart: 'always' };
+  const project = await open(test, {
+    Procfile: 'cache: docker compose up',
+    'compose.yaml': JSON.stringify({ name: '@NAME', services: { cache } }),
+    'clusterctl.yaml': byLog,
+  });
+  const published = async () => Number((await project.shell('docker port @NAME-cache-1 6379')).split(':')[1]);
+  const starts = async () => (await project.clusterctl('logs cache')).match(/Ready to accept/g)?.length;
+  await project.start();
+  for (const count of [2, 3]) {
+    await project.shell(`redis-cli -p ${await published()} shutdown nosave`);
+    await test.expect.poll(starts, slowly).toBeGreaterThanOrEqual(count);
+    const listening = [{ port: await published() }];
+    await test.expect.poll(async () => (await project.status()).processes[0]).toMatchObject({ listening });
+  }
+});
+
+it.concurrent.for([
+  `docker run -d --name @NAME @IMAGE ${redis} && docker logs -f @NAME`,
+  'docker compose up -d && docker compose logs -f',
+])('no false pass: faults on an entry that only follows a container are refused: %s', async (command, test) => {
+  const project = await open(test, { Procfile: `cache: ${command}`, 'clusterctl.yaml': byLog });
+  await project.start();
+  for (const fault of ['pause', 'kill'])
+    test.expect(await project.attempt(`fault ${fault} cache`)).toMatch(/which cache only follows.*exit 1/s);
+});
+
+it.concurrent('an entry with a server of its own takes faults, although it follows a container', async (test) => {
+  const project = await open(test, {
+    Procfile: 'web: docker compose up -d && { docker compose logs -f & node web.cjs; }',
+    'web.cjs': neverReconnects,
+    'clusterctl.yaml': 'defaults: { ready: port }',
+  });
+  await project.start();
+  await test.expect.poll(() => project.clusterctl('logs web'), slowly).toContain('Ready to accept');
+  await project.clusterctl('fault kill web');
+  test.expect(await project.states()).toEqual(['running']);
 });
 
 it.concurrent('no false pass: faults on a client that bypasses the shim are refused', async (test) => {

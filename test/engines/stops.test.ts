@@ -63,7 +63,7 @@ it.concurrent("containers that are started detached, or only followed, stay the 
   await project.start();
   await project.untilStates('running', 'running');
   test.expect(await project.attempt('fault kill logs')).toMatch(/would miss the server of logs.*exit 1/s);
-  for (const entry of ['detached', 'attach', 'exec']) await project.clusterctl(`fault kill ${entry}`);
+  await project.clusterctl('fault kill exec');
   await project.clusterctl('stop');
   test.expect(await project.states()).toEqual(['running', 'running']);
 });

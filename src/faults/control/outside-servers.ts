@@ -50,6 +50,13 @@ export class OutsideServers {
             `the fault would hit only ${nameOf(location.pid)} (process ${location.pid}), not the container that ${name} runs with it: ` +
               `call docker by its name on the PATH, with an engine on a unix socket, or declare the server under services in clusterctl.yaml`,
           );
+    if (location.type === 'followed')
+      return hasStopCommand
+        ? success
+        : err(
+            `the fault would miss the container ${location.container}, which ${name} only follows: ` +
+              'run it in the foreground, without -d, or declare the server under services in clusterctl.yaml',
+          );
     if (location.type === 'outside' && !hasStopCommand)
       return spec.endpoint === null ? missed(name, location.address, 'would miss') : standInRefusal(spec);
     // `StandIns` confirms the effect on an etcd, and a replica may answer in place of this instance.

@@ -6,9 +6,11 @@ export interface Container extends Omit<ContainerTraits, 'isRunning'> {
   readonly id: string;
   /** The id of its image. */
   readonly image: string;
+  /** Its Compose project and service, as `PROJECT/SERVICE`. Null if Compose has not created it. */
+  readonly composeService: string | null;
   /** `running` includes the delay of a restart policy. */
   readonly state: 'created' | 'running' | 'paused' | 'stopped' | 'removed';
-  /** Its TCP ports on the host. Before the start, those that the engine chooses are missing. */
+  /** Its TCP ports on the host. Before a start or restart, those that the engine chooses are missing. */
   readonly published: readonly Address[];
   /** It listens on the host's ports directly, and publishes none. */
   readonly hasHostNetwork: boolean;
@@ -19,8 +21,10 @@ export function parseContainer(json: JsonObject): Container | null {
   const id = textOf(json['Id']);
   if (!/^[\da-f]+$/.test(id)) return null;
   const host = objectOf(json['HostConfig']);
-  const state = stateOf(objectOf(json['State']));
-  const isUp = state === 'running' || state === 'paused';
+  const status = objectOf(json['State']);
+  const isUp = status['Running'] === true && status['Restarting'] !== true;
+  const labels = objectOf(objectOf(json['Config'])['Labels']);
+  const service = textOf(labels['com.docker.compose.service']);
   const writable = listOf(json['Mounts']).filter((mount) => mount['RW'] === true);
   const volumes = writable.filter((mount) => mount['Type'] === 'volume').map((mount) => textOf(mount['Name']));
   // The engine removes a volume with its container unless the request has named it, or another container has it.
@@ -31,7 +35,8 @@ export function parseContainer(json: JsonObject): Container | null {
     id,
     image: textOf(json['Image']),
     name: textOf(json['Name']).replace(/^\//, '') || id.slice(0, 12),
-    state,
+    composeService: service === '' ? null : `${textOf(labels['com.docker.compose.project'])}/${service}`,
+    state: stateOf(status),
     published: publishedIn(objectOf(isUp ? objectOf(json['NetworkSettings'])['Ports'] : host['PortBindings'])),
     hasHostNetwork: host['NetworkMode'] === 'host',
     isAutoRemoved: host['AutoRemove'] === true,

@@ -2,6 +2,7 @@
  * The containers that one instance of a process owns. Signals become requests to the engine, and nothing here touches a
  * container that `Ownership` has not assigned to the instance.
  */
+import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { type Shell, standBy } from '../../base/shell.ts';
@@ -17,6 +18,8 @@ import { Ownership } from './ownership.ts';
 const removalTimeoutMs = 30_000;
 /** Kills and further requests wait for a start, but not for longer than this. */
 const startTimeoutMs = 30_000;
+/** A restart policy, or a client outside the run, changes a container and its ports without a request of the instance. */
+const refreshMs = 1_000;
 
 export class OwnedContainers {
   readonly engine: Engine;
@@ -29,16 +32,18 @@ export class OwnedContainers {
   readonly #standbys = new Map<string, Shell>();
   /** Starts, pauses, kills and the requests of clients take turns. A graceful stop does not, because a kill cuts it short. */
   readonly #turns = new Turns();
+  readonly #ended = new AbortController();
+  readonly #watching: Promise<void>;
   #isKilled = false;
-  #isEnded = false;
   /** Why the engine has not carried out the last pause, resume or kill. */
   #failure: string | null = null;
 
-  /** `client` is the path of `docker`. */
+  /** `client` is the path of `docker`. Inspects its containers until `end`. */
   constructor(engine: Engine, client: string, onChanged: () => void) {
     this.engine = engine;
     this.#client = client;
     this.#onChanged = onChanged;
+    this.#watching = this.#watch();
   }
 
   get all(): readonly Container[] {
@@ -61,17 +66,21 @@ export class OwnedContainers {
   /** `start` means that the request starts a container of the instance. */
   async #decide({ method, path, userAgent, closed, isOpen }: Exchange): Promise<'pass' | 'start' | 'drop'> {
     const isByCompose = /compose/i.test(userAgent);
-    const [, reference, verb] = (method === 'POST' && /^\/containers\/([^/]+)\/(attach|start|wait)$/.exec(path)) || [];
+    const [, reference, verb] =
+      /^(?:GET|POST) \/containers\/([^/]+)\/(attach|logs|start|wait)$/.exec(`${method} ${path}`) ?? [];
     const inspected = reference === undefined ? ok(null) : await this.engine.inspect(reference);
     // Without the inspection, the container could run unobserved.
     if (this.#isKilled || !inspected.ok) return 'drop';
     const container = inspected.value;
-    if (path === '/events' && isByCompose) this.#ownership.composeSubscribed();
+    if (path === '/events' && isByCompose) this.#ownership.composeSubscribed(isOpen);
+    if (container !== null && verb !== 'start') this.#ownership.followed({ container, isByCompose, isOpen });
     if (container !== null && verb === 'wait') this.#ownership.waited(container);
+    // Compose requests the logs as soon as a container has restarted.
+    if (container !== null && verb === 'logs' && this.#containers.has(container.id)) await this.#refresh();
     if (container !== null && verb === 'attach') {
       this.#ownership.attached({ container, isByCompose, isOpen });
       // A script may go on after its container has exited.
-      void closed.then(() => (this.#isEnded ? [] : this.survivors()));
+      void closed.then(() => (this.#ended.signal.aborted ? [] : this.survivors()));
     }
     for (const adopted of this.#ownership.adopted) if (!this.#containers.has(adopted.id)) this.#own(adopted);
     if (container === null || verb !== 'start') return 'pass';
@@ -117,13 +126,28 @@ export class OwnedContainers {
     });
   }
 
+  /** Resolves to the running containers whose output or exit a client of the instance waits for, also those of others. */
+  async followed(): Promise<readonly Container[]> {
+    const inspected = await Promise.all([...this.#ownership.followedIds].map((id) => this.engine.inspect(id)));
+    return inspected.flatMap((result) => (result.ok ? (result.value ?? []) : [])).filter(isAlive);
+  }
+
   /** Call this when the instance is over. Resolves when the containers of `run --rm` are gone. */
   async end(): Promise<void> {
     this.#isKilled = true;
-    this.#isEnded = true;
+    this.#ended.abort();
+    await this.#watching;
     await this.#turns.done;
     for (const container of this.all) this.#endStandby(container);
     await Promise.all(this.#ownership.disposable.map(({ id }) => this.#untilRemoved(id)));
+  }
+
+  async #watch(): Promise<void> {
+    const { signal } = this.#ended;
+    while (!signal.aborted) {
+      await this.survivors();
+      await pause(refreshMs, signal);
+    }
   }
 
   async #untilRemoved(id: string): Promise<void> {
@@ -157,7 +181,7 @@ export class OwnedContainers {
   }
 
   #change(apply: (container: Container) => Promise<Result<void, string>>): void {
-    if (this.#isEnded) return;
+    if (this.#ended.signal.aborted) return;
     void this.#turns.take(async () => {
       await this.#refresh();
       const results = await Promise.all(

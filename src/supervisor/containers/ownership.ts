@@ -1,8 +1,9 @@
 /** Decides from the requests of an entry's clients which containers the entry owns. Pure. */
 import { type Container, isAlive } from './container.ts';
 
+/** A request for the output or the exit of a container. */
 export interface Attachment {
-  /** The container when the client attached. */
+  /** The container at the time of the request. */
   readonly container: Container;
   readonly isByCompose: boolean;
   isOpen(): boolean;
@@ -13,11 +14,15 @@ export interface Attachment {
  * `up -d` only start, and `logs`, `exec` and `attach` do not start.
  *
  * `compose up` only attaches to a container that is already running, but stops it when it exits. It subscribes to the
- * engine's events, whereas `compose attach` waits for the one container.
+ * engine's events, whereas `compose attach` waits for the one container. If a container of its services is recreated
+ * from elsewhere, it requests the logs of the successor, and stops that too. `compose logs` has not attached before.
  */
 export class Ownership {
   readonly #attachments = new Map<string, Attachment>();
   readonly #awaited = new Set<string>();
+  #followers: readonly Attachment[] = [];
+  /** The subscriptions of `compose up`, each with the services to which it was attached. */
+  readonly #subscriptions: { readonly services: readonly string[]; isOpen(): boolean }[] = [];
   #composeHasEvents = false;
 
   attached(attachment: Attachment): void {
@@ -28,8 +33,15 @@ export class Ownership {
     this.#awaited.add(id);
   }
 
-  composeSubscribed(): void {
+  /** Call this for each `attach`, `logs` and `wait`. */
+  followed(attachment: Attachment): void {
+    this.#followers = [...this.#followers.filter(({ isOpen }) => isOpen()), attachment];
+  }
+
+  composeSubscribed(isOpen: () => boolean): void {
     this.#composeHasEvents = true;
+    const services = this.#attachedByCompose.flatMap(({ composeService }) => composeService ?? []);
+    this.#subscriptions.push({ services, isOpen });
   }
 
   /** Whether a request to start the container, which is in this state, makes it the entry's. */
@@ -39,10 +51,23 @@ export class Ownership {
 
   /** The running containers that `compose up` has taken over. */
   get adopted(): readonly Container[] {
+    const services = this.#subscriptions.flatMap((subscription) =>
+      subscription.isOpen() ? subscription.services : [],
+    );
+    const successors = this.#followers
+      .flatMap(({ container, isByCompose, isOpen }) => (isByCompose && isOpen() ? container : []))
+      .filter(({ composeService }) => services.some((service) => service === composeService));
+    return [...(this.#composeHasEvents ? this.#attachedByCompose : []), ...successors].filter(isAlive);
+  }
+
+  /** The ids of the containers whose output or exit a client still waits for, whoever owns them. */
+  get followedIds(): ReadonlySet<string> {
+    return new Set(this.#followers.flatMap(({ container, isOpen }) => (isOpen() ? container.id : [])));
+  }
+
+  get #attachedByCompose(): readonly Container[] {
     return [...this.#attachments.values()].flatMap(({ container, isByCompose, isOpen }) =>
-      isByCompose && this.#composeHasEvents && isAlive(container) && isOpen() && !this.#awaited.has(container.id)
-        ? container
-        : [],
+      isByCompose && isOpen() && !this.#awaited.has(container.id) ? container : [],
     );
   }
 

@@ -16,7 +16,9 @@ export type ServerLocation =
   /** The port may belong to a forwarder, or to a process or container of the entry that cannot be inspected. */
   | { readonly type: 'unknown'; readonly address: Address }
   /** The entry runs a container through a client whose requests the run does not see. */
-  | { readonly type: 'unobserved'; readonly pid: number };
+  | { readonly type: 'unobserved'; readonly pid: number }
+  /** The entry has no server, and shows the output or waits for the exit of a container that is not the run's. */
+  | { readonly type: 'followed'; readonly container: string };
 
 const inside = { type: 'inside' } as const;
 
@@ -31,7 +33,8 @@ export async function locateServer(
   const parts = partsOf(process);
   const expected = serverAddresses(spec);
   const mentioned = spec.ready.type === 'exec' ? portsIn(spec.ready.command, { ...spec.env, ...spec.readyEnv }) : [];
-  const published = all.flatMap((other) => other.containers.running.flatMap((container) => container.published));
+  const owned = all.flatMap((other) => other.containers.running);
+  const published = owned.flatMap((container) => container.published);
   const candidates = [
     ...expected,
     ...mentioned.filter((port) => port < 65_536).map((port) => ({ host: '127.0.0.1', port })),
@@ -39,24 +42,27 @@ export async function locateServer(
   const client = containers.isObserved ? undefined : parts.find((pid) => runsContainer(system.program(pid).command));
   // Podman's client has the published ports open itself, so they say nothing about its container.
   if (client !== undefined) return { type: 'unobserved', pid: client };
-  if (candidates.length === 0) return inside;
+  const followed = (await containers.owned?.followed())?.find(({ id }) => !owned.some((other) => other.id === id));
+  if (candidates.length === 0 && followed === undefined) return inside;
 
   const listeners = await system.listeners();
   const portsOf = (pids: readonly number[]) => pids.flatMap((pid) => listeners?.of(pid) ?? []).map(({ port }) => port);
   const own = portsOf(parts);
   const notOwn = candidates.filter(({ port }) => !own.includes(port));
-  if (notOwn.length === 0) return inside;
+  const hasServer = own.length > 0 || containers.running.length > 0;
+  const otherwise: ServerLocation =
+    hasServer || followed === undefined ? inside : { type: 'followed', container: followed.name };
+  if (notOwn.length === 0) return otherwise;
   // Replicas may share a port, and a check may go through a reverse proxy of the run.
   const ofRun = portsOf(all.flatMap((other) => (other === process ? [] : partsOf(other))));
   const called = system.connections(parts).map(({ remotePort }) => remotePort);
-  const hasServer = own.length > 0 || containers.running.length > 0;
   for (const address of notOwn.filter(({ port }) => !ofRun.includes(port))) {
     // The command of a check may also name a server of which the entry is a client.
     const isDependency = !expected.includes(address) && (hasServer || called.includes(address.port));
     if (isDependency || !(await answers(address.host, address.port))) continue;
     return { type: hasServer || listeners === null || parts.some(isOfOtherUser) ? 'unknown' : 'outside', address };
   }
-  return inside;
+  return otherwise;
 }
 
 function isOfOtherUser(pid: number): boolean {

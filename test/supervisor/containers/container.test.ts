@@ -14,7 +14,7 @@ it('reads the published TCP ports, and what a container can write to', () => {
   const container = parseContainer({
     Id: 'abc123',
     Name: '/db',
-    State: { Status: 'restarting', Restarting: true },
+    State: { Status: 'running', Running: true },
     HostConfig: { AutoRemove: true, Binds: ['kept:/data'] },
     NetworkSettings: { Ports: ports },
     Mounts: [
@@ -32,6 +32,16 @@ it('reads the published TCP ports, and what a container can write to', () => {
     volumes: ['kept'],
     folders: ['/srv/data'],
   });
+});
+
+it('keeps the fixed ports of a container that waits for its restart policy', () => {
+  const container = parseContainer({
+    Id: 'abc123',
+    State: { Status: 'restarting', Running: true, Restarting: true },
+    HostConfig: { PortBindings: { ...ports, '81/tcp': [{ HostIp: '', HostPort: '' }] } },
+    NetworkSettings: { Ports: {} },
+  });
+  expect(container).toMatchObject({ state: 'running', published: [{ host: 'localhost', port: 15432 }] });
 });
 
 it('rejects an id that a shell would interpret', () => {
