@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { parse } from 'yaml';
 import { crc32 } from '../../base/crc32.ts';
 import { tryOr } from '../../base/try-or.ts';
+import { scenarioProblems } from '../runner/lint/lint.ts';
 import { folderOf } from '../runner/options/run-options.ts';
 import { readScenarioFile, type ScenarioFile } from '../scenario-file.ts';
 import type { Lab, Script, WrittenStep } from './lab.ts';
@@ -62,6 +63,8 @@ export class SavedFindings {
         settleMs: saved.scenario.settleMs ?? undefined,
       };
       if (this.fileOf(failure, phase) !== undefined || !this.#having(script).includes(saved)) continue;
+      // The project may have changed since, as when a process has become a service.
+      if ((await scenarioProblems(saved.scenario, saved.file, this.#subject.flags)).length > 0) continue;
       const ran = await this.#lab.run(script, 'repetition');
       if (ran?.symptoms.some(({ key }) => key === failure.symptom.key)) this.#replayed.set(failure, saved.file);
     }

@@ -1,0 +1,32 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import type { Lab } from '../../../src/chaos/search/lab.ts';
+import type { Failure, Phase } from '../../../src/chaos/search/phase.ts';
+import { causeLine, SavedFindings } from '../../../src/chaos/search/saved-findings.ts';
+import { scenarioText } from '../../../src/chaos/search/subject.ts';
+import { scenarioOf } from '../phases/faults/shop.ts';
+
+const failure = { symptom: { key: 'down', check: 'page' } } as Failure;
+const phase = {
+  type: 'batch',
+  scriptOf: () => ({ steps: [{ fault: 'kill app' }] }),
+  shrinking: { causesOf: () => ['down'] },
+} as unknown as Phase;
+
+it('does not replay a saved finding whose fault has become impossible', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const text = 'run: ./shop';
+  const flags = { etcd: null, members: null, procfile: null, formation: null };
+  const subject = { file: join(folder, 'shop.yaml'), text, scenario: scenarioOf(text), flags };
+  for (const target of ['app', 'database']) {
+    const steps = [{ fault: `restart ${target}` }];
+    const saved = scenarioText(subject, { steps, seed: 1, cwd: '.', comment: [causeLine(failure, phase)] });
+    writeFileSync(join(folder, `${target}.yaml`), saved);
+  }
+  const run = vi.fn<Lab['run']>().mockResolvedValue(null);
+  await new SavedFindings(folder, subject, { run }).replay(failure, phase);
+  expect(run.mock.calls.map(([{ steps }]) => steps)).toEqual([[{ fault: 'restart app' }]]);
+});
