@@ -21,9 +21,8 @@ export class Ownership {
   readonly #attachments = new Map<string, Attachment>();
   readonly #awaited = new Set<string>();
   #followers: readonly Attachment[] = [];
-  /** The subscriptions of `compose up`, each with the services to which it was attached. */
+  /** The subscriptions of Compose to events, each with the services to which it was attached then. */
   readonly #subscriptions: { readonly services: readonly string[]; isOpen(): boolean }[] = [];
-  #composeHasEvents = false;
 
   attached(attachment: Attachment): void {
     this.#attachments.set(attachment.container.id, attachment);
@@ -39,7 +38,6 @@ export class Ownership {
   }
 
   composeSubscribed(isOpen: () => boolean): void {
-    this.#composeHasEvents = true;
     const services = this.#attachedByCompose.flatMap(({ composeService }) => composeService ?? []);
     this.#subscriptions.push({ services, isOpen });
   }
@@ -57,7 +55,7 @@ export class Ownership {
     const successors = this.#followers
       .flatMap(({ container, isByCompose, isOpen }) => (isByCompose && isOpen() ? container : []))
       .filter(({ composeService }) => services.some((service) => service === composeService));
-    return [...(this.#composeHasEvents ? this.#attachedByCompose : []), ...successors].filter(isAlive);
+    return [...(this.#subscriptions.length > 0 ? this.#attachedByCompose : []), ...successors].filter(isAlive);
   }
 
   /** The ids of the containers whose output or exit a client still waits for, whoever owns them. */
