@@ -21,7 +21,10 @@ const unixTimeMin = 1e9;
 /** Returns the level of a line that begins with `{`. */
 export function jsonLevel(line: string): Level {
   const object = objectOf(line);
-  return object === null ? 'none' : levelField(object).level;
+  if (object === null) return 'none';
+  const { level } = levelField(object);
+  // By default, python-json-logger leaves out the level.
+  return level === 'none' && typeof object['exc_info'] === 'string' ? 'error' : level;
 }
 
 /** Returns null if the line is not a JSON object with a level or a message. */

@@ -3,17 +3,22 @@
  * trace does. An exception that no logger has announced is an error. Pure but for Buffer.
  */
 import type { Level } from './level.ts';
+import { prefixLengthMax, sourcePrefix } from './source-prefix.ts';
 import { headOf, recordLevel, textLevel } from './stated-level.ts';
 
 /** A line that arrives later than this continues nothing. */
 const continuationMsMax = 1_000;
+/** Further sources in one stream share a reader. */
+const sourcesMax = 100;
 
 /** The first line of an uncaught exception: of Node, the JVM, Go and its HTTP server, Ruby, and Rails. */
 const uncaught =
-  /^(?:\W{0,6}(?:Uncaught )?(?:[A-Z]\w*)?(?:Error|Exception)(?: \[\w+\])?(?:: |$)|Exception in thread |fatal error: |\S+ \S+ http: panic serving |\S+:\d+:in [`'].*?': |[A-Z][\w:]+ \(.*\):$)/;
-/** Node prints the place of an uncaught exception, the line of source, and a caret. */
+  /^(?:\W{0,6}(?:Uncaught )?(?:[A-Z]\w*)?(?:Error|Exception)(?: \[\w+\])?(?:: |$)|Exception in thread |fatal error: |\S+ \S+ http: panic serving |\S+:\d+:in [`'].*?': |[A-Z][\w:]+ \(.*\):$| {2}\+ Exception Group Traceback )/;
+/** `console.error('Failed:', error)` prints the exception after the text. */
+const labelledError = /: (?:[A-Z]\w*)?Error(?: \[\w+\])?: /;
+/** Node prints the place of an uncaught exception, the line of source, a caret, an empty line, and the exception. */
 const nodePlace = /^(?:\/|file:|node:)[^\t]*[^\d:]:\d+$/;
-const nodeSourceLines = 2;
+const nodeSourceLines = 4;
 /** The warnings of Node and Python. */
 const runtimeWarning = /^(?:\(node:\d+\) (?:\[\w+\] )?|\S+:\d+: )\w*Warning: /;
 /** These begin a trace that a logger may have appended to its line: in Python, on the JVM, and in Go. */
@@ -33,9 +38,22 @@ export class LevelReader {
   /** Whether the line before was part of a trace. In one of Python, the first line that is not indented is the exception. */
   #trace: 'none' | 'python' | 'other' = 'none';
   #sourceLinesLeft = 0;
+  /** The readers of the lines behind each prefix, because the traces of several sources may interleave. */
+  readonly #sources = new Map<string, LevelReader>();
 
   /** Takes the next line, without its newline. Lines that were read together have the same `timeMs`. */
   next(bytes: Buffer, from: number, to: number, timeMs: number): Level {
+    const isRecord = bytes[from] === 0x7b;
+    const prefix = isRecord ? '' : sourcePrefix(bytes.toString('latin1', from, Math.min(to, from + prefixLengthMax)));
+    return (prefix === '' ? this : this.#readerOf(prefix)).#read(bytes, from + prefix.length, to, timeMs);
+  }
+
+  #readerOf(prefix: string): LevelReader {
+    if (!this.#sources.has(prefix) && this.#sources.size < sourcesMax) this.#sources.set(prefix, new LevelReader());
+    return this.#sources.get(prefix) ?? this;
+  }
+
+  #read(bytes: Buffer, from: number, to: number, timeMs: number): Level {
     const gapMs = Math.abs(timeMs - this.#timeMs);
     this.#timeMs = timeMs;
     if (gapMs > continuationMsMax) this.#begin('none', 'none');
@@ -63,7 +81,7 @@ export class LevelReader {
       const isAppended = (isSerious || this.#level === 'debug') && (gapMs === 0 || this.#trace !== 'none');
       return this.#begin(isAppended ? this.#level : 'error', head.startsWith('T') ? 'python' : 'other');
     }
-    if (uncaught.test(head)) return this.#begin('error', 'other');
+    if (uncaught.test(head) || labelledError.test(head)) return this.#begin('error', 'other');
     if (nodePlace.test(head)) {
       this.#begin('error', 'other');
       this.#sourceLinesLeft = nodeSourceLines;

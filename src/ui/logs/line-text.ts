@@ -7,6 +7,7 @@ import { containedText } from '../../supervisor/output/line-format.ts';
 import type { StyleName } from '../theme.ts';
 import type { Span } from '../view-model/line.ts';
 import { type JsonRecord, parseRecord } from './json-record.ts';
+import { sourcePrefix } from './source-prefix.ts';
 
 /** `sgr` holds the parameters of the process's own colours, which take precedence over the style. */
 export interface LogSpan extends Span {
@@ -17,10 +18,11 @@ export interface LogSpan extends Span {
 
 /** Returns the spans of a line without its end. With `raw`, JSON records are shown as they were written. */
 export function lineSpans(line: string, raw: boolean): readonly LogSpan[] {
-  const record = raw ? null : parseRecord(line);
+  const prefix = sourcePrefix(line);
+  const record = raw ? null : parseRecord(line.slice(prefix.length));
   if (record === null) return plainSpans(line);
   try {
-    return recordSpans(record);
+    return prefix === '' ? recordSpans(record) : [...plainSpans(prefix), ...recordSpans(record)];
   } catch {
     return plainSpans(line); // a value is nested so deeply that it can be read but not written
   }

@@ -59,12 +59,12 @@ export function headOf(bytes: Buffer, from: number, to: number): string {
   return head.includes('\x1b') ? head.replace(colours, '') : head;
 }
 
-const logfmt = /^(?:[\w.@-]+=(?:"(?:[^"\\]|\\.)*"|[^\s"]*) +)*?(?:level|lvl|severity)="?(\w+)/;
+const logfmt = /^(?:[\w.@-]+=(?:"(?:[^"\\]|\\.)*"|'[^'\s]*\s[^']*'|[^\s"]*) +)*?(?:level|lvl|severity)=["']?(\w+)/;
 /** `E1231 12:27:49` of klog, `E, [` of Ruby, and `12:27:49.785745 E | ` of etcd 3.4. */
 const lettered = /^(?:([IWEF])\d{4} \d\d:|([DIWEF]), \[|\S+ [\d:.]{15} ([DINWEC]) \| )/;
 const letterLevels: Readonly<Record<string, Level>> = { D: 'debug', I: 'info', N: 'info', W: 'warn' };
-/** What a level may follow: a number such as a time, a thread in brackets, or the prefix of Compose. */
-const headerStart = /^\s*(?:[\d[(<]|raft2|[\w.-]+-\d+ +\| )/;
+/** What a level may follow: a number such as a time, or a thread in brackets. */
+const headerStart = /^\s*(?:[\d[(<]|raft2)/;
 const words = /\[([^\]]*)\]|[^\s[|:/]+/g;
 
 /** Returns the level that the head of a line of text states, or `none`. */

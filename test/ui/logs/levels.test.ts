@@ -39,6 +39,8 @@ it.each<[string, Level]>([
   ['raft2026/11/22 06:48:46 WARN: raft.node: text', 'warn'],
   ['db-1  | 2026-11-22 06:48:46.120 UTC [61] FATAL:  role "root" does not exist', 'error'],
   ['2026/11/22 06:48:46 [emerg] 12#12: bind() failed', 'error'],
+  ["event='failed' level='error'", 'error'],
+  ['{"message": "m", "exc_info": "Traceback (most recent call last):\\n  File"}', 'error'],
   ['msg="set level=error" level=info', 'info'],
   ['INFO: ERROR is a word', 'info'],
   ['Found 0 errors. Watching for file changes.', 'none'],
@@ -97,4 +99,12 @@ it.each([
 
 it('JSON that is not a log record is shown as it was written', () => {
   expect(shownText('{"event":"click","time":3}')).toBe('{"event":"click","time":3}');
+});
+
+it('the lines behind the prefixes of Compose have the levels that they have alone, also if two services interleave', () => {
+  const [app, db] = ['python.txt', 'pino.txt'].map((file) => captured(file).map((line) => line.slice(labelColumns)));
+  const prefixed = (name: string, line = '') => `\x1b[36m${name}-1  | \x1b[0m${line}`;
+  const lines = (app ?? []).flatMap((line, at) => [prefixed('app', line), prefixed('db', db?.[at % db.length])]);
+  expect(levelsOf(lines).filter((_, at) => at % 2 === 0)).toEqual(levelsOf(app ?? []));
+  expect(shownText('app-1  | {"level":50,"msg":"declined","card":4}')).toBe('app-1  | declined card=4');
 });
