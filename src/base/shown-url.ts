@@ -1,3 +1,6 @@
+import { shellWords } from './shell-word.ts';
+import { tryOr } from './try-or.ts';
+
 /** Returns a URL that others may see, without the user and password that it may contain. */
 export function shownUrl(url: string): string {
   return maskPasswords(url.replace(/^(https?:\/\/)[^/?#]*@/, '$1'));
@@ -43,4 +46,34 @@ export function passwordsIn(text: string): readonly string[] {
   return passwordPatterns
     .flatMap((pattern) => [...text.matchAll(pattern)])
     .flatMap(([, , password = '']) => (variable.test(password) ? [] : password.replace(/^(["'])(.*)\1$/, '$2')));
+}
+
+/** Returns the strings of a JSON document whose keys are named like credentials. */
+export function credentialFieldsIn(json: string): readonly string[] {
+  return [...json.matchAll(/"([\w-]+)":\s*("(?:[^"\\]|\\.)*")/g)].flatMap(([, key = '', literal = '']) =>
+    isSecretName(key) ? tryOr(() => String(JSON.parse(literal)), '') : [],
+  );
+}
+
+/** Masks the value of `KEY=VALUE` if its name or one of its JSON fields suggests a credential, and otherwise its passwords. */
+export function maskAssignment(assignment: string): string {
+  const [, key, value = ''] = /^(\w+)=(.*)$/s.exec(assignment) ?? [];
+  const isSecret = key !== undefined && (isSecretName(key) || credentialFieldsIn(value).length > 0);
+  return isSecret && !variable.test(value) ? `${key}=***` : maskPasswords(assignment);
+}
+
+/** The whole shell word after `--env`. */
+const envWord = /(?<=--env(?:=| {1,9}))(?:'[^']*'|"(?:[^"\\]|\\.)*"|\\.|[^\s'"\\])+/g;
+
+/** Returns the unquoted values of a command's `--env` flags. */
+export function envFlagsIn(command: string): readonly string[] {
+  return (command.match(envWord) ?? []).flatMap((word) => shellWords(word) ?? []);
+}
+
+/** Masks each `--env KEY=VALUE` of a command whose whole value is a secret, however it is quoted. */
+export function maskEnvFlags(command: string): string {
+  return command.replace(envWord, (word) => {
+    const shown = maskAssignment(shellWords(word)?.[0] ?? '');
+    return /^\w+=\*{3}$/.test(shown) ? shown : word;
+  });
 }

@@ -2,10 +2,17 @@
 import { isPair, isSeq, parseDocument, type Scalar, visit } from 'yaml';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { isSecretName, maskPasswords, passwordsIn } from '../../base/shown-url.ts';
+import {
+  credentialFieldsIn,
+  envFlagsIn,
+  isSecretName,
+  maskEnvFlags,
+  maskPasswords,
+  passwordsIn,
+} from '../../base/shown-url.ts';
 
 const mask = '***';
-const assignment = /(?<=^|\s|--env[= ]['"]?)([A-Z_][A-Z\d_]*)(=["']?)([^\s"'$;]+)/g;
+const assignment = /(?<=^|\s)([A-Z_][A-Z\d_]*)(=["']?)([^\s"'$;]+)/g;
 const variable = /^(?:\w+[ :])?\$\{?[A-Z_]\w*\}?$/;
 
 /** A scalar value of a scenario, with its offsets in the text. */
@@ -60,19 +67,21 @@ function masked({ path, value }: Field): string {
   const [, name = ''] = /\.(?:headers|body|env)\.(.*)/.exec(path) ?? [];
   const isSecret = path === 'cluster.auth.password' || (isSecretName(name) && !variable.test(value));
   if (isSecret) return mask;
-  return maskPasswords(value).replace(assignment, (text, key: string, equals: string) =>
+  return maskPasswords(maskEnvFlags(value)).replace(assignment, (text, key: string, equals: string) =>
     isSecretName(key) && !text.includes(mask) ? key + equals + mask : text,
   );
 }
 
 /** Returns the variables that a command sets to literal values. */
 export function assignmentsIn(command: string): EnvironmentVariables {
-  return Object.fromEntries([...command.matchAll(assignment)].map(([, name = '', , value]) => [name, value]));
+  const flags = envFlagsIn(command).map((word) => /^(\w+)(=)([^$].*)/s.exec(word));
+  const all = [...command.matchAll(assignment), ...flags.filter((flag) => flag !== null)];
+  return Object.fromEntries(all.map(([, name = '', , value]) => [name, value]));
 }
 
 function secretsIn(command: string): readonly string[] {
   const assigned = Object.entries(assignmentsIn(command)).flatMap(([name, value = '']) =>
-    isSecretName(name) ? value : [],
+    isSecretName(name) ? value : credentialFieldsIn(value),
   );
   return [...new Set([...passwordsIn(command), ...assigned])];
 }
@@ -81,7 +90,7 @@ function secretsIn(command: string): readonly string[] {
 function isMasked(field: Field): boolean {
   return (
     field.value.includes(mask) &&
-    ['x', 'x=x', 'x'.repeat(32)].some((secret) =>
+    ['x', 'x=x', 'x'.repeat(32), `'{"token":"x"}'`].some((secret) =>
       masked({ ...field, value: field.value.replaceAll(mask, secret) }).includes(mask),
     )
   );

@@ -3,6 +3,7 @@
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { shellWord, shellWords } from '../../base/shell-word.ts';
+import { maskEnvFlags } from '../../base/shown-url.ts';
 import type { CallCommand } from '../../faults/calls/call-words.ts';
 import { isHold } from '../../faults/model/call.ts';
 import { parseFault } from '../../faults/planning/parse.ts';
@@ -194,7 +195,7 @@ class StepParser {
         `fault ${type} is instantaneous and takes no duration`,
         'leave out for',
       );
-    const fault = { type: 'fault', command: parsed.value, text: words.map(shellWord).join(' ') } as const;
+    const fault = { type: 'fault', command: parsed.value, text: maskEnvFlags(words.map(shellWord).join(' ')) } as const;
     if (forMs === undefined) return { ...fault, time: time === undefined ? null : spanOf(time) };
     if (time !== undefined) return this.#complain(path, 'the duration is set by both for and --for', 'leave out --for');
     return { ...fault, time: { minMs: forMs, maxMs: forMs } };

@@ -3,7 +3,7 @@
 import { listOf, oneOf, orElse, text } from '../../base/json-check.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
-import { isSecretName, maskPasswords } from '../../base/shown-url.ts';
+import { maskAssignment } from '../../base/shown-url.ts';
 import { parseReleaseName, type ReleaseName, releaseNames } from '../../etcd/releases.ts';
 import type { Command, FaultKind, Plan, Traits, Verb } from '../model/kind.ts';
 import { type FaultTools, type Outcome, type ProcessTools, processCalled, success } from '../model/tools.ts';
@@ -70,7 +70,8 @@ export function defineRestartFault<C extends Command & RestartChange>(
       ...(command.env ?? []).flatMap((word) => ['--env', word]),
       ...flagWords({ 'etcd-version': command.etcdVersion ?? null }),
     ],
-    withoutSecrets: (command) => (command.env === undefined ? command : { ...command, env: command.env.map(masked) }),
+    withoutSecrets: (command) =>
+      command.env === undefined ? command : { ...command, env: command.env.map(maskAssignment) },
     plan(command, resolver) {
       const plan = kind.plan(command, resolver);
       if (!plan.ok) return plan;
@@ -78,18 +79,16 @@ export function defineRestartFault<C extends Command & RestartChange>(
       const remote = resolver.everybody.find(({ name, process }) => !process && plan.value.targets.includes(name));
       if (env.length > 0 && remote !== undefined)
         return err(`--env works only on processes of the run, and ${remote.name} runs outside it`);
-      const changes = [env.length > 0 && `with ${env.map(masked).join(' ')}`, etcdVersion && `as etcd ${etcdVersion}`];
+      const changes = [
+        env.length > 0 && `with ${env.map(maskAssignment).join(' ')}`,
+        etcdVersion && `as etcd ${etcdVersion}`,
+      ];
       return ok({ ...plan.value, text: [plan.value.text, ...changes].filter(Boolean).join(', ') });
     },
     steps: (plan, tools) => ({
       begin: (signal) => restartAs(plan.command, plan.targets, () => kind.restart(plan, tools), tools, signal),
     }),
   };
-}
-
-function masked(word: string): string {
-  const [, key = ''] = assignment.exec(word) ?? [];
-  return isSecretName(key) ? `${key}=***` : maskPasswords(word);
 }
 
 /**

@@ -14,6 +14,9 @@ it.each([
   'run: { env: { STRIPE_KEY: madeup1234 } }',
   'run: { env: { DB_PASS: madeup1234 } }',
   'exec: STRIPE_KEY=madeup1234 ./pay',
+  "fault: restart web --env 'PRIVATE_KEY=Bearer madeup1234'",
+  "fault: restart web --env=DB_PASS='a$b;madeup1234&c' --env V=2",
+  `fault: restart web --env 'CONF={"token":"madeup1234"}'`,
   'exec: curl -fb sid=madeup1234 localhost',
   `exec: curl --cookie 'theme=dark; sid=madeup1234' localhost`,
   `exec: "curl -H 'Cookie: theme=dark; sid=madeup1234' localhost"`,
@@ -23,12 +26,13 @@ it.each([
   expect(withPasswords(withoutPasswords(text), text)).toMatchObject({ value: expect.stringContaining('madeup1234') });
 });
 
-it.each(['a: { headers: { Idempotency-Key: order-1 } }', 'exec: curl -b cookies.txt -b sid=$SID localhost'])(
-  'masks nothing in %s',
-  (text) => {
-    expect(withoutPasswords(text)).toBe(text);
-  },
-);
+it.each([
+  'a: { headers: { Idempotency-Key: order-1 } }',
+  'exec: curl -b cookies.txt -b sid=$SID localhost',
+  'run: docker run --env KEY=$KEY --env "A=b c" x',
+])('masks nothing in %s', (text) => {
+  expect(withoutPasswords(text)).toBe(text);
+});
 
 it('restores a command of which 0.4.0 has masked only a part', () => {
   expect(withPasswords('exec: curl -u a:*** -b sid=1 x', 'exec: curl -u a:pw -b sid=1 x')).toMatchObject({ ok: true });

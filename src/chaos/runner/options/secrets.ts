@@ -3,8 +3,7 @@
 import { unescape as decodePercents } from 'node:querystring';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import { Redactor } from '../../../base/redactor.ts';
-import { isSecretName, passwordsIn } from '../../../base/shown-url.ts';
-import { tryOr } from '../../../base/try-or.ts';
+import { credentialFieldsIn, isSecretName, passwordsIn } from '../../../base/shown-url.ts';
 import { headlessOptions } from '../../../run/headless.ts';
 import { planRun, type RunPlan } from '../../../run/plan.ts';
 import { processSettings, settingsEnv } from '../../../run/process-settings.ts';
@@ -59,11 +58,4 @@ function credentialsIn(env: EnvironmentVariables): readonly string[] {
     ...credentialFieldsIn(value),
     ...passwordsIn(`${name}=${value}`).flatMap((password) => [password, decodePercents(password)]),
   ]);
-}
-
-/** Returns the strings of a JSON document whose keys are named like credentials. */
-function credentialFieldsIn(json: string): readonly string[] {
-  return [...json.matchAll(/"([\w-]+)":\s*("(?:[^"\\]|\\.)*")/g)].flatMap(([, key = '', literal = '']) =>
-    isSecretName(key) ? tryOr(() => String(JSON.parse(literal)), '') : [],
-  );
 }
