@@ -40,7 +40,9 @@ export class OutsideServers {
     if (process?.state.type !== 'running' || process.spec.generated !== null || process.spec.adminSocket !== null)
       return success;
     const { spec } = process;
-    const location = await locateServer(process, processes);
+    const first = await locateServer(process, processes);
+    // The entry's own server may have begun to listen between the look at its sockets and the connection to its port.
+    const location = first.type === 'inside' ? first : await locateServer(process, processes);
     if (location.type === 'inside') return success;
     const hasStopCommand = isGraceful && spec.stop !== undefined;
     if (location.type === 'unobserved')

@@ -67,7 +67,7 @@ describe.concurrent('operations', { timeout: 400_000 }, () => {
       's.yaml': `cluster: { procfile: Procfile }
 settle: 0s
 steps:
-  - { fault: restart web.2 --env VERSION=2 --env=API_TOKEN=0123456789abcdef }
+  - { fault: restart web.2 --env VERSION=2 --env=API_TOKEN=0123456789abcdef --env 'DB_PASS=a 012345' }
   - { wait: recovered }
   - { fault: kill all:web, for: 100ms }
   - { wait: recovered }`,
@@ -76,20 +76,44 @@ steps:
     expect(exitCode, stdout).toBe(0);
     const starts = readFileSync(join(cwd, 'starts'), 'utf8').trim().split('\n').sort();
     expect(starts).toEqual(['web.1 1 0', 'web.1 1 0', 'web.2 1 0', 'web.2 2 16', 'web.2 2 16']);
-    const { stdout: leaks } = await execa('grep', ['-rl', '0123456789abcdef', 'report'], { cwd, reject: false });
-    expect([leaks, stdout.includes('0123456789abcdef')]).toEqual(['', false]);
+    const { stdout: leaks } = await execa('grep', ['-rlE', '0123456789abcdef|a 012345', 'report'], {
+      cwd,
+      reject: false,
+    });
+    expect([leaks, stdout.includes('012345')]).toEqual(['', false]);
   });
 
   it('the routine operations find a client that takes a learner for an endpoint, and blame only the replacement', async () => {
     const { chaos } = etcdProject(3, 'explore: { only: [operations] }');
-    const { findings }: Exploration = JSON.parse((await chaos('explore s.yaml --max-findings 1 --json')).stdout);
-    expect(findings).toMatchObject([
+    const { findings, summary, trials }: Exploration = JSON.parse(
+      (await chaos('explore s.yaml --max-findings 1 --json')).stdout,
+    );
+    expect(findings, `${summary} ${trials[0]?.detail}`).toMatchObject([
       {
         title: 'write fails when etcd1 is replaced through a learner',
         faults: 'replace etcd1 --learner --promote-after 6s',
         detail: expect.not.stringContaining('in the end'),
       },
     ]);
+  });
+
+  it('a server that begins to listen during a fault is not taken for one outside the run', async () => {
+    const { chaos } = project({
+      Procfile: `kv: exec node -e "http.createServer().listen(process.env.PORT)"\n`,
+      'clusterctl.yaml': 'processes: { kv: { replicas: 3, ready: port } }',
+      's.yaml':
+        'cluster: { procfile: Procfile }\nsettle: 0s\nsteps: [{ repeat: 6, do: [{ fault: restart kv.2 }, { fault: rolling-restart kv }] }]',
+    });
+    expect((await chaos('run s.yaml')).stdout).not.toContain('would miss');
+  });
+
+  it('a search says why it has not tried the restore', async () => {
+    const { cwd, chaos } = etcdProject(1, 'explore: { only: [restore, compact] }');
+    writeFileSync(
+      join(cwd, 'app.mjs'),
+      client.replace("'kv/put', { key: 'aw==', value: 'dg==' }", "'kv/range', { key: 'aw==' }"),
+    );
+    expect((await chaos('explore s.yaml --for 2m')).stdout).toMatch(/^restore was not tried: .*nothing was written/m);
   });
 
   it('a scenario does not wait for the recovery of a probe that is down for good', async () => {

@@ -178,6 +178,9 @@ export class FaultPhase implements BatchPhase<TrialFault> {
       caveats: [
         ...etcdCaveats(this.#options.scenario, this.#topology, entries),
         ...(leftOut.length === 0 ? [] : [`the trial of routine operations leaves out ${listed(leftOut, 'and')}`]),
+        ...entries
+          .filter(({ trial, hasMissed }) => hasMissed && (isOperations(trial) || disasterRankOf(trial) !== undefined))
+          .map(({ trial, detail }) => `${trialWords(trial)} was not tried: ${detail}`),
         ...this.#slowReconnects.values(),
       ],
     };
