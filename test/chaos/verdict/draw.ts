@@ -5,7 +5,7 @@ import { buildSync } from 'esbuild';
 import type { TestContext } from 'vitest';
 import { stringify } from 'yaml';
 import { seededRandom } from '../../../src/base/prng.ts';
-import type { Outcome, ScenarioResult } from '../../../src/chaos/result/result.ts';
+import { checkText, type Outcome, type ScenarioResult } from '../../../src/chaos/result/result.ts';
 import { scenarioFolder } from '../../support/scenario-folder.ts';
 import { parsed } from '../history/workloads/histories.ts';
 
@@ -106,8 +106,9 @@ export async function runDraw(test: TestContext, draw: Draw): Promise<DrawResult
   const text = `${JSON.stringify(draw)}\n${await run()}`;
   if (!existsSync(join(cwd, 'evidence/result.json'))) throw new Error(text);
   const read = (file: string) => readFileSync(join(cwd, file), 'utf8');
-  const { outcome }: ScenarioResult = JSON.parse(read('evidence/result.json'));
-  return { outcome, truth: truthOf(draw, read), text };
+  const { outcome, checks }: ScenarioResult = JSON.parse(read('evidence/result.json'));
+  const counts = checks.map((check) => `${check.outcome} ${check.name}: ${checkText(check)}`);
+  return { outcome, truth: truthOf(draw, read), text: [text, ...counts].join('\n') };
 }
 
 function scenarioOf({ seed, observer, fault, faultMs, moment, clients, isFair, isEventual }: Draw): object {

@@ -129,10 +129,8 @@ explore: { only: [call] }`,
     expect(output).toMatch(/seen once.* found\/save-1.yaml\n.*stored twice/);
     expect(output).toMatch(/response to call 1 of save: store "POST \/rows" +3 of 3/);
     expect(output).toMatch(/^Tried 1 of \d faults at calls\. Not tried: \d skipped after a finding\./m);
-    // The title stands where the finding is confirmed, and at the end. The counts are only in the report.
+    // The title stands where the finding is confirmed, and at the end.
     expect(output.match(/response to call 1 of save/g)).toHaveLength(2);
-    expect(output).not.toContain('[ready processes');
-    expect(read('report/report.html')).toContain('[ready processes');
     expect(read('report/report.html')).toContain('class="hit">1. POST /rows (response lost)');
     expect(readdirSync(join(folder, 'found'))).toEqual(['save-1.yaml']);
     expect(read('found/save-1.yaml')).not.toMatch(/s3cret|stored twice/);

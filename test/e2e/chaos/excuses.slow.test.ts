@@ -30,12 +30,12 @@ describe.concurrent('a run', { timeout: 180_000 }, () => {
     ['fails if a process crashes for ever', 99, 1, /Cause: process worker: still crashes/],
     ['passes if a process stops crashing', 4, 0, /passed +process worker: .*restarts: 2; seconds of uptime/],
   ] as const)('%s', async ([, goodStart, code, expected], test) => {
-    const { chaos } = chaosProject(test, {
+    const { chaos, read } = chaosProject(test, {
       Procfile: `worker: echo >> starts; case $(grep -c '' starts) in 1|${goodStart}) exec sleep 600;; esac; sleep 1; exit 1`,
       'clusterctl.yaml': 'defaults: { restart: { max: 1s, maxRestarts: 99 } }',
       'a.yaml': `cluster: { procfile: Procfile }\nsteps: [${untilWritten('starts')}, { fault: kill worker }]`,
     });
-    expect(await chaos('run a.yaml', code)).toMatch(expected);
+    expect((await chaos('run a.yaml --junit junit.xml', code)) + read('junit.xml')).toMatch(expected);
   });
 
   it('fails an invariant on a wrong answer, and quotes those of other probes', async (test) => {

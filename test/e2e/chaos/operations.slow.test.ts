@@ -107,13 +107,16 @@ steps:
     expect((await chaos('run s.yaml')).stdout).not.toContain('would miss');
   });
 
-  it('a search says why it has not tried the restore', async () => {
+  it('a search says why it has not tried the restore, and has its counts only in the report', async () => {
     const { cwd, chaos } = etcdProject(1, 'explore: { only: [restore, compact] }');
     writeFileSync(
       join(cwd, 'app.mjs'),
       client.replace("'kv/put', { key: 'aw==', value: 'dg==' }", "'kv/range', { key: 'aw==' }"),
     );
-    expect((await chaos('explore s.yaml --for 2m')).stdout).toMatch(/^restore was not tried: .*nothing was written/m);
+    const { stdout } = await chaos('explore s.yaml --for 2m --report report');
+    expect(stdout).toMatch(/^restore was not tried: .*nothing was written/m);
+    expect(stdout).toMatch(/^Checked: recovery; [^[]*$/m);
+    expect(readFileSync(join(cwd, 'report/report.html'), 'utf8')).toContain('checked: recovery [ready processes');
   });
 
   it('a scenario does not wait for the recovery of a probe that is down for good', async () => {

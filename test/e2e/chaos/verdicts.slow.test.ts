@@ -83,7 +83,8 @@ describe.concurrent('a process', () => {
       Procfile: 'web: sh show.sh > new; mv new seen; exec sleep 1000',
       '.env': 'A=file',
       'clusterctl.yaml': 'defaults: { env: { B: $CLUSTERCTL_STATE_DIR/b } }',
-      'show.sh': 'set -u; echo "$A $B $CLUSTERCTL_STATE_DIR $PATH"',
+      // If Docker is installed, the PATH of a process begins with its shims.
+      'show.sh': 'set -u; echo "$A $B $CLUSTERCTL_STATE_DIR $PATH" | sed "s|[^ :]*clusterctl-shims-[^:]*:||"',
       'same.sh': `${untilThere('seen')}; test -s seen && sh show.sh | diff seen -`,
     };
     const scenario =
@@ -156,10 +157,10 @@ steps: [{ fault: pause db }, { fault: heal --all }, { wait: 1s }, { fault: pause
     expect(output.match(/^(?:\w+;|exit \d)/gm)).toEqual(['inconclusive;', 'failed;', 'exit 1']);
   });
 
-  it('ends with the cause of an earlier round', async (test) => {
+  it('ends with the cause of an earlier round, and the total', async (test) => {
     const { run } = scenarioFolder(test, { Procfile: db }, 'steps: [{ run: test -e tried || ! touch tried }]');
     expect(await run('--repeat=2', '--seed=1')).toMatch(
-      /\npassed.*\n\ns.yaml with seed 1: failed\nCause: run test .*\nexit 1$/,
+      /\npassed.*\n\ns.yaml with seed 1: failed\nCause: run test .*\n+2 runs: .*\nexit 1$/,
     );
   });
 });

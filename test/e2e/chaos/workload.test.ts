@@ -1,4 +1,6 @@
 /** A workload from end to end. workloads.slow.test.ts has the other kinds, faults and clients. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { scenarioFolder } from '../../support/scenario-folder.ts';
 
@@ -13,7 +15,7 @@ const files = {
     }).listen(process.env.PORT, '127.0.0.1');`,
 };
 
-it('passes a counter that redirects each POST to its page, and shows the counts', async (test) => {
+it('passes a counter that redirects each POST to its page, and has the counts in the report', async (test) => {
   const scenario = `load:
   workload: counter
   nodes: web
@@ -21,7 +23,9 @@ it('passes a counter that redirects each POST to its page, and shows the counts'
 steps: [{ fault: pause web, for: 100ms }]
 settle: 0s
 expect: { linearizable: true, lostWrites: 0 }`;
-  expect(await scenarioFolder(test, files, scenario).run()).toMatch(
-    /passed +counter: [^\n]*writes: [1-9]\d* before, \d+ during, [1-9]\d* after.*exit 0$/s,
+  const { cwd, run } = scenarioFolder(test, files, scenario);
+  expect(await run()).toMatch(/passed +counter: [^[\n]*\n.*exit 0$/s);
+  expect(readFileSync(join(cwd, 'evidence/report.html'), 'utf8')).toMatch(
+    /writes: [1-9]\d* before, \d+ during, [1-9]\d* after/,
   );
 });

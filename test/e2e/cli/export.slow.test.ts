@@ -125,7 +125,8 @@ describe('clusterctl export', () => {
     const files = readdirSync(join(folder, 'out')).map((name) => join(folder, 'out', name));
     expect(files.length).toBe(4);
     const verified = execaSync('systemd-analyze', ['verify', ...files], { reject: false });
-    expect(verified.stderr + verified.stdout).toBe('');
+    // It also reads the units of the machine.
+    expect((verified.stderr + verified.stdout).replace(/^(?:\/usr)?\/lib\/systemd\/.*\n?/gm, '')).toBe('');
     expect(verified.exitCode).toBe(0);
   });
 

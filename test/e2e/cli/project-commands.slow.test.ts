@@ -64,9 +64,8 @@ it('sends no more requests once a ready check has passed, but notices a server t
   const [port] = await freePorts(1);
   write(
     'server.cjs',
-    `let connections = 0;
-const server = require('node:http').createServer((_, answer) => { console.log('request'); answer.end(); });
-server.on('connection', () => ++connections === 3 && server.close()).listen(${port}, '127.0.0.1');
+    `const server = require('node:http').createServer((_, answer) => { console.log('request'); answer.end(); });
+server.once('request', () => setTimeout(() => server.close(), 2500)).listen(${port}, '127.0.0.1');
 setInterval(() => {}, 1000);`,
   );
   write('Procfile', 'web: node server.cjs\n');

@@ -2,6 +2,7 @@
 import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { withoutDockerShims } from '../../support/docker-shims.ts';
 import { project } from '../supervisor-project.ts';
 
 const here = project();
@@ -141,7 +142,7 @@ it('gives a process its env file, an extended PATH and the ports of the others, 
 processes: { web: { envFile: web.env, env: { C: set, PATH: "./tools:$PATH", API: "localhost:$CLUSTERCTL_PORT_API", D: $A } } }`,
   });
   const [printed] = await command('start', '--prefix=false', '--base-port', '7300');
-  expect(printed.trimEnd().split('\n').sort()).toEqual([
+  expect(withoutDockerShims(printed).trimEnd().split('\n').sort()).toEqual([
     'Procfile',
     'own shared set ./tools:all localhost:7400',
     'shared 7300',

@@ -2,6 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { withoutDockerShims } from '../../support/docker-shims.ts';
 import { freeClientPort, freePorts } from '../../support/ports.ts';
 import { startHarness } from './start-harness.ts';
 
@@ -86,7 +87,7 @@ describe('a generated cluster', () => {
     procfile('e: echo $PATH; true etcd\n');
     const system = runIn({}, 'start', '--etcd', 'system');
     await system.ended;
-    expect(system.lines).toContain(`e | ${process.env['PATH']}`);
+    expect(system.lines.map(withoutDockerShims)).toContain(`e | ${process.env['PATH']}`);
     const missing = clusterctl('start', '--etcd', '/no/such/etcd');
     expect((await missing.ended).code).toBe(1);
     expect(missing.stderr).toContain('clusterctl: there is no etcd at /no/such/etcd');
