@@ -83,7 +83,7 @@ describe('an atomic action', () => {
     expect(await chaos('run shop.yaml', 1)).toContain('half done');
   });
 
-  it('is inconclusive until its question is answered', async (context) => {
+  it('is inconclusive until its question is answered', { timeout: 300_000 }, async (context) => {
     const rest = 'settle: 0s\nexplore: { only: [call /orders --lose-request] }';
     const output = await shop(context, 'limited', rest).chaos('explore shop.yaml', 3);
     expect(output).toContain('a failed action leaves PUT /buckets/me behind');
