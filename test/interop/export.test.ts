@@ -58,7 +58,8 @@ it.skipIf(noSystemd)(systemdTitle, async () => {
   const files = readdirSync(dir).map((name) => join(dir, name));
   expect(files.length).toBe(5);
   const verified = execaSync('systemd-analyze', ['verify', ...files], { reject: false });
-  expect(verified.stderr + verified.stdout).toBe('');
+  // It also reads the units of the machine.
+  expect((verified.stderr + verified.stdout).replace(/^(?:\/usr)?\/lib\/systemd\/.*\n?/gm, '')).toBe('');
   expect(verified.exitCode).toBe(0);
   const text = (name: string) => readFileSync(join(dir, `app-${name}.1.service`), 'utf8');
   for (const line of ['Type=oneshot', 'Restart=no', `WorkingDirectory=${folder}/sub`, 'Wants=app-db.1.service']) {
