@@ -152,7 +152,7 @@ export function storedJobFor(
     outboxes.find(isPending) ??
     writes.find(isExtraJob) ??
     remainingOf(execution.novel).find(isNewEntry) ??
-    // An unreadable link on which the process also polls is in use anyway, so it is no sign of a job.
+    // An unreadable link on which the process also polls is in use anyway, so it is not a sign of a job.
     writes.find((write) => mayHaveQueued(write) && !background.hasWrite(write))
   );
 }
