@@ -31,7 +31,7 @@ export interface Write {
   readonly hasUpsertForm?: true;
   /**
    * What the wire does not show:
-   * - `insertion`: whether the upsert has found an equal row, or has inserted a row or stored another value.
+   * - `insertion`: whether the upsert or update has found an equal row, or has inserted a row or stored another value.
    * - `concatenation`: whether `||` appends, as to a text, or merges, as into a JSON object.
    * - `operation`: whether the operation that a header of the request names is a read.
    */

@@ -404,7 +404,8 @@ export const ruleTable = [
     effect: 'question',
     type: 'insertion',
     lenient: 'note',
-    sentence: 'the server does not say whether the repeated upsert has inserted a second row or stored another value',
+    sentence:
+      'the server does not say whether the repeated statement has inserted a second row or stored another value',
   },
   {
     stage: 'question',

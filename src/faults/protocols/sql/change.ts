@@ -4,7 +4,8 @@ import type { Digest, Write } from '../../model/write.ts';
 import type { WriteContext } from '../write-context.ts';
 import { type Assignment, assignmentsOf, mergeActionsOf } from './assignments.ts';
 import { conflictOf } from './conflict.ts';
-import { after, before, indexOf, is, isName, splitList, type Tokens } from './tokens.ts';
+import { generatesValue } from './functions.ts';
+import { after, before, indexOf, is, isName, splitList, type Token, type Tokens } from './tokens.ts';
 
 /** A part of a statement, reduced so that it can be kept for as long as the statement is prepared. */
 interface Clause {
@@ -59,10 +60,15 @@ export function planChange(tokens: Tokens, context: WriteContext): ChangePlan | 
   const relativity = relativityOf(verb, body, assigned);
   // A repetition of a relative upsert changes more, whichever row it meets.
   const overwrites = verb === 'put' && relativity.isRelative !== true;
-  const conflictValues = conflict?.values ?? [];
+  // The condition of a `merge` may compare any value of its source.
+  const conflictValues = isMerge && overwrites ? key : (conflict?.values ?? []);
   const mayInsertAgain = conflict?.supplied === 'some' || conflictValues.some((value) => is(value, 'null'));
   const hidesValues =
-    conflict?.supplied === 'unknown' || conflictValues.some(({ text }) => timestamp.test(text)) || readsTable(body);
+    conflict?.supplied === 'unknown' ||
+    conflictValues.some(isTime) ||
+    generatesValue(conflictValues) ||
+    readsTable(body);
+  const storesNewValue = relativity.isRelative !== true && overwritesWithGenerated(inserted, assigned);
   return {
     fields: {
       store: 'sql',
@@ -70,7 +76,7 @@ export function planChange(tokens: Tokens, context: WriteContext): ChangePlan | 
       verb,
       ...(columns.length > 0 && { columns: [...new Set(columns)].sort() }),
       ...(verb === 'insert' && assignments.length > 0 && !assignments.some(isRelative) && { hasUpsertForm: true }),
-      ...((mayInsertAgain || (overwrites && hidesValues)) && { ambiguity: 'insertion' }),
+      ...((mayInsertAgain || storesNewValue || (overwrites && hidesValues)) && { ambiguity: 'insertion' }),
       ...relativity,
       ...context.actionIdsIn(body.flatMap(({ type, text }) => (type === 'parameter' ? [] : text))),
     },
@@ -176,9 +182,19 @@ function readsTable(body: Tokens): boolean {
 }
 
 function setsTimestamp({ expression: [first] }: Assignment, context: WriteContext): boolean {
-  if (first === undefined) return false;
-  const pattern = first.type === 'word' ? clockFunction : timestamp;
-  return pattern.test(first.text) || context.isCurrentTime(first.text);
+  return first !== undefined && (isTime(first) || context.isCurrentTime(first.text));
+}
+
+function isTime({ type, text }: Token): boolean {
+  return (type === 'word' ? clockFunction : timestamp).test(text);
+}
+
+/** Whether an assigned column gets a generated value, directly or from the row that an upsert tries to insert. */
+function overwritesWithGenerated(inserted: Tokens, assignments: readonly Assignment[]): boolean {
+  if (assignments.some(({ expression }) => generatesValue(expression))) return true;
+  if (assignments.length === 0 || !generatesValue(inserted)) return false;
+  const assigned = new Set(assignments.flatMap(({ columns }) => columns));
+  return storedBy(inserted, []).some(([column, expression]) => assigned.has(column) && generatesValue(expression));
 }
 
 /** The values that a relative upsert inserts are not stored if the row exists. */

@@ -12,7 +12,8 @@ export interface Conflict {
   readonly values: readonly Token[];
 }
 
-const generators = ['default', 'nextval', 'gen_random_uuid', 'uuid_generate_v4', 'uuidv4', 'uuidv7'];
+/** These never yield the same value twice. */
+const uniqueGenerators = ['default', 'nextval', 'gen_random_uuid', 'uuid_generate_v4', 'uuidv4', 'uuidv7'];
 
 const unknownConflict: Conflict = { supplied: 'unknown', values: [] };
 
@@ -33,7 +34,7 @@ export function conflictOf(body: Tokens): Conflict | null {
       element.some((token) => isName(token) && token.text === column?.text) ? at : [],
     );
     const values = rows.flatMap((row) => positions.map((at) => row[at] ?? []));
-    const isGenerated = values.length > 0 && values.every(([first]) => is(first, ...generators));
+    const isGenerated = values.length > 0 && values.every(([first]) => is(first, ...uniqueGenerators));
     return { isSupplied: positions.length > 0 && !isGenerated, values };
   });
   const supplied = elements.filter(({ isSupplied }) => isSupplied);

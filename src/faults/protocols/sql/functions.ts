@@ -1,4 +1,4 @@
-/** Finds calls of stored functions, whose writes no response reports. Pure. */
+/** Finds calls of functions whose effect no response reports: stored functions, and generators of values. Pure. */
 
 import { readOnlyNames } from './calls.ts';
 import { mysqlFunctions, postgresFunctions } from './catalogues.ts';
@@ -31,4 +31,14 @@ export function storedFunctionIn(tokens: Tokens, dialect: Dialect): string | und
     if (catalogue.has(token.text) && !is(tokens[at - 1], '.')) return false;
     return !readOnlyNames.has(token.text) && !builtInNames.has(token.text) && !builtInFamily.test(token.text);
   })?.text;
+}
+
+/** The built-in functions that return another value at each call, apart from the clock. */
+const generators =
+  `gen_random_bytes gen_random_uuid nextval rand random random_bytes random_normal sys_guid uuid uuid_generate_v1
+  uuid_generate_v4 uuid_short uuidv4 uuidv7`.split(/\s+/);
+
+/** Whether the expression has another value when its statement is repeated. */
+export function generatesValue(expression: Tokens): boolean {
+  return expression.some((token, at) => is(expression[at + 1], '(') && is(token, ...generators));
 }

@@ -100,6 +100,16 @@ it.each([
   ['insert into a select $1, max(n) + 5 from a on duplicate key update n = values(n)', 'a', 'insertion'],
   ['merge into a using b on a.id = b.id when matched then update set n = b.n', '', 'insertion'],
   [merge('when matched then update set n = s.n'), 'a', undefined],
+  [merge('when matched then update set n = s.n'), nullParameter, 'insertion'],
+  [merge('when matched then update set n = s.n'), '2026-01-02 03:04:05.678', 'insertion'],
+  [merge('and s.at = now() when matched then update set n = s.n'), 'a', 'insertion'],
+  [merge('when matched then update set n = s.n').replace('$1', 'gen_random_uuid()'), 'a', 'insertion'],
+  [merge('when matched then update set n = random()'), 'a', 'insertion'],
+  [merge('when matched then update set n = s.n, at = now()'), 'a', undefined],
+  [upsert('values ($1, 1, floor(random() * 9))'), 'a', 'insertion'],
+  ['insert into a (id, ref) values (gen_random_uuid(), $1) on conflict (ref) do update set n = 1', 'a', undefined],
+  ["update a set ticket = nextval('tickets') where id = $1", 'a', 'insertion'],
+  ['update a set uuid = $1, random = lower($1) where id = 1', 'a', undefined],
 ])('%s with %j has the ambiguity %s', (sql, parameter, expected) => {
   expect(read(sql, [parameter]).change?.fields.ambiguity).toBe(expected);
 });
