@@ -21,6 +21,8 @@ export function isSecretName(name: string): boolean {
 /** Each pattern has two groups: what precedes a password, and the password. */
 const passwordPatterns = [
   /(:\/\/[^\s:/?#"]*:)([^\s/?#"]+)(?=@)/g,
+  // A data source name of Go's MySQL driver, such as `user:password@tcp(host)/db`.
+  /((?<![\w.-])[\w.-]{1,64}:)(?!\/\/|')([^\s"]{1,256}?)(?=@(?:tcp[46]?|unix)\(|@\/)/g,
   // Without `=`, the argument of -b is a file of cookies.
   /((?:\s(?:-[fsSLkvi]*b|--cookie) *|\bCookie: *)["']?(?=[\w.-]+=))((?:[^\s"'$;]|; ?(?=[\w.-]+=))+)(?=[\s"';]|$)/gi,
   /(\bAuthorization: *(?:Bearer|Basic) +)([\w.~+/=-]+)/gi,
@@ -35,7 +37,7 @@ const passwordPatterns = [
   ),
 ];
 
-/** Masks the passwords in URLs, `password=…`, JSON, Authorization headers, the headers and cookies of curl, and login flags. Variables are kept. */
+/** Masks the passwords in URLs, data source names, `password=…`, JSON, Authorization headers, the headers and cookies of curl, and login flags. Variables are kept. */
 export function maskPasswords(text: string): string {
   const mask = (match: string, prefix: string, password: string) => (variable.test(password) ? match : `${prefix}***`);
   return passwordPatterns.reduce((masked, pattern) => masked.replace(pattern, mask), text);

@@ -13,6 +13,9 @@ it.each([
   '{ run: "psql postgres://localhost/db?password=***&ssl=1" }',
   '{ etcdctl: --user root:***, on: leader }',
   "curl -u 'root:***' localhost",
+  'DSN=shop:***@tcp(localhost:3306)/shop?parseTime=true',
+  'migrate -database mysql://shop:***@tcp(localhost)/shop',
+  'app -dsn "shop:***@/shop"',
   'login root:***',
   'user add bob:***',
   'PGPASSWORD=*** psql',
@@ -27,6 +30,8 @@ it.each([
   'redis-cli -u redis://localhost:1',
   'PGPASSWORD="$SECRET" psql',
   'http://a:$SECRET@b/',
+  'shop:$SECRET@tcp(localhost)/shop',
+  "{ from:'@/lib' }",
 ])('leaves %s as it is', (text) => {
   expect(maskPasswords(text)).toBe(text);
 });
