@@ -1,5 +1,6 @@
 /** Repeats a failure on fresh stacks, finds the moves that cause it, and measures its failure rate. Pure. */
 
+import { Turns } from '../../base/turns.ts';
 import { hadNoFault, type Ran } from './lab.ts';
 import type { Failure, Phase, Sighting } from './phase.ts';
 
@@ -54,6 +55,8 @@ class Variants {
   readonly #sighting: Sighting;
   readonly #repeater: Repeater;
   readonly #records = new Map<string, Failure>();
+  /** Stacks that have failed while starting at the same moment start again one at a time. */
+  readonly #restarts = new Turns();
 
   constructor(sighting: Sighting, repeater: Repeater) {
     this.#sighting = sighting;
@@ -129,7 +132,7 @@ class Variants {
     return this.#repeater.hasTime() && (await this.fails(trial));
   }
 
-  async #run(trial: Trial): Promise<void> {
+  async #run(trial: Trial, isRestart = false): Promise<void> {
     const ran = await this.#repeater.repeat(trial);
     if (ran === null || ran.result.outcome === 'inconclusive') return;
     const same = ran.symptoms.find(({ key }) => key === this.#sighting.symptom.key);
@@ -137,8 +140,11 @@ class Variants {
     const met = hadNoFault(ran) ? [] : trial;
     const isDelayed =
       this.#repeater.phase.type === 'live' && ran.result.steps.every(({ outcome }) => outcome === 'passed');
-    if (same === undefined && other !== undefined)
+    if (same === undefined && other !== undefined) {
       this.#repeater.onOther({ trial: met, history: met, symptom: other, ran, isDelayed });
+      // A run that has ended before its first fault says nothing about the trial.
+      if (met.length < trial.length) return isRestart ? undefined : this.#restarts.take(() => this.#run(trial, true));
+    }
     const record = this.#recordOf(trial);
     const failure = same && { symptom: same, ran, isDelayed, failures: record.failures + 1, isRepeated: true };
     this.#records.set(this.#keyOf(trial), { ...record, runs: record.runs + 1, ...failure });

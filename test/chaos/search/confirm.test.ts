@@ -3,6 +3,7 @@ import { candidatesOf } from '../../../src/chaos/phases/faults/candidates.ts';
 import type { ScenarioResult } from '../../../src/chaos/result/result.ts';
 import { confirm } from '../../../src/chaos/search/confirm.ts';
 import type { Ran } from '../../../src/chaos/search/lab.ts';
+import type { Sighting } from '../../../src/chaos/search/phase.ts';
 import type { Symptom } from '../../../src/chaos/search/symptom.ts';
 import { faultPhaseOf, scenarioOf, shop } from '../phases/faults/shop.ts';
 
@@ -31,4 +32,27 @@ it.each([
     },
   );
   expect(failure).toMatchObject({ trial: pair, failures: 3, runs: 3 });
+});
+
+it.each([
+  ['twice', 2, { failures: 3, runs: 3, isRepeated: true }],
+  ['always', Number.POSITIVE_INFINITY, { failures: 1, runs: 1, isRepeated: false }],
+])('does not count repetitions whose stack crashes before the fault, %s', async (_, crashes, expected) => {
+  const trial = pair.slice(1);
+  const crash = { key: 'crash' } as Symptom;
+  const crashed: Ran = { ...ranOf(true), result: { ...ranOf(true).result, faults: [] }, symptoms: [crash] };
+  const others: Sighting[] = [];
+  let runs = 0;
+  const failure = await confirm(
+    { trial, history: trial, symptom, ran: ranOf(true), isDelayed: false },
+    {
+      phase: faultPhaseOf(scenarioOf('load: false')),
+      repeat: async () => (runs++ < crashes ? crashed : ranOf(true)),
+      hasTime: () => true,
+      onOther: (other) => others.push(other),
+    },
+  );
+  expect(failure).toMatchObject(expected);
+  expect(runs).toBe(4);
+  expect(others[0]).toMatchObject({ trial: [], symptom: crash });
 });
