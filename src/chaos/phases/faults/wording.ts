@@ -31,7 +31,10 @@ export function faultWording(scenario: Scenario, shard: Shard | undefined, learn
       const singles = added.filter(({ kind }) => kind === 'single').length;
       const pairs = added.filter(({ kind }) => kind === 'pair').length;
       const operations = added.some(({ trial }) => isOperations(trial)) ? 'The routine operations, ' : '';
-      const counts = `${operations}${counted(singles, 'single fault')} and ${counted(pairs, 'pair')}`;
+      const counts =
+        operations === '' && singles + pairs === 0
+          ? 'No new faults'
+          : `${operations}${counted(singles, 'single fault')} and ${counted(pairs, 'pair')}`;
       return [`${learned()}.  ${counts} planned${shard ? ` for shard ${shard.index}/${shard.count}` : ''}`];
     },
   };
