@@ -18,7 +18,7 @@ import type { Lab, Ran } from './search/lab.ts';
 import { checkSideBySide, learn, protectData, runInTurn } from './search/learn.ts';
 import type { Failure, Phase } from './search/phase.ts';
 import { ProcessLab } from './search/process-lab.ts';
-import { gapsOf, reachDoubts, reachOf, sharedServers, unusedServices } from './search/reach.ts';
+import { gapsOf, reachOf, reachPassBlockers, sharedServers, unusedServices } from './search/reach.ts';
 import { detailLines } from './search/report.ts';
 import { type Exploration, learnedText } from './search/result.ts';
 import { SavedFindings } from './search/saved-findings.ts';
@@ -94,7 +94,7 @@ async function runEngine(search: Search): Promise<Exploration> {
   const { topology } = engine;
   const start = startOf(baseline, request);
   const explore = reachOf(request.subject.scenario, topology);
-  const verdict = engine.verdict(reachDoubts(topology, explore));
+  const verdict = engine.verdict(reachPassBlockers(topology, explore));
   const sweeps = phases.filter((phase) => phase.type === 'live');
   return {
     ...start,

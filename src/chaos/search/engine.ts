@@ -96,8 +96,8 @@ export class Engine {
     }
   }
 
-  /** `doubts` are further reasons against a pass. */
-  verdict(doubts: readonly string[] = []): Verdict {
+  /** `passBlockers` are further reasons against a pass. */
+  verdict(passBlockers: readonly string[] = []): Verdict {
     const { deadline, selection } = this.#options;
     const stops = [
       ...this.#errors,
@@ -111,7 +111,7 @@ export class Engine {
       deadline,
       shard: selection.shard,
       stops,
-      doubts,
+      passBlockers,
     });
   }
 

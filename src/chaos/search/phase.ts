@@ -119,7 +119,7 @@ export interface Wording<Move> {
 /** What a phase could not test. Each text includes its remedy. */
 export interface Limits {
   /** Reasons against a pass. */
-  readonly doubts?: readonly string[];
+  readonly passBlockers?: readonly string[];
   /** What the user must answer before the search can pass. */
   readonly questions?: readonly Question[];
   /** What it cannot see or fail. */

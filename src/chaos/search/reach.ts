@@ -102,7 +102,7 @@ export function gapsOf(topology: ReportedTopology, explore: ExplorePlan): readon
 }
 
 /** Says in a clause which gaps prevent a pass. */
-export function reachDoubts(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
+export function reachPassBlockers(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
   const missed = [
     ...missedServers(topology, explore).map((address) => `${address} (undeclared)`),
     ...uncalledServices(topology, explore).map((name) => `${name} (never called)`),

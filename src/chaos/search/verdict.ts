@@ -35,7 +35,7 @@ interface Searched {
   readonly shard: Shard | undefined;
   /** What has ended the search before its deadline. */
   readonly stops: readonly string[];
-  readonly doubts: readonly string[];
+  readonly passBlockers: readonly string[];
 }
 
 /** The detail of a trial that the search has not reached. */
@@ -44,7 +44,7 @@ const namesMax = 3;
 /** Allows for a busier machine, and for the stacks that a change of turn costs. */
 const safetyFactor = 2;
 
-export function verdictOf({ drivers, found, totals, deadline, shard, stops, doubts }: Searched): Verdict {
+export function verdictOf({ drivers, found, totals, deadline, shard, stops, passBlockers }: Searched): Verdict {
   const findings = [...found.keys()].filter(({ isNote }) => !isNote);
   const notes = [...found.keys()].filter(({ isNote }) => isNote);
   const entries = drivers.flatMap(({ ledger }) => ledger.entries).filter(({ exclusion }) => exclusion === undefined);
@@ -57,13 +57,13 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, doub
   const problems = [...stops, ...drivers.flatMap(({ problem }) => problem ?? [])];
   const enoughMs = unreached.length > 0 && problems.length === 0 ? enoughMsOf(drivers, deadline) : undefined;
   const limits = drivers.map(({ phase, ledger }) => phase.limits?.(ledger.entries));
-  const limitsOf = (kind: 'doubts' | 'gaps' | 'caveats') => limits.flatMap((limit) => limit?.[kind] ?? []);
+  const limitsOf = (kind: 'passBlockers' | 'gaps' | 'caveats') => limits.flatMap((limit) => limit?.[kind] ?? []);
   const questions = limits.flatMap((limit) => limit?.questions ?? []);
   const objections = [
     ...(questions.length === 0 ? [] : [counted(questions.length, 'open question')]),
     ...problems,
-    ...doubts,
-    ...new Set(limitsOf('doubts')),
+    ...passBlockers,
+    ...new Set(limitsOf('passBlockers')),
     ...(unreached.length === 0 ? [] : [unreachedText(unreached, enoughMs)]),
     ...(findings.length > 0 ? [] : untried.filter((essential) => !isWaiting(essential)).map(futileText)),
   ];

@@ -221,8 +221,8 @@ export class CallPhase implements LivePhase<CallMove> {
       },
     );
     const gaps = this.#gaps();
-    const doubts = gaps.length === 0 ? [] : ['the sweep could not see or fail all calls'];
-    return { doubts, questions, gaps: [...gaps, ...overwriteGaps(entries)], caveats: this.#caveats() };
+    const passBlockers = gaps.length === 0 ? [] : ['the sweep could not see or fail all calls'];
+    return { passBlockers, questions, gaps: [...gaps, ...overwriteGaps(entries)], caveats: this.#caveats() };
   }
 
   #review(): void {

@@ -29,7 +29,7 @@ export function etcdCaveats(
 }
 
 /** Without a write during the cut, a compaction removes no revision that a watch needs. */
-export function etcdDoubts({ load }: Scenario, entries: readonly FaultEntry[]): readonly string[] {
+export function etcdPassBlockers({ load }: Scenario, entries: readonly FaultEntry[]): readonly string[] {
   const lacksKey = entries.some(({ trial }) =>
     trial.some(({ meanwhile }) => meanwhile?.compacts && meanwhile.key === null),
   );

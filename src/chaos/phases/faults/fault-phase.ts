@@ -11,7 +11,7 @@ import type { Topology } from '../../topology.ts';
 import { type Batching, batchOf, type FaultEntry, isLong } from './batches.ts';
 import { Breadth, pathOf, type Tier } from './breadth.ts';
 import { type Candidate, candidatesOf, isolationsOf, leftOutByUser, samples, termsOf } from './candidates.ts';
-import { etcdCaveats, etcdDoubts, slowReconnects } from './etcd-caveats.ts';
+import { etcdCaveats, etcdPassBlockers, slowReconnects } from './etcd-caveats.ts';
 import { type EtcdTrial, etcdTrials } from './etcd-trials.ts';
 import { injectedIn } from './injected.ts';
 import { operationsOf } from './operations.ts';
@@ -174,7 +174,7 @@ export class FaultPhase implements BatchPhase<TrialFault> {
   limits(entries: readonly FaultEntry[]): Limits {
     const leftOut = this.#leftOutOperations ?? [];
     return {
-      doubts: etcdDoubts(this.#options.scenario, entries),
+      passBlockers: etcdPassBlockers(this.#options.scenario, entries),
       caveats: [
         ...etcdCaveats(this.#options.scenario, this.#topology, entries),
         ...(leftOut.length === 0 ? [] : [`the trial of routine operations leaves out ${listed(leftOut, 'and')}`]),

@@ -4,7 +4,7 @@ import type { Phase } from '../../search/phase.ts';
 import type { PhaseKind, Search } from '../../search/search.ts';
 import { surveyScript } from './cut.ts';
 import { PowerPhase } from './power-phase.ts';
-import { isPowerPattern, storesOf, surveyDoubts } from './stores.ts';
+import { isPowerPattern, storesOf, surveyPassBlockers } from './stores.ts';
 
 export const powerKind: PhaseKind = { ownsPattern: isPowerPattern, mustMatch: (_, key) => key === 'only', phasesOf };
 
@@ -18,5 +18,5 @@ async function phasesOf({ request, lab, topology }: Search, spared: readonly str
     surveyScript(namesOf(stores), namesOf(scenario.actions)),
     request.forMs === 0 ? 'baseline' : 'trial',
   );
-  return [new PowerPhase(scenario, stores, survey?.result.disks ?? [], surveyDoubts(stores, survey))];
+  return [new PowerPhase(scenario, stores, survey?.result.disks ?? [], surveyPassBlockers(stores, survey))];
 }

@@ -26,21 +26,21 @@ export class PowerPhase implements BatchPhase<Cut> {
   readonly type = 'batch';
   readonly shrinking = powerShrinking;
   readonly wording: Wording<Cut>;
-  readonly #doubts: readonly string[];
+  readonly #passBlockers: readonly string[];
   readonly #observed: DiskResult[] = [];
   readonly #scenario: Scenario;
   readonly #stores: readonly Participant[];
   readonly #unproposed: DiskResult[];
 
-  /** `disks` and `doubts` are from a run of `surveyScript`. */
+  /** `disks` and `passBlockers` are from a run of `surveyScript`. */
   constructor(
     scenario: Scenario,
     stores: readonly Participant[],
     disks: readonly DiskResult[],
-    doubts: readonly string[] = [],
+    passBlockers: readonly string[] = [],
   ) {
     this.wording = powerWording(scenario);
-    this.#doubts = doubts;
+    this.#passBlockers = passBlockers;
     this.#scenario = scenario;
     this.#stores = stores;
     this.#unproposed = disks.filter(({ process }) => stores.some(({ name }) => name === process));
@@ -64,7 +64,7 @@ export class PowerPhase implements BatchPhase<Cut> {
   }
 
   limits(): Limits {
-    return { doubts: this.#doubts, gaps: untestedGaps(this.#observed) };
+    return { passBlockers: this.#passBlockers, gaps: untestedGaps(this.#observed) };
   }
 
   improvise(): null {

@@ -50,7 +50,7 @@ export function untestedGaps(disks: readonly DiskResult[]): readonly string[] {
 }
 
 /** Returns the reasons against a pass that a run of `surveyScript` gives. `survey` is null if the time ran out. */
-export function surveyDoubts(stores: readonly Participant[], survey: Ran | null): readonly string[] {
+export function surveyPassBlockers(stores: readonly Participant[], survey: Ran | null): readonly string[] {
   return stores.flatMap(({ name }) => {
     const remedy = `or add "kill ${name} --before" to explore.except`;
     if (survey === null) return `the search ended before it had listed the file calls of ${name}: raise --for`;

@@ -109,7 +109,7 @@ export class RacePhase implements LivePhase<RaceMove> {
     const isUnchecked =
       this.#scenario.expect.checks.length === 0 && entries.some(({ outcome }) => outcome === 'passed');
     return {
-      doubts: [
+      passBlockers: [
         ...(this.#unheld ?? []).map(
           (name) => `no race of ${actionPhrase(name)} was tried, because it waits for no write`,
         ),

@@ -80,9 +80,9 @@ it.each([
 it.each([
   ['load: false', 1],
   ['cluster: { members: 3 }', 0],
-])('without a scratch key, "%s" leaves %i doubts', async (text, count) => {
+])('without a scratch key, "%s" leaves %i reasons against a pass', async (text, count) => {
   const { phase, urgent } = await planned({ features: ['watch'], coveredKeys: scratchKeys }, text);
-  expect(phase.limits(urgent).doubts ?? []).toHaveLength(count);
+  expect(phase.limits(urgent).passBlockers ?? []).toHaveLength(count);
 });
 
 it('plans the same faults whether or not a connection is still open', () => {
