@@ -21,6 +21,8 @@ export class BatchDriver implements Driver {
   readonly #findings: Findings;
   readonly #running = new Set<readonly Entry[]>();
   readonly #tasks = new Set<Promise<unknown>>();
+  /** The repetitions of failures before any fault. No trial starts meanwhile, because its start may cause such a failure. */
+  readonly #startChecks = new Set<Promise<unknown>>();
   readonly #errors: unknown[] = [];
 
   constructor(phase: BatchPhase, options: DriverOptions) {
@@ -65,6 +67,10 @@ export class BatchDriver implements Driver {
     let mostlyWaits = this.#nextMostlyWaits(turn.tier);
     while (!turn.isOver() && deadline.leftForStepsMs() > 0 && this.#errors.length === 0 && this.problem === null) {
       if (!(await lab.hasRoom(mostlyWaits))) continue;
+      if (this.#startChecks.size > 0) {
+        await Promise.all(this.#startChecks);
+        continue;
+      }
       const batch = this.#nextBatch(turn.tier);
       if (batch.length > 0) this.#start(this.#try(batch));
       else if (this.#tasks.size > 0) await Promise.race(this.#tasks);
@@ -97,11 +103,15 @@ export class BatchDriver implements Driver {
     return times.some((ms) => ms >= waitingMs && ms <= leftMs);
   }
 
-  #start(work: Promise<void>): void {
+  #start(work: Promise<void>, isStartCheck = false): void {
     const task: Promise<unknown> = work
       .catch((error: unknown) => this.#errors.push(error))
-      .finally(() => this.#tasks.delete(task));
+      .finally(() => {
+        this.#tasks.delete(task);
+        this.#startChecks.delete(task);
+      });
     this.#tasks.add(task);
+    if (isStartCheck) this.#startChecks.add(task);
   }
 
   #nextBatch(tier: Tier): readonly Entry[] {
@@ -137,7 +147,7 @@ export class BatchDriver implements Driver {
     if (symptom !== undefined && hadNoFault(ran)) {
       for (const entry of batch)
         ledger.retry(entry, { outcome: 'inconclusive', detail: `before any fault: ${symptom.detail}` });
-      this.#start(this.#findings.followUp({ trial: [], history: [], symptom, ran, isDelayed: false }));
+      this.#start(this.#findings.followUp({ trial: [], history: [], symptom, ran, isDelayed: false }), true);
       return;
     }
     const done = phase.completedIn(ran, batch);

@@ -201,6 +201,13 @@ describe('a search', () => {
     expect(entries[0]?.outcome).toBe('passed');
   });
 
+  it('starts no trial while it repeats a crash at the start, which other starts may have caused', async () => {
+    let times = 0;
+    const { events } = await searched(() => times++ === 0 && 'no start', 20);
+    const repeating = events.slice(events.indexOf('sighted'), events.lastIndexOf('end repetition'));
+    expect(repeating.filter((event) => event.startsWith('start'))).toEqual(['start repetition', 'start repetition']);
+  });
+
   it('follows up another failure that a repetition shows', async () => {
     let times = 0;
     const { findings } = await searched((steps) => /kill redis/.test(steps) && (times++ < 2 ? down : crash), 60);
