@@ -49,9 +49,9 @@ export function compareRace(
   const lost = unanswered('mayLose').flatMap((one) => [...equalValuesIn(one), ...revertedValuesIn(one)]);
   const successesMax = Math.max(...controls.map(({ successes }) => successes));
   const excesses = [...doubled, ...lost];
-  // A further success is fine if the user has allowed its extra writes, or all writes, with `mayRepeat`.
-  const isIntended =
-    compared.flatMap(excessIn).length > 0 || (compared.length > 0 && unanswered('mayRepeat').length === 0);
+  // A further success is fine if the user has allowed its extra data, or all writes, with `mayRepeat`.
+  const data = compared.filter(({ writes }) => !writes.some((write) => isIncidentalJob(write, answers.require)));
+  const isIntended = data.flatMap(excessIn).length > 0 || (compared.length > 0 && unanswered('mayRepeat').length === 0);
   if (excesses.length === 0 && (pair.successes <= successesMax || isIntended)) return null;
   const shown = excesses.slice(0, shownMax);
   return {
@@ -147,10 +147,15 @@ function dataOf(all: readonly TargetWrites[], { require }: Answers, rules: reado
       .filter(({ writes }) => writes.some(({ verb }) => isPurpose || verb !== 'opaque'));
   const data = reduced(false);
   // An action that updates a counter with a TTL and queues a job in `celery` still exists for that counter.
-  const isExcusedByName = (write: WriteFacts): boolean =>
-    write.queuesJob && !require.includes(write.target) && isIncidental(roleByName(write, true));
-  const hasData = data.some(({ writes }) => writes.some((write) => write.verb !== 'opaque' && !isExcusedByName(write)));
+  const hasData = data.some(({ writes }) =>
+    writes.some((write) => write.verb !== 'opaque' && !isIncidentalJob(write, require)),
+  );
   return hasData ? data : reduced(true);
+}
+
+/** Whether a write is compared only because it queues a job: by its name, it would have a default answer. */
+function isIncidentalJob(write: WriteFacts, require: readonly string[]): boolean {
+  return write.queuesJob && !require.includes(write.target) && isIncidental(roleByName(write, true));
 }
 
 type Controls = readonly (readonly WriteFacts[])[];

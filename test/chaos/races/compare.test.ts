@@ -119,6 +119,15 @@ describe('a job that is queued twice', () => {
     expect(verdictOf([[2, user, ...job]], [2, user, ...job, ...job])).toBe('done-twice');
   });
 
+  it('does not explain a further success, even if it is allowed', () => {
+    const [once, twice]: readonly [Pair, Pair] = [
+      [1, total('1'), push('celery')],
+      [2, total('1'), total('1'), push('celery'), push('celery')],
+    ];
+    expect(verdictOf([once], twice, { mayRepeat: ['celery'] })).toBe('done-twice');
+    expect(verdictOf([once], twice, { mayRepeat: ['celery', 'totals'] })).toBe('none');
+  });
+
   it("is not a worker's own state", () => {
     const state = write('insert', 'rq:finished', { store: 'redis' }, 'worker');
     expect(verdictOf([[2, user, state]], [2, user, state, state])).toBe('none');
