@@ -40,6 +40,7 @@ const price = write('put', 'price', { store: 'redis', expires: true });
 const grant = own('put', 'access', { store: 'redis' });
 const expire = own('update', 'access', { store: 'redis', isTouch: true, expires: true });
 const revoke = own('delete', 'access', { store: 'redis' });
+const toggle = write('update', 'todos', { key: 'a', value: 'a', ambiguity: 'insertion' });
 const [seat, unseat] = [own('insert', 'seats'), own('delete', 'seats')];
 const [push, pop] = [
   own('insert', 'welcome', { store: 'redis' }),
@@ -105,6 +106,7 @@ export const ruleExamples: Readonly<Record<RuleId, RuleExample>> = {
     clean: [log, seen('1')],
     ...overlapped(log, log, seen('2')),
   },
+  'may-vary': { ...insists, clean: [order, toggle], ...succeeded(order) },
   constant: { ...excuses, clean: [order, write('put', 'shops', { key: 'a', value: 'a' })], ...succeeded(order) },
   prepared: { ...insists, prepare: [seat], clean: [order, seat, unseat], ...succeeded(order) },
   'cancelled-by-delete': { ...excuses, clean: [seat, order, unseat], ...succeeded(order) },

@@ -124,6 +124,15 @@ export const ruleTable = [
   },
   {
     stage: 'kind',
+    id: 'may-vary',
+    // `set done = case when done then false else true end` is the same statement in every execution, but not the same value.
+    when: ({ write }) => write.isConstant && write.ambiguity === 'insertion',
+    effect: 'compare',
+    lenient: 'off',
+    sentence: 'the server computes its value',
+  },
+  {
+    stage: 'kind',
     id: 'constant',
     when: ({ write }) => write.isConstant,
     effect: 'ignore',

@@ -1,6 +1,6 @@
 /** Reads the assignments of an `update`, an upsert or a `merge`, and whether a repetition changes more. Pure. */
 
-import { after, before, indexOf, is, isName, splitList, type Tokens } from './tokens.ts';
+import { after, before, indexOf, is, isName, splitList, type Token, type Tokens } from './tokens.ts';
 
 export interface Assignment {
   readonly columns: readonly string[];
@@ -8,13 +8,22 @@ export interface Assignment {
   readonly expression: Tokens;
   /** How the new value builds on the old one. Null if it does not. */
   readonly accumulation: 'certain' | 'concatenation' | null;
+  /** It reads a column that its statement assigns, in a way that is not known to give the same value again. */
+  readonly mayChangeAgain: boolean;
 }
 
 /** These name the row that an upsert tries to insert. */
 const newRowNames = ['excluded', 'values', 'new'];
-const accumulators = [...'+-*/|^!', 'not', 'concat', 'concat_ws'];
+const accumulators = [...'+-*/^!', 'not', 'concat', 'concat_ws'];
 const accumulatingFunction =
   /^(?:date_(?:add|sub)|(?:add|sub)(?:date|time)|timestampadd|json_array_insert)$|array_(?:append|prepend|cat)$/;
+
+/** Applying one of these a second time, with the same other arguments, changes nothing. */
+const idempotentFunctions =
+  `array_remove cast coalesce greatest ifnull json_remove json_replace json_set jsonb_set last_insert_id least lower nullif
+  trim upper values`.split(/\s+/);
+const idempotentSymbols = [...'(),.:&|~'];
+const wordOperators = ['between', 'div', 'in', 'is', 'like', 'mod', 'xor'];
 
 export function assignmentsOf(body: Tokens): readonly Assignment[] {
   if (!is(body[0], 'merge')) return assignmentsIn(after(before(body, 'for'), 'update'), newRowNames);
@@ -41,41 +50,80 @@ export function mergeActionsOf(body: Tokens): readonly Tokens[] {
 function assignmentsIn(update: Tokens, otherRows: readonly string[]): readonly Assignment[] {
   // MySQL's `on duplicate key update` has no `set`.
   const list = indexOf(update, 'set') < update.length ? after(update, 'set') : update;
-  return splitList(before(list, 'where', 'from', 'order', 'limit')).map((item) => {
+  const items = splitList(before(list, 'where', 'from', 'order', 'limit')).map((item) => {
     const left = before(item, '=');
     const names = before(left, '[')
       .filter(isName)
       .map(({ text }) => text);
     const isQualified = is(left[1], '.');
-    const [columns, expression] = [isQualified ? names.slice(-1) : names, after(item, '=')];
+    return {
+      columns: isQualified ? names.slice(-1) : names,
+      qualifier: isQualified ? names.at(-2) : undefined,
+      expression: after(item, '='),
+    };
+  });
+  const assigned = nameSet(items.flatMap(({ columns }) => columns));
+  return items.map(({ columns, qualifier, expression }) => {
+    const own = nameSet(columns);
+    const reads = (tokens: Tokens): readonly string[] => namesReadBy(tokens, otherRows);
+    const { conditions, results } = caseParts(expression);
+    const isIdempotent = results.every((_, at) => keepsIdempotence(results, at));
     return {
       columns,
-      qualifier: isQualified ? names.at(-2) : undefined,
+      qualifier,
       expression,
-      accumulation: readsColumn(expression, columns, otherRows) ? accumulationIn(expression) : null,
+      accumulation: reads(expression).some((name) => own.has(name)) ? accumulationIn(expression) : null,
+      mayChangeAgain:
+        reads(conditions).some((name) => assigned.has(name)) ||
+        reads(results).some((name) => assigned.has(name) && !(own.has(name) && isIdempotent)),
     };
   });
 }
 
-/** `x = excluded.x + 1` does not read the old value. */
-function readsColumn(expression: Tokens, columns: readonly string[], otherRows: readonly string[]): boolean {
-  const names = new Set(columns.map((column) => column.toLowerCase()));
-  return expression.some(
-    (token, at) =>
-      isName(token) &&
-      names.has(token.text.toLowerCase()) &&
-      !is(expression[at + 1], '(', '.') &&
-      !(is(expression[at - 1], '(', '.') && otherRows.includes(expression[at - 2]?.text ?? '')),
+function nameSet(columns: readonly string[]): ReadonlySet<string> {
+  return new Set(columns.map((column) => column.toLowerCase()));
+}
+
+/** Returns the names that may be columns of the changed row, in lower case. `excluded.x` is not one. */
+function namesReadBy(expression: Tokens, otherRows: readonly string[]): readonly string[] {
+  return expression.flatMap((token, at) =>
+    isName(token) &&
+    !is(expression[at + 1], '(', '.') &&
+    !(is(expression[at - 1], '(', '.') && otherRows.includes(expression[at - 2]?.text ?? ''))
+      ? token.text.toLowerCase()
+      : [],
   );
+}
+
+/** Separates the conditions of each `case` from the rest of an expression. */
+function caseParts(expression: Tokens): { readonly conditions: Tokens; readonly results: Tokens } {
+  const conditions: Token[] = [];
+  const results: Token[] = [];
+  let part = results;
+  for (const token of expression) {
+    if (is(token, 'case', 'when')) part = conditions;
+    else if (is(token, 'then', 'else', 'end')) part = results;
+    else part.push(token);
+  }
+  return { conditions, results };
+}
+
+function keepsIdempotence(expression: Tokens, at: number): boolean {
+  const token = expression[at];
+  if (token?.type === 'symbol') return is(token, ...idempotentSymbols);
+  return isName(token) && is(expression[at + 1], '(')
+    ? is(token, ...idempotentFunctions)
+    : !is(token, ...wordOperators);
 }
 
 /** `x = coalesce(?, x)` reads the old value, but does not accumulate. */
 function accumulationIn(expression: Tokens): Assignment['accumulation'] {
   const operators = expression.flatMap((token, at) => {
+    const isConcatenation = is(token, '|') && (is(expression[at - 1], '|') || is(expression[at + 1], '|'));
     const isOperator =
+      isConcatenation ||
       (is(token, ...accumulators) && !is(expression[at - 1], 'is') && !is(expression[at + 1], '=', '>')) ||
       (token.type === 'word' && accumulatingFunction.test(token.text));
-    const isConcatenation = is(token, '|') && (is(expression[at - 1], '|') || is(expression[at + 1], '|'));
     return isOperator ? { isConcatenation } : [];
   });
   if (operators.length === 0) return null;

@@ -68,7 +68,7 @@ export function planChange(tokens: Tokens, context: WriteContext): ChangePlan | 
     conflictValues.some(isTime) ||
     generatesValue(conflictValues) ||
     readsTable(body);
-  const storesNewValue = relativity.isRelative !== true && overwritesWithGenerated(inserted, assigned);
+  const storesNewValue = relativity.isRelative !== true && mayStoreOtherValue(inserted, assigned);
   return {
     fields: {
       store: 'sql',
@@ -189,9 +189,14 @@ function isTime({ type, text }: Token): boolean {
   return (type === 'word' ? clockFunction : timestamp).test(text);
 }
 
-/** Whether an assigned column gets a generated value, directly or from the row that an upsert tries to insert. */
-function overwritesWithGenerated(inserted: Tokens, assignments: readonly Assignment[]): boolean {
-  if (assignments.some(({ expression }) => generatesValue(expression))) return true;
+/**
+ * Whether a repetition may store another value than a time: one that builds on the changed row, or a generated one, also
+ * from the row that an upsert tries to insert.
+ */
+function mayStoreOtherValue(inserted: Tokens, assignments: readonly Assignment[]): boolean {
+  const varies = ({ expression, mayChangeAgain }: Assignment): boolean =>
+    generatesValue(expression) || (mayChangeAgain && !expression.some(isTime));
+  if (assignments.some(varies)) return true;
   if (assignments.length === 0 || !generatesValue(inserted)) return false;
   const assigned = new Set(assignments.flatMap(({ columns }) => columns));
   return storedBy(inserted, []).some(([column, expression]) => assigned.has(column) && generatesValue(expression));

@@ -53,6 +53,7 @@ it.each([
   ['insert into a values (1) on conflict (id) do update set n = a.n + excluded.n', true],
   ['insert into a values (1) on duplicate key update n = values(n) + 1', undefined],
   ['update a set due = timestampadd(day, 30, due)', true],
+  ['update a set flags = flags | 4', undefined],
   [merge('when matched then update set n = s.n when not matched then insert (n) values (s.n)'), undefined],
   [merge('when matched then update set n = s.n + 1'), undefined],
   [merge('when matched and s.n = 0 then do nothing when matched then update set n = t.n + s.n'), true],
@@ -112,6 +113,28 @@ it.each([
   ['update a set uuid = $1, random = lower($1) where id = 1', 'a', undefined],
 ])('%s with %j has the ambiguity %s', (sql, parameter, expected) => {
   expect(read(sql, [parameter]).change?.fields.ambiguity).toBe(expected);
+});
+
+it.each([
+  ['done = case when done then false else true end', true],
+  ['n = case n when 1 then 2 else 1 end', true],
+  ['n = m + 1, m = n + 1', true],
+  ['previous = state, state = $1', true],
+  ['done = (done = false)', true],
+  ['done = done is false', true],
+  ['tags = tags[2:]', true],
+  ['text = substr(text, 2)', true],
+  ['flags = flags # 1', true],
+  ["text = format('%s,x', a.text)", true],
+  ['flags = flags | 4 & ~1', false],
+  ['n = greatest(coalesce(a.n, 0), $1::int)', false],
+  ["meta = jsonb_set(meta, '{a}', $1)", false],
+  ['n = case when id = 1 then 5 when id = 2 then $1 else n end', false],
+  ['n = $1, changed = case when n = $1 then changed else current_timestamp end', false],
+  ['n = length(text)', false],
+])('a repetition of "set %s" may store another value: %s', (assignments, expected) => {
+  const { ambiguity, isRelative } = read(`update a set ${assignments}`, ['1']).change?.fields ?? {};
+  expect([ambiguity, isRelative]).toEqual([expected ? 'insertion' : undefined, undefined]);
 });
 
 it('the digest of a merge depends on the values in its actions', () => {
