@@ -23,6 +23,8 @@ const passwordPatterns = [
   /(:\/\/[^\s:/?#"]*:)([^\s/?#"]+)(?=@)/g,
   // A data source name of Go's MySQL driver, such as `user:password@tcp(host)/db`.
   /((?<![\w.-])[\w.-]{1,64}:)(?!\/\/|')([^\s"]{1,256}?)(?=@(?:tcp[46]?|unix)\(|@\/)/g,
+  // A parameter of a URL or a form. A short value is more likely an application's own data.
+  /([?&](?:\w{0,32}(?:token|secret)|api[_-]?key|password\d)=)([\w.~%+/-]{10,}=*)(?=[\s"'&#;]|$)/gi,
   // Without `=`, the argument of -b is a file of cookies.
   /((?:\s(?:-[fsSLkvi]*b|--cookie) *|\bCookie: *)["']?(?=[\w.-]+=))((?:[^\s"'$;]|; ?(?=[\w.-]+=))+)(?=[\s"';]|$)/gi,
   /(\bAuthorization: *(?:Bearer|Basic) +)([\w.~+/=-]+)/gi,
@@ -37,7 +39,7 @@ const passwordPatterns = [
   ),
 ];
 
-/** Masks the passwords in URLs, data source names, `password=…`, JSON, Authorization headers, the headers and cookies of curl, and login flags. Variables are kept. */
+/** Masks the passwords and tokens in URLs, data source names, `password=…`, JSON, Authorization headers, the headers and cookies of curl, and login flags. Variables are kept. */
 export function maskPasswords(text: string): string {
   const mask = (match: string, prefix: string, password: string) => (variable.test(password) ? match : `${prefix}***`);
   return passwordPatterns.reduce((masked, pattern) => masked.replace(pattern, mask), text);

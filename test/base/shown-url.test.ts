@@ -25,7 +25,13 @@ it.each([
     expect(maskPasswords(masked.replace('***', password))).toBe(masked);
 });
 
+it.each(['curl "localhost/a?access_token=***&b=1"', 'GET /a?b=1&apiKey=*** 200', "-d 'name=a&password1=***'"])(
+  'masks the token in %s',
+  (masked) => expect(maskPasswords(masked.replace('***', 'eyJhbGciOi.J9-x'))).toBe(masked),
+);
+
 it.each([
+  'localhost/a?token=order-number-$CLUSTERCTL_ACTION_ID&key=a-key-of-the-store&page_token=2',
   'http://localhost:80/a@b',
   'redis-cli -u redis://localhost:1',
   'PGPASSWORD="$SECRET" psql',
