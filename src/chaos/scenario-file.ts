@@ -45,7 +45,8 @@ function restorePasswords(file: string, text: string): Result<string, readonly s
     const problem = `cannot restore the masked password, because this value is missing or different in ${source}`;
     return err(restored.error.map((path) => `${file}: ${path}: ${problem}: make both values match, or replace ***`));
   } catch (error) {
-    const advice = 'set it to the scenario that has the passwords';
+    const advice =
+      'set it to the scenario that has the passwords; after a search with --action, chaos init --action writes one';
     return err([`${file}: passwordsFrom: cannot read ${source}: ${errnoText(error)}: ${advice}`]);
   }
 }

@@ -177,6 +177,9 @@ async function search(
   }).finally(() => screen.close());
   if (explored.ok && !(flags.plan && explored.value.timeSpent !== undefined)) {
     conclude(explored.value, redactor, folder, screen, flags);
+    // The command that the last lines suggest would fail without this.
+    if (subject.isFromFlags && explored.value.findings.length > 0 && hasPasswords(subject.text))
+      complain(warning(passwordWarning));
     return interrupted.signal.aborted ? interruptedCode() : exitCodes[explored.value.outcome];
   }
   if (flags.report === null) rmSync(folder, { recursive: true });
