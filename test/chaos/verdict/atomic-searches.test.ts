@@ -144,6 +144,13 @@ describe('a search with the default settleWithin', () => {
     expect(tookMs).toBeLessThan(35_000);
   });
 
+  it('passes if a repair without an id comes during a later trial that shares the wait', async () => {
+    const commits = [orders, items];
+    const shop = { commits, calls: commits, storesIds: false, repairs: 'all', lateMs: 200 } as const;
+    const explore = 'only: [call], except: [call times, call --late]';
+    expect(await search(1, { ...fast, ...shop, explore })).toMatchObject({ outcome: 'passed', findings: [] });
+  });
+
   it('tries all quick faults within --for 30s', async () => {
     const { outcome, trials } = await search(1, { ...fast, commits: [orders], forMs: 30_000 });
     expect(outcome).toBe('passed');

@@ -172,9 +172,13 @@ export class AtomicCheck {
     const isSteady = isRepeatable && pending.every(([execution, key]) => keys.get(execution) === key);
     this.#hasRepaired ||= !isSteady;
     if (!isSteady) for (const execution of since) this.#trials.delete(execution);
-    for (const [execution, key] of isSteady ? pending : []) {
-      this.#countWait(key);
-      this.verdictOf(execution);
+    for (const [execution, key] of pending) {
+      // A repair without an id may have counted for a later execution, so the search makes these trials again, one at a time.
+      if (!isSteady) this.#closed.add(execution);
+      else {
+        this.#countWait(key);
+        this.verdictOf(execution);
+      }
     }
     return isSteady;
   }
