@@ -64,9 +64,8 @@ export class BatchDriver implements Driver {
 
   async work(turn: Turn): Promise<void> {
     const { lab, deadline } = this.#options;
-    let mostlyWaits = this.#nextMostlyWaits(turn.tier);
     while (!turn.isOver() && deadline.leftForStepsMs() > 0 && this.#errors.length === 0 && this.problem === null) {
-      if (!(await lab.hasRoom(mostlyWaits))) continue;
+      if (!(await lab.hasRoom(this.#nextMostlyWaits(turn.tier)))) continue;
       if (this.#startChecks.size > 0) {
         await Promise.all(this.#startChecks);
         continue;
@@ -75,7 +74,6 @@ export class BatchDriver implements Driver {
       if (batch.length > 0) this.#start(this.#try(batch));
       else if (this.#tasks.size > 0) await Promise.race(this.#tasks);
       else break;
-      mostlyWaits = this.#nextMostlyWaits(turn.tier);
     }
     while (this.#tasks.size > 0) await Promise.all(this.#tasks);
     if (this.#errors.length > 0) throw this.#errors[0];
@@ -98,7 +96,11 @@ export class BatchDriver implements Driver {
   #nextMostlyWaits(tier: Tier): boolean {
     const { phase, ledger } = this;
     const leftMs = this.#options.deadline.leftForStepsMs();
-    const early = tier === 'essential' ? [] : ledger.waiting.filter((entry) => phase.mostlyWaits?.(entry));
+    // The start of a further stack must not take CPU time from an essential trial or a repetition.
+    const isUrgentRunning =
+      this.#findings.confirming > 0 || [...this.#running].flat().some(({ essential }) => essential !== undefined);
+    const early =
+      tier === 'essential' || isUrgentRunning ? [] : ledger.waiting.filter((entry) => phase.mostlyWaits?.(entry));
     const times = [...ledger.urgent, ...early].map(({ trial }) => phase.expectedMs(trial));
     return times.some((ms) => ms >= waitingMs && ms <= leftMs);
   }
