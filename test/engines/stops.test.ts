@@ -23,11 +23,25 @@ it.concurrent('a container that outlives its client is stopped gracefully, and k
   const project = await open(test, {
     Procfile: 'cache: sh cache.sh',
     'cache.sh': `docker run --sig-proxy=false --restart always --name @NAME @IMAGE ${redis}`,
-    'clusterctl.yaml': 'defaults: { grace: 1h, ready: { log: Ready to accept } }',
+    // SIGHUP ends every version of the client. Docker 28 outlasts SIGTERM.
+    'clusterctl.yaml': 'defaults: { grace: 1h, stopSignal: HUP, ready: { log: Ready to accept } }',
   });
   await project.start();
   await project.clusterctl('stop');
   test.expect(await project.shell('docker inspect -f "{{.State.Status}} {{.State.ExitCode}}" @NAME')).toBe('exited 0');
+});
+
+it.concurrent.for([
+  ['', 'exited 0'],
+  ['stopSignal: TERM, ', 'exited 137'],
+])('a container that outlasts SIGTERM gets the stop signal of its image: { %s}', async ([setting, state], test) => {
+  const project = await open(test, {
+    Procfile: `db: docker run --stop-signal SIGINT --name @NAME @IMAGE sh -c 'trap "exit 0" INT; echo up; sleep 1000 & wait'`,
+    'clusterctl.yaml': `defaults: { ${setting}grace: 8s, ready: { log: up } }`,
+  });
+  await project.start();
+  await project.clusterctl('stop');
+  test.expect(await project.shell('docker inspect -f "{{.State.Status}} {{.State.ExitCode}}" @NAME')).toBe(state);
 });
 
 it.concurrent.for(['a second Ctrl-C', 'the death of the supervisor'])('no container survives %s', async (how, test) => {

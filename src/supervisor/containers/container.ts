@@ -14,6 +14,8 @@ export interface Container extends Omit<ContainerTraits, 'isRunning'> {
   readonly published: readonly Address[];
   /** It listens on the host's ports directly, and publishes none. */
   readonly hasHostNetwork: boolean;
+  /** The stop signal that its image or `--stop-signal` declares, such as `SIGINT`. Null if there is none. */
+  readonly stopSignal: string | null;
 }
 
 /** Parses the response to `GET /containers/ID/json`. Returns null if it has no id. */
@@ -23,7 +25,8 @@ export function parseContainer(json: JsonObject): Container | null {
   const host = objectOf(json['HostConfig']);
   const status = objectOf(json['State']);
   const isUp = status['Running'] === true && status['Restarting'] !== true;
-  const labels = objectOf(objectOf(json['Config'])['Labels']);
+  const config = objectOf(json['Config']);
+  const labels = objectOf(config['Labels']);
   const service = textOf(labels['com.docker.compose.service']);
   const writable = listOf(json['Mounts']).filter((mount) => mount['RW'] === true);
   const volumes = writable.filter((mount) => mount['Type'] === 'volume').map((mount) => textOf(mount['Name']));
@@ -39,6 +42,7 @@ export function parseContainer(json: JsonObject): Container | null {
     state: stateOf(status),
     published: publishedIn(objectOf(isUp ? objectOf(json['NetworkSettings'])['Ports'] : host['PortBindings'])),
     hasHostNetwork: host['NetworkMode'] === 'host',
+    stopSignal: signalName(textOf(config['StopSignal'])),
     isAutoRemoved: host['AutoRemove'] === true,
     hasAnonymousVolume: volumes.length > named.length,
     volumes: named,
@@ -59,6 +63,16 @@ function stateOf(state: JsonObject): Container['state'] {
   if (state['Paused'] === true) return 'paused';
   if (state['Running'] === true || state['Restarting'] === true) return 'running';
   return state['Status'] === 'created' ? 'created' : 'stopped';
+}
+
+/** The numbers that are the same on every system. */
+const signalsByNumber: Readonly<Record<string, string>> = { 1: 'HUP', 2: 'INT', 3: 'QUIT', 15: 'TERM' };
+
+/** The engine accepts `SIGINT`, `int` and `2`. */
+function signalName(text: string): string | null {
+  if (text === '') return null;
+  const name = signalsByNumber[text] ?? text.toUpperCase().replace(/^SIG/, '');
+  return /^\d+$/.test(name) ? `signal ${name}` : `SIG${name}`;
 }
 
 function publishedIn(ports: JsonObject): readonly Address[] {

@@ -20,6 +20,15 @@ const removalTimeoutMs = 30_000;
 const startTimeoutMs = 30_000;
 /** A restart policy, or a client outside the run, changes a container and its ports without a request of the instance. */
 const refreshMs = 1_000;
+/** How long a container may outlast the signal that its client has passed on, before it gets its own stop signal. */
+const ownSignalAfterMs = 2_000;
+
+/** A stop of the instance whose signal the user has not chosen. */
+export interface DefaultStop {
+  readonly signal: string;
+  readonly graceMs: number;
+  note(text: string): void;
+}
 
 export class OwnedContainers {
   readonly engine: Engine;
@@ -35,6 +44,9 @@ export class OwnedContainers {
   readonly #ended = new AbortController();
   readonly #watching: Promise<void>;
   #isKilled = false;
+  #defaultStop: DefaultStop | null = null;
+  /** The ids of the containers to which a client has sent a signal during the default stop. */
+  readonly #signalled = new Set<string>();
   /** Why the engine has not carried out the last pause, resume or kill. */
   #failure: string | null = null;
 
@@ -67,13 +79,14 @@ export class OwnedContainers {
   async #decide({ method, path, userAgent, closed, isOpen }: Exchange): Promise<'pass' | 'start' | 'drop'> {
     const isByCompose = /compose/i.test(userAgent);
     const [, reference, verb] =
-      /^(?:GET|POST) \/containers\/([^/]+)\/(attach|logs|start|wait)$/.exec(`${method} ${path}`) ?? [];
+      /^(?:GET|POST) \/containers\/([^/]+)\/(attach|kill|logs|start|wait)$/.exec(`${method} ${path}`) ?? [];
     const inspected = reference === undefined ? ok(null) : await this.engine.inspect(reference);
     // Without the inspection, the container could run unobserved.
     if (this.#isKilled || !inspected.ok) return 'drop';
     const container = inspected.value;
     if (path === '/events' && isByCompose) this.#ownership.composeSubscribed(isOpen);
-    if (container !== null && verb !== 'start') this.#ownership.followed({ container, isByCompose, isOpen });
+    if (container !== null && verb === 'kill') void this.#followUpSignal(container);
+    else if (container !== null && verb !== 'start') this.#ownership.followed({ container, isByCompose, isOpen });
     if (container !== null && verb === 'wait') this.#ownership.waited(container);
     // Compose requests the logs as soon as a container has restarted.
     if (container !== null && verb === 'logs' && this.#containers.has(container.id)) await this.#refresh();
@@ -105,6 +118,27 @@ export class OwnedContainers {
       // A container that waits for its restart policy has no process to kill.
       return killed.ok ? killed : this.engine.stop(container, 0);
     });
+  }
+
+  /**
+   * Call this before the clients get the stop signal. `docker run` passes that signal on, whatever the image declares, and
+   * PostgreSQL then waits for its clients. A container that outlasts it gets the declared signal.
+   */
+  expectStop(stop: DefaultStop): void {
+    this.#defaultStop ??= stop;
+  }
+
+  async #followUpSignal({ id, name, stopSignal }: Container): Promise<void> {
+    const stop = this.#defaultStop;
+    if (stop === null || stopSignal === null || stopSignal === stop.signal || this.#signalled.has(id)) return;
+    this.#signalled.add(id);
+    await pause(ownSignalAfterMs, this.#ended.signal);
+    const survivor = this.#isKilled ? undefined : (await this.survivors()).find((container) => container.id === id);
+    if (survivor === undefined) return;
+    stop.note(
+      `still running after ${ownSignalAfterMs / 1000} s: sending container ${name} its own stop signal, ${stopSignal}`,
+    );
+    await this.engine.stop(survivor, stop.graceMs);
   }
 
   /** Sends each container its own stop signal. `survivors` shows the result. */

@@ -390,9 +390,13 @@ export class SupervisedProcess {
   /** A client passes the stop signal on to its containers. Those that outlive it are stopped like strays. */
   #signalContainers({ signal, target }: Extract<Effect, { type: 'signal' }>): void {
     const { owned } = this.containers;
+    const { graceMs, stopSignal } = this.#spec;
     if (signal === 'SIGKILL') owned?.kill();
-    else if (target === 'strays') owned?.stop(this.#spec.graceMs);
-    else if (this.paused) owned?.setPaused(false);
+    else if (target === 'strays') owned?.stop(graceMs);
+    else {
+      if (this.paused) owned?.setPaused(false);
+      if (stopSignal === null) owned?.expectStop({ signal, graceMs, note: (text) => this.#log.note(text) });
+    }
   }
 
   /** An object cannot be killed. It has to close its files. */

@@ -47,3 +47,13 @@ it('keeps the fixed ports of a container that waits for its restart policy', () 
 it('rejects an id that a shell would interpret', () => {
   expect(parseContainer({ Id: 'abc; true' })).toBeNull();
 });
+
+it.for([
+  ['SIGINT', 'SIGINT'],
+  ['quit', 'SIGQUIT'],
+  ['15', 'SIGTERM'],
+  ['37', 'signal 37'],
+  [undefined, null],
+])('names the stop signal %s', ([StopSignal, name]) => {
+  expect(parseContainer({ Id: 'abc123', Config: { StopSignal } })?.stopSignal).toBe(name);
+});
