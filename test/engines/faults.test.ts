@@ -68,6 +68,20 @@ it.concurrent('status has the port that the engine has chosen, and not the usage
   test.expect(processes).toEqual([{ rssBytes: null }, { rssBytes: test.expect.any(Number) }]);
 });
 
+it.concurrent.for(['context', '--host'])(
+  'no false pass: a kill waits for a client that is slow at %s',
+  async (word, test) => {
+    const project = await open(test, {
+      Procfile: 'cache: docker compose up cache',
+      docker: `#!/bin/sh\n[ "$1" != ${word} ] || sleep 4\nexec ${programOnPath('docker')} "$@"`,
+    });
+    await project.shell('docker compose up -d && mkdir slow && install docker slow');
+    await project.shell('PATH=$PWD/slow:$PATH ../bin/clusterctl start --detach --base-port auto --exit-on-stop=false');
+    await project.clusterctl('fault kill cache');
+    test.expect(await project.states()).toEqual(['exited']);
+  },
+);
+
 const byLog = 'processes: { cache: { ready: { log: Ready to accept } } }';
 
 it.concurrent('no false pass: compose up owns the successor of its container, and compose logs does not', async (test) => {

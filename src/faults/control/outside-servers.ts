@@ -7,7 +7,7 @@ import { pollUntil } from '../../base/poll-until.ts';
 import { err } from '../../base/result.ts';
 import type { Address } from '../../supervisor/participant.ts';
 import { holderText } from '../../supervisor/ports/holder.ts';
-import { locateServer } from '../../supervisor/ports/server-location.ts';
+import { clientStartTimeoutMs, locateServer } from '../../supervisor/ports/server-location.ts';
 import { nameOf } from '../../supervisor/process/inspect.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { attempt } from '../../supervisor/ready/attempt.ts';
@@ -40,10 +40,12 @@ export class OutsideServers {
     if (process?.state.type !== 'running' || process.spec.generated !== null || process.spec.adminSocket !== null)
       return success;
     const { spec } = process;
-    const first = await locateServer(process, processes);
-    // The entry's own server may have begun to listen between the look at its sockets and the connection to its port.
-    const location = first.type === 'inside' ? first : await locateServer(process, processes);
+    const location = await locateServer(process, processes);
     if (location.type === 'inside') return success;
+    if (location.type === 'starting')
+      return err(
+        `the Docker client of ${name} has not started a container within ${clientStartTimeoutMs / 1000} s: see clusterctl logs ${name}`,
+      );
     const hasStopCommand = isGraceful && spec.stop !== undefined;
     if (location.type === 'unobserved')
       return hasStopCommand

@@ -14,6 +14,8 @@ import { tagVariable } from '../process/scan.ts';
 export interface ClientShim {
   /** The PATH for the process. */
   readonly path: string;
+  /** The first folder of `path`, which has the shims. */
+  readonly folder: string;
   /** The real `docker`. */
   readonly client: string;
   readonly socket: string;
@@ -52,7 +54,13 @@ export class ClientShims {
     if (Buffer.byteLength(socket) > socketPathBytesMax || socket.includes(delimiter)) return null;
     // Scripts test whether docker-compose is installed, so it gets a shim only if it is.
     const shims = join(this.#folder, found.hasCompose ? 'both' : 'docker');
-    return { path: shims + delimiter + path, client: resolve(found.client), socket, engineFile: `${socket}.engine` };
+    return {
+      path: shims + delimiter + path,
+      folder: shims,
+      client: resolve(found.client),
+      socket,
+      engineFile: `${socket}.engine`,
+    };
   }
 
   close(): void {

@@ -45,8 +45,13 @@ export class ProcessContainers {
   }
 
   /** Whether a client of the running instance has been led to its socket. */
-  get isObserved(): boolean {
+  get #isObserved(): boolean {
     return this.#shim !== null && existsSync(this.#shim.engineFile);
+  }
+
+  /** Whether the client with these arguments is observed, or is a shim that has yet to decide. */
+  observes(command: string): boolean {
+    return this.#isObserved || (this.#shim !== null && command.includes(this.#shim.folder));
   }
 
   /** The containers of the last instance that had any, so that they are known while the process is down. */
@@ -79,7 +84,7 @@ export class ProcessContainers {
 
   /** Waits while a client of the instance may be about to start a container. Without a ready check, nothing else does. */
   async untilStarted(): Promise<void> {
-    const isStarting = () => this.isObserved && performance.now() - this.#lastActiveMs < quietMs;
+    const isStarting = () => this.#isObserved && performance.now() - this.#lastActiveMs < quietMs;
     await pollUntil(() => !isStarting(), { timeoutMs: startTimeoutMs });
     await this.#owned?.settled();
   }

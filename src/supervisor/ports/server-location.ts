@@ -1,5 +1,7 @@
 /** Finds out whether the server that an entry stands for is among its processes or in its containers. */
+import { setTimeout } from 'node:timers/promises';
 import { errnoCode } from '../../base/go/errno.ts';
+import { pollUntil } from '../../base/poll-until.ts';
 import { answers } from '../../base/system/bind.ts';
 import { isHidden } from '../../base/system/proc.ts';
 import { system } from '../../base/system/system.ts';
@@ -17,16 +19,34 @@ export type ServerLocation =
   | { readonly type: 'unknown'; readonly address: Address }
   /** The entry runs a container through a client whose requests the run does not see. */
   | { readonly type: 'unobserved'; readonly pid: number }
+  /** An observed client has not started or taken over a container yet. One that is already running may pass the ready check. */
+  | { readonly type: 'starting' }
   /** The entry has no server, and shows the output or waits for the exit of a container that is not the run's. */
   | { readonly type: 'followed'; readonly container: string };
 
 const inside = { type: 'inside' } as const;
+
+/** How long `locateServer` waits for a client that is starting. */
+export const clientStartTimeoutMs = 15_000;
+const clientPollMs = 100;
 
 /** `all` are the processes of the run. Takes tens of milliseconds if the entry has a port that answers. */
 export async function locateServer(
   process: SupervisedProcess,
   all: readonly SupervisedProcess[],
 ): Promise<ServerLocation> {
+  const first = await locateNow(process, all);
+  if (first.type === 'inside') return first;
+  if (first.type === 'starting') {
+    const hasStarted = async () => (await locateNow(process, all)).type !== 'starting';
+    await pollUntil(hasStarted, { timeoutMs: clientStartTimeoutMs, pause: () => setTimeout(clientPollMs) });
+    await process.containers.untilStarted();
+  }
+  // The entry's own server may have begun to listen between the look at its sockets and the connection to its port.
+  return locateNow(process, all);
+}
+
+async function locateNow(process: SupervisedProcess, all: readonly SupervisedProcess[]): Promise<ServerLocation> {
   const { spec, containers } = process;
   const table = sharedTable();
   const partsOf = ({ isDown, group }: SupervisedProcess) => (isDown ? [] : (group?.findParts(table) ?? []));
@@ -39,10 +59,15 @@ export async function locateServer(
     ...expected,
     ...mentioned.filter((port) => port < 65_536).map((port) => ({ host: '127.0.0.1', port })),
   ].filter(({ port }) => !published.some((address) => address.port === port));
-  const client = containers.isObserved ? undefined : parts.find((pid) => runsContainer(system.program(pid).command));
+  const clients = parts
+    .map((pid) => ({ pid, command: system.program(pid).command }))
+    .filter(({ command }) => runsContainer(command));
+  const unobserved = clients.find(({ command }) => !containers.observes(command));
   // Podman's client has the published ports open itself, so they say nothing about its container.
-  if (client !== undefined) return { type: 'unobserved', pid: client };
-  const followed = (await containers.owned?.followed())?.find(({ id }) => !owned.some((other) => other.id === id));
+  if (unobserved !== undefined) return { type: 'unobserved', pid: unobserved.pid };
+  const allFollowed = (await containers.owned?.followed()) ?? [];
+  if (clients.length > 0 && containers.running.length === 0 && allFollowed.length === 0) return { type: 'starting' };
+  const followed = allFollowed.find(({ id }) => !owned.some((other) => other.id === id));
   if (candidates.length === 0 && followed === undefined) return inside;
 
   const listeners = await system.listeners();

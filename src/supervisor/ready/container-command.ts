@@ -17,7 +17,9 @@ export function reusesContainer(command: string): boolean {
 
 /** Whether the arguments of a process are those of a container client that runs a container in the foreground. */
 export function runsContainer(processCommand: string): boolean {
-  const isClient = /^(?:\S*\/)?(?:python[\d.]* \S*\/)?(?:docker|podman|nerdctl)(?:-compose)? /.test(processCommand);
+  const isClient = /^(?:\S*\/)?(?:(?:python[\d.]*|sh) \S*\/)?(?:docker|podman|nerdctl)(?:-compose)? /.test(
+    processCommand,
+  );
   return isClient && /^(?:run|up|start)$/.test(subcommandOf(processCommand));
 }
 
