@@ -80,7 +80,10 @@ export function localServices(
 function addressIn(variable: string, env: Variables): LocalAddress | null {
   const value = env[variable] ?? '';
   if (!value.includes(':') && !/.PORT$/.test(variable)) return null;
-  return localAddress(value, env[variable.replace(/PORT$/, 'HOST')] || 'localhost');
+  const host = env[variable.replace(/PORT$/, 'HOST')];
+  const address = localAddress(value, host || 'localhost');
+  // An empty host switches a service off, but database drivers take it for this machine.
+  return host === '' && address?.server === undefined ? null : address;
 }
 
 function localAddress(value: string, defaultHost?: string): LocalAddress | null {

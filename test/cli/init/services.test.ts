@@ -42,3 +42,8 @@ it('takes names and fixed ports from a Compose file', () => {
   ]);
   expect(notes.at(-1)).toMatch(/not declared.*: app, random$/);
 });
+
+it('takes an empty host for a service that is switched off, unless the port is that of a known server', () => {
+  const env = { MAIL_HOST: '', MAIL_PORT: '587', DB_HOST: '', DB_PORT: '5432' };
+  expect(localServices(env, new Map(), [web])).toEqual([{ name: 'db', port: 5432, variables: ['DB_PORT'] }]);
+});
