@@ -126,8 +126,8 @@ export function newRunFaults({
     ...(remote !== null && { adopt: (plan: FaultPlan) => remote.faults.adopt(plan) }),
     standIns,
     outsideServers,
-    emptiedContainers: async (name, isGraceful) =>
-      supervisor.processes.find(({ spec }) => spec.name === name)?.containers.emptiedByExit(isGraceful) ?? [],
+    fileLosses: async (name, isGraceful) =>
+      supervisor.processes.find(({ spec }) => spec.name === name)?.containers.lossesAtExit(isGraceful) ?? [],
     mayTestApplication: () => isTest || supervisor.processes.some(({ spec }) => spec.endpoint === null),
     membersWithDefaultRecovery: () =>
       supervisor.processes.flatMap(({ spec: { name, adminSocket, env, command } }) =>

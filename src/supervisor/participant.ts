@@ -42,6 +42,8 @@ export interface ContainerTraits {
   readonly isAutoRemoved: boolean;
   /** It can write to a volume that is removed with it. */
   readonly hasAnonymousVolume: boolean;
+  /** Its mounts suggest that it keeps its data in a tmpfs, which every exit empties. */
+  readonly hasDataInTmpfs: boolean;
   /** The named volumes, and the paths on the host, to which it can write. */
   readonly volumes: readonly string[];
   readonly folders: readonly string[];

@@ -50,7 +50,7 @@ it.concurrent('pause, kill, stop and restart act on the container, whatever its 
   test.expect(await startedAt()).not.toBe(before);
   for (const fault of ['throttle cache 20%', 'limit cache --files', 'kill cache --lose-unsynced'])
     test.expect(await project.attempt(`fault ${fault}`)).toMatch(/would hit only Docker's client.*exit 1/s);
-  await project.clusterctl('fault pause cache');
+  test.expect(await project.clusterctl('fault pause cache')).toContain('cache is paused with its containers');
   await project.clusterctl('stop');
   test.expect(await project.shell('docker inspect -f {{.State.ExitCode}} @NAME-cache-1')).toBe('0');
 });
@@ -81,6 +81,14 @@ it.concurrent.for(['context', '--host'])(
     test.expect(await project.states()).toEqual(['exited']);
   },
 );
+
+it.concurrent('no false pass: a kill that misses the server of the ready check fails, beside a container of the entry', async (test) => {
+  const project = await open(test, {
+    ...stack('docker compose up -d && docker run --rm --name @NAME @IMAGE sleep 1000'),
+    's.yaml': scenario('kill cache'),
+  });
+  test.expect(await project.attempt('chaos run s.yaml')).toMatch(/has missed the server of cache.*^inconclusive/ms);
+});
 
 const byLog = 'processes: { cache: { ready: { log: Ready to accept } } }';
 

@@ -1,4 +1,4 @@
-/** The search and the judge on entries that run containers: calls, the user's data, and the files that --rm removes. */
+/** The search and the judge on entries that run containers: calls, the user's data, and the files that a container loses. */
 import { it } from 'vitest';
 import { dockerProjects, redis } from './docker-project.ts';
 
@@ -37,11 +37,19 @@ const probe = 'probes: { page: { http: "http://localhost:$CLUSTERCTL_PORT_WEB/",
 const kill = `${probe}\nsteps: [{ fault: kill cache, for: 200ms }]`;
 const inStateDir = '--rm -v "$CLUSTERCTL_STATE_DIR/data/cache:/tmp"';
 
-it.concurrent('the application is not blamed for the files that --rm removes', async (test) => {
-  const project = await open(test, stack('--rm', kill));
-  test
-    .expect(await project.attempt('chaos run s.yaml'))
-    .toMatch(/--rm removes the files of container.*^inconclusive/ms);
+it.concurrent.for([
+  ['--rm', /--rm removes the files of container/],
+  ['--tmpfs /tmp', /loses the files in its tmpfs/],
+  ['', /has been replaced by one without its files/],
+] as const)('the application is not blamed for the files that docker run %s loses', async ([flags, loss], test) => {
+  const files = stack(flags, kill);
+  const project = await open(test, {
+    ...files,
+    Procfile: files.Procfile.replace('docker', 'docker rm -f @NAME; docker'),
+  });
+  const output = await project.attempt('chaos run s.yaml');
+  test.expect(output).toMatch(loss);
+  test.expect(output).toMatch(/^inconclusive/m);
 });
 
 it.concurrent('a container keeps its data in the state folder, which is removed although root owns it', async (test) => {

@@ -1,6 +1,7 @@
 /** Which containers an entry owns, and how stops reach them. */
 import { it } from 'vitest';
 import { pressedAgain } from '../e2e/supervisor-harness.ts';
+import { programOnPath } from '../support/real-etcd.ts';
 import { dockerProjects, redis } from './docker-project.ts';
 
 const open = dockerProjects();
@@ -117,4 +118,37 @@ it.concurrent('a container on a terminal ends with the run, although its client 
 it.concurrent('docker run -it without a terminal gets a hint', async (test) => {
   const project = await open(test, { Procfile: 'shell: docker run -it --rm @IMAGE sh' });
   test.expect(await project.attempt('start')).toContain('hint: the program needs a terminal: set tty: true');
+});
+
+it.concurrent('two Compose entries create the network of their project once', async (test) => {
+  const service = { image: '@IMAGE', command: 'sleep 1000', stop_signal: 'SIGKILL' };
+  const project = await open(test, {
+    Procfile: 'one: docker compose up one\ntwo: docker compose up two',
+    'compose.yaml': JSON.stringify({ name: '@NAME', services: { one: service, two: service } }),
+  });
+  await project.start();
+  await project.untilStates('running', 'running');
+  test
+    .expect(await project.shell('docker network ls --filter name=@NAME --format {{.Name}}'))
+    .toBe(`${project.name}_default`);
+});
+
+it.concurrent('a stop removes the container that an interrupted run --rm has created, and no other', async (test) => {
+  const project = await open(test, {
+    Procfile: 'side: docker create --rm --name @NAME-kept @IMAGE true && docker run',
+    'clusterctl.yaml': 'defaults: { ready: { log: created } }',
+    // No signal can be aimed between the real client's requests, so this one stays there.
+    docker: `#!/bin/sh\n[ "$3" = run ] && exec node create.cjs "\${2#unix://}"\nexec ${programOnPath('docker')} "$@"`,
+    'create.cjs': `
+      const options = { socketPath: process.argv[2], method: 'POST', path: '/containers/create?name=@NAME-run' };
+      require('http')
+        .request({ ...options, headers: { 'Content-Type': 'application/json' } }, () => console.log('created'))
+        .end(JSON.stringify({ Image: '@IMAGE', Cmd: ['true'], HostConfig: { AutoRemove: true } }));
+      setInterval(() => {}, 1000);`,
+  });
+  await project.shell('mkdir client && install docker client');
+  await project.shell('PATH=$PWD/client:$PATH ../bin/clusterctl start --detach --base-port auto');
+  test.expect(await project.states()).toEqual(['created', 'created']);
+  await project.clusterctl('stop');
+  test.expect(await project.shell('docker ps -a --filter name=@NAME --format {{.Names}}')).toBe(`${project.name}-kept`);
 });

@@ -39,7 +39,7 @@ export function containerGaps(topology: ReportedTopology): readonly string[] {
     );
   if (emptied.length > 0)
     gaps.push(
-      `--rm empties ${listed(emptied, 'and')} at each kill, stop and restart, so a failure after such a loss is not a finding: ${keepDataAdvice}`,
+      `--rm or a tmpfs empties ${listed(emptied, 'and')} at each kill, stop and restart, so a failure after such a loss is not a finding: ${keepDataAdvice}`,
     );
   return gaps;
 }

@@ -10,7 +10,7 @@ import { pause } from '../../base/pause.ts';
 import type { Random } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { Turns } from '../../base/turns.ts';
-import { keepDataAdvice } from '../../supervisor/containers/container-data.ts';
+import { type FileLoss, keepDataAdvice } from '../../supervisor/containers/container-data.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import { isSevered } from '../../supervisor/observe/links.ts';
 import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
@@ -49,8 +49,8 @@ export interface FaultOptions extends FaultTools {
   adopt?(plan: FaultPlan): Result<FaultPlan, string>;
   readonly standIns?: StandIns;
   readonly outsideServers?: OutsideServers;
-  /** Resolves to the containers of a process that lose their files if it exits now. */
-  emptiedContainers?(name: string, isGraceful: boolean): Promise<readonly string[]>;
+  /** Resolves to what the containers of a process lose if it exits now. */
+  fileLosses?(name: string, isGraceful: boolean): Promise<readonly FileLoss[]>;
   /** Returns the bundled members for which the user has chosen no recovery. */
   membersWithDefaultRecovery?(): readonly string[];
   /** False if the run has only etcd members and is not a test, so that advice about their recovery would not apply. */
@@ -89,8 +89,7 @@ const pollMs = 250;
 export class FaultController {
   /** The `note` of any fault so far, or null. */
   note: string | null = null;
-  /** The first fault that has removed the files of a container, with its Unix time. Null if none has. */
-  dataLoss: { readonly text: string; readonly atMs: number } | null = null;
+  readonly #fileLosses: (FileLoss & { readonly atMs: number })[] = [];
   readonly #options: FaultOptions;
   readonly #turns = new Turns();
   readonly #active: ActiveFaults;
@@ -296,17 +295,22 @@ export class FaultController {
   async #withDataLoss(plan: FaultPlan): Promise<FaultPlan> {
     const { ends } = carrierOf(plan);
     if (ends === undefined) return plan;
-    const emptied = plan.targets.map(
-      async (name) => this.#options.emptiedContainers?.(name, ends === 'gracefully') ?? [],
-    );
-    const names = (await Promise.all(emptied)).flat();
-    if (names.length === 0) return plan;
-    const loss = `--rm removes the files of container ${names.join(', ')}`;
-    this.dataLoss ??= {
-      text: `at \`${formatFault(plan.command)}\`, ${loss}: ${keepDataAdvice}`,
-      atMs: this.#options.now(),
-    };
-    return { ...plan, text: `${plan.text}; ${loss}` };
+    const found = plan.targets.map(async (name) => this.#options.fileLosses?.(name, ends === 'gracefully') ?? []);
+    const losses = (await Promise.all(found)).flat();
+    const atMs = this.#options.now();
+    for (const { text, isCertain } of losses)
+      this.#fileLosses.push({
+        text: `at \`${formatFault(plan.command)}\`, ${text}: ${keepDataAdvice}`,
+        isCertain,
+        atMs,
+      });
+    const certain = losses.filter(({ isCertain }) => isCertain()).map(({ text }) => text);
+    return { ...plan, text: [plan.text, ...certain].join('; ') };
+  }
+
+  /** The first fault after which a container has lost its files, with its Unix time. Null if there is none. */
+  get dataLoss(): { readonly text: string; readonly atMs: number } | null {
+    return this.#fileLosses.find(({ isCertain }) => isCertain()) ?? null;
   }
 
   #describe(active: ActiveFault): { readonly line: string; readonly hint: string | null } {

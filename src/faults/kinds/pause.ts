@@ -1,5 +1,7 @@
 /** Suspends a process until it is resumed. */
+
 import { err, ok } from '../../base/result.ts';
+import { hasContainers } from '../../supervisor/participant.ts';
 import { type CommandOn, defineProcessFault, planOn } from '../model/kind.ts';
 import { findProcess, success } from '../model/tools.ts';
 import { targetField, whom, withTarget } from '../model/words.ts';
@@ -27,7 +29,13 @@ export const pause = defineProcessFault<CommandOn<'pause'>>({
     const { name, paused } = found.value;
     return paused
       ? err(`${name} is already paused: resume it first`)
-      : ok(planOn(name, command, `${name} is paused (SIGSTOP)`));
+      : ok(
+          planOn(
+            name,
+            command,
+            `${name} is paused ${hasContainers(found.value) ? 'with its containers' : '(SIGSTOP)'}`,
+          ),
+        );
   },
   onProcess: 'silences',
   healsFirst: true,

@@ -10,6 +10,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { findOnPath } from '../etcd/binary.ts';
 import { tagVariable } from '../process/scan.ts';
+import { NetworkTurns } from './network-turns.ts';
 
 export interface ClientShim {
   /** The PATH for the process. */
@@ -27,6 +28,7 @@ export interface ClientShim {
 const socketPathBytesMax = 103;
 
 export class ClientShims {
+  readonly networkTurns = new NetworkTurns();
   readonly #runTag: string;
   readonly #onFolder: (folder: string) => void;
   /** The clients on each PATH. */

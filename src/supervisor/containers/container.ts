@@ -1,8 +1,9 @@
 /** A container as the Docker Engine API describes it. Pure. */
 import { isObject, type JsonObject } from '../../base/json-check.ts';
+import { isWithin } from '../../base/paths.ts';
 import type { Address, ContainerTraits } from '../participant.ts';
 
-export interface Container extends Omit<ContainerTraits, 'isRunning'> {
+export interface Container extends Omit<ContainerTraits, 'isRunning' | 'hasAnonymousVolume'> {
   readonly id: string;
   /** The id of its image. */
   readonly image: string;
@@ -14,6 +15,7 @@ export interface Container extends Omit<ContainerTraits, 'isRunning'> {
   readonly published: readonly Address[];
   /** It listens on the host's ports directly, and publishes none. */
   readonly hasHostNetwork: boolean;
+  readonly anonymousVolumes: readonly string[];
   /** The stop signal that its image or `--stop-signal` declares, such as `SIGINT`. Null if there is none. */
   readonly stopSignal: string | null;
 }
@@ -34,6 +36,14 @@ export function parseContainer(json: JsonObject): Container | null {
   const requested = JSON.stringify([host['Binds'], host['Mounts']]);
   const isBorrowed = Array.isArray(host['VolumesFrom']) && host['VolumesFrom'].length > 0;
   const named = volumes.filter((name) => isBorrowed || requested.includes(name));
+  const folders = writable.filter((mount) => mount['Type'] === 'bind').map((mount) => textOf(mount['Source']));
+  const tmpfsPaths = [
+    ...Object.keys(objectOf(host['Tmpfs'])),
+    ...writable.filter((mount) => mount['Type'] === 'tmpfs').map((mount) => textOf(mount['Destination'])),
+  ];
+  const dataPaths = Object.keys(objectOf(config['Volumes']));
+  const holdsData = (path: string) =>
+    named.length + folders.length === 0 || dataPaths.some((data) => isWithin(data, path));
   return {
     id,
     image: textOf(json['Image']),
@@ -44,9 +54,10 @@ export function parseContainer(json: JsonObject): Container | null {
     hasHostNetwork: host['NetworkMode'] === 'host',
     stopSignal: signalName(textOf(config['StopSignal'])),
     isAutoRemoved: host['AutoRemove'] === true,
-    hasAnonymousVolume: volumes.length > named.length,
+    anonymousVolumes: volumes.filter((name) => !named.includes(name)),
+    hasDataInTmpfs: tmpfsPaths.some(holdsData),
     volumes: named,
-    folders: writable.filter((mount) => mount['Type'] === 'bind').map((mount) => textOf(mount['Source'])),
+    folders,
   };
 }
 
@@ -55,8 +66,9 @@ export function isAlive({ state }: Container): boolean {
 }
 
 export function traitsOf(container: Container): ContainerTraits {
-  const { name, isAutoRemoved, hasAnonymousVolume, volumes, folders } = container;
-  return { name, isRunning: isAlive(container), isAutoRemoved, hasAnonymousVolume, volumes, folders };
+  const { name, isAutoRemoved, anonymousVolumes, hasDataInTmpfs, volumes, folders } = container;
+  const hasAnonymousVolume = anonymousVolumes.length > 0;
+  return { name, isRunning: isAlive(container), isAutoRemoved, hasAnonymousVolume, hasDataInTmpfs, volumes, folders };
 }
 
 function stateOf(state: JsonObject): Container['state'] {

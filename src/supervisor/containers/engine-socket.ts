@@ -4,8 +4,8 @@ import { Transform } from 'node:stream';
 import { type EngineRequest, RequestReader } from './request-reader.ts';
 
 export interface Exchange extends EngineRequest {
-  /** Resolves when the response begins, or the engine closes the connection. */
-  readonly responded: Promise<void>;
+  /** Resolves to the first bytes of the response, or to null if the engine closes the connection. */
+  readonly responded: Promise<Buffer | null>;
   /** Resolves when the client's connection has closed. */
   readonly closed: Promise<void>;
   /** Whether the client still has the connection. */
@@ -48,18 +48,18 @@ export class EngineSocket {
       this.#sockets.add(socket);
       socket.on('error', () => {}).on('close', () => this.#sockets.delete(socket));
     }
-    let onResponse = () => {};
+    let onResponse = (_: Buffer | null) => {};
     const closed = new Promise<void>((resolve) => client.once('close', () => resolve()));
     const isOpen = () => !client.destroyed;
     const reader = new RequestReader();
     const admit = async (bytes: Buffer): Promise<boolean> => {
       for (const request of reader.read(bytes)) {
-        const responded = new Promise<void>((resolve) => {
+        const responded = new Promise<Buffer | null>((resolve) => {
           onResponse = resolve;
         });
         const isAdmitted = await this.#listener.onRequest({ ...request, responded, closed, isOpen });
         if (!isAdmitted || engine.destroyed) {
-          onResponse();
+          onResponse(null);
           return false;
         }
       }
@@ -71,9 +71,9 @@ export class EngineSocket {
       },
     });
     client.pipe(gate).pipe(engine).pipe(client);
-    engine.on('data', () => onResponse());
+    engine.on('data', (bytes: Buffer) => onResponse(bytes));
     engine.on('close', () => {
-      onResponse();
+      onResponse(null);
       client.destroySoon();
     });
     // A client that has died may have a request in flight, whose response the listener still waits for.

@@ -12,6 +12,7 @@ import { within } from '../../base/within.ts';
 import { type Container, isAlive } from './container.ts';
 import type { Engine } from './engine.ts';
 import type { Exchange } from './engine-socket.ts';
+import { InterruptedCreations } from './interrupted-creations.ts';
 import { Ownership } from './ownership.ts';
 
 /** How long the engine may take to remove a container after its exit. Until then, its name is taken. */
@@ -23,9 +24,10 @@ const refreshMs = 1_000;
 /** How long a container may outlast the signal that its client has passed on, before it gets its own stop signal. */
 const ownSignalAfterMs = 2_000;
 
-/** A stop of the instance whose signal the user has not chosen. */
-export interface DefaultStop {
+export interface GracefulStop {
   readonly signal: string;
+  /** The user has chosen the signal, so no other follows. */
+  readonly isSignalChosen: boolean;
   readonly graceMs: number;
   note(text: string): void;
 }
@@ -35,6 +37,7 @@ export class OwnedContainers {
   readonly #client: string;
   readonly #onChanged: () => void;
   readonly #ownership = new Ownership();
+  readonly #interrupted = new InterruptedCreations();
   /** As last inspected, by id. Those that have exited stay. */
   readonly #containers = new Map<string, Container>();
   /** Each kills a container if the supervisor dies. */
@@ -44,8 +47,8 @@ export class OwnedContainers {
   readonly #ended = new AbortController();
   readonly #watching: Promise<void>;
   #isKilled = false;
-  #defaultStop: DefaultStop | null = null;
-  /** The ids of the containers to which a client has sent a signal during the default stop. */
+  #gracefulStop: GracefulStop | null = null;
+  /** The ids of the containers to which a client has sent a signal during the graceful stop. */
   readonly #signalled = new Set<string>();
   /** Why the engine has not carried out the last pause, resume or kill. */
   #failure: string | null = null;
@@ -76,14 +79,15 @@ export class OwnedContainers {
   }
 
   /** `start` means that the request starts a container of the instance. */
-  async #decide({ method, path, userAgent, closed, isOpen }: Exchange): Promise<'pass' | 'start' | 'drop'> {
-    const isByCompose = /compose/i.test(userAgent);
+  async #decide(exchange: Exchange): Promise<'pass' | 'start' | 'drop'> {
+    const { method, path, isByCompose, closed, isOpen } = exchange;
     const [, reference, verb] =
       /^(?:GET|POST) \/containers\/([^/]+)\/(attach|kill|logs|start|wait)$/.exec(`${method} ${path}`) ?? [];
     const inspected = reference === undefined ? ok(null) : await this.engine.inspect(reference);
     // Without the inspection, the container could run unobserved.
     if (this.#isKilled || !inspected.ok) return 'drop';
     const container = inspected.value;
+    this.#interrupted.onRequest(exchange);
     if (path === '/events' && isByCompose) this.#ownership.composeSubscribed(isOpen);
     if (container !== null && verb === 'kill') void this.#followUpSignal(container);
     else if (container !== null && verb !== 'start') this.#ownership.followed({ container, isByCompose, isOpen });
@@ -112,6 +116,7 @@ export class OwnedContainers {
   kill(): void {
     if (this.#isKilled && this.#failure === null) return;
     this.#isKilled = true;
+    this.#interrupted.onStop();
     this.#change(async (container) => {
       if (!isAlive(container)) return ok(undefined);
       const killed = await this.engine.act(container, 'kill');
@@ -124,13 +129,15 @@ export class OwnedContainers {
    * Call this before the clients get the stop signal. `docker run` passes that signal on, whatever the image declares, and
    * PostgreSQL then waits for its clients. A container that outlasts it gets the declared signal.
    */
-  expectStop(stop: DefaultStop): void {
-    this.#defaultStop ??= stop;
+  expectStop(stop: GracefulStop): void {
+    this.#interrupted.onStop();
+    this.#gracefulStop ??= stop;
   }
 
   async #followUpSignal({ id, name, stopSignal }: Container): Promise<void> {
-    const stop = this.#defaultStop;
-    if (stop === null || stopSignal === null || stopSignal === stop.signal || this.#signalled.has(id)) return;
+    const stop = this.#gracefulStop;
+    if (stop === null || stop.isSignalChosen) return;
+    if (stopSignal === null || stopSignal === stop.signal || this.#signalled.has(id)) return;
     this.#signalled.add(id);
     await pause(ownSignalAfterMs, this.#ended.signal);
     const survivor = this.#isKilled ? undefined : (await this.survivors()).find((container) => container.id === id);
@@ -173,7 +180,12 @@ export class OwnedContainers {
     await this.#watching;
     await this.#turns.done;
     for (const container of this.all) this.#endStandby(container);
+    const removeInterrupted = async (created: Promise<string | null>) => {
+      const id = await created;
+      if (id !== null) await this.#untilRemoved(id);
+    };
     await Promise.all(this.#ownership.disposable.map(({ id }) => this.#untilRemoved(id)));
+    await within(Promise.all(this.#interrupted.ids.map(removeInterrupted)), removalTimeoutMs);
   }
 
   async #watch(): Promise<void> {
@@ -187,7 +199,7 @@ export class OwnedContainers {
   async #untilRemoved(id: string): Promise<void> {
     const isSettled = async () => {
       const inspected = await this.engine.inspect(id);
-      if (!inspected.ok || inspected.value === null || isAlive(inspected.value)) return true;
+      if (!inspected.ok || inspected.value?.isAutoRemoved !== true || isAlive(inspected.value)) return true;
       return inspected.value.state === 'created' && (await this.engine.remove(inspected.value)).ok;
     };
     await pollUntil(isSettled, { timeoutMs: removalTimeoutMs });

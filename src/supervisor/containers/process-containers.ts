@@ -5,7 +5,7 @@ import { pollUntil } from '../../base/poll-until.ts';
 import { readIfThere } from '../small-files.ts';
 import type { ClientShim, ClientShims } from './client-shims.ts';
 import { type Container, isAlive, traitsOf } from './container.ts';
-import { isEmptiedAtExit } from './container-data.ts';
+import { type FileLoss, hasOwnStorage, isReplacedWithoutFiles } from './container-data.ts';
 import { Engine } from './engine.ts';
 import { EngineSocket } from './engine-socket.ts';
 import { OwnedContainers } from './owned-containers.ts';
@@ -69,8 +69,10 @@ export class ProcessContainers {
     this.#socket ??= new EngineSocket(this.#shim.socket, {
       upstream: () => this.#connect()?.engine.socket ?? null,
       onRequest: async (exchange) => {
+        const owned = this.#owned;
+        await this.#shims.networkTurns.admit(this.#tag, exchange);
         this.#lastActiveMs = performance.now();
-        return (await this.#owned?.onRequest(exchange)) ?? false;
+        return (await owned?.onRequest(exchange)) ?? false;
       },
     });
     return { ...env, PATH: this.#shim.path };
@@ -90,19 +92,23 @@ export class ProcessContainers {
   }
 
   /**
-   * Resolves to the names of the running containers that lose files if they exit now. A server may write its files
-   * only during a graceful stop.
+   * Resolves to what the running containers lose if they exit now. A server may write its files only during a graceful
+   * stop.
    */
-  async emptiedByExit(isGraceful: boolean): Promise<readonly string[]> {
-    const owned = this.#owned;
-    const losing = this.running
-      .filter((container) => isEmptiedAtExit(traitsOf(container)))
-      .map(async (container) =>
-        isGraceful || container.hasAnonymousVolume || (await owned?.engine.hasChangedFiles(container))
-          ? [container.name]
-          : [],
-      );
-    return (await Promise.all(losing)).flat();
+  async lossesAtExit(isGraceful: boolean): Promise<readonly FileLoss[]> {
+    const engine = this.#owned?.engine;
+    const losses = this.running.map(async (container): Promise<readonly FileLoss[]> => {
+      const traits = traitsOf(container);
+      const { name } = container;
+      if (traits.hasDataInTmpfs)
+        return [{ text: `container ${name} loses the files in its tmpfs`, isCertain: () => true }];
+      if (!hasOwnStorage(traits)) return [];
+      if (!isGraceful && !traits.hasAnonymousVolume && !(await engine?.hasChangedFiles(container))) return [];
+      if (traits.isAutoRemoved) return [{ text: `--rm removes the files of container ${name}`, isCertain: () => true }];
+      const isCertain = () => isReplacedWithoutFiles(container, this.#known);
+      return [{ text: `container ${name} has been replaced by one without its files`, isCertain }];
+    });
+    return (await Promise.all(losses)).flat();
   }
 
   close(): void {

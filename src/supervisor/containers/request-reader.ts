@@ -4,7 +4,7 @@ export interface EngineRequest {
   readonly method: string;
   /** Without the API version and the query, such as `/containers/db/start`. */
   readonly path: string;
-  readonly userAgent: string;
+  readonly isByCompose: boolean;
 }
 
 /** A longer head or chunk line ends the parsing. Go's server has the same limit. */
@@ -45,7 +45,9 @@ export class RequestReader {
     if (method === undefined || header('upgrade') !== '') this.#state = 'opaque';
     else if (header('transfer-encoding') !== '') this.#state = 'chunks';
     else this.#skipBytes = Number(header('content-length')) || 0;
-    return method === undefined || path === undefined ? [] : [{ method, path, userAgent: header('user-agent') }];
+    return method === undefined || path === undefined
+      ? []
+      : [{ method, path, isByCompose: /compose/i.test(header('user-agent')) }];
   }
 
   #readChunkSize(line: string): void {

@@ -5,6 +5,7 @@ import { pollUntil } from '../../base/poll-until.ts';
 import { answers } from '../../base/system/bind.ts';
 import { isHidden } from '../../base/system/proc.ts';
 import { system } from '../../base/system/system.ts';
+import { containerAddresses } from '../containers/container-addresses.ts';
 import type { Address } from '../participant.ts';
 import { sharedTable } from '../process/parts.ts';
 import type { SupervisedProcess } from '../process/process.ts';
@@ -81,9 +82,11 @@ async function locateNow(process: SupervisedProcess, all: readonly SupervisedPro
   // Replicas may share a port, and a check may go through a reverse proxy of the run.
   const ofRun = portsOf(all.flatMap((other) => (other === process ? [] : partsOf(other))));
   const called = system.connections(parts).map(({ remotePort }) => remotePort);
+  const checksOwnServer =
+    own.length > 0 || containerAddresses(containers.running, spec).some(({ port }) => mentioned.includes(port));
   for (const address of notOwn.filter(({ port }) => !ofRun.includes(port))) {
     // The command of a check may also name a server of which the entry is a client.
-    const isDependency = !expected.includes(address) && (hasServer || called.includes(address.port));
+    const isDependency = !expected.includes(address) && (checksOwnServer || called.includes(address.port));
     if (isDependency || !(await answers(address.host, address.port))) continue;
     return { type: hasServer || listeners === null || parts.some(isOfOtherUser) ? 'unknown' : 'outside', address };
   }

@@ -395,7 +395,7 @@ export class SupervisedProcess {
     else if (target === 'strays') owned?.stop(graceMs);
     else {
       if (this.paused) owned?.setPaused(false);
-      if (stopSignal === null) owned?.expectStop({ signal, graceMs, note: (text) => this.#log.note(text) });
+      owned?.expectStop({ signal, isSignalChosen: stopSignal !== null, graceMs, note: (text) => this.#log.note(text) });
     }
   }
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { parseContainer } from '../../../src/supervisor/containers/container.ts';
+import { isReplacedWithoutFiles } from '../../../src/supervisor/containers/container-data.ts';
 
 const ports = {
   '5432/tcp': [
@@ -28,7 +29,7 @@ it('reads the published TCP ports, and what a container can write to', () => {
     name: 'db',
     state: 'running',
     published: [{ host: 'localhost', port: 15432 }],
-    hasAnonymousVolume: true,
+    anonymousVolumes: ['f'.repeat(64)],
     volumes: ['kept'],
     folders: ['/srv/data'],
   });
@@ -56,4 +57,23 @@ it.for([
   [undefined, null],
 ])('names the stop signal %s', ([StopSignal, name]) => {
   expect(parseContainer({ Id: 'abc123', Config: { StopSignal } })?.stopSignal).toBe(name);
+});
+
+const inVolume = { Type: 'volume', Name: 'kept', Destination: '/data', RW: true };
+
+it.for([
+  ['at the volume of its image', { Tmpfs: { '/data': '' } }, [{ Type: 'bind', Source: '/srv', RW: true }], true],
+  ['and no other mount', {}, [{ Type: 'tmpfs', Destination: '/fast', RW: true }], true],
+  ['beside a named volume', { Tmpfs: { '/run': '' }, Binds: ['kept:/data'] }, [inVolume], false],
+] as const)('tells whether a container has its data in a tmpfs %s', ([, HostConfig, Mounts, hasDataInTmpfs]) => {
+  const Config = { Volumes: { '/data': {} } };
+  expect(parseContainer({ Id: 'abc123', Config, HostConfig, Mounts })).toMatchObject({ hasDataInTmpfs });
+});
+
+it('takes a container for replaced without its files only if no later one has them', () => {
+  const container = (Id: string, Name: string, Image = 'postgres') =>
+    parseContainer({ Id, Image, Mounts: [{ Type: 'volume', Name, RW: true }] }) ?? expect.unreachable();
+  const first = container('a1', 'one');
+  const laters = [[first], [container('b2', 'one')], [container('c3', 'two', 'redis')], [container('d4', 'two')]];
+  expect(laters.map((later) => isReplacedWithoutFiles(first, later))).toEqual([false, false, false, true]);
 });
