@@ -90,6 +90,22 @@ it.concurrent('no false pass: a kill that misses the server of the ready check f
   test.expect(await project.attempt('chaos run s.yaml')).toMatch(/has missed the server of cache.*^inconclusive/ms);
 });
 
+it.concurrent('no false pass: a fault fails if the check of an idle entry that has used Docker still passes', async (test) => {
+  const worker = `require('net').connect(process.env.REDIS_PORT, '127.0.0.1', () => console.log('connected'))`;
+  const project = await open(test, {
+    Procfile: 'cache: docker compose up -d && sleep 1000\nworker: docker ps && node worker.cjs',
+    'worker.cjs': worker,
+    'ping.sh': ping,
+    'clusterctl.yaml': 'defaults: { ready: { exec: sh ping.sh } }\nprocesses: { worker: { dependsOn: [cache] } }',
+  });
+  await project.start();
+  await test.expect.poll(() => project.clusterctl('logs worker'), slowly).toContain('connected');
+  test.expect(await project.attempt('fault pause worker')).toMatch(/exit 0$/);
+  test
+    .expect(await project.attempt('fault kill cache'))
+    .toMatch(/has missed the server of cache: its ready check still passes.*exit 1/s);
+});
+
 const byLog = 'processes: { cache: { ready: { log: Ready to accept } } }';
 
 it.concurrent('no false pass: compose up owns the successor of its container, and compose logs does not', async (test) => {

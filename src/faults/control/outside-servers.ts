@@ -26,7 +26,7 @@ const forwarderMs = 500;
 export class OutsideServers {
   readonly #supervisor: Pick<Supervisor, 'processes'>;
   /** For each process, the address whose owner was unknown at its last fault. */
-  readonly #doubts = new Map<string, Address>();
+  readonly #doubts = new Map<string, Address | null>();
 
   constructor(supervisor: Pick<Supervisor, 'processes'>) {
     this.#supervisor = supervisor;
@@ -90,17 +90,27 @@ export class OutsideServers {
   }
 }
 
-async function responds({ spec, paused }: SupervisedProcess, address: Address, signal: AbortSignal): Promise<boolean> {
+async function responds(
+  { spec, paused }: SupervisedProcess,
+  address: Address | null,
+  signal: AbortSignal,
+): Promise<boolean> {
   const { ready, cwd } = spec;
   // The kernel accepts the connections of a suspended server, so only a request shows a pause.
   if (ready.type !== 'http' && ready.type !== 'exec')
-    return !paused && (await connectionError(address, forwarderMs)) === null;
+    return !paused && address !== null && (await connectionError(address, forwarderMs)) === null;
   const env = { ...spec.env, ...spec.readyEnv };
   const context = { timeoutMs: ready.timeoutMs, signal, run: shellRunner({ cwd, env }) };
   return (await attempt(ready, { ...context, variable: (name) => env[name] })).type === 'passed';
 }
 
-function missed(name: string, { port }: Address, verb: string): Outcome {
+function missed(name: string, address: Address | null, verb: string): Outcome {
+  if (address === null)
+    return err(
+      `the fault ${verb} the server of ${name}: its ready check still passes, and it owns no container: ` +
+        'run the container in the foreground, without -d, or declare the server under services in clusterctl.yaml',
+    );
+  const { port } = address;
   return err(
     `the fault ${verb} the server of ${name}: port ${port} is in use${holderText(port)}, which is neither among the processes of ${name} nor in its containers: ` +
       'run the server in the foreground, set pidFile, or declare it under services in clusterctl.yaml',

@@ -16,8 +16,11 @@ export type ServerLocation =
   /** The server belongs to the run, or the entry has none. */
   | { readonly type: 'inside' }
   | { readonly type: 'outside'; readonly address: Address }
-  /** The port may belong to a forwarder, or to a process or container of the entry that cannot be inspected. */
-  | { readonly type: 'unknown'; readonly address: Address }
+  /**
+   * The port may belong to a forwarder, or to a process or container of the entry that cannot be inspected. Null if the
+   * command of the ready check may check a container that the entry has started detached.
+   */
+  | { readonly type: 'unknown'; readonly address: Address | null }
   /** The entry runs a container through a client whose requests the run does not see. */
   | { readonly type: 'unobserved'; readonly pid: number }
   /** An observed client has not started or taken over a container yet. One that is already running may pass the ready check. */
@@ -69,16 +72,20 @@ async function locateNow(process: SupervisedProcess, all: readonly SupervisedPro
   const allFollowed = (await containers.owned?.followed()) ?? [];
   if (clients.length > 0 && containers.running.length === 0 && allFollowed.length === 0) return { type: 'starting' };
   const followed = allFollowed.find(({ id }) => !owned.some((other) => other.id === id));
-  if (candidates.length === 0 && followed === undefined) return inside;
+  const mayCheckDetached = spec.ready.type === 'exec' && containers.owned !== null;
+  if (candidates.length === 0 && followed === undefined && !mayCheckDetached) return inside;
 
   const listeners = await system.listeners();
   const portsOf = (pids: readonly number[]) => pids.flatMap((pid) => listeners?.of(pid) ?? []).map(({ port }) => port);
   const own = portsOf(parts);
   const notOwn = candidates.filter(({ port }) => !own.includes(port));
   const hasServer = own.length > 0 || containers.running.length > 0;
-  const otherwise: ServerLocation =
-    hasServer || followed === undefined ? inside : { type: 'followed', container: followed.name };
-  if (notOwn.length === 0) return otherwise;
+  const otherwise = (): ServerLocation => {
+    if (hasServer) return inside;
+    if (followed !== undefined) return { type: 'followed', container: followed.name };
+    return mayCheckDetached && system.connections(parts).length === 0 ? { type: 'unknown', address: null } : inside;
+  };
+  if (notOwn.length === 0) return otherwise();
   // Replicas may share a port, and a check may go through a reverse proxy of the run.
   const ofRun = portsOf(all.flatMap((other) => (other === process ? [] : partsOf(other))));
   const called = system.connections(parts).map(({ remotePort }) => remotePort);
@@ -90,7 +97,7 @@ async function locateNow(process: SupervisedProcess, all: readonly SupervisedPro
     if (isDependency || !(await answers(address.host, address.port))) continue;
     return { type: hasServer || listeners === null || parts.some(isOfOtherUser) ? 'unknown' : 'outside', address };
   }
-  return otherwise;
+  return otherwise();
 }
 
 function isOfOtherUser(pid: number): boolean {
