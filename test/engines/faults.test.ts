@@ -69,7 +69,7 @@ it.concurrent('status has the port that the engine has chosen, and not the usage
 });
 
 it.concurrent.for(['context', '--host'])(
-  'no false pass: a kill waits for a client that is slow at %s',
+  'no false pass: a fault waits for a client that is slow at %s',
   async (word, test) => {
     const project = await open(test, {
       Procfile: 'cache: docker compose up cache',
@@ -77,6 +77,8 @@ it.concurrent.for(['context', '--host'])(
     });
     await project.shell('docker compose up -d && mkdir slow && install docker slow');
     await project.shell('PATH=$PWD/slow:$PATH ../bin/clusterctl start --detach --base-port auto --exit-on-stop=false');
+    if (word === '--host')
+      test.expect(await project.attempt('fault throttle cache 20%')).toContain("only Docker's client");
     await project.clusterctl('fault kill cache');
     test.expect(await project.states()).toEqual(['exited']);
   },

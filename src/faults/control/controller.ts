@@ -14,6 +14,7 @@ import { type FileLoss, keepDataAdvice } from '../../supervisor/containers/conta
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import { isSevered } from '../../supervisor/observe/links.ts';
 import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
+import { hasContainers } from '../../supervisor/participant.ts';
 import { fileCallsOf } from '../disk/aim-steps.ts';
 import type { StandIns } from '../etcd/stand-ins.ts';
 import { composeLinks } from '../links/compose.ts';
@@ -220,22 +221,9 @@ export class FaultController {
 
   async #inject(command: Injection): Promise<Result<FaultReply, string>> {
     const begun = await this.#turns.take(async () => {
-      if (this.#closing !== null) return err('cannot inject a fault while the run is stopping');
-      const participants = await this.#participants();
-      const planned = planFaults(command, participants, this.#options.random);
-      if (!planned.ok) return planned;
-      const nested = nestedFault(command);
-      const problem = nested.ok ? nested.value && faultProblem(nested.value, participants) : nested.error;
-      if (problem !== null) return err(problem);
-      const plans: FaultPlan[] = [];
-      for (const plan of planned.value) {
-        const admitted = this.#admit(plan);
-        if (!admitted.ok) return admitted;
-        const reached = await this.#reachesServers(admitted.value);
-        if (!reached.ok) return reached;
-        plans.push(admitted.value);
-      }
-      const described = await Promise.all(plans.map((plan) => this.#withDataLoss(plan)));
+      const plans = await this.#plan(command);
+      if (!plans.ok) return plans;
+      const described = await Promise.all(plans.value.map((plan) => this.#withDataLoss(plan)));
       return ok(await Promise.all(described.map((plan) => this.#begin(plan, command))));
     });
     if (!begun.ok) return begun;
@@ -268,6 +256,30 @@ export class FaultController {
       ...(gaps.length > 0 && { gaps }),
       ...(isPowerFailure && { lostWrites: faults.flatMap(({ lostWrites = [] }) => lostWrites) }),
     });
+  }
+
+  async #plan(command: Injection): Promise<Result<readonly FaultPlan[], string>> {
+    if (this.#closing !== null) return err('cannot inject a fault while the run is stopping');
+    const participants = await this.#participants();
+    const planned = planFaults(command, participants, this.#options.random);
+    if (!planned.ok) return planned;
+    const nested = nestedFault(command);
+    const problem = nested.ok ? nested.value && faultProblem(nested.value, participants) : nested.error;
+    if (problem !== null) return err(problem);
+    const plans: FaultPlan[] = [];
+    for (const plan of planned.value) {
+      const admitted = this.#admit(plan);
+      if (!admitted.ok) return admitted;
+      const reached = await this.#reachesServers(admitted.value);
+      if (!reached.ok) return reached;
+      plans.push(admitted.value);
+    }
+    // `#reachesServers` waits for a Docker client that is starting, and other faults are possible once it has a container.
+    const targets = participants.filter(({ name }) => plans.some((plan) => plan.targets.includes(name)));
+    const isOutdated = targets.some(
+      (one) => !hasContainers(one) && this.#options.outsideServers?.runsContainer(one.name),
+    );
+    return isOutdated ? this.#plan(command) : ok(plans);
   }
 
   /** Returns the plan as it will be carried out, unless the fault is impossible in this run. */
