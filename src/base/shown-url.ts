@@ -21,6 +21,8 @@ export function isSecretName(name: string): boolean {
 /** Each pattern has two groups: what precedes a password, and the password. */
 const passwordPatterns = [
   /(:\/\/[^\s:/?#"]*:)([^\s/?#"]+)(?=@)/g,
+  // A key as the user name of an HTTP URL, as in Sentry's DSN.
+  /(\bhttps?:\/\/)([\w-]{16,256})(?=@)/g,
   // A data source name of Go's MySQL driver, such as `user:password@tcp(host)/db`.
   /((?<![\w.-])[\w.-]{1,64}:)(?!\/\/|')([^\s"]{1,256}?)(?=@(?:tcp[46]?|unix)\(|@\/)/g,
   // A parameter of a URL or a form. A short value is more likely an application's own data.

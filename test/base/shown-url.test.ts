@@ -30,7 +30,14 @@ it.each(['curl "localhost/a?access_token=***&b=1"', 'GET /a?b=1&apiKey=*** 200',
   (masked) => expect(maskPasswords(masked.replace('***', 'eyJhbGciOi.J9-x'))).toBe(masked),
 );
 
+it('masks a key that is the user name of a URL', () => {
+  const dsn = (key: string) => `--dsn https://${key}@errors.example.org/42`;
+  expect(maskPasswords(dsn('0123456789abcdef0123456789abcdef'))).toBe(dsn('***'));
+});
+
 it.each([
+  'https://deploy@example.org/a.git',
+  'postgres://the_user_of_the_application@localhost/db',
   'localhost/a?token=order-number-$CLUSTERCTL_ACTION_ID&key=a-key-of-the-store&page_token=2',
   'http://localhost:80/a@b',
   'redis-cli -u redis://localhost:1',
