@@ -275,10 +275,14 @@ export class FaultController {
       plans.push(admitted.value);
     }
     // `#reachesServers` waits for a Docker client that is starting, and other faults are possible once it has a container.
-    const targets = participants.filter(({ name }) => plans.some((plan) => plan.targets.includes(name)));
-    const isOutdated = targets.some(
-      (one) => !hasContainers(one) && this.#options.outsideServers?.runsContainer(one.name),
-    );
+    const targets = new Set(plans.flatMap((plan) => plan.targets));
+    const uncontained = participants.filter((one) => targets.has(one.name) && !hasContainers(one));
+    const isOutdated = this.#options.processes
+      .all()
+      .some(
+        ({ name, containers }) =>
+          (containers?.states().length ?? 0) > 0 && uncontained.some((one) => one.name === name),
+      );
     return isOutdated ? this.#plan(command) : ok(plans);
   }
 

@@ -69,10 +69,6 @@ export class OutsideServers {
     return success;
   }
 
-  runsContainer(name: string): boolean {
-    return (this.#find(name)?.containers.running.length ?? 0) > 0;
-  }
-
   /** Whether the effect of the fault that was last admitted for this process needs `confirm`. */
   isDoubtful(name: string | undefined): boolean {
     return name !== undefined && this.#doubts.has(name);

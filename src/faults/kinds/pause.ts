@@ -1,5 +1,4 @@
 /** Suspends a process until it is resumed. */
-
 import { err, ok } from '../../base/result.ts';
 import { hasContainers } from '../../supervisor/participant.ts';
 import { type CommandOn, defineProcessFault, planOn } from '../model/kind.ts';
@@ -27,15 +26,9 @@ export const pause = defineProcessFault<CommandOn<'pause'>>({
     const found = resolver.running(command.target);
     if (!found.ok) return found;
     const { name, paused } = found.value;
-    return paused
-      ? err(`${name} is already paused: resume it first`)
-      : ok(
-          planOn(
-            name,
-            command,
-            `${name} is paused ${hasContainers(found.value) ? 'with its containers' : '(SIGSTOP)'}`,
-          ),
-        );
+    if (paused) return err(`${name} is already paused: resume it first`);
+    const how = hasContainers(found.value) ? 'with its containers' : '(SIGSTOP)';
+    return ok(planOn(name, command, `${name} is paused ${how}`));
   },
   onProcess: 'silences',
   healsFirst: true,

@@ -3,6 +3,7 @@
  * network and creates it if it is missing. Before Docker 25, two at once leave two networks of one name, after which no
  * client can start a container of the project.
  */
+import { deferred } from '../../base/deferred.ts';
 import { Turns } from '../../base/turns.ts';
 import { within } from '../../base/within.ts';
 import type { Exchange } from './engine-socket.ts';
@@ -24,18 +25,14 @@ export class NetworkTurns {
   }
 
   #take(tag: string, closed: Promise<void>): Promise<void> {
-    let end = () => {};
-    const ended = new Promise<void>((resolve) => {
-      end = resolve;
+    const begun = deferred();
+    const ended = deferred();
+    this.#byTag.set(tag, { begun: begun.promise, end: ended.resolve });
+    void this.#turns.take(async () => {
+      begun.resolve();
+      await within(Promise.race([ended.promise, closed]), turnMsMax);
+      this.#byTag.delete(tag);
     });
-    const begun = new Promise<void>((begin) => {
-      void this.#turns.take(async () => {
-        begin();
-        await within(Promise.race([ended, closed]), turnMsMax);
-        this.#byTag.delete(tag);
-      });
-    });
-    this.#byTag.set(tag, { begun, end });
-    return begun;
+    return begun.promise;
   }
 }
