@@ -123,6 +123,7 @@ describe('a power failure', () => {
         }
       }),
     );
+    await run.until('a put is acknowledged', async () => acknowledged.length > 0);
     const { id } = await run.inject('kill', leader, '--lose-unsynced', '--tear-wal');
     isOver = true;
     await writing;
