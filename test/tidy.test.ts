@@ -449,7 +449,7 @@ const impureParts = [
   'deadline.ts',
   'display-width.ts',
   'evaluate.ts',
-  'http-get.ts',
+  'http-request.ts',
   'node-ports.ts',
   'own-files.ts',
   'pause.ts',

@@ -1,5 +1,5 @@
 /** Encodes values that are inserted into the body of an HTTP request. Pure. */
-import type { RequestContent } from './http-get.ts';
+import type { RequestContent } from './http-request.ts';
 
 export type Encode = (value: string) => string;
 

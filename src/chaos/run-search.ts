@@ -13,7 +13,7 @@ import { powerKind } from './phases/power/kind.ts';
 import { raceKind } from './phases/races/kind.ts';
 import { comparisonLines } from './result/write-comparison.ts';
 import { Deadline } from './search/deadline.ts';
-import { Engine, type EngineListener } from './search/engine.ts';
+import { type EngineListener, SearchEngine } from './search/engine.ts';
 import type { Lab, Ran } from './search/lab.ts';
 import { checkSideBySide, learn, protectData, runInTurn } from './search/learn.ts';
 import type { Failure, Phase } from './search/phase.ts';
@@ -23,7 +23,7 @@ import { detailLines } from './search/report.ts';
 import { type Exploration, learnedText } from './search/result.ts';
 import { SavedFindings } from './search/saved-findings.ts';
 import type { PhaseKind, Search, SearchRequest } from './search/search.ts';
-import { Selection, triesOnlyCalls } from './search/selection.ts';
+import { TrialSelection, triesOnlyCalls } from './search/selection.ts';
 import { projectOf } from './search/subject.ts';
 import { sightingText } from './search/symptom.ts';
 import { noTotals } from './search/totals.ts';
@@ -51,7 +51,7 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
     // An action's own command shows its calls only in the sweep.
     const isKnown = !triesOnlyCalls(scenario) || topology.calls.length + (topology.undeclared?.length ?? 0) > 0;
     for (const gap of isKnown ? gapsOf(topology, reachOf(scenario, topology)) : []) note(gap);
-    const selection = new Selection(scenario.explore, request.shard);
+    const selection = new TrialSelection(scenario.explore, request.shard);
     const search = { request, lab, deadline, selection, baseline, topology, note };
     const isOtherwiseValid = (pattern: string) =>
       kinds.some((kind) => kind.ownsPattern?.(pattern, scenario)) ||
@@ -80,7 +80,7 @@ async function runEngine(search: Search): Promise<Exploration> {
   const phases: Phase[] = [];
   for (const kind of kinds) phases.push(...(await kind.phasesOf(search, spared)));
   const saved = new SavedFindings(request.out, request.subject, search.lab);
-  const engine = new Engine({
+  const engine = new SearchEngine({
     ...search,
     phases,
     findingsMax: request.findingsMax,

@@ -3,7 +3,7 @@
 import { Activity } from '../base/activity.ts';
 import { pollUntil } from '../base/poll-until.ts';
 import { err, ok } from '../base/result.ts';
-import { Turns } from '../base/turns.ts';
+import { SerialQueue } from '../base/serial-queue.ts';
 import type { FaultCommand } from '../faults/table.ts';
 import { etcdCluster } from '../supervisor/config/clusters.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
@@ -85,7 +85,7 @@ export class RunningCluster implements Cluster {
   #isChecking = false;
   /** The response to each injection, by the id of its first fault. The target `all` injects several. */
   readonly #injections = new Map<string, FaultReply>();
-  readonly #resets = new Turns();
+  readonly #resets = new SerialQueue();
   /** Pending calls that change the cluster. The supervisor may not have received all their requests yet. */
   readonly #changes = new Activity();
 
@@ -302,7 +302,7 @@ export class RunningCluster implements Cluster {
       throw new TypeError('rootPassword: expected a string');
     const withinMs = milliseconds(within, 'within');
     if (this.members.length === 0) throw noEtcd();
-    await this.#resets.take(async () => {
+    await this.#resets.run(async () => {
       const startMs = monotonicMs();
       // A test that has timed out keeps running, and may inject more faults during the reset.
       for (let isDone = false; !isDone; ) {

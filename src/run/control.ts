@@ -4,8 +4,8 @@ import { resolve } from 'node:path';
 import type { Activity } from '../base/activity.ts';
 import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { SerialQueue } from '../base/serial-queue.ts';
 import { messageOf } from '../base/thrown.ts';
-import { Turns } from '../base/turns.ts';
 import type { FaultController } from '../faults/control/controller.ts';
 import { checkFaultCommand } from '../faults/planning/check-command.ts';
 import { parseFault } from '../faults/planning/parse.ts';
@@ -103,7 +103,7 @@ export async function openControl(
 function handlerOf(run: ControlledRun, mux: LogMux): Handler {
   const { supervisor, observer, faults, requests } = run;
   const startedAt = new Date();
-  const resets = new Turns();
+  const resets = new SerialQueue();
   const source = sourceText(run.source);
   const status = (): RunStatus => ({
     version: 1,
@@ -193,7 +193,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       if (request.command === 'reset') {
         const { resetOnce } = await import('./reset.ts');
         const wanted = { rootPassword: request.rootPassword, withinMs: request.timeoutMs, spentMs: 0 };
-        return replyTo(await resets.take(() => resetOnce(run, wanted)));
+        return replyTo(await resets.run(() => resetOnce(run, wanted)));
       }
       if (request.command === 'choose-etcd')
         return replyTo(await requests.track(() => run.chooseEtcd(request.name, request.etcd)));

@@ -1,7 +1,7 @@
 /** Executes the commands of a run: start, stop, restart and reload. */
 import { unreachable } from '../base/assert.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { Turns } from '../base/turns.ts';
+import { SerialQueue } from '../base/serial-queue.ts';
 import type { ControlRequest, ControlWarning } from './control/protocol.ts';
 import { type EtcdProcess, waitForHealth } from './etcd/cluster-health.ts';
 import { clusterHintOf, mayBeOneCluster } from './etcd/members.ts';
@@ -65,9 +65,9 @@ const stopped = err('the run is already stopping');
 export class Commands {
   readonly #run: RunToChange;
   /** Commands that change which processes there are take turns. */
-  readonly #turns = new Turns();
+  readonly #queue = new SerialQueue();
   /** So do those that take members down one at a time. Two at once could cost a cluster its quorum. */
-  readonly rollings = new Turns();
+  readonly rollings = new SerialQueue();
   /** The processes stopped with `keepRun`, with their `startRequests` at that time. */
   readonly #keepingRun = new WeakMap<SupervisedProcess, number>();
 
@@ -131,7 +131,7 @@ export class Commands {
         return restart(processes.all.filter((process) => !process.dormant));
       case 'rolling-restart': {
         const chosen = () => (named.length === 0 ? processes.all.filter(isRunning) : named);
-        return this.rollings.take(() => this.#rollingRestart(chosen(), restart, request.timeoutMs ?? rollingTimeoutMs));
+        return this.rollings.run(() => this.#rollingRestart(chosen(), restart, request.timeoutMs ?? rollingTimeoutMs));
       }
       case 'reload': {
         const reloaded = await this.reload();
@@ -146,7 +146,7 @@ export class Commands {
   /** Adds requested processes that the run had left out. */
   async #takeIn(names: readonly string[]): Promise<Result<null, string>> {
     if (names.length === 0 || this.#run.isStopping()) return ok(null);
-    return this.#turns.take(async () => {
+    return this.#queue.run(async () => {
       const found = await this.#run.files.leftOut(names);
       if (!found.ok) return found;
       this.#run.processes.add(found.value);
@@ -249,7 +249,7 @@ export class Commands {
       );
     // Do not block on code that never becomes ready, unless a quorum is at stake.
     return rolling.some(({ spec }) => spec.endpoint !== null || spec.membership !== undefined)
-      ? this.rollings.take(roll)
+      ? this.rollings.run(roll)
       : roll();
   }
 
@@ -324,7 +324,7 @@ export class Commands {
 
   /** Runs `work` after all changes before it, and keeps the run from ending meanwhile. */
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    return this.#turns.take(async () => {
+    return this.#queue.run(async () => {
       const release = this.#run.hold();
       try {
         return await work();

@@ -288,7 +288,7 @@ export class Supervisor {
 
   /** Does the same for the members of a cluster, and also takes turns with rolling restarts. */
   changeMembers(work: Change): Promise<Result<null, string>> {
-    return this.#commands.rollings.take(() => this.change(work));
+    return this.#commands.rollings.run(() => this.change(work));
   }
 
   /** Kills all processes without waiting for them. Used right before the supervisor itself exits. */

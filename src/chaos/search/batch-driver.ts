@@ -3,7 +3,7 @@ import type { ReportedTopology } from '../topology.ts';
 import { causeText, type Driver, type DriverOptions, type Tier, type Turn } from './driver.ts';
 import { Findings } from './findings.ts';
 import { hadNoFault, lacksEvidence, type Ran } from './lab.ts';
-import { Ledger } from './ledger.ts';
+import { TrialLedger } from './ledger.ts';
 import type { BatchPhase, Entry, Proposal } from './phase.ts';
 import { passedCounts } from './totals.ts';
 
@@ -14,7 +14,7 @@ const waitingMs = 8_000;
 
 export class BatchDriver implements Driver {
   readonly phase: BatchPhase;
-  readonly ledger: Ledger;
+  readonly ledger: TrialLedger;
   readonly isStackBroken = false;
   isPlanned = false;
   readonly #options: DriverOptions;
@@ -29,7 +29,7 @@ export class BatchDriver implements Driver {
     const { lab, deadline, selection, listener } = options;
     this.phase = phase;
     this.#options = options;
-    this.ledger = new Ledger(phase, selection);
+    this.ledger = new TrialLedger(phase, selection);
     const repeat = (trial: readonly unknown[]) => lab.run(phase.scriptOf(trial), 'repetition');
     this.#findings = new Findings(
       { phase, repeat, hasTime: () => deadline.leftForStepsMs() > 0 },

@@ -1,6 +1,6 @@
 /** Repeats a failure on fresh stacks, finds the moves that cause it, and measures its failure rate. Pure. */
 
-import { Turns } from '../../base/turns.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { hadNoFault, type Ran } from './lab.ts';
 import type { Failure, Phase, Sighting } from './phase.ts';
 
@@ -56,7 +56,7 @@ class Variants {
   readonly #repeater: Repeater;
   readonly #records = new Map<string, Failure>();
   /** Stacks that have failed while starting at the same moment start again one at a time. */
-  readonly #restarts = new Turns();
+  readonly #restarts = new SerialQueue();
 
   constructor(sighting: Sighting, repeater: Repeater) {
     this.#sighting = sighting;
@@ -143,7 +143,7 @@ class Variants {
     if (same === undefined && other !== undefined) {
       this.#repeater.onOther({ trial: met, history: met, symptom: other, ran, isDelayed });
       // A run that has ended before its first fault says nothing about the trial.
-      if (met.length < trial.length) return isRestart ? undefined : this.#restarts.take(() => this.#run(trial, true));
+      if (met.length < trial.length) return isRestart ? undefined : this.#restarts.run(() => this.#run(trial, true));
     }
     const record = this.#recordOf(trial);
     const failure = same && { symptom: same, ran, isDelayed, failures: record.failures + 1, isRepeated: true };

@@ -3,9 +3,9 @@ import { causesOf } from '../evidence/causes.ts';
 import type { Deadline } from './deadline.ts';
 import type { FindingListener } from './findings.ts';
 import type { Lab, Ran, Script } from './lab.ts';
-import type { Ledger } from './ledger.ts';
+import type { TrialLedger } from './ledger.ts';
 import type { Phase } from './phase.ts';
-import type { Selection } from './selection.ts';
+import type { TrialSelection } from './selection.ts';
 
 /** Each tier includes those before it. */
 export const tiers = ['essential', 'planned', 'improvised'] as const;
@@ -20,7 +20,7 @@ export interface Turn {
 export interface DriverOptions {
   readonly lab: Lab;
   readonly deadline: Deadline;
-  readonly selection: Selection;
+  readonly selection: TrialSelection;
   readonly listener: FindingListener;
   /** Returns the file of an earlier finding that has this script. */
   savedAs?(script: Script): string | undefined;
@@ -30,7 +30,7 @@ export interface DriverOptions {
 
 export interface Driver {
   readonly phase: Phase;
-  readonly ledger: Ledger;
+  readonly ledger: TrialLedger;
   readonly isPlanned: boolean;
   /** A fresh stack fails before any fault, so no further trial of any phase means anything. */
   readonly isStackBroken: boolean;

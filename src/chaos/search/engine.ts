@@ -30,7 +30,7 @@ export interface EngineListener extends FindingListener {
   learned(topology: ReportedTopology): void;
 }
 
-export class Engine {
+export class SearchEngine {
   topology: ReportedTopology;
   readonly #options: EngineOptions;
   readonly #drivers: readonly (BatchDriver | LiveDriver)[];

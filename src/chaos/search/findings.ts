@@ -3,7 +3,7 @@
 import { err, ok, type Result } from '../../base/result.ts';
 import { answersLine } from '../scenario/answers.ts';
 import { confirm, isAsReliable, type Repeater, unconfirmed } from './confirm.ts';
-import type { Ledger } from './ledger.ts';
+import type { TrialLedger } from './ledger.ts';
 import type { Entry, Failure, Phase, Sighting } from './phase.ts';
 import type { Finding } from './result.ts';
 
@@ -34,14 +34,14 @@ export class Findings {
   /** Why the phase cannot go on, or null. */
   problem: string | null = null;
   readonly #repeater: Omit<Repeater, 'onOther'>;
-  readonly #ledger: Ledger;
+  readonly #ledger: TrialLedger;
   readonly #listener: FindingListener;
   readonly #byCause = new Map<string, Reported>();
   readonly #confirming = new Map<string, Promise<unknown>>();
   /** For each cause that is being confirmed, the first other sighting of it. */
   readonly #rivals = new Map<string, Sighting>();
 
-  constructor(repeater: Omit<Repeater, 'onOther'>, ledger: Ledger, listener: FindingListener) {
+  constructor(repeater: Omit<Repeater, 'onOther'>, ledger: TrialLedger, listener: FindingListener) {
     this.#repeater = repeater;
     this.#ledger = ledger;
     this.#listener = listener;

@@ -1,7 +1,7 @@
 /** The trials of one phase: which wait, how the others have ended, and what a pass still requires. Pure. */
 import { groupBy } from '../../base/group-by.ts';
 import type { Entry, Phase, Proposal } from './phase.ts';
-import type { Selection } from './selection.ts';
+import type { TrialSelection } from './selection.ts';
 
 type Verdict = Pick<Entry, 'outcome' | 'detail'> &
   Partial<Pick<Entry, 'evidence' | 'checks' | 'hasMissed' | 'symptom' | 'finding'>>;
@@ -16,12 +16,12 @@ export function isTried({ outcome }: Pick<Entry, 'outcome'>): boolean {
   return outcome !== 'not-tried';
 }
 
-export class Ledger {
+export class TrialLedger {
   readonly #phase: Phase;
-  readonly #selection: Selection;
+  readonly #selection: TrialSelection;
   readonly #entries: Entry[] = [];
 
-  constructor(phase: Phase, selection: Selection) {
+  constructor(phase: Phase, selection: TrialSelection) {
     this.#phase = phase;
     this.#selection = selection;
   }

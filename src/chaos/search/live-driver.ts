@@ -4,14 +4,14 @@
  */
 import { invariant } from '../../base/assert.ts';
 import { groupBy } from '../../base/group-by.ts';
-import { Turns } from '../../base/turns.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import type { Span } from '../result/result.ts';
 import type { Repeater } from './confirm.ts';
 import { runsWanted } from './confirm.ts';
 import { causeText, type Driver, type DriverOptions, type Tier, type Turn } from './driver.ts';
 import { Findings } from './findings.ts';
 import { hadNoFault, type LiveStack, type Purpose, type Ran, type Snapshot } from './lab.ts';
-import { isTried, Ledger } from './ledger.ts';
+import { isTried, TrialLedger } from './ledger.ts';
 import type { Entry, LivePhase, Performed } from './phase.ts';
 import type { Symptom } from './symptom.ts';
 import { passedCounts } from './totals.ts';
@@ -52,7 +52,7 @@ interface Attempt extends Span, Performed<unknown> {
 
 export class LiveDriver implements Driver {
   readonly phase: LivePhase;
-  readonly ledger: Ledger;
+  readonly ledger: TrialLedger;
   isPlanned = false;
   isStackBroken = false;
   readonly #options: DriverOptions;
@@ -73,11 +73,11 @@ export class LiveDriver implements Driver {
     this.phase = phase;
     this.#hasWatched = phase.watch === undefined;
     this.#options = options;
-    this.ledger = new Ledger(phase, selection);
+    this.ledger = new TrialLedger(phase, selection);
     // Nothing has shown yet that two stacks work side by side.
-    const turns = new Turns();
+    const queue = new SerialQueue();
     const repeat = (trial: readonly unknown[]) =>
-      turns.take(async () => {
+      queue.run(async () => {
         if (this.#repeatInPlace !== null) return this.#repeatInPlace(trial);
         const ran = this.problem === null ? await lab.run(phase.scriptOf(trial), 'repetition') : null;
         return ran?.result.outcome === 'inconclusive' && !this.#hasStarted(ran) ? null : ran;

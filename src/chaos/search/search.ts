@@ -9,7 +9,7 @@ import type { Ran } from './lab.ts';
 import type { Phase } from './phase.ts';
 import type { LabOptions, ProcessLab } from './process-lab.ts';
 import type { Finding } from './result.ts';
-import type { Selection, Shard } from './selection.ts';
+import type { Shard, TrialSelection } from './selection.ts';
 
 export interface SearchRequest extends LabOptions {
   /** With 0, the search only plans. */
@@ -36,7 +36,7 @@ export interface Search {
   readonly request: SearchRequest;
   readonly lab: ProcessLab;
   readonly deadline: Deadline;
-  readonly selection: Selection;
+  readonly selection: TrialSelection;
   readonly baseline: Ran;
   readonly topology: ReportedTopology;
   readonly note: (text: string) => void;

@@ -15,7 +15,7 @@ export interface Shard {
 
 type Patterns = Pick<ExplorePlan, 'only' | 'except'>;
 
-export class Selection {
+export class TrialSelection {
   readonly shard: Shard | undefined;
   readonly #patterns: Patterns;
   readonly #seenTerms = new Set<string>();

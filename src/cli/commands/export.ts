@@ -18,7 +18,7 @@ import { envFilesOf, readEnvFiles } from '../../run/read-env.ts';
 import { effective, type Variable } from '../../supervisor/env-file/merge.ts';
 import { applicationName, type ExportFile, exportMode, systemPath } from '../../supervisor/export/application.ts';
 import {
-  type Engine,
+  type ExportEngine,
   type ExportFormat,
   engineNames,
   exportFormats,
@@ -177,7 +177,7 @@ async function forInitSystem(
 }
 
 async function forEngine(
-  engine: Engine,
+  engine: ExportEngine,
   app: string,
   exported: Exported,
   { flags, from }: OwnInvocation,

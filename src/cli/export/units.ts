@@ -20,7 +20,7 @@ import { neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
 import type { GeneratedCluster } from '../../supervisor/etcd/members.ts';
 import { systemPath, type Unit } from '../../supervisor/export/application.ts';
 import { withAddresses } from '../../supervisor/export/engine.ts';
-import type { Engine, ExportFormat } from '../../supervisor/export/generate.ts';
+import type { ExportEngine, ExportFormat } from '../../supervisor/export/generate.ts';
 import { lostSettings } from '../../supervisor/export/lost-settings.ts';
 import type { Spec } from '../../supervisor/plan.ts';
 import { isProgram } from '../../supervisor/process/direct-command.ts';
@@ -145,7 +145,7 @@ export async function localUnits(exported: Exported): Promise<Result<readonly Un
 }
 
 /** Returns a warning for each setting that the files of this format leave out. */
-export function settingsLeftOut(format: ExportFormat | Engine, exported: Exported): readonly string[] {
+export function settingsLeftOut(format: ExportFormat | ExportEngine, exported: Exported): readonly string[] {
   const { specs, config, options } = exported;
   const instances = specs.map((spec) => ({
     unit: portableUnit(spec, exported, {}),

@@ -2,7 +2,7 @@
 
 import { RefusedCertificate } from '../../base/certificates/handshake.ts';
 import { withDeadline } from '../../base/deadline.ts';
-import { type HttpAnswer, httpGet } from '../../base/http-get.ts';
+import { type HttpAnswer, httpRequest } from '../../base/http-request.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { isSecure, type MemberEndpoint } from '../member-endpoint.ts';
 import { authorityOf, type DialTarget, openSocket, type SocketAddress, textOf } from './socket.ts';
@@ -21,10 +21,10 @@ export function getPage(
   );
 }
 
-/** Rejects as `httpGet` does. */
+/** Rejects as `httpRequest` does. */
 export function getPageAt(target: DialTarget, path: string, signal: AbortSignal): Promise<HttpAnswer> {
   const connect = () => openSocket(target, 'http/1.1');
-  return httpGet(`http://${authorityOf(target.address)}${path}`, { signal, connect, bodyBytesMax: pageBytesMax });
+  return httpRequest(`http://${authorityOf(target.address)}${path}`, { signal, connect, bodyBytesMax: pageBytesMax });
 }
 
 /** Returns what to connect to for an endpoint. */

@@ -1,5 +1,5 @@
 /** The active faults of a run. Reports their changes as events and log lines; the controller decides on them. */
-import type { Turns } from '../../base/turns.ts';
+import type { SerialQueue } from '../../base/serial-queue.ts';
 import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
 import { effectiveAt } from '../../supervisor/observe/upgrade.ts';
 import type { FaultKind } from '../model/kind.ts';
@@ -41,7 +41,7 @@ export interface ActiveFaultsOptions {
   now(): number;
   readonly onEvent: (event: RunEvent) => void;
   /** The changes of faults. */
-  readonly turns: Turns;
+  readonly queue: SerialQueue;
   /** Aborted when the run is ending. */
   readonly signal: AbortSignal;
   /** Heals an expired fault. */
@@ -117,7 +117,7 @@ export class ActiveFaults {
     if (targetsOf(request).some((target) => groupIn(target) !== null)) {
       // All processes may be down, but a heal is expected.
       const release = this.#options.processes.hold();
-      lifetime.signal.addEventListener('abort', () => void this.#options.turns.done.then(release));
+      lifetime.signal.addEventListener('abort', () => void this.#options.queue.done.then(release));
     }
     if (kind.lasts) this.#byId.set(facts.id, active);
     return active;
@@ -134,7 +134,7 @@ export class ActiveFaults {
     this.#byId.delete(facts.id);
     if (facts.id === `f${this.#lastId}`) this.#lastId--;
     lifetime.abort();
-    timer?.end(this.#options.turns.done);
+    timer?.end(this.#options.queue.done);
     flapping?.end();
   }
 
@@ -173,7 +173,7 @@ export class ActiveFaults {
     active.lifetime.abort();
     active.flapping?.end();
     // This turn may still start what the fault has ended.
-    active.timer?.end(this.#options.turns.done);
+    active.timer?.end(this.#options.queue.done);
     if (active.kind.lasts) this.#note(active.facts, 'healed');
     this.#options.onEvent({ type: 'fault-healed', atMs: this.#options.now(), id, command });
   }

@@ -9,7 +9,7 @@ import { deferred } from '../../base/deferred.ts';
 import { pause } from '../../base/pause.ts';
 import type { Random } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { Turns } from '../../base/turns.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { type FileLoss, keepDataAdvice } from '../../supervisor/containers/container-data.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import { isSevered } from '../../supervisor/observe/links.ts';
@@ -92,7 +92,7 @@ export class FaultController {
   note: string | null = null;
   readonly #fileLosses: (FileLoss & { readonly atMs: number })[] = [];
   readonly #options: FaultOptions;
-  readonly #turns = new Turns();
+  readonly #queue = new SerialQueue();
   readonly #active: ActiveFaults;
   readonly #firings = new Map<string, Promise<Result<string, string>>>();
   #closing: Promise<void> | null = null;
@@ -105,10 +105,10 @@ export class FaultController {
       processes: options.processes,
       now: () => options.now(),
       onEvent: options.onEvent,
-      turns: this.#turns,
+      queue: this.#queue,
       signal: this.#lifetime.signal,
       heal: (id) => this.#healInTime(id),
-      flap: () => this.#turns.take(() => this.#setLinks()),
+      flap: () => this.#queue.run(() => this.#setLinks()),
     });
   }
 
@@ -200,7 +200,7 @@ export class FaultController {
   close(): Promise<void> {
     this.#lifetime.abort();
     this.#options.procedures.close();
-    this.#closing ??= this.#turns.take(async () => {
+    this.#closing ??= this.#queue.run(async () => {
       const all = this.#active.all;
       // A cluster that runs elsewhere outlives the run, so its faults are reported as healed only once they are.
       for (const active of all) {
@@ -220,7 +220,7 @@ export class FaultController {
   }
 
   async #inject(command: Injection): Promise<Result<FaultReply, string>> {
-    const begun = await this.#turns.take(async () => {
+    const begun = await this.#queue.run(async () => {
       const plans = await this.#plan(command);
       if (!plans.ok) return plans;
       const described = await Promise.all(plans.value.map((plan) => this.#withDataLoss(plan)));
@@ -402,7 +402,7 @@ export class FaultController {
     const done = await procedures.begin(active.plan);
     if (done.ok) this.#active.markEffective(active);
     this.#active.end(active);
-    if (active.kind.bringsNewMember) await this.#turns.take(() => this.#setLinks());
+    if (active.kind.bringsNewMember) await this.#queue.run(() => this.#setLinks());
     return firstFailure([done, await procedures.end(active.plan)]);
   }
 
@@ -441,7 +441,7 @@ export class FaultController {
     let fault: FaultFacts | undefined;
     if (nested.ok && nested.value !== null) {
       // A heal that is already queued must not leave a new fault behind.
-      await this.#turns.done;
+      await this.#queue.done;
       if (active.lifetime.signal.aborted) return err('healed before the call');
       const injected = await this.#inject(nested.value);
       fault = injected.ok ? injected.value.faults[0] : undefined;
@@ -496,12 +496,12 @@ export class FaultController {
   }
 
   async #heal(ids: readonly string[] | 'all'): Promise<Result<FaultReply, string>> {
-    const lifted = await this.#turns.take(() => this.#liftChosen(ids));
+    const lifted = await this.#queue.run(() => this.#liftChosen(ids));
     if (!lifted.ok) return lifted;
     const { known, chosen } = lifted.value;
     // The cluster may have no quorum until another fault is healed, so this must not block other requests.
     const undone = await this.#undo(chosen.filter(({ kind }) => kind.needsQuorum));
-    if (chosen.some(({ kind }) => kind.bringsNewMember)) await this.#turns.take(() => this.#setLinks());
+    if (chosen.some(({ kind }) => kind.bringsNewMember)) await this.#queue.run(() => this.#setLinks());
     const outcome = firstFailure([lifted.value.outcome, undone]);
     if (!outcome.ok) return outcome;
     const gone = known.filter((id) => !chosen.some(({ facts }) => facts.id === id));
@@ -554,7 +554,7 @@ export class FaultController {
 
   /** Heals an expired fault. */
   async #healInTime(id: string): Promise<Outcome> {
-    await this.#turns.done; // it may still be about to begin, and fail
+    await this.#queue.done; // it may still be about to begin, and fail
     await this.#active.get(id)?.checked;
     const healed = this.#active.get(id) === null ? success : await this.#heal([id]);
     return healed.ok ? success : healed;
@@ -563,7 +563,7 @@ export class FaultController {
   /** `target` is the name of a paused process, or what `pause` called it, such as `leader`. */
   async #resume(target: string): Promise<Result<FaultReply, string>> {
     // A pause that was requested earlier may not have begun yet.
-    await this.#turns.done;
+    await this.#queue.done;
     const paused = this.#active.all.filter(({ request }) => request.type === 'pause');
     const byName = paused.filter(({ facts }) => facts.targets.includes(target));
     const asCalled = paused.filter(({ request }) => request.type === 'pause' && request.target === target);

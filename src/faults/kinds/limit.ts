@@ -7,9 +7,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { numberFrom, object, oneOf, where } from '../../base/json-check.ts';
 import { pause } from '../../base/pause.ts';
 import { err, ok } from '../../base/result.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { readProc } from '../../base/system/proc.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { Turns } from '../../base/turns.ts';
 import { type CommandOn, defineProcessFault, planOn } from '../model/kind.ts';
 import { firstFailure, type Outcome, type ProcessTools, processCalled, type Steps, success } from '../model/tools.ts';
 import { bytesMax, flagValue, formatMemory, parseMemory, targetField } from '../model/words.ts';
@@ -115,7 +115,7 @@ export const limit = defineProcessFault<LimitCommand>({
 /** The soft limits that faults have changed. If several faults limit one process, the lowest limit applies. */
 export class SoftLimits {
   /** Serializes changes of `SoftLimits` and the kernel's limit, so that an outdated limit is never set last. */
-  readonly turns = new Turns();
+  readonly queue = new SerialQueue();
   readonly set: typeof setLimit;
   readonly #limits = new Map<string, { readonly original: string; readonly wanted: Map<object, number> }>();
 
@@ -172,7 +172,7 @@ export function limiting(command: LimitCommand, tools: ProcessTools, limits: Sof
       const set = await limits.set(pid, limit, wanted);
       return set.ok || living().includes(pid) ? set : success;
     };
-    return Promise.all(pids.map((pid) => limits.turns.take(() => changeOne(pid))));
+    return Promise.all(pids.map((pid) => limits.queue.run(() => changeOne(pid))));
   };
   let limited: readonly number[] = [];
   return {
@@ -180,7 +180,7 @@ export function limiting(command: LimitCommand, tools: ProcessTools, limits: Sof
       limited = living();
       for (let round = 0; round < rounds && !signal.aborted; round++) {
         for (const pid of limited) {
-          const imposed = await limits.turns.take(() => impose(pid));
+          const imposed = await limits.queue.run(() => impose(pid));
           if (!imposed.ok) return imposed;
         }
         // Connections of a moment, such as those of the supervisor, do not count.

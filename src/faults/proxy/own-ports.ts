@@ -5,11 +5,11 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type TcpNetConnectOpts } from 'node:net';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { onLoopback } from '../../base/system/loopback.ts';
 import { tcpSockets } from '../../base/system/proc.ts';
 import { system } from '../../base/system/system.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { Turns } from '../../base/turns.ts';
 import type { Address } from '../../supervisor/participant.ts';
 import { claimPort, releasePort } from '../../supervisor/ports/claims.ts';
 import { isRefused, relayHost } from './link-policy.ts';
@@ -35,7 +35,7 @@ export class OwnPorts {
   /** Whether another program had a port on 127.0.0.1 before its server started. */
   readonly #isTaken = new Map<number, boolean>();
   /** Ports are opened and closed one change at a time. */
-  readonly #turns = new Turns();
+  readonly #queue = new SerialQueue();
   #isClosed = false;
 
   /** `onFailed` is called when a port cannot be opened again, or cannot accept a connection. */
@@ -46,7 +46,7 @@ export class OwnPorts {
 
   /** Resolves to the stable port at which the caller reaches this server address. Rejects if no port is free. */
   portFor(call: Call, address: Address): Promise<number> {
-    return this.#turns.take(async () => {
+    return this.#queue.run(async () => {
       if (this.#isClosed) throw new Error('the relay is closed');
       const key = JSON.stringify([call.caller, call.server, address.host, address.port]);
       const listener = this.#listeners.get(key) ?? (await this.#newListener(call, address));
@@ -65,7 +65,7 @@ export class OwnPorts {
 
   /** Call this after the rules change. Closes the ports that must refuse connections, and opens the others. */
   applyRules(): Promise<void> {
-    return this.#turns.take(async () => {
+    return this.#queue.run(async () => {
       await Promise.all([...this.#listeners.values()].map((listener) => this.#reconcile(listener)));
     });
   }

@@ -11,7 +11,7 @@ export class WatchedRange implements Interval {
   /** The number of cohorts that want to see what a key had before. */
   prevKvCohorts = 0;
   /** What each variant of cohorts gets, as far as it is known. */
-  readonly #selections: (Selection | undefined)[] = [];
+  readonly #selections: (EventSelection | undefined)[] = [];
 
   constructor(start: string, end: string | null) {
     this.start = start;
@@ -27,7 +27,7 @@ export class WatchedRange implements Interval {
       return first.revision >= cohort.minRevision && isWanted(first, variant) ? encodedFor(first, variant) : null;
     let selection = this.#selections[variant];
     if (selection === undefined) {
-      selection = new Selection(events, variant);
+      selection = new EventSelection(events, variant);
       this.#selections[variant] = selection;
     }
     return selection.from(cohort.minRevision);
@@ -41,7 +41,7 @@ export class WatchedRange implements Interval {
 }
 
 /** The events for one variant of cohorts. Those that have some already get the rest of the same bytes. */
-class Selection {
+class EventSelection {
   readonly #events: readonly StoredEvent[];
   readonly #all: EncodedEvents;
   /** What those get who have some of the events already, by their next revision. */

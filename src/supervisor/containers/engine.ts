@@ -1,6 +1,6 @@
 /** A client of the Docker Engine API on a unix socket. Its methods never reject. */
 import { createConnection } from 'node:net';
-import { type HttpAnswer, httpGet } from '../../base/http-get.ts';
+import { type HttpAnswer, httpRequest } from '../../base/http-request.ts';
 import { parseObject } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -64,7 +64,7 @@ export class Engine {
   }
 
   #request(method: string, path: string, timeoutMs = defaultTimeoutMs, body = ''): Promise<Result<HttpAnswer, string>> {
-    return httpGet(`http://localhost/containers/${path}`, {
+    return httpRequest(`http://localhost/containers/${path}`, {
       request: { method, headers: { 'Content-Type': 'application/json' }, body },
       signal: AbortSignal.timeout(timeoutMs),
       bodyBytesMax,

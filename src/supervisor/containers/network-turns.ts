@@ -4,7 +4,7 @@
  * client can start a container of the project.
  */
 import { deferred } from '../../base/deferred.ts';
-import { Turns } from '../../base/turns.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { within } from '../../base/within.ts';
 import type { Exchange } from './engine-socket.ts';
 
@@ -12,7 +12,7 @@ import type { Exchange } from './engine-socket.ts';
 const turnMsMax = 5_000;
 
 export class NetworkTurns {
-  readonly #turns = new Turns();
+  readonly #queue = new SerialQueue();
   /** The turns that have begun or are waiting, by the tag of their process. */
   readonly #byTag = new Map<string, { readonly begun: Promise<void>; end(): void }>();
 
@@ -28,7 +28,7 @@ export class NetworkTurns {
     const begun = deferred();
     const ended = deferred();
     this.#byTag.set(tag, { begun: begun.promise, end: ended.resolve });
-    void this.#turns.take(async () => {
+    void this.#queue.run(async () => {
       begun.resolve();
       await within(Promise.race([ended.promise, closed]), turnMsMax);
       this.#byTag.delete(tag);

@@ -5,9 +5,9 @@
 import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { type Shell, standBy } from '../../base/shell.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { Turns } from '../../base/turns.ts';
 import { within } from '../../base/within.ts';
 import { type Container, isAlive } from './container.ts';
 import type { Engine } from './engine.ts';
@@ -43,7 +43,7 @@ export class OwnedContainers {
   /** Each kills a container if the supervisor dies. */
   readonly #standbys = new Map<string, Shell>();
   /** Starts, pauses, kills and the requests of clients take turns. A graceful stop does not, because a kill cuts it short. */
-  readonly #turns = new Turns();
+  readonly #queue = new SerialQueue();
   readonly #ended = new AbortController();
   readonly #watching: Promise<void>;
   #isKilled = false;
@@ -68,7 +68,7 @@ export class OwnedContainers {
   /** See `RequestListener.onRequest`. A container is owned before the engine gets the request that starts it. */
   onRequest(exchange: Exchange): Promise<boolean> {
     return new Promise((admit) => {
-      void this.#turns.take(async () => {
+      void this.#queue.run(async () => {
         const decision = await this.#decide(exchange);
         admit(decision !== 'drop');
         if (decision !== 'start') return;
@@ -155,13 +155,13 @@ export class OwnedContainers {
 
   /** Resolves when the engine has responded to all requests so far, with the error of the last change. */
   async settled(): Promise<Result<void, string>> {
-    await this.#turns.done;
+    await this.#queue.done;
     return this.#failure === null ? ok(undefined) : err(this.#failure);
   }
 
   /** Resolves to the containers that are alive. One about which the engine does not respond keeps its last state. */
   survivors(): Promise<readonly Container[]> {
-    return this.#turns.take(async () => {
+    return this.#queue.run(async () => {
       await this.#refresh();
       return this.all.filter(isAlive);
     });
@@ -178,7 +178,7 @@ export class OwnedContainers {
     this.#isKilled = true;
     this.#ended.abort();
     await this.#watching;
-    await this.#turns.done;
+    await this.#queue.done;
     for (const container of this.all) this.#endStandby(container);
     const removeInterrupted = async (created: Promise<string | null>) => {
       const id = await created;
@@ -228,7 +228,7 @@ export class OwnedContainers {
 
   #change(apply: (container: Container) => Promise<Result<void, string>>): void {
     if (this.#ended.signal.aborted) return;
-    void this.#turns.take(async () => {
+    void this.#queue.run(async () => {
       await this.#refresh();
       const results = await Promise.all(
         this.all.map(async (container) => [container, await apply(container)] as const),

@@ -13,9 +13,9 @@ export type ExportFormat = (typeof exportFormats)[number];
 /** These run containers. `hand-over.ts` generates their files. */
 export const engineNames = ['compose', 'kubernetes'] as const;
 
-export type Engine = (typeof engineNames)[number];
+export type ExportEngine = (typeof engineNames)[number];
 
-export function isEngine(format: string): format is Engine {
+export function isEngine(format: string): format is ExportEngine {
   return engineNames.some((engine) => engine === format);
 }
 

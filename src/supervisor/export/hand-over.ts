@@ -4,7 +4,7 @@ import type { ExportFile, Unit } from './application.ts';
 import { compose, composeNames, leftOutOfCompose } from './compose.ts';
 import { containersOf } from './containers.ts';
 import type { Deployment } from './engine.ts';
-import { type Engine, repeated } from './generate.ts';
+import { type ExportEngine, repeated } from './generate.ts';
 import { kubernetes, kubernetesNameMax, kubernetesNames, leftOutOfKubernetes } from './kubernetes.ts';
 
 export interface HandOver extends Pick<Deployment, 'app' | 'etcdImage' | 'snapshot' | 'digest'> {
@@ -21,7 +21,7 @@ const engines = {
 
 /** Returns the files and what will differ from a run on this machine, or everything that the engine cannot express. */
 export function handOver(
-  engine: Engine,
+  engine: ExportEngine,
   { units, root, image, ...rest }: HandOver,
 ): Result<{ readonly files: readonly ExportFile[]; readonly warnings: readonly string[] }, string[]> {
   const containers = containersOf(units, root);

@@ -5,10 +5,10 @@ import type { RawSettings, Settings } from '../config/setting-table.ts';
 import type { Config } from '../config/settings.ts';
 import { runsEtcdMember } from '../etcd/endpoint.ts';
 import { restartsWhen, type Unit } from './application.ts';
-import { type Engine, type ExportFormat, isEngine } from './generate.ts';
+import { type ExportEngine, type ExportFormat, isEngine } from './generate.ts';
 
 interface Target {
-  readonly format: ExportFormat | Engine;
+  readonly format: ExportFormat | ExportEngine;
   readonly unit: Unit;
   /** True for a member in a container, whose folder, ports and checks the export chooses. */
   readonly inEtcdImage: boolean;

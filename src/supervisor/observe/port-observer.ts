@@ -2,9 +2,9 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { groupBy } from '../../base/group-by.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import type { EnvironmentTable, Listener } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
-import { Turns } from '../../base/turns.ts';
 import type { Address } from '../participant.ts';
 import { hasDaemon, type ProcessSpec } from '../process/spec.ts';
 import { assignedPorts, checkedAddresses, portsIn } from '../ready/checked-addresses.ts';
@@ -27,7 +27,7 @@ const intervalMaxMs = 60_000;
 export class PortObserver {
   readonly #running: () => readonly RunningProcess[];
   readonly #onChanged: () => void;
-  readonly #scans = new Turns();
+  readonly #scans = new SerialQueue();
   #byPid: ReadonlyMap<number, readonly Address[]> = new Map();
   /** Identify the processes and the sockets of the last scan. */
   #processKey = '';
@@ -56,7 +56,7 @@ export class PortObserver {
   /** Never rejects. */
   scan(): Promise<void> {
     this.#pendingScans++;
-    return this.#scans.take(async () => {
+    return this.#scans.run(async () => {
       const startMs = performance.now();
       await this.#update(this.#running());
       const endMs = performance.now();

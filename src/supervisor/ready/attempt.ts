@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { withDeadline } from '../../base/deadline.ts';
 import type { Scope } from '../../base/expand.ts';
-import { connectUnverified, httpGet } from '../../base/http-get.ts';
+import { connectUnverified, httpRequest } from '../../base/http-request.ts';
 import { Redactor } from '../../base/redactor.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { abridged } from '../../base/shortened.ts';
@@ -92,7 +92,7 @@ async function get(check: HttpCheck, context: AttemptContext, signal: AbortSigna
   const readsBody = (context.bodyBytesMax ?? check.contains ?? check.json) !== undefined;
   const { variable = () => undefined } = context;
   const { url, ...request } = expandRequest(check, variable);
-  const { status, body } = await httpGet(url, {
+  const { status, body } = await httpRequest(url, {
     signal,
     connect: connectUnverified,
     request,

@@ -1,6 +1,6 @@
 /** The check that ready checks, probes, `expect` and clusters share, and the result of one attempt. Pure. */
 
-import type { RequestContent } from '../../base/http-get.ts';
+import type { RequestContent } from '../../base/http-request.ts';
 import { shownUrl } from '../../base/shown-url.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 

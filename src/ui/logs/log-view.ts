@@ -11,7 +11,7 @@ import { LineLayout, type Row } from './line-layout.ts';
 import { writtenText } from './line-text.ts';
 import type { MergedCursor, MergedLines } from './merged-lines.ts';
 import { type LineFacts, type LineRows, lineRows, markRow, paintRow } from './row-view.ts';
-import { Selection } from './selection.ts';
+import { LineSelection } from './selection.ts';
 import { factsOf, type LinePlace, ShownLines, samePlace } from './shown-lines.ts';
 import { type Highlight, matchesIn } from './styled-line.ts';
 import { Viewport } from './viewport.ts';
@@ -19,7 +19,7 @@ import { Viewport } from './viewport.ts';
 export class LogView {
   readonly lines = new ShownLines();
   readonly layout = new LineLayout(this.lines);
-  readonly selection = new Selection(this.lines);
+  readonly selection = new LineSelection(this.lines);
   readonly viewport = new Viewport(this.lines, this.layout, () => this.selection.drop());
   /** Lines that have not ended yet. While the view follows the end, they are below all others. */
   unfinished: readonly LineFacts[] = [];

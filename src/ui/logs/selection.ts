@@ -13,7 +13,7 @@ interface SelectedRange {
   has(place: LinePlace): boolean;
 }
 
-export class Selection {
+export class LineSelection {
   readonly #lines: ShownLines;
   #current: LinePlace | null = null;
   /** The other end of the selection. Null if nothing is selected. */

@@ -3,7 +3,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { CallPhase } from '../../../src/chaos/phases/calls/call-phase.ts';
 import { AtomicCheck } from '../../../src/chaos/runner/actions/atomic-check.ts';
-import { Selection } from '../../../src/chaos/search/selection.ts';
+import { TrialSelection } from '../../../src/chaos/search/selection.ts';
 import { isFull, sweep } from '../../support/sweep.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
 import { defaultForMs, drawSearch, type SearchDraw, simulateSearch } from './simulated-search.ts';
@@ -86,7 +86,12 @@ it.each([
 
 it('a search tells the violations of expect apart by their words, and not by numbers or outcomes', () => {
   const scenario = scenarioOf('actions: { order: { exec: order } }');
-  const options = { scenario, spared: [], selection: new Selection(scenario.explore), clock: new VirtualClock([]) };
+  const options = {
+    scenario,
+    spared: [],
+    selection: new TrialSelection(scenario.explore),
+    clock: new VirtualClock([]),
+  };
   const phase = new CallPhase(scenario.actions[0] ?? expect.unreachable(), options);
   const texts = { check: '', subject: '', says: '', key: 'audit', manner: '', detail: '' };
   const causeOf = (body: string) => {

@@ -19,10 +19,10 @@ import type { Scenario } from '../../../src/chaos/scenario/scenario.ts';
 import type { PlannedStep } from '../../../src/chaos/scenario/schedule.ts';
 import { scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
 import { Deadline } from '../../../src/chaos/search/deadline.ts';
-import { Engine } from '../../../src/chaos/search/engine.ts';
+import { SearchEngine } from '../../../src/chaos/search/engine.ts';
 import { findingOf } from '../../../src/chaos/search/findings.ts';
 import type { Drive, Lab, Purpose, Ran, Script } from '../../../src/chaos/search/lab.ts';
-import { Selection } from '../../../src/chaos/search/selection.ts';
+import { TrialSelection } from '../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../src/chaos/search/symptom.ts';
 import { call, scenarioOf } from '../phases/faults/shop.ts';
 import { correctVariants, defects, participants, type Shop, SimulatedShop } from './simulated-shop.ts';
@@ -76,9 +76,9 @@ ${draw.isProbed ? 'probes: { health: { exec: health } }' : ''}
 explore: { ${draw.explore} }`);
   const clock = new VirtualClock(draw.stalls);
   const deadline = new Deadline(clock, draw.forMs, new AbortController().signal);
-  const selection = new Selection(scenario.explore);
+  const selection = new TrialSelection(scenario.explore);
   const lab = new SimulatedLab(draw, scenario, deadline);
-  const engine = new Engine({
+  const engine = new SearchEngine({
     deadline,
     selection,
     lab,

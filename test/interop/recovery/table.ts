@@ -7,7 +7,7 @@ import { type ClusterOptions, startCluster } from 'clusterctl';
 import { execa } from 'execa';
 import { beforeAll, describe, it } from 'vitest';
 import * as z from 'zod';
-import { Turns } from '../../../src/base/turns.ts';
+import { SerialQueue } from '../../../src/base/serial-queue.ts';
 import { recoveries } from '../../../src/etcd/recovery.ts';
 import { realProgram } from '../../support/real-etcd.ts';
 import { install } from '../clients/programs.ts';
@@ -40,17 +40,17 @@ export function compareRows(rows: readonly Row[]): void {
     }, 900_000);
 
     // A row mostly waits, but its nine members miss heartbeats with less than a processor.
-    const lanes = Array.from({ length: availableParallelism() }, () => new Turns());
+    const lanes = Array.from({ length: availableParallelism() }, () => new SerialQueue());
     for (const [at, row] of rows.entries())
       it(`under ${row.fault}`, { timeout: 900_000, concurrent: row.startsAll !== true }, async ({ expect }) => {
-        expect(await lanes[at % lanes.length]?.take(() => compare(client, etcd, row))).toEqual([]);
+        expect(await lanes[at % lanes.length]?.run(() => compare(client, etcd, row))).toEqual([]);
       });
   });
 }
 
 async function compare(client: string, etcd: string, row: Row): Promise<readonly string[]> {
   const real: Outcomes[] = [];
-  const turns = new Turns();
+  const queue = new SerialQueue();
   let open = recoveries.map((recovery) => ({ recovery, runs: [] as Outcomes[] }));
   const unlisted = ({ recovery, runs }: (typeof open)[number]) =>
     differences(recovery, runs, real).filter((line) => row.listed?.test(line) !== true);
@@ -58,7 +58,7 @@ async function compare(client: string, etcd: string, row: Row): Promise<readonly
     const run = async (runs: Outcomes[], options: ClusterOptions) => {
       let outcomes: Outcomes | null = null;
       const attempt = () => observe(client, row, options);
-      while (outcomes === null) outcomes = await (row.startsAll ? turns.take(attempt) : attempt());
+      while (outcomes === null) outcomes = await (row.startsAll ? queue.run(attempt) : attempt());
       runs.push(outcomes);
     };
     await Promise.all([

@@ -7,7 +7,7 @@ import { witnessOf } from './describe.ts';
 import { checkHashes } from './hashes.ts';
 import type { History } from './history.ts';
 import { checkLeases } from './leases.ts';
-import type { Ledger } from './ledger.ts';
+import type { RevisionLedger } from './ledger.ts';
 import { checkLinearizability } from './linearizability.ts';
 import { checkLocks } from './locks.ts';
 import { checkLostWrites } from './lost-writes.ts';
@@ -66,7 +66,7 @@ function joined(parts: readonly Verdicts[]): Verdicts {
 }
 
 /** If the answers have revisions, their order is verified. Otherwise this searches for a possible order, one key at a time. */
-function checkOrder(history: History, order: RevisionOrder, ledger: Ledger): Verdicts {
+function checkOrder(history: History, order: RevisionOrder, ledger: RevisionLedger): Verdicts {
   const { count, unordered } = countKeyOperations(history);
   const guided = checkSerializability(history, order, ledger);
   // Watches, leases and locks can contradict the order, even if no operation on a key has an answer.

@@ -8,7 +8,7 @@ import type { Failed, Verdict } from '../verdict.ts';
 import { witnessOf } from './describe.ts';
 import type { History } from './history.ts';
 import { type LeaseLife, type LeaseRecord, leaseRecords } from './lease-records.ts';
-import type { Ledger } from './ledger.ts';
+import type { RevisionLedger } from './ledger.ts';
 import { noOperation } from './revision-order.ts';
 import { type Operations, operationFlag, stepType } from './tables.ts';
 
@@ -24,7 +24,7 @@ interface SeenEnd {
 }
 
 /** Returns null if the history has no leases. */
-export function checkLeases(history: History, ledger: Ledger): Verdict | null {
+export function checkLeases(history: History, ledger: RevisionLedger): Verdict | null {
   const records = leaseRecords(history);
   if (records.size === 0) return null;
   const { electionTimeoutMs } = history.setting;
@@ -42,7 +42,11 @@ export function checkLeases(history: History, ledger: Ledger): Verdict | null {
 }
 
 /** Returns the acknowledged revocations, and the keys that went with their leases. */
-function endsOf({ operations, messages }: History, { leaseEnds }: Ledger, records: LeaseRecords): readonly SeenEnd[] {
+function endsOf(
+  { operations, messages }: History,
+  { leaseEnds }: RevisionLedger,
+  records: LeaseRecords,
+): readonly SeenEnd[] {
   const revocations = answersOf(operations, records, ({ revocation }) => revocation);
   const deletions = leaseEnds.map(({ lease, writer, operation, message }) => {
     // Clients may have used the lease for the key at any time until the answer.
@@ -136,7 +140,7 @@ function hasWritten({ operations }: History, fromMs: number, toMs: number): bool
 
 function findLate(
   history: History,
-  { leaseSightings }: Ledger,
+  { leaseSightings }: RevisionLedger,
   records: LeaseRecords,
   electionTimeoutMs: number,
 ): Failed | null {

@@ -24,7 +24,7 @@ export interface LeaseEnd {
   readonly message: number;
 }
 
-export class Ledger {
+export class RevisionLedger {
   /** What happened to the keys, as far as it is known. */
   readonly changes = new Changes();
   readonly states: KeyStates;

@@ -4,13 +4,13 @@ import type { FoundChange } from './found-changes.ts';
 import type { History } from './history.ts';
 import type { KeySpan } from './key-range.ts';
 import { isLive, unknownState, unknownValue } from './key-states.ts';
-import { Ledger } from './ledger.ts';
+import { RevisionLedger } from './ledger.ts';
 import { noOperation, type RevisionOrder } from './revision-order.ts';
 import { isCondition, operationFlag, stepType } from './tables.ts';
 
 /** Returns what is known of the keys. It has the first answer that does not fit its revision. */
-export function replay(history: History, order: RevisionOrder): Ledger {
-  const ledger = new Ledger(history, order);
+export function replay(history: History, order: RevisionOrder): RevisionLedger {
+  const ledger = new RevisionLedger(history, order);
   const replayer = new Replayer(history, order, ledger);
   for (const operation of order.sorted) replayer.carryOut(operation);
   ledger.applyFound(Number.POSITIVE_INFINITY, replayer.checkUnanswered);
@@ -26,7 +26,7 @@ interface LockKey {
 class Replayer {
   readonly #history: History;
   readonly #order: RevisionOrder;
-  readonly #ledger: Ledger;
+  readonly #ledger: RevisionLedger;
   readonly #spans: readonly KeySpan[];
   #lastWriter = noOperation;
   /** The ranges of which every key has been deleted since the history began. */
@@ -38,7 +38,7 @@ class Replayer {
   /** For each key: 1 if some operation asks to put it. */
   readonly #isPut: Uint8Array;
 
-  constructor(history: History, order: RevisionOrder, ledger: Ledger) {
+  constructor(history: History, order: RevisionOrder, ledger: RevisionLedger) {
     this.#history = history;
     this.#order = order;
     this.#ledger = ledger;

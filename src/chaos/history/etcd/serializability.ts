@@ -7,11 +7,11 @@ import { counted } from '../../../base/english.ts';
 import type { Failed, Verdict } from '../verdict.ts';
 import { witnessOf } from './describe.ts';
 import type { History } from './history.ts';
-import type { Ledger } from './ledger.ts';
+import type { RevisionLedger } from './ledger.ts';
 import type { RevisionOrder } from './revision-order.ts';
 import { operationFlag } from './tables.ts';
 
-export function checkSerializability(history: History, order: RevisionOrder, ledger: Ledger): Verdict {
+export function checkSerializability(history: History, order: RevisionOrder, ledger: RevisionLedger): Verdict {
   if (ledger.failure !== null) return ledger.failure;
   const late = order.findLate();
   if (late === null)

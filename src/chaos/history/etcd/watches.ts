@@ -9,7 +9,7 @@ import { stateText, witnessOf } from './describe.ts';
 import { ChangesByKey, ExpectedChanges } from './expected-changes.ts';
 import type { History } from './history.ts';
 import { unknownValue } from './key-states.ts';
-import type { Ledger } from './ledger.ts';
+import type { RevisionLedger } from './ledger.ts';
 import { noOperation, type RevisionOrder } from './revision-order.ts';
 import { messageType, noMessage, type Watch } from './watch-tables.ts';
 
@@ -17,7 +17,7 @@ import { messageType, noMessage, type Watch } from './watch-tables.ts';
 const stalledMs = 1000;
 
 /** Returns null if no watch was told anything, and none should have been. */
-export function checkWatches(history: History, order: RevisionOrder, ledger: Ledger): Verdict | null {
+export function checkWatches(history: History, order: RevisionOrder, ledger: RevisionLedger): Verdict | null {
   const { watches, messages, events } = history;
   const truth = { history, order, ledger, byKey: new ChangesByKey(ledger.changes) };
   const horizon = horizonOf(history, order);
@@ -66,14 +66,14 @@ function horizonOf({ watches, messages, operations }: History, order: RevisionOr
 interface Truth {
   readonly history: History;
   readonly order: RevisionOrder;
-  readonly ledger: Ledger;
+  readonly ledger: RevisionLedger;
   readonly byKey: ChangesByKey;
 }
 
 class WatchCheck {
   readonly #history: History;
   readonly #order: RevisionOrder;
-  readonly #ledger: Ledger;
+  readonly #ledger: RevisionLedger;
   /** The place of the watch in the history. */
   readonly #number: number;
   readonly #watch: Watch;

@@ -1,7 +1,7 @@
 /** Runs the etcd load in a thread, and keeps it in step with restores and moved members. */
 import type { Worker } from 'node:worker_threads';
 import { startThread } from '../../../base/own-files.ts';
-import { Turns } from '../../../base/turns.ts';
+import { SerialQueue } from '../../../base/serial-queue.ts';
 import { hrtimeOriginMs } from '../../clock.ts';
 import type { LoadedCluster, LoadSpec, LoadTally } from './api.ts';
 import { Tally } from './tally.ts';
@@ -14,7 +14,7 @@ export class LoadThread {
   readonly #memberNames: readonly string[];
   readonly #worker: Worker;
   readonly #done: Promise<LoadNews>;
-  readonly #turns = new Turns();
+  readonly #queue = new SerialQueue();
   #isDone = false;
   #isClosed = false;
 
@@ -62,7 +62,7 @@ export class LoadThread {
    * previous part ends with final reads and hashes. `finish` reports any error of the load.
    */
   aroundRestore<T>(restore: () => Promise<T>): Promise<T> {
-    return this.#turns.take(async () => {
+    return this.#queue.run(async () => {
       const hasFaults = await this.#cluster.hasFaults();
       // The only other message that the thread can send now is that it has finished.
       const told = new Promise((resolve) => this.#worker.once('message', resolve));
@@ -83,7 +83,7 @@ export class LoadThread {
    * The result says which kind of operation no longer succeeds, or is null.
    */
   async finish(): Promise<string | null> {
-    await this.#turns.done;
+    await this.#queue.done;
     if (!this.#isClosed) this.#send('finish');
     const news = await this.#done;
     if (this.#isClosed) throw new Error('the load was closed before its last reads');

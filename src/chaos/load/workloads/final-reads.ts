@@ -2,7 +2,7 @@
 import { pause } from '../../../base/pause.ts';
 import { fingerprint } from '../../history/workloads/answer.ts';
 import type { Client, ClientContext } from './client.ts';
-import type { Ledger } from './ledger.ts';
+import type { WriteLedger } from './ledger.ts';
 import type { Attempt } from './plan.ts';
 
 /** How long responses must stay the same. Nodes may agree by chance while they catch up or roll back. */
@@ -11,7 +11,7 @@ const stableMs = 1_000;
 /** Reads until the nodes agree and show all acknowledged writes, or until the time is up. One client for each node. */
 export async function readUntilSettled(
   clients: readonly Client[],
-  ledger: Ledger,
+  ledger: WriteLedger,
   { plan, signal, runningMs }: ClientContext,
 ): Promise<void> {
   const endMs = runningMs() + plan.settleWithinMs;
@@ -41,7 +41,7 @@ function agreedIn(reads: readonly Attempt[]): string | null {
 /** Drains the queues. Waits for missing values, because a queue may redeliver them later. */
 export async function drain(
   clients: readonly Client[],
-  ledger: Ledger,
+  ledger: WriteLedger,
   { plan, signal, runningMs }: ClientContext,
 ): Promise<void> {
   const { usedKeys, queued, dequeued } = ledger;

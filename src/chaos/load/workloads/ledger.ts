@@ -16,7 +16,7 @@ interface KeyState {
   lastCallMs: number;
 }
 
-export class Ledger {
+export class WriteLedger {
   /** The acknowledged values that no dequeue has returned. */
   readonly queued = new Set<unknown>();
   readonly dequeued = new Set<unknown>();

@@ -1,7 +1,7 @@
 /** Writes the history of a workload. */
 import { requestText } from '../../history/workloads/describe.ts';
 import { HistoryFile } from '../history-file.ts';
-import type { Ledger } from './ledger.ts';
+import type { WriteLedger } from './ledger.ts';
 import type { Attempt, WorkloadPlan } from './plan.ts';
 
 /** Each operation allows the reads of a set this many elements, so that the history grows linearly. */
@@ -11,13 +11,13 @@ const reservedElements = 5_000_000;
 
 export class Recorder {
   readonly #file: HistoryFile;
-  readonly #ledger: Ledger;
+  readonly #ledger: WriteLedger;
   /** How many more elements may be written for each kind of read. */
   readonly #budgets = { routine: 100_000, first: reservedElements, wrong: reservedElements };
   readonly #nodesRead = new Set<string>();
 
   /** This and all methods throw if the file cannot be written. */
-  constructor(path: string, { workload, guarantees }: WorkloadPlan, ledger: Ledger) {
+  constructor(path: string, { workload, guarantees }: WorkloadPlan, ledger: WriteLedger) {
     this.#ledger = ledger;
     this.#file = new HistoryFile(path);
     this.#file.write({ version: 1, workload, ...guarantees });

@@ -11,7 +11,7 @@ import { Client, type ClientContext, now } from './client.ts';
 import { Exposure } from './exposure.ts';
 import { drain, readUntilSettled } from './final-reads.ts';
 import { FirstPass } from './first-pass.ts';
-import { Ledger } from './ledger.ts';
+import { WriteLedger } from './ledger.ts';
 import { type Placement, placeClients } from './placement.ts';
 import type { StoreNode, WorkloadPlan } from './plan.ts';
 import { Recorder } from './recorder.ts';
@@ -46,7 +46,7 @@ const aftermathMs = 5_000;
 export class WorkloadRun {
   readonly #plan: WorkloadPlan;
   readonly #requests: Requests;
-  readonly #ledger: Ledger;
+  readonly #ledger: WriteLedger;
   readonly #exposure: Exposure;
   readonly #recorder: Recorder;
   readonly #traffic: Traffic;
@@ -70,7 +70,7 @@ export class WorkloadRun {
     const names = nodes.map(({ name }) => name);
     this.#plan = plan;
     this.#requests = new Requests(plan, seed);
-    this.#ledger = new Ledger(plan);
+    this.#ledger = new WriteLedger(plan);
     this.#exposure = new Exposure(plan, names);
     this.#recorder = new Recorder(history, plan, this.#ledger);
     this.#context = this.#clientContext(runningMs);

@@ -16,7 +16,7 @@ import { actionPhrase } from '../../scenario/from-commands.ts';
 import type { ActionPlan, Scenario } from '../../scenario/scenario.ts';
 import type { LiveStack, Script } from '../../search/lab.ts';
 import type { Entry, Limits, LivePhase, Performed, Proposal, Shrinking, Wording } from '../../search/phase.ts';
-import type { Selection } from '../../search/selection.ts';
+import type { TrialSelection } from '../../search/selection.ts';
 import {
   type CallMove,
   type CallTrial,
@@ -36,7 +36,7 @@ export interface CallPhaseOptions {
   readonly spared: readonly string[];
   /** The databases that the first run has changed without any call. */
   readonly files?: readonly Unchecked[];
-  readonly selection: Selection;
+  readonly selection: TrialSelection;
   readonly clock: Clock;
 }
 

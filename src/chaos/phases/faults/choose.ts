@@ -6,7 +6,7 @@ import { scenarioProblems } from '../../runner/lint/lint.ts';
 import { parseScenario } from '../../scenario/parse.ts';
 import { type ExplorePlan, operationsPattern } from '../../scenario/scenario.ts';
 import { isAddress } from '../../search/reach.ts';
-import { Selection } from '../../search/selection.ts';
+import { TrialSelection } from '../../search/selection.ts';
 import { type Subject, scenarioText } from '../../search/subject.ts';
 import { holdOf } from '../../search/timing.ts';
 import { type Candidate, leftOutByUser, termsOf } from './candidates.ts';
@@ -15,7 +15,7 @@ import { stepsOf } from './trial.ts';
 /** Resolves to the reason for each fault that is left out. `spared` are the groups that must not be killed. */
 export async function exclusionsOf(
   subject: Subject,
-  selection: Selection,
+  selection: TrialSelection,
   candidates: readonly Candidate[],
   spared: readonly string[],
 ): Promise<ReadonlyMap<Candidate, string>> {
@@ -36,7 +36,7 @@ export function* patternComplaints(
   isOtherwiseValid = (_pattern: string) => false,
 ): Generator<Complaint> {
   const known = new Set([...candidates.map(({ verb }) => verb), ...candidates.flatMap(({ aim }) => aim.names)]);
-  const selection = new Selection(explore);
+  const selection = new TrialSelection(explore);
   const allowed = candidates.filter((candidate) => selection.allows(termsOf(candidate)));
   for (const { key, at, pattern } of selection.unmatched()) {
     if (

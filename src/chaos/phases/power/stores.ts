@@ -7,7 +7,7 @@ import type { DiskResult } from '../../result/disk-result.ts';
 import type { ExplorePlan } from '../../scenario/scenario.ts';
 import { causeText } from '../../search/driver.ts';
 import type { Ran } from '../../search/lab.ts';
-import { Selection } from '../../search/selection.ts';
+import { TrialSelection } from '../../search/selection.ts';
 import type { Topology } from '../../topology.ts';
 
 /** Whether a pattern of `only` or `except` is about this phase, whose trials are not known before its survey. */
@@ -25,7 +25,7 @@ export function storesOf(
   { only, except }: ExplorePlan,
   spared: readonly string[],
 ): readonly Participant[] {
-  const selection = new Selection({ only: only.some(isPowerPattern) ? [] : only, except });
+  const selection = new TrialSelection({ only: only.some(isPowerPattern) ? [] : only, except });
   const stores = participants.filter((store) => {
     const { name, process, etcd } = store;
     if (!process?.data || etcd?.isGenerated || tasks.includes(name) || spared.includes(groupOf(store))) return false;

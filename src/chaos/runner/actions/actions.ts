@@ -3,7 +3,7 @@
 import { invariant } from '../../../base/assert.ts';
 import type { Redactor } from '../../../base/redactor.ts';
 import { ok, type Result } from '../../../base/result.ts';
-import { Turns } from '../../../base/turns.ts';
+import { SerialQueue } from '../../../base/serial-queue.ts';
 import type { CallCommand } from '../../../faults/calls/call-words.ts';
 import type { Bypass } from '../../../faults/links/bypasses.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
@@ -60,7 +60,7 @@ export class Actions {
   readonly #profiles = new Map<string, Result<Profile, string>>();
   readonly #trials: TrialRecord[] = [];
   /** The relay keeps one trace, so trials cannot overlap. */
-  readonly #turns = new Turns();
+  readonly #queue = new SerialQueue();
 
   constructor(
     { actions, expect, steps, explore }: Pick<Scenario, 'explore' | 'actions' | 'expect' | 'steps'>,
@@ -112,11 +112,11 @@ export class Actions {
 
   async step(name: string, faults: readonly CallCommand[], overlap?: Overlap): Promise<StepVerdict> {
     const [hold] = faults;
-    if (overlap && hold) return this.#turns.take(() => this.#overlapStep(name, hold, overlap));
+    if (overlap && hold) return this.#queue.run(() => this.#overlapStep(name, hold, overlap));
     await this.#learnWrites(name);
-    if (faults.length > 0) return this.#turns.take(() => this.#trialStep(name, faults));
+    if (faults.length > 0) return this.#queue.run(() => this.#trialStep(name, faults));
     // The writes of overlapping executions could not be told apart.
-    return this.#tracer.recordsWrites ? this.#turns.take(() => this.#plainStep(name)) : this.#plainStep(name);
+    return this.#tracer.recordsWrites ? this.#queue.run(() => this.#plainStep(name)) : this.#plainStep(name);
   }
 
   /** Learns the writes of the atomic actions while no fault disturbs them. */
@@ -128,7 +128,7 @@ export class Actions {
     if (this.#learning.get(name) === null)
       this.#learning.set(
         name,
-        this.#turns.take(() => this.lateProfile(name)),
+        this.#queue.run(() => this.lateProfile(name)),
       );
     await this.#learning.get(name);
   }

@@ -49,7 +49,7 @@ export interface OpenFile {
   readonly sumsEnd: SumsEnd | null;
 }
 
-export class Engine {
+export class StorageEngine {
   /** Called for each damaged page that is found, before the operation that found it fails. */
   onCorrupt: (error: CorruptDatabaseError) => void = () => undefined;
   readonly #options: EngineOptions;

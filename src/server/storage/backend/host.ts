@@ -13,7 +13,7 @@ import {
   type TimedAction,
 } from './backend.ts';
 import type { Batch } from './commit.ts';
-import type { Engine } from './engine.ts';
+import type { StorageEngine } from './engine.ts';
 import { WriteBuffer } from './write-buffer.ts';
 
 export interface HostOptions {
@@ -45,7 +45,7 @@ export class BackendHost implements Backend {
   committedIndex: number;
   onCommitted: () => void = () => undefined;
   readonly #options: HostOptions;
-  readonly #engine: Engine;
+  readonly #engine: StorageEngine;
   readonly #buffer = new WriteBuffer();
   #markedIndex: number;
   #markedTerm = 0;
@@ -67,7 +67,7 @@ export class BackendHost implements Backend {
   #failedHandler: (failure: BackendFailure) => void = () => undefined;
 
   /** Takes over an engine, and prepares it. */
-  constructor(options: HostOptions, engine: Engine) {
+  constructor(options: HostOptions, engine: StorageEngine) {
     this.#options = options;
     this.#engine = engine;
     this.committedIndex = readMark(engine.view).index;

@@ -8,7 +8,7 @@ import { removeSumsLog } from '../bolt/sums-log.ts';
 import { openSums } from '../bolt/sums-open.ts';
 import type { LockError, Release } from '../directory-lock.ts';
 import { type Backend, bucketNames, type TimedAction } from './backend.ts';
-import { Engine } from './engine.ts';
+import { StorageEngine } from './engine.ts';
 import { BackendHost } from './host.ts';
 
 export interface BackendOptions {
@@ -89,7 +89,7 @@ export async function openBackend(options: BackendOptions): Promise<Result<Backe
 }
 
 /** Adds to `opened` what must be closed if this or a later step fails. */
-async function openEngine(options: BackendOptions, opened: (() => Promise<void>)[]): Promise<Engine> {
+async function openEngine(options: BackendOptions, opened: (() => Promise<void>)[]): Promise<StorageEngine> {
   const { disk, path, sumsPath = null, onSums, turn = () => Promise.resolve() } = options;
   const { initialMapBytes = defaults.initialMapBytes, cacheBytesMax = defaults.cacheBytesMax } = options;
   const lock = (file: string) => takeLock(file, options.lock);
@@ -101,7 +101,7 @@ async function openEngine(options: BackendOptions, opened: (() => Promise<void>)
   const kept = sumsPath === null ? null : await openSums(disk, sumsPath, file, meta);
   if (sumsPath !== null && kept?.isForeign) onSums?.({ type: 'discarded', path: sumsPath });
   const onSumsLost = ({ message }: Error) => onSums?.({ type: 'lost', path: sumsPath ?? '', reason: message });
-  return new Engine(
+  return new StorageEngine(
     { disk, path, initialMapBytes, turn, cacheBytesMax, sumsPath, onSumsLost, lock },
     { file, unlock, meta, sums: kept?.sums ?? null, sumsEnd: kept?.end ?? null },
   );

@@ -4,7 +4,7 @@ import { callDiagram } from '../../../../src/chaos/evidence/call-diagram.ts';
 import { faultsOf, SweepPlan, termsOf } from '../../../../src/chaos/phases/calls/plan.ts';
 import { sequenceOf } from '../../../../src/chaos/result/call-sequence.ts';
 import type { ExplorePlan } from '../../../../src/chaos/scenario/scenario.ts';
-import { Selection } from '../../../../src/chaos/search/selection.ts';
+import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import type { TracedCall } from '../../../../src/faults/model/call.ts';
 import { sqlOperation } from '../../../../src/faults/protocols/sql/calls.ts';
 
@@ -25,7 +25,7 @@ function call(label: string, fields: Partial<TracedCall> = {}): TracedCall {
 
 function planOf(trace: Trace, idle: Trace = [], explore: Partial<ExplorePlan> = {}) {
   const plan = new SweepPlan([], null, []);
-  const selection = new Selection({ only: ['--lose-response'], except: ['times'], ...explore });
+  const selection = new TrialSelection({ only: ['--lose-response'], except: ['times'], ...explore });
   return { plan, selection, proposals: plan.propose('save', sitesOf(trace, idle)) };
 }
 

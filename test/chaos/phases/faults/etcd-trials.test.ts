@@ -4,9 +4,9 @@ import { candidatesOf, termsOf } from '../../../../src/chaos/phases/faults/candi
 import { slowReconnects } from '../../../../src/chaos/phases/faults/etcd-caveats.ts';
 import { recoveriesOf, stepsOf, trialWords } from '../../../../src/chaos/phases/faults/trial.ts';
 import type { ScenarioResult } from '../../../../src/chaos/result/result.ts';
-import { Ledger } from '../../../../src/chaos/search/ledger.ts';
+import { TrialLedger } from '../../../../src/chaos/search/ledger.ts';
 import { learnedText } from '../../../../src/chaos/search/result.ts';
-import { Selection } from '../../../../src/chaos/search/selection.ts';
+import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { type EtcdUse, scratchKeys } from '../../../../src/faults/model/etcd-use.ts';
 import { etcdUse } from '../../../support/etcd-use.ts';
 import { call, faultPhaseOf, scenarioOf, shop } from './shop.ts';
@@ -18,7 +18,7 @@ const cut = 'partition --link web=etcd --mode refuse --for';
 async function planned(use: Partial<EtcdUse>, text = 'load: false') {
   const scenario = scenarioOf(text);
   const phase = faultPhaseOf(scenario);
-  const ledger = new Ledger(phase, new Selection(scenario.explore));
+  const ledger = new TrialLedger(phase, new TrialSelection(scenario.explore));
   const topology = { ...shop, calls: [call('web', 'etcd2')], etcdUses: [etcdUse('web', use)] };
   ledger.add(await phase.propose(topology));
   const urgent = ledger.urgent as readonly FaultEntry[];
@@ -94,7 +94,7 @@ it.each([
   ['kill etcd2', 'kill used-by:web'],
   ['disk all --slow 1500ms', 'disk all --slow 300ms'],
 ])('selects with the pattern %s the fault %s', (pattern, words) => {
-  const selection = new Selection({ only: [pattern], except: [] });
+  const selection = new TrialSelection({ only: [pattern], except: [] });
   expect(candidatesOf(shop).find((candidate) => selection.allows(termsOf(candidate)))?.words).toBe(words);
 });
 
@@ -105,7 +105,7 @@ it.each([
   ],
   [['etcd1', 'etcd2', 'etcd3'], ['kill follower']],
 ])('accepts used-by in a pattern if the process calls %j', (members, words) => {
-  const selection = new Selection({ only: ['kill used-by:web'], except: ['--lose-unsynced', '--tear-wal'] });
+  const selection = new TrialSelection({ only: ['kill used-by:web'], except: ['--lose-unsynced', '--tear-wal'] });
   const candidates = candidatesOf({ ...shop, calls: members.map((member) => call('web', member)) });
   expect(candidates.filter((one) => selection.allows(termsOf(one))).map((one) => one.words)).toEqual(words);
 });

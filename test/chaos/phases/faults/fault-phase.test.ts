@@ -9,12 +9,12 @@ import {
 } from '../../../../src/chaos/result/result.ts';
 import { judge } from '../../../../src/chaos/runner/judge.ts';
 import { Deadline } from '../../../../src/chaos/search/deadline.ts';
-import { Engine } from '../../../../src/chaos/search/engine.ts';
+import { SearchEngine } from '../../../../src/chaos/search/engine.ts';
 import { findingOf } from '../../../../src/chaos/search/findings.ts';
 import type { Lab, WrittenStep } from '../../../../src/chaos/search/lab.ts';
 import { explorationHtml } from '../../../../src/chaos/search/report.ts';
 import { rateText } from '../../../../src/chaos/search/result.ts';
-import { Selection } from '../../../../src/chaos/search/selection.ts';
+import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../../src/chaos/search/symptom.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { faultPhaseOf, scenarioOf, shop } from './shop.ts';
@@ -86,12 +86,12 @@ async function searched(application: Application, runsMax = 300, isInterrupted =
       return { result, symptoms: symptomsOf(result), logs: [], evidence: null };
     },
   };
-  const engine = new Engine({
+  const engine = new SearchEngine({
     lab,
     deadline,
     phases: [faultPhaseOf(scenario)],
     topology: { ...shop, processes: [] },
-    selection: new Selection(scenario.explore),
+    selection: new TrialSelection(scenario.explore),
     listener: {
       note() {},
       planned() {},

@@ -3,7 +3,7 @@ import { seededRandom } from '../../../../src/base/prng.ts';
 import { candidatesOf, termsOf } from '../../../../src/chaos/phases/faults/candidates.ts';
 import { planOf, sequenceOf } from '../../../../src/chaos/phases/faults/plan.ts';
 import { stepsOf, trialWords } from '../../../../src/chaos/phases/faults/trial.ts';
-import { Selection } from '../../../../src/chaos/search/selection.ts';
+import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { scenarioText } from '../../../../src/chaos/search/subject.ts';
 import { holdOf } from '../../../../src/chaos/search/timing.ts';
 import { faultKinds } from '../../../../src/faults/table.ts';
@@ -52,7 +52,7 @@ describe('candidate faults', () => {
 
   it('are narrowed by only and except', () => {
     const { explore } = scenarioOf('explore: { only: [kill, pause redis], except: [etcd, kill web] }');
-    const wanted = candidates.filter((candidate) => new Selection(explore).allows(termsOf(candidate)));
+    const wanted = candidates.filter((candidate) => new TrialSelection(explore).allows(termsOf(candidate)));
     expect(wanted.map((candidate) => candidate.words)).toEqual([
       'kill proxy',
       'kill redis',
@@ -88,7 +88,7 @@ describe('a plan', () => {
     const db = { name: 'db', entry: 'db', addresses: [], isService: true } as const;
     const scenario = scenarioOf('probes: { a: { tcp: "localhost:1" } }\nexplore: { only: [restart db] }');
     const fitting = candidatesOf({ participants: [liveProcess('web'), db], tasks: [], calls: [call('web', 'db')] });
-    const wanted = fitting.filter((candidate) => new Selection(scenario.explore).allows(termsOf(candidate)));
+    const wanted = fitting.filter((candidate) => new TrialSelection(scenario.explore).allows(termsOf(candidate)));
     const { singles } = planOf(scenario, wanted, { dependencies: ['db'], etcds: [], probed: ['web'] }, seededRandom(1));
     expect(singles.map(trialWords)).toEqual(
       ['1s', '1s, while idle', '6s', '24s'].map((time) => `partition --link web=db --mode refuse --for ${time}`),

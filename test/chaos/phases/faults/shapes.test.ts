@@ -7,8 +7,8 @@ import type { FaultEntry } from '../../../../src/chaos/phases/faults/batches.ts'
 import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
 import { injectedIn } from '../../../../src/chaos/phases/faults/injected.ts';
 import { trialSentence, trialWords, unrolled } from '../../../../src/chaos/phases/faults/trial.ts';
-import { Ledger } from '../../../../src/chaos/search/ledger.ts';
-import { Selection } from '../../../../src/chaos/search/selection.ts';
+import { TrialLedger } from '../../../../src/chaos/search/ledger.ts';
+import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import type { Topology } from '../../../../src/chaos/topology.ts';
 import { planFaults } from '../../../../src/faults/planning/all-target.ts';
 import { parseFault } from '../../../../src/faults/planning/parse.ts';
@@ -48,7 +48,7 @@ async function planned(shape: Shape, etcdVersion = '3.6.5') {
   const [scenario, topology] = [scenarioOf('load: false'), topologyOf(shape)];
   const exclusionsOf = async () => new Map();
   const phase = new FaultPhase({ scenario, probed: ['app.1'], etcdVersion, random: seededRandom(1), exclusionsOf });
-  const ledger = new Ledger(phase, new Selection(scenario.explore));
+  const ledger = new TrialLedger(phase, new TrialSelection(scenario.explore));
   ledger.add(await phase.propose(topology));
   const [entries, urgent] = [ledger.entries as readonly FaultEntry[], ledger.urgent as readonly FaultEntry[]];
   return { phase, topology, entries, urgent, optional: entries.filter((entry) => !urgent.includes(entry)) };

@@ -3,8 +3,8 @@ import { seededRandom } from '../../../../src/base/prng.ts';
 import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
 import { parseScenario } from '../../../../src/chaos/scenario/parse.ts';
 import type { Scenario } from '../../../../src/chaos/scenario/scenario.ts';
-import { Ledger } from '../../../../src/chaos/search/ledger.ts';
-import { Selection, type Shard } from '../../../../src/chaos/search/selection.ts';
+import { TrialLedger } from '../../../../src/chaos/search/ledger.ts';
+import { type Shard, TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import type { Topology } from '../../../../src/chaos/topology.ts';
 import { liveMember, liveProcess } from '../../../support/participants.ts';
 
@@ -39,10 +39,10 @@ export function faultPhaseOf(scenario: Scenario, seed = 1): FaultPhase {
 }
 
 /** Resolves to the planned trials of the shop. */
-export async function ledgerOf(seed: number, shard?: Shard): Promise<Ledger> {
+export async function ledgerOf(seed: number, shard?: Shard): Promise<TrialLedger> {
   const scenario = scenarioOf('load: false');
   const phase = faultPhaseOf(scenario, seed);
-  const ledger = new Ledger(phase, new Selection(scenario.explore, shard));
+  const ledger = new TrialLedger(phase, new TrialSelection(scenario.explore, shard));
   ledger.add(await phase.propose(shop));
   return ledger;
 }

@@ -7,10 +7,10 @@ import { untestedGaps } from '../../../../src/chaos/phases/power/stores.ts';
 import type { DiskResult } from '../../../../src/chaos/result/disk-result.ts';
 import type { ScenarioResult, StepResult } from '../../../../src/chaos/result/result.ts';
 import { Deadline } from '../../../../src/chaos/search/deadline.ts';
-import { Engine } from '../../../../src/chaos/search/engine.ts';
+import { SearchEngine } from '../../../../src/chaos/search/engine.ts';
 import { findingOf } from '../../../../src/chaos/search/findings.ts';
 import type { Ran, Script } from '../../../../src/chaos/search/lab.ts';
-import { Selection } from '../../../../src/chaos/search/selection.ts';
+import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../../src/chaos/search/symptom.ts';
 import { type FileCall, fileMatcher } from '../../../../src/faults/model/file-call.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
@@ -58,12 +58,12 @@ function ranOf({ setup = [], steps }: Script, harmful: RegExp, missing: RegExp):
 
 async function searched(harmful: RegExp, { missing = /^$/, explore = '{}' } = {}) {
   const scenario = scenarioOf(`load: { workload: set, nodes: db, client: ./client }\nexplore: ${explore}`);
-  const engine = new Engine({
+  const engine = new SearchEngine({
     lab: { hasRoom: async () => true, run: async (script) => ranOf(script, harmful, missing) },
     deadline: new Deadline(new ManualClock(), 600_000, new AbortController().signal),
     phases: [new PowerPhase(scenario, [liveProcess('db')], [disk])],
     topology: { participants: [], tasks: [], calls: [], processes: [] },
-    selection: new Selection(scenario.explore),
+    selection: new TrialSelection(scenario.explore),
     listener: {
       note() {},
       planned() {},

@@ -3,7 +3,7 @@ import type { Requirement } from '../../../history/coverage.ts';
 import type { Phase } from '../../../history/workloads/history.ts';
 import type { Client } from '../client.ts';
 import type { Exposure } from '../exposure.ts';
-import type { Ledger } from '../ledger.ts';
+import type { WriteLedger } from '../ledger.ts';
 import type { Attempt, WorkloadPlan } from '../plan.ts';
 import type { Requests } from '../requests.ts';
 
@@ -35,7 +35,7 @@ export interface TrafficContext {
   readonly plan: WorkloadPlan;
   readonly nodes: readonly string[];
   readonly requests: Requests;
-  readonly ledger: Ledger;
+  readonly ledger: WriteLedger;
   readonly exposure: Exposure;
   /** Aborts when the clients have to finish their turns. */
   readonly stopped: AbortSignal;

@@ -3,7 +3,7 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { newAuthority } from '../../src/base/certificates/authority.ts';
 import { readAnswer } from '../../src/base/http-answer.ts';
-import { connectUnverified, httpGet, redirectsMax } from '../../src/base/http-get.ts';
+import { connectUnverified, httpRequest, redirectsMax } from '../../src/base/http-request.ts';
 
 const { signal } = new AbortController();
 
@@ -39,13 +39,13 @@ describe('an answer', () => {
 describe('a GET request', () => {
   it('needs only the first line if it wants no body', async () => {
     const url = `http://${await serve(() => 'HTTP/1.1 200 OK\n')}`;
-    expect(await httpGet(url, { signal })).toEqual({ status: 200, body: '' });
+    expect(await httpRequest(url, { signal })).toEqual({ status: 200, body: '' });
   });
 
   it('takes a body up to its limit', async () => {
     const url = `http://${await serve(() => 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nä')}`;
-    expect(await httpGet(url, { signal, bodyBytesMax: 2 })).toEqual({ status: 200, body: 'ä' });
-    await expect(httpGet(url, { signal, bodyBytesMax: 1 })).rejects.toThrow('the response is longer than 1 bytes');
+    expect(await httpRequest(url, { signal, bodyBytesMax: 2 })).toEqual({ status: 200, body: 'ä' });
+    await expect(httpRequest(url, { signal, bodyBytesMax: 1 })).rejects.toThrow('the response is longer than 1 bytes');
   });
 
   it('follows a limited number of redirects, if it is asked to', async () => {
@@ -54,7 +54,7 @@ describe('a GET request', () => {
       return left === 0 ? 'HTTP/1.1 204 OK\r\n\r\n' : `HTTP/1.1 302 Found\r\nLocation: ${left - 1}\r\n\r\n`;
     });
     const get = (left: number, followsRedirects = true) =>
-      httpGet(`http://${address}/${left}`, { signal, followsRedirects });
+      httpRequest(`http://${address}/${left}`, { signal, followsRedirects });
     expect([await get(1, false), await get(redirectsMax)]).toMatchObject([{ status: 302 }, { status: 204 }]);
     await expect(get(redirectsMax + 1)).rejects.toThrow('more than 20 redirects');
   });
@@ -62,13 +62,15 @@ describe('a GET request', () => {
   it('does not take its password to another server', async () => {
     const other = await serve((request) => `HTTP/1.1 ${request.includes('Authorization') ? 400 : 200} X\r\n\r\n`);
     const first = await serve(() => `HTTP/1.1 307 X\r\nLocation: //${other}/\r\n\r\n`);
-    expect(await httpGet(`http://ann:p@${first}`, { signal, followsRedirects: true })).toMatchObject({ status: 200 });
+    expect(await httpRequest(`http://ann:p@${first}`, { signal, followsRedirects: true })).toMatchObject({
+      status: 200,
+    });
   });
 
   it('refuses an unknown certificate unless it is told otherwise', async () => {
     const certificate = newAuthority('ca', Date.now(), Date.now() + 60_000).issue('server', ['127.0.0.1']);
     const url = `https://${await listen(createSecureServer(certificate, (_, response) => response.end()))}`;
-    await expect(httpGet(url, { signal })).rejects.toThrow('certificate');
-    expect(await httpGet(url, { signal, connect: connectUnverified })).toMatchObject({ status: 200 });
+    await expect(httpRequest(url, { signal })).rejects.toThrow('certificate');
+    expect(await httpRequest(url, { signal, connect: connectUnverified })).toMatchObject({ status: 200 });
   });
 });

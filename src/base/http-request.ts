@@ -9,7 +9,7 @@ export interface RequestContent {
   readonly body: string;
 }
 
-export interface GetOptions {
+export interface HttpRequestOptions {
   /** Replaces the plain GET. It is repeated after a redirect, but only within its origin. */
   readonly request?: RequestContent | undefined;
   readonly signal: AbortSignal;
@@ -39,7 +39,7 @@ const drainMs = 1_000;
 const quietMs = 20;
 
 /** Sends the URL's credentials. Rejects if there is no response, with the connection's error if it has one. */
-export async function httpGet(address: string, options: GetOptions): Promise<HttpAnswer> {
+export async function httpRequest(address: string, options: HttpRequestOptions): Promise<HttpAnswer> {
   const { bodyBytesMax, followsRedirects = false } = options;
   const isRedirect = ({ status, location }: PartialAnswer) =>
     followsRedirects && redirectStatuses.includes(status) && location !== '';
@@ -75,7 +75,11 @@ function connectTo({ protocol, hostname, port }: URL, tls = {}): Socket {
   return connect({ host, port: Number(port || 443), ...(isIP(host) === 0 && { servername: host }), ...tls });
 }
 
-function getOnce(url: URL, options: GetOptions, isEnough: (answer: PartialAnswer) => boolean): Promise<PartialAnswer> {
+function getOnce(
+  url: URL,
+  options: HttpRequestOptions,
+  isEnough: (answer: PartialAnswer) => boolean,
+): Promise<PartialAnswer> {
   const { signal, bodyBytesMax, connect = connectTo } = options;
   signal.throwIfAborted();
   const request = requestFor(url, options.request ?? { method: 'GET', headers: {}, body: '' });
