@@ -2,7 +2,8 @@
  * A member on a simulated disk, for which the test moves the clock, the network and the leader. The leader is only a list of entries. This
  * also remembers what the member has acknowledged.
  */
-import type { Clock, Disk, Timer } from '../../src/base/ports.ts';
+
+import type { Disk } from '../../src/base/ports.ts';
 import { seededRandom } from '../../src/base/prng.ts';
 import { err, ok, type Result } from '../../src/base/result.ts';
 import { type Entry, type Message, messageType, newMessage, type Snapshot } from '../../src/etcd/proto/raftpb.ts';
@@ -20,6 +21,7 @@ import { openBackend, pageSumsPath } from '../../src/server/storage/backend/open
 import { Wal } from '../../src/server/storage/wal/wal.ts';
 import { silentLogger } from '../simulator/world/silent-logger.ts';
 import { unmeasured } from '../simulator/world/unmeasured.ts';
+import { ManualClock } from './manual-clock.ts';
 
 /** The leader's term. The founding entries have term 1. */
 export const leaderTerm = 2;
@@ -75,34 +77,6 @@ export async function layOutMember(disk: Disk, config: EtcdConfig, cluster: NewC
   const wal = await Wal.create(disk, walFolder(config), encodeWalMetadata(cluster), walOptions);
   await new Promise((done) => wal.save(cluster.hardState, cluster.entries, true, done));
   await wal.close();
-}
-
-/** Fires all timers of an interval when the test says so. */
-class HandClock implements Clock {
-  elapsedMs = 0;
-  readonly #timers = new Set<{ readonly everyMs: number; readonly callback: () => void }>();
-
-  now(): number {
-    return 0;
-  }
-
-  monotonicMs(): number {
-    return this.elapsedMs;
-  }
-
-  after(): Timer {
-    return { cancel: () => undefined };
-  }
-
-  every(everyMs: number, callback: () => void): Timer {
-    const timer = { everyMs, callback };
-    this.#timers.add(timer);
-    return { cancel: () => this.#timers.delete(timer) };
-  }
-
-  fire(everyMs: number): void {
-    for (const timer of this.#timers) if (timer.everyMs === everyMs) timer.callback();
-  }
 }
 
 /** Passes what the member sends to a callback, and sends it nowhere. */
@@ -179,7 +153,7 @@ export async function openSim(disk: Disk, config: EtcdConfig): Promise<Result<Op
 }
 
 export function memberDisk(disk: Disk): MemberDisk {
-  const openDatabase = () => openBackend({ disk, clock: new HandClock(), ...databaseOptions });
+  const openDatabase = () => openBackend({ disk, clock: new ManualClock(), ...databaseOptions });
   return { disk, openDatabase, turn };
 }
 
@@ -190,7 +164,7 @@ export class SimMember {
   failure: Error | null = null;
   readonly #opened: OpenedMember;
   readonly #leader: bigint;
-  readonly #clock = new HandClock();
+  readonly #clock = new ManualClock();
 
   private constructor(disk: Disk, config: EtcdConfig, opened: OpenedMember, leader: bigint, metrics: MemberMetrics) {
     this.#opened = opened;
@@ -274,12 +248,12 @@ export class SimMember {
 
   /** Fires the timers with this interval, as if that time had passed. */
   fire(intervalMs: number): void {
-    this.#clock.fire(intervalMs);
+    this.#clock.fireIntervals(intervalMs);
   }
 
   /** Advances the clock without firing timers, as if the process had been busy. */
   pass(elapsedMs: number): void {
-    this.#clock.elapsedMs += elapsedMs;
+    this.#clock.skip(elapsedMs);
   }
 
   /** Lets the member campaign until it leads. Its leader votes for it. */

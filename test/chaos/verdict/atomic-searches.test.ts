@@ -4,11 +4,11 @@ import { describe, expect, it, vi } from 'vitest';
 import { CallPhase } from '../../../src/chaos/phases/calls/call-phase.ts';
 import { AtomicCheck } from '../../../src/chaos/runner/actions/atomic-check.ts';
 import { TrialSelection } from '../../../src/chaos/search/selection.ts';
+import { ManualClock } from '../../support/manual-clock.ts';
 import { isFull, sweep } from '../../support/sweep.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
 import { defaultForMs, drawSearch, type SearchDraw, simulateSearch } from './simulated-search.ts';
 import { workerCall } from './simulated-shop.ts';
-import { VirtualClock } from './virtual-clock.ts';
 
 const [orders, items, notes] = ['insert into orders', 'insert into items', 'insert into notes'];
 const reads = Array.from({ length: 8 }, (_, at) => `select from t${at}`);
@@ -90,7 +90,7 @@ it('a search tells the violations of expect apart by their words, and not by num
     scenario,
     spared: [],
     selection: new TrialSelection(scenario.explore),
-    clock: new VirtualClock([]),
+    clock: new ManualClock(),
   };
   const phase = new CallPhase(scenario.actions[0] ?? expect.unreachable(), options);
   const texts = { check: '', subject: '', says: '', key: 'audit', manner: '', detail: '' };

@@ -24,9 +24,9 @@ import { findingOf } from '../../../src/chaos/search/findings.ts';
 import type { Drive, Lab, Purpose, Ran, Script } from '../../../src/chaos/search/lab.ts';
 import { TrialSelection } from '../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../src/chaos/search/symptom.ts';
+import { ManualClock } from '../../support/manual-clock.ts';
 import { call, scenarioOf } from '../phases/faults/shop.ts';
 import { correctVariants, defects, participants, type Shop, SimulatedShop } from './simulated-shop.ts';
-import { VirtualClock } from './virtual-clock.ts';
 
 export interface SearchDraw extends Shop {
   readonly forMs: number;
@@ -74,7 +74,7 @@ export async function simulateSearch(draw: SearchDraw) {
 ${'commits' in draw ? '' : 'expect: { exec: audit }'}
 ${draw.isProbed ? 'probes: { health: { exec: health } }' : ''}
 explore: { ${draw.explore} }`);
-  const clock = new VirtualClock(draw.stalls);
+  const clock = new ManualClock({ startMs: 1, stalls: draw.stalls });
   const deadline = new Deadline(clock, draw.forMs, new AbortController().signal);
   const selection = new TrialSelection(scenario.explore);
   const lab = new SimulatedLab(draw, scenario, deadline);

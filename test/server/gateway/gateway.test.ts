@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import type { Clock, Timer } from '../../../src/base/ports.ts';
 import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
 import { encodeRangeResponse } from '../../../src/etcd/proto/etcdserverpb-kv-responses.ts';
 import { rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
@@ -10,42 +9,15 @@ import { encodeDeletedKeyValue, encodeEventField, encodeKeyValue, eventType } fr
 import { serveGateway } from '../../../src/server/gateway/gateway.ts';
 import { routes } from '../../../src/server/gateway/routes.ts';
 import { GrpcServer, type StreamCall, type UnaryCall } from '../../../src/server/grpc/server.ts';
+import { ManualClock } from '../../support/manual-clock.ts';
 import { MemoryExchange } from './memory-exchange.ts';
 
 const rangePath = '/etcdserverpb.KV/Range';
 const keepAlivePath = '/etcdserverpb.Lease/LeaseKeepAlive';
 
-/** A clock that can jump: its intervals then fire only once. */
-class JumpingClock implements Clock {
-  readonly #callbacks = new Set<() => void>();
-  #time = 0;
-
-  now(): number {
-    return this.#time;
-  }
-
-  monotonicMs(): number {
-    return this.#time;
-  }
-
-  after(_delayMs: number, callback: () => void): Timer {
-    return this.every(0, callback);
-  }
-
-  every(_intervalMs: number, callback: () => void): Timer {
-    this.#callbacks.add(callback);
-    return { cancel: () => this.#callbacks.delete(callback) };
-  }
-
-  jump(ms: number): void {
-    this.#time += ms;
-    for (const callback of [...this.#callbacks]) callback();
-  }
-}
-
 /** Begins a request to a path. The calls that reach a handler are collected. */
 function begin(path: string, headers: Readonly<Record<string, string>> = {}, method = 'POST') {
-  const clock = new JumpingClock();
+  const clock = new ManualClock();
   const server = new GrpcServer({ clock, maxRecvBytes: 1000 });
   const unary: { readonly request: Buffer; readonly call: UnaryCall }[] = [];
   const streams: StreamCall[] = [];

@@ -4,10 +4,10 @@ import { type ActionContext, ScenarioAction } from '../../../../src/chaos/runner
 import { CallTracer } from '../../../../src/chaos/runner/actions/tracer.ts';
 import { Stalls } from '../../../../src/chaos/runner/context/stalls.ts';
 import type { ActionPlan } from '../../../../src/chaos/scenario/scenario.ts';
-import { VirtualClock } from '../../verdict/virtual-clock.ts';
+import { ManualClock } from '../../../support/manual-clock.ts';
 
 it('repeats an action for all of settleWithin after a stall, and then fails it', async () => {
-  const clock = new VirtualClock([{ fromMs: 0, toMs: 2_000 }]);
+  const clock = new ManualClock({ stalls: [{ fromMs: 0, toMs: 2_000 }] });
   const stalls = new Stalls(clock);
   stalls.start();
   const context: Partial<ActionContext> = { clock, stalls, interrupted: new AbortController().signal };

@@ -2,12 +2,12 @@ import { expect, it } from 'vitest';
 import { EtcdWaits } from '../../../../src/chaos/runner/usage/etcd-waits.ts';
 import type { EtcdUse } from '../../../../src/faults/model/etcd-use.ts';
 import { etcdUse, none, oneLasting } from '../../../support/etcd-use.ts';
-import { VirtualClock } from '../../verdict/virtual-clock.ts';
+import { ManualClock } from '../../../support/manual-clock.ts';
 
 const whole = etcdUse('a', { features: ['watch'], watches: oneLasting, leases: oneLasting });
 
 function waitsOn(usesAt: (ms: number) => readonly EtcdUse[]) {
-  const clock = new VirtualClock();
+  const clock = new ManualClock();
   const context = { clock, interrupted: new AbortController().signal, faults: { periods: [] } };
   const awaited = { callers: ['a'], watchers: 1, leaseHolders: 1 };
   return { clock, waits: new EtcdWaits(awaited, context, async () => usesAt(clock.now())) };

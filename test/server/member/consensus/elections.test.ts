@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import type { Clock } from '../../../../src/base/ports.ts';
 import { messageType, newMessage } from '../../../../src/etcd/proto/raftpb.ts';
 import { shortcutsOf } from '../../../../src/etcd/recovery.ts';
 import { Membership } from '../../../../src/server/cluster/membership.ts';
@@ -8,23 +7,11 @@ import { Elections } from '../../../../src/server/member/consensus/elections.ts'
 import type { PeerLinks } from '../../../../src/server/member/peers.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { DriverBench } from '../../../support/driver-bench.ts';
+import { ManualClock } from '../../../support/manual-clock.ts';
 
 /** Makes member 2 of three, with a clock that the test moves. */
 function bench(options: { readonly preVote: boolean }, ids: readonly bigint[] = [1n, 2n, 3n]) {
-  const timers = new Map<() => void, number>();
-  let nowMs = 0;
-  const at = (delayMs: number, callback: () => void) => {
-    timers.set(callback, nowMs + delayMs);
-    return { cancel: () => timers.delete(callback) };
-  };
-  const every = (intervalMs: number, callback: () => void) => {
-    const again = () => {
-      timers.set(again, nowMs + intervalMs);
-      callback();
-    };
-    return at(intervalMs, again);
-  };
-  const clock: Clock = { now: () => nowMs, monotonicMs: () => nowMs, after: at, every };
+  const clock = new ManualClock();
   const raft = new DriverBench(2n, ids, options.preVote);
   const members = ids.map((id) => ({
     id,
@@ -56,12 +43,7 @@ function bench(options: { readonly preVote: boolean }, ids: readonly bigint[] = 
     active,
     passMs(ms: number) {
       raft.turn();
-      nowMs += ms;
-      for (const [callback, dueMs] of [...timers]) {
-        if (dueMs > nowMs) continue;
-        timers.delete(callback);
-        callback();
-      }
+      clock.jump(ms);
       raft.turn();
     },
     /** Makes the member follow member 1, the leader of term 2. */

@@ -1,16 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import type { Clock } from '../../../../src/base/ports.ts';
 import type { RpcError } from '../../../../src/etcd/grpc/status.ts';
 import { ReadBarrier } from '../../../../src/server/member/consensus/read-barrier.ts';
 import { unmeasured } from '../../../simulator/world/unmeasured.ts';
+import { ManualClock } from '../../../support/manual-clock.ts';
 
 /** Makes a barrier for which the test moves the clock, the turns of the event loop, and Raft. */
 function bench() {
   const turns: (() => void)[] = [];
-  const timers = new Set<() => void>();
   const asked: Uint8Array[] = [];
   let applied = 0;
-  let nowMs = 0;
   let id = 0n;
   const counts = { slow: 0, failed: 0 };
   const metrics = {
@@ -18,15 +16,7 @@ function bench() {
     slowReadIndexes: { inc: () => void counts.slow++ },
     readIndexesFailed: { inc: () => void counts.failed++ },
   };
-  const clock: Clock = {
-    now: () => nowMs,
-    monotonicMs: () => nowMs,
-    after: () => ({ cancel() {} }),
-    every: (_interval, callback) => {
-      timers.add(callback);
-      return { cancel: () => timers.delete(callback) };
-    },
-  };
+  const clock = new ManualClock();
   const barrier = new ReadBarrier({ clock, metrics, schedule: (callback) => turns.push(callback) }, 7_000, {
     requestIds: { nextId: () => ++id },
     requestReadIndex: (context) => asked.push(context),
@@ -46,11 +36,8 @@ function bench() {
       applied = index;
       barrier.applied(index);
     },
-    passMs: (ms: number) => {
-      nowMs += ms;
-      for (const timer of [...timers]) timer();
-    },
-    timers,
+    passMs: (ms: number) => clock.jump(ms),
+    clock,
   };
 }
 
@@ -127,14 +114,14 @@ describe('the read barrier', () => {
   });
 
   it('asks again every 500 ms and gives up after its time-out', () => {
-    const { asked, read, turn, results, passMs, timers } = bench();
+    const { asked, read, turn, results, passMs, clock } = bench();
     read();
     turn();
     passMs(500);
     expect(asked).toHaveLength(2);
     passMs(6_500);
     expect(results.map((error) => error?.message)).toEqual(['etcdserver: request timed out']);
-    expect(timers.size).toBe(0);
+    expect(clock.timerCount).toBe(0);
   });
 
   it('counts reads without a quorum once as slow, and not as failed', () => {

@@ -59,9 +59,9 @@ describe('a backend', () => {
     const committed = new Promise<void>((resolve) => {
       backend.onCommitted = resolve;
     });
-    clock.advance(49);
+    clock.jump(49);
     expect(backend.batch).toBe(1);
-    clock.advance(1);
+    clock.jump(1);
     expect(backend.batch).toBe(2);
     await committed;
     expect(backend.committedBatch).toBe(1);
@@ -124,7 +124,7 @@ describe('a backend', () => {
     await backend.commit();
     expect(timed.splice(0)).toEqual([expect.stringMatching(/^commit \d/)]);
     const snapshot = await backend.snapshot();
-    clock.advance(7);
+    clock.jump(7);
     expect(timed).toEqual([]);
     snapshot.release();
     await backend.hash();
@@ -198,7 +198,7 @@ describe('a backend', () => {
   it('a mark alone is committed when asked for, not by the clock', async () => {
     const { backend, clock } = await openOn(await freshDisk());
     backend.mark(5, 3);
-    clock.advance(10_000);
+    clock.jump(10_000);
     await Promise.resolve();
     expect(backend.committedIndex).toBe(0);
     await backend.commit();

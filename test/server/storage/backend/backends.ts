@@ -1,44 +1,11 @@
 /** Makes backends on disks in memory, and converts their content to plain values. */
-import type { Clock, Disk, Timer } from '../../../../src/base/ports.ts';
+
+import type { Disk } from '../../../../src/base/ports.ts';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { type Backend, type BucketName, bucketNames } from '../../../../src/server/storage/backend/backend.ts';
 import { type BackendOptions, openBackend } from '../../../../src/server/storage/backend/open.ts';
 import { SimDisk } from '../../../simulator/world/disk.ts';
-
-/** A clock that advances only when the test says so. */
-export class ManualClock implements Clock {
-  #time = 0;
-  #timers: { at: number; callback: () => void }[] = [];
-
-  now(): number {
-    return this.#time;
-  }
-
-  monotonicMs(): number {
-    return this.#time;
-  }
-
-  after(delayMs: number, callback: () => void): Timer {
-    const timer = { at: this.#time + delayMs, callback };
-    this.#timers.push(timer);
-    return {
-      cancel: () => {
-        this.#timers = this.#timers.filter((one) => one !== timer);
-      },
-    };
-  }
-
-  every(): Timer {
-    throw new Error('nobody asks for that');
-  }
-
-  advance(ms: number): void {
-    this.#time += ms;
-    const due = this.#timers.filter(({ at }) => at <= this.#time);
-    this.#timers = this.#timers.filter(({ at }) => at > this.#time);
-    for (const { callback } of due) callback();
-  }
-}
+import { ManualClock } from '../../../support/manual-clock.ts';
 
 export async function openOn(
   disk: Disk,
