@@ -1,6 +1,6 @@
 /**
  * Runs the trials of a live phase, one stack at a time. A search passes only when each stack has also passed the checks for
- * late damage, so the trials stop early enough for those. Pure: the `Lab` runs the stacks.
+ * late damage, so `live-scheduler.ts` stops the trials early enough for those. Pure: the `Lab` runs the stacks.
  */
 import { invariant } from '../../base/assert.ts';
 import { groupBy } from '../../base/group-by.ts';
@@ -12,6 +12,7 @@ import { causeText, type Driver, type DriverOptions, type Tier, type Turn } from
 import { Findings } from './findings.ts';
 import { hadNoFault, type LiveStack, type Purpose, type Ran, type Snapshot } from './lab.ts';
 import { isTried, TrialLedger } from './ledger.ts';
+import { nextStep, type SearchState } from './live-scheduler.ts';
 import type { Entry, LivePhase, Performed } from './phase.ts';
 import type { Symptom } from './symptom.ts';
 import { passedCounts } from './totals.ts';
@@ -20,14 +21,6 @@ import { passedCounts } from './totals.ts';
 const failedStartsMax = 2;
 /** A guess at the time for the essential trials of a phase that has not planned any yet. */
 const unplannedMs = 30_000;
-/** Trials go on for this share of a wait before it begins, which delays their first finding. */
-const gatheringShares = { quick: 1, slow: 0.25 };
-/** A trial is quick if it is expected to take less than this, which rules out a restart. */
-const quickMs = 2_000;
-/** Quick trials go first for as long as another stack would cost, and at least for this long. */
-const quickTurnMinMs = 10_000;
-/** If the watch sees late calls, it takes up to so many periods to learn them. */
-const watchPeriodsMax = 6;
 
 /** What has happened on one stack. */
 interface Journal {
@@ -180,57 +173,37 @@ export class LiveDriver implements Driver {
     const { deadline } = this.#options;
     const startMs = deadline.elapsedMs();
     while (!stack.hasEnded && deadline.leftMs() > 0) {
-      const entry = this.#next(turn, journal);
-      if (this.#isWaitDue(journal, entry)) await this.#waitForPending(stack, snapshot, journal);
-      else if (journal.pending.length === 0 && this.#isWatchDue(entry, deadline.elapsedMs() - startMs))
-        await this.#watch(stack);
-      else if (entry === undefined) return;
-      else await this.#perform(stack, snapshot, entry, journal);
+      const step = nextStep(this.#stateOf(turn, journal, deadline.elapsedMs() - startMs), this.phase);
+      if (step.type === 'close') return;
+      if (step.type === 'wait') await this.#waitForPending(stack, snapshot, journal);
+      else if (step.type === 'watch') await this.#watch(stack);
+      else await this.#perform(stack, snapshot, step.entry, journal);
     }
     if (journal.pending.length > 0) await this.#waitForPending(stack, snapshot, journal);
   }
 
-  #isWaitDue({ pending: [first] }: Journal, next: Entry | undefined): boolean {
-    const { phase } = this;
+  #stateOf(turn: Turn, journal: Journal, drivenMs: number): SearchState {
     const { deadline } = this.#options;
-    if (first === undefined) return false;
-    if (next === undefined || !phase.canShareWait?.(next.trial) || deadline.leftMs() < phase.watchMs) return true;
-    const nextMs = phase.expectedMs(next.trial);
-    const gatheringMs = gatheringShares[nextMs < quickMs ? 'quick' : 'slow'] * phase.watchMs;
-    return deadline.clock.monotonicMs() + nextMs - first.toMs > gatheringMs;
-  }
-
-  /**
-   * After the last trial, the watch overlaps with the wait for late damage. It comes earlier only if the plan would use
-   * up the time that late calls need.
-   */
-  #isWatchDue(next: Entry | undefined, drivenMs: number): boolean {
-    const { phase, ledger } = this;
-    if (this.#hasWatched || ledger.urgent.length > 0) return false;
-    const leftMs = this.#options.deadline.leftMs();
-    const isCrowded = phase.expectedMs(ledger.waiting.flatMap(({ trial }) => trial)) + drivenMs > leftMs / 4;
-    return next === undefined || (isCrowded && drivenMs > phase.watchMs && leftMs > watchPeriodsMax * phase.watchMs);
-  }
-
-  #next(turn: Turn, journal: Journal): Entry | undefined {
-    const { phase, ledger } = this;
-    const { urgent } = ledger;
-    const others = turn.tier === 'essential' && !phase.needsStack?.() ? [] : ledger.waiting;
-    const offered = urgent.length > 0 ? urgent : [...this.#quickTrials(journal), ...others];
-    const entry = offered.find((other) => !journal.missed.has(other));
-    // A new stack runs at least one trial, even if time is short.
-    if (entry === undefined || journal.performed === 0) return entry;
-    const leftMs = this.#options.deadline.leftMs();
-    const closingMs = phase.closingMs([...historyOf(journal), ...entry.trial]);
-    const fits = urgent.length > 0 || phase.expectedMs(entry.trial) + closingMs <= leftMs;
-    return fits && !turn.isOver() ? entry : undefined;
-  }
-
-  /** Returns the trials that cost less on the running stack than another stack with its waits would. */
-  #quickTrials({ optionalMs }: Journal): readonly Entry[] {
-    const { phase } = this;
-    if (optionalMs >= Math.max(quickTurnMinMs, this.#openingMs + phase.closingMs([]))) return [];
-    return this.ledger.waiting.filter(({ trial }) => phase.expectedMs(trial) < quickMs);
+    const { performed, optionalMs, missed } = journal;
+    const [pending] = journal.pending;
+    return {
+      leftMs: deadline.leftMs(),
+      tier: turn.tier,
+      isTurnOver: turn.isOver(),
+      urgent: this.ledger.urgent,
+      waiting: this.ledger.waiting,
+      hasWatched: this.#hasWatched,
+      stack: {
+        openingMs: this.#openingMs,
+        drivenMs,
+        optionalMs,
+        performed,
+        missed,
+        history: historyOf(journal),
+        pendingMs: pending === undefined ? null : deadline.clock.monotonicMs() - pending.toMs,
+        isNeeded: this.phase.needsStack?.() === true,
+      },
+    };
   }
 
   async #watch(stack: LiveStack): Promise<void> {
