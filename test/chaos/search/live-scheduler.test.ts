@@ -29,7 +29,12 @@ function next(change: Change): number | string | undefined {
   const search = { leftMs: 600_000, isTurnOver: false, urgent: [], waiting: [slow, quick], hasWatched: true };
   const stack = { openingMs: 3_000, drivenMs: 0, optionalMs: 0, performed: 1, history: [], pendingMs: null };
   const step = nextStep(
-    { ...search, tier: 'planned', ...change, stack: { ...stack, missed: new Set(), isNeeded: false, ...change } },
+    {
+      ...search,
+      tier: 'planned',
+      ...change,
+      stack: { ...stack, missed: new Set<Entry<number>>(), isNeeded: false, ...change },
+    },
     estimates,
   );
   return step.type === 'trial' ? step.entry.trial[0] : step.type;
