@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatProblem } from '../../src/base/files/problem.ts';
@@ -6,7 +7,7 @@ import { effective, mergeEnvFiles } from '../../src/supervisor/env-file/merge.ts
 import { type EnvRules, parseEnvFile } from '../../src/supervisor/env-file/parse.ts';
 import { cpuMsOf } from '../support/cpu-time.ts';
 
-const cases = new URL('../testdata/procfile/', import.meta.url).pathname;
+const cases = fileURLToPath(new URL('../testdata/procfile/', import.meta.url));
 
 function readCase(name: string, rules: EnvRules) {
   const file = parseEnvFile('.env', readFileSync(`${cases}${name}/.env`, 'utf8'), rules);

@@ -1,11 +1,12 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatProblem } from '../../src/base/files/problem.ts';
 import { parseProcfile } from '../../src/supervisor/procfile/parse.ts';
 
-const cases = new URL('../testdata/procfile/', import.meta.url).pathname;
+const cases = fileURLToPath(new URL('../testdata/procfile/', import.meta.url));
 
 function parseCase(name: string) {
   const { entries, problems } = parseProcfile('Procfile', readFileSync(join(cases, name, 'Procfile'), 'utf8'));

@@ -1,11 +1,13 @@
 /** Runs the collected Procfiles as another tool ran them, and compares the output with that tool's. */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { isFull } from '../../support/sweep.ts';
 import { type Installation, install, Run } from '../supervisor-harness.ts';
 
-const cases = new URL('../../testdata/procfile/', import.meta.url).pathname;
+const cases = fileURLToPath(new URL('../../testdata/procfile/', import.meta.url));
 
 /** The complete output of 06-lines. Every other tool tears or loses some of these lines. */
 export const wholeLines: readonly string[] = [

@@ -2,9 +2,11 @@
  * Whole frames of the log pane. The logs come from a real etcd 3.6.5 with three members that lost its leader, and from a program that tries
  * to spoil the screen.
  */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { historyFile } from '../../../src/supervisor/history/files.ts';
 import { LogPane } from '../../../src/ui/logs/log-pane.ts';
@@ -12,7 +14,7 @@ import { plainText, visibleWidth } from '../../../src/ui/terminal/ansi.ts';
 import { type Theme, themeOf } from '../../../src/ui/theme.ts';
 import { keymap } from '../keymap.ts';
 
-const testdata = new URL('../../testdata/log-pane/', import.meta.url).pathname;
+const testdata = fileURLToPath(new URL('../../testdata/log-pane/', import.meta.url));
 const members = ['infra1', 'infra2', 'infra3'];
 /** The logs are from 06:47 UTC. Frames show local time, so this shifts the logs to make the frames the same everywhere. */
 const shift = new Date(2026, 10, 22, 6, 47, 0).getTime() - Date.UTC(2026, 10, 22, 6, 47, 0);

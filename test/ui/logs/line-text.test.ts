@@ -18,10 +18,13 @@ describe('the text of a line', () => {
     expect(lineSpans(line, true)).toEqual([{ text: line, style: 'text', sgr: '' }]);
   });
 
-  it('is the line as it was written if a field is nested 8,000 times, which used to close the dashboard', () => {
-    const line = `{"level":"info","msg":"x","a":${'['.repeat(8_000)}${']'.repeat(8_000)}}`;
-    expect(shownText(line)).toBe(line);
+  it('includes a field that is nested 8,000 times, which used to close the dashboard', () => {
+    // Whether JSON.stringify overflows the stack depends on the version of Node. If it does, the line is shown as it was written.
+    const nested = `${'['.repeat(8_000)}${']'.repeat(8_000)}`;
+    const line = `{"level":"info","msg":"x","a":${nested}}`;
+    expect([line, `x a=${nested}`]).toContain(shownText(line));
   });
+
   it('keeps the colours of a process, and nothing else that it does to a terminal', () => {
     expect(lineSpans('a \x1b[1;32mgreen\x1b[44m both\x1b[0m off\x1b[0;31mred', false)).toEqual([
       { text: 'a ', style: 'text', sgr: '' },
