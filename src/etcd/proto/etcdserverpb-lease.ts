@@ -66,9 +66,6 @@ export type LeaseTimeToLiveResponse = MessageOf<typeof leaseTimeToLiveResponse>;
 export const leaseInternalRequest = message('LeaseInternalRequest', {
   request: optional(1, 'LeaseTimeToLiveRequest', nested(leaseTimeToLiveRequest)),
 });
-export const leaseInternalResponse = message('LeaseInternalResponse', {
-  response: optional(1, 'LeaseTimeToLiveResponse', nested(leaseTimeToLiveResponse)),
-});
 
 export const leaseLeasesRequest = message('LeaseLeasesRequest', {});
 export const leaseStatus = message('LeaseStatus', { id: single(1, 'ID', int64) });

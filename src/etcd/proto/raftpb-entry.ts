@@ -1,5 +1,5 @@
 /** Encodes an Entry. Hot path: every entry is written to the WAL and sent to the followers. */
-import { sizeDelimited, sizeVarint, Writer } from './codec.ts';
+import { sizeDelimited, sizeVarint, type Writer } from './codec.ts';
 import type { Entry } from './raftpb.ts';
 
 /** Returns the encoded size of an entry, without a length prefix. Raft's limits count this size, too. */
@@ -25,10 +25,4 @@ export function writeEntryHead(writer: Writer, entry: Entry): void {
     writer.byte(0x22);
     writer.varint(entry.data.length);
   }
-}
-
-export function encodeEntry(entry: Entry): Buffer {
-  const writer = Writer.sized(sizeEntry(entry));
-  writeEntry(writer, entry);
-  return writer.bytes;
 }

@@ -1,16 +1,10 @@
 /** walpb (proto2, gogo): the records of the WAL. server/storage/wal reads and writes their envelope itself, because that is the hot path. */
 import { confState } from './raftpb-tables.ts';
-import { bytes, int53, type MessageOf, message, nested, optional, required, uint32, uint53 } from './table.ts';
+import { type MessageOf, message, nested, optional, required, uint53 } from './table.ts';
 
 /** The types of a WAL record (etcd server/storage/wal/wal.go). */
 export const recordType = { metadata: 1, entry: 2, state: 3, crc: 4, snapshot: 5 } as const;
 export type RecordType = (typeof recordType)[keyof typeof recordType];
-
-export const walRecord = message('Record', {
-  type: required(1, 'type', int53),
-  crc: required(2, 'crc', uint32),
-  data: optional(3, 'data', bytes),
-});
 
 /** Records in the WAL that a snapshot up to `index` exists. The log can be read from there. */
 export const walSnapshot = message('Snapshot', {

@@ -42,7 +42,7 @@ export function startPosition(orderMs: number): WalkPosition {
 /**
  * Visits at most `linesMax` lines from `position` on, and moves the position. Only records that end within the first `size` bytes of the
  * file count. It reads once, or as often as needed for a line that is longer than the buffer. Returns the number of lines; 0 means that the
- * walk is at its end.
+ * walk is at its end. `buffer` must have at least 2 * headerBytesMax bytes.
  */
 export function walkLines(
   descriptor: number,
@@ -107,9 +107,6 @@ function walkBytes(bytes: Buffer, position: WalkPosition, size: number, linesMax
   position.offset = base + at;
   return lines;
 }
-
-/** The smallest buffer. It must have room for a header. */
-export const walkBufferMin = 2 * headerBytesMax;
 
 /** Visits a line that fills the whole buffer with its beginning. */
 function visitLongLine(descriptor: number, position: WalkPosition, buffer: Buffer, visit: VisitLine): void {

@@ -1,6 +1,8 @@
 /** The codecs of the hot paths write and read the same bytes as the tables. */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { Writer } from '../../../src/etcd/proto/codec.ts';
 import type { ResponseOp, TxnResponse } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import * as responses from '../../../src/etcd/proto/etcdserverpb-kv-responses.ts';
 import * as kv from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
@@ -11,13 +13,14 @@ import {
   type InternalBody,
 } from '../../../src/etcd/proto/raft-internal.ts';
 import { internalRaftRequest } from '../../../src/etcd/proto/raft-internal-tables.ts';
-import { encodeEntry } from '../../../src/etcd/proto/raftpb-entry.ts';
+import { sizeEntry, writeEntry } from '../../../src/etcd/proto/raftpb-entry.ts';
 import { encodeHardState } from '../../../src/etcd/proto/raftpb-hard-state.ts';
 import { encodeMessage } from '../../../src/etcd/proto/raftpb-message.ts';
 import { raftEntry, raftHardState, raftMessage } from '../../../src/etcd/proto/raftpb-tables.ts';
 import type { AnyMessageCodec, MessageOf } from '../../../src/etcd/proto/table.ts';
+import { bytes as bytesType, int53, message, optional, required, uint32 } from '../../../src/etcd/proto/table.ts';
 import { decodeTxnRequest } from '../../../src/etcd/proto/txn-request.ts';
-import { recordType, walRecord } from '../../../src/etcd/proto/walpb.ts';
+import { recordType } from '../../../src/etcd/proto/walpb.ts';
 import { RecordView } from '../../../src/server/storage/wal/frame.ts';
 import * as requests from '../../support/kv-requests.ts';
 import { arbitraryMessage } from './arbitrary-message.ts';
@@ -97,7 +100,12 @@ describe('a KeyValue', () => {
 
 describe('the messages of Raft', () => {
   it('are read and written as by their tables', () => {
-    agrees(raftEntry, (bytes) => encodeEntry(raftEntry.decode(bytes)));
+    agrees(raftEntry, (bytes) => {
+      const entry = raftEntry.decode(bytes);
+      const writer = Writer.sized(sizeEntry(entry));
+      writeEntry(writer, entry);
+      return writer.bytes;
+    });
     agrees(raftHardState, (bytes) => encodeHardState(raftHardState.decode(bytes)));
   });
 
@@ -154,6 +162,12 @@ describe('an InternalRaftRequest', () => {
 });
 
 describe('a record of the WAL', () => {
+  const walRecord = message('Record', {
+    type: required(1, 'type', int53),
+    crc: required(2, 'crc', uint32),
+    data: optional(3, 'data', bytesType),
+  });
+
   it('is read as by its table', () => {
     const type = fc.constantFrom(...Object.values(recordType));
     fc.assert(

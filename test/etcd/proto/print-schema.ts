@@ -22,7 +22,7 @@ import * as v3lockpb from '../../../src/etcd/proto/v3lockpb.ts';
 import * as walpb from '../../../src/etcd/proto/walpb.ts';
 import { leaseMessage } from '../../../src/server/storage/schema/leases.ts';
 
-const { leaseInternalRequest, leaseInternalResponse, ...ofLeases } = lease;
+const { leaseInternalRequest, ...ofLeases } = lease;
 const modules: Readonly<Record<string, object>> = {
   authpb,
   etcdserverpb: {
@@ -37,7 +37,7 @@ const modules: Readonly<Record<string, object>> = {
     ...watch,
   },
   'grpc.health.v1': healthpb,
-  leasepb: { leaseMessage, leaseInternalRequest, leaseInternalResponse },
+  leasepb: { leaseMessage, leaseInternalRequest },
   membershippb,
   mvccpb,
   raftpb,

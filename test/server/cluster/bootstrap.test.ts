@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { err, ok } from '../../../src/base/result.ts';
 import { Reader } from '../../../src/etcd/proto/codec.ts';
-import { encodeEntry } from '../../../src/etcd/proto/raftpb-entry.ts';
 import { encodeHardState } from '../../../src/etcd/proto/raftpb-hard-state.ts';
+import { raftEntry } from '../../../src/etcd/proto/raftpb-tables.ts';
 import {
   bootstrapNewCluster,
   decodeWalMetadata,
@@ -42,7 +42,7 @@ describe('a new cluster', () => {
     const { value } = founded;
     expect(formatId(value.memberId)).toBe('8211f1d0f64f3269');
     expect(formatId(value.clusterId)).toBe('ef37ad9dc622a7c4');
-    expect(value.entries.map((entry) => encodeEntry(entry).toString('hex'))).toEqual(golden.entries);
+    expect(value.entries.map((entry) => raftEntry.encode(entry).toString('hex'))).toEqual(golden.entries);
     expect(encodeHardState({ ...value.hardState }).toString('hex')).toBe(golden.hardState);
     expect(encodeWalMetadata(value).toString('hex')).toBe(golden.metadata);
     expect(decodeWalMetadata(Buffer.from(golden.metadata, 'hex'))).toEqual({

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { historyFile, olderFile } from '../../../src/supervisor/history/files.ts';
+import { headerBytesMax } from '../../../src/supervisor/history/format.ts';
 import { PageCache } from '../../../src/ui/logs/page-table.ts';
 import { ProcessHistory } from '../../../src/ui/logs/process-history.ts';
-import { walkBufferMin } from '../../../src/ui/logs/record-walker.ts';
 import { sweep } from '../../support/sweep.ts';
 import { always, historyOf, plainLines, withFolder, withFolderAsync, writeBlocks } from './history-fixture.ts';
 
@@ -61,7 +61,7 @@ describe('the history of a process', () => {
     fc.assert(
       fc.property(
         fc.array(step, { maxLength: 30 }),
-        fc.integer({ min: walkBufferMin, max: 1000 }),
+        fc.integer({ min: 2 * headerBytesMax, max: 1000 }),
         (steps, bufferBytes) => {
           withFolder((folder) => {
             const file = historyFile(folder, 'p');
