@@ -104,7 +104,9 @@ steps:
       's.yaml':
         'cluster: { procfile: Procfile }\nsettle: 0s\nsteps: [{ repeat: 6, do: [{ fault: restart kv.2 }, { fault: rolling-restart kv }] }]',
     });
-    expect((await chaos('run s.yaml')).stdout).not.toContain('would miss');
+    const { stdout, stderr, exitCode } = await chaos('run s.yaml');
+    expect(exitCode, stdout + stderr).toBe(0);
+    expect(stdout).not.toContain('would miss');
   });
 
   it('a search says why it has not tried the restore, and has its counts only in the report', async () => {
