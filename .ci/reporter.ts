@@ -48,6 +48,7 @@ export default class ResultsReporter implements Reporter {
       file,
       seconds: module.diagnostic().duration / 1000,
       cpuSeconds: module.meta().cpuSeconds,
+      starts: module.meta().starts,
     });
   }
 

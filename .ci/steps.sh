@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Runs the steps of .ci/run and .ci/deep. A script lists their names in `steps`, defines `step_NAME` for each, orders them in the function
-# `schedule`, and calls `main`. A step consists of gates and suites.
+# `schedule`, and calls `main`. A step consists of gates and suites. `budget` may name a file for budget.mjs.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 export CI=true TEST_SWEEPS=full
@@ -11,6 +11,8 @@ reports=$state/reports
 failed=$state/failed
 # The prefix of a suite's command that gives each worker a network namespace.
 isolated=(env "TEST_WORKER_WRAPPER=$PWD/test/support/runner/in-namespace.sh")
+# See leave_out_unchanged.
+left_out=()
 
 main() {
   select_steps "$@"
@@ -27,14 +29,16 @@ main() {
   # A selected step that never started is a failure too.
   printf '%s\n' "${selected[@]}" >> "$reports/steps"
   echo "== summary (logs: ${reports#"$PWD"/}; to repeat failures: $0 --failed)"
-  node .ci/tally.mjs summary "$reports" "$failed"
+  [ ! -s "$reports/left-out" ] || echo "Left out, because their inputs have not changed: $(wc -l < "$reports/left-out") steps and test files (${reports#"$PWD"/}/left-out)"
+  node .ci/tally.mjs summary "$reports" "$failed" "${budget:-}"
 }
 
-# Sets `selected`, and `mode` to all, named or failed. Exits with 2 for an unknown step.
+# Sets `selected`, and `mode` to changed, all, named or failed. Exits with 2 for an unknown step.
 select_steps() {
-  local name usage="usage: $0 [STEP… | --failed | --list]"
+  local name usage="usage: $0 [STEP… | --all | --failed | --list]"
   case "$*" in
-    '') mode=all selected=("${steps[@]}") ;;
+    '') mode=changed selected=("${steps[@]}") ;;
+    --all) mode=all selected=("${steps[@]}") ;;
     --list) printf '%s\n' "${steps[@]}" && exit ;;
     -h | --help) echo "$usage" && exit ;;
     --failed)
@@ -81,8 +85,17 @@ run_selected() {
 }
 
 step_install() {
-  [ "$mode" != all ] || gate 'npm ci' npm ci --no-audit --no-fund --silent
+  ! includes "$mode" changed all || gate 'npm ci' npm ci --no-audit --no-fund --silent
   gate build node scripts/ensure-built.mjs
+}
+
+# leave_out_unchanged BASE: sets `left_out` to the steps and test files of member-suites.txt that have the same inputs as in the commit
+# BASE, and prints them. Only a run without arguments leaves anything out.
+leave_out_unchanged() {
+  [ "$mode" = changed ] || return 0
+  node .ci/unchanged-suites.mjs "$1" > "$reports/left-out" || echo "select | cannot compare with $1, so everything runs"
+  mapfile -t left_out < "$reports/left-out"
+  sed "s/^/select | left out, unchanged since ${1:0:8}: /" "$reports/left-out"
 }
 
 # run STEP…: runs those of the steps that are selected, one after the other.
@@ -101,7 +114,9 @@ run_when_idle() (
 run_step() {
   local step=$1 suites=0
   echo "$step" >> "$reports/steps"
-  timed "$step" "step_$step" 2>&1 | tee "$reports/$step.log" | sed -u "s/^/$step | /"
+  local body=step_$step
+  ! includes "$step" "${left_out[@]}" || body=true
+  timed "$step" "$body" 2>&1 | tee "$reports/$step.log" | sed -u "s/^/$step | /"
 }
 
 # timed NAME COMMAND…: records the elapsed, user and system seconds of a command, unless it exits the shell or is killed.

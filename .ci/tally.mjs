@@ -1,9 +1,11 @@
 // Reads the results that steps.sh and reporter.ts have written.
-// tally.mjs summary REPORTS FAILED: prints the times, the failures and the counts, and exits with 1 if anything failed. A skip that is not in
-//   expected-skips.txt is a failure. Leaves a file in FAILED for each failed step, which lists its test files unless all must be repeated.
+// tally.mjs summary REPORTS FAILED [BUDGET]: prints the times, the failures and the counts, and exits with 1 if anything failed. A skip that
+//   is not in expected-skips.txt is a failure, and so is a file that exceeds BUDGET. Leaves a file in FAILED for each failed step, which
+//   lists its test files unless all must be repeated.
 // tally.mjs retries RESULTS: lists the test files of one suite that get a second try.
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
+import { excessOf, updatedBudget } from './budget.mjs';
 
 const skipList = 'expected-skips.txt';
 /** More failed files in one suite have a common cause, and retrying each would exceed CI's time. */
@@ -12,9 +14,9 @@ const slowFilesShown = 10;
 /** The order of shorter files does not matter. */
 const recordedSecondsMin = 15;
 
-const [command, path, failedFolder] = process.argv.slice(2);
+const [command, path, failedFolder, budgetFile] = process.argv.slice(2);
 if (command === 'retries') listRetries(path);
-else summarize(path, failedFolder);
+else summarize(path, failedFolder, budgetFile);
 
 function listRetries(results) {
   const failed = testFilesIn(results).filter(({ file, results }) => file !== '' && results.some(isFailure));
@@ -22,8 +24,9 @@ function listRetries(results) {
   for (const { file, results } of failed) if (!results.some(({ retryProblem }) => retryProblem)) console.log(file);
 }
 
-function summarize(reports, failedFolder) {
+function summarize(reports, failedFolder, budgetFile) {
   const steps = [...new Set(linesOf(join(reports, 'steps')))].map((name) => readStep(reports, name));
+  const budgetAdvice = budgetFile ? applyBudget(budgetFile, steps, reports) : [];
   const files = steps.flatMap((step) => step.files);
   const slowest = files.filter(({ seconds }) => seconds >= 0).sort((a, b) => b.seconds - a.seconds);
   showTimes('step', [...steps, ...['retries', 'total'].flatMap((name) => readTime(reports, name) ?? [])]);
@@ -36,10 +39,34 @@ function summarize(reports, failedFolder) {
   const results = files.flatMap((file) => file.results);
   const newSkips = new Set(results.flatMap(({ skipEntry }) => skipEntry ?? []));
   suggest(`Make the skipped tests run, or add these lines to .ci/${skipList}:`, newSkips);
+  for (const line of budgetAdvice) console.log(line);
   for (const step of steps) recordFailure(join(failedFolder, step.name), step);
   const count = (state) => results.filter((result) => result.state === state).length;
   console.log(`${count('passed')} passed, ${count('failed')} failed, ${count('skipped')} skipped`);
   process.exitCode = count('failed') === 0 ? 0 : 1;
+}
+
+/** Adds a failure to each file that exceeds the budget, and writes the counts of this run to REPORTS. Returns lines for the summary. */
+function applyBudget(budgetFile, steps, reports) {
+  const budget = JSON.parse(readFileSync(budgetFile, 'utf8'));
+  const measured = relative('.', join(reports, 'budget.json'));
+  writeFileSync(measured, updatedBudget(budget, steps));
+  const exceeded = new Set();
+  for (const { name, files } of steps)
+    for (const one of files) {
+      const message = excessOf(budget[name], one);
+      if (message === null) continue;
+      one.results.push({ state: 'failed', file: one.file, name: `step ${name}`, message, isExcess: true });
+      exceeded.add(name);
+    }
+  const unlimited = steps.filter(({ name, files }) => !(name in budget) && files.some(({ starts }) => starts));
+  const command = `cp ${measured} ${budgetFile}`;
+  return [
+    ...(unlimited.length > 0
+      ? [`No budget for ${unlimited.map(({ name }) => name).join(', ')}. To add it: ${command}`]
+      : []),
+    ...(exceeded.size > 0 ? [`Test without processes, or raise the budget and say why in the commit: ${command}`] : []),
+  ];
 }
 
 function readStep(reports, name) {
@@ -73,14 +100,15 @@ function readTime(reports, name) {
 function testFilesIn(path) {
   const files = new Map();
   for (const line of linesOf(path).map((text) => JSON.parse(text))) {
-    const { file, state, seconds, cpuSeconds } = line;
+    const { file, state, seconds, cpuSeconds, starts } = line;
     const known = files.get(file) ?? { file, results: [], earlier: [] };
     files.set(file, known);
     if (state === 'queued') {
       const retryProblem = 'the suite reached its timeout, or crashed';
       const unfinished = { state: 'failed', file, name: '(did not finish)', retryProblem };
       Object.assign(known, { earlier: known.results, results: [unfinished] });
-    } else if (state === 'finished') Object.assign(known, { results: known.results.slice(1), seconds, cpuSeconds });
+    } else if (state === 'finished')
+      Object.assign(known, { results: known.results.slice(1), seconds, cpuSeconds, starts });
     else known.results.push(line);
   }
   return [...files.values()].map((file) => ({ ...file, results: [...file.results, ...standingFailures(file)] }));
@@ -108,6 +136,7 @@ function showFailures({ results, earlier }) {
   for (const result of earlier.filter(isFailure)) show(failures.length === 0 ? 'FLAKY' : 'first try', result);
   for (const result of failures) {
     if (result.skipEntry) show('FAILED, because it was skipped', result);
+    else if (result.isExcess) show('FAILED, because it exceeds the budget', result);
     else if (earlier.length > 0) show('FAILED twice', result);
     else show(result.retryProblem ? `FAILED (not retried: ${result.retryProblem})` : 'FAILED', result);
   }

@@ -5,7 +5,6 @@
 import { type Cluster, startCluster } from 'clusterctl';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Result } from '../../src/base/result.ts';
-import { runPage } from '../manual/run-page.ts';
 import { type Program, story } from '../support/client-program.ts';
 import { realProgram } from '../support/real-etcd.ts';
 import { clientPrograms, install } from './clients/programs.ts';
@@ -45,22 +44,4 @@ describe.skipIf(realEtcd === null)('bundled and real members look the same to (n
 /** test/long/proxies.deep.test.ts tries the other libraries, and the gateway. */
 it.skipIf(realEtcd === null)('a gRPC proxy looks like real members to clientv3 (needs REAL_ETCD_DIR)', ({ skip }) =>
   compareProxies('clientv3 for Go', 'grpc-proxy', skip),
-);
-
-/** The guide to Python needs the wheel, so test/long/without-node.deep.test.ts runs it. */
-it.for([
-  // vet would analyse all of gRPC first.
-  ['go', 'clientv3 for Go', ['go/go.mod', 'go/go.sum'], { GOFLAGS: '-vet=off', CLONE: `${import.meta.dirname}/../..` }],
-  // These flags halve the start.
-  ['java', 'jetcd', [], { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' }],
-] as const)(
-  'the guide to tests in %s does what it shows',
-  { timeout: 600_000 },
-  async ([page, library, files, env], { skip }) => {
-    const client = clientPrograms.find(({ name }) => name === library) ?? expect.unreachable();
-    const program = await install(client);
-    if (!program.ok) return skip(program.error);
-    const copies = files.map((file) => `${import.meta.dirname}/clients/${file}`);
-    await runPage(`docs/guides/${page}.md`, env, copies);
-  },
 );

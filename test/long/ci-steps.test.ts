@@ -1,7 +1,17 @@
 /** The steps of .ci, with real vitest on small suites in a folder of their own. */
-import { cpSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { isRunning } from '../support/processes.ts';
@@ -17,13 +27,25 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
+function writeFiles(files: Readonly<Record<string, string>>): void {
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), text, { mode: 0o755 });
+  }
+}
+
 /** Writes a script with these steps, and the files beside it. */
 function writeScript(steps: Readonly<Record<string, string>>, files: Readonly<Record<string, string>> = {}): void {
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  writeFiles(files);
   const names = Object.keys(steps).join(' ');
   const functions = Object.entries({ install: ':', ...steps }).map(([name, body]) => `step_${name}() { ${body}; }`);
   const lines = ['source .ci/steps.sh', `steps=(${names})`, ...functions, `schedule() { run ${names}; }`, 'main "$@"'];
   writeFileSync(join(folder, '.ci/script'), lines.join('\n'));
+}
+
+function editScript(text: string, replacement: string): void {
+  const path = join(folder, '.ci/script');
+  writeFileSync(path, readFileSync(path, 'utf8').replace(text, replacement));
 }
 
 const script = (...args: string[]) => execa('bash', ['.ci/script', ...args], { cwd: folder, reject: false });
@@ -98,8 +120,7 @@ it.each([
 
 it('fails for a selected step that never starts', async () => {
   writeScript({ one: 'gate a true', two: 'gate b true' });
-  const path = join(folder, '.ci/script');
-  writeFileSync(path, readFileSync(path, 'utf8').replace('run one two', 'run one'));
+  editScript('run one two', 'run one');
   expect((await script()).stdout).toMatch(/FAILED: step two did not finish\n1 passed, 1 failed/);
 });
 
@@ -220,6 +241,77 @@ it('fails if vitest ends before it has any result', async () => {
     exitCode: 1,
     lines: ['FAILED: one: the suite exited with 1, and ran no test', '0 passed, 1 failed, 0 skipped'],
   });
+});
+
+it('fails for a file that exceeds the budget, counts a retried file once, and passes with the budget that it writes', async () => {
+  const starting = (...commands: readonly string[]) => `import { execFile } from 'node:child_process';
+    it.each(${JSON.stringify(commands)})('%s', (words) => new Promise((done) => execFile('./clusterctl', words.split(' '), done)));`;
+  const one = {
+    'below.test.js': { searches: 0, stacks: 5 },
+    'flaky.test.js': { searches: 0, stacks: 1 },
+    'left-out.js': { searches: 1, stacks: 0 },
+    'varies.test.js': 'varies',
+  };
+  writeScript(
+    { one: `suite 5 .test.js ${vitest}` },
+    {
+      clusterctl: '#!/bin/sh',
+      'vitest.config.mts': `export default { server: { fs: { strict: false } }, test: { setupFiles: '${root}/test/support/runner/count-starts.ts' } };`,
+      '.ci/budget.json': JSON.stringify({ one }),
+      'below.test.js': starting('start', 'status'),
+      'flaky.test.js': starting('chaos run') + recording('flaky', 1),
+      'left-out.js': '',
+      'new.test.js': starting('chaos explore', 'test', 'chaos lint'),
+      'varies.test.js': starting('start'),
+    },
+  );
+  editScript('main', 'budget=.ci/budget.json; main');
+  const { exitCode, stdout } = await script();
+  expect([exitCode, stdout.match(/^FAILED.*\n.*/gm)]).toEqual([
+    1,
+    ['FAILED, because it exceeds the budget: new.test.js > step one\n    searches: 1, budget: 0; stacks: 1, budget: 0'],
+  ]);
+  await execa('sh', ['-c', /cp \S+ \S+$/m.exec(stdout)?.[0] ?? expect.unreachable()], { cwd: folder });
+  expect(JSON.parse(readFileSync(join(folder, '.ci/budget.json'), 'utf8'))).toEqual({
+    one: { ...one, 'below.test.js': { searches: 0, stacks: 1 }, 'new.test.js': { searches: 1, stacks: 1 } },
+  });
+  expect((await script('--failed')).exitCode).toBe(0);
+});
+
+it('leaves out the suites of the member whose inputs have not changed since the base', async () => {
+  writeScript(
+    { seeds: 'gate seeds true', other: 'gate other true' },
+    {
+      '.gitignore': 'tmp\nnode_modules',
+      '.ci/member-suites.txt': '# A comment\n*: src/main.ts lockfile\nseeds:\ntest/*.test.ts: data/**\n',
+      'src/main.ts': "await import('./late.ts');",
+      'test/a.test.ts': "import './helper.ts';",
+      ...Object.fromEntries(
+        ['src/late.ts', 'src/other.ts', 'lockfile', 'test/helper.ts', 'test/b.test.ts'].map((file) => [file, '']),
+      ),
+    },
+  );
+  editScript('schedule() {', 'schedule() { leave_out_unchanged "$(cat tmp/base)";');
+  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
+  const git = (words: string) =>
+    execa('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...words.split(' ')], { cwd: folder });
+  for (const words of ['init', 'add .', 'commit -m base']) await git(words);
+  const leftOutAfter = async (file: string, base = 'HEAD', ...args: string[]) => {
+    await git('stash --include-untracked');
+    writeFiles({ [file]: 'console.log();', 'tmp/base': base });
+    const { stdout } = await script(...args);
+    const leftOut = [...stdout.matchAll(/left out, unchanged since .*: (.*)/g)].map(([, name]) => name);
+    expect(stdout).toMatch(leftOut.includes('seeds') ? /\n1 passed, 0 failed/ : /\n2 passed, 0 failed/);
+    return leftOut;
+  };
+  expect(await leftOutAfter('src/other.ts')).toEqual(['seeds', 'test/a.test.ts', 'test/b.test.ts']);
+  expect(await leftOutAfter('test/helper.ts')).toEqual(['seeds', 'test/b.test.ts']);
+  expect(await leftOutAfter('test/b.test.ts')).toEqual(['seeds', 'test/a.test.ts']);
+  expect(await leftOutAfter('data/new')).toEqual(['seeds']);
+  expect(await leftOutAfter('src/late.ts')).toEqual([]);
+  expect(await leftOutAfter('lockfile')).toEqual([]);
+  expect(await leftOutAfter('src/other.ts', 'unknown')).toEqual([]);
+  expect(await leftOutAfter('src/other.ts', 'HEAD', '--all')).toEqual([]);
 });
 
 it('refuses an unknown step of .ci/deep before it does anything', async () => {

@@ -1,0 +1,21 @@
+/** The guides to tests in Go and Java. The guide to Python needs the wheel, so test/long/without-node.deep.test.ts runs it. */
+import { expect, it } from 'vitest';
+import { runPage } from '../manual/run-page.ts';
+import { clientPrograms, install } from './clients/programs.ts';
+
+it.for([
+  // vet would analyse all of gRPC first.
+  ['go', 'clientv3 for Go', ['go/go.mod', 'go/go.sum'], { GOFLAGS: '-vet=off', CLONE: `${import.meta.dirname}/../..` }],
+  // These flags halve the start.
+  ['java', 'jetcd', [], { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' }],
+] as const)(
+  'the guide to tests in %s does what it shows',
+  { timeout: 600_000 },
+  async ([page, library, files, env], { skip }) => {
+    const client = clientPrograms.find(({ name }) => name === library) ?? expect.unreachable();
+    const program = await install(client);
+    if (!program.ok) return skip(program.error);
+    const copies = files.map((file) => `${import.meta.dirname}/clients/${file}`);
+    await runPage(`docs/guides/${page}.md`, env, copies);
+  },
+);
