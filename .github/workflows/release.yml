@@ -35,7 +35,7 @@ jobs:
         if: github.ref_type == 'tag'
         run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
       # Go builds nfpm, which makes the packages.
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         if: runner.os == 'Linux'
         with:
           go-version: stable

@@ -10,23 +10,26 @@ jobs:
     runs-on: ubuntu-latest
     # The steps need root, network namespaces, and the versions of Debian 12's packages.
     container:
-      image: node:24-bookworm
+      image: node:20-bookworm
       options: --privileged --init
     timeout-minutes: 90
     steps:
-      # The step `mutants` reads the history.
+      # The selection of suites and the step `mutants` read the history.
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: stable
           cache: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - run: git config --global --add safe.directory '*'
+      # A push has no base, so it is compared with the last release: the commit before it may have failed.
       - run: .ci/run
+        env:
+          CI_BASE: ${{ github.event.pull_request.base.sha }}
   test:
     strategy:
       fail-fast: false

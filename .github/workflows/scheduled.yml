@@ -1,0 +1,51 @@
+# Runs what the workflow `test` leaves out: the member's suites whether or not the member has changed, and every step of .ci/deep.
+name: scheduled
+on:
+  schedule:
+    - cron: '23 3 * * 1'
+  workflow_dispatch:
+permissions:
+  contents: read
+defaults:
+  run:
+    shell: bash
+jobs:
+  list:
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    outputs:
+      commands: ${{ steps.list.outputs.commands }}
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      # Together, the steps of .ci/deep would exceed the time limit of a job.
+      - id: list
+        run: .ci/deep --list | jq -Rnr '"commands=\([".ci/run --all", ".ci/deep " + inputs] | tojson)"' >> "$GITHUB_OUTPUT"
+  run:
+    needs: list
+    name: ${{ matrix.command }}
+    strategy:
+      fail-fast: false
+      matrix:
+        command: ${{ fromJSON(needs.list.outputs.commands) }}
+    runs-on: ubuntu-latest
+    # The steps need root, network namespaces, and the versions of Debian 12's packages.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-go@v7
+        with:
+          go-version: stable
+          cache: false
+      - uses: mamba-org/setup-micromamba@v3
+        with:
+          init-shell: none
+      - run: git config --global --add safe.directory '*'
+      - run: ${{ matrix.command }}
