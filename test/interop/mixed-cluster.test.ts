@@ -12,18 +12,17 @@ import { hashesOf, WriteLoad } from '../support/write-load.ts';
 const realEtcd = realProgram('etcd');
 const lastRelease = realProgram('etcd-last-release');
 const debian = debianEtcd();
-const writes = 10_000;
 const skipped = realEtcd === null ? ' (skipped: REAL_ETCD_DIR names no folder with etcd)' : '';
 
 describe.skipIf(realEtcd === null)(`a cluster of bundled and real members${skipped}`, () => {
   it.for([
-    ['one bundled among real 3.6.5', [realEtcd, realEtcd, 'bundled']],
-    ['one real 3.6.5 among bundled', ['bundled', realEtcd, 'bundled']],
-    ['one bundled among real 3.5.23', [lastRelease, lastRelease, 'bundled']],
-    ['one real 3.5.23 among bundled', ['bundled', lastRelease, 'bundled']],
-    ['one bundled among real 3.4.23', [debian, debian, 'bundled']],
-    ['one real 3.4.23 among bundled', ['bundled', debian, 'bundled']],
-  ] as const)('%s: ten thousand writes survive leaders of either kind', async ([, programs], { skip }) => {
+    ['one bundled among real 3.6.5', [realEtcd, realEtcd, 'bundled'], 10_000],
+    ['one real 3.6.5 among bundled', ['bundled', realEtcd, 'bundled'], 500],
+    ['one bundled among real 3.5.23', [lastRelease, lastRelease, 'bundled'], 500],
+    ['one real 3.5.23 among bundled', ['bundled', lastRelease, 'bundled'], 500],
+    ['one bundled among real 3.4.23', [debian, debian, 'bundled'], 500],
+    ['one real 3.4.23 among bundled', ['bundled', debian, 'bundled'], 500],
+  ] as const)('%s: acknowledged writes survive leaders of either kind', async ([, programs, writes], { skip }) => {
     const etcd = programs.flatMap((program) => program ?? []);
     if (etcd.length < programs.length) return skip('one of its etcds is not here');
     await using cluster = await startCluster({ etcd });

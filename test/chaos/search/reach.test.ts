@@ -1,5 +1,12 @@
 import { expect, it } from 'vitest';
-import { gapsOf, missedServers, sharedServers, withLaterRun } from '../../../src/chaos/search/reach.ts';
+import {
+  gapsOf,
+  missedServers,
+  reachPassBlockers,
+  sharedServers,
+  withLaterRun,
+} from '../../../src/chaos/search/reach.ts';
+import { liveProcess } from '../../support/participants.ts';
 import { call, scenarioOf, shop } from '../phases/faults/shop.ts';
 
 const known = { ...shop, processes: [] };
@@ -20,6 +27,15 @@ it('prints a line that leaves the server out, although trials still share its da
   const advised = scenarioOf(gapsOf(topology, explore).join().split('\n').at(-1) ?? '').explore;
   expect([missedServers(topology, advised), sharedServers(topology, advised)]).toEqual([[], ['localhost:5432']]);
   expect(sharedServers(topology, { ...explore, notData: ['127.0.0.1:5432'] })).toEqual([]);
+});
+
+it.each([
+  ['kill', ['no faults on mail (never called)']],
+  ['mail', []],
+])('with except: [%s], a service without calls has the pass blockers %j', (except, blockers) => {
+  const participants = [...known.participants, { ...liveProcess('mail'), isService: true as const }];
+  const plan = scenarioOf(`explore: { except: [${except}] }`).explore;
+  expect(reachPassBlockers({ ...known, participants }, plan)).toEqual(blockers);
 });
 
 it('learns a link from a later run, but not a fail-over to another member', () => {

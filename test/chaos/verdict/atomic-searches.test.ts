@@ -3,11 +3,12 @@
 import { describe, expect, it, vi } from 'vitest';
 import { CallPhase } from '../../../src/chaos/phases/calls/call-phase.ts';
 import { AtomicCheck } from '../../../src/chaos/runner/actions/atomic-check.ts';
+import { type Answers, answersLine } from '../../../src/chaos/scenario/answers.ts';
 import { TrialSelection } from '../../../src/chaos/search/selection.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { isFull, sweep } from '../../support/sweep.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
-import { defaultForMs, drawSearch, type SearchDraw, simulateSearch } from './simulated-search.ts';
+import { defaultForMs, drawSearch, plainDraw, type SearchDraw, simulateSearch } from './simulated-search.ts';
 import { workerCall } from './simulated-shop.ts';
 
 const [orders, items, notes] = ['insert into orders', 'insert into items', 'insert into notes'];
@@ -53,7 +54,34 @@ describe.each(isFull ? [1, 2, 3, 4] : [2])('a search of an atomic action with se
   });
 });
 
-it('a search keeps the stack of its essential trials for as long as a job is stored', async ({ onTestFinished }) => {
+it('a search is inconclusive until its question is answered', async () => {
+  const commits = ['update buckets', orders];
+  const limited = {
+    ...plainDraw,
+    commits,
+    calls: commits,
+    storesIds: true,
+    explore: 'only: [call orders --lose-request]',
+  };
+  const { outcome, questions: [question = expect.unreachable()] = [] } = await simulateSearch(limited);
+  expect([outcome, question.text]).toEqual([
+    'inconclusive',
+    expect.stringContaining('a failed action leaves buckets updated behind'),
+  ]);
+  const outcomeWith = async (answers: Partial<Answers>) =>
+    (await simulateSearch({ ...limited, atomic: answersLine(answers).replace('atomic: {', '{ strict: true,') }))
+      .outcome;
+  expect([await outcomeWith(question.harmless), await outcomeWith(question.harmful)]).toEqual(['passed', 'failed']);
+});
+
+it('a search is inconclusive if its action writes nothing', async () => {
+  const { outcome, gaps } = await simulateSearch({ ...plainDraw, calls: ['select from prices'], commits: [] });
+  expect([outcome, gaps.join()]).toEqual(['inconclusive', expect.stringContaining('can read no write')]);
+});
+
+it('a search keeps the stack of its essential trials for as long as a job is stored', { tags: 'slow' }, async ({
+  onTestFinished,
+}) => {
   const fields = { commits: [orders], stalls: [], explore: 'only: [call --lose-response, call --late, restart]' };
   onTestFinished(() => void vi.restoreAllMocks());
   const stacks = vi.spyOn(CallPhase.prototype, 'learn');
@@ -137,7 +165,7 @@ it('drawn searches give no wrong verdict when repairs and damage come late acros
 describe('a search with the default settleWithin', () => {
   const fast = { settleWithinMs: 10_000, callMs: 10, startupMs: 1_000, stalls: [], heartbeatMs: null };
 
-  it('waits once for all repairs, and once for late calls and late damage', async () => {
+  it('waits once for all repairs, and once for late calls and late damage', { tags: 'slow' }, async () => {
     const commits = [orders, items, notes];
     const { outcome, tookMs } = await search(1, {
       ...fast,
@@ -156,7 +184,7 @@ describe('a search with the default settleWithin', () => {
     expect(await search(1, { ...fast, ...shop, explore })).toMatchObject({ outcome: 'passed', findings: [] });
   });
 
-  it('tries all quick faults within --for 30s', async () => {
+  it('tries all quick faults within --for 30s', { tags: 'slow' }, async () => {
     const { outcome, trials } = await search(1, { ...fast, commits: [orders], forMs: 30_000 });
     expect(outcome).toBe('passed');
     expect(trials.filter((trial) => trial.outcome !== 'passed' && /(--lose-\w+|--close)$/.test(trial.faults))).toEqual(

@@ -1,12 +1,12 @@
 /** Whole searches on a virtual clock. A seed draws the defect, its call, `--for` and the stalls of the machine. */
 
 import { describe, expect, it } from 'vitest';
-import { sweep } from '../../support/sweep.ts';
-import { defaultForMs, drawSearch, type SearchDraw, simulateSearch } from './simulated-search.ts';
+import { isFull } from '../../support/sweep.ts';
+import { defaultForMs, drawSearch, plainDraw, type SearchDraw, simulateSearch } from './simulated-search.ts';
 import { defects, workerCall } from './simulated-shop.ts';
 
 const firstSeed = Number(process.env['VERDICT_FROM'] ?? 1);
-const draws = Number(process.env['VERDICT_DRAWS'] ?? sweep(200));
+const draws = Number(process.env['VERDICT_DRAWS'] ?? (isFull ? 200 : 6));
 
 it('drawn searches pass over no essential defect, and blame no correct application or call', {
   timeout: 600_000,
@@ -31,21 +31,7 @@ it('drawn searches pass over no essential defect, and blame no correct applicati
 
 describe('a search of an action', () => {
   const reads = Array.from({ length: 60 }, (_, at) => `select from t${at}`);
-  const search = (draw: Partial<SearchDraw>) =>
-    simulateSearch({
-      variant: 'none',
-      calls: ['begin', 'insert into a', 'insert into b', 'commit'],
-      culprit: 'insert into a',
-      callMs: 10,
-      lateMs: 2_500,
-      heartbeatMs: null,
-      settleWithinMs: 3_000,
-      forMs: defaultForMs,
-      startupMs: 1_000,
-      stalls: [],
-      explore: 'only: [call]',
-      ...draw,
-    });
+  const search = (draw: Partial<SearchDraw>) => simulateSearch({ ...plainDraw, ...draw });
 
   it('fails the writes before the reads', async () => {
     expect(await search({ variant: 'half-write', calls: [...reads, 'insert into a'], forMs: 15_000 })).toMatchObject({
@@ -86,7 +72,7 @@ describe('a search of an action', () => {
   });
 
   it.each([
-    ['leak', 'db "insert into a", 12 times'],
+    ['leak', 'order stops working when web loses the response to call 2 of order: db "insert into a", 12 times'],
     ['late-retry', 'db "insert into a"'],
     ['late-shared-damage', 'db "insert into a"'],
     ['wipe', 'db "insert into a"'],
@@ -94,6 +80,24 @@ describe('a search of an action', () => {
   ] as const)('finds the defect %s, and names its call', async (variant, call) => {
     const { findings, summary } = await search({ variant });
     expect(findings, summary).toMatchObject([{ title: expect.stringContaining(call), failures: 3, runs: 3 }]);
+  });
+
+  it('does not blame failed calls for a rate limit', async () => {
+    const { outcome, findings, summary } = await search({ variant: 'rate-limit' });
+    expect([outcome, findings]).toEqual(['inconclusive', []]);
+    expect(summary).toMatch(/order cannot be repeated \d+ times: it failed \(exited with code 1\)/);
+  });
+
+  it('stops when broken data outlives its stack', async () => {
+    const { outcome, summary } = await search({ variant: 'late-shared-damage', lateMs: 1, keepsData: true });
+    expect(outcome).toBe('failed');
+    expect(summary).toMatch(/a fresh stack is still broken.*reset it in setup/);
+  });
+
+  it('does not pass without a trial', async () => {
+    const { outcome, summary } = await search({ explore: 'only: [restart db]', isProbed: true, forMs: 1 });
+    expect(outcome).toBe('inconclusive');
+    expect(summary).toMatch(/Tried 0 of \d single fault/);
   });
 
   it('finds late damage from a stack that another bug has ended', async () => {

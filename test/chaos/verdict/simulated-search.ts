@@ -1,5 +1,5 @@
 /**
- * Searches a simulated shop with the real engine, phases, steps, probes, actions and judge. Faults on processes and
+ * Runs searches and scenarios on a simulated shop, with the real engine, phases, steps, probes, actions and judge. Faults on processes and
  * links are only modelled: they take their time, and a restart of db may break web.
  */
 
@@ -36,6 +36,10 @@ export interface SearchDraw extends Shop {
   /** The contents of the key `explore`. */
   readonly explore: string;
   readonly isProbed?: boolean;
+  /** The value of the key `atomic`, if the shop has `commits`. The default is `{ strict: true }`. */
+  readonly atomic?: string;
+  /** Damaged data outlives its stack. */
+  readonly keepsData?: boolean;
 }
 
 export const defaultForMs = 600_000;
@@ -68,12 +72,41 @@ export function drawSearch(seed: number): SearchDraw {
   };
 }
 
-export async function simulateSearch(draw: SearchDraw) {
-  const scenario =
-    scenarioOf(`actions: { order: { exec: curl order, timeout: 10s, settleWithin: ${draw.settleWithinMs}ms, atomic: ${'commits' in draw && '{ strict: true }'} } }
+/** A correct shop on a machine without stalls. */
+export const plainDraw: SearchDraw = {
+  variant: 'none',
+  calls: ['begin', 'insert into a', 'insert into b', 'commit'],
+  culprit: 'insert into a',
+  callMs: 10,
+  lateMs: 2_500,
+  heartbeatMs: null,
+  settleWithinMs: 3_000,
+  forMs: defaultForMs,
+  startupMs: 1_000,
+  stalls: [],
+  explore: 'only: [call]',
+};
+
+function scenarioFor(draw: SearchDraw, rest: string): Scenario {
+  const atomic = 'commits' in draw && (draw.atomic ?? '{ strict: true }');
+  return scenarioOf(`actions: { order: { exec: curl order, timeout: 10s, settleWithin: ${draw.settleWithinMs}ms, atomic: ${atomic} } }
 ${'commits' in draw ? '' : 'expect: { exec: audit }'}
 ${draw.isProbed ? 'probes: { health: { exec: health } }' : ''}
-explore: { ${draw.explore} }`);
+${rest}`);
+}
+
+/** Runs the steps of a scenario, as `chaos run` does. The action is named `order`. */
+export async function simulateRun(draw: SearchDraw, steps: Script['steps']): Promise<ScenarioResult> {
+  const clock = new ManualClock({ startMs: 1, stalls: draw.stalls });
+  const deadline = new Deadline(clock, draw.forMs, new AbortController().signal);
+  const lab = new SimulatedLab(draw, scenarioFor(draw, `steps: ${JSON.stringify(steps)}`), deadline);
+  const ran = await clock.run(lab.run({ steps, isQuiet: true }, 'baseline'));
+  if (ran === null) throw new Error('the run was interrupted');
+  return ran.result;
+}
+
+export async function simulateSearch(draw: SearchDraw) {
+  const scenario = scenarioFor(draw, `explore: { ${draw.explore} }`);
   const clock = new ManualClock({ startMs: 1, stalls: draw.stalls });
   const deadline = new Deadline(clock, draw.forMs, new AbortController().signal);
   const selection = new TrialSelection(scenario.explore);
@@ -118,6 +151,7 @@ class SimulatedLab implements Lab {
   readonly #draw: SearchDraw;
   readonly #scenario: Scenario;
   readonly #deadline: Deadline;
+  readonly #keptDamage = new Set<string>();
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(draw: SearchDraw, scenario: Scenario, deadline: Deadline) {
@@ -148,7 +182,8 @@ class SimulatedLab implements Lab {
   async #perform(script: Script, signal: AbortSignal, drive?: Drive): Promise<Observed> {
     const { clock } = this.#deadline;
     const scenario = this.#scenario;
-    const shop = new SimulatedShop(this.#draw, scenario, clock, signal);
+    const damaged = this.#draw.keepsData ? this.#keptDamage : new Set<string>();
+    const shop = new SimulatedShop(this.#draw, scenario, clock, signal, damaged);
     const { context } = shop;
     const actions = new Actions(scenario, context, undefined, drive !== undefined);
     const runner = new StepRunner(context, { begin() {}, end() {}, check() {} }, undefined, undefined, actions);

@@ -35,14 +35,21 @@ export interface Shop {
     | 'bypass'
     | 'overwrites-and-late-retry'
     | 'disguised-write'
-    | 'vanishing-call';
+    | 'vanishing-call'
+    | 'reports-success'
+    | 'resends'
+    | 'hangs'
+    | 'stuck'
+    | 'rate-limit';
   /** The labels of the action's calls to db. */
   readonly calls: readonly string[];
   /** The label of the call that has the defect. */
   readonly culprit: string;
   /** A second defect: a lost response at this call leaks a connection. */
   readonly leaksAt?: string;
-  /** The calls that commit a row. With these, the action is atomic and has no `expect`. */
+  /** The action ignores a failure of this call. */
+  readonly optionalCall?: string;
+  /** The calls that commit a row: an `update` overwrites the same row each time. With these, the action is atomic and has no `expect`. */
   readonly commits?: readonly string[];
   /** Whether the rows contain the id of their run. */
   readonly storesIds?: boolean;
@@ -58,6 +65,8 @@ export const participants = ['web', 'db'].map((name) => liveProcess(name));
 export const workerCall = 'insert into mails';
 const restartMs = 2_000;
 const poolSize = 10;
+const rateLimit = 7;
+const hangMs = 60_000;
 
 export class SimulatedShop {
   readonly context: SimulatedContext;
@@ -67,17 +76,20 @@ export class SimulatedShop {
   readonly #ledger: CallLedger;
   readonly #armed = new Map<string, FaultFacts>();
   readonly #ids: string[] = [];
-  readonly #damaged = new Set<string>();
+  readonly #damaged: Set<string>;
   readonly #timers: Timer[] = [];
   readonly #listeners = new Set<(event: RunEvent) => void>();
   #isDisconnected = false;
+  #hasFailed = false;
   #faults = 0;
   #leaked = 0;
   #kills = 0;
 
-  constructor(shop: Shop, scenario: Scenario, clock: Clock, interrupted: AbortSignal) {
+  /** The shop adds the ids of damaged orders to `damaged`, or `all`. */
+  constructor(shop: Shop, scenario: Scenario, clock: Clock, interrupted: AbortSignal, damaged: Set<string>) {
     const ledger = new CallLedger({ below: () => 0 }, () => clock.monotonicMs());
     this.#shop = shop;
+    this.#damaged = damaged;
     this.#clock = clock;
     this.#ledger = ledger;
     const observation = () =>
@@ -133,18 +145,24 @@ export class SimulatedShop {
     const { variant, calls, culprit, callMs } = this.#shop;
     this.#ids.push(id);
     await pause(calls.length * callMs, this.context.interrupted, this.#clock);
-    if (this.#leaked >= poolSize) return false;
+    if (this.#leaked >= poolSize || (variant === 'rate-limit' && this.#ids.length > rateLimit)) return false;
+    if (variant === 'stuck' && this.#hasFailed) return false;
+    if (variant === 'resends' && this.#hasFailed) this.#damaged.add('all');
     for (const label of calls) {
       if (variant === 'vanishing-call' && label === culprit && this.#faults > 0) continue;
       const effect = this.#call(label, id);
       if (effect?.type === 'late') await pause(effect.delayMs, this.context.interrupted, this.#clock);
-      if (effect === undefined || effect.type === 'late') continue;
+      if (effect === undefined || effect.type === 'late' || label === this.#shop.optionalCall) continue;
+      this.#hasFailed = true;
       if (effect.type === 'lose-response' && label === this.#shop.leaksAt) this.#leaked++;
       if (effect.type === 'kill-caller') this.#leaked = 0;
       if (effect.type === 'lose-response' && label === culprit) this.#misbehave(id);
       if (effect.type === 'kill-caller') this.#kills++;
       this.#repair(label, effect, id);
-      return false;
+      if (variant === 'hangs') await pause(hangMs, this.context.interrupted, this.#clock);
+      if (variant !== 'reports-success') return false;
+      this.#damaged.add(id);
+      return true;
     }
     if (variant.endsWith('worker'))
       this.#later(
@@ -197,8 +215,11 @@ export class SimulatedShop {
       responseBytes: null,
     };
     const { commits = [], storesIds } = this.#shop;
-    const row = { store: 'sql', verb: 'insert', target: label.replace(/.* /, ''), count: 1, value: id } as const;
-    const committed = commits.includes(label) ? [{ ...row, actionIds: storesIds ? [Number(id)] : [] }] : [];
+    const row = { store: 'sql', target: label.replace(/.* /, ''), count: 1, value: id } as const;
+    const write = label.startsWith('update')
+      ? ({ ...row, verb: 'update', key: 'one', actionIds: [] } as const)
+      : ({ ...row, verb: 'insert', actionIds: storesIds ? [Number(id)] : [] } as const);
+    const committed = commits.includes(label) ? [write] : [];
     const rule =
       this.#ledger.count(call, 'request') ??
       this.#ledger.count(Object.assign(call, { responseBytes: 9, committed }), 'response');

@@ -1,4 +1,4 @@
-/** Actions and the sweep, on an application with a switch for each defect that a verdict must catch. */
+/** Actions and the sweep, with real processes for each kind of fault. test/chaos/verdict has the verdicts on a virtual clock. */
 
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,20 +18,21 @@ import { json } from 'node:stream/consumers';
 const bug = process.argv[2];
 const save = (body) => fetch('http://127.0.0.1:' + process.env.CLUSTERCTL_PORT_STORE + '/rows' + (bug === 'token' ? '/' + process.env.API_TOKEN : ''), { method: 'POST', body });
 let failedId = null;
-let requests = 0;
 createServer(async (request, response) => {
   const { id } = await json(request);
-  if (bug === 'limited' && ++requests > 7) return response.writeHead(429).end();
   try {
-    if (request.headers['x-user'] !== 'bob' || (bug === 'stuck' && failedId)) throw new Error('refused');
+    if (request.headers['x-user'] !== 'bob') throw new Error('refused');
     if (bug === 'resends' && failedId) await save(failedId);
-    await save(id).catch((error) => (bug === 'retries' ? save(id) : Promise.reject(error)));
+    await save(id).catch((error) => {
+      if (bug !== 'retries') throw error;
+      console.error('retrying after an error: ' + error.message);
+      return save(id);
+    });
     response.writeHead(201).end();
   } catch (error) {
     failedId = id;
-    if (bug === 'lies') console.error('ignored error: ' + error.message);
     if (bug === 'crashes') throw error;
-    if (bug !== 'hangs') response.writeHead(bug === 'lies' ? 200 : 500).end();
+    response.writeHead(500).end();
   }
 }).listen(process.env.PORT);`;
 
@@ -63,10 +64,6 @@ describe('a trial', () => {
     ['none', '--kill-caller', 0, 'and works again'],
     ['none', "--before 'kill store'", 0, 'save failed (status 500), and works again'],
     ['token', '--match commit --lose-request', 3, 'the calls were: web>store "POST /rows/:id"'],
-    ['lies', '--lose-request', 1, 'not stored'],
-    ['resends', '--lose-response', 1, 'stored twice'],
-    ['hangs', '--lose-response', 1, 'hangs: not done within 5 s'],
-    ['stuck', '--lose-response', 1, 'does not work again'],
     ['crashes', '--lose-response', 1, 'web exited with code 1'],
   ] as const)('with the bug "%s" under %s exits with %i', async ([bug, flags, code, text], context) => {
     const { chaos } = project(context, bug, `steps: [{ action: save, under: call --link web=store ${flags} }]`);
@@ -87,28 +84,13 @@ it('checks the id of a faulted action again in the end', async (context) => {
   expect(await chaos('run shop.yaml', 1)).toContain('stored twice');
 });
 
-it('lists the calls of an action whose fault hits none', async (context) => {
-  const steps = 'steps: [{ action: save, under: call --link web=store --match DELETE --lose-request }]';
-  expect(await project(context, 'none', steps).chaos('run shop.yaml', 3)).toMatch(
-    /the calls were: .*POST \/rows.*aim the fault at one of its calls/s,
-  );
-});
-
-describe('a fault in a step of its own', () => {
-  it.for([
-    ['none', 'call --link web=store --nth 2 --lose-request', 3, 'no call was hit'],
-    ['stuck', 'call --link web=store --lose-request', 1, 'does not work again'],
-    ['none', 'silence --link web=store', 1, 'hangs'],
-  ] as const)('with the bug "%s": %s exits with %i', async ([bug, fault, code, text], context) => {
-    const { chaos } = project(context, bug, `steps: [{ action: save }, { fault: ${fault} }, { action: save }]`);
-    expect(await chaos('run shop.yaml', code)).toContain(text);
-  });
+it('fails an action that hangs on a silenced connection', async (context) => {
+  const steps = 'steps: [{ action: save }, { fault: silence --link web=store }, { action: save }]';
+  expect(await project(context, 'none', steps).chaos('run shop.yaml', 1)).toContain('hangs: not done within 5 s');
 });
 
 describe('the sweep', { timeout: 240_000 }, () => {
-  const only = 'explore: { only: [call --lose-response] }';
-
-  it('sweeps a command, shows the cause at first sight, and keeps its password out of the finding', async (context) => {
+  it('sweeps a command, shows the cause and the log, and keeps its password out of the finding', async (context) => {
     const { chaos, read, folder } = project(context, 'retries', '');
     writeFileSync(
       join(folder, 'save.mjs'),
@@ -129,6 +111,7 @@ explore: { only: [call] }`,
     expect(output).toMatch(/seen once.* found\/save-1.yaml\n.*stored twice/);
     expect(output).toMatch(/response to call 1 of save: store "POST \/rows" +3 of 3/);
     expect(output).toMatch(/^Tried 1 of \d faults at calls\. Not tried: \d skipped after a finding\./m);
+    expect(output).toContain('retrying after an error');
     // The title stands where the finding is confirmed, and at the end.
     expect(output.match(/response to call 1 of save/g)).toHaveLength(2);
     expect(read('report/report.html')).toContain('class="hit">1. POST /rows (response lost)');
@@ -138,26 +121,10 @@ explore: { only: [call] }`,
     expect(await chaos('run found', 1)).toContain('stored twice');
   });
 
-  it('quotes the log of the failed trial', async (context) => {
-    const { chaos } = project(context, 'lies', 'explore: { only: [call] }');
-    expect(await chaos('explore shop.yaml', 1)).toMatch(/ignored error/);
-  });
-
   it('kills no caller while the action writes a file of the project', async (context) => {
     const plan = await project(context, 'none', 'explore: { only: [call] }').chaos('explore shop.yaml --plan', 0);
     expect(plan).toMatch(/under call .* --lose-response/);
     expect(plan).not.toMatch(/under call .* --kill-caller/);
-  });
-
-  it('does not blame failed calls for a rate limit', async (context) => {
-    const { chaos } = project(context, 'limited', 'explore: { only: [call] }');
-    expect(await chaos('explore shop.yaml', 3)).toMatch(/save cannot be repeated \d+ times: .*429/);
-  });
-
-  it('stops when broken data outlives its stack', async (context) => {
-    expect(await project(context, 'retries', only).chaos('explore shop.yaml', 1)).toMatch(
-      /a fresh stack is still broken.*reset it in setup/,
-    );
   });
 });
 

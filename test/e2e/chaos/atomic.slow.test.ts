@@ -1,4 +1,4 @@
-/** The check `atomic` on a shop whose store speaks HTTP. test/long/sweep.deep.test.ts has real databases. */
+/** The check `atomic` on a shop whose store speaks HTTP. test/chaos/verdict has its decisions, and test/long/sweep.deep.test.ts real databases. */
 
 import { describe, expect, it, type TestContext } from 'vitest';
 import type { Exploration } from '../../../src/chaos/search/result.ts';
@@ -14,9 +14,6 @@ const web = `const call = (path, body, method = 'POST') =>
 const [drafts, delays] = [new Set(), [1600]];
 const actions = {
   order: async (id) => { await call('/orders', id); await call('/items', id); },
-  visit: async (id) => { await call('/users/me', id, 'PUT').catch(() => {}); await call('/orders', id); },
-  retry: (id) => call('/orders', id).catch(() => void setTimeout(() => call('/orders', id), 300)),
-  limited: async (id) => { await call('/buckets/me', String(Math.random()), 'PUT'); await call('/orders', id); },
   create: async (id) => { await call('/drafts', id); await call('/orders', id); drafts.add(id); },
   remove: (id) => drafts.delete(id) ? call('/orders/' + id, undefined, 'DELETE') : Promise.reject(),
   cold: async (id) => { actions.poll ??= setInterval(actions.read, 200); await call('/orders', id); setTimeout(() => call('/invoices').catch(() => {}), delays.pop() ?? 0); },
@@ -69,28 +66,9 @@ describe('an atomic action', () => {
     expect(await chaos('run found/order-1.yaml', 1)).toContain('half done');
   });
 
-  it('passes when only a write remains without which it succeeds', async (context) => {
-    await shop(context, 'visit', `settle: 0s\n${trial('visit', 'request')}`).chaos('run shop.yaml', 0);
-  });
-
-  it('is done twice when a retry follows its response', async (context) => {
-    const { chaos } = shop(context, 'retry', trial('retry', 'response'));
-    expect(await chaos('run shop.yaml', 1)).toContain('done twice');
-  });
-
   it('is judged under a fault of another step', async (context) => {
     const { chaos } = shop(context, 'order', `settle: 0s\nsteps: [{ fault: ${loss('response')} }, { action: order }]`);
     expect(await chaos('run shop.yaml', 1)).toContain('half done');
-  });
-
-  it('is inconclusive until its question is answered', { timeout: 300_000 }, async (context) => {
-    const rest = 'settle: 0s\nexplore: { only: [call /orders --lose-request] }';
-    const output = await shop(context, 'limited', rest).chaos('explore shop.yaml', 3);
-    expect(output).toContain('a failed action leaves PUT /buckets/me behind');
-    await shop(context, 'limited', rest, /harmless: (.*)/.exec(output)?.[1]).chaos('explore shop.yaml', 0);
-    const { chaos } = shop(context, 'limited', rest, /a bug: (.*)/.exec(output)?.[1]);
-    await chaos('explore shop.yaml', 1);
-    await chaos('run found', 1);
   });
 
   it('runs prepare with its id, without faults and unjudged', async (context) => {
@@ -109,11 +87,6 @@ describe('an atomic action', () => {
     expect(await shop(context, 'cold', 'explore: { only: [call] }').chaos('explore shop.yaml --plan', 0)).toContain(
       'all or nothing: POST /orders, POST /invoices',
     );
-  });
-
-  it('is inconclusive when it writes nothing', async (context) => {
-    const { chaos } = shop(context, 'read', 'settle: 0s\nexplore: { only: [call --lose-response] }');
-    expect(await chaos('explore shop.yaml', 3)).toContain('can read no write');
   });
 });
 

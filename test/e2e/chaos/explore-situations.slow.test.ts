@@ -111,19 +111,6 @@ fs.writeFileSync('web.log', 'started');`;
     expect(read('out/report.html')).toContain('web is killed: it could damage data');
   });
 
-  it.for([
-    ['kill', true],
-    ['mail', false],
-  ] as const)('with except: [%s], a service without calls prevents a pass: %s', async ([except, isMissed], test) => {
-    const server = createServer((socket) => socket.on('error', () => {}).resume()).listen(0, '127.0.0.1');
-    test.onTestFinished(() => void server.close());
-    await once(server, 'listening');
-    const files = application('', `except: [${except}]`);
-    files['clusterctl.yaml'] += `\nservices: { mail: ${(server.address() as AddressInfo).port} }`;
-    const output = await chaosProject(test, files).chaos('explore a.yaml --for 1ms', 3);
-    expect(output.includes('no faults on mail (never called)')).toBe(isMissed);
-  });
-
   it('does not pass if an undeclared server is called', async (test) => {
     const server = createServer((socket) => socket.on('error', () => {}).resume()).listen(0, '127.0.0.1');
     test.onTestFinished(() => void server.close());

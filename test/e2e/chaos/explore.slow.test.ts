@@ -117,11 +117,6 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
     expect((await run.endBy('SIGINT')).code).toBe(130);
   });
 
-  it('does not pass without a trial', async () => {
-    const run = await exitsWith(3, project().chaos('explore shop.yaml --for 1ms'));
-    expect(run.stdout.toString()).toContain('Tried 0 of 1 single fault');
-  });
-
   it('plans from the Procfile alone, with its ready checks as probes', async () => {
     const { stdout } = await exitsWith(0, project().chaos('explore --plan'));
     expect(stdout.toString()).toMatch(

@@ -8,7 +8,7 @@ it.skipIf(whyNoTap !== null)(
   { timeout: 300_000 },
   async (context) => {
     const { chaos } = chaosProject(context, flawedStoreFiles('trusts-tail', ['kill --keep first']));
-    const output = await chaos('explore set.yaml --jobs 1 --for 1h', 1);
+    const output = await chaos('explore set.yaml --jobs 1 --for 1h --max-findings 1', 1);
     context
       .expect(output)
       .toContain('db does not start again after db loses power before sync 1 of log, and keeps only');

@@ -20,7 +20,6 @@ function project(test: TestContext, order: string, explore: string, env: Readonl
     'clusterctl.yaml': 'defaults: { ready: port }',
     'pay.cjs': pay,
     'web.cjs': `const { env } = process, http = require('http'), agent = new http.Agent({ keepAlive: true });
-let leaked = 0;
 http.createServer(({ url: path }, response) => {
   const send = (method, address = { port: env.CLUSTERCTL_PORT_PAY }) => new Promise((resolve, reject) =>
     http.request({ host: '127.0.0.1', method, path, agent, ...address }, (reply) => reply.resume().on('end', resolve)).on('error', reject).end());
@@ -50,20 +49,6 @@ describe.concurrent('the sweep', { timeout: 240_000 }, () => {
     const order = `await send('GET'); await send('POST', { socketPath: env.CLUSTERCTL_STATE_DIR + '/pay.sock' });`;
     expect(await project(test, order, 'only: [call --lose-request]').chaos('explore a.yaml', 3)).toContain(
       'web reaches pay at the unix socket',
-    );
-  });
-
-  it('fails a call that comes late, but within settleWithin', async (test) => {
-    const order = `setTimeout(() => send('POST').catch(() => send('POST')), 2000);`;
-    expect(await project(test, order, 'only: [call --lose-response]').chaos('explore a.yaml', 1)).toMatch(
-      /✗ .* pay "POST \/:id"/,
-    );
-  });
-
-  it('exhausts a pool that leaks at each failed call', async (test) => {
-    const order = `if (++leaked > 10) throw new Error('no connection is left'); await send('POST'); leaked--;`;
-    expect(await project(test, order, 'only: [call --lose-response]').chaos('explore a.yaml', 1)).toMatch(
-      /✗ order stops working .*, 12 times/,
     );
   });
 });

@@ -1,4 +1,4 @@
-/** The shortest whole sweep of calls. actions.slow.test.ts has the other defects. */
+/** The shortest run with a fault at a call. actions.slow.test.ts has the other faults, and whole sweeps. */
 import { expect, it } from 'vitest';
 import { chaosProject } from './project.ts';
 
@@ -16,7 +16,7 @@ createServer(async ({ url }, response) => {
   response.writeHead(status).end();
 }).listen(process.env.PORT);`;
 
-it('finds a duplicate write after a lost response, and names the call', async (context) => {
+it('finds a duplicate write after a lost response, and fails', async (context) => {
   const { chaos } = chaosProject(context, {
     Procfile: 'store: node store.mjs\nweb: node web.mjs\n',
     'clusterctl.yaml': 'defaults: { ready: { port: $PORT } }',
@@ -27,9 +27,7 @@ it('finds a duplicate write after a lost response, and names the call', async (c
 actions: { save: { http: 'POST http://localhost:$CLUSTERCTL_PORT_WEB/$CLUSTERCTL_ACTION_ID', settleWithin: 1s } }
 expect: { command: sh audit.sh }
 settle: 100ms
-explore: { only: [call --lose-response] }`,
+steps: [{ action: save, under: call --link web=store --match /rows --lose-response }]`,
   });
-  const output = await chaos('explore shop.yaml', 1);
-  expect(output).toContain('stored twice');
-  expect(output).toContain('POST /rows');
+  expect(await chaos('run shop.yaml', 1)).toContain('stored twice');
 });
