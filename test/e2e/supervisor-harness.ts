@@ -1,4 +1,5 @@
 /** Runs the built `clusterctl` command, and watches its processes. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -6,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest';
+import { cacheHome } from '../support/cache-home.ts';
 import { childPid, processesWith, withoutAirPlay } from '../support/processes.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -140,6 +142,7 @@ export class Run {
       cwd,
       env: {
         PATH: process.env['PATH'],
+        XDG_CACHE_HOME: cacheHome,
         XDG_RUNTIME_DIR: join(installation.folder, 'run'),
         XDG_STATE_HOME: join(installation.folder, 'state'),
         ...env,

@@ -1,8 +1,10 @@
 /**
  * A pseudo-terminal that remembers all bytes it got, and what its screen shows. It understands only the sequences that the dashboard uses.
  */
+
 import { join } from 'node:path';
 import { type IPty, spawn } from '@lydell/node-pty';
+import { cacheHome } from '../../support/cache-home.ts';
 
 export interface TerminalOptions {
   readonly file: string;
@@ -13,12 +15,13 @@ export interface TerminalOptions {
   readonly rows: number;
 }
 
-/** The environment for a dashboard that uses only this folder. Sockets go into the folder `run` in it. */
+/** The environment for a dashboard that uses only this folder and the cache. Sockets go into the folder `run` in it. */
 export function environmentIn(cwd: string): Readonly<Record<string, string>> {
   return {
     PATH: process.env['PATH'] ?? '',
     HOME: cwd,
     TERM: 'xterm-256color',
+    XDG_CACHE_HOME: cacheHome,
     XDG_RUNTIME_DIR: join(cwd, 'run'),
     XDG_STATE_HOME: join(cwd, 'state'),
   };

@@ -1,10 +1,12 @@
 /** The built dashboard in a pseudo-terminal, over a real cluster of three bundled members. Tests press keys and read the screen. */
+
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { enterSequence, leaveSequence } from '../../../src/ui/terminal/terminal.ts';
+import { cacheHome } from '../../support/cache-home.ts';
 import { processesWith } from '../../support/processes.ts';
 import { DashboardTerminal, environmentIn } from './dashboard-terminal.ts';
 
@@ -55,6 +57,7 @@ function shell(): DashboardTerminal {
     HOME: cwd,
     PS1: '$ ',
     TERM: 'xterm',
+    XDG_CACHE_HOME: cacheHome,
     XDG_RUNTIME_DIR: runtime,
     BIN: bin,
   };
