@@ -21,7 +21,8 @@ describe('the folder for logs', () => {
   it('keeps its owner if it was there, and the user is told', () => {
     const logs = join(folder, 'logs');
     mkdirSync(logs, 0o755);
-    expect(makeLogFolder(logs, 'nobody')).toEqual(err(`chown nobody ${logs}`));
+    const other = process.getuid?.() === 0 ? 'nobody' : 'root';
+    expect(makeLogFolder(logs, other)).toEqual(err(`chown ${other} ${logs}`));
     expect(makeLogFolder(logs, userInfo().username)).toEqual(ok(undefined));
     expect(makeLogFolder(logs, null)).toEqual(ok(undefined));
   });
