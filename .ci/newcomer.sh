@@ -7,7 +7,7 @@ results=$home/results
 trap '[ ! -e "$results" ] || cat "$results" >> "$CI_RESULTS"; rm -rf "$home"' EXIT
 mkdir "$home/my project"
 { git ls-files -z --cached --others --exclude-standard && printf 'node_modules\0'; } |
-  tar --create --null --ignore-failed-read --files-from=- | tar --extract --directory="$home/my project"
+  tar --create --null --ignore-failed-read --exclude='node_modules/.experimental-vitest-cache' --files-from=- | tar --extract --directory="$home/my project"
 # `npm test` installs the packages again if the lockfile is newer than this file.
 touch "$home/my project/node_modules/.package-lock.json"
 chown -R nobody: "$home"

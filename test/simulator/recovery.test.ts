@@ -123,7 +123,7 @@ describe.each(recoveries)('with recovery %s', (recovery) => {
   });
 
   const survivable = Object.entries(renewalFaults).filter(([, fault]) => isFast || !('needsShortcuts' in fault));
-  it.each(survivable)('leases on one stream live while %s', async (situation, fault) => {
+  it.each(survivable)('leases on one stream live while %s', { tags: 'slow' }, async (situation, fault) => {
     const { cluster, machines } = await start(recovery);
     await renewDuring(cluster, machines, situation, fault);
     expect(cluster.checks.violation).toBeNull();

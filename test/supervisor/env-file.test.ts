@@ -108,7 +108,7 @@ describe("an env file by goreman's rules", () => {
     ]);
   });
 
-  it('takes time by its length, not by the square of it', () => {
+  it('takes time by its length, not by the square of it', { tags: 'slow' }, () => {
     const lines = Array.from({ length: 80_000 }, (_, at) => `A${at}=${at}`);
     expect(parseEnvFile('.env', lines.join('\n'), 'goreman').assignments.at(-1)).toMatchObject({ line: 80_000 });
   });

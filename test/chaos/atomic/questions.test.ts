@@ -1,4 +1,5 @@
 /** The verdicts of a search: findings, questions, answers and default answers. */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Baseline } from '../../../src/chaos/atomic/baseline.ts';
@@ -10,6 +11,7 @@ import { reassignLateWrites } from '../../../src/chaos/atomic/late-writes.ts';
 import { comparisonOf, questionOf } from '../../../src/chaos/atomic/words.ts';
 import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
 import type { Write } from '../../../src/faults/model/write.ts';
+import { sweep } from '../../support/sweep.ts';
 import { type Call, inOneCommit, learned, noLists, own, recordOf, unread, write } from './executions.ts';
 
 const strict = (clean: readonly Call[], plan: Partial<AtomicPlan> = {}, roleOf?: RoleOf) =>
@@ -176,7 +178,7 @@ describe('a default answer', () => {
       if (defaultsUsed(strict(clean), withoutDefaults, runOf(trial, hasSucceeded)).length === 0)
         expect(verdictOf(strict(clean), trial, hasSucceeded)).toBe(renamed);
     });
-    fc.assert(property, { numRuns: 1_000 });
+    fc.assert(property, { numRuns: sweep(1_000) });
   });
 });
 

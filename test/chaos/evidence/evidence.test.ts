@@ -224,7 +224,7 @@ it('keeps test case names stable across seeds and repeat counts', () => {
     expect(namesOf(steps)).toEqual([...same, 'fault kill leader --for 1s..3s: passed', 'random steps: passed']);
 });
 
-it('escapes user text', () => {
+it('escapes user text', { tags: 'slow' }, () => {
   const tricky = fc.oneof(
     fc.string({ unit: 'binary' }),
     fc.constantFrom(

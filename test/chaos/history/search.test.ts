@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { minimalPart } from '../../../src/chaos/history/minimal.ts';
 import { anyState, anything, never, type OperationOnKey, searchOrder } from '../../../src/chaos/history/search.ts';
 import { ExactSituations, HashedSituations, type Visited } from '../../../src/chaos/history/visited.ts';
+import { sweep } from '../../support/sweep.ts';
 
 const value = fc.integer({ min: 0, max: 2 });
 
@@ -57,7 +58,7 @@ describe('the search for an order', () => {
         const result = searchOrder(operations, 0, remember(), 1e6);
         expect(result.type).toBe(hasOrder(operations, 0) ? 'found' : 'impossible');
       }),
-      { numRuns: 2000 },
+      { numRuns: sweep(2000) },
     );
   });
 
@@ -69,7 +70,7 @@ describe('the search for an order', () => {
         if (isPossible || !operations.some(({ isOther }) => isOther))
           expect(result.type).toBe(isPossible ? 'found' : 'impossible');
       }),
-      { numRuns: 2000 },
+      { numRuns: sweep(2000) },
     );
   });
 
@@ -88,7 +89,7 @@ describe('the search for an order', () => {
           ),
         ).toBe(false);
       }),
-      { numRuns: 1000 },
+      { numRuns: sweep(1000) },
     );
   });
 

@@ -7,6 +7,7 @@ import { LeaderTimeline } from '../../../src/supervisor/observe/leader-timeline.
 import { eventsMax, type Observation, type RunEvent } from '../../../src/supervisor/observe/model.ts';
 import { RunEvents } from '../../../src/supervisor/observe/run-events.ts';
 import { cutLinks } from '../../support/fault-links.ts';
+import { sweep } from '../../support/sweep.ts';
 
 const members = ['etcd1', 'etcd2', 'etcd3'];
 
@@ -40,7 +41,7 @@ describe('a schedule', () => {
         expect(scheduled(chance, seed)).toEqual(schedule);
         expect(textsOf(scheduled(chance, seed + 1))).not.toEqual(textsOf(schedule));
       }),
-      { numRuns: 30 },
+      { numRuns: sweep(30) },
     );
   });
 
@@ -128,7 +129,7 @@ describe('the time without a leader', () => {
     expect(longestMs(changed(100, null), lost(200))).toBe(700);
   });
 
-  it('is still known when the run has forgotten the event', () => {
+  it('is still known when the run has forgotten the event', { tags: 'slow' }, () => {
     const events = new RunEvents(() => {});
     const time = new LeaderTimeline();
     events.follow((event) => time.add(event));

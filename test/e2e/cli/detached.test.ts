@@ -36,7 +36,9 @@ it('returns when all is ready, and stop ends it', async () => {
   expect((await clusterctl('stop')).code).toBe(1);
 });
 
-it('says why it cannot be ready, with the last words of the one at fault, and leaves nothing', async () => {
+it('says why it cannot be ready, with the last words of the one at fault, and leaves nothing', {
+  tags: 'slow',
+}, async () => {
   writeFileSync(join(place.cwd, 'Procfile'), 'web: exec sleep 1000\ndb: echo no disk >&2; exit 3\n');
   const { run, code } = await clusterctl('start', '--detach', '--set-ports=false');
   expect([run.stderr, code]).toEqual([

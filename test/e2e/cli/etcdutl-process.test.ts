@@ -8,7 +8,9 @@ import { expect, it, onTestFinished } from 'vitest';
 
 const etcdutl = resolve(import.meta.dirname, '../../../dist/shims/etcdutl');
 
-it('snapshot restore does not end as if it had succeeded while the host of a peer URL does not resolve', async () => {
+it('snapshot restore does not end as if it had succeeded while the host of a peer URL does not resolve', {
+  tags: 'slow',
+}, async () => {
   const host = 'a'.repeat(64); // too long for a name, so no server is asked
   const words = ['snapshot', 'restore', 'no-such.db', '--data-dir', 'no-such', '--initial-advertise-peer-urls'];
   const run = execa(etcdutl, [...words, `http://${host}:2380`], { reject: false, timeout: 20_000 });

@@ -37,7 +37,9 @@ it('an acknowledged write is applied at a follower although the leader dies righ
     .toMatchObject({ ok: true, value: { kvs: [{ version: 1 }] } });
 });
 
-it('a follower goes on alone although its leader dies right after it has acknowledged its own removal', async () => {
+it('a follower goes on alone although its leader dies right after it has acknowledged its own removal', {
+  tags: 'slow',
+}, async () => {
   const { client, leader, follower } = await leaderAndFollower();
   const status = await client.call('/etcdserverpb.Maintenance/Status', {});
   await put(client, 20);

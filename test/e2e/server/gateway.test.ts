@@ -29,7 +29,7 @@ it.for([
   expect(JSON.parse(body.trim().split('\n').at(-1) ?? '')).toMatchObject({ error: { code: 14 } });
 });
 
-it('a large nested transaction is checked and carried out', async () => {
+it('a large nested transaction is checked and carried out', { tags: 'slow' }, async () => {
   await using cluster = await startCluster({ members: 1 });
   const put = (key: number) => ({ request_put: { key: Buffer.from(`key ${key}`).toString('base64') } });
   const sixty = <T>(make: (at: number) => T) => Array.from({ length: 60 }, (_, at) => make(at));

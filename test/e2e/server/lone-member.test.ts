@@ -2,7 +2,9 @@ import { expect, it } from 'vitest';
 import { TestMember } from '../../support/member.ts';
 import { freePorts } from '../../support/ports.ts';
 
-it('a member without a quorum says that it lives, that it is not healthy, and its metrics', async () => {
+it('a member without a quorum says that it lives, that it is not healthy, and its metrics', {
+  tags: 'slow',
+}, async () => {
   const [port, absentPort] = await freePorts(2);
   const metricsUrl = `http://localhost:${port}`;
   await using member = await TestMember.create({ flags: [`--listen-metrics-urls=${metricsUrl}`] });

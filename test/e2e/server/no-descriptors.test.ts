@@ -16,7 +16,7 @@ function starve(pid: number): void {
   execFileSync('prlimit', [`--pid=${pid}`, `--nofile=${limit}:`]);
 }
 
-it.skipIf(!hasPrlimit)('a member without spare descriptors goes on (needs prlimit)', async () => {
+it.skipIf(!hasPrlimit)('a member without spare descriptors goes on (needs prlimit)', { tags: 'slow' }, async () => {
   const member = await TestMember.create({ flags: ['--enable-pprof', '--bcrypt-cost=4'] });
   onTestFinished(() => member.close());
   await member.start().ready;

@@ -25,7 +25,7 @@ describe('clusterctl start', () => {
     expect(run.stdout.toString()).toMatch(/^\d\d:\d\d:\d\d {2}a \| Starting a on port 5000\n/);
   });
 
-  it('tears no line of a flood', async () => {
+  it('tears no line of a flood', { tags: 'slow' }, async () => {
     procfile(
       `${[0, 1, 2].map((at) => `p${at}: seq -f 'line %.0f of p${at} abcdefghijklmnopqrstuvwxyz' 1 20000`).join('\n')}\n`,
     );
@@ -51,7 +51,7 @@ describe('clusterctl start', () => {
     );
   });
 
-  it('kills what ignores the signals when the grace period is over', async () => {
+  it('kills what ignores the signals when the grace period is over', { tags: 'slow' }, async () => {
     const run = startCase('10-stubborn', '--grace', '1s');
     await run.seen(/(?:\| ready\n[\s\S]*){3}/);
     const { code, tookMs } = await run.endBy('SIGINT');
@@ -90,7 +90,7 @@ describe('clusterctl start', () => {
     expect(run.lines).toContain('ok | terminated by SIGINT');
   });
 
-  it('leaves variables to the shell', async () => {
+  it('leaves variables to the shell', { tags: 'slow' }, async () => {
     procfile(`x: echo 1:$FOO 2:\${FOO} 4:'$FOO' 5:\\$FOO 6:$FOOBAR 7:"$FOO" 8:$PORT\n`);
     const run = runIn({ FOO: 'foo' }, 'start', '-b', '7000');
     await run.ended;

@@ -11,6 +11,7 @@ import { type JsonText, JsonValues } from '../../../src/etcd/proto/json-values.t
 import { methods } from '../../../src/etcd/proto/methods.ts';
 import type { AnyMessageCodec } from '../../../src/etcd/proto/table.ts';
 import { printEncoded } from '../../support/print-encoded.ts';
+import { sweep } from '../../support/sweep.ts';
 import { arbitraryMessage } from './arbitrary-message.ts';
 
 interface Golden {
@@ -112,7 +113,7 @@ describe('a stream of values', () => {
         const values = valuesOf(Buffer.from(`[${bytes}]`), 5);
         expect(values.every((value) => typeof value !== 'string')).toBe(isJson(`[${bytes}]`));
       }),
-      { numRuns: 500 },
+      { numRuns: sweep(500) },
     );
   });
 

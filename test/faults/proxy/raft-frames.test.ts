@@ -136,7 +136,7 @@ describe('frames of a raft stream', () => {
     expect(frames.push(unreadable, () => true).broken).toBe(true);
   });
 
-  it.each(['message', 'msgapp'] as const)('of %s are understood up to the largest', (type) => {
+  it.each(['message', 'msgapp'] as const)('of %s are understood up to the largest', { tags: 'slow' }, (type) => {
     const frame = (length: number) => {
       const at = type === 'message' ? 0 : 1;
       const bytes = Buffer.alloc(length);

@@ -182,7 +182,7 @@ describe('streams of grpc-js', () => {
     expect(received).toEqual(Array.from({ length: 500 }, (_, i) => `${i}`));
   });
 
-  it('hold back a handler that writes faster than the client reads', async () => {
+  it('hold back a handler that writes faster than the client reads', { tags: 'slow' }, async () => {
     const { port, streams } = await startPort();
     const stream = connect(port).makeServerStreamRequest('/t.T/Stream', asIs, asIs, Buffer.alloc(0));
     await until(() => streams.length === 1);

@@ -234,7 +234,7 @@ describe('what is received', () => {
 });
 
 describe('a slow reader', () => {
-  it('gets a large response without more memory than the response itself', async () => {
+  it('gets a large response without more memory than the response itself', { tags: 'slow' }, async () => {
     const { port, held } = await startPort();
     const peer = await RawPeer.connect(port);
     peer.send(

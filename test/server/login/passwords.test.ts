@@ -126,7 +126,7 @@ describe('the threads for passwords', () => {
     await passwords.close();
   });
 
-  it('are replaced if they fail', async () => {
+  it('are replaced if they fail', { tags: 'slow' }, async () => {
     const passwords = new Passwords(4, new ManualClock(), script);
     const failing = Array.from({ length: 5 }, () => passwords.hash('fail'));
     const after = threadFor(passwords, 'after');

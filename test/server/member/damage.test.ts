@@ -153,7 +153,7 @@ describe('a flipped bit', () => {
     for (const { at, bit } of samples(sizeOf(path), 60, 7)) expect(await startWith(path, at, bit)).toBe('sound');
   });
 
-  it('in a key or value goes unseen where there are no checksums, as in etcd', async () => {
+  it('in a key or value goes unseen where there are no checksums, as in etcd', { tags: 'slow' }, async () => {
     const bytes = files.get(database)?.bytes ?? Buffer.alloc(0);
     const sums = files.get('/data/member/db.sums');
     files = new Map([...files].filter(([path]) => !path.endsWith('.sums')));

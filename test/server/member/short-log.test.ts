@@ -189,7 +189,7 @@ describe('a database that holds more than the log', () => {
   it.each([
     ['in its place', 'db'],
     ['not in its place yet', '0000000000000028.snap.db'],
-  ])('is where the log goes on, whenever power fails: %s', async (_, file) => {
+  ])('is where the log goes on, whenever power fails: %s', { tags: 'slow' }, async (_, file) => {
     const whole = await diskWith(file, 0);
     const before = whole.operations;
     await opening(whole);

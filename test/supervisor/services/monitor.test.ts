@@ -54,7 +54,7 @@ async function forwarderTo(port: number): Promise<number> {
 it.each([
   ['a server on this machine', false],
   ['a server behind a forwarder', true],
-])('%s that greets as MySQL does gets few connections from many checks', async (_, isForwarded) => {
+])('%s that greets as MySQL does gets few connections from many checks', { tags: 'slow' }, async (_, isForwarded) => {
   const { counted, port } = await listen((socket) => socket.write('greeting'));
   const monitor = await monitorOf(isForwarded ? await forwarderTo(port) : port);
   for (let checks = 0; checks < 30; checks++) await monitor.refresh(-1);

@@ -110,7 +110,7 @@ async function searched(application: Application, runsMax = 300, isInterrupted =
 }
 
 describe('a search', () => {
-  it('continues with sequences if all faults pass, on fewer clusters than trials', async () => {
+  it('continues with sequences if all faults pass, on fewer clusters than trials', { tags: 'slow' }, async () => {
     const { entries, outcome } = await searched(() => false);
     expect(outcome).toBe('passed');
     expect(entries.filter((entry) => entry.outcome !== 'passed')).toEqual([]);
@@ -223,7 +223,7 @@ describe('a search', () => {
     expect(findings).toMatchObject([{ takesBackData: true, title: expect.stringContaining('on purpose') }]);
   });
 
-  it('does not pass if no fault has an effect, or a trial stays undecided', async () => {
+  it('does not pass if no fault has an effect, or a trial stays undecided', { tags: 'slow' }, async () => {
     const { entries, outcome } = await searched(() => 'no effect');
     expect([outcome, ...new Set(entries.map((entry) => entry.outcome))]).toEqual(['inconclusive', 'not-tried']);
     expect((await searched((steps) => /kill redis/.test(steps) && { ...down, outcome: 'inconclusive' })).outcome).toBe(

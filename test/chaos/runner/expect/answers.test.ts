@@ -189,7 +189,7 @@ describe('an expectation during a fault', () => {
   });
 });
 
-it('times out on an unresponsive address, even across a garbage collection', async () => {
+it('times out on an unresponsive address, even across a garbage collection', { tags: 'slow' }, async () => {
   setFlagsFromString('--expose-gc');
   const collecting = setInterval(runInNewContext('gc'), 20);
   const server = createServer(() => {});

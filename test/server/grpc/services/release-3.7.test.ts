@@ -74,7 +74,9 @@ it('a linearizable stream waits for the quorum, and a learner refuses every stre
   expect(await ctl('get a --stream --consistency s --command-timeout 200ms')).toMatch(/^Error: /);
 });
 
-it('a stream reads no further than its client, and ends when its user loses the permission', async () => {
+it('a stream reads no further than its client, and ends when its user loses the permission', {
+  tags: 'slow',
+}, async () => {
   fill(400, 100_000);
   await turnAuthOn();
   const reader = new EtcdClient({ endpoints: [served.address], user: { name: 'al', password: 'a' } });

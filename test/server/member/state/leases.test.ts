@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import { leaseLeasesResponse } from '../../../../src/etcd/proto/etcdserverpb-lease.ts';
 import { LeaseBench } from '../../../support/lease-bench.ts';
+import { sweep } from '../../../support/sweep.ts';
 
 const settle = () => new Promise((done) => setImmediate(done));
 
@@ -275,7 +276,7 @@ describe('a lease whose leader has a successor', () => {
         await bench.clock.advance(10_000);
         expect(early.filter((ms) => ms > 0)).toEqual([]);
       }),
-      { numRuns: 100 },
+      { numRuns: sweep(100) },
     );
   });
 });

@@ -237,7 +237,10 @@ const runs = Number(process.env['SUMS_RUNS'] ?? sweep(120));
 const timeout = 60_000 + runs * 200;
 
 describe('page checksums', () => {
-  it('raise no false alarm, and miss no flipped bit, whatever a file goes through', { timeout }, async () => {
+  it('raise no false alarm, and miss no flipped bit, whatever a file goes through', {
+    tags: 'slow',
+    timeout,
+  }, async () => {
     let kept = 0;
     let starts = 0;
     const lives = fc.asyncProperty(fc.nat(), fc.array(anyEra, { minLength: 1, maxLength: 6 }), async (seed, eras) => {

@@ -233,7 +233,7 @@ describe('a backend on a real disk', () => {
     await damaged.value.close();
   });
 
-  it('is sound after kill -9, with all that was said to be committed', async () => {
+  it('is sound after kill -9, with all that was said to be committed', { tags: 'slow' }, async () => {
     const writer = await buildWriter(scratch);
     const path = await freshPath();
     for (let round = 0; round < 2; round++) {

@@ -111,14 +111,18 @@ async function judge(disk: SimDisk, expected: Expected): Promise<Verdict> {
 }
 
 describe('a database whose machine loses power', () => {
-  it.each(seeds(4))('shows the last commit or the one in flight, wherever the power fails (seed %i)', async (seed) => {
-    const { operations, verdict } = await live(seed, []);
-    expect(verdict).toEqual({ type: 'kept' });
-    expect(operations).toBeGreaterThan(25);
-    for (let at = 0; at < operations; at++) {
-      expect((await live(seed, crashes([at]))).verdict, `power failed at operation ${at}`).toEqual({ type: 'kept' });
-    }
-  });
+  it.each(seeds(4))(
+    'shows the last commit or the one in flight, wherever the power fails (seed %i)',
+    { tags: 'slow' },
+    async (seed) => {
+      const { operations, verdict } = await live(seed, []);
+      expect(verdict).toEqual({ type: 'kept' });
+      expect(operations).toBeGreaterThan(25);
+      for (let at = 0; at < operations; at++) {
+        expect((await live(seed, crashes([at]))).verdict, `power failed at operation ${at}`).toEqual({ type: 'kept' });
+      }
+    },
+  );
 
   it('does so through a row of crashes, also while it opens', async () => {
     for (let seed = 100; seed < 100 + sweep(20); seed++) {

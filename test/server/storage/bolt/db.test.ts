@@ -225,6 +225,7 @@ describe('a database', () => {
 
   it.each(seeds(3))(
     'serves many readers at once while it commits, on a disk where operations overtake each other (seed %i)',
+    { tags: 'slow' },
     async (seed) => {
       const random = seededRandom(seed);
       const delay = async () => {
