@@ -1,41 +1,45 @@
-// Compares the searches and stacks that each test file has started with a budget, which maps a step and a test file to these counts.
-// A step that the budget lacks has no limit. In any other step, a file that the budget lacks may start nothing.
-// The entry "varies" exempts a file that repeats its starts as often as timing requires.
+// Compares the searches and stacks that each test file has started with a budget. Its key `steps` maps a step and a test file to these
+// counts. A step that it lacks has no limit; in any other step, a file that it lacks may start nothing. Its key `exempt` lists the files
+// that repeat their starts as often as timing requires.
 import { existsSync } from 'node:fs';
 
-const varies = 'varies';
 const none = { searches: 0, stacks: 0 };
+const kinds = Object.keys(none);
 
 /** Returns how a file has exceeded the budget of its step, or null if it has not. */
-export function excessOf(stepBudget, { file, starts = none }) {
-  if (stepBudget === undefined || stepBudget[file] === varies) return null;
-  const allowed = stepBudget[file] ?? none;
-  const excess = Object.keys(none).filter((kind) => starts[kind] > allowed[kind]);
+export function excessOf({ exempt, steps }, step, { file, starts = none }) {
+  if (steps[step] === undefined || exempt.includes(file)) return null;
+  const allowed = steps[step][file] ?? none;
+  const excess = kinds.filter((kind) => starts[kind] > allowed[kind]);
   return excess.map((kind) => `${kind}: ${starts[kind]}, budget: ${allowed[kind]}`).join('; ') || null;
 }
 
-/** Returns the text of the budget with the counts of this run. A file that has not run, or has failed, loses nothing. */
-export function updatedBudget(budget, steps) {
-  const updated = { ...budget };
-  for (const { name, files } of steps)
-    for (const { file, starts, results } of files.filter((one) => one.starts !== undefined)) {
-      if (budget[name]?.[file] === varies) continue;
-      const hasFailed = results.some(({ state }) => state === 'failed');
-      const least = (hasFailed && updated[name]?.[file]) || none;
-      const counts = Object.keys(none).map((kind) => [kind, Math.max(starts[kind], least[kind])]);
+/** Returns the text of the budget with the counts of this run. The entry of a file that has not run, or has failed, is not lowered. */
+export function updatedBudget({ exempt, steps }, ranSteps) {
+  const updated = { ...steps };
+  for (const { name, files } of ranSteps)
+    for (const { file, starts, results } of files) {
+      if (starts === undefined || exempt.includes(file)) continue;
+      const least = (results.some(({ state }) => state === 'failed') && steps[name]?.[file]) || none;
+      const counts = kinds.map((kind) => [kind, Math.max(starts[kind], least[kind])]);
       updated[name] = { ...updated[name], [file]: Object.fromEntries(counts) };
     }
-  return `${objectText(Object.entries(updated), '', stepText)}\n`;
+  const stepsText = objectText(Object.entries(updated), '  ', stepText);
+  return `{\n  "exempt": ${listText(exempt)},\n  "steps": ${stepsText}\n}\n`;
 }
 
-function stepText(stepBudget) {
-  const entries = Object.entries(stepBudget).filter(
-    ([file, entry]) => existsSync(file) && (entry === varies || entry.searches + entry.stacks > 0),
+function stepText(files) {
+  const used = Object.entries(files).filter(
+    ([file, { searches, stacks }]) => searches + stacks > 0 && existsSync(file),
   );
-  return objectText(entries, '  ', (entry) => JSON.stringify(entry, null, 1).replace(/\n ?/g, ' '));
+  return objectText(used, '    ', ({ searches, stacks }) => `{ "searches": ${searches}, "stacks": ${stacks} }`);
 }
 
-/** Formats as Biome does, with one entry per line, so that a diff names the file. */
+function listText(files) {
+  return `[${files.map((file) => JSON.stringify(file)).join(', ')}]`;
+}
+
+/** Has one entry per line, so that a diff names the file. */
 function objectText(entries, indent, valueText) {
   const lines = entries.map(([key, value]) => `${indent}  ${JSON.stringify(key)}: ${valueText(value)}`).sort();
   return lines.length === 0 ? '{}' : `{\n${lines.join(',\n')}\n${indent}}`;

@@ -54,12 +54,12 @@ function applyBudget(budgetFile, steps, reports) {
   const exceeded = new Set();
   for (const { name, files } of steps)
     for (const one of files) {
-      const message = excessOf(budget[name], one);
+      const message = excessOf(budget, name, one);
       if (message === null) continue;
       one.results.push({ state: 'failed', file: one.file, name: `step ${name}`, message, isExcess: true });
       exceeded.add(name);
     }
-  const unlimited = steps.filter(({ name, files }) => !(name in budget) && files.some(({ starts }) => starts));
+  const unlimited = steps.filter(({ name, files }) => !(name in budget.steps) && files.some(({ starts }) => starts));
   const command = `cp ${measured} ${budgetFile}`;
   return [
     ...(unlimited.length > 0

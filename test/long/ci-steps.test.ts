@@ -250,19 +250,19 @@ it('fails for a file that exceeds the budget, counts a retried file once, and pa
     'below.test.js': { searches: 0, stacks: 5 },
     'flaky.test.js': { searches: 0, stacks: 1 },
     'left-out.js': { searches: 1, stacks: 0 },
-    'varies.test.js': 'varies',
   };
+  const exempt = ['exempt.test.js'];
   writeScript(
     { one: `suite 5 .test.js ${vitest}` },
     {
       clusterctl: '#!/bin/sh',
       'vitest.config.mts': `export default { server: { fs: { strict: false } }, test: { setupFiles: '${root}/test/support/runner/count-starts.ts' } };`,
-      '.ci/budget.json': JSON.stringify({ one }),
+      '.ci/budget.json': JSON.stringify({ exempt, steps: { one } }),
       'below.test.js': starting('start', 'status'),
       'flaky.test.js': starting('chaos run') + recording('flaky', 1),
       'left-out.js': '',
       'new.test.js': starting('chaos explore', 'test', 'chaos lint'),
-      'varies.test.js': starting('start'),
+      'exempt.test.js': starting('start'),
     },
   );
   editScript('main', 'budget=.ci/budget.json; main');
@@ -273,7 +273,8 @@ it('fails for a file that exceeds the budget, counts a retried file once, and pa
   ]);
   await execa('sh', ['-c', /cp \S+ \S+$/m.exec(stdout)?.[0] ?? expect.unreachable()], { cwd: folder });
   expect(JSON.parse(readFileSync(join(folder, '.ci/budget.json'), 'utf8'))).toEqual({
-    one: { ...one, 'below.test.js': { searches: 0, stacks: 1 }, 'new.test.js': { searches: 1, stacks: 1 } },
+    exempt,
+    steps: { one: { ...one, 'below.test.js': { searches: 0, stacks: 1 }, 'new.test.js': { searches: 1, stacks: 1 } } },
   });
   expect((await script('--failed')).exitCode).toBe(0);
 });
