@@ -22,7 +22,7 @@ describe.skipIf(realEtcd === null)(`a cluster of bundled and real members${skipp
     ['one real 3.5.23 among bundled', ['bundled', lastRelease, 'bundled'], 500],
     ['one bundled among real 3.4.23', [debian, debian, 'bundled'], 500],
     ['one real 3.4.23 among bundled', ['bundled', debian, 'bundled'], 500],
-  ] as const)('%s: acknowledged writes survive leaders of either kind', async ([, programs, writes], { skip }) => {
+  ] as const)('%s: all writes survive leaders of either kind', async ([, programs, writes], { skip }) => {
     const etcd = programs.flatMap((program) => program ?? []);
     if (etcd.length < programs.length) return skip('one of its etcds is not here');
     await using cluster = await startCluster({ etcd });
