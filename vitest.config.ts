@@ -9,6 +9,8 @@ import { isFull } from './test/support/sweep.ts';
 const areFilesNamed = process.argv.some((word) => word.includes('test/'));
 const runsSlow = isFull || areFilesNamed;
 const slowFiles = runsSlow ? [] : ['**/*.slow.test.ts'];
+/** Vitest ignores the flag --exclude in a project that has the key `exclude`. */
+const excludedByFlag = process.argv.flatMap((word) => /^--exclude=(.+)/.exec(word)?.[1] ?? []);
 const elsewhere = 'the tests with real etcd, the long tests and the simulations (.ci/run, .ci/deep)';
 const leftOut = isFull ? elsewhere : `the slow tests and 7/8 of each sweep (TEST_SWEEPS=full); ${elsewhere}`;
 
@@ -86,7 +88,7 @@ export default defineConfig({
           ...onPrograms,
           name: 'e2e',
           include: ['test/e2e/**/*.test.ts'],
-          exclude: slowFiles,
+          exclude: [...slowFiles, ...excludedByFlag],
           env: offlineEnv,
           isolate: false,
           // Each concurrent test runs a whole stack. Twenty at once starve members past their election timeouts.
@@ -99,7 +101,7 @@ export default defineConfig({
           ...common,
           name: 'unit',
           include: ['test/**/*.test.ts'],
-          exclude: ['test/{e2e,engines,interop,long}/**', ...slowFiles],
+          exclude: ['test/{e2e,engines,interop,long}/**', ...slowFiles, ...excludedByFlag],
           setupFiles: [...common.setupFiles, 'test/support/runner/unit-setup.ts'],
           env: offlineEnv,
           // Files share a worker's modules, because loading them for each file takes a third of the time.

@@ -315,6 +315,16 @@ it('leaves out the suites of the member whose inputs have not changed since the 
   expect(await leftOutAfter('src/other.ts', 'HEAD', '--all')).toEqual([]);
 });
 
+it('leaves out a file of each project with --exclude', async () => {
+  const excluded = ['simulator/run', 'e2e/server/cluster', 'interop/tls', 'long/fuzz'].map(
+    (name) => `test/${name}.test.ts`,
+  );
+  const flags = excluded.map((file) => `--exclude=${file}`);
+  const list = ['node_modules/vitest/vitest.mjs', 'list', '--filesOnly', ...excluded, 'test/tidy.test.ts'];
+  const { stdout } = await execa(process.execPath, [...list, ...flags], { cwd: root });
+  expect(stdout.match(/test\/\S+/g)).toEqual(['test/tidy.test.ts']);
+});
+
 it('refuses an unknown step of .ci/deep before it does anything', async () => {
   const { exitCode, all } = await execa('bash', ['.ci/deep', 'soak', 'sock'], {
     cwd: folder,
