@@ -184,13 +184,8 @@ export class Observer {
 
   /** Polls all etcds now. Resolves when all have responded or failed, or after `timeoutMs`. */
   async poll(timeoutMs = pollTimeoutMs): Promise<Observation> {
-    clearTimeout(this.#lease ?? undefined);
-    this.#lease = setTimeout(() => {
-      this.#lease = null;
-      this.#pace();
-    }, leaseMs).unref();
     const isFirst = this.#timer === null;
-    this.#pace();
+    this.#renewLease();
     this.#measure();
     const running = this.#runningEtcds();
     if (running.length > 0) {
@@ -207,14 +202,30 @@ export class Observer {
     return this.observation();
   }
 
-  /** Resolves to an observation with current roles. Cheaper than `poll` for bundled etcds; others get `timeoutMs`. */
+  /** Resolves to an observation with current roles. Unlike `poll`, it waits neither for paused members nor for health checks. */
   async pollRoles(timeoutMs: number): Promise<Observation> {
     if (this.#usage.hasResumedProcess()) this.#measure();
     const running = this.#runningEtcds();
     const awake = running.filter(({ name }) => !this.#paused.has(name));
+    const pollOthers = async () => {
+      this.#renewLease();
+      this.#measure();
+      const probe = await this.#openProbe();
+      await within(Promise.all(awake.map((member) => member.poll(probe))), timeoutMs);
+    };
     const hasOthers = running.some(({ isBundled }) => !isBundled);
-    await Promise.all([...awake.map((member) => member.requestStatus()), hasOthers && this.poll(timeoutMs)]);
+    await Promise.all([...awake.map((member) => member.requestStatus()), hasOthers && pollOthers()]);
     return this.observation();
+  }
+
+  /** Keeps the regular polls going for a while without a subscriber. */
+  #renewLease(): void {
+    clearTimeout(this.#lease ?? undefined);
+    this.#lease = setTimeout(() => {
+      this.#lease = null;
+      this.#pace();
+    }, leaseMs).unref();
+    this.#pace();
   }
 
   /** Records that a fault was injected, showed its effect, or was healed. */

@@ -103,6 +103,7 @@ export class SimulatedShop {
       observer: {
         observation,
         poll: async () => observation(),
+        pollRoles: async () => observation(),
         subscribe: () => () => {},
         follow: (listener) => {
           this.#listeners.add(listener);

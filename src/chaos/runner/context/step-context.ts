@@ -86,7 +86,7 @@ export class StepContext {
       options.scenario.cluster.readyWithinMs,
       this.interrupted,
       this.clock,
-      (text) => options.warn?.(text),
+      (text) => this.warn(text),
     );
     this.isFair = options.scenario.isFair;
     this.awaitsEtcd = options.scenario.awaitEtcd !== undefined;
@@ -94,6 +94,10 @@ export class StepContext {
     this.assertions = new AssertionFiles(options.logs, this.clock, () => this.noteViolation());
     this.#options = options;
     this.stalls.start();
+  }
+
+  warn(text: string): void {
+    this.#options.warn?.(text);
   }
 
   /** Call this as soon as a check is certain to fail. */
@@ -145,6 +149,15 @@ export class StepContext {
 
   poll(): Promise<Observation> {
     return this.run.observer.poll(pollTimeoutMs);
+  }
+
+  /** Like `until`, for a condition on roles. If that holds already, a fault does not wait for the health of all members. */
+  async untilRoles(
+    withinMs: number,
+    problemOf: (observation: Observation) => string | null,
+  ): Promise<Result<void, string>> {
+    const isMet = problemOf(await this.run.observer.pollRoles(pollTimeoutMs)) === null;
+    return isMet ? ok(undefined) : this.until(withinMs, problemOf);
   }
 
   /** Gives the probes time for their first successful attempts. Only the first fault waits for that. */

@@ -22,6 +22,7 @@ import {
 import { durationText, inTerm } from '../../../supervisor/observe/event-text.ts';
 import { type FaultFacts, isMember, type Observation } from '../../../supervisor/observe/model.ts';
 import { describeExit } from '../../../supervisor/process/machine.ts';
+import { fromUnixMs } from '../../clock.ts';
 import type { CheckReport, StepResult } from '../../result/result.ts';
 import { addresseesOf } from '../../scenario/addressees.ts';
 import { recoveredWithinMs } from '../../scenario/parse-steps.ts';
@@ -38,6 +39,7 @@ import type { AroundFault } from '../loads/load.ts';
 import type { ProgressListener } from '../request.ts';
 import { pause } from '../waits.ts';
 import { untilFired } from './aimed-kills.ts';
+import { type FaultStep, Overlaps } from './overlaps.ts';
 import { readinessProblem, recoveredCheck } from './recovered.ts';
 
 const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
@@ -55,6 +57,8 @@ interface Done extends Verdict {
   readonly faults?: readonly string[];
   /** When these heal by themselves, or a little earlier. */
   readonly healsMs?: number;
+  /** When the last of them was injected. */
+  readonly injectedMs?: number;
 }
 
 type Single = Exclude<Task, { type: 'sequence' | 'parallel' }>;
@@ -67,6 +71,7 @@ export class StepRunner {
   readonly #untilStarted: () => Promise<string | null>;
   readonly #actions: Actions | undefined;
   readonly #rechecks: Rechecks;
+  readonly #overlaps = new Overlaps();
   readonly #results: StepResult[] = [];
   /** Resolve when the faults that last longer than their step are healed. */
   readonly #lasting = new Set<Promise<void>>();
@@ -195,7 +200,9 @@ export class StepRunner {
       endMs: this.#clock.monotonicMs(),
       ...withAnswers(done, answers),
     });
-    const { faults = [], healsMs = Number.POSITIVE_INFINITY } = done;
+    const { faults = [], healsMs = Number.POSITIVE_INFINITY, injectedMs } = done;
+    if (task.type === 'fault' && injectedMs !== undefined)
+      this.#checkOverlaps({ text, startMs, injectedMs, forMs: task.command.forMs }, faults);
     const { isArmed, defers } = task.type === 'fault' ? verbOf(task.command) : {};
     for (const id of faults) {
       this.#follow(at, id, isArmed && !defers);
@@ -203,6 +210,13 @@ export class StepRunner {
     }
     if (task.type === 'fault' && verbOf(task.command).lasts && task.idleMs === undefined && !this.#hasStopped)
       this.#rechecks.add({ expect, answers, faults, healsMs, onBroken: (answer) => this.#revoke(at, done, answer) });
+  }
+
+  #checkOverlaps(step: FaultStep, faults: readonly string[]): void {
+    const warning = this.#overlaps.warningFor(step);
+    if (warning !== null) this.#context.warn(warning);
+    const healed = Promise.all(faults.map((id) => this.#context.faults.healed(id)));
+    void healed.then(() => this.#overlaps.ended(step, this.#clock.monotonicMs()));
   }
 
   /** Changes the result of a fault whose expectation was met at first, but no longer is. */
@@ -299,7 +313,7 @@ export class StepRunner {
     for (const cluster of ledClustersOf(command)) {
       const problemOf = (now: Observation) =>
         leaderProblem(withClusters(now, cluster === null ? undefined : [cluster]));
-      const led = await this.#context.until(leaderWithinMs, problemOf);
+      const led = await this.#context.untilRoles(leaderWithinMs, problemOf);
       if (!led.ok)
         return { outcome: 'inconclusive', detail: `this fault requires a leader, but none was elected: ${led.error}` };
     }
@@ -333,7 +347,8 @@ export class StepRunner {
         detail: `${unseen.text}: no effect was observed${hint === undefined ? '' : `: ${hint}`}`,
       };
     const detail = faults.map((fault, at) => `${fault.text} (after ${Math.round(effects[at] ?? 0)} ms)`).join('; ');
-    return { outcome: 'passed', detail, faults: faults.map(({ id }) => id), ...healsMs };
+    const injectedMs = fromUnixMs(Math.max(...faults.map((fault) => fault.injectedMs)), this.#clock);
+    return { outcome: 'passed', detail, faults: faults.map(({ id }) => id), ...healsMs, injectedMs };
   }
 
   /**

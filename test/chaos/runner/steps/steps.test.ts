@@ -1,6 +1,7 @@
 /** How the steps of a scenario are carried out, and how its faults end when they are done. */
 
 import { describe, expect, it } from 'vitest';
+import { deferred } from '../../../../src/base/deferred.ts';
 import type { EnvironmentVariables } from '../../../../src/base/environment-variables.ts';
 import { err, ok, type Result } from '../../../../src/base/result.ts';
 import { historyClock } from '../../../../src/chaos/clock.ts';
@@ -13,6 +14,7 @@ import type { FaultCommand } from '../../../../src/faults/table.ts';
 import type { FaultReply } from '../../../../src/supervisor/control/protocol.ts';
 import type { FaultFacts } from '../../../../src/supervisor/observe/model.ts';
 import { faultOf } from '../../../support/fault-words.ts';
+import { ManualClock } from '../../../support/manual-clock.ts';
 
 const never = new AbortController().signal;
 
@@ -98,6 +100,34 @@ describe('a fault that cannot be undone when it expires', () => {
   });
 });
 
+it('warns of a fault that begins after the end of one that it was written to overlap', async () => {
+  const clock = new ManualClock();
+  const first = deferred();
+  const warnings: string[] = [];
+  const step = (words: string) =>
+    ({ ...alarm, text: words, task: { type: 'fault', command: faultOf(words), order: [] } }) as const;
+  const execute = async ({ type }: FaultCommand) => {
+    if (type === 'kill') {
+      await clock.advance(1_000);
+      first.resolve();
+      await new Promise(setImmediate);
+      await clock.advance(500);
+    }
+    return ok({ text: '', faults: [{ ...fault, id: type, injectedMs: clock.now() }] });
+  };
+  const context = {
+    clock,
+    interrupted: never,
+    untilBaseline: async () => {},
+    warn: (text: string) => warnings.push(text),
+    run: { everybody: [], faults: { faults: () => [], execute } },
+    faults: { healed: (id: string) => (id === 'pause' ? first.promise : new Promise(() => {})) },
+  } as unknown as StepContext;
+  const steps = new StepRunner(context, { begin: () => {}, end: () => {}, check: () => {} });
+  await steps.carryOut([step('pause a --for 1s'), step('kill b')]);
+  expect(warnings).toEqual([expect.stringContaining('`kill b` began 1.5 s after its step, when `pause a --for 1s`')]);
+});
+
 describe('a fault whose target is chosen at run time', () => {
   const task = (words: readonly string[], order: readonly string[] = []) =>
     ({ ...alarm, task: { type: 'fault', command: faultOf(words.join(' ')), order } }) as const;
@@ -109,7 +139,7 @@ describe('a fault whose target is chosen at run time', () => {
       interrupted: never,
       clock: historyClock,
       untilBaseline: async () => {},
-      until: async () => {
+      untilRoles: async () => {
         done.push('leader');
         return ok(undefined);
       },

@@ -1,0 +1,39 @@
+/** Notices a fault that has begun so late that another, which it was written to overlap, was already over. Pure. */
+import { durationText } from '../../../supervisor/observe/event-text.ts';
+
+/** A step that has injected faults. Its times are on the clock of the run. */
+export interface FaultStep {
+  readonly text: string;
+  readonly startMs: number;
+  readonly injectedMs: number;
+  /** Its `for`, if it has one. */
+  readonly forMs: number | undefined;
+}
+
+/** Steps whose times meet within this were written to follow each other. */
+const toleranceMs = 50;
+
+export class Overlaps {
+  /** The steps whose faults are over, in that order. */
+  readonly #ended: (FaultStep & { readonly endMs: number })[] = [];
+
+  ended(step: FaultStep, endMs: number): void {
+    this.#ended.push({ ...step, endMs });
+  }
+
+  /** Returns a warning if the faults of this step have missed those of another. Otherwise null. */
+  warningFor({ text, startMs, injectedMs, forMs }: FaultStep): string | null {
+    const since = this.#ended.findLastIndex(({ endMs }) => endMs <= startMs) + 1;
+    const missed = this.#ended.slice(since).find((other) => {
+      // A heal may take long, which does not make its fault due for longer.
+      const dueMs = Math.min(other.endMs, other.injectedMs + (other.forMs ?? Number.POSITIVE_INFINITY));
+      const writtenEndMs = startMs + (forMs ?? Number.POSITIVE_INFINITY);
+      return other.endMs < injectedMs && startMs + toleranceMs < dueMs && other.startMs + toleranceMs < writtenEndMs;
+    });
+    if (missed === undefined) return null;
+    return (
+      `\`${text}\` began ${durationText(injectedMs - startMs)} after its step, when \`${missed.text}\` was already over, ` +
+      'so they did not overlap: raise `for` of the earlier fault'
+    );
+  }
+}
