@@ -330,10 +330,7 @@ function containerHandle({ spec, containers }: SupervisedProcess): ContainerHand
   };
 }
 
-/**
- * Call this before stopping a process: some children are known only by their parent. Members have none, and `kill all`
- * must be fast.
- */
+/** Call this before stopping a process. Members have no children, and `kill all` must be fast. */
 function noteParts(process: SupervisedProcess | undefined): void {
-  if (process?.state.type === 'running' && process.spec.endpoint === null) process.group?.findParts();
+  if (process?.state.type === 'running' && process.spec.endpoint === null) process.group?.rememberParts();
 }

@@ -56,6 +56,8 @@ export interface System {
    * of this user. It costs tens of milliseconds of CPU time, outside the event loop.
    */
   listeners(): Promise<ListenerTable | null>;
+  /** Returns the sockets of the last `listeners` that a process still has open. Cheap, and so always empty on macOS. */
+  knownListeners(pid: number): readonly Listener[];
   /** Returns the process that listens on a port, or null. Scans all processes, so call it only for ports in use. */
   portHolder(port: number): PortHolder | null;
   /** Returns the established TCP connections of these processes. */

@@ -2,6 +2,7 @@
 import type {
   Connection,
   EnvironmentTable,
+  Listener,
   PortHolder,
   ProcessTable,
   ProgramTable,
@@ -35,6 +36,9 @@ const table: ProcessTable & EnvironmentTable = {
   environment: (pid) => readProc(`${pid}/environ`) || readProc(`${liveTaskOf(pid)}/environ`),
 };
 
+/** The listeners of the last listing, by id. */
+let lastListed: ReadonlyMap<string, Listener> = new Map();
+
 export const linux: System = {
   name: 'Linux',
   status: readStatus,
@@ -66,8 +70,10 @@ export const linux: System = {
   async listeners() {
     const all = await tcpListeners();
     const byFile = new Map(all?.map((listener) => [listener.id, listener]));
+    lastListed = byFile;
     return all && { all, of: (pid) => filesOf(pid).flatMap((file) => byFile.get(file) ?? []) };
   },
+  knownListeners: (pid) => filesOf(pid).flatMap((file) => lastListed.get(file) ?? []),
   portHolder,
   connections,
   udpUsers(pids) {

@@ -69,6 +69,7 @@ export const macos: System = {
     (await bindError(host, port)) ?? ((await answers(host, port)) ? 'EADDRINUSE' : null),
   listening,
   listeners,
+  knownListeners: () => [],
   portHolder,
   connections,
   udpUsers,

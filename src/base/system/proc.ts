@@ -3,6 +3,7 @@
 import {
   closeSync,
   constants,
+  createReadStream,
   lstatSync,
   openSync,
   readdirSync,
@@ -11,7 +12,6 @@ import {
   realpathSync,
   statSync,
 } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { SocketAddress } from 'node:net';
 import { errnoCode } from '../go/errno.ts';
 import { tryOr } from '../try-or.ts';
@@ -155,12 +155,25 @@ export function udpSockets(): InetSocket[] {
 
 /** Resolves to null if /proc has no socket tables. */
 export async function tcpListeners(): Promise<Listener[] | null> {
-  const read = (name: string) => readFile(`/proc/net/${name}`, 'latin1').catch(() => '');
+  const read = (name: string) => readListenerRows(name).catch(() => '');
   const tables = await Promise.all(['tcp', 'tcp6'].map(read));
   if (tables.every((table) => table === '')) return null;
   return tables
     .flatMap((table) => parseSockets(table, socketStates.listening))
     .map(({ file, local, localPort }) => ({ id: file, host: parseHost(local), port: localPort }));
+}
+
+/**
+ * Reads a TCP table up to its first socket in TIME_WAIT, of which a workload leaves tens of thousands. Linux lists the
+ * listeners first. Sandboxes that imitate it may not, but they omit those sockets.
+ */
+async function readListenerRows(name: string): Promise<string> {
+  let table = '';
+  for await (const rows of createReadStream(`/proc/net/${name}`, { encoding: 'latin1' })) {
+    table += rows;
+    if (/:\w{4} 06 /.test(rows)) break;
+  }
+  return table;
 }
 
 /** The kernel prints an address as 32-bit words in the machine's byte order, such as `0100007F:1F90`. */
@@ -182,6 +195,7 @@ function parseSockets(table: string, state?: string): InetSocket[] {
   return table
     .split('\n')
     .slice(1, -1)
+    .filter((line) => state === undefined || line.includes(` ${state} `))
     .flatMap((line) => {
       const [, local = '', remote = '', found, , , , , , inode] = line.trim().split(/\s+/);
       if (state !== undefined && found !== state) return [];

@@ -29,6 +29,8 @@ const tooLong =
 
 /** A pause looks this often for processes that were started while it was suspending the others. */
 const pauseRoundsMax = 10;
+/** A fault has just searched for its server, and a second search would only delay its signal. */
+const partsFreshMs = 20;
 
 /** By what the orphans of an instance are recognised. */
 type Origin = Pick<RunningInstance, 'tag' | 'launcherId'>;
@@ -97,6 +99,7 @@ export class ProcessGroup {
   readonly #origin: Origin | null;
   /** What `findParts` has last found. */
   #parts: ReadonlyMap<number, ProcessStatus> = new Map();
+  #partsFoundMs = Number.NEGATIVE_INFINITY;
   #paused = false;
   /** The daemon that the leader has started, which gets all signals as well. */
   #daemon: number | null = null;
@@ -156,6 +159,7 @@ export class ProcessGroup {
       { ...this.#origin, groupId: this.#isGone ? 0 : this.id, outputs: this.outputs, known },
       table,
     );
+    this.#partsFoundMs = performance.now();
     return [...this.#parts.keys()];
   }
 
@@ -179,12 +183,22 @@ export class ProcessGroup {
     );
   }
 
-  /** Suspends all processes of the instance. */
+  /** Call this before a signal that ends the instance: some children are known only by their parent. */
+  rememberParts(): void {
+    if (performance.now() - this.#partsFoundMs > partsFreshMs) this.findParts();
+  }
+
+  /** Suspends all processes of the instance, those that have left the group within this turn of the event loop. */
   pause(): void {
     this.#paused = true;
     this.#send('SIGSTOP');
+    // The search must not delay the signals to the other targets of a fault.
+    queueMicrotask(() => this.#pauseOutsiders());
+  }
+
+  #pauseOutsiders(): void {
     const told = new Set<number>();
-    for (let round = 0; round < pauseRoundsMax; round++) {
+    for (let round = 0; this.#paused && round < pauseRoundsMax; round++) {
       const fresh = this.findParts().filter((pid) => this.#parts.get(pid)?.groupId !== this.id && !told.has(pid));
       if (fresh.length === 0) return;
       this.signalParts('SIGSTOP');
