@@ -40,6 +40,8 @@ tools() {
 docker_tools() (
   local folder=$programs/docker place
   apt iptables iproute2 libseccomp2 libdevmapper1.02.1 busybox-static redis-server || exit
+  # Builds need a newer client. This Compose passes neither its endpoint nor its context on to buildx, whereas Compose 5 does.
+  conda compose2 docker-cli docker-buildx docker-compose=2.39.2 || exit
   [ ! -e "$folder/usr/bin/docker-compose" ] || exit 0
   conda compose docker-compose && unpack "$folder" docker.io containerd runc tini || exit
   mkdir -p "$folder/config/cli-plugins"

@@ -15,6 +15,7 @@ export const variableSections: readonly HelpSection[] = [
       ['CLUSTERCTL_PROCESS', 'In the role check of a cluster: the name of the member'],
       ['CLUSTERCTL_HISTORY', 'For load.command: the file to write the history to'],
       ['CLUSTERCTL_HOST_<NAME>', 'In exported containers: the host of another entry'],
+      ['CLUSTERCTL_DOCKER', 'If Docker is installed: leads the wrappers of its client to the run'],
       ['CLUSTERCTL_INSTANCE', 'Identifies the children of a process; keep it in their environment'],
     ],
   },

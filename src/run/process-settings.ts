@@ -30,6 +30,8 @@ export interface ProcessSettings extends Ports {
   /** An absolute path. */
   readonly cwd: string;
   readonly graceMs: number;
+  /** False if `graceMs` is the default. */
+  readonly isGraceChosen: boolean;
   /** Null if the user has not chosen a signal. */
   readonly stopSignal: Signal | null;
 }
@@ -38,12 +40,14 @@ export interface ProcessSettings extends Ports {
 export function processSettings(spec: Instance, config: Config, options: RunOptions): ProcessSettings {
   const own = ownSettings(config, spec);
   const all = mergeSettings(config.defaults, own);
+  const graceMs = own.graceMs ?? options.graceMs ?? config.defaults.graceMs;
   return {
     own,
     all: { ...all, env: { ...all.env, ...declaredPorts(config, spec) } },
     cwd: all.cwd === null ? process.cwd() : resolve(dirname(configFile(options)), all.cwd),
     ...portsOf(config, spec),
-    graceMs: own.graceMs ?? options.graceMs ?? config.defaults.graceMs ?? defaultGraceMs,
+    graceMs: graceMs ?? defaultGraceMs,
+    isGraceChosen: graceMs !== null,
     stopSignal:
       own.stopSignal ?? (options.stopSignal === 'same' ? null : (options.stopSignal ?? config.defaults.stopSignal)),
   };

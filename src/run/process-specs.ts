@@ -271,6 +271,7 @@ async function processSpec(
     ...(data && { data }),
     generated: member === undefined ? null : { dataDir, peerUrl: told['ETCD_INITIAL_ADVERTISE_PEER_URLS'] ?? '' },
     graceMs,
+    ...(ofProcess.isGraceChosen && { isGraceChosen: true as const }),
     ...(ofProcess.own.graceMs !== null && { hasOwnGrace: true as const }),
     greeting: [
       greeting({ ...spec, port }, told['ETCD_ADVERTISE_CLIENT_URLS'], dataDir),

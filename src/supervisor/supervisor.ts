@@ -354,6 +354,15 @@ async function nameIfSlow(process: SupervisedProcess): Promise<void> {
   if (process.group?.isStopShortened === true) return;
   const after = `${slowAfterMs / 1000} s after its stop ${stop ? 'command' : 'signal'}`;
   // The time of SIGKILL is not known yet, because wrappers and traps get grace periods of their own.
-  const remaining = Math.round(process.grace.remainingMs / 1000);
-  process.note(`still running ${after}: its grace period ends in ${remaining} s; Ctrl-C kills it now`);
+  process.note(`still running ${after}: ${timeLeft(process)}; Ctrl-C kills it now`);
+}
+
+function timeLeft({ grace, stopTimeout }: SupervisedProcess): string {
+  const seconds = (ms: number) => `${Math.round(ms / 1000)} s`;
+  if (stopTimeout === null || stopTimeout.remainingMs < grace.remainingMs + 500)
+    return `its grace period ends in ${seconds(grace.remainingMs)}`;
+  const { container, remainingMs } = stopTimeout;
+  return Number.isFinite(remainingMs)
+    ? `the stop timeout of container ${container} ends in ${seconds(remainingMs)}`
+    : `container ${container} has no stop timeout`;
 }

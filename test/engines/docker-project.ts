@@ -69,8 +69,8 @@ export function dockerProjects() {
           withinMs: 60_000,
           everyMs: 100,
         }),
-      /** The state folders and shims that runs have left. */
-      leftovers: () => readdirSync(temporary).filter((entry) => /^clusterctl-(?:run|shims)-/.test(entry)),
+      /** The state folders and sockets that runs have left. */
+      leftovers: () => readdirSync(temporary).filter((entry) => /^clusterctl-(?:run|docker)-/.test(entry)),
     };
   };
 }

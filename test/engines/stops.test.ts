@@ -152,3 +152,81 @@ it.concurrent('a stop removes the container that an interrupted run --rm has cre
   await project.clusterctl('stop');
   test.expect(await project.shell('docker ps -a --filter name=@NAME --format {{.Names}}')).toBe(`${project.name}-kept`);
 });
+
+const trapping = (trap: string) => ({
+  image: '@IMAGE',
+  command: ['sh', '-c', `trap '${trap}' TERM; echo serving; sleep 1000 & wait`],
+});
+const composeFile = (services: object) => JSON.stringify({ name: '@NAME', services });
+const exitCode = 'docker inspect -f {{.State.ExitCode}}';
+
+it.concurrent.for([
+  ['docker compose up db', '', '0', /the stop timeout of container \S+ ends in 5\d s/],
+  [
+    `docker run --stop-timeout 60 --name @NAME-db-1 @IMAGE sh -c "${trapping('sleep 13; exit 0').command[2]}"`,
+    '',
+    '0',
+    /the stop timeout of container \S+ ends in 5\d s/,
+  ],
+  ['docker compose up db', '--grace 3', '137', /its grace period ends in [01] s/],
+] as const)('a container gets its own stop timeout, unless a grace period is set: %s %s', async (row, test) => {
+  const [command, flags, code, announcement] = row;
+  const project = await open(test, {
+    Procfile: `db: ${command}`,
+    'compose.yaml': composeFile({ db: { ...trapping('sleep 13; exit 0'), stop_grace_period: '60s' } }),
+    'clusterctl.yaml': 'defaults: { ready: { log: serving } }',
+  });
+  await project.start(flags);
+  await project.clusterctl('stop');
+  test.expect(await project.shell(`${exitCode} @NAME-db-1`)).toBe(code);
+  test.expect(await project.clusterctl('logs')).toMatch(announcement);
+});
+
+it.concurrent('a dependency gets its whole stop timeout after its dependent, and a second Ctrl-C kills', async (test) => {
+  const project = await open(test, {
+    Procfile: 'stack: docker compose up',
+    'compose.yaml': composeFile({
+      db: { ...trapping('echo flushing; sleep 1000'), stop_grace_period: '1h' },
+      app: { ...trapping('sleep 1000'), depends_on: ['db'] },
+    }),
+    'clusterctl.yaml': 'defaults: { ready: { log: "app-1 .*serving" } }',
+  });
+  const pid = Number(/supervisor (\d+)/.exec(await project.start('2>&1'))?.[1]);
+  process.kill(pid, 'SIGINT');
+  await test.expect
+    .poll(() => project.shell('docker logs @NAME-db-1'), { timeout: 60_000, interval: 500 })
+    .toContain('flushing');
+  process.kill(pid, 'SIGINT');
+  await project.untilStates('exited', 'exited');
+});
+
+it.concurrent.for([
+  ['as it is', 'docker compose up'],
+  ['in a script that goes on', 'docker compose up; echo failed; sleep 1000'],
+  ['recreated', 'docker compose up --force-recreate'],
+])("a compose up that fails leaves the user's database running: %s", async ([, command], test) => {
+  const project = await open(test, {
+    Procfile: `stack: ${command}`,
+    'compose.yaml': composeFile({
+      db: trapping('exit 0'),
+      mail: { image: '@IMAGE', command: 'no-such-program', depends_on: ['db'] },
+    }),
+    'clusterctl.yaml': 'defaults: { ready: { log: "^failed" } }',
+  });
+  await project.shell('docker compose up -d db');
+  if (command?.includes('sleep')) await project.start().then(() => project.clusterctl('stop'));
+  else await project.attempt('start');
+  test.expect(await project.clusterctl('logs')).toContain('no-such-program');
+  test.expect(await project.shell('docker inspect -f {{.State.Status}} @NAME-db-1')).toBe('running');
+});
+
+it.concurrent('two Compose entries create the dependency that they share once', async (test) => {
+  const dependent = { ...trapping('exit 0'), depends_on: ['db'] };
+  const project = await open(test, {
+    Procfile: 'api: docker compose up api\njobs: docker-compose up jobs',
+    'compose.yaml': composeFile({ db: trapping('exit 0'), api: dependent, jobs: dependent }),
+    'clusterctl.yaml': 'defaults: { ready: { log: serving } }',
+  });
+  await project.start();
+  test.expect(await project.states()).toEqual(['running', 'running', 'running']);
+});

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { listed } from '../../base/english.ts';
 import { isWithin } from '../../base/paths.ts';
+import { hostPath } from '../../supervisor/containers/container.ts';
 import { isEmptiedAtExit, keepDataAdvice } from '../../supervisor/containers/container-data.ts';
 import { hasContainers } from '../../supervisor/participant.ts';
 import { type ContainerData, groupsOf, type ReportedTopology } from '../topology.ts';
@@ -15,7 +16,9 @@ export function sharedContainerData(
   const isListed = ({ process, type, name }: ContainerData) => {
     const entry = participants.find((participant) => participant.name === process)?.entry;
     return notData.some(
-      (item) => [process, entry, name].includes(item) || (type === 'folder' && isWithin(resolve(cwd, item), name)),
+      (item) =>
+        [process, entry, name].includes(item) ||
+        (type === 'folder' && [item, hostPath(item)].some((path) => isWithin(resolve(cwd, path), name))),
     );
   };
   return containerData.filter((data) => !isListed(data));

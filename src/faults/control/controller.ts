@@ -270,10 +270,10 @@ export class FaultController {
     for (const plan of planned.value) {
       const admitted = this.#admit(plan);
       if (!admitted.ok) return admitted;
-      const reached = await this.#reachesServers(admitted.value);
-      if (!reached.ok) return reached;
       plans.push(admitted.value);
     }
+    const reached = await this.#reachesServers(plans);
+    if (!reached.ok) return reached;
     // `#reachesServers` waits for a Docker client that is starting, and other faults are possible once it has a container.
     const targets = new Set(plans.flatMap((plan) => plan.targets));
     const uncontained = participants.filter((one) => targets.has(one.name) && !hasContainers(one));
@@ -298,13 +298,13 @@ export class FaultController {
   }
 
   /** Fails if a process fault would miss the server of one of its targets. */
-  async #reachesServers(plan: FaultPlan): Promise<Outcome> {
-    const { outsideServers } = this.#options;
-    const { family, onProcess, ends } = carrierOf(plan);
-    if (outsideServers === undefined || (family !== 'process' && onProcess === undefined)) return success;
-    return firstFailure(
-      await Promise.all(plan.targets.map((name) => outsideServers.admit(name, ends === 'gracefully'))),
-    );
+  async #reachesServers(plans: readonly FaultPlan[]): Promise<Outcome> {
+    const targets = plans.flatMap((plan) => {
+      const { family, onProcess, ends } = carrierOf(plan);
+      const hitsProcess = family === 'process' || onProcess !== undefined;
+      return hitsProcess ? plan.targets.map((name) => ({ name, isGraceful: ends === 'gracefully' })) : [];
+    });
+    return this.#options.outsideServers?.admit(targets) ?? success;
   }
 
   /** Adds to the text of a fault that it removes the files of a container. */

@@ -2,12 +2,18 @@
  * Keeps a process fault from claiming an effect on a server that it does not reach, as one behind `systemctl start`.
  * If the owner of the server's port is unknown, the fault is carried out, and counts once the server has gone silent.
  */
+import { tmpdir } from 'node:os';
 import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err } from '../../base/result.ts';
 import type { Address } from '../../supervisor/participant.ts';
 import { holderText } from '../../supervisor/ports/holder.ts';
-import { clientStartTimeoutMs, locateServer } from '../../supervisor/ports/server-location.ts';
+import {
+  clientStartTimeoutMs,
+  locateServer,
+  type SystemView,
+  systemView,
+} from '../../supervisor/ports/server-location.ts';
 import { nameOf } from '../../supervisor/process/inspect.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { attempt } from '../../supervisor/ready/attempt.ts';
@@ -15,7 +21,7 @@ import { shellRunner } from '../../supervisor/ready/command.ts';
 import { connectionError } from '../../supervisor/services/network.ts';
 import type { Supervisor } from '../../supervisor/supervisor.ts';
 import { standInRefusal } from '../etcd/stand-ins.ts';
-import { type Outcome, success } from '../model/tools.ts';
+import { firstFailure, type Outcome, success } from '../model/tools.ts';
 
 /** How long a server may take to go silent after its process. */
 const timeoutMs = 3_000;
@@ -32,15 +38,20 @@ export class OutsideServers {
     this.#supervisor = supervisor;
   }
 
-  /** Fails if the fault would miss the server. `isGraceful`: the fault runs the stop command, if there is one. */
-  async admit(name: string, isGraceful: boolean): Promise<Outcome> {
+  /** Fails if a fault would miss the server of a target. `isGraceful`: the fault runs the stop command, if there is one. */
+  async admit(targets: readonly { readonly name: string; readonly isGraceful: boolean }[]): Promise<Outcome> {
+    const view = systemView();
+    return firstFailure(await Promise.all(targets.map(({ name, isGraceful }) => this.#admit(name, isGraceful, view))));
+  }
+
+  async #admit(name: string, isGraceful: boolean, view: SystemView): Promise<Outcome> {
     const { processes } = this.#supervisor;
     const process = this.#find(name);
     this.#doubts.delete(name);
     if (process?.state.type !== 'running' || process.spec.generated !== null || process.spec.adminSocket !== null)
       return success;
     const { spec } = process;
-    const location = await locateServer(process, processes);
+    const location = await locateServer(process, processes, view);
     if (location.type === 'inside') return success;
     if (location.type === 'starting')
       return err(
@@ -52,7 +63,7 @@ export class OutsideServers {
         ? success
         : err(
             `the fault would hit only ${nameOf(location.pid)} (process ${location.pid}), not the container that ${name} runs with it: ` +
-              `call docker by its name on the PATH, with an engine on a unix socket, or declare the server under services in clusterctl.yaml`,
+              `${observingAdvice(process)}, or declare the server under services in clusterctl.yaml`,
           );
     if (location.type === 'followed')
       return hasStopCommand
@@ -88,6 +99,13 @@ export class OutsideServers {
   #find(name: string | undefined): SupervisedProcess | undefined {
     return this.#supervisor.processes.find(({ spec }) => spec.name === name);
   }
+}
+
+function observingAdvice({ spec, containers }: SupervisedProcess): string {
+  if (spec.observeContainers === false) return 'remove its setting observeContainers';
+  if (containers.isUnreachable)
+    return `the client cannot connect to a socket in ${tmpdir()}, so set TMPDIR to a folder that it can read`;
+  return 'call docker by its name on the PATH, with an engine on a unix socket';
 }
 
 async function responds(

@@ -63,6 +63,11 @@ const settingTable = {
   },
   data: { schema: (from) => from.dataFolder, reload: 'derived' },
   notData: { schema: (from) => from.notData, reload: 'adjust' },
+  observeContainers: {
+    schema: (from) =>
+      from.flag('Whether stops and faults reach the containers that it runs with docker (default: true)'),
+    reload: 'restart',
+  },
   tty: {
     schema: (from) => from.flag('Whether it runs on a pseudo-terminal and accepts input (default: false)'),
     reload: 'derived',

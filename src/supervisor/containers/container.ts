@@ -18,6 +18,8 @@ export interface Container extends Omit<ContainerTraits, 'isRunning' | 'hasAnony
   readonly anonymousVolumes: readonly string[];
   /** The stop signal that its image or `--stop-signal` declares, such as `SIGINT`. Null if there is none. */
   readonly stopSignal: string | null;
+  /** What `stop_grace_period` or `--stop-timeout` declares, which may be infinite. Null if there is none. */
+  readonly stopTimeoutMs: number | null;
 }
 
 /** Parses the response to `GET /containers/ID/json`. Returns null if it has no id. */
@@ -53,12 +55,27 @@ export function parseContainer(json: JsonObject): Container | null {
     published: publishedIn(objectOf(isUp ? objectOf(json['NetworkSettings'])['Ports'] : host['PortBindings'])),
     hasHostNetwork: host['NetworkMode'] === 'host',
     stopSignal: signalName(textOf(config['StopSignal'])),
+    stopTimeoutMs: stopTimeoutMsOf(config['StopTimeout']),
     isAutoRemoved: host['AutoRemove'] === true,
     anonymousVolumes: volumes.filter((name) => !named.includes(name)),
     hasDataInTmpfs: tmpfsPaths.some(holdsData),
     volumes: named,
     folders,
   };
+}
+
+/** Converts the engine's seconds, of which a negative number means no timeout. Null for anything but an integer. */
+export function stopTimeoutMsOf(seconds: unknown): number | null {
+  if (typeof seconds !== 'number' || !Number.isInteger(seconds)) return null;
+  return seconds < 0 ? Number.POSITIVE_INFINITY : seconds * 1000;
+}
+
+/** Docker Desktop can report a folder of the host below this folder of its virtual machine. */
+export const desktopMountRoot = '/host_mnt';
+
+/** Returns the path on the host for either of Docker Desktop's spellings. */
+export function hostPath(folder: string): string {
+  return folder.startsWith(`${desktopMountRoot}/`) ? folder.slice(desktopMountRoot.length) : folder;
 }
 
 export function isAlive({ state }: Container): boolean {

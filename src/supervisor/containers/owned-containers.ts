@@ -2,6 +2,7 @@
  * The containers that one instance of a process owns. Signals become requests to the engine, and nothing here touches a
  * container that `Ownership` has not assigned to the instance.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -9,31 +10,39 @@ import { SerialQueue } from '../../base/serial-queue.ts';
 import { type Shell, standBy } from '../../base/shell.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { within } from '../../base/within.ts';
-import { type Container, isAlive } from './container.ts';
-import type { Engine } from './engine.ts';
+import { type Container, isAlive, stopTimeoutMsOf } from './container.ts';
+import type { DockerEngine } from './docker-engine.ts';
 import type { Exchange } from './engine-socket.ts';
 import { InterruptedCreations } from './interrupted-creations.ts';
 import { Ownership } from './ownership.ts';
+import { defaultStopTimeoutMs, type StopTimeout, StopTimeouts } from './stop-timeouts.ts';
 
 /** How long the engine may take to remove a container after its exit. Until then, its name is taken. */
 const removalTimeoutMs = 30_000;
-/** Kills and further requests wait for a start, but not for longer than this. */
+/** Kills and further requests about a container wait for its start, but not for longer than this. */
 const startTimeoutMs = 30_000;
 /** A restart policy, or a client outside the run, changes a container and its ports without a request of the instance. */
 const refreshMs = 1_000;
 /** How long a container may outlast the signal that its client has passed on, before it gets its own stop signal. */
 const ownSignalAfterMs = 2_000;
 
-export interface GracefulStop {
+export interface Grace {
+  readonly graceMs: number;
+  /** The user has chosen the grace period, so it overrides the stop timeouts of containers. */
+  readonly isGraceChosen: boolean;
+}
+
+export interface GracefulStop extends Grace {
   readonly signal: string;
   /** The user has chosen the signal, so no other follows. */
   readonly isSignalChosen: boolean;
-  readonly graceMs: number;
   note(text: string): void;
 }
 
+type Decision = 'pass' | 'start' | 'drop';
+
 export class OwnedContainers {
-  readonly engine: Engine;
+  readonly engine: DockerEngine;
   readonly #client: string;
   readonly #onChanged: () => void;
   readonly #ownership = new Ownership();
@@ -42,11 +51,17 @@ export class OwnedContainers {
   readonly #containers = new Map<string, Container>();
   /** Each kills a container if the supervisor dies. */
   readonly #standbys = new Map<string, Shell>();
-  /** Starts, pauses, kills and the requests of clients take turns. A graceful stop does not, because a kill cuts it short. */
-  readonly #queue = new SerialQueue();
+  /** By id. The requests about one container take turns with its pauses and kills. A stop does not, because a kill cuts it short. */
+  readonly #queues = new Map<string, SerialQueue>();
+  /** The requests about containers that have arrived, and are still held. */
+  readonly #undecided = new Set<Promise<unknown>>();
+  /** Orders pauses, kills and releases. No request of a client waits for this. */
+  readonly #changes = new SerialQueue();
+  readonly #stopTimeouts = new StopTimeouts();
   readonly #ended = new AbortController();
   readonly #watching: Promise<void>;
   #isKilled = false;
+  #isPaused = false;
   #gracefulStop: GracefulStop | null = null;
   /** The ids of the containers to which a client has sent a signal during the graceful stop. */
   readonly #signalled = new Set<string>();
@@ -54,7 +69,7 @@ export class OwnedContainers {
   #failure: string | null = null;
 
   /** `client` is the path of `docker`. Inspects its containers until `end`. */
-  constructor(engine: Engine, client: string, onChanged: () => void) {
+  constructor(engine: DockerEngine, client: string, onChanged: () => void) {
     this.engine = engine;
     this.#client = client;
     this.#onChanged = onChanged;
@@ -65,47 +80,117 @@ export class OwnedContainers {
     return [...this.#containers.values()];
   }
 
-  /** See `RequestListener.onRequest`. A container is owned before the engine gets the request that starts it. */
-  onRequest(exchange: Exchange): Promise<boolean> {
+  /** The stop timeout for which the instance still has to wait, unless the user has chosen a grace period. */
+  get stopTimeout(): StopTimeout | null {
+    return this.#isKilled ? null : this.#stopTimeouts.longest(performance.now());
+  }
+
+  /**
+   * See `RequestListener.onRequest`. A container is owned before the engine gets the request that starts it. A request
+   * waits only for others about its container: Compose misses an exit if it subscribes to events after it.
+   */
+  async onRequest(exchange: Exchange): Promise<boolean> {
+    const { method, path, isByCompose } = exchange;
+    if (this.#isKilled) return false;
+    this.#interrupted.onRequest(exchange);
+    if (path === '/events' && isByCompose) void this.#followCompose(exchange);
+    const [, reference, verb] =
+      /^(?:GET|POST) \/containers\/([^/]+)\/(attach|kill|logs|start|stop|wait)$/.exec(`${method} ${path}`) ?? [];
+    if (reference === undefined || verb === undefined) return true;
+    const admitted = this.#admit(reference, verb, exchange);
+    this.#undecided.add(admitted);
+    return admitted.finally(() => this.#undecided.delete(admitted));
+  }
+
+  async #admit(reference: string, verb: string, exchange: Exchange): Promise<boolean> {
+    const found = await this.engine.inspect(reference);
+    // Without the inspection, the container could run unobserved.
+    if (!found.ok || found.value === null) return found.ok && !this.#isKilled;
+    const { id } = found.value;
+    // An earlier request may be changing a container of the instance.
+    const isOutdated = this.#containers.has(id);
     return new Promise((admit) => {
-      void this.#queue.run(async () => {
-        const decision = await this.#decide(exchange);
+      void this.#queueOf(id).run(async () => {
+        const inspected = isOutdated ? await this.engine.inspect(id) : found;
+        const container = inspected.ok ? inspected.value : null;
+        const isDropped = this.#isKilled || !inspected.ok;
+        const decision = isDropped ? 'drop' : container === null ? 'pass' : this.#decide(container, verb, exchange);
         admit(decision !== 'drop');
         if (decision !== 'start') return;
         await within(exchange.responded, startTimeoutMs);
-        await this.#refresh();
+        await this.#refresh(id);
       });
     });
   }
 
   /** `start` means that the request starts a container of the instance. */
-  async #decide(exchange: Exchange): Promise<'pass' | 'start' | 'drop'> {
-    const { method, path, isByCompose, closed, isOpen } = exchange;
-    const [, reference, verb] =
-      /^(?:GET|POST) \/containers\/([^/]+)\/(attach|kill|logs|start|wait)$/.exec(`${method} ${path}`) ?? [];
-    const inspected = reference === undefined ? ok(null) : await this.engine.inspect(reference);
-    // Without the inspection, the container could run unobserved.
-    if (this.#isKilled || !inspected.ok) return 'drop';
-    const container = inspected.value;
-    this.#interrupted.onRequest(exchange);
-    if (path === '/events' && isByCompose) this.#ownership.composeSubscribed(isOpen);
-    if (container !== null && verb === 'kill') void this.#followUpSignal(container);
-    else if (container !== null && verb !== 'start') this.#ownership.followed({ container, isByCompose, isOpen });
-    if (container !== null && verb === 'wait') this.#ownership.waited(container);
-    // Compose requests the logs as soon as a container has restarted.
-    if (container !== null && verb === 'logs' && this.#containers.has(container.id)) await this.#refresh();
-    if (container !== null && verb === 'attach') {
-      this.#ownership.attached({ container, isByCompose, isOpen });
-      // A script may go on after its container has exited.
-      void closed.then(() => (this.#ended.signal.aborted ? [] : this.survivors()));
+  #decide(container: Container, verb: string, exchange: Exchange): Decision {
+    const { isByCompose, closed, isOpen } = exchange;
+    const attachment = { container, isByCompose, isOpen };
+    // Compose requests the logs as soon as a container has restarted, perhaps with other ports.
+    this.#update(container);
+    switch (verb) {
+      case 'start':
+        if (this.#ownership.started(container)) this.#own(container);
+        return this.#containers.has(container.id) ? 'start' : 'pass';
+      case 'kill':
+        void this.#followUpSignal(container);
+        return 'pass';
+      case 'stop':
+        this.#followStop(container, exchange);
+        return 'pass';
+      case 'wait':
+        this.#ownership.waited(container);
+        break;
+      case 'attach':
+        this.#ownership.attached(attachment);
+        // A script may go on after its container has exited.
+        void closed.then(() => (this.#ended.signal.aborted ? [] : this.survivors()));
+        break;
     }
+    this.#ownership.followed(attachment);
+    this.#adopt();
+    return 'pass';
+  }
+
+  /** The subscription counts after the requests that came before it, and until its client exits. */
+  async #followCompose({ isOpen, closed }: Exchange): Promise<void> {
+    await Promise.all(this.#undecided);
+    this.#ownership.composeSubscribed(isOpen);
+    this.#adopt();
+    const wasUp = this.#ownership.isComposeUp;
+    await closed;
+    if (wasUp && !this.#ownership.isComposeUp) this.release();
+  }
+
+  #adopt(): void {
+    if (this.#isKilled) return;
     for (const adopted of this.#ownership.adopted) if (!this.#containers.has(adopted.id)) this.#own(adopted);
-    if (container === null || verb !== 'start') return 'pass';
-    if (this.#ownership.ownsByStart(container)) this.#own(container);
-    return this.#containers.has(container.id) ? 'start' : 'pass';
+  }
+
+  #followStop(container: Container, { query, responded }: Exchange): void {
+    this.#ownership.stopped(container);
+    const requestedMs = stopTimeoutMsOf(Number.parseInt(new URLSearchParams(query).get('t') ?? '', 10));
+    const timeoutMs = requestedMs ?? container.stopTimeoutMs ?? defaultStopTimeoutMs;
+    this.#stopTimeouts.begin(container, timeoutMs, performance.now());
+    void responded.then((response) => response !== null && this.#stopTimeouts.exited(container, performance.now()));
+  }
+
+  /** Call this when a client has exited. Unless a stop has begun, the borrowed containers are the user's again. */
+  release(): void {
+    if (this.#isKilled || this.#gracefulStop !== null) return;
+    const borrowed = this.all.filter((container) => this.#ownership.isBorrowed(container));
+    const giveBack = async (container: Container) => {
+      if (this.#isPaused) await this.engine.act(container, 'unpause');
+      this.#containers.delete(container.id);
+      this.#endStandby({ ...container, state: 'stopped' });
+      this.#onChanged();
+    };
+    void this.#changes.run(() => Promise.all(borrowed.map((one) => this.#queueOf(one.id).run(() => giveBack(one)))));
   }
 
   setPaused(isPaused: boolean): void {
+    this.#isPaused = isPaused;
     this.#change(async (container) => {
       if (container.state !== (isPaused ? 'running' : 'paused')) return ok(undefined);
       return this.engine.act(container, isPaused ? 'pause' : 'unpause');
@@ -131,6 +216,7 @@ export class OwnedContainers {
    */
   expectStop(stop: GracefulStop): void {
     this.#interrupted.onStop();
+    if (this.#gracefulStop === null) for (const container of this.all.filter(isAlive)) this.#beginStop(container, stop);
     this.#gracefulStop ??= stop;
   }
 
@@ -145,26 +231,35 @@ export class OwnedContainers {
     stop.note(
       `still running after ${ownSignalAfterMs / 1000} s: sending container ${name} its own stop signal, ${stopSignal}`,
     );
-    await this.engine.stop(survivor, stop.graceMs);
+    await this.engine.stop(survivor, this.#beginStop(survivor, stop));
   }
 
   /** Sends each container its own stop signal. `survivors` shows the result. */
-  stop(graceMs: number): void {
-    for (const container of this.all.filter(isAlive)) void this.engine.stop(container, graceMs);
+  stop(grace: Grace): void {
+    for (const container of this.all.filter(isAlive))
+      void this.engine.stop(container, this.#beginStop(container, grace));
+  }
+
+  /** Returns the time that the container gets. A shorter timeout than the default grace period does not count. */
+  #beginStop(container: Container, { graceMs, isGraceChosen }: Grace): number {
+    const { stopTimeoutMs } = container;
+    if (isGraceChosen || stopTimeoutMs === null) return graceMs;
+    this.#stopTimeouts.begin(container, stopTimeoutMs, performance.now());
+    return Math.max(graceMs, stopTimeoutMs);
   }
 
   /** Resolves when the engine has responded to all requests so far, with the error of the last change. */
   async settled(): Promise<Result<void, string>> {
-    await this.#queue.done;
+    await Promise.all([this.#changes.done, ...this.#undecided]);
+    await Promise.all([...this.#queues.values()].map((queue) => queue.done));
     return this.#failure === null ? ok(undefined) : err(this.#failure);
   }
 
   /** Resolves to the containers that are alive. One about which the engine does not respond keeps its last state. */
-  survivors(): Promise<readonly Container[]> {
-    return this.#queue.run(async () => {
-      await this.#refresh();
-      return this.all.filter(isAlive);
-    });
+  async survivors(): Promise<readonly Container[]> {
+    await Promise.all([this.#changes.done, ...this.#undecided]);
+    await Promise.all(this.all.map(({ id }) => this.#queueOf(id).run(() => this.#refresh(id))));
+    return this.all.filter(isAlive);
   }
 
   /** Resolves to the running containers whose output or exit a client of the instance waits for, also those of others. */
@@ -178,7 +273,7 @@ export class OwnedContainers {
     this.#isKilled = true;
     this.#ended.abort();
     await this.#watching;
-    await this.#queue.done;
+    await this.settled();
     for (const container of this.all) this.#endStandby(container);
     const removeInterrupted = async (created: Promise<string | null>) => {
       const id = await created;
@@ -226,32 +321,45 @@ export class OwnedContainers {
     this.#standbys.delete(container.id);
   }
 
+  #queueOf(id: string): SerialQueue {
+    const queue = this.#queues.get(id) ?? new SerialQueue();
+    this.#queues.set(id, queue);
+    return queue;
+  }
+
   #change(apply: (container: Container) => Promise<Result<void, string>>): void {
     if (this.#ended.signal.aborted) return;
-    void this.#queue.run(async () => {
-      await this.#refresh();
-      const results = await Promise.all(
-        this.all.map(async (container) => [container, await apply(container)] as const),
-      );
-      await this.#refresh();
-      const failures = results.flatMap(([{ id, name }, result]) =>
-        result.ok || !this.all.some((now) => now.id === id && isAlive(now)) ? [] : `container ${name}: ${result.error}`,
-      );
-      this.#failure = failures[0] ?? null;
+    const change = async ({ id, name }: Container): Promise<string | null> => {
+      const before = await this.#refresh(id);
+      const result = before === undefined ? ok(undefined) : await apply(before);
+      const after = await this.#refresh(id);
+      return result.ok || after === undefined || !isAlive(after) ? null : `container ${name}: ${result.error}`;
+    };
+    void this.#changes.run(async () => {
+      // A start that has arrived makes its container the instance's.
+      await Promise.all(this.#undecided);
+      const failures = await Promise.all(this.all.map((one) => this.#queueOf(one.id).run(() => change(one))));
+      this.#failure = failures.find((failure) => failure !== null) ?? null;
     });
   }
 
-  async #refresh(): Promise<void> {
-    const before = JSON.stringify(this.all);
-    const refresh = async (container: Container) => {
-      const inspected = await this.engine.inspect(container.id);
-      if (!inspected.ok) return;
-      const now = inspected.value ?? { ...container, state: 'removed' };
-      if (now.state === 'removed') this.#endStandby(now);
-      // A container that has failed to start may have lost its ports to another server.
-      this.#containers.set(container.id, isAlive(now) ? now : { ...now, published: [] });
-    };
-    await Promise.all(this.all.filter(({ state }) => state !== 'removed').map(refresh));
-    if (JSON.stringify(this.all) !== before) this.#onChanged();
+  /** Call this in the container's queue. Resolves to its state, or to undefined if it is not the instance's. */
+  async #refresh(id: string): Promise<Container | undefined> {
+    const known = this.#containers.get(id);
+    if (known === undefined || known.state === 'removed') return known;
+    const inspected = await this.engine.inspect(id);
+    if (inspected.ok) this.#update(inspected.value ?? { ...known, state: 'removed' });
+    return this.#containers.get(id);
+  }
+
+  #update(now: Container): void {
+    const before = this.#containers.get(now.id);
+    if (before === undefined) return;
+    if (now.state === 'removed') this.#endStandby(now);
+    if (!isAlive(now)) this.#stopTimeouts.exited(now, performance.now());
+    // A container that has failed to start may have lost its ports to another server.
+    const after = isAlive(now) ? now : { ...now, published: [] };
+    this.#containers.set(now.id, after);
+    if (!isDeepStrictEqual(before, after)) this.#onChanged();
   }
 }

@@ -16,6 +16,9 @@ export interface Attachment {
  * `compose up` only attaches to a container that is already running, but stops it when it exits. It subscribes to the
  * engine's events, whereas `compose attach` waits for the one container. If a container of its services is recreated
  * from elsewhere, it requests the logs of the successor, and stops that too. `compose logs` has not attached before.
+ *
+ * Such containers are only borrowed, as is one with which Compose replaces a running container of the user's. Compose
+ * stops them on a signal, but not if it exits by itself.
  */
 export class Ownership {
   readonly #attachments = new Map<string, Attachment>();
@@ -23,6 +26,10 @@ export class Ownership {
   #followers: readonly Attachment[] = [];
   /** The subscriptions of Compose to events, each with the services to which it was attached then. */
   readonly #subscriptions: { readonly services: readonly string[]; isOpen(): boolean }[] = [];
+  /** The services whose running container was not the entry's when Compose stopped it. */
+  readonly #borrowedServices = new Set<string>();
+  /** The containers that the entry has started. */
+  readonly #started = new Set<string>();
 
   attached(attachment: Attachment): void {
     this.#attachments.set(attachment.container.id, attachment);
@@ -42,9 +49,28 @@ export class Ownership {
     this.#subscriptions.push({ services, isOpen });
   }
 
-  /** Whether a request to start the container, which is in this state, makes it the entry's. */
-  ownsByStart(container: Container): boolean {
-    return !isAlive(container) && this.#attachments.get(container.id)?.isOpen() === true;
+  /** Call this for a request to stop the container, which is in this state. */
+  stopped(container: Container): void {
+    const { composeService } = container;
+    if (composeService !== null && isAlive(container) && this.isBorrowed(container))
+      this.#borrowedServices.add(composeService);
+  }
+
+  /** Call this for a request to start the container, which is in this state. Returns whether that makes it the entry's. */
+  started(container: Container): boolean {
+    const isOwned = !isAlive(container) && this.#attachments.get(container.id)?.isOpen() === true;
+    if (isOwned) this.#started.add(container.id);
+    return isOwned;
+  }
+
+  /** Whether the container is the user's again if its client exits by itself. */
+  isBorrowed({ id, composeService }: Container): boolean {
+    return !this.#started.has(id) || this.#borrowedServices.has(composeService ?? '');
+  }
+
+  /** Whether a `compose up` still runs that has attached to containers. */
+  get isComposeUp(): boolean {
+    return this.#subscriptions.some(({ services, isOpen }) => services.length > 0 && isOpen());
   }
 
   /** The running containers that `compose up` has taken over. */
@@ -55,7 +81,8 @@ export class Ownership {
     const successors = this.#followers
       .flatMap(({ container, isByCompose, isOpen }) => (isByCompose && isOpen() ? container : []))
       .filter(({ composeService }) => services.some((service) => service === composeService));
-    return [...(this.#subscriptions.length > 0 ? this.#attachedByCompose : []), ...successors].filter(isAlive);
+    const isSubscribed = this.#subscriptions.some(({ isOpen }) => isOpen());
+    return [...(isSubscribed ? this.#attachedByCompose : []), ...successors].filter(isAlive);
   }
 
   /** The ids of the containers whose output or exit a client still waits for, whoever owns them. */

@@ -1,14 +1,14 @@
 /** Observes the container clients of one supervised process across its restarts. */
-import { existsSync, rmSync } from 'node:fs';
+import { delimiter } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pollUntil } from '../../base/poll-until.ts';
-import { readIfThere } from '../small-files.ts';
 import type { ClientShim, ClientShims } from './client-shims.ts';
 import { type Container, isAlive, traitsOf } from './container.ts';
 import { type FileLoss, hasOwnStorage, isReplacedWithoutFiles } from './container-data.ts';
-import { Engine } from './engine.ts';
+import { DockerEngine } from './docker-engine.ts';
 import { EngineSocket } from './engine-socket.ts';
 import { OwnedContainers } from './owned-containers.ts';
+import { type Announcement, clientFolderVariable } from './shim-script.ts';
 
 /** A client that has sent no request for this long is not about to start a container. */
 const quietMs = 1_500;
@@ -19,7 +19,7 @@ export class ProcessContainers {
   readonly #tag: string;
   readonly #onChanged: () => void;
   /** The engine that a client has last connected to. */
-  engine: Engine | null = null;
+  engine: DockerEngine | null = null;
   #socket: EngineSocket | null = null;
   /** Null while no instance runs with the shims. */
   #shim: ClientShim | null = null;
@@ -44,14 +44,20 @@ export class ProcessContainers {
     return this.#owned?.all.filter(isAlive) ?? [];
   }
 
-  /** Whether a client of the running instance has been led to its socket. */
-  get #isObserved(): boolean {
-    return this.#shim !== null && existsSync(this.#shim.engineFile);
+  /** Whether the running instance has called a client through a shim, observed or not. */
+  get hasCalledClient(): boolean {
+    return this.#shim?.folder.has('called') === true;
+  }
+
+  /** Whether a client of the running instance has failed to connect to its socket, as that of a snap does. */
+  get isUnreachable(): boolean {
+    return this.#shim?.folder.has('unreachable') === true;
   }
 
   /** Whether the client with these arguments is observed, or is a shim that has yet to decide. */
   observes(command: string): boolean {
-    return this.#isObserved || (this.#shim !== null && command.includes(this.#shim.folder));
+    const shim = this.#shim;
+    return shim !== null && (command.includes(shim.folder.socket) || command.includes(shim.programs));
   }
 
   /** The containers of the last instance that had any, so that they are known while the process is down. */
@@ -60,22 +66,23 @@ export class ProcessContainers {
   }
 
   /** Call this before an instance starts. Returns its environment with the shims, if it needs them. */
-  begin(env: EnvironmentVariables): EnvironmentVariables {
+  begin(env: EnvironmentVariables, isObserved: boolean): EnvironmentVariables {
     this.#owned = null;
     this.#lastActiveMs = performance.now();
-    this.#shim = this.#shims.for(this.#tag, env['PATH'] ?? '');
+    const path = env['PATH'] ?? '';
+    this.#shim = isObserved ? this.#shims.for(this.#tag, path) : null;
     if (this.#shim === null) return env;
-    if (this.#socket !== null) rmSync(this.#shim.engineFile, { force: true });
-    this.#socket ??= new EngineSocket(this.#shim.socket, {
+    const { programs, folder } = this.#shim;
+    this.#socket ??= new EngineSocket(folder.socket, {
       upstream: () => this.#connect()?.engine.socket ?? null,
       onRequest: async (exchange) => {
         const owned = this.#owned;
-        await this.#shims.networkTurns.admit(this.#tag, exchange);
+        await this.#shims.composeTurns.admit(this.#tag, exchange);
         this.#lastActiveMs = performance.now();
         return (await owned?.onRequest(exchange)) ?? false;
       },
     });
-    return { ...env, PATH: this.#shim.path };
+    return { ...env, PATH: programs + delimiter + path, [clientFolderVariable]: folder.path };
   }
 
   /** Call this when the instance is over. Resolves when the next one may start. */
@@ -86,7 +93,7 @@ export class ProcessContainers {
 
   /** Waits while a client of the instance may be about to start a container. Without a ready check, nothing else does. */
   async untilStarted(): Promise<void> {
-    const isStarting = () => this.#isObserved && performance.now() - this.#lastActiveMs < quietMs;
+    const isStarting = () => this.hasCalledClient && performance.now() - this.#lastActiveMs < quietMs;
     await pollUntil(() => !isStarting(), { timeoutMs: startTimeoutMs });
     await this.#owned?.settled();
   }
@@ -116,16 +123,23 @@ export class ProcessContainers {
   }
 
   #connect(): OwnedContainers | null {
-    if (this.#shim === null) return null;
-    if (this.#owned !== null) return this.#owned;
-    const socket = readIfThere(this.#shim.engineFile).replace(/\n$/, '');
-    if (socket === '') return null;
-    this.engine = new Engine(socket);
-    const owned: OwnedContainers = new OwnedContainers(this.engine, this.#shim.client, () => {
-      this.#known = owned.all;
-      this.#onChanged();
-    });
-    this.#owned = owned;
-    return owned;
+    const shim = this.#shim;
+    shim?.folder.respond((announcement) => this.#accepts(announcement, shim));
+    return shim === null ? null : this.#owned;
+  }
+
+  /** An instance has the containers of one engine, which its first client names. */
+  #accepts({ engine, createsProject }: Announcement, { client }: ClientShim): boolean {
+    if (this.#owned === null) {
+      this.engine = new DockerEngine(engine);
+      const owned: OwnedContainers = new OwnedContainers(this.engine, client, () => {
+        this.#known = owned.all;
+        this.#onChanged();
+      });
+      this.#owned = owned;
+    }
+    if (this.#owned.engine.socket !== engine) return false;
+    if (createsProject) this.#shims.composeTurns.expect(this.#tag);
+    return true;
   }
 }

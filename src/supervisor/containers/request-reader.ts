@@ -4,6 +4,8 @@ export interface EngineRequest {
   readonly method: string;
   /** Without the API version and the query, such as `/containers/db/start`. */
   readonly path: string;
+  /** Without the question mark. */
+  readonly query: string;
   readonly isByCompose: boolean;
 }
 
@@ -40,14 +42,15 @@ export class RequestReader {
   }
 
   #readHead(head: string): readonly EngineRequest[] {
-    const [, method, path] = /^([A-Z]+) (?:\/v[\d.]+)?(\/[^ ?]*)\S* HTTP\/1\.[01]/.exec(head) ?? [];
+    const [, method, path, query = ''] =
+      /^([A-Z]+) (?:\/v[\d.]+)?(\/[^ ?]*)(?:\?(\S*))? HTTP\/1\.[01]/.exec(head) ?? [];
     const header = (name: string) => new RegExp(`\r\n${name}: *([^\r]*)`, 'i').exec(head)?.[1] ?? '';
     if (method === undefined || header('upgrade') !== '') this.#state = 'opaque';
     else if (header('transfer-encoding') !== '') this.#state = 'chunks';
     else this.#skipBytes = Number(header('content-length')) || 0;
     return method === undefined || path === undefined
       ? []
-      : [{ method, path, isByCompose: /compose/i.test(header('user-agent')) }];
+      : [{ method, path, query, isByCompose: /compose/i.test(header('user-agent')) }];
   }
 
   #readChunkSize(line: string): void {

@@ -28,6 +28,7 @@ const isLost: Readonly<Record<Key, (settings: Settings, target: Target) => boole
   // These only tell faults where to hit.
   data: () => false,
   notData: () => false,
+  observeContainers: () => false,
   autostart: ({ autostart }) => autostart === false,
   ready: ({ ready }, { format, inEtcdImage }) =>
     ready !== null && (isEngine(format) ? inEtcdImage : ready.type !== 'started' && ready.type !== 'finished'),

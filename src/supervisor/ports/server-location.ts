@@ -2,6 +2,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { errnoCode } from '../../base/go/errno.ts';
 import { pollUntil } from '../../base/poll-until.ts';
+import type { EnvironmentTable, ListenerTable } from '../../base/system/api.ts';
 import { answers } from '../../base/system/bind.ts';
 import { isHidden } from '../../base/system/proc.ts';
 import { system } from '../../base/system/system.ts';
@@ -10,7 +11,7 @@ import type { Address } from '../participant.ts';
 import { sharedTable } from '../process/parts.ts';
 import type { SupervisedProcess } from '../process/process.ts';
 import { portsIn, serverAddresses } from '../ready/checked-addresses.ts';
-import { runsContainer } from '../ready/container-command.ts';
+import { clientActivity } from '../ready/container-command.ts';
 
 export type ServerLocation =
   /** The server belongs to the run, or the entry has none. */
@@ -21,7 +22,7 @@ export type ServerLocation =
    * command of the ready check may check a container that the entry has started detached.
    */
   | { readonly type: 'unknown'; readonly address: Address | null }
-  /** The entry runs a container through a client whose requests the run does not see. */
+  /** The entry runs a container, or has no server and follows one, through a client whose requests the run does not see. */
   | { readonly type: 'unobserved'; readonly pid: number }
   /** An observed client has not started or taken over a container yet. One that is already running may pass the ready check. */
   | { readonly type: 'starting' }
@@ -34,12 +35,24 @@ const inside = { type: 'inside' } as const;
 export const clientStartTimeoutMs = 15_000;
 const clientPollMs = 100;
 
-/** `all` are the processes of the run. Takes tens of milliseconds if the entry has a port that answers. */
+/** What the system shows at one moment. Each table is read at its first use. */
+export interface SystemView {
+  readonly table: EnvironmentTable;
+  listeners(): Promise<ListenerTable | null>;
+}
+
+export function systemView(): SystemView {
+  let listeners: Promise<ListenerTable | null> | null = null;
+  return { table: sharedTable(), listeners: () => (listeners ??= system.listeners()) };
+}
+
+/** `all` are the processes of the run. The targets of one fault share `view`, so that it does not begin later for each. */
 export async function locateServer(
   process: SupervisedProcess,
   all: readonly SupervisedProcess[],
+  view: SystemView,
 ): Promise<ServerLocation> {
-  const first = await locateNow(process, all);
+  const first = await locateNow(process, all, view);
   if (first.type === 'inside') return first;
   if (first.type === 'starting') {
     const hasStarted = async () => (await locateNow(process, all)).type !== 'starting';
@@ -50,9 +63,12 @@ export async function locateServer(
   return locateNow(process, all);
 }
 
-async function locateNow(process: SupervisedProcess, all: readonly SupervisedProcess[]): Promise<ServerLocation> {
+async function locateNow(
+  process: SupervisedProcess,
+  all: readonly SupervisedProcess[],
+  { table, listeners: readListeners } = systemView(),
+): Promise<ServerLocation> {
   const { spec, containers } = process;
-  const table = sharedTable();
   const partsOf = ({ isDown, group }: SupervisedProcess) => (isDown ? [] : (group?.findParts(table) ?? []));
   const parts = partsOf(process);
   const expected = serverAddresses(spec);
@@ -63,19 +79,27 @@ async function locateNow(process: SupervisedProcess, all: readonly SupervisedPro
     ...expected,
     ...mentioned.filter((port) => port < 65_536).map((port) => ({ host: '127.0.0.1', port })),
   ].filter(({ port }) => !published.some((address) => address.port === port));
-  const clients = parts
-    .map((pid) => ({ pid, command: system.program(pid).command }))
-    .filter(({ command }) => runsContainer(command));
-  const unobserved = clients.find(({ command }) => !containers.observes(command));
+  const allClients = parts.flatMap((pid) => {
+    const { command } = system.program(pid);
+    const activity = clientActivity(command);
+    return activity === null ? [] : { pid, activity, isObserved: containers.observes(command) };
+  });
+  const clients = allClients.filter(({ activity }) => activity === 'runs');
+  const unobserved = clients.find(({ isObserved }) => !isObserved);
+  const unobservedFollower = allClients.find(({ isObserved }) => !isObserved);
   // Podman's client has the published ports open itself, so they say nothing about its container.
   if (unobserved !== undefined) return { type: 'unobserved', pid: unobserved.pid };
   const allFollowed = (await containers.owned?.followed()) ?? [];
   if (clients.length > 0 && containers.running.length === 0 && allFollowed.length === 0) return { type: 'starting' };
   const followed = allFollowed.find(({ id }) => !owned.some((other) => other.id === id));
-  const mayCheckDetached = spec.ready.type === 'exec' && containers.owned !== null;
-  if (candidates.length === 0 && followed === undefined && !mayCheckDetached) return inside;
+  const mayCheckDetached =
+    spec.ready.type === 'exec' && (containers.hasCalledClient || spec.observeContainers === false);
+  if (candidates.length === 0 && (followed ?? unobservedFollower) === undefined && !mayCheckDetached) return inside;
+  // Usually the entry still has the socket that an earlier listing has shown, and the fault need not wait for another.
+  const known = parts.flatMap((pid) => system.knownListeners(pid));
+  if (known.length > 0 && candidates.every(({ port }) => known.some((socket) => socket.port === port))) return inside;
 
-  const listeners = await system.listeners();
+  const listeners = await readListeners();
   const portsOf = (pids: readonly number[]) => pids.flatMap((pid) => listeners?.of(pid) ?? []).map(({ port }) => port);
   const own = portsOf(parts);
   const notOwn = candidates.filter(({ port }) => !own.includes(port));
@@ -83,6 +107,7 @@ async function locateNow(process: SupervisedProcess, all: readonly SupervisedPro
   const otherwise = (): ServerLocation => {
     if (hasServer) return inside;
     if (followed !== undefined) return { type: 'followed', container: followed.name };
+    if (unobservedFollower !== undefined) return { type: 'unobserved', pid: unobservedFollower.pid };
     return mayCheckDetached && system.connections(parts).length === 0 ? { type: 'unknown', address: null } : inside;
   };
   if (notOwn.length === 0) return otherwise();

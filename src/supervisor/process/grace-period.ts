@@ -6,11 +6,13 @@ import type { StoppedProgram } from './stop-group.ts';
 
 /** Timers and polls are late by less than this, which an announced time leaves out. */
 const roundingMs = 500;
+const extensionMs = 250;
 const overdueNamesMax = 3;
 
 export class GracePeriod {
   readonly #log: LogChannel;
   #timer: NodeJS.Timeout | null = null;
+  #extension: NodeJS.Timeout | undefined;
   #lengthMs = 0;
   /** When the stop began, and when its grace period was last restarted, on the clock of `performance.now`. */
   #begunMs = 0;
@@ -35,22 +37,28 @@ export class GracePeriod {
     this.#trouble = null;
   }
 
-  /** Begins a period, in place of any other. */
-  begin(lengthMs: number, onElapsed: () => void): void {
+  /** Begins a period, in place of any other. It does not elapse while `isExtended` holds. */
+  begin(lengthMs: number, onElapsed: () => void, isExtended = () => false): void {
     this.cancel();
     this.#lengthMs = lengthMs;
     this.#begunMs = performance.now();
     this.#restartedMs = this.#begunMs;
-    this.#timer = setTimeout(onElapsed, lengthMs);
+    const elapse = () => {
+      if (isExtended()) this.#extension = setTimeout(elapse, extensionMs);
+      else onElapsed();
+    };
+    this.#timer = setTimeout(elapse, lengthMs);
   }
 
   /** Gives the next part of the command a whole period, also after the last one has elapsed. */
   restart(): void {
     this.#restartedMs = performance.now();
+    clearTimeout(this.#extension);
     this.#timer?.refresh();
   }
 
   cancel(): void {
+    clearTimeout(this.#extension);
     clearTimeout(this.#timer ?? undefined);
     this.#timer = null;
   }

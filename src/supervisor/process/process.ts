@@ -6,6 +6,7 @@ import { system } from '../../base/system/system.ts';
 import type { ClientShims } from '../containers/client-shims.ts';
 import { containerAddresses } from '../containers/container-addresses.ts';
 import { ProcessContainers } from '../containers/process-containers.ts';
+import type { StopTimeout } from '../containers/stop-timeouts.ts';
 import type { ProcessStatus } from '../control/protocol.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import type { Address } from '../participant.ts';
@@ -161,6 +162,11 @@ export class SupervisedProcess {
 
   get grace(): Pick<GracePeriod, 'trouble' | 'remainingMs'> {
     return this.#grace;
+  }
+
+  /** The stop timeout of a container, which extends the default grace period. Null if there is none to wait for. */
+  get stopTimeout(): StopTimeout | null {
+    return this.#spec.isGraceChosen ? null : (this.containers.owned?.stopTimeout ?? null);
   }
 
   /** True if it runs and has been ready, but its check fails now. */
@@ -353,7 +359,11 @@ export class SupervisedProcess {
         else this.#daemon.end(effect.signal);
         return;
       case 'armGrace':
-        this.#grace.begin(this.#spec.graceMs, () => this.#graceElapsed());
+        this.#grace.begin(
+          this.#spec.graceMs,
+          () => this.#graceElapsed(),
+          () => this.stopTimeout !== null,
+        );
         return;
       case 'armLast':
         this.#grace.begin(this.#lastMs, () => this.#feed({ type: 'graceElapsed' }));
@@ -390,12 +400,18 @@ export class SupervisedProcess {
   /** A client passes the stop signal on to its containers. Those that outlive it are stopped like strays. */
   #signalContainers({ signal, target }: Extract<Effect, { type: 'signal' }>): void {
     const { owned } = this.containers;
-    const { graceMs, stopSignal } = this.#spec;
+    const { graceMs, isGraceChosen = false, stopSignal } = this.#spec;
+    const grace = { graceMs, isGraceChosen };
     if (signal === 'SIGKILL') owned?.kill();
-    else if (target === 'strays') owned?.stop(graceMs);
+    else if (target === 'strays') owned?.stop(grace);
     else {
       if (this.paused) owned?.setPaused(false);
-      owned?.expectStop({ signal, isSignalChosen: stopSignal !== null, graceMs, note: (text) => this.#log.note(text) });
+      owned?.expectStop({
+        ...grace,
+        signal,
+        isSignalChosen: stopSignal !== null,
+        note: (text) => this.#log.note(text),
+      });
     }
   }
 
@@ -454,7 +470,7 @@ export class SupervisedProcess {
     this.#leftBehind = false;
     this.#grace.forget();
     this.#startedAt = new Date();
-    const { greeting, cwd, ready, inProcess } = this.#spec;
+    const { greeting, cwd, ready, inProcess, adminSocket, observeContainers = true } = this.#spec;
     for (const line of greeting) this.#log.note(line, { type: 'starting' });
     const env = taggedEnvironment({ ...this.#spec.env, ...this.variables, ...this.#events.onStarting() }, this.#tag);
     const stalePidFile = Daemon.stampOf(this.#spec);
@@ -462,8 +478,11 @@ export class SupervisedProcess {
     const group =
       inProcess !== undefined
         ? new InProcessGroup(inProcess, this.#spec.command, env)
-        : startGroup(this.#spec, this.#spec.adminSocket === null ? this.containers.begin(env) : env, streams, (exit) =>
-            this.#feed({ type: 'exited', exit }),
+        : startGroup(
+            this.#spec,
+            this.containers.begin(env, observeContainers && adminSocket === null),
+            streams,
+            (exit) => this.#feed({ type: 'exited', exit }),
           );
     if (group === null) return;
     this.#group = group;
@@ -509,6 +528,7 @@ export class SupervisedProcess {
     this.#readiness.end();
     // Processes that the leader leaves behind must not stay suspended, or they would miss the stop signal.
     if (this.paused) this.containers.owned?.setPaused(false);
+    this.containers.owned?.release();
     this.#group?.resume();
     this.#events.onExited(exit);
   }

@@ -30,6 +30,8 @@ export interface ProcessSpec extends CopiedSettings {
   /** The whole environment. The tag of the instance is added to it. */
   readonly env: EnvironmentVariables;
   readonly graceMs: number;
+  /** Present if a setting or a flag has chosen `graceMs`. */
+  readonly isGraceChosen?: true;
   /** Present if the entry itself sets `grace`. */
   readonly hasOwnGrace?: true;
   /** The entry of the Procfile that this is an instance of. */

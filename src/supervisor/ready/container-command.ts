@@ -15,17 +15,22 @@ export function reusesContainer(command: string): boolean {
   return reuses(last) || (/^\s*(?:exec )?(?:sleep|tail) /.test(last) && parts.some(reuses));
 }
 
-/** Whether the arguments of a process are those of a container client that runs a container in the foreground. */
-export function runsContainer(processCommand: string): boolean {
+/**
+ * Says what a container client with these arguments does: it `runs` a container in the foreground, or `follows` the
+ * output or the exit of one. Null for other subcommands and programs.
+ */
+export function clientActivity(processCommand: string): 'runs' | 'follows' | null {
   const isClient = /^(?:\S*\/)?(?:(?:python[\d.]*|sh) \S*\/)?(?:docker|podman|nerdctl)(?:-compose)? /.test(
     processCommand,
   );
-  return isClient && /^(?:run|up|start)$/.test(subcommandOf(processCommand));
+  const subcommand = isClient ? subcommandOf(processCommand) : '';
+  if (/^(?:run|up|start)$/.test(subcommand)) return 'runs';
+  return /^(?:attach|logs|wait|watch)$/.test(subcommand) ? 'follows' : null;
 }
 
 function subcommandOf(command: string): string {
   const words = command.split(/[\s'"]+/);
   const client = words.findIndex((word) => /(?:^|\/)(?:docker|podman|nerdctl)(?:-compose)?$/.test(word));
   if (client < 0) return '';
-  return words.slice(client).find((word) => /^(?:up|start|attach|logs|run|exec)$/.test(word)) ?? '';
+  return words.slice(client).find((word) => /^(?:up|start|attach|logs|run|exec|wait|watch)$/.test(word)) ?? '';
 }

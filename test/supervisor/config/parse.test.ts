@@ -74,6 +74,7 @@ processes:
       envFiles: [],
       stop: null,
       notData: null,
+      observeContainers: null,
       pidFile: null,
       data: null,
       autostart: null,
@@ -153,7 +154,7 @@ processes:
     ['processes:\n  web: {ready: {prot: 80}}', '2:17: web.ready: unknown key prot'],
     [
       'processes:\n  web:\n    retsart: always',
-      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, signalChildren, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, tty, etcd, dependsOn, replicas, port, ports)',
+      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, signalChildren, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, observeContainers, tty, etcd, dependsOn, replicas, port, ports)',
     ],
     [
       'proceses: {}',
@@ -193,7 +194,7 @@ processes:
     ['processes:\n  web:\n', '2:3: web: expected settings, as in { restart: on-failure }'],
     [
       'defaults: {dependsOn: [web]}',
-      '1:12: defaults: unknown key dependsOn (known are ready, restart, stopSignal, signalChildren, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, tty, etcd, ports)',
+      '1:12: defaults: unknown key dependsOn (known are ready, restart, stopSignal, signalChildren, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, observeContainers, tty, etcd, ports)',
     ],
     ['processes:\n  web: {\n', '3:1: Flow map in block collection must be sufficiently indented and end with a }'],
     [
@@ -264,6 +265,7 @@ processes:
       'etcd',
       'grace',
       'notData',
+      'observeContainers',
       'pidFile',
       'port',
       'ports',

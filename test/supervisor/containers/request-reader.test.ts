@@ -12,8 +12,8 @@ it.each([1, 7, stream.length])('takes neither a body nor input for a request, in
   const reader = new RequestReader();
   const reads = stream.match(new RegExp(`.{1,${size}}`, 'gs')) ?? [];
   expect(reads.flatMap((text) => reader.read(Buffer.from(text)))).toEqual([
-    { method: 'POST', path: '/containers/create', isByCompose: true },
-    { method: 'POST', path: '/build', isByCompose: false },
-    { method: 'POST', path: '/containers/db/attach', isByCompose: false },
+    { method: 'POST', path: '/containers/create', query: 'name=db', isByCompose: true },
+    { method: 'POST', path: '/build', query: '', isByCompose: false },
+    { method: 'POST', path: '/containers/db/attach', query: 'stream=1', isByCompose: false },
   ]);
 });

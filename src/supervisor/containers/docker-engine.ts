@@ -1,16 +1,18 @@
 /** A client of the Docker Engine API on a unix socket. Its methods never reject. */
+import { existsSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { type HttpAnswer, httpRequest } from '../../base/http-request.ts';
 import { parseObject } from '../../base/json-check.ts';
+import { timerMsMax } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { type Container, parseContainer } from './container.ts';
+import { type Container, desktopMountRoot, hostPath, parseContainer } from './container.ts';
 
 const defaultTimeoutMs = 15_000;
 const commandTimeoutMs = 60_000;
 const bodyBytesMax = 16 * 1024 * 1024;
 
-export class Engine {
+export class DockerEngine {
   readonly socket: string;
 
   constructor(socket: string) {
@@ -23,7 +25,8 @@ export class Engine {
     if (!response.ok) return response;
     if (response.value.status === 404) return ok(null);
     const container = parseContainer(parseObject(response.value.body) ?? {});
-    return container === null ? err(errorOf(response.value)) : ok(container);
+    if (container === null) return err(errorOf(response.value));
+    return ok(existsSync(desktopMountRoot) ? container : { ...container, folders: container.folders.map(hostPath) });
   }
 
   /** Whether the container has written files outside its mounts. True if the engine does not tell. */
@@ -37,9 +40,10 @@ export class Engine {
     return this.#change('POST', `${id}/${action}`);
   }
 
-  /** Sends the container's own stop signal, and SIGKILL after `graceMs`. */
+  /** Sends the container's own stop signal, and SIGKILL after `graceMs`, which may be infinite. */
   stop({ id }: Container, graceMs: number): Promise<Result<void, string>> {
-    return this.#change('POST', `${id}/stop?t=${Math.ceil(graceMs / 1000)}`, graceMs + defaultTimeoutMs);
+    const seconds = Number.isFinite(graceMs) ? Math.ceil(graceMs / 1000) : -1;
+    return this.#change('POST', `${id}/stop?t=${seconds}`, Math.min(graceMs + defaultTimeoutMs, timerMsMax));
   }
 
   /** Removes a container that does not run, with its anonymous volumes, as `--rm` does. */

@@ -1,0 +1,63 @@
+/** The folder in which the shims of one process meet the supervisor. shim-script.ts has the other side. */
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { tryOr } from '../../base/try-or.ts';
+import { isAlive } from '../process/alive.ts';
+import { namesIn, readIfThere } from '../small-files.ts';
+import { writeBuildxStore } from './buildx-store.ts';
+import { type Announcement, clientFiles, parseAnnouncement } from './shim-script.ts';
+
+export class ClientFolder {
+  readonly path: string;
+
+  constructor(path: string) {
+    this.path = path;
+  }
+
+  get socket(): string {
+    return join(this.path, clientFiles.socket);
+  }
+
+  /** Whether a shim has created this file since `reset`. */
+  has(file: 'called' | 'unreachable'): boolean {
+    return existsSync(join(this.path, clientFiles[file]));
+  }
+
+  /** Creates the folder, or removes all but the socket. Returns false if that fails. */
+  reset(): boolean {
+    return tryOr(() => {
+      if (mkdirSync(this.path, { recursive: true }) === undefined)
+        for (const name of namesIn(this.path)) if (name !== clientFiles.socket) this.#remove(name);
+      return true;
+    }, false);
+  }
+
+  /** Responds to the new announcements. A client goes direct if `accepts` refuses it, or its files cannot be written. */
+  respond(accepts: (announcement: Announcement) => boolean): void {
+    const names = namesIn(this.path);
+    for (const name of names.filter((one) => one.endsWith(clientFiles.announcement))) {
+      const announcement = parseAnnouncement(readIfThere(join(this.path, name)));
+      if (announcement === null) continue;
+      const pid = Number.parseInt(name, 10);
+      tryOr(() => {
+        for (const other of names) {
+          const owner = Number.parseInt(other, 10);
+          if (owner === pid || (owner > 0 && !isAlive(owner))) this.#remove(other);
+        }
+        if (accepts(announcement)) this.#accept(join(this.path, String(pid)), announcement);
+      }, undefined);
+    }
+  }
+
+  #accept(client: string, announcement: Announcement): void {
+    const { createsProject, context, engine } = announcement;
+    const builder = createsProject ? writeBuildxStore(client + clientFiles.buildxStore, announcement) : null;
+    // Such a builder loads its image into the engine of DOCKER_HOST, which Compose 2.37 to 2.39.2 does not set for it.
+    const needsHost = builder !== null && context !== 'default';
+    writeFileSync(client + clientFiles.acceptance, needsHost ? `unix://${engine}\n` : '');
+  }
+
+  #remove(name: string): void {
+    rmSync(join(this.path, name), { recursive: true, force: true });
+  }
+}

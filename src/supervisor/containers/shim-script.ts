@@ -1,0 +1,108 @@
+/** The script that stands in for `docker` and `docker-compose`. It is the same for all runs. Pure. */
+
+export type ClientProgram = 'docker' | 'docker-compose';
+
+/** Names the folder of a process's socket. Without it, a shim runs the client directly. */
+export const clientFolderVariable = 'CLUSTERCTL_DOCKER';
+/** How the name of each folder of shims begins. */
+export const shimFolderPrefix = 'clusterctl-shims-';
+
+/** The Compose project that a probe lists. It never has a container. */
+export const probeProject = 'clusterctl-probe';
+
+/** The files in the folder of a process. Those of one client begin with its pid. */
+export const clientFiles = {
+  socket: 'socket',
+  /** Every shim creates this file. */
+  called: 'called',
+  /** A shim creates this file if its client cannot connect. */
+  unreachable: 'unreachable',
+  /** A shim writes this file, as `parseAnnouncement` reads it, and then lets the client connect once. */
+  announcement: '.announcement',
+  /** The supervisor's response. It is empty, or has the DOCKER_HOST for a client that has none. */
+  acceptance: '.acceptance',
+  /** The BUILDX_CONFIG of an accepted client that can build. */
+  buildxStore: '.buildx',
+} as const;
+
+export interface Announcement {
+  /** Whether the client is Compose with a subcommand that builds images and creates containers. */
+  readonly createsProject: boolean;
+  /** The name of the client's context. It is `default` if DOCKER_HOST is set. */
+  readonly context: string;
+  /** The path of the engine's socket. */
+  readonly engine: string;
+  /** The folder in which buildx keeps the user's builders. */
+  readonly buildxStore: string;
+}
+
+/** Returns null if the shim has not written all of it yet. */
+export function parseAnnouncement(text: string): Announcement | null {
+  const [command = '', context = '', engine = '', buildxStore = '', rest] = text.split('\0');
+  if (rest === undefined) return null;
+  return { createsProject: /^compose (?:up|run|watch)$/.test(command), context, engine, buildxStore };
+}
+
+/** Each fails unless the program reaches the engine through the socket. Compose has no simpler command in all versions. */
+const probes: Readonly<Record<ClientProgram, string>> = {
+  docker: 'docker --host "$__socket" version </dev/null',
+  'docker-compose': `echo '{ version: "2", services: { probe: { image: probe } } }' |
+    docker-compose --host "$__socket" --project-name ${probeProject} --file - ps --quiet`,
+};
+
+/**
+ * The script leads a client to the socket only if its subcommand can start or follow a container, its flags choose no
+ * engine, its context has a unix socket, and a probe has passed through. Every other client costs no further process.
+ * A subcommand that is misread leaves the client unobserved, so that faults are refused.
+ */
+export function shimScript(program: ClientProgram): string {
+  const { socket, called, unreachable, announcement, acceptance, buildxStore } = clientFiles;
+  const script = `#!/bin/sh
+__rest=$PATH: PATH=
+while [ -n "$__rest" ]; do
+  case \${__rest%%:*} in */${shimFolderPrefix}*/*) ;; *) PATH=$PATH\${__rest%%:*}: ;; esac
+  __rest=\${__rest#*:}
+done
+PATH=\${PATH%:}
+__folder=\${${clientFolderVariable}-} __command=${program === 'docker' ? '' : "'compose '"}
+__socket=unix://$__folder/${socket} __client=$__folder/$$
+
+__follows() {
+  __skip=
+  for __word; do
+    case $__skip$__word in
+      skip:*) __skip= ;;
+      -H* | --host | --host=* | -c* | --context | --context=* | --config | --config=* | --tls*) return 1 ;;
+      -[flp] | --log-level | --file | --project-name | --project-directory | --workdir | --env-file | --profile) __skip=skip: ;;
+      --ansi | --parallel | --progress) __skip=skip: ;;
+      -* | container) ;;
+      compose) __command='compose ' ;;
+      run | up | start | attach | logs | wait | watch) __command=$__command$__word && return ;;
+      *) return 1 ;;
+    esac
+  done
+  return 1
+}
+
+__connects() {
+  __found=$(docker context inspect --format '{{.Name}} {{.Endpoints.docker.Host}}' </dev/null) || return
+  __engine=\${__found#* unix://}
+  [ -S "$__engine" ] && [ -w "$__engine" ] || return
+  __store=\${BUILDX_CONFIG:-\${DOCKER_CONFIG:-$HOME/.docker}/buildx}
+  case $__store in /*) ;; *) __store=$PWD/$__store ;; esac
+  printf '%s\\000' "$__command" "\${__found%% *}" "$__engine" "$__store" >"$__client${announcement}" || return
+  ${probes[program]} && { [ -e "$__client${acceptance}" ]; return; }
+  mv -f "$__client${announcement}" "$__folder/${unreachable}"
+  return 1
+}
+
+if { [ -n "$__folder" ] && true >"$__folder/${called}" && __follows "$@" && __connects; } >/dev/null 2>&1; then
+  [ ! -d "$__client${buildxStore}" ] || export BUILDX_CONFIG="$__client${buildxStore}"
+  if read -r __host <"$__client${acceptance}"; then export DOCKER_HOST="$__host"; fi
+  exec ${program} --host "$__socket" "$@"
+fi
+exec ${program} "$@"
+`;
+  // A variable that the user has exported would reach the client with the script's value.
+  return script.replaceAll('__', '_clusterctl_');
+}
