@@ -285,8 +285,8 @@ it('leaves out the suites of the member whose inputs have not changed since the 
     {
       '.gitignore': 'tmp\nnode_modules',
       '.ci/member-suites.txt': '# A comment\n*: src/main.ts lockfile\nseeds:\ntest/*.test.ts: data/**\n',
-      'src/main.ts': "await import('./late.ts');",
-      'test/a.test.ts': "import './helper.ts';",
+      'src/main.ts': 'await import("./late.ts");',
+      'test/a.test.ts': 'import "./helper.ts";',
       ...Object.fromEntries(
         ['src/late.ts', 'src/other.ts', 'lockfile', 'test/helper.ts', 'test/b.test.ts'].map((file) => [file, '']),
       ),
