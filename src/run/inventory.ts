@@ -46,7 +46,7 @@ export function plannedParticipant(spec: Spec, plan: RunPlan, findsBundledEtcd: 
   const settings = processSettings(spec, config, options).all;
   if (!runsEtcdMember(command) && settings.etcd.endpoint === null) {
     const [declared] = clustersWith(config.clusters, spec);
-    return { ...participant, ...(declared && { cluster: declared.name }) };
+    return { ...participant, ...(declared && { cluster: declared.name, declared: declared.traits }) };
   }
   const isGenerated = spec.cluster !== null;
   const env = { ...plan.environment, ...(isGenerated && options.variables), ...settings.env };

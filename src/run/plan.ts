@@ -27,6 +27,8 @@ export interface RunPlan {
   readonly options: RunOptions;
   /** The environment of this process, with the variables of env files. */
   readonly environment: EnvironmentVariables;
+  /** The assignments of the env files that all processes share. */
+  readonly fileVariables: readonly Variable[];
   readonly planned: Planned;
   readonly config: Config;
   readonly services: readonly Service[];
@@ -60,7 +62,12 @@ export async function planRun(options: RunOptions, reader: Reader, scaled?: Scal
   }
   const services = planServices(read.value, environment, reader.report);
   if (!services.ok) return services;
-  const whole = await withRemote({ ...read.value, environment, services: services.value });
+  const whole = await withRemote({
+    ...read.value,
+    environment,
+    fileVariables: variables.value,
+    services: services.value,
+  });
   if (!whole.ok) reader.report(whole.error);
   return whole.ok ? whole : err('usage');
 }

@@ -57,6 +57,7 @@ import type { Reader } from './read-config.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
 import { type Refusal, type Report, reportAll } from './report.ts';
 import { type OpenResources, openResources } from './resources.ts';
+import { unreachedVariables } from './unreached-variables.ts';
 
 /** How often a run checks whether others can still reach it. */
 const pollMs = 1_000;
@@ -253,6 +254,12 @@ export class Run {
       ...this.supervisor.processes.map(({ spec, containers }) => withContainers(spec, containers.known)),
       ...this.services.declared.map(serviceParticipant),
     ];
+  }
+
+  /** Returns a warning for each variable that a fault has set for the process, but that cannot have its effect. */
+  unreachedVariables(name: string): readonly string[] {
+    const process = this.supervisor.processes.find(({ spec }) => spec.name === name);
+    return unreachedVariables(this.#plan, name, Object.keys(process?.variables ?? {}));
   }
 
   get options(): RunOptions {

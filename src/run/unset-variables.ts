@@ -24,7 +24,15 @@ export function unsetVariables(line: string, templates: Templates, env: Environm
 
 /** Returns the variables that the shell takes from its environment: not those in single quotes or comments, or that the line sets. */
 function readByShell(line: string): readonly string[] {
-  const open = line.replace(/\\.|'[^']*'|\s#.*|("(?:\\.|[^"\\])*"?)/g, (_, doubleQuoted = ' ') => doubleQuoted);
-  const assigned = new Set(open.match(/(?<![^\s;&|(])(\w+)(?==(?!\$\{?\1\b))/g));
-  return mentionedIn(open).filter((name) => !assigned.has(name));
+  const assigned = assignedBy(line);
+  return mentionedIn(expandedPart(line)).filter((name) => !assigned.has(name));
+}
+
+/** Returns the variables that a shell line sets, unless it builds on their own values. */
+export function assignedBy(line: string): ReadonlySet<string> {
+  return new Set(expandedPart(line).match(/(?<![^\s;&|(])(\w+)(?==(?!"?\$\{?\1\b))/g));
+}
+
+function expandedPart(line: string): string {
+  return line.replace(/\\.|'[^']*'|\s#.*|("(?:\\.|[^"\\])*"?)/g, (_, doubleQuoted = ' ') => doubleQuoted);
 }

@@ -3,7 +3,7 @@
  * live state is kept beside it, by name. Pure.
  */
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
-import { etcdCluster } from './config/clusters.ts';
+import { type ClusterTraits, etcdCluster } from './config/clusters.ts';
 
 export interface Participant {
   readonly name: string;
@@ -15,6 +15,8 @@ export interface Participant {
   readonly process?: ProcessTraits;
   /** The name of its declared cluster, or `etcd` for every etcd member. */
   readonly cluster?: string;
+  /** Present if its cluster is a declared one. */
+  readonly declared?: ClusterTraits;
   readonly etcd?: EtcdTraits;
   /** It is a server outside the run, declared under `services`. */
   readonly isService?: true;
@@ -96,6 +98,11 @@ export function hasContainers({ process }: Participant): boolean {
 
 export function isInCluster({ cluster }: Participant): boolean {
   return cluster !== undefined;
+}
+
+/** Whether the members of a cluster must keep the guarantees of Raft, and so survive the loss of any one of them. */
+export function isRaft(members: readonly Participant[]): boolean {
+  return members.length >= 3 && members.every((member) => isEtcd(member) || member.declared?.mayBeRaft === true);
 }
 
 /** Whether it is an etcd member that runs elsewhere. */

@@ -88,6 +88,8 @@ export interface Finding {
 export interface CheckLimits {
   /** The longest time without an acknowledged write. Null allows any. */
   readonly writeGapMs: number | null;
+  /** Returns how much of a gap does not count. The times are those of the history. */
+  readonly excusedMs?: ((fromMs: number, toMs: number) => number) | undefined;
 }
 
 /** The verdicts by the names of their checks. Null means that there is nothing to check. */

@@ -1,6 +1,6 @@
 /** Finds the longest time in which no write was acknowledged. */
 import { Duration } from '../../base/duration.ts';
-import type { Verdict, WitnessEntry } from './verdict.ts';
+import type { CheckLimits, Verdict, WitnessEntry } from './verdict.ts';
 
 export interface Writes<Write> {
   /** The period in which clients tried to write. */
@@ -11,16 +11,20 @@ export interface Writes<Write> {
   witnessOf(write: Write): readonly WitnessEntry[];
 }
 
-/** Fails if a gap is longer than `maxMs`. Null allows any gap. */
+/** Fails if a gap is longer than its limit. */
 export function checkWriteGap<Write extends { readonly returnMs: number }>(
   { fromMs, toMs, acknowledged, witnessOf }: Writes<Write>,
-  maxMs: number | null,
+  { writeGapMs: maxMs, excusedMs }: CheckLimits,
 ): Verdict {
   let longestMs = -Infinity;
+  let hasExcuse = false;
   let ends: Write[] = [];
   let previous: Write | null = null;
   const measureUntil = (next: Write | null) => {
-    const gapMs = (next?.returnMs ?? toMs) - (previous?.returnMs ?? fromMs);
+    const [startMs, endMs] = [previous?.returnMs ?? fromMs, next?.returnMs ?? toMs];
+    const wholeMs = endMs - startMs;
+    const gapMs = wholeMs > longestMs ? wholeMs - (excusedMs?.(startMs, endMs) ?? 0) : wholeMs;
+    hasExcuse ||= gapMs < wholeMs;
     if (gapMs > longestMs) {
       longestMs = gapMs;
       ends = [previous, next].filter((write) => write !== null);
@@ -29,7 +33,7 @@ export function checkWriteGap<Write extends { readonly returnMs: number }>(
   };
   for (const write of acknowledged) measureUntil(write);
   measureUntil(null);
-  const text = `at most ${Duration.fromMs(Math.round(longestMs * 10) / 10)} without an acknowledged write`;
+  const text = `at most ${Duration.fromMs(Math.round(longestMs * 10) / 10)} without an acknowledged write${hasExcuse ? ', not counting the time that faults excuse' : ''}`;
   if (maxMs !== null && longestMs > maxMs)
     return {
       type: 'failed',

@@ -24,6 +24,7 @@ import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { Actions } from './actions/actions.ts';
+import { FaultImpact } from './clusters/fault-impact.ts';
 import { StepContext } from './context/step-context.ts';
 import { Crashes, type Stability } from './crashes/crashes.ts';
 import { checkAnswers } from './expect/answers.ts';
@@ -105,6 +106,7 @@ class ScenarioRun {
   readonly #disks: Disks;
   readonly #probes: Probes;
   readonly #checks: CheckResult[] = [];
+  readonly #impact: FaultImpact;
   readonly #leaders: LeaderChecks;
   readonly #startup: Startup;
   readonly #stateDir: string;
@@ -155,7 +157,8 @@ class ScenarioRun {
       ...(endpoint === null && this.#probes.reads(name) && unbuffered?.(env)),
       ...this.#context.assertions.open(name),
     });
-    this.#leaders = new LeaderChecks(run.observer, request.scenario.expect, clock);
+    this.#impact = new FaultImpact(run, request.scenario, clock);
+    this.#leaders = new LeaderChecks(run.observer, request.scenario.expect, clock, this.#impact);
   }
 
   async perform(): Promise<void> {
@@ -376,6 +379,7 @@ class ScenarioRun {
   /** Stops the clients, the commands and the application, which may need the cluster for a clean shutdown. */
   async close(): Promise<void> {
     this.#leaders.close();
+    this.#impact.close();
     await this.#steps.close();
     await this.#probes.close();
     await this.#load.close();
@@ -410,7 +414,10 @@ class ScenarioRun {
     // No check could show late damage, so the wait for it would be in vain.
     const isBlind = scenario.probes.length === 0 && this.#actions.checksNoData;
     const recovery = isBlind ? { ...this.#request, scenario: { ...scenario, settleMs: 0 } } : this.#request;
-    this.#check(await checkRecovery(recovery, this.#context, watchers));
+    const recovered = await checkRecovery(recovery, this.#context, watchers);
+    const { when } = recovered;
+    const waitedInVainMs = recovered.outcome === 'failed' && when !== undefined ? when.toMs - when.fromMs : 0;
+    this.#check(recovered);
     if (!this.#actions.hasEnded) {
       const nowMs = this.#context.clock.monotonicMs();
       const answers = await checkAnswers(expect, this.#context, nowMs + answerMs, nowMs + commandMs);
@@ -424,6 +431,6 @@ class ScenarioRun {
     if (scenario.probes.length > 0) progress.begin('run the probes once more', 0);
     for (const check of await this.#probes.judgeAnswers()) this.#check(check);
     for (const check of this.#leaders.judge(this.#context.stalls)) this.#check(check);
-    for (const check of await this.#load.check()) this.#check(check);
+    for (const check of await this.#load.check(this.#impact, waitedInVainMs)) this.#check(check);
   }
 }

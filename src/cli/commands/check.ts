@@ -71,7 +71,7 @@ async function check(run: RunOptions, flags: OutputValues): Promise<number> {
   reportAll(missingEtcdWarnings(specs, config, run), complain);
   const env = { ...process.env, ...effective(variables) };
   for (const text of leftAsText(config, env)) complain(warning(text, configFile(run)));
-  for (const text of unsetIn({ ...plan.value, environment: env })) complain(warning(text));
+  for (const text of unsetIn({ ...plan.value, environment: env, fileVariables: variables })) complain(warning(text));
   const services = planServices(plan.value, env, complain);
   if (!services.ok) return exitCode[services.error];
   const unready: string[] = [];

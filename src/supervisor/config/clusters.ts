@@ -22,6 +22,16 @@ interface RolePaths {
   readonly path: string | null;
   /** The path of the term in a JSON response, or null. */
   readonly termPath: string | null;
+  /** The path of the commit index. Absent if the members report none. */
+  readonly commitPath?: string | undefined;
+}
+
+/** What the settings of a cluster say about its guarantees. */
+export interface ClusterTraits {
+  /** Its members report terms, and no setting denies that it is a Raft. */
+  readonly mayBeRaft: boolean;
+  /** Its members report their commit index. */
+  readonly hasCommit: boolean;
 }
 
 export interface DeclaredCluster {
@@ -31,6 +41,7 @@ export interface DeclaredCluster {
   /** Null if the roles are read from the members' output. */
   readonly question: RoleQuery | null;
   readonly patterns: RolePatterns;
+  readonly traits: ClusterTraits;
 }
 
 /** The cluster of one process, with its variables filled in. */

@@ -207,14 +207,16 @@ function toConfig(raw: RawConfig): Config {
 }
 
 function toCluster(name: string, raw: RawCluster): DeclaredCluster {
-  const { members, log, path = null, term: termPath = null } = raw;
+  const { members, log, path = null, term: termPath = null, commit: commitPath } = raw;
   const { leader = '', follower = null, candidate = null } = log ?? raw;
   const patterns = { leader, follower, candidate };
   const [check] = toChecks(raw);
-  if (check === undefined || check.type === 'port') return { name, members, patterns, question: null };
+  const hasTerms = termPath !== null || leader.includes('(?<term>');
+  const traits = { mayBeRaft: hasTerms && raw.raft !== false, hasCommit: commitPath !== undefined };
+  if (check === undefined || check.type === 'port') return { name, members, patterns, traits, question: null };
   // Commands are run less often, because each one is a new process.
   const timing = { intervalMs: check.type === 'exec' ? 500 : 250, timeoutMs: 2_000, ...toTiming(raw) };
-  return { name, members, patterns, question: { ...check, path, termPath, ...timing } };
+  return { name, members, patterns, traits, question: { ...check, path, termPath, commitPath, ...timing } };
 }
 
 function toDashboardConfig({ tui, theme, keys }: Pick<RawConfig, 'tui' | 'theme' | 'keys'>): DashboardConfig {

@@ -55,6 +55,7 @@ const roleLog = z
 const answerKeys = {
   path: jsonPath('The path of the role in a JSON response').optional(),
   term: jsonPath('The path of the term in a JSON response').optional(),
+  commit: jsonPath('The path of the commit index in a JSON response, by which caught-up compares members').optional(),
   leader: rolePattern('Matches a whole line of the response of a leader').optional(),
   follower: rolePattern('The same for a follower (default: any other answer)').optional(),
   candidate: rolePattern('The same for a member that asks for votes').optional(),
@@ -77,6 +78,10 @@ const clusterSchema = z
       http: urlSchema.optional().describe('Responds with the role of a member; a path alone is requested at its PORT'),
       log: roleLog.optional(),
       ...answerKeys,
+      raft: z
+        .literal(false, { error: 'expected false: three or more members that report terms count as a Raft anyway' })
+        .optional()
+        .describe('With false, the members report terms, but need no quorum and keep none of the guarantees of Raft'),
     },
     { error: 'expected a cluster, as in { members: [db], http: /status, path: role, leader: primary }' },
   )
@@ -92,6 +97,8 @@ const clusterSchema = z
       complain('missing key leader: set it to the response of a leader, as in leader: primary');
     else if (cluster.term !== undefined && cluster.path === undefined)
       complain('term requires path; for a plain-text response, use a group: (?<term>\\d+)', 'term');
+    else if (cluster.commit !== undefined && cluster.path === undefined)
+      complain('commit requires a JSON response: set path to the field that has the role', 'commit');
   })
   .meta({ oneOf: roleSources.map((source) => ({ required: [source] })) });
 

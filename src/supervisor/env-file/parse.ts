@@ -16,6 +16,8 @@ export interface Assignment {
   readonly value: string;
   /** Present if the value mentions variables that are filled in later. */
   readonly template?: string;
+  /** The variables whose values are part of this one, also indirectly. Absent if there are none. */
+  readonly builtFrom?: readonly string[];
   readonly line: number;
 }
 
@@ -31,6 +33,8 @@ export interface EnvFile {
 
 /** Maximum total length of a file's values. Files are shorter, so only references between values reach it. */
 const valuesLengthMax = 4 * 1024 * 1024;
+/** Keeps a long chain of references from taking quadratic time. */
+const sourcesMax = 100;
 /** Warnings truncate names to this length, because the text after a `$` may be part of a secret. */
 const nameShownMax = 40;
 
@@ -74,6 +78,9 @@ class GoremanParser {
   readonly #around: EnvironmentVariables | null;
   /** The first reference in the current value that has no value itself. */
   #vanished: string | null = null;
+  /** The variables that the current value is built from. */
+  #sources = new Set<string>();
+  readonly #builtFrom = new Map<string, readonly string[]>();
 
   /** `around` has the variables that count besides those of the file. Null if none do. */
   constructor(file: string, text: string, around: EnvironmentVariables | null, isDeferred: IsDeferred) {
@@ -104,6 +111,7 @@ class GoremanParser {
       return;
     }
     this.#at = start + head[0].length;
+    this.#sources = new Set();
     const template = this.#value(key);
     if (template === null) return;
     const value = textOf(template);
@@ -122,7 +130,12 @@ class GoremanParser {
       return;
     }
     this.#templates.set(key, template);
-    this.#assignments.push(assignment(key, template, this.#lineOf(start).number, this.#isDeferred));
+    const builtFrom = [...this.#sources].slice(0, sourcesMax);
+    this.#builtFrom.set(key, builtFrom);
+    this.#assignments.push({
+      ...assignment(key, template, this.#lineOf(start).number, this.#isDeferred),
+      ...(builtFrom.length > 0 && { builtFrom }),
+    });
   }
 
   #warnOfVanished(position: number, key: string): void {
@@ -182,6 +195,8 @@ class GoremanParser {
       const found = this.#templates.get(name) ?? (outer && protect(outer));
       if (found === undefined && this.#isDeferred(name, key)) return `\${${name}}`;
       if (found === undefined) this.#vanished ??= all.slice(0, nameShownMax);
+      if (!this.#sources.has(name))
+        for (const source of [name, ...(this.#builtFrom.get(name) ?? [])]) this.#sources.add(source);
       const known = found ?? '';
       length += known.length;
       return length - known.length > valuesLengthMax ? '' : known;

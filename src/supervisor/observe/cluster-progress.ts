@@ -161,13 +161,13 @@ export function committedIndexes({ processes }: Observation): ReadonlyMap<string
 }
 
 /**
- * Returns which running member has not applied everything up to its index in `committed`, or null if none is behind. Declared clusters have
- * no indexes: they have caught up when each running member has a role, and only one claims to lead.
+ * Returns which running member has not applied everything up to its index in `committed`, or null if none is behind. In a declared cluster,
+ * each running member must have a role, only one may claim to lead, and with the setting `commit` each must have committed that index.
  */
 export function behindProblem({ processes }: Observation, committed: ReadonlyMap<string, number>): string | null {
   for (const members of clustersOf(processes)) {
     const running = members.filter(isAlive);
-    for (const one of running) {
+    for (const one of running.filter(isEtcd)) {
       const [applied, index] = [one.member.appliedIndex ?? 0, committed.get(one.name) ?? 0];
       if (applied < index) return `${one.name} has applied ${applied} of ${index} entries`;
     }
@@ -176,6 +176,11 @@ export function behindProblem({ processes }: Observation, committed: ReadonlyMap
     if (silent !== undefined) return `${silent.name} has no role: ${roleText(silent)}`;
     const claimants = running.filter(({ member }) => member.role === 'leader');
     if (claimants.length > 1) return rivalsText(claimants.map(({ name }) => name));
+    for (const { name, member } of running.filter(({ member }) => member.hasCommit)) {
+      const index = committed.get(name) ?? 0;
+      if (member.raftIndex === null) return `${name} reports no commit index: ${member.clientError}`;
+      if (member.raftIndex < index) return `${name} has committed ${member.raftIndex} of ${index} entries`;
+    }
   }
   return null;
 }

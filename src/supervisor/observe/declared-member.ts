@@ -39,7 +39,13 @@ export class DeclaredMember implements MemberSource {
     this.#name = name;
     this.#listener = listener;
     this.#readLines = question === null ? lineReader(patterns) : null;
-    this.#facts = { ...unknownMember('').facts, memberId: name, clusterId: cluster, source: question?.type ?? 'log' };
+    this.#facts = {
+      ...unknownMember('').facts,
+      memberId: name,
+      clusterId: cluster,
+      source: question?.type ?? 'log',
+      ...(question?.commitPath !== undefined && { hasCommit: true }),
+    };
   }
 
   get facts(): MemberFacts {
@@ -115,11 +121,12 @@ export class DeclaredMember implements MemberSource {
     this.#listener.onSilent();
   }
 
-  #note({ role, term, problem: clientError }: ReportedRole): void {
+  #note({ role, term, commit: raftIndex = null, problem: clientError }: ReportedRole): void {
     const facts = this.#facts;
-    if (facts.role === role && facts.term === term && facts.clientError === clientError) return;
+    const isSame = facts.role === role && facts.term === term && facts.raftIndex === raftIndex;
+    if (isSame && facts.clientError === clientError) return;
     const leader = role === 'leader' ? this.#name : null;
-    this.#facts = { ...facts, role, term, leader, clientError, updatedMs: Date.now() };
+    this.#facts = { ...facts, role, term, raftIndex, leader, clientError, updatedMs: Date.now() };
     this.#listener.onFacts();
   }
 

@@ -97,8 +97,4 @@ export class LeaderTimeline {
       );
     return [...over, ...lost];
   }
-
-  longestLeaderlessMs(nowMs: number, clusters?: readonly string[]): number {
-    return this.leaderless(nowMs, clusters).reduce((longest, { fromMs, toMs }) => Math.max(longest, toMs - fromMs), 0);
-  }
 }

@@ -26,6 +26,8 @@ export interface MemberFacts {
   readonly leader: string | null;
   /** The committed index, as in `etcdctl endpoint status`. */
   readonly raftIndex: number | null;
+  /** Present if a declared cluster has the setting `commit`, from which `raftIndex` then comes. */
+  readonly hasCommit?: true;
   readonly appliedIndex: number | null;
   /** The member's lag behind the cluster's highest raft index, in entries: at most 60 samples, oldest first. */
   readonly lag: readonly number[];
@@ -50,7 +52,7 @@ export interface MemberFacts {
   /**
    * Why the last request to the client address failed. Null if it succeeded, or none was made. An unresponsive etcd is
    * observed through its log (a bundled member through its admin socket), and has no health. In a declared cluster,
-   * this is why the role or term is unknown.
+   * this is why the role, the term or the commit index is unknown.
    */
   readonly clientError: string | null;
   /** Bundled members push over their admin socket, and other etcds are polled. The rest serve declared clusters. */

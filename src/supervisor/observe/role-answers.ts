@@ -13,6 +13,8 @@ export interface ReportedRole {
   /** Null if the response names none. Such a member does not lead. */
   readonly role: Role | null;
   readonly term: number | null;
+  /** Absent unless the cluster has the setting `commit`. */
+  readonly commit?: number | null;
   /** What is missing from the response, or null. */
   readonly problem: string | null;
 }
@@ -35,7 +37,7 @@ export function lineReader(patterns: RolePatterns): (lines: readonly string[]) =
  * does not match "no leader".
  */
 export function answerReader(
-  { path, termPath }: Pick<RoleQuery, 'path' | 'termPath'>,
+  { path, termPath, commitPath }: Pick<RoleQuery, 'path' | 'termPath' | 'commitPath'>,
   patterns: RolePatterns,
 ): (answer: string) => Reading {
   const match = matcher(patterns, (pattern) => `^(?:${pattern})$`);
@@ -53,10 +55,14 @@ export function answerReader(
     if (json === undefined) return err(`the response is not JSON: ${quoted(answer)}`);
     const text = textAt(json, path);
     const role = text === null ? ok(noRole(`the response has no value at ${path}`)) : roleIn(text);
-    if (termPath === null || !role.ok) return role;
-    const term = termOf(textAt(json, termPath));
-    const problem = role.value.problem ?? (term === null ? `the response has no term at ${termPath}` : null);
-    return ok({ ...role.value, term, problem });
+    if (!role.ok) return role;
+    const term = termPath === null ? role.value.term : countOf(textAt(json, termPath));
+    const commit = commitPath === undefined ? undefined : countOf(textAt(json, commitPath));
+    const problem =
+      role.value.problem ??
+      (termPath !== null && term === null ? `the response has no term at ${termPath}` : null) ??
+      (commit === null ? `the response has no commit index at ${commitPath}` : null);
+    return ok({ ...role.value, term, problem, ...(commit !== undefined && { commit }) });
   };
 }
 
@@ -77,7 +83,7 @@ function matcher(patterns: RolePatterns, wrap: (pattern: string) => string): (li
       if (results[index]?.[at] === 'undecided') return [err(found.pattern.tooSlowOn(line))];
       const match = () => found.regex.exec(visibleText(line)) ?? found.regex.exec(line);
       const term = found.hasTerm ? withTimeLimit(termMs, () => match()?.groups?.['term'] ?? null) : null;
-      return [ok({ role: found.role, term: termOf(term), problem: null })];
+      return [ok({ role: found.role, term: countOf(term), problem: null })];
     });
   };
 }
@@ -86,7 +92,8 @@ function noRole(problem: string): ReportedRole {
   return { role: null, term: null, problem };
 }
 
-function termOf(text: string | null): number | null {
+/** Parses a term or an index. Null unless a `number` holds it exactly. */
+function countOf(text: string | null): number | null {
   return text !== null && /^\d+$/.test(text) && Number.isSafeInteger(Number(text)) ? Number(text) : null;
 }
 

@@ -120,7 +120,7 @@ describe('the time without a leader', () => {
   const longestMs = (...events: readonly RunEvent[]) => {
     const time = new LeaderTimeline();
     for (const event of events) time.add(event);
-    return time.longestLeaderlessMs(900);
+    return Math.max(0, ...time.leaderless(900).map(({ fromMs, toMs }) => toMs - fromMs));
   };
 
   it('is the longest one, and lasts until now if nobody leads', () => {
@@ -136,6 +136,6 @@ describe('the time without a leader', () => {
     events.add(changed(700, 500));
     for (let count = 0; count < eventsMax; count++) events.add(changed(800, 50));
     expect(events.all).not.toContainEqual(changed(700, 500));
-    expect(time.longestLeaderlessMs(900)).toBe(500);
+    expect(Math.max(...time.leaderless(900).map(({ fromMs, toMs }) => toMs - fromMs))).toBe(500);
   });
 });

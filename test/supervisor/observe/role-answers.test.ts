@@ -25,6 +25,7 @@ describe('a role response', () => {
       { path: 'a', termPath: 't' },
       ['leader', null, 'the response has no term at t'],
     ],
+    ['{"a":true}', { path: 'a', commitPath: 'c' }, ['leader', null, 'the response has no commit index at c']],
     ['<html>', { path: 'a' }, 'the response is not JSON: "<html>"'],
   ])('%j with %j', (answer, changes, expected) => expect(read(answer, changes)).toEqual(expected));
 

@@ -18,9 +18,9 @@ import { operationFlag, stepType } from './tables.ts';
 import { checkWatches } from './watches.ts';
 
 /** Returns the findings of all checkers that have something to check. A history that shows nothing gets an undecided finding of its own. */
-export function checkHistory(history: History, { writeGapMs }: CheckLimits): readonly Finding[] {
+export function checkHistory(history: History, limits: CheckLimits): readonly Finding[] {
   const { parts } = history;
-  const findings = findingsOf({ ...joined(parts.map(checkPart)), 'write gap': writeGapOf(parts, writeGapMs) });
+  const findings = findingsOf({ ...joined(parts.map(checkPart)), 'write gap': writeGapOf(parts, limits) });
   const hasAnswers = history.allOutcomes.ok > 0;
   // Events and hashes can be checked without any answer to an operation.
   const hasOthers = parts.some(({ events }) => events.count > 0) || findings.some(({ check }) => check === 'hashes');
@@ -89,16 +89,16 @@ function countKeyOperations({ operations, steps }: History): { readonly count: n
 }
 
 /** The write gap is the only check that spans restores. */
-function writeGapOf(parts: readonly History[], maxMs: number | null): Verdict | null {
+function writeGapOf(parts: readonly History[], limits: CheckLimits): Verdict | null {
   if (parts.every(({ firstWriteMs, lastWriteMs }) => firstWriteMs > lastWriteMs))
-    return maxMs === null ? null : { type: 'undecided', text: 'no client sent a write' };
+    return limits.writeGapMs === null ? null : { type: 'undecided', text: 'no client sent a write' };
   const fromMs = Math.min(...parts.map(({ firstWriteMs }) => firstWriteMs));
   // No write is possible during a restore, whether or not a client tries.
   const toMs = Math.max(...parts.map(({ lastWriteMs, restoredMs }) => Math.max(lastWriteMs, restoredMs ?? -Infinity)));
   const acknowledged = acknowledgedWrites(parts);
   return checkWriteGap(
     { fromMs, toMs, acknowledged, witnessOf: ({ part, operation }) => witnessOf(part, [operation]) },
-    maxMs,
+    limits,
   );
 }
 

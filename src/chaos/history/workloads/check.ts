@@ -32,13 +32,13 @@ const checkers: Readonly<Record<Workload, (key: KeyHistory) => Objections>> = {
   lock: checkLock,
 };
 
-export function checkWorkload(history: WorkloadHistory, { writeGapMs }: CheckLimits): readonly Finding[] {
+export function checkWorkload(history: WorkloadHistory, limits: CheckLimits): readonly Finding[] {
   const { mistakes } = history;
   return findingsOf({
     client: mistakes.length === 0 ? null : undecided(`${mistakes[0]}${andMore(mistakes.length)}`),
     history: emptiness(history),
     ...checkKeys(history),
-    'write gap': writeGapOf(history, writeGapMs),
+    'write gap': writeGapOf(history, limits),
   });
 }
 
@@ -85,7 +85,8 @@ function emptiness({ workload, operations }: WorkloadHistory): Verdict | null {
     : nothing('no read follows a successful write');
 }
 
-function writeGapOf({ operations, hasClock }: WorkloadHistory, maxMs: number | null): Verdict | null {
+function writeGapOf({ operations, hasClock }: WorkloadHistory, limits: CheckLimits): Verdict | null {
+  const { writeGapMs: maxMs } = limits;
   const writes = operations.filter(({ type, phase }) => isWrite(type) && phase === 'steps');
   const acknowledged = sortedBy(
     [...writes.filter(hasChanged), ...refusalsWhileHeld(operations)],
@@ -103,5 +104,5 @@ function writeGapOf({ operations, hasClock }: WorkloadHistory, maxMs: number | n
           hasClock ? 'no write was acknowledged' : 'the history has no timestamps: add :time to each operation',
         );
   const [fromMs, toMs] = [tries[0]?.callMs ?? 0, tries.at(-1)?.callMs ?? 0];
-  return checkWriteGap({ fromMs, toMs, acknowledged, witnessOf: (write) => [entryOf(write)] }, maxMs);
+  return checkWriteGap({ fromMs, toMs, acknowledged, witnessOf: (write) => [entryOf(write)] }, limits);
 }

@@ -126,9 +126,17 @@ export class WorkloadRun {
     this.#wake();
   }
 
-  /** Resolves to what has not recovered, or to null, when the history is complete. All faults must be healed. */
-  async finish(): Promise<Regression | null> {
-    const { workload, timeoutMs, settleWithinMs } = this.#plan;
+  /**
+   * Resolves to what has not recovered, or to null, when the history is complete. All faults must be healed. `waitedMs`
+   * is the part of `settleWithin` that the caller has already waited in vain.
+   */
+  async finish(waitedMs = 0): Promise<Regression | null> {
+    const { workload, timeoutMs } = this.#plan;
+    const settleWithinMs = Math.max(
+      this.#plan.settleWithinMs - waitedMs,
+      Math.min(timeoutMs, this.#plan.settleWithinMs),
+    );
+    const context = { ...this.#context, plan: { ...this.#plan, settleWithinMs } };
     // The clients continue until a write succeeds, so that the history has the end of the last write gap.
     const startMs = now();
     this.#wake();
@@ -141,8 +149,8 @@ export class WorkloadRun {
     const others = [...this.#clients.keys()].filter((client) => !this.#finalReaders.includes(client));
     await Promise.all(others.map((client) => client.close()));
     const regression = await this.#survey.untilRecovered(isWritable ? settleWithinMs : timeoutMs);
-    if (workload === 'queue') await drain(this.#survey.clientsWith('definite'), this.#ledger, this.#context);
-    else if (workload !== 'lock') await readUntilSettled(this.#finalReaders, this.#ledger, this.#context);
+    if (workload === 'queue') await drain(this.#survey.clientsWith('definite'), this.#ledger, context);
+    else if (workload !== 'lock') await readUntilSettled(this.#finalReaders, this.#ledger, context);
     await this.close();
     return regression;
   }

@@ -83,9 +83,15 @@ export function blameMachine<T extends Judged>(result: T, stalledMs: number): T 
 }
 
 /** Returns a check of the history. A gap between two acknowledged writes is inconclusive if it is too long only because of stalls. */
-export function excuseWriteGap(check: CheckReport, limitMs: number | null, stalls: Stalls): CheckReport {
+export function excuseWriteGap(
+  check: CheckReport,
+  limitMs: number | null,
+  stalls: Stalls,
+  excusedMs = (_gap: Span) => 0,
+): CheckReport {
   if (check.outcome !== 'failed' || check.code !== 'write-gap') return check;
   const returns = (check.witness ?? []).flatMap(({ returnMs }) => returnMs ?? []);
   if (limitMs === null || returns.length < 2) return check;
-  return stalls.excuse({ ...check, when: { fromMs: Math.min(...returns), toMs: Math.max(...returns) } }, limitMs);
+  const when = { fromMs: Math.min(...returns), toMs: Math.max(...returns) };
+  return stalls.excuse({ ...check, when }, limitMs + excusedMs(when));
 }

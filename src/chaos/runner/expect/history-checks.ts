@@ -6,7 +6,7 @@ import { errnoText } from '../../../base/go/errno.ts';
 import { err, type Result } from '../../../base/result.ts';
 import { type AnyHistory, AnyHistoryParser, checkAnyHistory, outcomesOf } from '../../history/any-history.ts';
 import type { Coverage } from '../../history/coverage.ts';
-import type { Finding } from '../../history/verdict.ts';
+import type { CheckLimits, Finding } from '../../history/verdict.ts';
 import type { Workload } from '../../history/workloads/history.ts';
 import type { CheckReport } from '../../result/result.ts';
 import type { Expectations, PromiseName } from '../../scenario/scenario.ts';
@@ -32,6 +32,8 @@ export interface CoverageSource {
   /** Returns what the check of this name requires, or null if the source cannot tell. */
   coverage(check: string): Coverage | null;
 }
+
+export type HistoryExpectations = Pick<Expectations, 'promises'> & CheckLimits;
 
 interface ReadOptions {
   /** The workload of a Jepsen history, which does not name it. */
@@ -61,12 +63,12 @@ export function readHistory(
 /** Returns the results of all checks but those that the scenario leaves out. */
 export function historyChecks(
   file: string,
-  { promises, writeGapMs }: Pick<Expectations, 'promises' | 'writeGapMs'>,
+  { promises, ...limits }: HistoryExpectations,
   source?: CoverageSource,
 ): readonly CheckReport[] {
   const history = readHistory(file, 'history.jsonl', { onLine: (line) => source?.push?.(line) });
   if (!history.ok) return [inconclusive('history', history.error.slice(0, 3).join('; '))];
-  const findings = checkAnyHistory(history.value, { writeGapMs });
+  const findings = checkAnyHistory(history.value, limits);
   const unwanted = [...promises].flatMap(([name, wanted]) => (wanted ? [] : checkersOf[name]));
   const missing = [...promises].flatMap(([name, wanted]) =>
     wanted && !findings.some(({ check }) => checkersOf[name].includes(check)) ? [name] : [],

@@ -1,13 +1,14 @@
 /** Follows who leads during a scenario, and judges `expect.leaderless` and `expect.oneLeader`. */
 
 import type { Clock } from '../../../base/ports.ts';
-import { clustersOf, isRestore, withClusters } from '../../../supervisor/observe/cluster-progress.ts';
+import { clusterNameOf, clustersOf, isRestore, withClusters } from '../../../supervisor/observe/cluster-progress.ts';
 import { LeaderTimeline } from '../../../supervisor/observe/leader-timeline.ts';
 import type { Member } from '../../../supervisor/observe/model.ts';
 import type { Observer } from '../../../supervisor/observe/observer.ts';
 import { fromUnixMs, fromUptimeMs } from '../../clock.ts';
-import { type CheckReport, moment } from '../../result/result.ts';
+import { type CheckReport, moment, type Span } from '../../result/result.ts';
 import type { Expectations, LeaderlessLimit } from '../../scenario/scenario.ts';
+import type { FaultImpact } from '../clusters/fault-impact.ts';
 import type { Stalls } from '../context/stalls.ts';
 import { inconclusive } from '../judge.ts';
 import { OneLeaderTally } from './one-leader.ts';
@@ -20,9 +21,16 @@ export class LeaderChecks {
   #tallies: readonly { readonly names: readonly string[]; readonly tally: OneLeaderTally }[] = [];
   readonly #leave: (() => void)[];
   readonly #clock: Clock;
+  readonly #impact: FaultImpact;
 
   /** Create it before the processes start. */
-  constructor(observer: Observer, expect: Pick<Expectations, 'leaderless' | 'oneLeader'>, clock: Clock) {
+  constructor(
+    observer: Observer,
+    expect: Pick<Expectations, 'leaderless' | 'oneLeader'>,
+    clock: Clock,
+    impact: FaultImpact,
+  ) {
+    this.#impact = impact;
     this.#clock = clock;
     this.#observer = observer;
     this.#expect = expect;
@@ -39,7 +47,8 @@ export class LeaderChecks {
     if (this.#expect.oneLeader === null) return;
     this.#tallies = clustersOf(this.#members(null)).map((members) => {
       const names = members.map(({ name }) => name);
-      return { names, tally: new OneLeaderTally(this.#awake(names), this.#clock.monotonicMs()) };
+      const excusedMs = (process: string, silence: Span) => this.#impact.targetedMs(process, silence);
+      return { names, tally: new OneLeaderTally(this.#awake(names), this.#clock.monotonicMs(), excusedMs) };
     });
     const tallyOf = (process: string) => this.#tallies.find(({ names }) => names.includes(process))?.tally;
     this.#leave.push(
@@ -87,21 +96,35 @@ export class LeaderChecks {
         'leaderless',
         'the cluster ID changed, so the time without a leader cannot be measured: remove expect.leaderless from scenarios with a restore',
       );
-    const longestMs = this.#timeline.longestLeaderlessMs(this.#clock.now(), ids);
-    const detail = `at most ${Math.round(longestMs)} ms without a leader`;
+    const gaps = this.#gaps(cluster);
+    const longestMs = gaps.reduce((most, { countedMs }) => Math.max(most, countedMs), 0);
+    const excuse = gaps.some(({ excusedMs }) => excusedMs > 0) ? ', not counting the time that faults excuse' : '';
+    const detail = `at most ${Math.round(longestMs)} ms without a leader${excuse}`;
     if (longestMs <= limitMs) {
       const seen = this.#timeline.periods.filter((period) => ids.includes(period.cluster)).length;
       const coverage = [{ what: 'leaders', phase: 'run', required: 1, seen, advice: 'add wait: leader' }] as const;
       return { kind: 'leaderless', outcome: 'passed', detail, coverage };
     }
-    const tooLong = this.#timeline
-      .leaderless(this.#clock.now(), ids)
-      .filter(({ fromMs, toMs }) => toMs - fromMs > limitMs)
-      .map(({ fromMs, toMs }) => ({ fromMs: fromUnixMs(fromMs, this.#clock), toMs: fromUnixMs(toMs, this.#clock) }));
-    const when = tooLong.find((span) => !stalls.explain(span, limitMs)) ?? tooLong[0];
+    const tooLong = gaps.filter(({ countedMs }) => countedMs > limitMs);
+    const { when, excusedMs = 0 } =
+      tooLong.find((gap) => !stalls.explain(gap.when, limitMs + gap.excusedMs)) ?? tooLong[0] ?? {};
     return stalls.excuse(
       { kind: 'leaderless', outcome: 'failed', code: 'no-leader', detail: `${detail}, more than ${limitMs} ms`, when },
-      limitMs,
+      limitMs + excusedMs,
+    );
+  }
+
+  /** Returns the times without a leader, on the clock of the run. */
+  #gaps(
+    cluster: string | null,
+  ): readonly { readonly when: Span; readonly countedMs: number; readonly excusedMs: number }[] {
+    const names = new Map(this.#members(cluster).map((one) => [one.member.clusterId ?? '', clusterNameOf(one)]));
+    return [...names].flatMap(([id, name]) =>
+      this.#timeline.leaderless(this.#clock.now(), [id]).map(({ fromMs, toMs }) => {
+        const when = { fromMs: fromUnixMs(fromMs, this.#clock), toMs: fromUnixMs(toMs, this.#clock) };
+        const excusedMs = this.#impact.leaderlessMs(name, when);
+        return { when, excusedMs, countedMs: toMs - fromMs - excusedMs };
+      }),
     );
   }
 

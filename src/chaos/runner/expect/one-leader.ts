@@ -1,7 +1,7 @@
 /** Judges `expect.oneLeader` from what the members of a cluster have said during a run. Pure. */
 import { Claims, type RoleSample } from '../../../supervisor/observe/claims.ts';
 import { durationText, inTerm } from '../../../supervisor/observe/event-text.ts';
-import { type Conclusion, moment } from '../../result/result.ts';
+import { type Conclusion, moment, type Span } from '../../result/result.ts';
 import type { OneLeader } from '../../scenario/scenario.ts';
 
 /** A running member that is silent for longer than this may have been an unobserved leader. */
@@ -21,9 +21,13 @@ export class OneLeaderTally {
   #sameTerm: Conclusion | null = null;
   #termless: string | null = null;
   #silence: string | null = null;
+  /** The members whose silence only a fault excuses. */
+  readonly #silenced = new Set<string>();
+  readonly #excusedMs: (process: string, silence: Span) => number;
 
-  /** `awake` are the members that run at `startMs`. */
-  constructor(awake: readonly string[], startMs: number) {
+  /** `awake` are the members that run at `startMs`. `excusedMs` returns how much of a silence a fault may have caused. */
+  constructor(awake: readonly string[], startMs: number, excusedMs = (_process: string, _silence: Span) => 0) {
+    this.#excusedMs = excusedMs;
     this.#heardMs = new Map(awake.map((name) => [name, startMs]));
   }
 
@@ -73,9 +77,10 @@ export class OneLeaderTally {
     if (doubt !== null) return { outcome: 'inconclusive', code: 'undecided', detail: doubt };
     const when = rule === 'always' ? 'at the same time' : 'in the same term';
     const names = [...this.#heard].sort().join(', ');
+    const unseen = [...this.#silenced].map((name) => `; ${name} did not report its role during a fault on it`).join('');
     return {
       outcome: 'passed',
-      detail: `no two of ${names} claimed to lead ${when}, in ${this.#answers} answers`,
+      detail: `no two of ${names} claimed to lead ${when}, in ${this.#answers} answers${unseen}`,
       coverage: [
         { what: 'members with a role', phase: 'run', required: 2, seen: this.#heard.size, advice: 'add a member' },
       ],
@@ -93,8 +98,11 @@ export class OneLeaderTally {
   }
 
   #noteSilence(process: string, atMs: number): void {
-    const ms = atMs - (this.#heardMs.get(process) ?? atMs);
-    if (ms > silenceMaxMs)
+    const fromMs = this.#heardMs.get(process) ?? atMs;
+    const ms = atMs - fromMs;
+    if (ms <= silenceMaxMs) return;
+    if (ms - this.#excusedMs(process, { fromMs, toMs: atMs }) <= silenceMaxMs) this.#silenced.add(process);
+    else
       this.#silence ??= `${process} did not report its role for ${durationText(ms)}, so a second leader cannot be ruled out`;
   }
 }

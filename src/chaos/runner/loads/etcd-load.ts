@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { invariant } from '../../../base/assert.ts';
 import { firstCluster } from '../../../run/first-cluster.ts';
 import { programsFolder } from '../../../run/programs.ts';
+import { etcdCluster } from '../../../supervisor/config/clusters.ts';
 import type { LoadPlan } from '../../load/etcd/api.ts';
 import { LoadThread } from '../../load/etcd/load-thread.ts';
 import type { CheckReport } from '../../result/result.ts';
@@ -20,6 +21,7 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
     if (type === 'member-started') thread?.updateEndpoints();
   });
   return {
+    groups: [etcdCluster],
     async start() {
       const prefix = run.remote?.prefix;
       invariant(prefix !== null, 'a load on a remote cluster has a prefix');

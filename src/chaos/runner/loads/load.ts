@@ -2,19 +2,23 @@
 
 import type { FaultCommand } from '../../../faults/table.ts';
 import type { CheckReport } from '../../result/result.ts';
-import type { Expectations } from '../../scenario/scenario.ts';
 import type { StepContext } from '../context/step-context.ts';
-import type { CoverageSource } from '../expect/history-checks.ts';
+import type { CoverageSource, HistoryExpectations } from '../expect/history-checks.ts';
 
 export interface Load {
+  /** The clusters or entries that its clients write to. Absent if that is unknown. */
+  readonly groups?: readonly string[];
   /** Resolves when the first fault may be injected. Rejects with a message for the user. */
   start(): Promise<void>;
   /** Wraps the execution of each fault step, for a load that has to prepare for it. */
   aroundFault?: AroundFault;
-  /** Resolves when the history is complete. All faults must be healed. Rejects with a message for the user. */
-  finish(): Promise<void>;
+  /**
+   * Resolves when the history is complete. All faults must be healed. Rejects with a message for the user. `waitedMs` is
+   * how long the run has already waited in vain for a recovery, which the load need not wait again.
+   */
+  finish(waitedMs?: number): Promise<void>;
   /** Checks the history of a finished load. `counts` relates its lines to the faults, unless the load knows better. */
-  check(expect: Expectations, counts: CoverageSource): readonly CheckReport[];
+  check(expect: HistoryExpectations, counts: CoverageSource): readonly CheckReport[];
   /** Stops all clients. May be called at any time. */
   close(): Promise<void>;
 }

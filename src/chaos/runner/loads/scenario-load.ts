@@ -3,9 +3,11 @@
 import { join } from 'node:path';
 import { messageOf } from '../../../base/thrown.ts';
 import { isRestore } from '../../../supervisor/observe/cluster-progress.ts';
+import { clusterNames } from '../../../supervisor/participant.ts';
 import { runClock } from '../../clock.ts';
 import { type CheckReport, onClock } from '../../result/result.ts';
 import type { LoadChoice } from '../../scenario/scenario.ts';
+import type { FaultImpact } from '../clusters/fault-impact.ts';
 import { excuseWriteGap } from '../context/stalls.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { inconclusive } from '../judge.ts';
@@ -61,8 +63,8 @@ export class ScenarioLoad {
     return this.#load?.aroundFault?.(command, execute) ?? execute();
   };
 
-  /** Finishes the load, and checks its history. All faults must be healed. */
-  async check(): Promise<readonly CheckReport[]> {
+  /** Finishes the load, and checks its history. All faults must be healed. `waitedMs` is as for `Load.finish`. */
+  async check(impact: FaultImpact, waitedMs: number): Promise<readonly CheckReport[]> {
     const { scenario, progress } = this.#request;
     if (this.#load === null) return [];
     if (this.#foreignRestores > 0)
@@ -73,7 +75,7 @@ export class ScenarioLoad {
         ),
       ];
     progress.begin('read all keys once more, and check the history', 0);
-    const error = await this.#load.finish().then(() => null, reportError);
+    const error = await this.#load.finish(waitedMs).then(() => null, reportError);
     if (error !== null) return [error];
     const toRunClock = runClock(this.#startMs);
     const counts = new HistoryCoverage(
@@ -81,9 +83,16 @@ export class ScenarioLoad {
       this.#context.faults.periods,
       toRunClock,
     );
+    const { groups = clusterNames(this.#context.run.participants) } = this.#load;
+    const excusedMs = (fromMs: number, toMs: number) =>
+      impact.lostMs(groups, { fromMs: toRunClock(fromMs), toMs: toRunClock(toMs) });
     return this.#load
-      .check(scenario.expect, counts)
-      .map((report) => excuseWriteGap(onClock(report, toRunClock), scenario.expect.writeGapMs, this.#context.stalls));
+      .check({ ...scenario.expect, excusedMs }, counts)
+      .map((report) =>
+        excuseWriteGap(onClock(report, toRunClock), scenario.expect.writeGapMs, this.#context.stalls, (span) =>
+          impact.lostMs(groups, span),
+        ),
+      );
   }
 
   async close(): Promise<void> {

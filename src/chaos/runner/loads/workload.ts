@@ -22,6 +22,7 @@ import type { StoreNode, WorkloadPlan } from '../../load/workloads/plan.ts';
 import type { Regression } from '../../load/workloads/survey.ts';
 import { WorkloadRun } from '../../load/workloads/workload-run.ts';
 import type { CheckReport } from '../../result/result.ts';
+import { groupsOf } from '../../topology.ts';
 import { lastWords } from '../context/program.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { historyChecks } from '../expect/history-checks.ts';
@@ -39,6 +40,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
     if (event.type === 'fault-healed') workload?.faultHealed(event.id);
   });
   return {
+    groups: groupsOf(nodeSpecs(plan, context).map(({ participant }) => participant)),
     async start() {
       const runningMs = () => context.stalls.runningMs();
       workload = new WorkloadRun({ plan, runningMs, seed, history, nodes: await storeNodes(plan, context) });
@@ -49,16 +51,16 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
     },
     aroundFault: (command, execute) =>
       workload && isInjection(command) ? workload.aroundInjection(execute) : execute(),
-    async finish() {
+    async finish(waitedMs) {
       invariant(workload !== undefined, 'a load is started before it is finished');
       const fromMs = context.clock.monotonicMs();
-      const regression = await workload.finish();
+      const regression = await workload.finish(waitedMs);
       const report = { ...recoveryReport(regression, workload), when: { fromMs, toMs: context.clock.monotonicMs() } };
       recovery = [regression?.isTimeout ? context.stalls.excuse(report) : report];
     },
-    check({ writeGapMs }) {
+    check(expect) {
       // `linearizable` and `lostWrites` are part of the plan's guarantees.
-      return [...historyChecks(history, { promises: new Map(), writeGapMs }, workload), ...recovery];
+      return [...historyChecks(history, { ...expect, promises: new Map() }, workload), ...recovery];
     },
     async close() {
       unsubscribe();
@@ -82,13 +84,16 @@ function recoveryReport(regression: Regression | null, workload: WorkloadRun): C
 }
 
 function storeNodes(plan: WorkloadPlan, context: StepContext): Promise<readonly StoreNode[]> {
-  const { run } = context;
-  const chosen = run.supervisor.processes.map(({ spec }) => spec).filter((spec) => isNode(spec, plan));
+  const chosen = nodeSpecs(plan, context);
   if (chosen.length === 0)
     throw new Error('load.nodes matches no local process: name a cluster or processes of the Procfile');
   if (plan.from !== 'outside' && chosen.some(({ endpoint }) => endpoint !== null))
     throw new Error('load.from is not supported for etcd members: remove it');
   return Promise.all(chosen.map((node) => storeNode(node, plan, context)));
+}
+
+function nodeSpecs(plan: WorkloadPlan, { run }: StepContext): readonly ProcessSpec[] {
+  return run.supervisor.processes.map(({ spec }) => spec).filter((spec) => isNode(spec, plan));
 }
 
 function isNode(spec: ProcessSpec, { nodes }: WorkloadPlan): boolean {

@@ -18,7 +18,7 @@ export interface ObservedRun extends Pick<Run, 'participants'> {
 }
 
 /** A healed fault counts until its processes are ready again, but no longer than this. */
-const restartMaxMs = 30_000;
+export const restartMaxMs = 30_000;
 
 /** Follows the faults until `signal` aborts. */
 export function followFaults(
@@ -110,8 +110,10 @@ class Condition {
 /** Whether a process that the fault has ended is not ready yet, or an etcd that it has hit knows no leader. */
 function isStarting({ targets, injectedMs }: FaultFacts, { observer }: ObservedRun): boolean {
   const unready = observer.observation().processes.filter(({ name, ready }) => !ready && targets.includes(name));
+  // A process counts as running before it is spawned, and until then has the start time of its last instance.
   return unready.some(
-    (process) => process.state !== 'running' || (process.startedMs ?? 0) >= injectedMs || isEtcd(process),
+    (process) =>
+      process.state !== 'running' || process.pid === null || (process.startedMs ?? 0) >= injectedMs || isEtcd(process),
   );
 }
 

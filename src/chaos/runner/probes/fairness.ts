@@ -91,7 +91,11 @@ export function errorLatency(
 }
 
 /** Returns the groups that a process calls, waits for at its start, or is a member of. */
-function dependenciesOf(peer: Participant, topology: Topology, allowed: readonly Participant[]): readonly string[] {
+export function dependenciesOf(
+  peer: Participant,
+  topology: Topology,
+  allowed: readonly Participant[],
+): readonly string[] {
   const awaited = topology.participants.filter(
     (other) => peer.process?.dependsOn.includes(other.name) && groupOf(other) !== groupOf(peer),
   );
@@ -126,7 +130,7 @@ function hasEnough(topology: Topology, group: string, counts: (peer: Participant
 }
 
 /** Whether a fault is on the process itself, and not on its links. */
-function hits({ links, targets }: Fault, name: string): boolean {
+export function hits({ links, targets }: Fault, name: string): boolean {
   return links.length === 0 && targets.includes(name);
 }
 

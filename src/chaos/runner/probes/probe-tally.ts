@@ -31,6 +31,13 @@ interface Outage extends Span {
   /** The first failure. */
   readonly failure: AttemptFailure;
   readonly isOverdue: boolean;
+  /** The last and the longest run of failures of one kind. */
+  readonly last: Streak;
+  readonly longest: Streak;
+}
+
+interface Streak extends Span {
+  readonly failure: AttemptFailure;
 }
 
 export class ProbeTally {
@@ -110,12 +117,12 @@ export class ProbeTally {
     if (result.type !== 'passed') {
       this.#failures++;
       this.#failedAtOnce ||= this.#attempts + this.#excused === 1;
-      this.#extend({ ...span, failure: result, isOverdue });
+      this.#extend({ ...span, failure: result }, isOverdue);
       return;
     }
     // A response slower than the outage limit is an outage, even if it arrives before the timeout.
     if (this.#open !== null || tookMs > (limits.outageMs ?? Number.POSITIVE_INFINITY))
-      this.#extend({ ...span, failure: lateAnswer(tookMs), isOverdue });
+      this.#extend({ ...span, failure: this.#open?.last.failure ?? lateAnswer(tookMs) }, isOverdue);
     this.#open = null;
     this.#weights.good += weight;
   }
@@ -150,8 +157,11 @@ export class ProbeTally {
   }
 
   /** Begins an outage, or makes the open one last until the end of this one. */
-  #extend(outage: Outage): void {
-    const open = { ...(this.#open ?? outage), toMs: outage.toMs };
+  #extend(attempt: Streak, isOverdue: boolean): void {
+    const { toMs } = attempt;
+    const before = this.#open ?? { ...attempt, isOverdue, last: attempt, longest: attempt };
+    const last = isAlike(before.last.failure, attempt.failure) ? { ...before.last, toMs } : attempt;
+    const open = { ...before, toMs, last, longest: lengthOf(last) > lengthOf(before.longest) ? last : before.longest };
     this.#open = open;
     if (this.#first === null || (open.isOverdue && this.#first.fromMs === open.fromMs)) this.#first = open;
     if (this.#longest === null || lengthOf(open) > lengthOf(this.#longest)) this.#longest = open;
@@ -198,7 +208,9 @@ export class ProbeTally {
     if (this.#first === null || (this.#outageProblem() ?? this.#shareProblem()) === null)
       return { code: 'too-slow', when: this.#slowest };
     const isTooLong = (outageMs ?? goodPercent) !== null && this.#outageProblem() !== null;
-    const { fromMs, toMs, failure, isOverdue } = (isTooLong ? (this.#open ?? this.#longest) : null) ?? this.#first;
+    const outage = (isTooLong ? (this.#open ?? this.#longest) : null) ?? this.#first;
+    const { fromMs, toMs, isOverdue } = outage;
+    const failure = this.#lastingFailure(outage);
     const when = { fromMs, toMs: Math.min(toMs, fromMs + (outageMs ?? Number.POSITIVE_INFINITY)) };
     if (!isOverdue) return { code: 'outage', when, failure };
     return {
@@ -262,9 +274,20 @@ export class ProbeTally {
       : `within ${durationText(latency.ms)} ${percentText(percent)} of the time, less than ${latency.percentile}%: ${slowest}, ${when}`;
   }
 
-  #begin({ fromMs, failure }: Outage): string {
-    return `${clockText(fromMs - this.#startMs)}: ${failure.message}`;
+  #begin(outage: Outage): string {
+    const [first, lasting] = [outage.failure, this.#lastingFailure(outage)];
+    const earlier = isAlike(first, lasting) ? '' : ` (at first: ${first.message})`;
+    return `${clockText(outage.fromMs - this.#startMs)}: ${lasting.message}${earlier}`;
   }
+
+  /** The first error of an outage is often just that of a restart. */
+  #lastingFailure(outage: Outage): AttemptFailure {
+    return (outage === this.#open ? outage.last : outage.longest).failure;
+  }
+}
+
+function isAlike(a: AttemptFailure, b: AttemptFailure): boolean {
+  return a.code === b.code && a.status === b.status && a.exitCode === b.exitCode;
 }
 
 /** Returns the failure for a correct response that arrives too late. */

@@ -1,8 +1,10 @@
 /** Checks that the cluster and the application come back after the last heal. */
 
+import { listed } from '../../../base/english.ts';
 import { readinessNow } from '../../../run/ready.ts';
+import { clusterNameOf } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
-import type { Observation } from '../../../supervisor/observe/model.ts';
+import { isEtcd, isMember, type Observation } from '../../../supervisor/observe/model.ts';
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { settledAtMs } from '../../scenario/ending.ts';
@@ -18,6 +20,8 @@ const recoveryTimeoutMs = 30_000;
 /** Enough for three crashes, each after the longest uptime that is required. */
 const stabilityTimeoutMs = 120_000;
 const stabilityPollMs = 200;
+/** Members are polled one after the other, so under load they need a moment to show the same index. */
+const lastLookMs = 2_000;
 
 type RecoveryRequest = Pick<ScenarioRequest, 'scenario' | 'progress' | 'interrupted'>;
 
@@ -29,7 +33,7 @@ interface RecoveryContext
 export interface Watchers {
   readonly crashes: Crashes;
   readonly probes: Pick<Probes, 'settle'>;
-  readonly steps: Pick<StepRunner, 'hasStopped'>;
+  readonly steps: Pick<StepRunner, 'hasStopped' | 'waitedInVainMs'>;
 }
 
 /** Waits until everything is ready, gives the application time to show late harm, and checks again. */
@@ -52,10 +56,10 @@ async function watchRecovery(
   context: RecoveryContext,
   watchers: Watchers,
 ): Promise<CheckReport> {
-  const { crashes, probes, steps } = watchers;
+  const { probes, steps } = watchers;
   // The time that processes take to become ready is not part of `settle`.
   const settleLeftMs = settledAtMs(context.faults.periods, request.scenario.settleMs) - context.clock.monotonicMs();
-  const report = await untilRecovered(request, context, crashes);
+  const report = await untilRecovered(request, context, watchers);
   if (report.outcome !== 'passed' || steps.hasStopped) return report;
   const leftMs = request.scenario.settleMs === 0 ? 0 : Math.max(settleLeftMs, missingUptimeMs(context));
   const isSettling = leftMs > 0 && applicationProcesses(context).length > 0;
@@ -69,7 +73,7 @@ async function watchRecovery(
   if (looping !== undefined)
     return inconclusive('recovery', `${looping.name} keeps exiting after its restarts: see its log`);
   const hasWaited = isSettling || restarted.length > 0;
-  return hasWaited && !context.interrupted.aborted ? untilRecovered(request, context, crashes) : report;
+  return hasWaited && !context.interrupted.aborted ? untilRecovered(request, context, watchers) : report;
 }
 
 /**
@@ -107,21 +111,23 @@ export async function untilStable(
 async function untilRecovered(
   { progress, interrupted }: RecoveryRequest,
   context: RecoveryContext,
-  crashes: Crashes,
+  { crashes, steps }: Watchers,
 ): Promise<CheckReport> {
   const { observer } = context.run;
-  const goal = hasCluster(observer.observation()) ? 'all members have caught up' : 'all processes are ready';
+  const goal = goalOf(observer.observation());
   const clusterProblem = checkOf('caught-up');
   const problemOf = (now: Observation) => {
     const readiness = readinessNow(applicationProcesses(context));
     return (hasCluster(now) ? clusterProblem(now) : null) ?? (readiness.type === 'ready' ? null : readiness.reason);
   };
   progress.begin(`wait until ${goal}`, 0);
-  const fromMs = context.clock.monotonicMs();
-  const recovered = await context.until(recoveryTimeoutMs, problemOf, interrupted);
+  const { waitedInVainMs } = steps;
+  const fromMs = context.clock.monotonicMs() - waitedInVainMs;
+  const timeoutMs = Math.max(lastLookMs, recoveryTimeoutMs - waitedInVainMs);
+  const recovered = await context.until(timeoutMs, problemOf, interrupted);
   if (!recovered.ok) {
     const when = { fromMs, toMs: context.clock.monotonicMs() };
-    const detail = `not within ${recoveryTimeoutMs / 1_000} s: ${recovered.error}${await context.memberTrouble()}`;
+    const detail = `not within ${Math.round((waitedInVainMs + timeoutMs) / 1_000)} s: ${recovered.error}${await context.memberTrouble()}`;
     return context.stalls.excuse<CheckReport>({
       kind: 'recovery',
       outcome: 'failed',
@@ -144,7 +150,7 @@ async function untilRecovered(
   return {
     kind: 'recovery',
     outcome: 'passed',
-    detail: goal,
+    detail: `${goal}${commitAdvice(observer.observation())}`,
     coverage: [
       {
         what: 'ready processes',
@@ -156,6 +162,23 @@ async function untilRecovered(
       ...(required > 0 && applicationProcesses(context).length > 0 ? [watched] : []),
     ],
   };
+}
+
+function goalOf(now: Observation): string {
+  if (!hasCluster(now)) return 'all processes are ready';
+  return clustersWithoutCommit(now).length === 0
+    ? 'all members have caught up'
+    : 'all members have a role, and one leads';
+}
+
+function commitAdvice(now: Observation): string {
+  const settings = clustersWithoutCommit(now).map((name) => `clusters.${name}.commit`);
+  return settings.length === 0 ? '' : `; replication is not checked without the setting ${listed(settings, 'and')}`;
+}
+
+function clustersWithoutCommit({ processes }: Observation): readonly string[] {
+  const members = processes.filter(isMember).filter((one) => !one.member.hasCommit && !isEtcd(one));
+  return [...new Set(members.map(clusterNameOf))];
 }
 
 function applicationProcesses({ run }: RecoveryContext): readonly SupervisedProcess[] {

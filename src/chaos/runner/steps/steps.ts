@@ -7,7 +7,7 @@ import type { EnvironmentVariables } from '../../../base/environment-variables.t
 import type { Clock } from '../../../base/ports.ts';
 import { ok, type Result } from '../../../base/result.ts';
 import { shellWord } from '../../../base/shell-word.ts';
-import { groupIn } from '../../../faults/model/target-resolver.ts';
+import { groupIn, roleIn } from '../../../faults/model/target-resolver.ts';
 import { ledClustersOf, retarget, targetsOf } from '../../../faults/planning/plan.ts';
 import { isInjection, verbOf } from '../../../faults/table.ts';
 import { bundledFolders } from '../../../run/bundled-folders.ts';
@@ -32,6 +32,7 @@ import { sidesOf } from '../../scenario/sides.ts';
 import type { Actions } from '../actions/actions.ts';
 import { lastWords } from '../context/program.ts';
 import type { StepContext } from '../context/step-context.ts';
+import { lastHealMs } from '../crashes/crash-loop.ts';
 import { checkAnswers, expectWithinMs } from '../expect/answers.ts';
 import { Rechecks } from '../expect/rechecks.ts';
 import { judge } from '../judge.ts';
@@ -82,6 +83,7 @@ export class StepRunner {
   readonly #chosen = new Set<string>();
   /** The kills that wait for a file call, by id, each with the index of its result. */
   readonly #aimed = new Map<string, number>();
+  readonly #warnings = new Set<string>();
   #hasStopped = false;
   readonly #clock: Clock;
 
@@ -111,6 +113,14 @@ export class StepRunner {
   /** True once a step has not passed. */
   get hasStopped(): boolean {
     return this.#hasStopped || this.#actions?.violation != null;
+  }
+
+  /** How long a step has waited for a recovery since the last heal, if that wait has failed. Otherwise 0. */
+  get waitedInVainMs(): number {
+    const wait = this.#results.find(
+      ({ until, outcome }) => (until === 'recovered' || until === 'caught-up') && outcome === 'failed',
+    );
+    return wait === undefined ? 0 : Math.max(0, wait.endMs - lastHealMs(this.#context.faults.periods, wait.startMs));
   }
 
   /** Executes the steps in order, and stops at the first failure. */
@@ -317,6 +327,12 @@ export class StepRunner {
       if (!led.ok)
         return { outcome: 'inconclusive', detail: `this fault requires a leader, but none was elected: ${led.error}` };
     }
+    // Without a follower in the end, the fault says what is wrong.
+    for (const target of targetsOf(command).flatMap((one) => roleIn(one) ?? []))
+      if (target.role === 'follower')
+        await this.#context.until(leaderWithinMs, (now) =>
+          electionProblem(withClusters(now, target.cluster === null ? undefined : [target.cluster])),
+        );
     const { run } = this.#context;
     const running = run.everybody
       .map((process) => process.status(new Date(this.#clock.now())))
@@ -335,6 +351,7 @@ export class StepRunner {
     for (const name of chosen) this.#chosen.delete(name);
     if (!done.ok) return { outcome: 'inconclusive', detail: done.error };
     const { faults, text, hint, doubt } = done.value;
+    if ('env' in command && command.env !== undefined) this.#warnOfUnreached(faults.flatMap(({ targets }) => targets));
     if (doubt !== undefined) return { outcome: 'inconclusive', detail: doubt };
     if (faults.length === 0 || !isInjection(command)) return { outcome: 'passed', detail: text.replaceAll('\n', '; ') };
     if (verbOf(command).isArmed)
@@ -349,6 +366,13 @@ export class StepRunner {
     const detail = faults.map((fault, at) => `${fault.text} (after ${Math.round(effects[at] ?? 0)} ms)`).join('; ');
     const injectedMs = fromUnixMs(Math.max(...faults.map((fault) => fault.injectedMs)), this.#clock);
     return { outcome: 'passed', detail, faults: faults.map(({ id }) => id), ...healsMs, injectedMs };
+  }
+
+  #warnOfUnreached(processes: readonly string[]): void {
+    for (const text of processes.flatMap((name) => this.#context.run.unreachedVariables(name))) {
+      if (!this.#warnings.has(text)) this.#context.warn(text);
+      this.#warnings.add(text);
+    }
   }
 
   /**
@@ -458,6 +482,12 @@ export function checkOf(until: Exclude<Milestone, 'recovered'>): (now: Observati
   const problemOf = milestoneCheck(until);
   if (until !== 'caught-up') return problemOf;
   return (now) => absentProblem(now) ?? (hasCluster(now) ? problemOf(now) : null);
+}
+
+/** Returns why no member follows yet, or null. A cluster without a quorum has no leader, but may well have a follower. */
+function electionProblem({ processes }: Observation): string | null {
+  const awake = processes.filter(({ state }) => state === 'running');
+  return awake.length === 0 || awake.some(({ member }) => member?.role === 'follower') ? null : 'no member follows';
 }
 
 export function hasCluster({ processes }: Observation): boolean {

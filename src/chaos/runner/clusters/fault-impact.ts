@@ -1,0 +1,147 @@
+/** Records the times for which a fair scenario must not blame a cluster, because its own faults were the cause. */
+import type { Clock } from '../../../base/ports.ts';
+import { type FaultFacts, isEtcd, type ProcessFacts, type RunEvent } from '../../../supervisor/observe/model.ts';
+import { groupOf } from '../../../supervisor/participant.ts';
+import { fromUnixMs } from '../../clock.ts';
+import type { Span } from '../../result/result.ts';
+import type { Scenario } from '../../scenario/scenario.ts';
+import { groupsOf } from '../../topology.ts';
+import { type ObservedRun, restartMaxMs, topologyOf } from '../probes/excuses.ts';
+import { backOffMs, type Fault, hits, withHarm } from '../probes/fairness.ts';
+import { isLost } from './cluster-loss.ts';
+
+/** All methods take and return times on the clock of the run, and return 0 unless the scenario is fair. */
+export class FaultImpact {
+  readonly #run: ObservedRun;
+  readonly #clock: Clock;
+  readonly #faults = new Map<string, FaultFacts>();
+  readonly #healedMs = new Map<string, number>();
+  /** By group: faults leave it no way to work. */
+  readonly #lost = new Periods();
+  /** By cluster: a member runs, but a fault keeps it from reporting its role. */
+  readonly #unobserved = new Periods();
+  /** By process: it is the target of a fault. */
+  readonly #targeted = new Periods();
+  readonly #leave: (() => void)[] = [];
+
+  constructor(run: ObservedRun, { isFair, expect }: Pick<Scenario, 'isFair' | 'expect'>, clock: Clock) {
+    this.#run = run;
+    this.#clock = clock;
+    const hasLimits = expect.leaderless.length > 0 || expect.writeGapMs !== null;
+    if (!isFair || (!hasLimits && expect.oneLeader === null)) return;
+    this.#leave.push(
+      run.observer.follow((event) => this.#onEvent(event)),
+      run.observer.subscribe(() => {
+        if (this.#faults.size > 0) this.#update(clock.monotonicMs());
+      }),
+    );
+  }
+
+  /** Returns how much of the span faults have left one of these groups unable to work. */
+  lostMs(groups: readonly string[], span: Span): number {
+    return overlapMs(this.#lost.of(groups), span);
+  }
+
+  /** Like `lostMs`, but adds the time in which a fault may have hidden the leader of the cluster. */
+  leaderlessMs(cluster: string, span: Span): number {
+    return overlapMs([...this.#lost.of([cluster]), ...this.#unobserved.of([cluster])], span);
+  }
+
+  /** Returns how much of the span the process was the target of a fault. */
+  targetedMs(process: string, span: Span): number {
+    return overlapMs(this.#targeted.of([process]), span);
+  }
+
+  close(): void {
+    for (const leave of this.#leave) leave();
+  }
+
+  #onEvent(event: RunEvent): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (event.type === 'fault-injected') {
+      this.#faults.set(event.fault.id, event.fault);
+      this.#update(fromUnixMs(event.fault.injectedMs, this.#clock));
+    }
+    const healed = event.type === 'fault-healed' ? this.#faults.get(event.id) : undefined;
+    if (healed === undefined) return;
+    this.#healedMs.set(healed.id, nowMs);
+    this.#lost.extend({ fromMs: nowMs, toMs: nowMs + backOffMs(healed, this.#clock.now() - healed.injectedMs) });
+    this.#update(nowMs);
+  }
+
+  #update(atMs: number): void {
+    const { processes } = this.#run.observer.observation();
+    const topology = topologyOf(this.#run);
+    const faults = [...this.#faults.values()].flatMap((fault) => this.#remainsOf(fault, processes) ?? []);
+    const isHidden = ({ name, state, member }: ProcessFacts) =>
+      state === 'running' && member?.role === null && faults.some((one) => one.harm === 'slows' && hits(one, name));
+    const hidden = processes.filter(isHidden).map(({ name }) => name);
+    const groups = faults.length === 0 ? [] : groupsOf(topology.participants);
+    this.#lost.set(
+      groups.filter((group) => isLost(group, topology, faults)),
+      atMs,
+    );
+    this.#unobserved.set(topology.participants.filter(({ name }) => hidden.includes(name)).map(groupOf), atMs);
+    this.#targeted.set(
+      faults.flatMap(({ targets }) => targets),
+      atMs,
+    );
+  }
+
+  /** A healed fault still counts for the processes that are not back yet. Forgets a fault that no longer counts. */
+  #remainsOf(fault: FaultFacts, processes: readonly ProcessFacts[]): Fault | null {
+    const healedMs = this.#healedMs.get(fault.id);
+    if (healedMs === undefined) return withHarm(fault);
+    const away = processes.filter((process) => fault.targets.includes(process.name) && !isBack(process));
+    if (away.length > 0 && fault.links.length === 0 && this.#clock.monotonicMs() < healedMs + restartMaxMs)
+      return withHarm({ ...fault, targets: away.map(({ name }) => name) });
+    this.#faults.delete(fault.id);
+    this.#healedMs.delete(fault.id);
+    return null;
+  }
+}
+
+/** The ready check of a member may require a leader, and would then excuse the election. So its first response counts. */
+function isBack(process: ProcessFacts): boolean {
+  const { state, member, ready } = process;
+  if (state !== 'running') return false;
+  if (member === null || member.source === 'log') return ready;
+  return isEtcd(process) ? ready || member.appliedIndex !== null : member.role !== null;
+}
+
+/** The times in which a condition held, for each name. */
+class Periods {
+  readonly #closed: (Span & { readonly name: string })[] = [];
+  readonly #sinceMs = new Map<string, number>();
+
+  /** From `atMs` on, the condition holds for exactly these names. */
+  set(names: readonly string[], atMs: number): void {
+    for (const [name, fromMs] of this.#sinceMs) {
+      if (names.includes(name)) continue;
+      this.#closed.push({ name, fromMs, toMs: atMs });
+      this.#sinceMs.delete(name);
+    }
+    for (const name of names) if (!this.#sinceMs.has(name)) this.#sinceMs.set(name, atMs);
+  }
+
+  /** Adds the span for each name for which the condition holds now. */
+  extend(span: Span): void {
+    for (const name of this.#sinceMs.keys()) this.#closed.push({ name, ...span });
+  }
+
+  of(names: readonly string[]): readonly Span[] {
+    const open = [...this.#sinceMs].map(([name, fromMs]) => ({ name, fromMs, toMs: Number.POSITIVE_INFINITY }));
+    return [...this.#closed, ...open].filter(({ name }) => names.includes(name));
+  }
+}
+
+/** Returns how much of `span` the periods cover. They may overlap each other. */
+function overlapMs(periods: readonly Span[], span: Span): number {
+  let [totalMs, reachedMs] = [0, span.fromMs];
+  for (const { fromMs, toMs } of periods.toSorted((a, b) => a.fromMs - b.fromMs)) {
+    const endMs = Math.min(toMs, span.toMs);
+    totalMs += Math.max(0, endMs - Math.max(fromMs, reachedMs));
+    reachedMs = Math.max(reachedMs, endMs);
+  }
+  return totalMs;
+}

@@ -1,0 +1,47 @@
+/** Finds out why a variable that a restart sets with `--env` cannot have the effect that its user expects. */
+import type { Variable } from '../supervisor/env-file/merge.ts';
+import { isOurs } from '../supervisor/env-file/template.ts';
+import type { RunPlan } from './plan.ts';
+import { processSettings } from './process-settings.ts';
+import { ownEnvFiles } from './read-config.ts';
+import { readEnvFiles } from './read-env.ts';
+import { assignedBy } from './unset-variables.ts';
+
+/** Returns a sentence for each obstacle, with its remedy. `keys` are all variables that faults have set for the process. */
+export function unreachedVariables(plan: RunPlan, process: string, keys: readonly string[]): readonly string[] {
+  const { planned, config, options } = plan;
+  const spec = planned.all.find(({ name }) => name === process);
+  if (spec === undefined) return [];
+  const envFiles = ownEnvFiles(processSettings(spec, config, options).all, options);
+  // The start of the run has reported the problems of these files.
+  const own = envFiles.length === 0 ? null : readEnvFiles({ ...options, envFiles }, () => {}, {}, isOurs);
+  return obstaclesOf(spec, [...plan.fileVariables, ...(own?.ok ? own.value : [])], keys);
+}
+
+/** A later one of the `variables` overrides an earlier one. */
+export function obstaclesOf(
+  { entry, command }: { readonly entry: string; readonly command: string },
+  variables: readonly Variable[],
+  keys: readonly string[],
+): readonly string[] {
+  const used = new Map(variables.filter(({ shadowedBy }) => shadowedBy === null).map((one) => [one.key, one]));
+  const unchanged = [...used.values()].filter(({ key }) => !keys.includes(key));
+  return keys.flatMap((name) => {
+    if (assignedBy(command).has(name))
+      return `--env ${name} has no effect on ${entry}, whose command sets ${name} itself: write ${name}=\${${name}:-DEFAULT} there`;
+    const built = unchanged
+      .filter(({ builtFrom }) => builtFrom?.includes(name))
+      .map(
+        ({ key, file, line }) =>
+          `--env ${name} does not change ${key}, which ${file}:${line} has already built from ${name}: add --env ${key}=VALUE`,
+      );
+    if (built.length > 0 || !keepsOutside(command, name)) return built;
+    return `--env ${name} does not reach the container of ${entry}: add -e ${name} to its command`;
+  });
+}
+
+/** A container inherits no variable from the client that runs it. An env file may pass one on by its name. */
+function keepsOutside(command: string, name: string): boolean {
+  const runsContainer = /\b(?:docker|podman|nerdctl) (?:container )?run\b/.test(command);
+  return runsContainer && !command.includes('--env-file') && !command.split(/\W+/).includes(name);
+}
