@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs';
 import type { Complaint } from '../base/files/checked-yaml.ts';
 import type { Redacted } from '../base/redactor.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { isVolatile } from '../supervisor/participant.ts';
 import { historyClock } from './clock.ts';
 import { awaitedEtcdOf } from './etcd-uses.ts';
 import { causesOf } from './evidence/causes.ts';
@@ -28,6 +29,7 @@ import { projectOf } from './search/subject.ts';
 import { sightingText } from './search/symptom.ts';
 import { noTotals } from './search/totals.ts';
 import { writeFinding } from './search/write.ts';
+import { groupsOf } from './topology.ts';
 
 /** In the order of their turns. */
 const kinds: readonly PhaseKind[] = [raceKind, callKind, powerKind, faultKind];
@@ -76,7 +78,8 @@ async function runEngine(search: Search): Promise<Exploration> {
     const obstacle = await kind.obstacle?.(search);
     if (obstacle) return stopped(obstacle);
   }
-  const spared = protectData(baseline, search.topology, search.lab, search.note);
+  const volatile = groupsOf(search.topology.participants.filter(isVolatile));
+  const spared = [...protectData(baseline, search.topology, search.lab, search.note), ...volatile];
   const phases: Phase[] = [];
   for (const kind of kinds) phases.push(...(await kind.phasesOf(search, spared)));
   const saved = new SavedFindings(request.out, request.subject, search.lab);

@@ -105,6 +105,11 @@ export function isRaft(members: readonly Participant[]): boolean {
   return members.length >= 3 && members.every((member) => isEtcd(member) || member.declared?.mayBeRaft === true);
 }
 
+/** Whether it is a member that keeps nothing across restarts. */
+export function isVolatile({ declared }: Participant): boolean {
+  return declared?.isPersistent === false;
+}
+
 /** Whether it is an etcd member that runs elsewhere. */
 export function isRemoteMember({ process, etcd }: Participant): boolean {
   return process === undefined && etcd !== undefined;

@@ -23,7 +23,7 @@ export function checkWriteGap<Write extends { readonly returnMs: number }>(
   const measureUntil = (next: Write | null) => {
     const [startMs, endMs] = [previous?.returnMs ?? fromMs, next?.returnMs ?? toMs];
     const wholeMs = endMs - startMs;
-    const gapMs = wholeMs > longestMs ? wholeMs - (excusedMs?.(startMs, endMs) ?? 0) : wholeMs;
+    const gapMs = maxMs !== null && wholeMs > longestMs ? wholeMs - (excusedMs?.(startMs, endMs) ?? 0) : wholeMs;
     hasExcuse ||= gapMs < wholeMs;
     if (gapMs > longestMs) {
       longestMs = gapMs;

@@ -109,6 +109,8 @@ export interface StepResult {
   readonly action?: 'fault' | 'pause' | 'wait' | 'run' | 'etcdctl' | 'action';
   /** What a `wait` waited for. */
   readonly until?: Milestone;
+  /** With `until: failover`: how long it took until another member led. Null if the others did not take over. */
+  readonly failover?: { readonly cluster: string; readonly electionMs: number | null };
   /** On the clock of the history. */
   readonly startMs: number;
   /** When the step was done and, if it was a fault, healed. */
@@ -148,7 +150,9 @@ export type CheckKind =
   | 'majority'
   | 'minority'
   | 'leaderless'
-  | 'one-leader';
+  | 'one-leader'
+  | 'failover'
+  | 'terms';
 
 /** Why a check has not passed. */
 export type CheckCode =
@@ -171,7 +175,9 @@ export type CheckCode =
   | 'outage'
   | 'too-slow'
   | 'no-leader'
-  | 'two-leaders';
+  | 'two-leaders'
+  | 'no-failover'
+  | 'term-decreased';
 
 interface CheckDetails {
   /** For people. Programs read the other fields. */

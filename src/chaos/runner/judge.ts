@@ -26,6 +26,7 @@ export function inconclusive(kind: CheckKind, detail: string): CheckReport {
 function nameOf({ kind, subject }: CheckReport): string {
   if (kind === 'application') return kind;
   if (kind === 'one-leader') return 'one leader';
+  if (kind === 'terms') return 'monotonic terms';
   if (kind === 'etcd-use') return 'watches and leases';
   if (subject === undefined) return kind;
   return kind === 'history' ? subject : `${kind} ${subject}`;

@@ -24,7 +24,9 @@ import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { Actions } from './actions/actions.ts';
+import { Failovers } from './clusters/failovers.ts';
 import { FaultImpact } from './clusters/fault-impact.ts';
+import { checkTerms, type TermCheck } from './clusters/term-check.ts';
 import { StepContext } from './context/step-context.ts';
 import { Crashes, type Stability } from './crashes/crashes.ts';
 import { checkAnswers } from './expect/answers.ts';
@@ -107,6 +109,8 @@ class ScenarioRun {
   readonly #probes: Probes;
   readonly #checks: CheckResult[] = [];
   readonly #impact: FaultImpact;
+  readonly #failovers: Failovers;
+  #terms: TermCheck | null = null;
   readonly #leaders: LeaderChecks;
   readonly #startup: Startup;
   readonly #stateDir: string;
@@ -139,12 +143,14 @@ class ScenarioRun {
     this.#untilStarted = callWaiter(request.scenario.awaitCalls, this.#context);
     this.#stateDir = stateDir;
     this.#actions = new Actions(request.scenario, this.#context, () => logs.sizes(), request.drive !== undefined);
+    this.#failovers = new Failovers(request.scenario, this.#context, this.#load);
     this.#steps = new StepRunner(
       this.#context,
       request.progress,
       this.#load.aroundFault,
       () => this.#beforeFault(),
       this.#actions,
+      this.#failovers,
     );
     this.#startup = new Startup(request, this.#context, {
       run: (steps) => this.#carryOut(steps),
@@ -245,6 +251,7 @@ class ScenarioRun {
     if (scenario.probes.length > 0) progress.begin('run the probes for the first time', 0);
     await this.#probes.start(this.#request.lingerMs);
     this.#leaders.start();
+    if (scenario.expect.hasMonotonicTerms) this.#terms = checkTerms(this.#context);
     this.#crashes.start();
     await this.#disks.enter('steps');
     // A process may make its first call only for an action.
@@ -380,9 +387,10 @@ class ScenarioRun {
   async close(): Promise<void> {
     this.#leaders.close();
     this.#impact.close();
+    this.#terms?.close();
     await this.#steps.close();
     await this.#probes.close();
-    await this.#load.close();
+    await Promise.all([this.#failovers.close(), this.#load.close()]);
     const names = this.#run.application === undefined ? [] : [this.#run.application.spec.name];
     await Promise.all([this.#context.close(), this.#run.supervisor.execute({ command: 'stop', names })]);
   }
@@ -402,6 +410,11 @@ class ScenarioRun {
     return loss && fromUnixMs(loss.atMs, this.#context.clock) <= atMs ? loss.text : null;
   }
 
+  #judgeRaft(): readonly CheckReport[] {
+    this.#terms?.close();
+    return [...this.#failovers.judge(), ...(this.#terms === null ? [] : [this.#terms.judge()])];
+  }
+
   async #judge(watchers: Watchers): Promise<void> {
     const { scenario, progress } = this.#request;
     const { expect } = scenario;
@@ -409,6 +422,8 @@ class ScenarioRun {
     if (violation !== null) this.#check(violation);
     if (this.#request.failsFast && this.#actions.hasEnded) {
       for (const check of await this.#probes.judgeAnswers()) this.#check(check);
+      // What has ended the run early must be among its checks.
+      for (const check of this.#judgeRaft()) if (check.outcome === 'failed') this.#check(check);
       return;
     }
     // No check could show late damage, so the wait for it would be in vain.
@@ -430,6 +445,7 @@ class ScenarioRun {
     // Probes end before the history is checked, because that keeps this thread busy and would look like an outage.
     if (scenario.probes.length > 0) progress.begin('run the probes once more', 0);
     for (const check of await this.#probes.judgeAnswers()) this.#check(check);
+    for (const check of this.#judgeRaft()) this.#check(check);
     for (const check of this.#leaders.judge(this.#context.stalls)) this.#check(check);
     for (const check of await this.#load.check(this.#impact, waitedInVainMs)) this.#check(check);
   }

@@ -103,6 +103,12 @@ const workloadSchema = z.strictObject({
   hold: duration(
     'For a lock that expires: the longest time that a client holds it (default: across each fault)',
   ).optional(),
+  electionReads: z
+    .boolean({ error: 'expected true or false' })
+    .optional()
+    .describe(
+      'While the cluster of the nodes has no leader, reads the last written key at each node every 5ms; chaos explore adds it',
+    ),
   settleWithin: duration(
     'How long the first pass, the recovery and the final reads each wait (default 30s)',
   ).optional(),

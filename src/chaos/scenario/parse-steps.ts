@@ -7,7 +7,8 @@ import { maskEnvFlags } from '../../base/shown-url.ts';
 import type { CallCommand } from '../../faults/calls/call-words.ts';
 import { isHold } from '../../faults/model/call.ts';
 import { parseFault } from '../../faults/planning/parse.ts';
-import { verbOf } from '../../faults/table.ts';
+import { takesOneAway } from '../../faults/planning/plan.ts';
+import { isInjection, verbOf } from '../../faults/table.ts';
 import { durationMs } from '../../supervisor/config/value-schemas.ts';
 import { toTiming } from '../../supervisor/ready/check-schema.ts';
 import { scenarioChecks } from './parse-probes.ts';
@@ -61,6 +62,8 @@ function countOf(steps: readonly Step[]): number {
 const companions = {
   for: ['fault'],
   idle: ['fault'],
+  until: ['fault'],
+  atLeast: ['fault'],
   within: ['wait', 'run', 'etcdctl'],
   on: ['run', 'etcdctl'],
   repeat: ['do'],
@@ -113,6 +116,8 @@ class StepParser {
     const withinMs = raw.within === undefined ? null : durationMs(raw.within);
     if (raw.fault !== undefined) {
       const fault = this.#fault(raw.fault, raw.for, [...path, 'fault']);
+      if (fault?.type === 'fault' && (raw.until ?? raw.atLeast) !== undefined)
+        return this.#untilFailover(fault, raw, path);
       if (fault?.type !== 'fault' || raw.idle === undefined) return fault;
       if (fault.time === null && verbOf(fault.command).lasts)
         return this.#complain([...path, 'idle'], 'idle requires a fault that ends', 'add a duration, as in for: 1s');
@@ -137,6 +142,26 @@ class StepParser {
     if (steps !== undefined) return { type: 'repeat', times, steps: this.list(steps, [...path, 'do']) };
     if (random !== undefined) return { type: 'random', steps: this.list(random, [...path, 'random']) };
     return { type: 'parallel', steps: this.list(parallel ?? [], [...path, 'parallel']) };
+  }
+
+  #untilFailover(fault: Extract<Action, { type: 'fault' }>, raw: RawStep, path: YamlPath): Action | null {
+    const { command, time } = fault;
+    const at = [...path, 'until'];
+    if (raw.until === undefined)
+      return this.#complain([...path, 'atLeast'], 'atLeast requires until', 'add until: failover');
+    if (!isInjection(command) || !takesOneAway(command))
+      return this.#complain(
+        at,
+        'until requires a fault that takes one member away',
+        'use kill, stop, pause or partition --isolate on leader',
+      );
+    if (time === null) return this.#complain(at, 'until requires a limit', 'add one, as in for: 30s');
+    for (const key of ['idle', 'expect'] as const)
+      if (raw[key] !== undefined)
+        return this.#complain([...path, key], `${key} cannot be combined with until`, 'leave out one of them');
+    const minMs = raw.atLeast === undefined ? 0 : durationMs(raw.atLeast);
+    if (minMs > time.minMs) return this.#complain([...path, 'atLeast'], 'atLeast exceeds for', 'raise for');
+    return { ...fault, untilFailover: { minMs } };
   }
 
   #actionStep(name: string, texts: readonly string[], path: YamlPath): Action | null {

@@ -39,6 +39,7 @@ export function workloadPlanOf(load: RawWorkload, expect: RawExpect): WorkloadPl
     timeoutMs: durationMs(load.timeout ?? '2s'),
     settleWithinMs: durationMs(load.settleWithin ?? '30s'),
     holdMs: load.hold === undefined ? Infinity : durationMs(load.hold),
+    ...(load.electionReads && { readsInElections: true }),
   };
 }
 
@@ -48,6 +49,8 @@ export function* workloadComplaints(load: RawWorkload, expect: RawExpect): Gener
     if (!/[1-9]/.test(String(load[key] ?? 1))) yield keyComplaint(['load', key], 'expected more than 0');
   if (load.hold !== undefined && workload !== 'lock')
     yield keyComplaint(['load', 'hold'], 'this requires workload: lock');
+  if (load.electionReads && !workloadPlanOf(load, expect).operations.includes('read'))
+    yield keyComplaint(['load', 'electionReads'], 'this requires a workload with reads', 'leave this out');
   yield* promiseComplaints(expect);
   const problem = guaranteesProblem(workload, guaranteesOf(expect));
   if (problem !== null) yield keyComplaint(['expect', problem.key], problem.message);

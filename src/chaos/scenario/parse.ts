@@ -218,6 +218,8 @@ function expectationsOf(raw: NonNullable<RawScenario['expect']>): Expectations {
     leaderless: leaderlessOf(raw.leaderless ?? {}),
     oneLeader: raw.oneLeader ?? null,
     writeGapMs: limitOf(raw.writeGap),
+    ...(raw.failover && { failoverMs: limitMs(raw.failover) }),
+    ...(raw.monotonicTerms && { hasMonotonicTerms: true }),
     ...stepExpectationsOf(raw),
   };
 }

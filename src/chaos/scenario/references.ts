@@ -16,6 +16,7 @@ import {
 } from '../../supervisor/participant.ts';
 import { targetOf } from '../../supervisor/ready/check.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
+import { mainRafts } from '../tested-clusters.ts';
 import {
   actionVariables,
   type Expectations,
@@ -27,6 +28,7 @@ import {
   type Scenario,
   type Step,
   type StepExpectations,
+  stormPattern,
 } from './scenario.ts';
 import { workloadReferences } from './workload-references.ts';
 
@@ -77,6 +79,7 @@ export function referenceComplaints(scenario: Scenario, scope: Scope): readonly 
     ...restoreComplaints(scenario, run),
     ...expectComplaints(expect, ['expect'], run),
     ...leaderComplaints(expect, run),
+    ...raftComplaints(expect, run),
     ...(run.participants.some(isEtcd) ? untestedChecks(scenario) : checksOfEtcd(scenario)),
   ];
 }
@@ -166,6 +169,8 @@ function* stepComplaints({ action, expect, path }: Step, run: Scope): Generator<
   if ('on' in action && !run.participants.some(isEtcd)) yield needsEtcd([...path, 'on']);
   const isLeaderWait = action.type === 'wait' && (action.until === 'leader' || action.until === 'new-leader');
   if (isLeaderWait && clusterNames(run.participants).length === 0) yield needsCluster([...path, 'wait']);
+  if (action.type === 'fault' && action.untilFailover && clusterNames(run.participants).length === 0)
+    yield needsCluster([...path, 'until']);
   yield* expectComplaints(expect, [...path, 'expect'], run);
 }
 
@@ -190,6 +195,7 @@ function* patternWarnings({ explore }: Scenario, { participants }: Scope): Gener
     ...roleTargets,
     ...groupTargets,
     operationsPattern,
+    stormPattern,
     ...samples.flatMap(([, text]) => text.split(' ')),
   ];
   for (const key of ['only', 'except'] as const)
@@ -317,6 +323,17 @@ function* leaderComplaints({ leaderless, oneLeader }: Expectations, run: Scope):
     const [message, hint] = [`leaderless: there is no cluster ${cluster}`, `there are ${clusters.join(', ')}`];
     yield { path: ['expect', 'leaderless', cluster], target: 'key', message, hint };
   }
+}
+
+function* raftComplaints(
+  { failoverMs, hasMonotonicTerms }: Expectations,
+  { participants }: Scope,
+): Generator<Complaint> {
+  if (mainRafts(participants).length > 0) return;
+  const hint = 'a Raft is etcd or a declared cluster with three or more members that report terms';
+  for (const [key, value] of Object.entries({ failover: failoverMs, monotonicTerms: hasMonotonicTerms }))
+    if (value !== undefined)
+      yield { path: ['expect', key], target: 'key', message: `${key}: this run has no Raft`, hint };
 }
 
 function needsCluster(path: YamlPath): Complaint {

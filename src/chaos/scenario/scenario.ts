@@ -230,6 +230,8 @@ export type Action =
       readonly time: TimeSpan | null;
       /** Probes pause from before the fault until this long after all processes are ready again. */
       readonly idleMs?: number;
+      /** The fault ends when the other members have taken over, but not before `minMs`. `time` is then its limit. */
+      readonly untilFailover?: { readonly minMs: number };
     }
   | { readonly type: 'pause'; readonly time: TimeSpan }
   /** With `afterFaults`, the time counts from the moment when the faults with `for` are due to heal. */
@@ -298,6 +300,10 @@ export interface Expectations extends StepExpectations {
   readonly oneLeader: OneLeader | null;
   /** The longest time that may pass without an acknowledged write, or null for no limit. */
   readonly writeGapMs: number | null;
+  /** How long a Raft without one member may take to elect a leader and accept a write. */
+  readonly failoverMs?: number;
+  /** No member of a Raft may campaign or lead below a term that it has led. */
+  readonly hasMonotonicTerms?: true;
 }
 
 export function isRacePattern(pattern: string): boolean {
@@ -312,3 +318,5 @@ export function withRaces(explore: ExplorePlan): ExplorePlan {
 
 /** The word by which `only` and `except` name the trial of routine operations. */
 export const operationsPattern = 'operations';
+/** The word by which they name the storm on a Raft. */
+export const stormPattern = 'storm';

@@ -40,6 +40,7 @@ export type Task =
       /** All members, in the order in which `random` picks the running ones. Empty if no target is random. */
       readonly order: readonly string[];
       readonly idleMs?: number | undefined;
+      readonly untilFailover?: { readonly minMs: number } | undefined;
     }
   | { readonly type: 'pause'; readonly ms: number }
   | Extract<Action, { readonly type: 'wait' | 'run' | 'etcdctl' | 'action' }>
@@ -70,14 +71,15 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
   });
   switch (action.type) {
     case 'fault': {
-      const { command, time, idleMs } = action;
+      const { command, time, idleMs, untilFailover } = action;
       const forMs = time === null ? null : drawTime(time, random);
       const order = targetsOf(command).includes('random') ? shuffled(members, random) : [];
       const text = `fault ${action.text}`;
+      const end = untilFailover === undefined ? '' : ', until a failover';
       if (forMs === null || time === null || command.forMs !== undefined)
-        return planned(text, { type: 'fault', command, order, idleMs });
-      const task = { type: 'fault', command: { ...command, forMs }, order, idleMs } as const;
-      return planned(`${text} --for ${formatMs(forMs)}`, task, `${text} --for ${spanText(time)}`);
+        return planned(`${text}${end}`, { type: 'fault', command, order, idleMs, untilFailover });
+      const task = { type: 'fault', command: { ...command, forMs }, order, idleMs, untilFailover } as const;
+      return planned(`${text} --for ${formatMs(forMs)}${end}`, task, `${text} --for ${spanText(time)}${end}`);
     }
     case 'pause': {
       const ms = drawTime(action.time, random);

@@ -106,6 +106,13 @@ const finalExpectations = {
     .enum(['always', 'per-term'], { error: 'expected always or per-term' })
     .optional()
     .describe('No two members claim to lead at the same time (always), or in the same term (per-term)'),
+  failover: z
+    .union([limit('The limit'), z.literal(false)], { error: 'expected a limit such as < 30s, or false' })
+    .optional()
+    .describe(
+      'How long a Raft without one member may take to elect a leader and accept a write; chaos explore adds it',
+    ),
+  monotonicTerms: promise('No member of a Raft campaigns or leads below a term that it has led; chaos explore adds it'),
   ...guaranteeKeys,
   writeGap: limit('The longest time without an acknowledged write').optional(),
   ...stepExpectations,
@@ -121,6 +128,13 @@ const stepKeys = {
     'expected a fault, as in kill leader',
   ).optional(),
   for: span('With fault: its duration, or a range such as 1s..5s. The next steps run meanwhile').optional(),
+  until: z
+    .literal('failover', { error: 'expected failover' })
+    .optional()
+    .describe(
+      'With fault and for: heals as soon as another member leads and has acknowledged a write. The next steps wait',
+    ),
+  atLeast: duration('With until: the minimum duration of the fault').optional(),
   idle: duration('With fault: probes pause until this long after it, and their next attempt is not excused').optional(),
   wait: z
     .string({ error: `expected ${milestones.join(', ')}, or a duration such as 2s` })

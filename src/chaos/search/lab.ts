@@ -25,6 +25,8 @@ export interface Script {
   readonly listsFileCalls?: boolean;
   /** Leaves out the load and the probes for outages, which make calls too. */
   readonly isQuiet?: boolean;
+  /** No cluster can be expected to make progress under its faults, so all limits on outages are left out. */
+  readonly demandsNoProgress?: boolean;
   /** Used unless the file has `settle`. */
   readonly settleMs?: number | undefined;
 }

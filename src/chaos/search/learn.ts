@@ -6,6 +6,7 @@ import { listed } from '../../base/english.ts';
 import { awaitedEtcdOf } from '../etcd-uses.ts';
 import { folderOf, runOptionsOf } from '../runner/options/run-options.ts';
 import type { Scenario } from '../scenario/scenario.ts';
+import { raftLimitMs, testedClusters } from '../tested-clusters.ts';
 import { groupsOf, type ReportedTopology } from '../topology.ts';
 import { sharedContainerData } from './containers.ts';
 import { type DataFile, dataFilesOf, dataNames } from './data-files.ts';
@@ -35,7 +36,13 @@ export async function learn(subject: Subject, lab: ProcessLab): Promise<Ran | nu
     .filter(({ type, hasReadyCheck }) => type !== 'task' && !hasReadyCheck)
     .map(({ name }) => name)
     .filter((name) => calls.some(({ caller, server }) => caller === name || server === name));
-  lab.subject = { ...subject, awaitCalls, awaitEtcd: topology && awaitedEtcdOf(topology) };
+  lab.subject = {
+    ...subject,
+    awaitCalls,
+    awaitEtcd: topology && awaitedEtcdOf(topology),
+    raftLimitMs: topology && raftLimitMs(subject.scenario.expect, topology),
+    testsCluster: topology !== undefined && testedClusters(topology).length > 0,
+  };
   return first;
 }
 

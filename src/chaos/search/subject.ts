@@ -30,6 +30,10 @@ export interface Subject extends ScenarioFile {
   readonly awaitCalls?: Scenario['awaitCalls'];
   /** Used unless the file has this key. */
   readonly awaitEtcd?: Scenario['awaitEtcd'];
+  /** Present if a Raft is under test: the limit of `expect.failover`, unless the file has that key. */
+  readonly raftLimitMs?: number | undefined;
+  /** A cluster is under test, so a workload gets `electionReads` unless the file has that key. */
+  readonly testsCluster?: boolean;
 }
 
 /** What a scenario has beside the subject. */
@@ -99,7 +103,7 @@ function readyProbes(scenario: Scenario, plan: RunPlan): ReadonlyMap<string, obj
 
 /** Returns an ordinary scenario. */
 export function scenarioText(
-  { text, scenario, awaitCalls = [], awaitEtcd }: Subject,
+  { text, scenario, awaitCalls = [], awaitEtcd, raftLimitMs, testsCluster }: Subject,
   {
     steps,
     setup = [],
@@ -109,6 +113,7 @@ export function scenarioText(
     cwd,
     settleMs,
     isQuiet = false,
+    demandsNoProgress = false,
     comment = [],
     mayRemain = [],
   }: Additions,
@@ -131,6 +136,13 @@ export function scenarioText(
   for (const step of setup) document.addIn(['setup'], document.createNode(step, { flow: true }));
   if (listsFileCalls) document.set('fileCalls', 'true');
   if (isQuiet) removeTraffic(document, scenario);
+  else if (raftLimitMs !== undefined)
+    for (const [key, value] of Object.entries({ failover: `< ${formatMs(raftLimitMs)}`, monotonicTerms: 'true' }))
+      if (!document.hasIn(['expect', key])) document.setIn(['expect', key], value);
+  const hasReads = scenario.load.type === 'workload' && scenario.load.plan.operations.includes('read');
+  if (testsCluster && hasReads && !isQuiet && !document.hasIn(['load', 'electionReads']))
+    document.setIn(['load', 'electionReads'], 'true');
+  if (demandsNoProgress) removeLimits(document, scenario);
   for (const { name, atomic } of scenario.actions) {
     if (atomic === null) continue;
     const strict = { strict: 'true', ...Object.fromEntries(givenAnswers(mergedAnswers(atomic, { mayRemain }))) };
@@ -157,10 +169,25 @@ function writtenAwaitEtcd(awaited: true | AwaitedEtcd): string | object {
   return { ...awaited, watchers: String(awaited.watchers), leaseHolders: String(awaited.leaseHolders) };
 }
 
-function removeTraffic(document: Document, { probes, expect }: Scenario): void {
+function removeLimits(document: Document, scenario: Scenario): void {
+  removeOutageProbes(document, scenario);
+  // With `outage`, an invariant would still have to respond in time.
+  for (const { name } of scenario.probes)
+    for (const key of ['outage', 'good', 'latency'])
+      if (document.hasIn(['probes', name, key])) document.deleteIn(['probes', name, key]);
+  if (document.has('expect'))
+    for (const key of ['leaderless', 'writeGap', 'failover']) document.deleteIn(['expect', key]);
+}
+
+function removeOutageProbes(document: Document, { probes }: Scenario): void {
   const dropped = probes.filter((probe) => probe.type === 'polled' && !probe.isInvariant);
   for (const { name } of dropped) document.deleteIn(['probes', name]);
   if (dropped.length === probes.length) document.delete('probes');
+}
+
+function removeTraffic(document: Document, scenario: Scenario): void {
+  const { expect } = scenario;
+  removeOutageProbes(document, scenario);
   document.set('load', 'false');
   if (document.has('expect'))
     for (const key of [...expect.promises.keys(), 'writeGap', ...Object.keys(guaranteeKeys)])

@@ -58,6 +58,7 @@ export const damage = defineEtcdFault<DamageCommand>({
     [`Damage the database of ${target}`, { type: 'damage', target, what: 'database', isForced: false }],
     [`Take away all data of ${target}`, { type: 'damage', target, what: 'wipe', isForced: false }],
   ],
+  takesData: () => true,
   requires: ['generated'],
   plan(command, resolver) {
     const name = resolver.expendable(command.target, command.isForced);

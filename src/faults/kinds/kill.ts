@@ -135,6 +135,7 @@ const common: Verb<KillCommand> & Traits<KillCommand, ProcessTools> = {
   ],
   alternative: (target) => ({ supervised: `partition --isolate ${target} --mode refuse`, process: `stop ${target}` }),
   worksRemotely: true,
+  takesData: ({ losesUnsynced }) => losesUnsynced,
   plan(command, resolver) {
     const { target, losesUnsynced, tearsWal, keeps, before } = command;
     const found = resolver.process(target);

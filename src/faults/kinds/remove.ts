@@ -30,6 +30,7 @@ export const remove = defineEtcdFault<CommandOn<'remove'> & { readonly isForced:
       `Remove ${target}? A new member can take its place.`,
     ],
   ],
+  takesData: () => true,
   requires: ['generated'],
   plan(command, resolver) {
     const name = resolver.removable(command.target, command.isForced);

@@ -94,6 +94,7 @@ export const replace = defineEtcdFault<ReplaceCommand>({
       `Delete the data of ${target} and replace it?`,
     ],
   ],
+  takesData: () => true,
   requires: ['generated'],
   plan(command, resolver) {
     const name = resolver.removable(command.target, command.isForced);

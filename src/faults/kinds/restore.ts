@@ -79,6 +79,7 @@ export const restore = defineEtcdFault<RestoreCommand>({
   format: ({ bump, isForced }) => flagWords({ 'bump-revision': bump > 0 && String(bump), force: isForced }),
   samples: [[1, '', 'etcd is restored from a snapshot']],
   goesBackTo: 'snapshot',
+  takesData: () => true,
   requires: ['generated'],
   plan(command, resolver) {
     const revisions = command.bump === 0 ? 'revisions go back' : `its revision is raised by ${command.bump}`;

@@ -138,6 +138,8 @@ export interface Traits<C extends Command, Tools> {
   readonly dataSamples?: readonly Sample[];
   /** If absent, the fault stops what it hits. */
   harm?(command: C): Harm;
+  /** Whether its targets may lose data that they have written, and so go back to an earlier term. */
+  takesData?(command: C): boolean;
   /** Refuses a fault that is impossible in the current state of the run, or beside the active ones. */
   admit?(plan: Plan<C>, tools: Tools, active: readonly Plan[]): Outcome;
   /** Resolves to a clause for everything that the fault misses. The clauses become a part of its text. */

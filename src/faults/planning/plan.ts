@@ -8,7 +8,7 @@ import type { Plan, Timed } from '../model/kind.ts';
 import { routed } from '../model/link-resolver.ts';
 import type { LiveParticipant } from '../model/live-state.ts';
 import { refusalOf, requirementsOf } from '../model/requirements.ts';
-import { needsRelay, roleIn, type Target, TargetResolver } from '../model/target-resolver.ts';
+import { groupIn, needsRelay, roleIn, type Target, TargetResolver } from '../model/target-resolver.ts';
 import { formatMs } from '../model/words.ts';
 import { type FaultCommand, type Injection, isInjection, kindOf, verbOf } from '../table.ts';
 
@@ -77,6 +77,15 @@ export function targetsOf(command: FaultCommand): readonly Target[] {
     return target;
   });
   return targets;
+}
+
+/** Whether a command takes exactly one process away from all others, at once and until it is healed. */
+export function takesOneAway(command: Injection): boolean {
+  if (command.flapMs !== undefined || targetsOf(command).some((target) => groupIn(target) !== null)) return false;
+  if (command.type === 'partition') return command.partition.type === 'isolate' && command.messages === null;
+  return (
+    command.type === 'pause' || command.type === 'stop' || (command.type === 'kill' && command.before === undefined)
+  );
 }
 
 /** Whether a command is a disk fault or a power failure. */

@@ -32,6 +32,8 @@ export interface ClusterTraits {
   readonly mayBeRaft: boolean;
   /** Its members report their commit index. */
   readonly hasCommit: boolean;
+  /** Its members keep their data across restarts. */
+  readonly isPersistent: boolean;
 }
 
 export interface DeclaredCluster {

@@ -212,7 +212,11 @@ function toCluster(name: string, raw: RawCluster): DeclaredCluster {
   const patterns = { leader, follower, candidate };
   const [check] = toChecks(raw);
   const hasTerms = termPath !== null || leader.includes('(?<term>');
-  const traits = { mayBeRaft: hasTerms && raw.raft !== false, hasCommit: commitPath !== undefined };
+  const traits = {
+    mayBeRaft: hasTerms && raw.raft !== false,
+    hasCommit: commitPath !== undefined,
+    isPersistent: raw.persistent ?? true,
+  };
   if (check === undefined || check.type === 'port') return { name, members, patterns, traits, question: null };
   // Commands are run less often, because each one is a new process.
   const timing = { intervalMs: check.type === 'exec' ? 500 : 250, timeoutMs: 2_000, ...toTiming(raw) };

@@ -82,6 +82,10 @@ const clusterSchema = z
         .literal(false, { error: 'expected false: three or more members that report terms count as a Raft anyway' })
         .optional()
         .describe('With false, the members report terms, but need no quorum and keep none of the guarantees of Raft'),
+      persistent: z
+        .boolean({ error: 'expected true or false' })
+        .optional()
+        .describe('With false, members keep nothing across restarts, so chaos explore restarts none (default true)'),
     },
     { error: 'expected a cluster, as in { members: [db], http: /status, path: role, leader: primary }' },
   )

@@ -10,6 +10,8 @@ export interface RoleSample {
   readonly process: string;
   readonly cluster: string;
   readonly leads: boolean;
+  /** Whether it is a candidate in `term`. */
+  readonly campaigns?: boolean;
   /** Null if the member names none. */
   readonly term: number | null;
   /** The answer was true at some moment from `askedMs` to `heardMs`. */

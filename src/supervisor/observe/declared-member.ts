@@ -84,7 +84,7 @@ export class DeclaredMember implements MemberSource {
       const { role, term } = reading.value;
       // A line without a term leaves a follower in the one that it had.
       this.#note({ ...reading.value, term: role === 'leader' ? term : (term ?? this.#facts.term) });
-      if (!this.#awake.signal.aborted) this.#sample(Number.NEGATIVE_INFINITY);
+      if (!this.#awake.signal.aborted) this.#sample(Number.NEGATIVE_INFINITY, reading.value);
     }
   }
 
@@ -101,7 +101,7 @@ export class DeclaredMember implements MemberSource {
       failures = reading.ok ? 0 : failures + 1;
       if (reading.ok) {
         this.#note(reading.value);
-        this.#sample(askedMs);
+        this.#sample(askedMs, reading.value);
       } else if (failures >= failuresUntilSilent) this.#fallSilent(reading.error);
       await pause(question.intervalMs, signal);
     }
@@ -130,10 +130,20 @@ export class DeclaredMember implements MemberSource {
     this.#listener.onFacts();
   }
 
-  #sample(askedMs: number): void {
+  /** A candidate counts only with a term that it has just `reported` itself. */
+  #sample(askedMs: number, reported?: ReportedRole): void {
     const { role, term } = this.#facts;
     const { cluster } = this.membership;
     const heardMs = performance.now();
-    this.#listener.onSample({ process: this.#name, cluster, leads: role === 'leader', term, askedMs, heardMs });
+    const campaigns = reported?.role === 'candidate' && reported.term !== null;
+    this.#listener.onSample({
+      process: this.#name,
+      cluster,
+      leads: role === 'leader',
+      campaigns,
+      term,
+      askedMs,
+      heardMs,
+    });
   }
 }

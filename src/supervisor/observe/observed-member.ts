@@ -377,6 +377,14 @@ export class ObservedMember implements MemberSource {
     const leads = role === 'leader' && leader === memberId;
     if (cluster === null) return;
     const heardMs = performance.now();
-    this.#listener.onSample({ process: this.name, cluster, leads, term, askedMs, heardMs });
+    this.#listener.onSample({
+      process: this.name,
+      cluster,
+      leads,
+      campaigns: role === 'candidate',
+      term,
+      askedMs,
+      heardMs,
+    });
   }
 }

@@ -22,6 +22,8 @@ export interface WorkloadPlan {
   readonly settleWithinMs: number;
   /** The longest time that a client holds a lock. May be Infinity. */
   readonly holdMs: number;
+  /** Further clients read without regard to `perSecond` while a leader is elected. */
+  readonly readsInElections?: true;
 }
 
 export interface HttpPlan {

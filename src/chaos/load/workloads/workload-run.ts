@@ -4,6 +4,7 @@
  */
 import { pause } from '../../../base/pause.ts';
 import { pollUntil } from '../../../base/poll-until.ts';
+import type { Result } from '../../../base/result.ts';
 import type { Coverage } from '../../history/coverage.ts';
 import { hasChanged, isWrite, type Workload } from '../../history/workloads/history.ts';
 import { Pause } from '../pause.ts';
@@ -15,12 +16,13 @@ import { WriteLedger } from './ledger.ts';
 import { type Placement, placeClients } from './placement.ts';
 import type { StoreNode, WorkloadPlan } from './plan.ts';
 import { Recorder } from './recorder.ts';
-import { Requests } from './requests.ts';
+import { firstKey, Requests } from './requests.ts';
 import { type Regression, Survey } from './survey.ts';
 import { LockTraffic } from './traffic/lock.ts';
 import { QueueTraffic } from './traffic/queue.ts';
 import type { Traffic, TrafficContext } from './traffic/traffic.ts';
 import { ValueTraffic } from './traffic/values.ts';
+import { Visits } from './visits.ts';
 
 export interface WorkloadSpec extends Partial<Pick<ClientContext, 'runningMs'>> {
   readonly plan: WorkloadPlan;
@@ -60,9 +62,12 @@ export class WorkloadRun {
   /** The pause between turns. It ends early when the faults change. */
   #rest = new Pause();
   #loops: Promise<PromiseSettledResult<void>[]> = Promise.resolve([]);
+  readonly #visits: Visits;
   #injections = 0;
   /** The latest call of a write that was served. */
   #writtenMs = 0;
+  /** The key of the last acknowledged write, which a new leader is the likeliest to lack. */
+  #writtenKey = firstKey;
 
   /** Throws if the plan has too few clients, or if the history cannot be written. */
   constructor({ plan, nodes, seed, history, runningMs = now }: WorkloadSpec) {
@@ -86,6 +91,7 @@ export class WorkloadRun {
       isInjecting: () => this.#injections > 0,
       isDisturbed: () => this.#isDisturbed,
     });
+    this.#visits = new Visits(placements, this.#traffic, this.#context, this.#steps.signal);
     this.#survey = new Survey(this.#finalReaders, this.#traffic, this.#context);
   }
 
@@ -111,6 +117,21 @@ export class WorkloadRun {
     } finally {
       this.#injections--;
     }
+  }
+
+  /** Resolves to the key of an acknowledged write at this node, or to the error. Null if it cannot write there. */
+  writeAt(node: string): Promise<Result<string, string>> | null {
+    return this.#visits.write(node);
+  }
+
+  /** Reads the key at this node until it responds. Resolves after the first attempt. */
+  readAt(node: string, key: string): Promise<void> {
+    return this.#visits.read(node, key);
+  }
+
+  /** Reads the last written key at every node, again and again, until `signal` aborts. */
+  keepReading(signal: AbortSignal): void {
+    this.#visits.keepReading(() => this.#writtenKey, signal);
   }
 
   faultInjected(id: string, command: string): void {
@@ -145,6 +166,7 @@ export class WorkloadRun {
     this.#steps.end();
     this.#wake();
     for (const loop of await this.#loops) if (loop.status === 'rejected') throw loop.reason;
+    await this.#visits.ended();
     // A client that stays connected to a queue may hold back values that it has prefetched.
     const others = [...this.#clients.keys()].filter((client) => !this.#finalReaders.includes(client));
     await Promise.all(others.map((client) => client.close()));
@@ -195,7 +217,7 @@ export class WorkloadRun {
   /** Safe to repeat. */
   async close(): Promise<void> {
     this.cancel();
-    await this.#loops;
+    await Promise.all([this.#loops, this.#visits.ended()]);
     await Promise.all([...this.#clients.keys()].map((client) => client.close()));
     this.#recorder.close();
   }
@@ -244,6 +266,7 @@ export class WorkloadRun {
         this.#ledger.record(attempt);
         this.#exposure.record(attempt);
         this.#recorder.record(attempt);
+        if (hasChanged(attempt)) this.#writtenKey = attempt.key;
         if (hasChanged(attempt) || (attempt.type === 'acquire' && attempt.outcome === 'ok'))
           this.#writtenMs = Math.max(this.#writtenMs, attempt.call);
       },

@@ -23,14 +23,22 @@ export function batchOf(queue: Queue<TrialFault>, leftMs: number, plan: Batching
   const longRuns = running.filter((batch) => batch.some((entry) => isLong(entry, plan))).length;
   const long = 3 * longRuns + 1 < running.length ? ready.find((entry) => isLong(entry, plan)) : undefined;
   if (long !== undefined) return [long];
+  const cluster = clusterOf(ready[0]);
+  const together = cluster === undefined ? ready : ready.filter((entry) => clusterOf(entry) === cluster);
   const batch: FaultEntry[] = [];
-  for (const entry of ready.slice(0, batchMax)) {
+  for (const entry of together.slice(0, batchMax)) {
     const larger = [...batch, entry];
     const fits = expectedMs(larger.flatMap(({ trial }) => trial)) <= leftMs;
-    if (batch.length > 0 && (!fits || larger.some((member) => runsAlone(member, plan)))) break;
+    if (batch.length > 0 && (!fits || (cluster === undefined && larger.some((member) => runsAlone(member, plan)))))
+      break;
     batch.push(entry);
   }
   return batch;
+}
+
+/** The essential trials of a cluster share a stack, so that the restart of all members follows several terms. */
+function clusterOf(entry: FaultEntry | undefined): string | undefined {
+  return entry?.isRetried ? undefined : entry?.trial[0]?.cluster;
 }
 
 export function isLong({ trial }: FaultEntry, { holdMs }: Batching): boolean {
@@ -61,6 +69,7 @@ function runsAlone({ kind, trial, isRetried }: FaultEntry, { holdMs, sharesClust
     (fault) =>
       isPermanent(fault) ||
       fault.later !== undefined ||
+      fault.cluster !== undefined ||
       (kind === 'single' && (fault.candidate.rank === 1 || !isPlain(fault) || fault.ms !== holdMs)),
   );
 }

@@ -6,7 +6,14 @@ import { planFaults } from '../../../faults/planning/all-target.ts';
 import { faultWords, parseFault } from '../../../faults/planning/parse.ts';
 import { isOnDisk } from '../../../faults/planning/plan.ts';
 import { faultKinds, type Injection, isInjection } from '../../../faults/table.ts';
-import { clusterNames, declaredClusters, groupOf, hasDataFolder, isEtcd } from '../../../supervisor/participant.ts';
+import {
+  clusterNames,
+  declaredClusters,
+  groupOf,
+  hasDataFolder,
+  isEtcd,
+  isInCluster,
+} from '../../../supervisor/participant.ts';
 import type { Terms } from '../../search/selection.ts';
 import { calledBy, groupsOf, peersIn, type Topology } from '../../topology.ts';
 import { healthyRunOf, type LinkAim, linkAims, type ProcessAim, processAims } from './aims.ts';
@@ -33,6 +40,8 @@ export interface Candidate {
   readonly aliases?: readonly string[];
   /** The processes that are restarted after a disk fault, because damage to their files shows only at a start. */
   readonly reopens?: readonly string[];
+  /** The clusters whose members it restarts. */
+  readonly restarts?: readonly string[];
   readonly aim: Aim;
   /** It is a step of the trial of routine operations. `ms` is a guess at its duration. */
   readonly operation?: { readonly ms: number };
@@ -63,6 +72,7 @@ interface Filled {
 export const samples = {
   restart: 'restart PROCESS',
   kill: 'kill PROCESS',
+  pause: 'pause PROCESS',
   powerFailure: 'kill PROCESS --lose-unsynced',
   killAll: 'kill all',
   restore: 'restore',
@@ -75,6 +85,8 @@ export const samples = {
 
 /** The reason for a fault that `only` or `except` rule out. */
 export const leftOutByUser = 'left out by explore';
+/** The reason for a kill of a process that is spared. */
+export const endangersData = 'it could damage data outside the state folder';
 
 const processWord = /PROCESS|MEMBER/g;
 const linkWord = /CALLER|SERVER/g;
@@ -103,8 +115,10 @@ export function candidatesOf(topology: Topology): readonly Candidate[] {
     const stores =
       aim === null || hit.some(({ name }) => aim.names.includes(name)) ? hit : peersIn(topology, aim.group);
     const reopens = stores.filter((store) => kind.type === 'disk' && hasDataFolder(store) && !store.etcd?.isGenerated);
+    const restarts = groupsOf((kind.ends === undefined ? reopens : hit).filter(isInCluster));
     return [
       {
+        ...(restarts.length > 0 && { restarts }),
         verb: kind.type,
         rank,
         harm,

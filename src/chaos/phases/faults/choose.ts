@@ -4,26 +4,30 @@ import type { Complaint } from '../../../base/files/checked-yaml.ts';
 import { faultVerbs } from '../../../faults/table.ts';
 import { scenarioProblems } from '../../runner/lint/lint.ts';
 import { parseScenario } from '../../scenario/parse.ts';
-import { type ExplorePlan, operationsPattern } from '../../scenario/scenario.ts';
+import { type ExplorePlan, operationsPattern, stormPattern } from '../../scenario/scenario.ts';
 import { isAddress } from '../../search/reach.ts';
 import { TrialSelection } from '../../search/selection.ts';
 import { type Subject, scenarioText } from '../../search/subject.ts';
 import { holdOf } from '../../search/timing.ts';
-import { type Candidate, leftOutByUser, termsOf } from './candidates.ts';
+import { type Candidate, endangersData, leftOutByUser, termsOf } from './candidates.ts';
 import { stepsOf } from './trial.ts';
 
-/** Resolves to the reason for each fault that is left out. `spared` are the groups that must not be killed. */
+/** Resolves to the reason for each fault that is left out. `spared` are the groups that must not be killed, and `volatile` those that must not be restarted. */
 export async function exclusionsOf(
   subject: Subject,
   selection: TrialSelection,
   candidates: readonly Candidate[],
   spared: readonly string[],
+  volatile: readonly string[] = [],
 ): Promise<ReadonlyMap<Candidate, string>> {
   const reasons = new Map<Candidate, string>();
   for (const candidate of candidates) {
+    const forgetful = candidate.restarts?.find((cluster) => volatile.includes(cluster));
     if (!selection.allows(termsOf(candidate))) reasons.set(candidate, leftOutByUser);
+    else if (forgetful !== undefined)
+      reasons.set(candidate, `clusters.${forgetful}.persistent is false, so no member is restarted`);
     else if (candidate.verb === 'kill' && candidate.aim.names.some((name) => spared.includes(name)))
-      reasons.set(candidate, 'it could damage data outside the state folder');
+      reasons.set(candidate, endangersData);
   }
   const allowed = candidates.filter((candidate) => !reasons.has(candidate));
   return new Map([...reasons, ...(await refusalsOf(subject, allowed))]);
@@ -41,7 +45,7 @@ export function* patternComplaints(
   for (const { key, at, pattern } of selection.unmatched()) {
     if (
       isOtherwiseValid(pattern) ||
-      (key === 'except' && ([...faultVerbs, operationsPattern].includes(pattern) || isAddress(pattern)))
+      (key === 'except' && ([...faultVerbs, operationsPattern, stormPattern].includes(pattern) || isAddress(pattern)))
     )
       continue;
     const nearest = selection.nearest(pattern);

@@ -8,12 +8,7 @@ import { holdOf } from '../../search/timing.ts';
 import { groupsOf, type Topology } from '../../topology.ts';
 import { type Candidate, isOnLeader, samples } from './candidates.ts';
 import { shortMs } from './singles.ts';
-import type { TrialFault } from './trial.ts';
-
-export interface EtcdTrial {
-  readonly essential: string;
-  readonly fault: TrialFault;
-}
+import type { EssentialTrial, TrialFault } from './trial.ts';
 
 /** In seconds. The longest is the default of Go's sessions. */
 export const ttlLimits = { longest: 60, assumed: 10 } as const;
@@ -32,7 +27,7 @@ export function etcdTrials(
   topology: Topology,
   allowed: readonly Candidate[],
   isolations: readonly Candidate[],
-): readonly EtcdTrial[] {
+): readonly EssentialTrial[] {
   const uses = groupUses(topology);
   if (uses.length === 0) return [];
   const etcds = groupsOf(topology.participants.filter(isEtcd));
@@ -46,7 +41,7 @@ export function etcdTrials(
   const watches = uses.some((use) => mayUse(use, 'watch'));
   const restartMs = ownMs ?? shortMs;
 
-  function cutsOf(use: GroupUse): readonly EtcdTrial[] {
+  function cutsOf(use: GroupUse): readonly EssentialTrial[] {
     if (!mayHoldLease(use) && !mayUse(use, 'watch')) return [];
     // A closed link ends a watch at once. Behind dropped packets, the watch may just resume.
     const [refused = [], dropped = []] = [samples.refuse, samples.cut].map((sample) =>
@@ -90,7 +85,7 @@ function trialOf(
   essential: string,
   [candidate, ...later]: readonly Candidate[],
   variant: Omit<TrialFault, 'candidate' | 'isBehind'>,
-): readonly EtcdTrial[] {
+): readonly EssentialTrial[] {
   return candidate === undefined ? [] : [{ essential, fault: { candidate, later, isBehind: false, ...variant } }];
 }
 

@@ -1,5 +1,5 @@
 /** Names the failures under faults on processes and links, and says what to change. Pure. */
-import { groupOf, selectorsOf } from '../../../supervisor/participant.ts';
+import { declaredClusters, groupOf, selectorsOf } from '../../../supervisor/participant.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import type { Failure, FailureText } from '../../search/phase.ts';
 import { calledBy, groupsOf, peersIn } from '../../topology.ts';
@@ -20,7 +20,8 @@ export function failureText(failed: Failed, scenario: Scenario): FailureText {
       scratchHint(failed) ??
       silenceHint(failed) ??
       needsHint(failed, scenario) ??
-      slownessHint(failed, scenario),
+      slownessHint(failed, scenario) ??
+      persistenceHint(trial, failed),
     takesBackData: takesBackData(trial),
   };
 }
@@ -32,6 +33,15 @@ function disasterHint(trial: Trial): string | undefined {
   return (
     verb &&
     `most clients of etcd fail this, and the usual remedy is to restart the application afterwards. If that is your procedure, leave the fault out: explore: { except: [${verb}] }`
+  );
+}
+
+function persistenceHint(trial: Trial, { ran }: Failed): string | undefined {
+  const declared = declaredClusters(ran.result.topology?.participants ?? []);
+  const cluster = trial.flatMap(({ candidate }) => candidate.restarts ?? []).find((name) => declared.includes(name));
+  return (
+    cluster &&
+    `if the members of ${cluster} keep nothing across restarts by design, set clusters.${cluster}.persistent to false in clusterctl.yaml`
   );
 }
 

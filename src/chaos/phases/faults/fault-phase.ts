@@ -11,14 +11,16 @@ import type { Topology } from '../../topology.ts';
 import { type Batching, batchOf, type FaultEntry, isLong } from './batches.ts';
 import { Breadth, pathOf, type Tier } from './breadth.ts';
 import { type Candidate, candidatesOf, isolationsOf, leftOutByUser, samples, termsOf } from './candidates.ts';
+import { ClusterPlan } from './cluster-plan.ts';
 import { etcdCaveats, etcdPassBlockers, slowReconnects } from './etcd-caveats.ts';
-import { type EtcdTrial, etcdTrials } from './etcd-trials.ts';
+import { etcdTrials } from './etcd-trials.ts';
 import { injectedIn } from './injected.ts';
 import { operationsOf } from './operations.ts';
 import { planOf, sequenceOf } from './plan.ts';
 import { faultShrinking } from './shrinking.ts';
 import { lostDependency, rolesOf } from './singles.ts';
 import {
+  type EssentialTrial,
   expectedMs,
   isOperations,
   isPlain,
@@ -64,7 +66,9 @@ export class FaultPhase implements BatchPhase<TrialFault> {
   readonly wording: Wording<TrialFault>;
   readonly #options: FaultPhaseOptions;
   readonly #batching: Batching;
+  readonly #clusters: ClusterPlan;
   readonly #allowed: Candidate[] = [];
+  readonly #exclusions = new Map<Candidate, string>();
   readonly #knownFaults = new Map<string, Candidate>();
   readonly #knownTrials = new Set<string>();
   /** The names of the essential trials of etcd's clients, by their words. */
@@ -78,6 +82,7 @@ export class FaultPhase implements BatchPhase<TrialFault> {
 
   constructor(options: FaultPhaseOptions) {
     this.#options = options;
+    this.#clusters = new ClusterPlan(options.scenario, (candidates) => options.exclusionsOf(candidates));
     this.shrinking = faultShrinking(this.#knownFaults);
     this.wording = faultWording(options.scenario, options.shard, () => learnedText(this.#topology));
     this.#batching = { holdMs: holdOf(options.scenario), sharesClusters: !judgesInTheEnd(options.scenario) };
@@ -89,6 +94,7 @@ export class FaultPhase implements BatchPhase<TrialFault> {
     for (const candidate of candidates) this.#knownFaults.set(candidate.words, candidate);
     const exclusions = await this.#options.exclusionsOf(candidates);
     this.#allowed.push(...candidates.filter((candidate) => !exclusions.has(candidate)));
+    for (const [candidate, reason] of exclusions) this.#exclusions.set(candidate, reason);
     this.#topology = topology;
     const roles = rolesOf(probed, topology);
     const { singles, pairs, holdMs: ms } = planOf(scenario, this.#allowed, roles, random);
@@ -99,6 +105,11 @@ export class FaultPhase implements BatchPhase<TrialFault> {
       this.#takeEssential([fault], essential, ranks.essential + rank),
     );
     const operations = await this.#operations(topology);
+    const ofClusters = await this.#clusters.propose(topology, [...this.#knownFaults.values()], this.#exclusions);
+    // An application that calls the cluster keeps its own trial of the same fault.
+    for (const { trial } of ofClusters)
+      if (!trial.some(({ candidate }) => roles.dependencies.includes(candidate.aim.group)))
+        this.#knownTrials.add(trialWords(trial));
     const added = this.#takeNew(singles, 'single', rank).map((single) => {
       const [lost] = single.trial.flatMap(({ candidate }) => lostDependency(candidate, roles, topology) ?? []);
       return {
@@ -111,12 +122,18 @@ export class FaultPhase implements BatchPhase<TrialFault> {
       return own === undefined ? [] : { ...single, rank: own };
     });
     const others = added.filter(({ trial }) => !disasters.some((disaster) => disaster.trial === trial));
-    this.#breadth.cover([...essentials, ...operations, ...disasters]);
+    this.#breadth.cover([
+      ...essentials,
+      ...operations,
+      ...disasters,
+      ...ofClusters.filter(({ trial }) => this.#knownTrials.has(trialWords(trial))),
+    ]);
     const tiers = this.#breadth.tiersOf(others, this.#options.mayProbeAnything ? null : pathOf(probed, topology));
     return [
       ...essentials,
       ...operations,
       ...disasters,
+      ...ofClusters,
       ...others.map((single, at) => ({ ...single, rank: rank + tierRanks[tiers[at] ?? 'off-path'] })),
       ...this.#takeNew(pairs, 'pair', ranks.pair),
       ...[...exclusions].map(
@@ -130,7 +147,7 @@ export class FaultPhase implements BatchPhase<TrialFault> {
     ];
   }
 
-  async #etcdTrials(topology: Topology): Promise<readonly EtcdTrial[]> {
+  async #etcdTrials(topology: Topology): Promise<readonly EssentialTrial[]> {
     if (groupUses(topology).length === 0) return [];
     const isolations = isolationsOf([...this.#knownFaults.values()], topology);
     const exclusions = await this.#options.exclusionsOf(isolations);
@@ -168,14 +185,18 @@ export class FaultPhase implements BatchPhase<TrialFault> {
   }
 
   observe({ result }: Ran): void {
+    this.#clusters.observe(result);
     for (const [probe, text] of slowReconnects(this.#options.scenario, result)) this.#slowReconnects.set(probe, text);
   }
 
   limits(entries: readonly FaultEntry[]): Limits {
     const leftOut = this.#leftOutOperations ?? [];
+    const { gaps, caveats } = this.#clusters.limits(entries);
     return {
+      gaps,
       passBlockers: etcdPassBlockers(this.#options.scenario, entries),
       caveats: [
+        ...caveats,
         ...etcdCaveats(this.#options.scenario, this.#topology, entries),
         ...(leftOut.length === 0 ? [] : [`the trial of routine operations leaves out ${listed(leftOut, 'and')}`]),
         ...entries
@@ -227,7 +248,11 @@ export class FaultPhase implements BatchPhase<TrialFault> {
   }
 
   batchOf(queue: Queue<TrialFault>, leftMs: number): readonly FaultEntry[] {
-    return batchOf(queue, leftMs, this.#batching);
+    return batchOf(
+      { ...queue, offered: this.#clusters.startable(queue.entries, queue.offered) },
+      leftMs,
+      this.#batching,
+    );
   }
 
   isLong(entry: FaultEntry): boolean {
@@ -276,7 +301,10 @@ export class FaultPhase implements BatchPhase<TrialFault> {
   }
 
   scriptOf(trial: Trial): Script {
-    return { steps: stepsOf(trial) };
+    return {
+      steps: stepsOf(trial),
+      ...(trial.some(({ storm }) => storm !== undefined) && { demandsNoProgress: true }),
+    };
   }
 }
 

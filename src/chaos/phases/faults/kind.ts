@@ -1,15 +1,19 @@
 /** Adds faults on processes and links to a search. */
 
 import { seededRandom } from '../../../base/prng.ts';
+import { isVolatile } from '../../../supervisor/participant.ts';
 import { groupUses } from '../../etcd-uses.ts';
 import type { Phase } from '../../search/phase.ts';
 import type { PhaseKind, Search } from '../../search/search.ts';
 import { triesOnlyCalls } from '../../search/selection.ts';
 import { holdOf } from '../../search/timing.ts';
+import { testedClusters } from '../../tested-clusters.ts';
+import { groupsOf } from '../../topology.ts';
 import { candidatesOf, isolationsOf } from './candidates.ts';
 import { exclusionsOf, patternComplaints } from './choose.ts';
 import { FaultPhase } from './fault-phase.ts';
 import { operationsOf } from './operations.ts';
+import { stormParts } from './storm.ts';
 
 export const faultKind: PhaseKind = {
   complaints({ request, baseline, topology }, isOtherwiseValid) {
@@ -17,12 +21,16 @@ export const faultKind: PhaseKind = {
     const { scenario } = request.subject;
     const operations = () => operationsOf(topology, baseline.result.etcd.version, holdOf(scenario)).candidates;
     const ofEtcd = groupUses(topology).length > 0 ? [...isolationsOf(candidates, topology), ...operations()] : [];
-    return patternComplaints(scenario.explore, [...candidates, ...ofEtcd], isOtherwiseValid);
+    const ofStorms = testedClusters(topology).flatMap((cluster) => [...stormParts(cluster, topology).values()].flat());
+    return patternComplaints(scenario.explore, [...candidates, ...ofEtcd, ...ofStorms], isOtherwiseValid);
   },
   phasesOf,
 };
 
-function phasesOf({ request, lab, baseline, selection }: Search, spared: readonly string[]): readonly Phase[] {
+function phasesOf(
+  { request, lab, baseline, selection, topology }: Search,
+  spared: readonly string[],
+): readonly Phase[] {
   const { scenario } = request.subject;
   if (triesOnlyCalls(scenario)) return [];
   const { probes = [], etcd } = baseline.result;
@@ -36,7 +44,8 @@ function phasesOf({ request, lab, baseline, selection }: Search, spared: readonl
     etcdVersion: etcd.version,
     shard: request.shard,
     random: seededRandom(request.seed),
-    exclusionsOf: (candidates) => exclusionsOf(lab.subject, selection, candidates, spared),
+    exclusionsOf: (candidates) =>
+      exclusionsOf(lab.subject, selection, candidates, spared, groupsOf(topology.participants.filter(isVolatile))),
   });
   return [phase];
 }

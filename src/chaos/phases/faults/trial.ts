@@ -5,6 +5,7 @@ import { formatMs } from '../../../faults/model/words.ts';
 import { recoveredWithinMs } from '../../scenario/parse-steps.ts';
 import { recovered, type WrittenStep } from '../../search/lab.ts';
 import type { Candidate } from './candidates.ts';
+import { type Storm, stormMs, stormSteps } from './storm.ts';
 
 export type Trial = readonly TrialFault[];
 
@@ -27,6 +28,18 @@ export interface TrialFault {
   readonly meanwhile?: EtcdChange;
   /** How long the application is watched once the members are back. */
   readonly afterMs?: number;
+  /** The fault ends with the failover, but at the latest after this time. `ms` is then its minimum. */
+  readonly failoverMs?: number;
+  /** It is an essential trial of this cluster under test. These share a stack. */
+  readonly cluster?: string;
+  /** Replaces the candidate, which only names it. */
+  readonly storm?: Storm;
+}
+
+export interface EssentialTrial {
+  /** What a pass requires. */
+  readonly essential: string;
+  readonly fault: TrialFault;
 }
 
 interface EtcdChange {
@@ -37,6 +50,8 @@ interface EtcdChange {
 
 /** A guess at how long a run takes to recover from a fault. */
 const recoveryMs = 2_000;
+/** A guess at how long a cluster takes to replace its leader. */
+const electionMs = 2_000;
 /** Between a disk fault and the restart, a store may acknowledge writes that it cannot read back later. */
 const writingMs = 1_000;
 /** etcd commits its database every 100 ms. */
@@ -47,7 +62,8 @@ export function stepsOf(moves: Trial): readonly WrittenStep[] {
   if (moves.length === 0) return [recovered];
   const trial = unrolled(moves);
   return trial.flatMap((fault, at) => {
-    const { ms, idleMs, times, actions = [], before, meanwhile, afterMs } = fault;
+    if (fault.storm !== undefined) return [...stormSteps(fault.storm), recovered];
+    const { ms, idleMs, times, actions = [], before, meanwhile, afterMs, failoverMs } = fault;
     const { words, timing, goesBackTo } = fault.candidate;
     const half = { wait: formatMs(Math.round(ms / 2)) };
     const restarts = reopenedAfter(trial, at).map((name) => ({ fault: `restart ${shellWord(name)}` }));
@@ -57,7 +73,8 @@ export function stepsOf(moves: Trial): readonly WrittenStep[] {
       {
         fault: words,
         // On a busy machine, a timed fault could end before the change.
-        ...(timing === 'held' && meanwhile === undefined && { for: formatMs(ms) }),
+        ...(timing === 'held' && meanwhile === undefined && { for: formatMs(failoverMs ?? ms) }),
+        ...(failoverMs !== undefined && { until: 'failover', ...(ms > 0 && { atLeast: formatMs(ms) }) }),
         ...(idleMs !== undefined && { idle: formatMs(idleMs) }),
       },
       ...actions.map((action) => ({ action })),
@@ -111,16 +128,20 @@ export function recoveriesOf(trial: Trial): number {
 export function trialWords(moves: Trial): string {
   const trial = unrolled(moves);
   const changeWords = ({ compacts }: EtcdChange) => (compacts ? 'write and compact' : 'write');
-  return joined(trial, ({ candidate: { words, timing }, ms, idleMs, times, before, meanwhile, afterMs }, at) => {
-    const restarts = reopenedAfter(trial, at).map((name) => `, then restart ${shellWord(name)}`);
-    const command = [
-      before && `${changeWords(before)}, then `,
-      timing === 'held' ? `${words} --for ${formatMs(ms)}` : words,
-      meanwhile && `, meanwhile ${changeWords(meanwhile)}`,
-      afterMs && `, then wait ${formatMs(afterMs)}`,
-    ].join('');
-    return `${command}${idleMs === undefined ? '' : ', while idle'}${times === undefined ? '' : `, ${times} times`}${restarts.join('')}`;
-  });
+  return joined(
+    trial,
+    ({ candidate: { words, timing }, ms, idleMs, times, before, meanwhile, afterMs, failoverMs = ms }, at) => {
+      if (failoverMs > ms) return `${words}, until a failover${ms > 0 ? ` and for at least ${formatMs(ms)}` : ''}`;
+      const restarts = reopenedAfter(trial, at).map((name) => `, then restart ${shellWord(name)}`);
+      const command = [
+        before && `${changeWords(before)}, then `,
+        timing === 'held' ? `${words} --for ${formatMs(ms)}` : words,
+        meanwhile && `, meanwhile ${changeWords(meanwhile)}`,
+        afterMs && `, then wait ${formatMs(afterMs)}`,
+      ].join('');
+      return `${command}${idleMs === undefined ? '' : ', while idle'}${times === undefined ? '' : `, ${times} times`}${restarts.join('')}`;
+    },
+  );
 }
 
 /** Returns the trial as a clause for people. */
@@ -168,6 +189,8 @@ export function expectedMs(trial: Trial): number {
     (sum, fault) =>
       sum +
       (fault.afterMs ?? 0) +
+      (fault.storm === undefined ? 0 : stormMs(fault.storm)) +
+      (fault.failoverMs === undefined ? 0 : electionMs) +
       (fault.candidate.operation?.ms ?? 0) +
       (isTimed(fault) ? fault.ms : 0) +
       (fault.idleMs ?? 0) +

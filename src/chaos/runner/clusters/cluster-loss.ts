@@ -30,7 +30,8 @@ export function isLost(group: string, topology: Topology, faults: readonly Fault
   /** `callers` ends the recursion if clusters call each other. */
   function works(name: string, callers: readonly string[]): boolean {
     const members = peersIn(topology, name);
-    const isStopped = ({ harm, targets }: Fault) => harm === 'stops-cluster' && members.some((one) => targets.includes(one.name));
+    const isStopped = ({ harm, targets }: Fault) =>
+      harm === 'stops-cluster' && members.some((one) => targets.includes(one.name));
     if (faults.some(isStopped)) return false;
     const needed = members.some(isEtcd) || isRaft(members) ? quorumOf(members.length) : 1;
     const hasDependencies = (member: Participant) =>

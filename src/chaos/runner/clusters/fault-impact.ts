@@ -102,7 +102,7 @@ export class FaultImpact {
 }
 
 /** The ready check of a member may require a leader, and would then excuse the election. So its first response counts. */
-function isBack(process: ProcessFacts): boolean {
+export function isBack(process: ProcessFacts): boolean {
   const { state, member, ready } = process;
   if (state !== 'running') return false;
   if (member === null || member.source === 'log') return ready;

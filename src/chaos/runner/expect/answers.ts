@@ -12,12 +12,10 @@ import type { StepContext } from '../context/step-context.ts';
 import { timedAttempt } from '../context/timed-attempt.ts';
 import { inconclusive } from '../judge.ts';
 import { pause } from '../waits.ts';
-import { faultTooShort, MemberWrites } from './member-writes.ts';
+import { faultTooShort, MemberWrites, probeKey } from './member-writes.ts';
 
 /** How long expectations may take to come true after a step without a time of its own. */
 export const expectWithinMs = 10_000;
-/** The key that writes go to. The load has other keys. */
-const probeKey = 'clusterctl/chaos/probe';
 /** A write that is to be refused ends this long before the fault does, or it could be accepted after the heal. */
 const marginMs = 100;
 const requestTimeoutMs = 2_000;

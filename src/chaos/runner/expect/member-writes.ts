@@ -16,8 +16,10 @@ const writeMs = 1_500;
 /** A shorter wait proves nothing. */
 const writeMinMs = 300;
 /** Limits how many writes are pending during a long fault. */
-const pendingMaxMs = 15_000;
+export const pendingMaxMs = 15_000;
 
+/** The key that writes go to. The load has other keys. */
+export const probeKey = 'clusterctl/chaos/probe';
 export const faultTooShort = 'the fault ended before this could be checked: increase its `for`';
 
 export class MemberWrites {

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { invariant } from '../../../base/assert.ts';
+import { ok } from '../../../base/result.ts';
 import { firstCluster } from '../../../run/first-cluster.ts';
 import { programsFolder } from '../../../run/programs.ts';
 import { etcdCluster } from '../../../supervisor/config/clusters.ts';
@@ -9,6 +10,7 @@ import type { LoadPlan } from '../../load/etcd/api.ts';
 import { LoadThread } from '../../load/etcd/load-thread.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { historyChecks } from '../expect/history-checks.ts';
+import { MemberWrites, pendingMaxMs, probeKey } from '../expect/member-writes.ts';
 import { inconclusive } from '../judge.ts';
 import type { Load, LoadOptions } from './load.ts';
 
@@ -17,7 +19,11 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
   let thread: LoadThread | undefined;
   let memberCount = 0;
   const reports: CheckReport[] = [];
+  /** The writes during the current fault. A slow one still counts for a later attempt. */
+  const writes = new Map<string, MemberWrites>();
+  const pending = new AbortController();
   const unsubscribe = run.observer.follow(({ type }) => {
+    if (type === 'fault-injected') writes.clear();
     if (type === 'member-started') thread?.updateEndpoints();
   });
   return {
@@ -36,7 +42,16 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
       );
     },
     aroundFault: ({ type }, execute) => (type === 'restore' && thread ? thread.aroundRestore(execute) : execute()),
+    writeAt(member) {
+      const endpoint = context.members.get(member);
+      if (endpoint === undefined) return null;
+      const key = `${context.prefix}${probeKey}`;
+      const known = writes.get(member) ?? new MemberWrites(endpoint, key, pending.signal, context.clock);
+      writes.set(member, known);
+      return known.attempt(pendingMaxMs).then((written) => (written.ok ? ok(key) : written));
+    },
     async finish() {
+      pending.abort();
       invariant(thread !== undefined, 'a load is started before it is finished');
       const fromMs = context.clock.monotonicMs();
       const regression = await thread.finish();
@@ -67,6 +82,7 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
     check: (expect, counts) => [...reports, ...historyChecks(history, expect, counts)],
     async close() {
       unsubscribe();
+      pending.abort();
       await thread?.close();
     },
   };

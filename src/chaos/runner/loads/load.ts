@@ -2,10 +2,11 @@
 
 import type { FaultCommand } from '../../../faults/table.ts';
 import type { CheckReport } from '../../result/result.ts';
+import type { FailoverClient } from '../clusters/failovers.ts';
 import type { StepContext } from '../context/step-context.ts';
 import type { CoverageSource, HistoryExpectations } from '../expect/history-checks.ts';
 
-export interface Load {
+export interface Load extends Partial<FailoverClient> {
   /** The clusters or entries that its clients write to. Absent if that is unknown. */
   readonly groups?: readonly string[];
   /** Resolves when the first fault may be injected. Rejects with a message for the user. */

@@ -1,12 +1,14 @@
 /** Runs the load of a scenario, of whichever kind, and turns its errors into check reports. */
 
 import { join } from 'node:path';
+import type { Result } from '../../../base/result.ts';
 import { messageOf } from '../../../base/thrown.ts';
 import { isRestore } from '../../../supervisor/observe/cluster-progress.ts';
 import { clusterNames } from '../../../supervisor/participant.ts';
 import { runClock } from '../../clock.ts';
 import { type CheckReport, onClock } from '../../result/result.ts';
 import type { LoadChoice } from '../../scenario/scenario.ts';
+import type { FailoverClient } from '../clusters/failovers.ts';
 import type { FaultImpact } from '../clusters/fault-impact.ts';
 import { excuseWriteGap } from '../context/stalls.ts';
 import type { StepContext } from '../context/step-context.ts';
@@ -31,7 +33,7 @@ function createLoad<Type extends keyof Choices>(choice: Choices[Type] & { type: 
   return loadKinds[choice.type](choice, options);
 }
 
-export class ScenarioLoad {
+export class ScenarioLoad implements FailoverClient {
   readonly #request: ScenarioRequest;
   readonly #context: StepContext;
   readonly #unsubscribe: () => void;
@@ -62,6 +64,14 @@ export class ScenarioLoad {
     if (this.#load !== null && command.type === 'restore') this.#foreignRestores--;
     return this.#load?.aroundFault?.(command, execute) ?? execute();
   };
+
+  writeAt(member: string): Promise<Result<string, string>> | null {
+    return this.#load?.writeAt?.(member) ?? null;
+  }
+
+  async readAt(member: string, key: string): Promise<void> {
+    await this.#load?.readAt?.(member, key);
+  }
 
   /** Finishes the load, and checks its history. All faults must be healed. `waitedMs` is as for `Load.finish`. */
   async check(impact: FaultImpact, waitedMs: number): Promise<readonly CheckReport[]> {

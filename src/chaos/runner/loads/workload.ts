@@ -23,6 +23,7 @@ import type { Regression } from '../../load/workloads/survey.ts';
 import { WorkloadRun } from '../../load/workloads/workload-run.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { groupsOf } from '../../topology.ts';
+import { followElections } from '../clusters/elections.ts';
 import { lastWords } from '../context/program.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { historyChecks } from '../expect/history-checks.ts';
@@ -39,8 +40,12 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
     if (event.type === 'fault-injected' && hasStarted) workload?.faultInjected(event.fault.id, event.fault.command);
     if (event.type === 'fault-healed') workload?.faultHealed(event.id);
   });
+  const groups = groupsOf(nodeSpecs(plan, context).map(({ participant }) => participant));
+  const leaveElections = plan.readsInElections
+    ? followElections(context, groups, (signal) => hasStarted && workload?.keepReading(signal))
+    : null;
   return {
-    groups: groupsOf(nodeSpecs(plan, context).map(({ participant }) => participant)),
+    groups,
     async start() {
       const runningMs = () => context.stalls.runningMs();
       workload = new WorkloadRun({ plan, runningMs, seed, history, nodes: await storeNodes(plan, context) });
@@ -51,6 +56,8 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
     },
     aroundFault: (command, execute) =>
       workload && isInjection(command) ? workload.aroundInjection(execute) : execute(),
+    writeAt: (member) => (hasStarted ? (workload?.writeAt(member) ?? null) : null),
+    readAt: async (member, key) => workload?.readAt(member, key),
     async finish(waitedMs) {
       invariant(workload !== undefined, 'a load is started before it is finished');
       const fromMs = context.clock.monotonicMs();
@@ -64,6 +71,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
     },
     async close() {
       unsubscribe();
+      leaveElections?.();
       await workload?.close();
     },
   };

@@ -30,6 +30,7 @@ import type { Addressee, Milestone } from '../../scenario/scenario.ts';
 import type { PlannedStep, Task } from '../../scenario/schedule.ts';
 import { sidesOf } from '../../scenario/sides.ts';
 import type { Actions } from '../actions/actions.ts';
+import type { Failovers } from '../clusters/failovers.ts';
 import { lastWords } from '../context/program.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { lastHealMs } from '../crashes/crash-loop.ts';
@@ -42,6 +43,7 @@ import { pause } from '../waits.ts';
 import { untilFired } from './aimed-kills.ts';
 import { type FaultStep, Overlaps } from './overlaps.ts';
 import { readinessProblem, recoveredCheck } from './recovered.ts';
+import { untilFailover } from './until-failover.ts';
 
 const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
 const userFlag = /(?:^|[\s'"])--user(?:$|[\s=])/;
@@ -50,7 +52,7 @@ const leaderWithinMs = 10_000;
 /** How long it may take until the effect of a fault is seen. A fault without an observed effect proves nothing. */
 const effectWithinMs = 30_000;
 
-type Verdict = Pick<StepResult, 'outcome' | 'detail' | 'when'>;
+type Verdict = Pick<StepResult, 'outcome' | 'detail' | 'when' | 'failover'>;
 
 /** The result of a step. */
 interface Done extends Verdict {
@@ -71,6 +73,7 @@ export class StepRunner {
   /** Resolves to why a fault would not meet the application, or to null. */
   readonly #untilStarted: () => Promise<string | null>;
   readonly #actions: Actions | undefined;
+  readonly #failovers: Pick<Failovers, 'of'> | undefined;
   readonly #rechecks: Rechecks;
   readonly #overlaps = new Overlaps();
   readonly #results: StepResult[] = [];
@@ -93,7 +96,9 @@ export class StepRunner {
     aroundFault: AroundFault = (_command, execute) => execute(),
     untilStarted = async (): Promise<string | null> => null,
     actions?: Actions,
+    failovers?: Pick<Failovers, 'of'>,
   ) {
+    this.#failovers = failovers;
     this.#clock = context.clock;
     this.#untilStarted = untilStarted;
     this.#actions = actions;
@@ -218,7 +223,12 @@ export class StepRunner {
       this.#follow(at, id, isArmed && !defers);
       if (defers) this.#aimed.set(id, at);
     }
-    if (task.type === 'fault' && verbOf(task.command).lasts && task.idleMs === undefined && !this.#hasStopped)
+    if (
+      task.type === 'fault' &&
+      verbOf(task.command).lasts &&
+      (task.idleMs ?? task.untilFailover) === undefined &&
+      !this.#hasStopped
+    )
       this.#rechecks.add({ expect, answers, faults, healsMs, onBroken: (answer) => this.#revoke(at, done, answer) });
   }
 
@@ -277,6 +287,7 @@ export class StepRunner {
         const absence = await this.#untilStarted();
         if (absence !== null) return { outcome: 'inconclusive', detail: absence };
         await this.#actions?.beforeFault();
+        if (task.untilFailover !== undefined) return this.#injectUntilFailover(task, task.untilFailover.minMs);
         return task.idleMs === undefined ? this.#inject(task) : this.#injectWhileIdle(task, task.idleMs);
       }
       case 'action':
@@ -302,6 +313,23 @@ export class StepRunner {
       default:
         return unreachable(task);
     }
+  }
+
+  async #injectUntilFailover(task: Extract<Task, { type: 'fault' }>, minMs: number): Promise<Done> {
+    const { forMs: maxMs = minMs, ...command } = task.command;
+    const injected = await this.#inject({ ...task, command });
+    const [id] = injected.faults ?? [];
+    if (injected.outcome !== 'passed' || id === undefined) return injected;
+    const failover = this.#failovers?.of(id);
+    if (failover === undefined) {
+      const reason =
+        'a failover requires that the target is a member, that the others run, and that no other fault is active';
+      return { outcome: 'inconclusive', detail: `${injected.detail}; but ${reason}` };
+    }
+    const seen = await untilFailover(failover, { minMs, maxMs }, this.#context);
+    const healed = await this.#context.run.faults.execute({ type: 'heal', ids: [id] });
+    if (!healed.ok) return { outcome: 'inconclusive', detail: healed.error };
+    return { ...seen, outcome: 'passed', detail: `${injected.detail}; ${seen.detail}` };
   }
 
   #injectWhileIdle(task: Extract<Task, { type: 'fault' }>, idleMs: number): Promise<Done> {
@@ -469,7 +497,12 @@ function withAnswers(done: Verdict, reports: readonly CheckReport[]): Verdict {
     answers.find(({ outcome }) => outcome === 'failed') ?? answers.find(({ outcome }) => outcome !== 'passed');
   const output = bad === undefined ? answers.map(({ detail }) => detail) : [`expected ${bad.name}: ${bad.detail}`];
   const { outcome, when } = bad ?? done;
-  return { outcome, detail: [done.detail, ...output].filter((text) => text !== '').join('; '), when };
+  return {
+    outcome,
+    detail: [done.detail, ...output].filter((text) => text !== '').join('; '),
+    when,
+    ...(done.failover && { failover: done.failover }),
+  };
 }
 
 /**

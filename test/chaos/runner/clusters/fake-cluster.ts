@@ -1,10 +1,16 @@
 /** A declared cluster without processes. A test sets its faults and roles, and advances its clock. */
 import type { ObservedRun } from '../../../../src/chaos/runner/probes/excuses.ts';
-import { healthyRun } from '../../../../src/faults/planning/dry-run.ts';
 import { planFaults } from '../../../../src/faults/planning/all-target.ts';
+import { healthyRun } from '../../../../src/faults/planning/dry-run.ts';
 import { isInjection } from '../../../../src/faults/table.ts';
 import type { ClusterTraits } from '../../../../src/supervisor/config/clusters.ts';
-import type { FaultFacts, MemberFacts, Observation, ProcessFacts, RunEvent } from '../../../../src/supervisor/observe/model.ts';
+import type {
+  FaultFacts,
+  MemberFacts,
+  Observation,
+  ProcessFacts,
+  RunEvent,
+} from '../../../../src/supervisor/observe/model.ts';
 import type { Observer, RoleListener } from '../../../../src/supervisor/observe/observer.ts';
 import type { Participant } from '../../../../src/supervisor/participant.ts';
 import { faultOf } from '../../../support/fault-words.ts';
@@ -12,7 +18,11 @@ import { ManualClock } from '../../../support/manual-clock.ts';
 import { liveProcess } from '../../../support/participants.ts';
 import { facts, member } from '../../../ui/observations.ts';
 
-export function membersOf(cluster: string, names: readonly string[], traits: Partial<ClusterTraits> = {}): Participant[] {
+export function membersOf(
+  cluster: string,
+  names: readonly string[],
+  traits: Partial<ClusterTraits> = {},
+): Participant[] {
   const declared = { mayBeRaft: true, hasCommit: false, isPersistent: true, ...traits };
   return names.map((name) => liveProcess(name, { cluster, declared }));
 }
@@ -67,6 +77,7 @@ export class FakeCluster {
       };
     const observer = {
       observation: () => this.#observation,
+      poll: async () => this.#observation,
       follow: listen(this.#followers),
       subscribe: listen(this.#subscribers),
       followRoles: listen(this.#roleListeners),
@@ -119,8 +130,18 @@ export class FakeCluster {
         : { ...one, state: 'running', ready: true, ...process, member: { ...one.member, ...reported } },
     );
     const { role = null, term = null } = this.#processes.find((one) => one.name === name)?.member ?? {};
-    const times = { askedMs: this.clock.now() - performance.timeOrigin, heardMs: this.clock.now() - performance.timeOrigin };
-    const sample = { process: name, cluster: 'kv', leads: role === 'leader', campaigns: role === 'candidate', term, ...times };
+    const times = {
+      askedMs: this.clock.now() - performance.timeOrigin,
+      heardMs: this.clock.now() - performance.timeOrigin,
+    };
+    const sample = {
+      process: name,
+      cluster: 'kv',
+      leads: role === 'leader',
+      campaigns: role === 'candidate',
+      term,
+      ...times,
+    };
     if (role !== null) for (const listener of this.#roleListeners) listener.onSample(sample);
     for (const subscriber of this.#subscribers) subscriber();
   }

@@ -108,7 +108,12 @@ it.each([
   for (const words of faults) cluster.inject(words);
   await clock.advance(10_000);
   cluster.heal();
-  const writes = { fromMs: 0, toMs: 12_000, acknowledged: [{ returnMs: 0 }, { returnMs: 12_000 }], witnessOf: () => [] };
+  const writes = {
+    fromMs: 0,
+    toMs: 12_000,
+    acknowledged: [{ returnMs: 0 }, { returnMs: 12_000 }],
+    witnessOf: () => [],
+  };
   const excusedMs = (fromMs: number, toMs: number) => impact.lostMs(['kv'], { fromMs, toMs });
   expect(checkWriteGap(writes, { writeGapMs: 3_000, excusedMs }).type).toBe(outcome);
 });

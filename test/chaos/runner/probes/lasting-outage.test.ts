@@ -17,7 +17,7 @@ it.each([
   const tally = new ProbeTally({ everyMs: 100, limits }, 0);
   for (const [at, kind] of [...attempts].entries())
     tally.add({ askedMs: 100 * at, answeredMs: 100 * at + 10, result: { x: refused, 5: unavailable }[kind] ?? good });
-  const { detail, failure } = tally.verdict([]);
+  const { detail, failure } = tally.verdict([{ what: 'attempts', phase: 'run', required: 0, seen: 0, advice: '' }]);
   expect([detail.slice(-ending.length), failure?.status]).toEqual([ending, status]);
 });
 

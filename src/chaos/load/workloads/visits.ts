@@ -1,0 +1,90 @@
+/** Sends requests to a chosen node through new clients, because the planned ones may be stuck at an absent leader. */
+import { deferred } from '../../../base/deferred.ts';
+import { pause } from '../../../base/pause.ts';
+import { err, ok, type Result } from '../../../base/result.ts';
+import { messageOf } from '../../../base/thrown.ts';
+import { hasChanged } from '../../history/workloads/history.ts';
+import { attemptText, Client, type ClientContext } from './client.ts';
+import type { Placement } from './placement.ts';
+import type { Traffic } from './traffic/traffic.ts';
+
+const retryMs = 100;
+/** A new leader may serve stale reads only until it has committed its first entry, which takes a few milliseconds. */
+const electionReadMs = 5;
+
+export class Visits {
+  readonly #placements: readonly Placement[];
+  readonly #traffic: Traffic;
+  readonly #context: ClientContext;
+  readonly #stopped: AbortSignal;
+  readonly #running = new Set<Promise<unknown>>();
+
+  /** No request begins after `stopped` has aborted. */
+  constructor(placements: readonly Placement[], traffic: Traffic, context: ClientContext, stopped: AbortSignal) {
+    this.#placements = placements;
+    this.#traffic = traffic;
+    this.#context = context;
+    this.#stopped = stopped;
+  }
+
+  /** Resolves to the key of an acknowledged write, or to the error. Null if the workload cannot write there. */
+  write(node: string): Promise<Result<string, string>> | null {
+    // An acquire may block for as long as a planned client holds the lock.
+    if (this.#context.plan.workload === 'lock') return null;
+    return this.#visit(node, async (client) => {
+      const attempts = await this.#traffic.tryAll(client, 'steps');
+      const written = attempts.find(hasChanged);
+      return written === undefined ? err(attempts.slice(-1).map(attemptText).join()) : ok(written.key);
+    });
+  }
+
+  /** Reads until the node responds. Resolves after the first attempt, and at once if the workload has no reads. */
+  async read(node: string, key: string): Promise<void> {
+    if (!this.#context.plan.operations.includes('read')) return;
+    const asked = deferred();
+    const visit = this.#visit(node, async (client) => {
+      for (; !this.#stopped.aborted; await pause(retryMs, this.#stopped)) {
+        const { reply } = await client.ask({ type: 'read', key }, 'steps');
+        asked.resolve();
+        if (reply === 'ok' || reply === 'refused') break;
+      }
+      return ok(key);
+    });
+    await Promise.race([asked.promise, visit]);
+  }
+
+  /** Reads the key that `keyOf` returns at every node, again and again, until `signal` aborts. */
+  keepReading(keyOf: () => string, signal: AbortSignal): void {
+    const stopped = AbortSignal.any([signal, this.#stopped]);
+    for (const node of new Set(this.#placements.map((place) => place.node.name)))
+      void this.#visit(node, async (client) => {
+        while (!stopped.aborted) {
+          await client.ask({ type: 'read', key: keyOf() }, 'steps');
+          await pause(client.isConnected ? electionReadMs : retryMs, stopped);
+        }
+        return ok('');
+      });
+  }
+
+  /** Resolves when all requests are recorded, and their clients are closed. */
+  async ended(): Promise<void> {
+    await Promise.all(this.#running);
+  }
+
+  /** The promise never rejects: the planned clients report a history that cannot be written. */
+  #visit(
+    name: string,
+    use: (client: Client) => Promise<Result<string, string>>,
+  ): Promise<Result<string, string>> | null {
+    const place = this.#placements.find(({ node }) => node.name === name);
+    if (place === undefined) return null;
+    if (this.#stopped.aborted) return Promise.resolve(err('the load has ended'));
+    const client = new Client(place.node, place.side, this.#context);
+    const visit: Promise<Result<string, string>> = use(client)
+      .finally(() => client.close())
+      .catch((error: unknown) => err(messageOf(error)))
+      .finally(() => this.#running.delete(visit));
+    this.#running.add(visit);
+    return visit;
+  }
+}

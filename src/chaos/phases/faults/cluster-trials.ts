@@ -1,0 +1,100 @@
+/** Plans the essential trials of a cluster under test: it loses its leader in three ways, and then all members. Pure. */
+import { listed } from '../../../base/english.ts';
+import { isEtcd, isRaft } from '../../../supervisor/participant.ts';
+import type { Scenario } from '../../scenario/scenario.ts';
+import { holdOf } from '../../search/timing.ts';
+import { failoverMsOf, type TestedCluster } from '../../tested-clusters.ts';
+import { type Candidate, endangersData, isOnLeader, samples } from './candidates.ts';
+import { shortMs } from './singles.ts';
+import type { EssentialTrial } from './trial.ts';
+
+export interface ClusterTrials {
+  readonly trials: readonly EssentialTrial[];
+  /** A sentence for each thing that a pass says nothing about. */
+  readonly gaps: readonly string[];
+}
+
+/** An isolation leaves connections in TCP's back-off, which the restart after it ends. */
+const order: readonly string[] = [samples.kill, samples.pause, samples.isolate, samples.killAll];
+
+/** Returns the faults of these trials. With `exclusions`, a kill that would endanger data is replaced by a stop. */
+export function clusterFaults(
+  { name, members }: TestedCluster,
+  candidates: readonly Candidate[],
+  exclusions: ReadonlyMap<Candidate, string>,
+): readonly Candidate[] {
+  const own = members.length < 2 ? [] : candidates.filter(({ aim }) => aim.group === name);
+  return order
+    .flatMap(
+      (wanted) => own.find((one) => one.sample === wanted && (wanted === samples.killAll || isOnLeader(one))) ?? [],
+    )
+    .map((candidate) => (exclusions.get(candidate) === endangersData ? asStop(candidate) : candidate));
+}
+
+function asStop(kill: Candidate): Candidate {
+  const stop = (text: string) => text.replace(/^kill/, 'stop');
+  const { words, sample, says, aliases = [] } = kill;
+  return {
+    ...kill,
+    verb: 'stop',
+    words: stop(words),
+    sample: stop(sample),
+    says: says.replace('killed', 'stopped'),
+    aliases: aliases.map(stop),
+  };
+}
+
+/** `faults` come from `clusterFaults`, and `exclusions` has the reason for each that must not be injected. */
+export function clusterTrials(
+  scenario: Scenario,
+  cluster: TestedCluster,
+  faults: readonly Candidate[],
+  exclusions: ReadonlyMap<Candidate, string>,
+): ClusterTrials {
+  const { name, members, hasPeerLinks } = cluster;
+  const bypass =
+    'the links between its members bypass the relay: let them connect through CLUSTERCTL_PORT_NAME, or use the tap';
+  const reasonOf = (fault: Candidate) =>
+    exclusions.get(fault) ?? (fault.sample === samples.isolate && !hasPeerLinks ? bypass : undefined);
+  const allowed = faults.filter((fault) => reasonOf(fault) === undefined);
+  const wordsOf = (some: readonly Candidate[]) =>
+    listed(
+      some.map(({ words }) => `"${words}"`),
+      'and',
+    );
+  const stops = allowed.filter(({ verb }) => verb === 'stop');
+  const lacksCommit = isRaft(members) && members.some(({ declared }) => declared?.hasCommit === false);
+  return {
+    trials: allowed.map((candidate) => ({
+      essential: `${candidate.words} in ${name}`,
+      fault: { candidate, isBehind: false, cluster: name, ...timesOf(candidate, cluster, scenario) },
+    })),
+    gaps: [
+      ...[...new Set(faults.flatMap((fault) => reasonOf(fault) ?? []))].map(
+        (reason) =>
+          `${name} can pass without ${wordsOf(faults.filter((fault) => reasonOf(fault) === reason))}: ${reason}`,
+      ),
+      ...(stops.length === 0 ? [] : [`${name} gets ${wordsOf(stops)} in place of a kill: ${endangersData}`]),
+      ...(lacksCommit
+        ? [
+            `a member of ${name} that stops replicating goes unnoticed: set clusters.${name}.commit to the path of the commit index in its JSON status`,
+          ]
+        : []),
+    ],
+  };
+}
+
+function timesOf(
+  candidate: Candidate,
+  { name, members }: TestedCluster,
+  scenario: Scenario,
+): { readonly ms: number; readonly failoverMs?: number } {
+  const { explore, probes, expect } = scenario;
+  const holdMs = holdOf(scenario);
+  // A probe needs time to miss its limit.
+  const minMs = explore.holdMs ?? (probes.some(({ type }) => type === 'polled') ? holdMs : 0);
+  if (!isOnLeader(candidate)) return { ms: candidate.verb === 'stop' ? holdMs : minMs || shortMs };
+  // One of two etcd members is no quorum.
+  if (members.some(isEtcd) && !isRaft(members)) return { ms: holdMs };
+  return { ms: minMs, failoverMs: explore.holdMs ?? Math.max(minMs, failoverMsOf(expect, name)) };
+}

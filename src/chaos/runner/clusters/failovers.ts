@@ -1,0 +1,232 @@
+/** Watches whether a cluster goes on without one member, for `until: failover` and `expect.failover`. */
+import type { Result } from '../../../base/result.ts';
+import { injectionOf } from '../../../faults/planning/check-command.ts';
+import { takesOneAway } from '../../../faults/planning/plan.ts';
+import { clusterNameOf, clustersOf, followedLeaders } from '../../../supervisor/observe/cluster-progress.ts';
+import { durationText } from '../../../supervisor/observe/event-text.ts';
+import type { FaultFacts, Observation, RunEvent } from '../../../supervisor/observe/model.ts';
+import type { CheckReport } from '../../result/result.ts';
+import { leavesOf } from '../../scenario/references.ts';
+import type { Scenario } from '../../scenario/scenario.ts';
+import { mainRafts } from '../../tested-clusters.ts';
+import type { StepContext } from '../context/step-context.ts';
+import type { ObservedRun } from '../probes/excuses.ts';
+import { backOffMs } from '../probes/fairness.ts';
+import { pause } from '../waits.ts';
+import { isBack } from './fault-impact.ts';
+
+/** The requests that a load makes for a failover. They are part of its history, as far as that covers them. */
+export interface FailoverClient {
+  /** Resolves to the key of an acknowledged write, or to the error. Null if the load cannot write to this member. */
+  writeAt(member: string): Promise<Result<string, string>> | null;
+  /** Reads the key until the member responds. Resolves after the first attempt. */
+  readAt?(member: string, key: string): Promise<void>;
+}
+
+/** The time in which one member was away, and no other fault was active. Times are on the clock of the run. */
+export interface Failover {
+  readonly cluster: string;
+  readonly fault: FaultFacts;
+  /** From when progress can be expected. */
+  readonly fromMs: number;
+  /** Resolves when the others have taken over and the absent member has been asked, or when the watch is over. */
+  readonly ended: Promise<void>;
+  /** When they had taken over, or the watch was over. Null until then. */
+  toMs: number | null;
+  /** Null until another member leads. */
+  leader: { readonly name: string; readonly sinceMs: number } | null;
+  /** What is still missing, or null if they have taken over. */
+  problem: string | null;
+  hasWritten: boolean;
+}
+
+type FailoverContext = Pick<StepContext, 'clock' | 'stalls' | 'until' | 'noteViolation'> & {
+  readonly run: ObservedRun;
+};
+
+const retryMs = 100;
+/** A deposed leader that serves stale reads responds at once. A correct one may wait until the heal. */
+const staleReadMs = 300;
+
+export class Failovers {
+  readonly #context: FailoverContext;
+  readonly #client: FailoverClient;
+  readonly #limitMs: number | undefined;
+  readonly #all: Failover[] = [];
+  readonly #faults = new Map<string, FaultFacts>();
+  /** Aborts when the faults change. */
+  #watch = new AbortController();
+  /** Until then, TCP may hold back the messages on a link that has been cut. */
+  #backOffEndMs = 0;
+  readonly #leave: () => void;
+
+  constructor({ steps, expect }: Pick<Scenario, 'steps' | 'expect'>, context: FailoverContext, client: FailoverClient) {
+    this.#context = context;
+    this.#client = client;
+    this.#limitMs = expect.failoverMs;
+    const isAwaited = leavesOf(steps).some(
+      ({ action }) => action.type === 'fault' && action.untilFailover !== undefined,
+    );
+    const isWanted = isAwaited || this.#limitMs !== undefined;
+    this.#leave = isWanted ? context.run.observer.follow((event) => this.#onEvent(event)) : () => {};
+  }
+
+  /** Returns the failover under an effective fault. Undefined if another fault was active, or another member was away. */
+  of(id: string): Failover | undefined {
+    return this.#all.find(({ fault }) => fault.id === id);
+  }
+
+  /** Judges `expect.failover`. All faults must be healed. */
+  judge(): readonly CheckReport[] {
+    const limitMs = this.#limitMs;
+    if (limitMs === undefined) return [];
+    const judged = this.#all.filter((failover) => this.#isJudged(failover));
+    const late = judged
+      .filter((failover) => this.#lastedMs(failover) >= limitMs)
+      .map((one) => this.#failure(one, limitMs));
+    const worst = late.find(({ outcome }) => outcome === 'failed') ?? late[0];
+    if (worst !== undefined) return [worst];
+    const complete = judged.filter(({ problem }) => problem === null);
+    const longest = durationText(Math.max(0, ...complete.map((failover) => this.#lastedMs(failover))));
+    const progress = complete.every(({ hasWritten }) => hasWritten)
+      ? `had a leader and accepted a write within ${longest}`
+      : `had a leader within ${longest}; writes are not checked without a load on the members`;
+    const detail = complete.length === 0 ? 'no member was away alone for long enough' : `the majority ${progress}`;
+    const seen = complete.length;
+    return [
+      {
+        kind: 'failover',
+        outcome: 'passed',
+        detail,
+        coverage: [{ what: 'absences of a member', phase: 'run', required: 0, seen, advice: '' }],
+      },
+    ];
+  }
+
+  async close(): Promise<void> {
+    this.#leave();
+    this.#watch.abort();
+    await Promise.all(this.#all.map(({ ended }) => ended));
+  }
+
+  #isJudged({ cluster }: Failover): boolean {
+    return mainRafts(this.#context.run.participants).includes(cluster);
+  }
+
+  #lastedMs({ fromMs, toMs }: Failover): number {
+    return (toMs ?? this.#context.clock.monotonicMs()) - fromMs;
+  }
+
+  #failure(failover: Failover, limitMs: number): CheckReport {
+    const { cluster, fault, fromMs, problem } = failover;
+    const lastedMs = this.#lastedMs(failover);
+    const what = problem ?? `the majority took over only after ${durationText(lastedMs)}`;
+    const detail = `${cluster} made no progress within ${durationText(limitMs)} of ${fault.command}: ${what} (expect.failover sets the limit)`;
+    const when = { fromMs, toMs: fromMs + lastedMs };
+    return this.#context.stalls.excuse<CheckReport>(
+      { kind: 'failover', outcome: 'failed', code: 'no-failover', detail, when },
+      limitMs,
+    );
+  }
+
+  #onEvent(event: RunEvent): void {
+    const { clock } = this.#context;
+    if (event.type === 'fault-injected') {
+      this.#faults.set(event.fault.id, event.fault);
+      this.#endWatch();
+      if (event.fault.effectiveMs !== null) this.#begin(event.fault);
+    }
+    const fault =
+      event.type === 'fault-effective' || event.type === 'fault-healed' ? this.#faults.get(event.id) : undefined;
+    if (fault === undefined) return;
+    if (event.type === 'fault-effective') {
+      this.#begin(fault);
+      return;
+    }
+    this.#faults.delete(fault.id);
+    this.#endWatch();
+    const silentMs = backOffMs(fault, clock.now() - fault.injectedMs);
+    this.#backOffEndMs = Math.max(this.#backOffEndMs, clock.monotonicMs() + silentMs);
+  }
+
+  #endWatch(): void {
+    for (const failover of this.#all) failover.toMs ??= this.#context.clock.monotonicMs();
+    this.#watch.abort();
+    this.#watch = new AbortController();
+  }
+
+  #begin(fault: FaultFacts): void {
+    const { run, clock } = this.#context;
+    const injection = injectionOf(fault);
+    if (this.#faults.size > 1 || this.of(fault.id) !== undefined || injection === null || !takesOneAway(injection))
+      return;
+    const isAway = ({ name }: { readonly name: string }) => fault.targets.includes(name);
+    const members = clustersOf(run.observer.observation().processes).find((cluster) => cluster.some(isAway)) ?? [];
+    const [away, others] = [members.find(isAway), members.filter((member) => !isAway(member))];
+    if (away === undefined || others.length === 0 || !others.every(isBack)) return;
+    const { signal } = this.#watch;
+    const failover: Failover = {
+      cluster: clusterNameOf(away),
+      fault,
+      fromMs: Math.max(clock.monotonicMs(), this.#backOffEndMs),
+      toMs: null,
+      leader: null,
+      problem: 'no other member leads',
+      hasWritten: false,
+      // The events of this moment must reach all listeners before the first poll.
+      ended: Promise.resolve().then(() =>
+        this.#follow(
+          failover,
+          away.name,
+          others.map(({ name }) => name),
+          signal,
+        ),
+      ),
+    };
+    this.#all.push(failover);
+  }
+
+  async #follow(failover: Failover, away: string, others: readonly string[], signal: AbortSignal): Promise<void> {
+    const { clock } = this.#context;
+    const limitMs = this.#isJudged(failover) ? this.#limitMs : undefined;
+    const noteIfLate = () => {
+      const isLate = limitMs !== undefined && this.#lastedMs(failover) >= limitMs;
+      if (isLate && this.#failure(failover, limitMs).outcome === 'failed') this.#context.noteViolation();
+    };
+    const timer =
+      limitMs === undefined ? null : clock.after(failover.fromMs + limitMs - clock.monotonicMs(), noteIfLate);
+    const key = await this.#untilProgress(failover, others, signal);
+    timer?.cancel();
+    noteIfLate();
+    const read = key === null ? undefined : this.#client.readAt?.(away, key);
+    if (read !== undefined) await Promise.race([read, pause(staleReadMs, signal, clock)]);
+  }
+
+  /** Resolves to the key that was written, or to null if there is none. */
+  async #untilProgress(failover: Failover, others: readonly string[], signal: AbortSignal): Promise<string | null> {
+    const { clock } = this.#context;
+    let name: string | undefined;
+    const problemOf = (now: Observation) => {
+      name = followedLeaders(now).find((leader) => others.includes(leader.name))?.name;
+      return name === undefined ? 'no other member leads' : null;
+    };
+    for (; !signal.aborted; await pause(retryMs, signal, clock)) {
+      await this.#context.until(Number.POSITIVE_INFINITY, problemOf, signal);
+      if (signal.aborted || name === undefined) continue;
+      const leader = name;
+      if (failover.leader?.name !== leader) {
+        failover.leader = { name: leader, sinceMs: clock.monotonicMs() };
+        failover.problem = `${leader} leads, but has not acknowledged a write`;
+      }
+      const written = await this.#client.writeAt(leader);
+      if (signal.aborted) break;
+      if (written?.ok === false) {
+        failover.problem = `${leader} leads, but accepts no write (${written.error})`;
+        continue;
+      }
+      Object.assign(failover, { problem: null, hasWritten: written !== null, toMs: clock.monotonicMs() });
+      return written?.value ?? null;
+    }
+    return null;
+  }
+}

@@ -1,0 +1,52 @@
+/** Which clusters of a run are themselves under test, and what may be demanded of them. Pure. */
+import { etcdCluster } from '../supervisor/config/clusters.ts';
+import { clusterNames, declaredClusters, isRaft, type Participant } from '../supervisor/participant.ts';
+import { groupUses } from './etcd-uses.ts';
+import type { Expectations } from './scenario/scenario.ts';
+import { peersIn, type Topology } from './topology.ts';
+
+export interface TestedCluster {
+  readonly name: string;
+  readonly members: readonly Participant[];
+  /** Whether an application calls it. */
+  readonly isCalled: boolean;
+  /** Whether faults reach the links between its members. */
+  readonly hasPeerLinks: boolean;
+}
+
+/** Leaves time for several elections with a timeout of a few seconds. */
+const failoverDefaultMs = 30_000;
+
+/** Returns the declared clusters, and etcd if no application calls it. */
+export function testedClusters(topology: Topology): readonly TestedCluster[] {
+  const { participants, calls, tasks } = topology;
+  return clusterNames(participants).flatMap((name) => {
+    const members = peersIn(topology, name);
+    const isMember = (process: string) => members.some((member) => member.name === process);
+    const callers = calls.flatMap(({ caller, server }) => (isMember(server) && caller !== server ? caller : []));
+    const isCalled = callers.some((caller) => !isMember(caller) && !tasks.includes(caller));
+    if (name === etcdCluster && (isCalled || groupUses(topology).some(({ group }) => group !== name))) return [];
+    // Bundled members apply link rules themselves, and generated ones have the fabric.
+    const hasPeerLinks = callers.some(isMember) || members.every(({ etcd }) => etcd?.isBundled || etcd?.isGenerated);
+    return { name, members, isCalled, hasPeerLinks };
+  });
+}
+
+/** Returns the Rafts among the clusters that the word `leader` is about. */
+export function mainRafts(participants: readonly Participant[]): readonly string[] {
+  const declared = declaredClusters(participants);
+  return (declared.length > 0 ? declared : [etcdCluster]).filter((name) =>
+    isRaft(participants.filter(({ cluster }) => cluster === name)),
+  );
+}
+
+/** Returns how long a search waits for a successor in this cluster. */
+export function failoverMsOf({ failoverMs, leaderless }: Expectations, name: string): number {
+  return failoverMs ?? leaderless.find(({ cluster }) => (cluster ?? name) === name)?.limitMs ?? failoverDefaultMs;
+}
+
+/** Returns the limit for `expect.failover` that a search adds. Undefined if no Raft is under test. */
+export function raftLimitMs(expect: Expectations, topology: Topology): number | undefined {
+  const rafts = testedClusters(topology).filter(({ name }) => mainRafts(topology.participants).includes(name));
+  return rafts.length === 0 ? undefined : Math.max(...rafts.map(({ name }) => failoverMsOf(expect, name)));
+}

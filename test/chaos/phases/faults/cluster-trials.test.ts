@@ -1,0 +1,220 @@
+import { describe, expect, it } from 'vitest';
+import { seededRandom } from '../../../../src/base/prng.ts';
+import type { FaultEntry } from '../../../../src/chaos/phases/faults/batches.ts';
+import { endangersData, leftOutByUser, termsOf } from '../../../../src/chaos/phases/faults/candidates.ts';
+import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
+import { trialWords } from '../../../../src/chaos/phases/faults/trial.ts';
+import type { Ran } from '../../../../src/chaos/search/lab.ts';
+import { TrialLedger } from '../../../../src/chaos/search/ledger.ts';
+import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
+import { scenarioText } from '../../../../src/chaos/search/subject.ts';
+import { raftLimitMs } from '../../../../src/chaos/tested-clusters.ts';
+import type { Topology } from '../../../../src/chaos/topology.ts';
+import { liveMember, liveProcess } from '../../../support/participants.ts';
+import { membersOf } from '../../runner/clusters/fake-cluster.ts';
+import { call, scenarioOf, shop } from './shop.ts';
+
+const raft: Topology = {
+  participants: membersOf('kv', ['a', 'b', 'c']),
+  tasks: [],
+  calls: [call('a', 'b'), call('b', 'c')],
+};
+const etcd: Topology = { participants: ['e1', 'e2', 'e3'].map((name) => liveMember(name)), tasks: [], calls: [] };
+const notRaft = { ...raft, participants: membersOf('kv', ['a', 'b', 'c'], { mayBeRaft: false }) };
+const [kill, pause, isolate] = ['kill', 'pause', 'partition --isolate'].map(
+  (verb) => `${verb} leader, until a failover`,
+);
+const killAll = 'kill all --for 1s';
+
+async function planned(topology: Topology, text = '', isSpared = false) {
+  const scenario = scenarioOf(`load: false\n${text}`);
+  const selection = new TrialSelection(scenario.explore);
+  const phase = new FaultPhase({
+    scenario,
+    probed: [],
+    random: seededRandom(1),
+    exclusionsOf: async (candidates) =>
+      new Map(
+        candidates.flatMap((one) => {
+          if (!selection.allows(termsOf(one))) return [[one, leftOutByUser]];
+          return isSpared && one.verb === 'kill' ? [[one, endangersData]] : [];
+        }),
+      ),
+  });
+  const ledger = new TrialLedger(phase, selection);
+  ledger.add(await phase.propose(topology));
+  const entries = ledger.entries as readonly FaultEntry[];
+  const urgent = ledger.urgent as readonly FaultEntry[];
+  const storm = entries.find(({ trial }) => trial[0]?.storm !== undefined);
+  return {
+    phase,
+    ledger,
+    urgent,
+    storm,
+    words: urgent.map(({ trial }) => trialWords(trial)),
+    limits: () => phase.limits(entries),
+    next: (offered = ledger.waiting) =>
+      phase.batchOf({ entries, offered: offered as readonly FaultEntry[], running: [] }, 600_000),
+    stormSteps: () => JSON.stringify(phase.scriptOf(storm?.trial ?? []).steps),
+  };
+}
+
+function ranWith(...times: (number | null)[]): Ran {
+  const steps = times.map((electionMs) => ({
+    name: 'fault kill leader',
+    detail: 'nobody took over',
+    failover: { cluster: 'kv', electionMs },
+  }));
+  return { result: { steps } } as unknown as Ran;
+}
+
+describe('the essential trials of a cluster', () => {
+  it.each([raft, etcd, notRaft])('take away its leader and then all members, on one stack', async (topology) => {
+    const { words, urgent, next } = await planned(topology);
+    expect(words).toEqual([kill, pause, isolate, killAll]);
+    expect(next(urgent)).toEqual(urgent);
+  });
+
+  it.each([
+    ['', { for: '30s' }],
+    ['expect: { leaderless: < 3s }', { for: '3s' }],
+    ['expect: { leaderless: < 3s, failover: < 8s }', { for: '8s' }],
+    ['explore: { hold: 2s }', { for: '2s', atLeast: '2s' }],
+    ['probes: { up: { exec: a, outage: < 10s } }', { for: '30s', atLeast: '12s' }],
+  ])('last as long as %j says', async (text, times) => {
+    const { phase, urgent } = await planned(raft, text);
+    expect(phase.scriptOf(urgent[0]?.trial ?? []).steps[0]).toEqual({
+      fault: 'kill leader',
+      until: 'failover',
+      ...times,
+    });
+  });
+
+  it('leave the held variants in the plan', async () => {
+    const { ledger } = await planned(raft);
+    expect((ledger.entries as readonly FaultEntry[]).map(({ trial }) => trialWords(trial))).toContain(
+      'kill leader --for 6s',
+    );
+  });
+
+  it('follow those of an application that calls it', async () => {
+    const participants = [...raft.participants, liveProcess('web')];
+    const { urgent } = await planned({ ...raft, participants, calls: [...raft.calls, call('web', 'a')] });
+    expect(urgent.map(({ essential }) => essential?.split(' ')[0])).toEqual([
+      'the',
+      'kill',
+      'pause',
+      'partition',
+      'kill',
+    ]);
+  });
+
+  it('are not planned for an etcd that an application calls', async () => {
+    const { words, storm } = await planned(shop);
+    expect([words.filter((text) => text.includes('failover')), storm]).toEqual([[], undefined]);
+  });
+
+  it.each<[string, Topology, string, boolean, readonly (string | undefined)[], string]>([
+    [
+      'except',
+      raft,
+      'explore: { except: [kill] }',
+      false,
+      [pause, isolate],
+      'without "kill leader" and "kill all": left out',
+    ],
+    [
+      'the relay',
+      { ...raft, calls: [] },
+      '',
+      false,
+      [kill, pause, killAll],
+      'the links between its members bypass the relay',
+    ],
+    [
+      'data',
+      raft,
+      '',
+      true,
+      ['stop leader, until a failover', pause, isolate, 'stop all --for 6s'],
+      'in place of a kill',
+    ],
+    [
+      'data and except',
+      raft,
+      'explore: { except: [stop] }',
+      true,
+      [pause, isolate],
+      'without "stop leader" and "stop all"',
+    ],
+  ])('obey %s, and name the gap', async (_, topology, text, isSpared, expected, gap) => {
+    const { words, limits } = await planned(topology, text, isSpared);
+    expect(words).toEqual(expected);
+    expect(limits().gaps).toEqual([expect.stringContaining(gap), expect.stringContaining('set clusters.kv.commit')]);
+  });
+
+  it('say if nobody took over', async () => {
+    const { phase, limits } = await planned(notRaft);
+    phase.observe(ranWith(null));
+    expect(limits()).toMatchObject({ gaps: [], caveats: ['kv did not fail over: nobody took over'] });
+  });
+});
+
+describe('the storm', () => {
+  it('waits for the election time, and then comes before all other faults', async () => {
+    const { phase, ledger, urgent, storm, next, stormSteps } = await planned(raft);
+    for (const entry of urgent) ledger.start(entry);
+    expect(next()).toEqual([]);
+    phase.observe(ranWith(100, 2_000, 9_000));
+    phase.observe(ranWith(500));
+    expect(next()).toEqual([storm]);
+    expect(stormSteps()).toMatch(
+      /delay 100ms.*--mode reset","for":"2.2s..11s".*--mode hold.*restart random.*900ms..6.6s/,
+    );
+  });
+
+  it.each([
+    ['except: [restart]', /^(?!.*restart).*delay.*partition/],
+    ['except: [partition leader]', /^(?!.*partition).*delay.*restart/],
+    ['only: [partition]', /^(?!.*(?:delay|restart)).*partition/],
+    ['only: [storm]', /delay.*partition.*restart/],
+  ])('obeys %s', async (explore, steps) => {
+    expect((await planned(raft, `explore: { ${explore} }`)).stormSteps()).toMatch(steps);
+  });
+
+  it.each<[Topology, string]>([
+    [notRaft, ''],
+    [raft, 'explore: { except: [storm] }'],
+    [raft, 'explore: { only: [leader] }'],
+  ])('is left out', async (topology, text) => {
+    expect((await planned(topology, text)).storm).toBeUndefined();
+  });
+});
+
+describe('the scenarios of a search', () => {
+  function written(text: string, topology: Topology, demandsNoProgress = false) {
+    const scenario = scenarioOf(text);
+    const flags = { etcd: null, members: null, procfile: null, formation: null };
+    const subject = { file: 's.yaml', text, scenario, flags, raftLimitMs: raftLimitMs(scenario.expect, topology) };
+    return scenarioOf(scenarioText(subject, { steps: [{ wait: '1s' }], seed: 1, cwd: '.', demandsNoProgress }));
+  }
+
+  it.each<[string, Topology, number | undefined, true | undefined]>([
+    ['', raft, 30_000, true],
+    ['expect: { leaderless: < 3s }', etcd, 3_000, true],
+    ['expect: { failover: false, monotonicTerms: false }', raft, undefined, undefined],
+    ['', notRaft, undefined, undefined],
+    ['', shop, undefined, undefined],
+  ])('get the checks of a Raft: %j', (text, topology, failoverMs, hasMonotonicTerms) => {
+    const { expect: checks } = written(`load: false\n${text}`, topology);
+    expect([checks.failoverMs, checks.hasMonotonicTerms]).toEqual([failoverMs, hasMonotonicTerms]);
+  });
+
+  it('demand no progress in a storm', () => {
+    const probes = 'probes: { up: { exec: a, outage: < 1s }, audit: { exec: b, invariant: true, outage: < 1s } }';
+    const storm = written(`${probes}\nexpect: { leaderless: < 3s, writeGap: < 3s }`, etcd, true);
+    expect(storm.expect).toMatchObject({ leaderless: [], writeGapMs: null, hasMonotonicTerms: true });
+    expect(storm.expect.failoverMs).toBeUndefined();
+    expect(storm.probes).toMatchObject([{ name: 'audit', limits: { outageMs: null } }]);
+  });
+});

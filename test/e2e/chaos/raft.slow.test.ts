@@ -1,0 +1,41 @@
+/** The checks of a Raft and `until: failover`, on real processes. */
+import { expect, it } from 'vitest';
+import { fileRaft } from './file-raft.ts';
+import { chaosProject } from './project.ts';
+
+const head = 'cluster: { procfile: Procfile }\nsettle: 0s\n';
+
+it.for([
+  [
+    'no-failover',
+    'steps: [{ fault: kill leader, for: 2s, until: failover }]\nexpect: { failover: < 2s }',
+    /no progress within 2/,
+  ],
+  [
+    'forgets-term',
+    'steps: [{ wait: 1s }, { fault: kill all, for: 200ms }, { wait: 1h }]\nexpect: { monotonicTerms: true }',
+    /kv.1 led term 5, and later led term 1/,
+  ],
+] as const)(
+  '--fail-fast reports the check that ends the run: %s',
+  { timeout: 120_000 },
+  async ([BUG, text, cause], test) => {
+    const { chaos } = chaosProject(test, { ...fileRaft(), 's.yaml': head + text }, { BUG });
+    expect(await chaos('run s.yaml --fail-fast', 1)).toMatch(cause);
+  },
+);
+
+it('passes a failover with a commit index, and warns of an upgrade that misses', { timeout: 120_000 }, async (test) => {
+  const { chaos } = chaosProject(test, {
+    ...fileRaft(),
+    '.env': 'VERSION=1\nRELEASE=v$VERSION\n',
+    's.yaml': `${head}expect: { failover: < 1m, monotonicTerms: true }
+steps:
+  - { fault: pause leader, for: 1m, until: failover }
+  - { wait: caught-up, within: 1m }
+  - { fault: restart follower --env VERSION=2 }`,
+  });
+  const output = await chaos('run s.yaml', 0);
+  expect(output).toMatch(/kv.2 leads after[\s\S]*all members have caught up/);
+  expect(output).toMatch(/warning: --env VERSION does not change RELEASE/);
+});
