@@ -358,7 +358,7 @@ export class StepRunner {
     // Without a follower in the end, the fault says what is wrong.
     for (const target of targetsOf(command).flatMap((one) => roleIn(one) ?? []))
       if (target.role === 'follower')
-        await this.#context.until(leaderWithinMs, (now) =>
+        await this.#context.untilRoles(leaderWithinMs, (now) =>
           electionProblem(withClusters(now, target.cluster === null ? undefined : [target.cluster])),
         );
     const { run } = this.#context;

@@ -78,6 +78,7 @@ export class FakeCluster {
     const observer = {
       observation: () => this.#observation,
       poll: async () => this.#observation,
+      pollRoles: async () => this.#observation,
       follow: listen(this.#followers),
       subscribe: listen(this.#subscribers),
       followRoles: listen(this.#roleListeners),
