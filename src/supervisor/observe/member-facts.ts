@@ -114,6 +114,15 @@ export function withAdmin(record: TrackedMember, status: AdminStatus): TrackedMe
   return { ...counted, facts };
 }
 
+/**
+ * Status has the term of the last applied entry, so a new leader reports an earlier term until its first commit. Its log
+ * has already named the right one.
+ */
+export function withLeaderTerm(status: MemberStatus, { role, term }: MemberFacts): MemberStatus {
+  const hasWon = status.leader === status.memberId && (role === 'leader' || role === 'candidate');
+  return hasWon && term !== null && term > status.term ? { ...status, term } : status;
+}
+
 /** Adds the answer to a Status request. Status does not report campaigns, so `role` comes from what else is known. */
 export function withPolled(
   record: TrackedMember,

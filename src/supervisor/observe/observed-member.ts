@@ -15,6 +15,7 @@ import {
   withAdmin,
   withAlarms,
   withClaim,
+  withLeaderTerm,
   withMetrics,
   withPolled,
 } from './member-facts.ts';
@@ -312,7 +313,8 @@ export class ObservedMember implements MemberSource {
     this.#listener.onFacts();
   }
 
-  #polled(status: MemberStatus, sentMs: number, probe: Probe): void {
+  #polled(response: MemberStatus, sentMs: number, probe: Probe): void {
+    const status = withLeaderTerm(response, this.facts);
     const before = this.#lastPolled;
     this.#lastPolled = status;
     this.#identify(status.memberId, status.clusterId);

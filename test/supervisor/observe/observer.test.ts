@@ -284,6 +284,28 @@ describe('Observer', () => {
     expect(member.due).toBe(true);
   });
 
+  it('does not take the last applied term in the status of a new leader for the term that it leads', async () => {
+    const terms = new Set<number | null>();
+    const member = new ObservedMember(spec('a'), {
+      onInput() {},
+      onFacts() {},
+      onSample: ({ leads, term }) => leads && terms.add(term),
+      onMessages() {},
+    });
+    closers.push(() => member.exited());
+    const probe: Probe = {
+      status: async () => ok({ ...polled, memberId: '1', leader: '1', term: 4 }),
+      alarms: async () => ok([]),
+      health: async () => ok(1),
+      page: async () => err(''),
+      close() {},
+    };
+    member.started(spec('a'));
+    member.readLog(Buffer.concat([identityLine('1'), logLine('1 became leader at term 5')]));
+    for (let polls = 0; polls < 3; polls++) await member.poll(probe);
+    expect([...terms]).toEqual([5]);
+  });
+
   it('reads the alarms of one that denies its status, and blames a leader only for checks in its term', async () => {
     const member = new ObservedMember(spec('a'), { onInput() {}, onFacts() {}, onSample() {}, onMessages() {} });
     closers.push(() => member.exited());
