@@ -1,5 +1,6 @@
 /** Proposes the trials of the clusters under test, and keeps what their failovers have shown. Pure. */
 import { groupBy } from '../../../base/group-by.ts';
+import { isRaft } from '../../../supervisor/participant.ts';
 import type { ScenarioResult } from '../../result/result.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import type { Limits, Proposal } from '../../search/phase.ts';
@@ -29,6 +30,7 @@ export class ClusterPlan {
   /** By cluster. */
   readonly #gaps = new Map<string, readonly string[]>();
   readonly #electionMs = new Map<string, number>();
+  readonly #rafts = new Set<string>();
   readonly #proposed = new Set<string>();
   /** The sentences about faults after which nobody took over, by their steps. */
   readonly #unreplaced = new Map<string, string>();
@@ -51,6 +53,7 @@ export class ClusterPlan {
       const ofStops = await this.#exclusionsOf(faults.filter((fault) => !candidates.includes(fault)));
       const { trials, gaps } = clusterTrials(this.#scenario, cluster, faults, new Map([...exclusions, ...ofStops]));
       this.#gaps.set(name, gaps);
+      if (isRaft(cluster.members)) this.#rafts.add(name);
       const rank = isCalled ? ranks.afterApplication : ranks.essential;
       for (const { essential, fault } of trials.filter((trial) => this.#isNew(trial.essential)))
         proposals.push({ trial: [fault], kind: 'single', rank, essential, shardKey: `cluster ${name}` });
@@ -103,9 +106,21 @@ export class ClusterPlan {
       : offered;
   }
 
-  limits(entries: readonly FaultEntry[]): Required<Pick<Limits, 'gaps' | 'caveats'>> {
+  limits(entries: readonly FaultEntry[]): Required<Pick<Limits, 'passBlockers' | 'gaps' | 'caveats'>> {
     const cutShort = entries.filter(({ trial, hasMissed }) => hasMissed && trial[0]?.storm !== undefined);
+    // Without `hold`, a fault lasts until `expect.failover` fails, unless the user has turned that off.
+    const isHoldShort = this.#scenario.explore.holdMs !== null;
+    const unproven = [...this.#rafts].filter(
+      (name) =>
+        isHoldShort &&
+        !this.#electionMs.has(name) &&
+        entries.some(
+          ({ outcome, trial: [fault] }) =>
+            outcome === 'passed' && fault?.cluster === name && fault.failoverMs !== undefined,
+        ),
+    );
     return {
+      passBlockers: unproven.map((name) => `${name} never failed over within explore.hold: raise it, or remove it`),
       gaps: [...this.#gaps.values()].flat(),
       caveats: [...this.#unreplaced.values(), ...cutShort.map(({ detail }) => `the storm ended early: ${detail}`)],
     };

@@ -191,10 +191,10 @@ export class FaultPhase implements BatchPhase<TrialFault> {
 
   limits(entries: readonly FaultEntry[]): Limits {
     const leftOut = this.#leftOutOperations ?? [];
-    const { gaps, caveats } = this.#clusters.limits(entries);
+    const { passBlockers, gaps, caveats } = this.#clusters.limits(entries);
     return {
       gaps,
-      passBlockers: etcdPassBlockers(this.#options.scenario, entries),
+      passBlockers: [...passBlockers, ...etcdPassBlockers(this.#options.scenario, entries)],
       caveats: [
         ...caveats,
         ...etcdCaveats(this.#options.scenario, this.#topology, entries),

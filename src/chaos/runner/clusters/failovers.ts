@@ -4,7 +4,7 @@ import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { takesOneAway } from '../../../faults/planning/plan.ts';
 import { clusterNameOf, clustersOf, followedLeaders } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
-import type { FaultFacts, Observation, RunEvent } from '../../../supervisor/observe/model.ts';
+import { type FaultFacts, isEtcd, type Observation, type RunEvent } from '../../../supervisor/observe/model.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { leavesOf } from '../../scenario/references.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
@@ -164,6 +164,11 @@ export class Failovers {
     const members = clustersOf(run.observer.observation().processes).find((cluster) => cluster.some(isAway)) ?? [];
     const [away, others] = [members.find(isAway), members.filter((member) => !isAway(member))];
     if (away === undefined || others.length === 0 || !others.every(isBack)) return;
+    const { calls = [] } = run.observer.observation();
+    const isMember = (name: string) => members.some((member) => member.name === name);
+    // If the links between the members bypass the relay, an isolation cuts off only clients.
+    const hasPeerLinks = isEtcd(away) || calls.some(({ caller, server }) => isMember(caller) && isMember(server));
+    if (injection.type === 'partition' && !hasPeerLinks) return;
     const { signal } = this.#watch;
     const failover: Failover = {
       cluster: clusterNameOf(away),

@@ -323,7 +323,7 @@ export class StepRunner {
     const failover = this.#failovers?.of(id);
     if (failover === undefined) {
       const reason =
-        'a failover requires that the target is a member, that the others run, and that no other fault is active';
+        'a failover requires that the target is a member, that the others run, that no other fault is active, and that a cut reaches the links between members';
       return { outcome: 'inconclusive', detail: `${injected.detail}; but ${reason}` };
     }
     const seen = await untilFailover(failover, { minMs, maxMs }, this.#context);

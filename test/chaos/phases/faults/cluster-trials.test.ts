@@ -153,6 +153,17 @@ describe('the essential trials of a cluster', () => {
     expect(limits().gaps).toEqual([expect.stringContaining(gap), expect.stringContaining('set clusters.kv.commit')]);
   });
 
+  it.each<[Topology, number | null, readonly string[]]>([
+    [raft, null, ['kv never failed over within explore.hold: raise it, or remove it']],
+    [raft, 500, []],
+    [notRaft, null, []],
+  ])('let no Raft pass whose faults were all too short for a failover', async (topology, electionMs, passBlockers) => {
+    const { phase, ledger, urgent, limits } = await planned(topology, 'explore: { hold: 1s }');
+    phase.observe(ranWith(null, electionMs));
+    for (const entry of urgent) ledger.settle(entry, { outcome: 'passed', detail: '' });
+    expect(limits().passBlockers).toEqual(passBlockers);
+  });
+
   it('say if nobody took over', async () => {
     const { phase, limits } = await planned(notRaft);
     phase.observe(ranWith(null));

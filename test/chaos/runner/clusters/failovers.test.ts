@@ -138,6 +138,14 @@ describe('expect.failover', () => {
   });
 });
 
+it('demands no failover from an isolation that misses the links between members', async () => {
+  const { cluster, play } = rehearse(
+    'expect: { failover: < 5s }\nsteps: [{ fault: partition --isolate a }, { wait: 9s }]',
+  );
+  cluster.calls = [{ caller: 'web', server: 'a', connections: 1 }];
+  expect(await play()).toMatchObject({ outcome: 'passed' });
+});
+
 describe('expect.monotonicTerms', () => {
   it.each([
     ['leader', 2, '', 'failed: a led term 5, and later led term 2'],

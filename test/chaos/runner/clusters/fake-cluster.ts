@@ -53,6 +53,8 @@ export function faultsOf(words: string, participants: readonly Participant[], in
 export class FakeCluster {
   readonly clock = new ManualClock();
   readonly participants: readonly Participant[];
+  /** The connections that have passed the relay. */
+  calls = [{ caller: 'a', server: 'b', connections: 1 }];
   #processes: readonly ProcessFacts[];
   #faults: readonly FaultFacts[] = [];
   #leader: string | null = null;
@@ -90,7 +92,7 @@ export class FakeCluster {
   get #observation(): Observation {
     const clusters = [{ name: 'kv', leader: this.#leader, rivals: [] }];
     const rest = { atMs: this.clock.now(), startedMs: 0, links: [], events: [], messages: [] };
-    return { ...rest, clusters, processes: this.#processes, faults: this.#faults };
+    return { ...rest, clusters, calls: this.calls, processes: this.#processes, faults: this.#faults };
   }
 
   /** A killed member stays down after the heal, until `set` says otherwise. */
