@@ -31,10 +31,12 @@ export function faultWording(scenario: Scenario, shard: Shard | undefined, learn
       const singles = added.filter(({ kind }) => kind === 'single').length;
       const pairs = added.filter(({ kind }) => kind === 'pair').length;
       const operations = added.some(({ trial }) => isOperations(trial)) ? 'The routine operations, ' : '';
+      const storms = added.filter(({ trial }) => trial.some(({ storm }) => storm !== undefined)).length;
+      const sequences = `${operations}${storms === 0 ? '' : `${counted(storms, 'storm')}, `}`;
       const counts =
-        operations === '' && singles + pairs === 0
+        sequences === '' && singles + pairs === 0
           ? 'No new faults'
-          : `${operations}${counted(singles, 'single fault')} and ${counted(pairs, 'pair')}`;
+          : `${sequences}${counted(singles, 'single fault')} and ${counted(pairs, 'pair')}`;
       return [`${learned()}.  ${counts} planned${shard ? ` for shard ${shard.index}/${shard.count}` : ''}`];
     },
   };

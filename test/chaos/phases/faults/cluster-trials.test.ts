@@ -184,6 +184,11 @@ describe('the storm', () => {
     );
   });
 
+  it('is announced with the plan', async () => {
+    const { phase, storm } = await planned(raft);
+    expect(phase.wording.announce(storm === undefined ? [] : [storm]).join()).toContain('1 storm, 0 single faults');
+  });
+
   it.each([
     ['except: [restart]', /^(?!.*restart).*delay.*partition/],
     ['except: [partition leader]', /^(?!.*partition).*delay.*restart/],
