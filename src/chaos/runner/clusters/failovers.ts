@@ -5,6 +5,7 @@ import { takesOneAway } from '../../../faults/planning/plan.ts';
 import { clusterNameOf, clustersOf, followedLeaders } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { type FaultFacts, isEtcd, type Observation, type RunEvent } from '../../../supervisor/observe/model.ts';
+import { declaredClusters } from '../../../supervisor/participant.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { leavesOf } from '../../scenario/references.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
@@ -45,6 +46,7 @@ type FailoverContext = Pick<StepContext, 'clock' | 'stalls' | 'until' | 'noteVio
 };
 
 const retryMs = 100;
+const restMinMs = 5_000;
 /** A deposed leader that serves stale reads responds at once. A correct one may wait until the heal. */
 const staleReadMs = 300;
 
@@ -74,6 +76,17 @@ export class Failovers {
   /** Returns the failover under an effective fault. Undefined if another fault was active, or another member was away. */
   of(id: string): Failover | undefined {
     return this.#all.find(({ fault }) => fault.id === id);
+  }
+
+  /**
+   * Returns how long to wait before the next failover is demanded. A ready member of a Raft can vote. A ready standby may
+   * not be eligible for promotion yet, and its cluster notices its return no faster than it has noticed a loss.
+   */
+  restMs(): number {
+    const { participants } = this.#context.run;
+    if (declaredClusters(participants).every((name) => mainRafts(participants).includes(name))) return 0;
+    const complete = this.#all.filter(({ problem }) => problem === null);
+    return Math.max(restMinMs, ...complete.map((failover) => this.#lastedMs(failover)));
   }
 
   /** Judges `expect.failover`. All faults must be healed. */

@@ -73,7 +73,7 @@ export class StepRunner {
   /** Resolves to why a fault would not meet the application, or to null. */
   readonly #untilStarted: () => Promise<string | null>;
   readonly #actions: Actions | undefined;
-  readonly #failovers: Pick<Failovers, 'of'> | undefined;
+  readonly #failovers: Pick<Failovers, 'of' | 'restMs'> | undefined;
   readonly #rechecks: Rechecks;
   readonly #overlaps = new Overlaps();
   readonly #results: StepResult[] = [];
@@ -96,7 +96,7 @@ export class StepRunner {
     aroundFault: AroundFault = (_command, execute) => execute(),
     untilStarted = async (): Promise<string | null> => null,
     actions?: Actions,
-    failovers?: Pick<Failovers, 'of'>,
+    failovers?: Pick<Failovers, 'of' | 'restMs'>,
   ) {
     this.#failovers = failovers;
     this.#clock = context.clock;
@@ -317,6 +317,9 @@ export class StepRunner {
 
   async #injectUntilFailover(task: Extract<Task, { type: 'fault' }>, minMs: number): Promise<Done> {
     const { forMs: maxMs = minMs, ...command } = task.command;
+    const { isFair, interrupted } = this.#context;
+    if (isFair) await pause(this.#failovers?.restMs() ?? 0, interrupted, this.#clock);
+    if (interrupted.aborted) return { outcome: 'inconclusive', detail: 'the run ended early' };
     const injected = await this.#inject({ ...task, command });
     const [id] = injected.faults ?? [];
     if (injected.outcome !== 'passed' || id === undefined) return injected;

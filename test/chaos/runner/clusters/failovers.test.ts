@@ -71,6 +71,23 @@ describe('until: failover', () => {
     ]);
   });
 
+  it.each([
+    [true, ['0 pause', '20000 pause']],
+    [false, ['5000 pause', '35000 pause']],
+  ])(
+    'gives a standby time to become eligible in a fair scenario, unless it is a Raft: %s',
+    async (mayBeRaft, pauses) => {
+      const steps = ['a', 'b'].map((name) => `{ fault: pause ${name}, for: 30s, until: failover }`);
+      const { cluster, clock, requests, play } = rehearse(
+        `fair: true\nsteps: [${steps}]`,
+        new FakeCluster(undefined, { mayBeRaft }),
+      );
+      clock.after(20_000, () => cluster.elect('b'));
+      await play();
+      expect(requests.filter((request) => request.endsWith('pause'))).toEqual(pauses);
+    },
+  );
+
   it('is inconclusive beside another fault', async () => {
     const { steps, play } = rehearse('steps: [{ fault: pause b }, { fault: kill a, for: 30s, until: failover }]');
     await play();
