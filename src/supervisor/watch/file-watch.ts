@@ -8,9 +8,12 @@ import Watchpack from 'watchpack';
 import { plainText } from '../../base/plain-text.ts';
 import { reasonOf } from '../../base/thrown.ts';
 import { Bursts, Loops } from './bursts.ts';
+import { KnownFiles } from './known-files.ts';
 import type { WatchSettings } from './settings.ts';
+import { onWatchLimit } from './watch-limit.ts';
 import { isFolder, WatchedPaths } from './watched-paths.ts';
 
+const progressMs = 5_000;
 const advice = 'add it to .gitignore, or to ignore under watch';
 
 export interface FileEvents {
@@ -41,7 +44,7 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
     schedule();
     if (burst === null) return;
     // The burst may have brought a virtual environment, or another .gitignore.
-    paths.ignored.forget();
+    paths.forget();
     const files = burst.files.filter((path) => paths.counts(path)).map(shown);
     if (files.length === 0) return;
     const [restless] = burst.restless;
@@ -57,25 +60,34 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
   };
 
   /** The files that count. A folder that is moved or deleted may be reported without what was in it. */
-  const known = new Set<string>();
-  const removeFolder = (folder: string) => {
-    for (const path of known) if (path.startsWith(`${folder}/`) && known.delete(path)) noteChange(path);
+  const known = new KnownFiles();
+  const remove = (path: string) => {
+    for (const file of known.remove(path)) noteChange(file);
   };
   // What does not exist yet may become a file or a folder, and is watched as both.
   const unknown = new Set(paths.bases.filter((path) => isFolder(path) === null));
   let isScanning = true;
   const watcher = new Watchpack({ ignored: (path) => !paths.matters(path), ignoreInitial: false, persistent: false });
   watcher.on('change', (path, mtimeMs, _, kind) => {
-    if (kind === 'unlink-dir') removeFolder(path);
+    if (kind === 'unlink-dir') remove(path);
     if (kind === 'add-dir' || kind === 'unlink-dir' || !paths.counts(path)) return;
     if (unknown.has(path) && isFolder(path) === true) return;
-    if (kind === 'unlink') known.delete(path);
+    if (kind === 'unlink') known.remove(path);
     else known.add(path);
     const wasThere = isScanning && kind === 'add' && !(mtimeMs > sinceMs && mtimeMs <= Date.now());
     if (!wasThere) noteChange(path);
   });
-  watcher.on('remove', (path) => (known.delete(path) ? noteChange(path) : removeFolder(path)));
+  watcher.on('remove', remove);
+  const progress = setInterval(
+    () =>
+      events.onNote(
+        `still scanning the files to watch: ${known.size} so far; narrower patterns or ignore shorten this`,
+      ),
+    progressMs,
+  ).unref();
+  const endLimitNote = onWatchLimit(events.onNote);
   watcher.on('ready', () => {
+    clearInterval(progress);
     isScanning = false;
     events.onNote(
       `watching ${known.size} file${known.size === 1 ? '' : 's'}${known.size === 0 ? `: nothing matches ${settings.paths.join(', ')} yet; what git ignores counts only if you name its path` : ''}`,
@@ -92,6 +104,8 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
   });
   return () => {
     clearTimeout(timer);
+    clearInterval(progress);
+    endLimitNote();
     watcher.close();
   };
 }

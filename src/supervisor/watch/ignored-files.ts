@@ -16,7 +16,6 @@ export class IgnoredFiles {
   readonly #top: string;
   /** The rules that apply in each folder, the nearest first. */
   readonly #rules = new Map<string, readonly Rules[]>();
-  readonly #environments = new Map<string, boolean>();
 
   /** The `.gitignore` files above `project` count up to the root of its repository. */
   constructor(project: string) {
@@ -27,9 +26,9 @@ export class IgnoredFiles {
 
   /** Whether the path is ignored below `base`. Rules that ignore `base` itself do not count, because the user has named it. */
   has(path: string, isFolder: boolean, base: string): boolean {
-    if (isFolder && this.#isEnvironment(path)) return true;
     for (const { folder, patterns } of this.#rulesIn(dirname(path))) {
-      const { ignored, unignored } = patterns.test(`${relative(folder, path)}${isFolder ? '/' : ''}`);
+      const below = path.slice(folder.endsWith('/') ? folder.length : folder.length + 1);
+      const { ignored, unignored } = patterns.test(isFolder ? `${below}/` : below);
       if (unignored) return false;
       // A rule such as `dist/*` ignores the folder in all but name.
       if (ignored && !(base.length > folder.length && patterns.ignores(join(relative(folder, base), '\0'))))
@@ -41,13 +40,6 @@ export class IgnoredFiles {
   /** Lets the next questions look at the disk again. */
   forget(): void {
     this.#rules.clear();
-    this.#environments.clear();
-  }
-
-  #isEnvironment(folder: string): boolean {
-    const found = this.#environments.get(folder) ?? environmentMarks.some((mark) => existsSync(join(folder, mark)));
-    this.#environments.set(folder, found);
-    return found;
   }
 
   #rulesIn(folder: string): readonly Rules[] {
@@ -63,11 +55,17 @@ export class IgnoredFiles {
   }
 }
 
+export function isEnvironment(folder: string): boolean {
+  return environmentMarks.some((mark) => existsSync(`${folder}/${mark}`));
+}
+
 function isRepository(folder: string): boolean {
   return existsSync(join(folder, '.git'));
 }
 
 function rulesOf(folder: string, name: string): readonly Rules[] {
+  // Most folders have no such file, and an exception costs more than the question.
+  if (!existsSync(`${folder}/${name}`)) return [];
   try {
     const { text } = readTextFile(join(folder, name));
     return [{ folder, patterns: ignore({ ignoreCase: false, allowRelativePaths: true }).add(text) }];

@@ -1,9 +1,9 @@
 /** Decides which files a `watch` setting means, and which folders can hold none. Paths are absolute. */
 import { existsSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import picomatch from 'picomatch';
 import { tryOr } from '../../base/try-or.ts';
-import { IgnoredFiles } from './ignored-files.ts';
+import { IgnoredFiles, isEnvironment } from './ignored-files.ts';
 import { escapeGlob, type WatchSettings } from './settings.ts';
 
 /** What tools and editors write by themselves. A pattern that begins with such a folder, or names such a file, still means it. */
@@ -13,13 +13,12 @@ const ignoredNames = [
   ...['.*.sw[a-px]', '*~', '4913', '.#*', '#*#', '*___jb_*___', '.goutputstream-*', '*.kate-swp'],
 ];
 const options = { dot: true };
-const isIgnoredName = picomatch(ignoredNames, options);
 
 /** A pattern, split into the path with which it begins and the rest. */
 interface Glob {
   readonly base: string;
-  /** How many levels below `base` a match can be. */
-  readonly depth: number;
+  /** Whether a folder at this path relative to `base` may have a match in it. */
+  leadsOn(below: string): boolean;
   /** The last part of the pattern. A file of exactly this name counts even if git ignores it. */
   readonly fileName?: string | undefined;
   /** Takes a path relative to `base`. An empty one is `base` itself. */
@@ -27,13 +26,17 @@ interface Glob {
 }
 
 export class WatchedPaths {
-  readonly ignored: IgnoredFiles;
+  readonly #ignored: IgnoredFiles;
   readonly #wanted: readonly Glob[];
   readonly #unwanted: readonly Glob[];
-  readonly #isUnwantedName: (name: string) => boolean;
+  readonly #unwantedName: RegExp;
+  /** For each wanted pattern, whether the files in a folder can count. A scan asks for each of them. */
+  readonly #folders = new Map<Glob, Map<string, boolean>>();
+  /** A scan asks about one file several times in a row. */
+  #last = { path: '', counts: false };
 
   constructor({ folder, paths, ignore }: WatchSettings) {
-    this.ignored = new IgnoredFiles(folder);
+    this.#ignored = new IgnoredFiles(folder);
     const patterns = ignore.map(withoutEndSlash);
     const names = patterns
       .filter((pattern) => !pattern.includes('/'))
@@ -42,7 +45,9 @@ export class WatchedPaths {
     this.#unwanted = patterns
       .filter((pattern) => pattern.includes('/'))
       .flatMap((pattern) => [globOf(folder, pattern), globOf(folder, `${pattern}/**`)]);
-    this.#isUnwantedName = names.length === 0 ? () => false : picomatch(names, options);
+    this.#unwantedName = new RegExp(
+      [...ignoredNames, ...names].map((name) => picomatch.makeRe(name, options).source).join('|'),
+    );
   }
 
   /** The files and folders in which all matches are. They may not exist. */
@@ -50,45 +55,65 @@ export class WatchedPaths {
     return [...new Set(this.#wanted.map(({ base }) => base))];
   }
 
+  /** Lets the next questions look at the disk again. */
+  forget(): void {
+    this.#ignored.forget();
+    this.#folders.clear();
+    this.#last = { path: '', counts: false };
+  }
+
   /** Whether a change of this file counts. */
   counts(path: string): boolean {
-    return this.#reaches(
-      path,
-      () => false,
-      (glob, below) => glob.matches(below),
-    );
+    if (path !== this.#last.path) {
+      const isWanted = (glob: Glob) => {
+        const below = within(glob.base, path);
+        return below !== null && glob.matches(below) && this.#admits(glob, path, false);
+      };
+      this.#last = { path, counts: this.#wanted.some(isWanted) && !this.#isUnwanted(path) };
+    }
+    return this.#last.counts;
   }
 
-  /** Whether the path has to be watched, because it may count, or may lead to a file that does. */
+  /**
+   * Whether the path has to be watched, because it counts as a file, or may lead to such a file as a folder. It is not
+   * examined: a folder whose name would count as a file is listed, but nothing in it matters unless a pattern leads there.
+   */
   matters(path: string): boolean {
     return (
-      this.#wanted.some(({ base }) => within(path, base) !== null) ||
-      this.#reaches(
-        path,
-        () => isFolder(path) !== false,
-        () => true,
-      )
+      this.counts(path) || this.#wanted.some((glob) => within(path, glob.base) !== null || this.#mayEnter(glob, path))
     );
   }
 
-  #reaches(path: string, mayBeFolder: () => boolean, accepts: (glob: Glob, below: string) => boolean): boolean {
-    const isWanted = this.#wanted.some((glob) => {
-      const below = within(glob.base, path);
-      if (below === null || !accepts(glob, below)) return false;
-      const names = below === '' ? [] : below.split('/');
-      if (names.length > glob.depth || names.some((name) => isIgnoredName(name) || this.#isUnwantedName(name)))
-        return false;
-      let reached = glob.base;
-      return !names.some((name, at) => {
-        reached = join(reached, name);
-        return name !== glob.fileName && this.ignored.has(reached, at < names.length - 1 || mayBeFolder(), glob.base);
-      });
-    });
-    const isUnwanted = (glob: Glob) => {
+  #mayEnter(glob: Glob, folder: string): boolean {
+    const below = within(glob.base, folder);
+    return below !== null && glob.leadsOn(below) && this.#admits(glob, folder, true) && !this.#isUnwanted(folder);
+  }
+
+  /** Whether neither the path, which is within the pattern's base, nor a folder on the way to it is ignored. */
+  #admits(glob: Glob, path: string, isFolder: boolean): boolean {
+    if (path === glob.base) return true;
+    const slash = path.lastIndexOf('/');
+    const name = path.slice(slash + 1);
+    if (!this.#isOpen(glob, path.slice(0, slash) || '/') || this.#unwantedName.test(name)) return false;
+    return name === glob.fileName || !this.#ignored.has(path, isFolder, glob.base);
+  }
+
+  #isOpen(glob: Glob, folder: string): boolean {
+    const known = this.#folders.get(glob) ?? new Map<string, boolean>();
+    this.#folders.set(glob, known);
+    const isOpen =
+      known.get(folder) ??
+      (folder === glob.base ||
+        (this.#admits(glob, folder, true) && (folder.endsWith(`/${glob.fileName}`) || !isEnvironment(folder))));
+    known.set(folder, isOpen);
+    return isOpen;
+  }
+
+  #isUnwanted(path: string): boolean {
+    return this.#unwanted.some((glob) => {
       const below = within(glob.base, path);
       return below !== null && glob.matches(below);
-    };
-    return isWanted && !this.#unwanted.some(isUnwanted);
+    });
   }
 }
 
@@ -106,14 +131,27 @@ function globOf(folder: string, pattern: string): Glob {
   const existing = parts.findLastIndex((_, at) => existsSync(pathOf(at + 1))) + 1;
   const { base, glob } = picomatch.scan(parts.slice(existing).join('/'), { unescape: true });
   const from = resolve(pathOf(existing), base);
-  if (glob === '') return { base: from, depth: Number.POSITIVE_INFINITY, matches: () => true };
+  if (glob === '') return { base: from, leadsOn: () => true, matches: () => true };
   const isMatch = picomatch(glob, options);
-  const depth = glob.includes('**') ? Number.POSITIVE_INFINITY : glob.split('/').length;
   return {
     base: from,
-    depth,
+    leadsOn: folderTest(glob),
     fileName: parts.at(-1),
     matches: (below) => (below === '' ? glob === '**' : isMatch(below)),
+  };
+}
+
+/** Returns a test for the folders that the pattern can pass through, by its parts up to the first `**`. */
+function folderTest(glob: string): Glob['leadsOn'] {
+  const parts = glob.split('/');
+  // A group such as `{src,lib/core}` spans parts, so from there on only the depth is known.
+  const isOpen = (part: string) => (part.match(/[{(]/g)?.length ?? 0) !== (part.match(/[})]/g)?.length ?? 0);
+  const unknownAt = parts.findIndex((part) => part.includes('**') || isOpen(part));
+  const tests = parts.slice(0, unknownAt).map((part) => picomatch(part, options));
+  const depthMax = glob.includes('**') ? Number.POSITIVE_INFINITY : parts.length - 1;
+  return (below) => {
+    const names = below === '' ? [] : below.split('/');
+    return names.length <= depthMax && tests.every((test, at) => at >= names.length || test(names[at] ?? ''));
   };
 }
 

@@ -46,6 +46,15 @@ describe('the files that a watch means', () => {
   });
 });
 
+it.each([
+  ['packages/*/src/**/*.ts', ['packages/a', 'packages/a/src', 'packages/a/src/deep/er'], ['packages/a/test', 'docs']],
+  ['{api,web}/*.go', ['api', 'web'], ['docs', 'api/deep']],
+  ['{api/v1,web}/*.go', ['api', 'api/v1'], ['api/v1/deep']],
+])('%s enters %j, and not %j', (pattern, entered, left) => {
+  const paths = pathsOf([pattern]);
+  expect([...entered, ...left].filter((folder) => paths.matters(`/my [app]/${folder}`))).toEqual(entered);
+});
+
 describe('in a project inside a repository', () => {
   const root = mkdtempSync(join(tmpdir(), 'ctl-watch-'));
   const folder = join(root, 'shop');
