@@ -2,7 +2,7 @@
  * Finds out whether a command needs the shell. A command of plain words does the same without `sh -c`, which is one program less to start:
  * a hundred starts take a fifth less time. All other commands go to the shell, and so do those for which the shell might print an error.
  */
-import { accessSync, closeSync, constants, openSync, readSync, statSync } from 'node:fs';
+import { accessSync, closeSync, constants, existsSync, openSync, readSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, resolve } from 'node:path';
 
 export interface DirectCommand {
@@ -74,9 +74,19 @@ function foundIn(path: string, program: string): string | null {
   for (const folder of path.split(delimiter)) {
     if (!isAbsolute(folder)) return null;
     const file = `${folder}/${program}`;
-    if (isProgram(file)) return file;
+    if (isProgramInThisTurn(file)) return file;
   }
   return null;
+}
+
+const searched = new Map<string, boolean>();
+
+/** Like `isProgram`, for a search of the PATH. The processes that start in one turn of the event loop share the result. */
+export function isProgramInThisTurn(file: string): boolean {
+  if (searched.size === 0) setImmediate(() => searched.clear()).unref();
+  const found = searched.get(file) ?? (existsSync(file) && isProgram(file));
+  searched.set(file, found);
+  return found;
 }
 
 export function isProgram(file: string): boolean {

@@ -1,7 +1,6 @@
 /** Recognises commands that run Node or Python, as far as that shows in the command or in the scripts that it names. */
-import { existsSync } from 'node:fs';
 import { delimiter, resolve } from 'node:path';
-import { isProgram, shellWords, startOf } from './direct-command.ts';
+import { isProgramInThisTurn, shellWords, startOf } from './direct-command.ts';
 import type { ProcessSpec } from './spec.ts';
 
 /** These run on Node or start it, also where a version manager puts a program or a shell script in their place. */
@@ -48,7 +47,7 @@ function isNode(word: string): boolean {
 /** Returns the start of the executable script that the word names, or '' if there is none. */
 function scriptNamed(word: string, cwd: string, path = ''): string {
   const folders = word.includes('/') ? ['.'] : path.split(delimiter);
-  const file = folders.map((folder) => resolve(cwd, folder, word)).find((one) => existsSync(one) && isProgram(one));
+  const file = folders.map((folder) => resolve(cwd, folder, word)).find(isProgramInThisTurn);
   if (file === undefined || startOf(file, 2)?.toString('latin1') !== '#!') return '';
   return startOf(file, scriptBytesMax)?.toString('latin1') ?? '';
 }
