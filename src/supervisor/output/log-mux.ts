@@ -39,6 +39,8 @@ export interface LogChannel {
   keepIn(history: HistoryWriter): void;
   /** Logs a line of the supervisor about the process. `event` says the same to programs. */
   note(text: string, event?: LogEvent): void;
+  /** Writes a note that only readers of the log history need. */
+  noteInHistory?(text: string): void;
   /** Resolves when all attached streams have ended. After 250 ms they are closed, whoever still holds them. */
   drain(): Promise<void>;
 }
@@ -178,6 +180,7 @@ export class LogMux {
         writer.onCongestion = (congested) => this.#setCongested(writer, congested);
       },
       note: (text, event = { type: 'note' }) => note(text, event),
+      noteInHistory: (text) => history?.append(Date.now(), 'n', Buffer.from(`${text}\n`)),
       drain: async () => {
         const draining = streams;
         streams = [];

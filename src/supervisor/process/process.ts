@@ -8,6 +8,7 @@ import { containerAddresses } from '../containers/container-addresses.ts';
 import { ProcessContainers } from '../containers/process-containers.ts';
 import type { StopTimeout } from '../containers/stop-timeouts.ts';
 import type { ProcessStatus } from '../control/protocol.ts';
+import { isFailureNote, requestedExitNote } from '../history/exit-notes.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import type { Address } from '../participant.ts';
 import { checkedAddresses } from '../ready/checked-addresses.ts';
@@ -580,6 +581,7 @@ export class SupervisedProcess {
       this.#draining--;
       this.#hints.end();
       this.#exit = exit;
+      if (wanted && isFailureNote(describeExit(exit))) this.#log.noteInHistory?.(requestedExitNote);
       if (!leftBehind) this.#log.note(describeExit(exit), { type: 'exited', ...exit });
       this.#trySpawn();
       const again = this.#restartByPolicy(exit);

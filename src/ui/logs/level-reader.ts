@@ -1,10 +1,12 @@
 /**
  * Gives each line of one output stream its level. A line may state one, or continue the line before it, as a stack
- * trace does. An exception that no logger has announced is an error. Pure but for Buffer.
+ * trace does. An exception that no logger has announced is an error, and so is a line that reports one in words.
+ * Pure but for Buffer.
  */
 import type { Level } from './level.ts';
 import { prefixLengthMax, sourcePrefix } from './source-prefix.ts';
 import { headOf, recordLevel, textLevel } from './stated-level.ts';
+import { deniesError, reportsError } from './worded-error.ts';
 
 /** A line that arrives later than this continues nothing. */
 const continuationMsMax = 1_000;
@@ -74,6 +76,7 @@ export class LevelReader {
     }
     const isSerious = this.#level === 'warn' || this.#level === 'error';
     if (isIndented && (isSerious || this.#trace !== 'none')) return this.#level;
+    if (deniesError(head)) return isIndented ? this.#level : this.#begin('none', 'none');
     const stated = textLevel(head);
     if (stated !== 'none') return this.#begin(stated, 'none');
     if (traceStart.test(head)) {
@@ -88,9 +91,10 @@ export class LevelReader {
       return 'error';
     }
     if (runtimeWarning.test(head)) return this.#begin('warn', 'none');
-    if (this.#level === 'none') return frame.test(head) ? this.#begin('error', 'other') : 'none';
+    if (this.#level === 'none' && frame.test(head)) return this.#begin('error', 'other');
     const continues = isIndented || ((isSerious || this.#trace !== 'none') && unindentedPart.test(head));
-    return continues ? this.#level : this.#begin('none', 'none');
+    if (continues && this.#level !== 'none') return this.#level;
+    return this.#begin(reportsError(head) ? 'error' : 'none', 'none');
   }
 
   #begin(level: Level, trace: 'none' | 'python' | 'other'): Level {

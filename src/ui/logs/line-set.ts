@@ -51,6 +51,17 @@ export class LineSet implements LineSelection {
     this.#end++;
   }
 
+  /** Changes the decision about a line that is kept. Its cost grows with the pages after the line. */
+  set(line: number, isMember: boolean): void {
+    const at = line - this.#firstPage * pageLines;
+    if (at < 0 || line >= this.#end || this.has(line) === isMember) return;
+    this.#bits[at >>> 5] = (this.#bits[at >>> 5] ?? 0) ^ (1 << (at & 31));
+    const change = isMember ? 1 : -1;
+    this.#members += change;
+    for (let page = Math.floor(at / pageLines) + 1; page < this.#counts.length; page++)
+      this.#counts[page] = (this.#counts[page] ?? 0) + change;
+  }
+
   /** Decides that no further line below `end` is in the set. */
   skipTo(end: number): void {
     while (this.#end < end) {

@@ -6,6 +6,7 @@ import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
 import { ClockSteps } from '../../supervisor/history/clock-steps.ts';
 import { agesOf, historyFile, olderFile } from '../../supervisor/history/files.ts';
 import { FileIndex, type StoredLine } from './file-index.ts';
+import { LastOutput } from './last-output.ts';
 import { gradeOf, type Level, type LevelFilter } from './level.ts';
 import { LevelReader } from './level-reader.ts';
 import { AllLines, type LineSelection, LineSet } from './line-set.ts';
@@ -27,6 +28,9 @@ export interface HistoryPart {
 export class ProcessHistory {
   readonly name: string;
   readonly repeats = new Repeats();
+  /** How many lines have become errors after they were taken in. */
+  raisedLines = 0;
+  readonly #lastOutput = new LastOutput();
   readonly #folder: string;
   readonly #file: string;
   readonly #cache: PageCache;
@@ -148,7 +152,19 @@ export class ProcessHistory {
     const isPlain = !isRecord(bytes, from);
     this.notable.warn.add(isNew && (isPlain || grade >= warnGrade));
     this.notable.error.add(isNew && (isPlain || grade >= errorGrade));
+    if (stream === 'n') for (const line of this.#lastOutput.note(bytes.toString('latin1', from, to))) this.#raise(line);
+    else if (to > from) this.#lastOutput.add(this.end - 1, timeMs, level !== 'none');
   };
+
+  /** Makes a line without a level an error. */
+  #raise(line: number): void {
+    this.#unranked.none.set(line, false);
+    for (const level of ['warn', 'error'] as const) {
+      this.#levels[level].set(line, true);
+      this.#folded[level].set(line, this.#folded.all.has(line));
+    }
+    this.raisedLines++;
+  }
 
   /** Returns at most `bytesMax` bytes of a line. The line must be kept, so it is between `first` and `end`. */
   read(line: number, bytesMax: number): StoredLine {

@@ -158,7 +158,11 @@ export class ShownLines {
   /** Takes in what is new on disk until `mayGoOn` says no. Returns true if there was something. Uses the buffer only during the call. */
   refresh(buffer: Buffer, mayGoOn: () => boolean): boolean {
     const before = this.#extent();
+    const raisedLines = () => this.#processes.reduce((count, { history }) => count + history.raisedLines, 0);
+    const raisedBefore = raisedLines();
     this.#isBehind = !this.#processes.every(({ history }) => history.refresh(buffer, mayGoOn));
+    // A filter or a search has already passed those lines.
+    if (raisedLines() > raisedBefore && (this.#level === 'warn' || this.#level === 'error')) this.#rescan();
     return this.#extent() !== before;
   }
 

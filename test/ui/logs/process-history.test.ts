@@ -18,6 +18,35 @@ it('keeps the latest pages of each process in memory, however many there are', (
   expect(keys.filter((key) => cache.get(key) === null)).toEqual([]);
 });
 
+it.each([
+  [['exited with code 1'], ['./main.go:5:2: undefined: x']],
+  [['terminating its remaining child processes', 'terminated by SIGSEGV'], ['./main.go:5:2: undefined: x']],
+  [['exited with code 0'], []],
+  [['exited with code 143'], []],
+  [['terminated by SIGKILL'], []],
+  [['stopped on request', 'exited with code 1'], []],
+])('after the notes %j, the last output without a level counts as an error: %j', (notes, errors) =>
+  withFolderAsync(async (folder) => {
+    await writeBlocks(folder, 'api', [
+      { timeMs: 0, text: 'much earlier\n'.repeat(1_023) },
+      { timeMs: 9_000, stream: 'e', text: './main.go:5:2: undefined: x\nINFO bye\n' },
+      ...notes.map((note) => ({ timeMs: 9_000, stream: 'n' as const, text: `${note}\n` })),
+    ]);
+    const history = historyOf(folder, 'api');
+    history.refresh(Buffer.alloc(64 * 1024), always);
+    const shown = history.foldedAtLevel('error');
+    const texts: string[] = [];
+    for (let line = shown.next(0); line >= 0; line = shown.next(line + 1))
+      texts.push(history.read(line, 100).bytes.toString());
+    expect([texts, shown.rank(1_024), shown.rank(history.end)]).toEqual([
+      [...errors, ...notes],
+      errors.length,
+      texts.length,
+    ]);
+    history.close();
+  }),
+);
+
 const text = fc.array(
   fc.constantFrom('', 'a', 'hello', '{"level":"warn","msg":"x"}', 'x'.repeat(300), '#1 o 4', 'é…'),
   {
@@ -181,7 +210,7 @@ describe('the history of a process', () => {
       const zap = levels.map((level) => `{"level":"${level}","msg":"m"}\n`).join('');
       await writeBlocks(folder, 'p', [
         { timeMs: 1, text: `${zap}plain\n` },
-        { timeMs: 2, stream: 'n', text: 'exited with code 1\n' },
+        { timeMs: 2, stream: 'n', text: 'exited with code 0\n' },
       ]);
       const history = historyOf(folder, 'p');
       history.refresh(Buffer.alloc(1000), always);
