@@ -18,6 +18,8 @@ export interface RunHistory {
   writerOf(name: string): HistoryWriter | null;
   /** Returns why some output cannot be written at the moment, if so. */
   error(): string | undefined;
+  /** Call this regularly. It restores the files that have been deleted. */
+  reconcile(): void;
   close(): Promise<void>;
 }
 
@@ -48,6 +50,7 @@ const none: RunHistory = {
   takenBy: null,
   writerOf: () => null,
   error: () => undefined,
+  reconcile() {},
   close: async () => {},
 };
 
@@ -55,6 +58,12 @@ function writing(folder: string, limits: HistoryLimits, release: () => void, rep
   const writers = new Map<string, HistoryWriter>();
   const pool = new BlockPool();
   let openError: unknown;
+  let isLocked = true;
+  const relock = () => {
+    const lock = lockHistory(folder);
+    isLocked = lock.type === 'locked' || lock.pid === process.pid;
+    if (!isLocked) throw new Error('another run writes this history');
+  };
   return {
     folder,
     takenBy: null,
@@ -64,6 +73,7 @@ function writing(folder: string, limits: HistoryLimits, release: () => void, rep
       try {
         const writer = new HistoryWriter(folder, name, limits, pool);
         writer.onFailed = (error) => report(warning(`the log history of ${name} is interrupted: ${messageOf(error)}`));
+        writer.relock = relock;
         writers.set(name, writer);
         return writer;
       } catch (error) {
@@ -76,9 +86,12 @@ function writing(folder: string, limits: HistoryLimits, release: () => void, rep
       const error = openError ?? [...writers.values()].find((writer) => writer.error !== undefined)?.error;
       return error === undefined ? undefined : messageOf(error);
     },
+    reconcile() {
+      for (const writer of writers.values()) writer.checkFile();
+    },
     async close() {
       await Promise.all([...writers.values()].map((writer) => writer.close()));
-      release();
+      if (isLocked) release();
     },
   };
 }

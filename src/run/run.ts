@@ -42,6 +42,7 @@ import { renewedCertificates } from './certificates.ts';
 import { openControl, type RunControl } from './control.ts';
 import { platformWith, terminals } from './features.ts';
 import { SourceFiles } from './files.ts';
+import { DataFolders } from './data-folders.ts';
 import { openHistory, type RunHistory } from './history.ts';
 import { needsProcess } from './in-process.ts';
 import { takenFixedPorts } from './isolated.ts';
@@ -145,6 +146,7 @@ export class Run {
   #opening: Promise<RunControl> | null = null;
   /** Null until it is open. */
   #control: RunControl | null = null;
+  readonly #dataFolders = new DataFolders();
   #reconciling: NodeJS.Timeout | undefined;
   #isOver = false;
   #closing: Promise<void> | null = null;
@@ -551,10 +553,12 @@ export class Run {
     for (const wake of [...this.#waiting]) wake();
   }
 
-  /** Takes over what another run had when this one began, and replaces sockets that are gone. */
+  /** Takes over what another run had when this one began, and replaces or reports files that are gone. */
   #reconcile(): void {
     this.#control?.reconcile();
     if (this.#resources.admin?.restore() === true) this.faults.rewriteOrders();
+    this.#dataFolders.check(this.supervisor.processes);
+    this.#history.reconcile();
     const { takenBy } = this.#history;
     if (takenBy === null || isAlive(takenBy)) return;
     this.#history = openHistory(this.source, this.#plan.options.history, this.#report);

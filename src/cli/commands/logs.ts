@@ -1,6 +1,7 @@
 /** `clusterctl logs` prints what the processes of a run have printed, while it runs and afterwards. */
 
 import { accessSync, constants } from 'node:fs';
+import { errnoCode } from '../../base/go/errno.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { stateHomeOf } from '../../supervisor/control/origin.ts';
 import { controlFolder, type Source } from '../../supervisor/control/path.ts';
@@ -152,7 +153,9 @@ function folderOf(run: ControlTarget): Result<HistoryFolder, string> {
   try {
     accessSync(history, constants.R_OK | constants.X_OK);
     return ok({ folder: history, run });
-  } catch {
+  } catch (error) {
+    if (errnoCode(error) === 'ENOENT')
+      return err(`${history}: the log history of process ${pid} was deleted: the run begins a new one within seconds`);
     return err(`${history}: the log history of process ${pid} belongs to another user: run the command as that user`);
   }
 }

@@ -8,10 +8,12 @@ import {
   openSync,
   renameSync,
   rmSync,
+  statSync,
   unlink,
   writeFileSync,
 } from 'node:fs';
 import { messageOf } from '../../base/thrown.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { makeFolder } from '../make-folder.ts';
 import { fileOutput } from '../output/open-output.ts';
 import type { Output } from '../output/output.ts';
@@ -55,6 +57,8 @@ export class HistoryWriter {
   onCongestion: (congested: boolean) => void = () => {};
   /** Called when the files cannot be written (the disk is full, the folder is gone). The writer resumes as soon as they can. */
   onFailed: (error: Error) => void = () => {};
+  /** Called before the writer resumes, because the lock may have been deleted with the files. Throws if another run has it. */
+  relock: () => void = () => {};
   #failure: Failure | null = null;
   #retry: NodeJS.Timeout | undefined;
 
@@ -79,6 +83,13 @@ export class HistoryWriter {
   /** Why the files cannot be written at the moment, if so. */
   get error(): Error | undefined {
     return this.#failure?.error;
+  }
+
+  /** Begins a new file if the current one has been deleted or moved. Writing to it would not fail. */
+  checkFile(): void {
+    if (this.#failure !== null || this.#ending) return;
+    const inode = tryOr(() => statSync(this.#file, { throwIfNoEntry: false })?.ino, null);
+    if (inode !== null && inode !== fstatSync(this.#descriptor).ino) this.#fail(new Error(`${this.#file} was deleted`));
   }
 
   /** Lets readers see a line that is not complete yet, until `dropUnfinished` is called. `block` is that line with a newline. */
@@ -158,6 +169,7 @@ export class HistoryWriter {
     );
     try {
       makeFolder(this.#folder, 0o700);
+      this.relock();
       requireSpace(`${this.#file}.probe`, backlogBytes + spareBytes);
       this.#descriptor = openAfterRecords(this.#file, `${headerText(sinceMs, 'n', note.length)}${note}`);
     } catch {

@@ -37,6 +37,18 @@ function texts(records: readonly HistoryRecord[]): string[] {
 }
 
 describe('the writer of a history', () => {
+  it('begins anew, with its lock, after its folder was deleted', async () => {
+    const writer = new HistoryWriter(folder, 'web');
+    writer.relock = () => void lockHistory(folder);
+    rmSync(folder, { recursive: true });
+    writer.checkFile();
+    writer.append(1, 'o', Buffer.from('later\n'));
+    await until(() => writer.error === undefined);
+    await writer.close();
+    expect(texts(new HistoryReader(folder, 'web').read())).toEqual([expect.stringContaining('was deleted'), 'later\n']);
+    expect(lockHistory(folder)).toEqual({ type: 'taken', pid: process.pid });
+  });
+
   it('begins a new file within a block that is larger than one, after a line', async () => {
     const lines = Buffer.from(`${'x'.repeat(99)}\n`.repeat(10));
     const long = Buffer.from(`${'y'.repeat(700)}\n`);
