@@ -2,12 +2,17 @@
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/control/controller.ts';
 import type { Run } from '../run/run.ts';
-import { type ControlRequest, type ControlWarning, controlCommands } from '../supervisor/control/protocol.ts';
+import {
+  type ControlRequest,
+  type ControlWarning,
+  controlCommands,
+  type ScaleRequest,
+} from '../supervisor/control/protocol.ts';
 import type { DashboardAction } from '../ui/source.ts';
 
 /** What the dashboard can act on. */
 export interface ActedOn {
-  readonly supervisor: Pick<Run, 'execute'>;
+  readonly supervisor: Pick<Run, 'execute' | 'scale'>;
   readonly faults: Pick<FaultController, 'execute'>;
 }
 
@@ -22,7 +27,11 @@ export async function actOn(
   }
   const warnings: ControlWarning[] = [];
   const request = requestOf(words);
-  const done = request.ok ? await supervisor.execute(request.value, (warning) => warnings.push(warning)) : request;
+  if (!request.ok) return request;
+  const { value } = request;
+  const done = await (value.command === 'scale'
+    ? supervisor.scale(value.counts)
+    : supervisor.execute(value, (warning) => warnings.push(warning)));
   return done.ok ? resultOf(warnings) : done;
 }
 
@@ -32,10 +41,14 @@ export function resultOf([warning]: readonly ControlWarning[]): Result<string, s
 }
 
 /** Parses the words of an action that is not a fault, such as `run restart web`. */
-export function requestOf(words: readonly string[]): Result<ControlRequest, string> {
+export function requestOf(words: readonly string[]): Result<ControlRequest | ScaleRequest, string> {
   const [verb = '', word = '', ...args] = words;
   // Unlike `run stop`, this keeps the run after its last process, so that the user can start it again.
   if (verb === 'stop') return ok({ command: 'stop', names: words.slice(1), keepRun: true });
+  if (verb === 'scale') {
+    const [entry = '', count = ''] = word.split('=');
+    return ok({ command: 'scale', counts: { [entry]: Number(count) } });
+  }
   const command = args.includes('--rolling') ? 'rolling-restart' : controlCommands.find((name) => name === word);
   if (verb !== 'run' || command === undefined) return err(`unknown command ${words.join(' ')}`);
   const names = args.filter((arg) => !arg.startsWith('--'));

@@ -167,6 +167,8 @@ export interface AdminStatus {
   readonly links: readonly AdminLink[];
   /** The cluster's active alarms, such as `NOSPACE`. Absent from older members. */
   readonly alarms?: readonly string[];
+  /** The sorted ids of the voting members. Absent from older members. */
+  readonly voters?: readonly string[];
   /** Present only on request. */
   readonly log?: AdminLog;
 }
@@ -203,3 +205,8 @@ export type AdminPush =
   | { readonly event: 'status'; readonly status: AdminStatus }
   /** `missed` is the number of messages before these that were too many to report. */
   | { readonly event: 'messages'; readonly messages: readonly AdminMessage[]; readonly missed: number };
+
+/** Returns the ids of the members that vote, sorted, so that the lists of all members of a cluster are equal. */
+export function voterIds(members: readonly { readonly id: string; readonly isLearner: boolean }[]): readonly string[] {
+  return members.flatMap(({ id, isLearner }) => (isLearner ? [] : id)).sort();
+}

@@ -8,7 +8,7 @@ import { isAlive } from '../supervisor/containers/container.ts';
 import { containerAddresses } from '../supervisor/containers/container-addresses.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
 import { clusterHintOf, joiningEnv } from '../supervisor/etcd/members.ts';
-import { leadersIn } from '../supervisor/observe/cluster-progress.ts';
+import { leadersIn, withVotes } from '../supervisor/observe/cluster-progress.ts';
 import { isEtcd, type MemberFacts, type Observation, type RunEvent } from '../supervisor/observe/model.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
 import type { Participant } from '../supervisor/participant.ts';
@@ -159,7 +159,7 @@ function withLiveState(
   observation: Observation,
 ): readonly LiveParticipant[] {
   const leaders = leadersIn(observation);
-  return inventory.map((participant) => {
+  return withVotes(inventory, observation).map((participant) => {
     const { name, etcd } = participant;
     const handle = handles.find((candidate) => candidate.name === name);
     const facts = observation.processes.find((candidate) => candidate.name === name);

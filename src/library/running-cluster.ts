@@ -432,6 +432,8 @@ export class RunningCluster implements Cluster {
   #leaderIn(observation: Observation): Leader {
     const [leader] = followedLeaders(observation);
     const member = this.members.find(({ name }) => name === leader?.name);
+    if (leader === undefined && this.members.length > 0)
+      throw new Error('the leader is a member that startCluster() has not started');
     if (leader === undefined || member === undefined) throw noEtcd();
     return { ...member, term: leader.term ?? 0 };
   }

@@ -2,10 +2,13 @@
  * The inventory of a run: everything that faults, probes and loads can name. It changes only with the run's files;
  * live state is kept beside it, by name. Pure.
  */
+import { type Electorate, electorate } from '../base/quorum.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { type ClusterTraits, etcdCluster } from './config/clusters.ts';
 
 export interface Participant {
+  /** Present while the voters of its etcd cluster are not exactly its processes. `outside` counts the other voters. */
+  readonly vote?: { readonly hasVote: boolean; readonly outside: number };
   readonly name: string;
   /** The Procfile entry that it is an instance of, or its own name. */
   readonly entry: string;
@@ -164,4 +167,10 @@ export function remoteParticipant(member: EtcdAddress & { readonly name: string 
 function addressesOf(endpoint: MemberEndpoint | null): readonly Address[] {
   const [, host, port] = /^https?:\/\/\[?(.+?)\]?:(\d+)\/?$/.exec(endpoint?.url ?? '') ?? [];
   return host === undefined ? [] : [{ host, port: Number(port) }];
+}
+
+/** Returns who votes among the members of one cluster. */
+export function electorateAmong<T extends Participant>(members: readonly T[]): Electorate<T> {
+  const voters = members.filter(({ vote }) => vote?.hasVote !== false);
+  return electorate(voters, Math.max(0, ...members.map(({ vote }) => vote?.outside ?? 0)));
 }

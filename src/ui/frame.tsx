@@ -1,7 +1,7 @@
 /** Draws whole frames. It combines what React draws and what the log pane draws into the rows of the screen. */
 
 import type { WriteFacts } from '../chaos/load/write-facts.ts';
-import { isEtcd, isMember, type Observation } from '../supervisor/observe/model.ts';
+import { isEtcd, type Observation } from '../supervisor/observe/model.ts';
 import { DialogBox } from './components/dialog.tsx';
 import { type Keymap, keyText } from './input/keymap.ts';
 import type { Pane } from './pane.ts';
@@ -15,7 +15,15 @@ import { lessonOf } from './tour/tour-state.ts';
 import { abilityOf } from './view-model/ability.ts';
 import { headerLine, type KeyBarView, keyBarView, statusLine, titleLine } from './view-model/chrome.ts';
 import { dialogView } from './view-model/dialog.ts';
-import { type Layout, layoutOf, type Rect, type SectionName, type Size, type ViewName } from './view-model/layout.ts';
+import {
+  type Layout,
+  layoutOf,
+  type Rect,
+  type Section,
+  type SectionName,
+  type Size,
+  type ViewName,
+} from './view-model/layout.ts';
 import { type Line, printable, span } from './view-model/line.ts';
 import { linksView } from './view-model/links.ts';
 import { membersView, rowNames } from './view-model/members.ts';
@@ -23,7 +31,14 @@ import { hasCluster } from './view-model/offers.ts';
 import { type ProcessScreen, screenRows } from './view-model/process-screen.ts';
 import { raftLogLines, raftLogsLegend, raftMembers } from './view-model/raft-logs.ts';
 import { placeOf, stepsOf } from './view-model/steps.ts';
-import { timelineTitle, timelineView } from './view-model/timeline.ts';
+import {
+  laneOwners,
+  type ShownSteps,
+  type TimelineView,
+  timelineTitle,
+  timelineView,
+  windowOf,
+} from './view-model/timeline.ts';
 import type { Context, UiState } from './view-model/ui-state.ts';
 
 export interface FrameInput {
@@ -94,24 +109,29 @@ export class Frame {
   draw({ title, observation, newest, writes, processScreen = null, state, size }: FrameInput): Drawn {
     const { keymap, pane } = this.#setting;
     const theme = themeOf(state.theme);
+    const timelineOf = this.#timelines({ observation, newest, writes, state });
     const contents = {
       processes: rowNames(observation).length,
-      members: observation.processes.filter(isMember).length,
+      members: laneOwners(observation, windowOf(state.window, observation)).length,
       hasLoad: writes.length > 0,
       // Logs are sampled, so they would contradict the steps of a replay.
       raftLogs: state.frozen === null ? raftMembers(observation, state.selected).length : 0,
       hasOnlyEtcds: observation.processes.every(isEtcd),
+      // Steps and the tour must not move what people are reading.
+      ...(state.frozen === null &&
+        state.tour === null && { timelineRows: (body: Size) => timelineOf(body).lines.length }),
     };
     const zoomed = state.zoomed ? state.focus : null;
     const layout = layoutOf(size, shownView(state), zoomed, contents, state.tour === null ? 0 : panelRows);
-    const place = { observation, newest, writes, processScreen, state, theme };
+    const place = { observation, newest, writes, processScreen, state, theme, timelineOf };
     const bars = this.#bars(title, place, layout);
     const screen = new Rows(layout);
     screen.put(layout.header, bars.header);
     screen.put(layout.panel, this.#panel(layout.panel, place));
     let members: { shown: readonly number[]; row: number } = { shown: [], row: 0 };
-    for (const { name, rect } of layout.sections) {
-      const drawn = this.#section(name, rect, place);
+    for (const section of layout.sections) {
+      const { name, rect } = section;
+      const drawn = this.#section(section, place);
       screen.put(rect, drawn.rows);
       if (name === 'members') members = { shown: drawn.shown, row: rect.row + (rect.height > 2 ? 2 : 1) };
     }
@@ -197,7 +217,27 @@ export class Frame {
     return this.#surface('tour').drawSection(view, theme);
   }
 
-  #section(name: SectionName, rect: Rect, place: Place): { rows: readonly string[]; shown: readonly number[] } {
+  /** Returns a function that arranges the timeline for a size. The layout and the section ask for the same size. */
+  #timelines({ observation, newest, writes, state }: Omit<FrameInput, 'title' | 'size'>): Place['timelineOf'] {
+    const { frozen } = state;
+    const all = frozen === null ? [] : stepsOf(newest);
+    const steps = frozen === null ? null : { all, at: placeOf(frozen, all) };
+    const window = frozen === null ? state.window : { ...state.window, endMs: observation.atMs };
+    const views = new Map<string, TimelineView>();
+    return (body) => {
+      const key = `${body.width} ${body.height}`;
+      const view =
+        views.get(key) ??
+        timelineView(observation, window, steps, body, this.#setting.offsetMinutes, writes, this.#replayKey(state));
+      views.set(key, view);
+      return { ...view, steps };
+    };
+  }
+
+  #section(
+    { name, rect, spareRows = 0 }: Section,
+    place: Place,
+  ): { rows: readonly string[]; shown: readonly number[] } {
     const { observation, newest, writes, state, theme } = place;
     const { width } = rect;
     const body = { width, height: rect.height - 1 };
@@ -225,19 +265,7 @@ export class Frame {
         return draw(lines, caption, view.shown, ability?.style);
       }
       case 'timeline': {
-        const { frozen } = state;
-        const all = frozen === null ? [] : stepsOf(newest);
-        const steps = frozen === null ? null : { all, at: placeOf(frozen, all) };
-        const window = frozen === null ? state.window : { ...state.window, endMs: observation.atMs };
-        const view = timelineView(
-          observation,
-          window,
-          steps,
-          body,
-          this.#setting.offsetMinutes,
-          writes,
-          this.#replayKey(state),
-        );
+        const { steps, ...view } = place.timelineOf({ width, height: body.height + spareRows });
         if (steps !== null) return draw(view.lines, `step ${steps.at + 1} of ${steps.all.length}`, [], 'warn');
         return draw(view.lines, timelineTitle(observation, writes, view.range, width));
       }
@@ -310,6 +338,7 @@ interface Place {
   readonly processScreen: ProcessScreen | null;
   readonly state: UiState;
   readonly theme: Theme;
+  timelineOf(body: Size): TimelineView & { readonly steps: ShownSteps | null };
 }
 
 function shownView({ view, tour }: UiState): ViewName {

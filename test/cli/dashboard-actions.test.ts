@@ -2,15 +2,19 @@ import { describe, expect, it } from 'vitest';
 import { ok } from '../../src/base/result.ts';
 import { actOn } from '../../src/cli/dashboard-actions.ts';
 import type { FaultCommand } from '../../src/faults/table.ts';
-import type { ControlRequest } from '../../src/supervisor/control/protocol.ts';
+import type { ControlRequest, ScaleRequest } from '../../src/supervisor/control/protocol.ts';
 
 /** Returns what the words become: a request to the supervisor, or a fault. */
 async function orders(line: string, fault?: FaultCommand) {
-  const requests: ControlRequest[] = [];
+  const requests: (ControlRequest | ScaleRequest)[] = [];
   const commands: FaultCommand[] = [];
   const supervisor = {
     execute: async (request: ControlRequest) => {
       requests.push(request);
+      return ok(null);
+    },
+    scale: async (counts: Readonly<Record<string, number>>) => {
+      requests.push({ command: 'scale', counts });
       return ok(null);
     },
   };
@@ -51,4 +55,8 @@ describe('an action of the dashboard', () => {
     expect([...requests, ...faults]).toEqual([]);
     expect(result).toEqual({ ok: false, error: `unknown command ${line}` });
   });
+});
+
+it('scales an entry', async () => {
+  expect((await orders('scale etcd=4')).requests).toEqual([{ command: 'scale', counts: { etcd: 4 } }]);
 });

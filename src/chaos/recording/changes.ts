@@ -44,6 +44,7 @@ function processFields({
   name: _,
   member: __,
   listening: ___,
+  generated: ____,
   cpu,
   rssBytes,
   ...facts

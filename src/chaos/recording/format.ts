@@ -124,6 +124,7 @@ const member = z.object({
   dbInUseBytes: number.nullable().optional(),
   syncP99Ms: number.nullable().optional(),
   alarms: names.optional(),
+  voters: names.optional(),
   clientUrl: text.optional(),
   healthMs: number.nullable().optional(),
   unhealthyTerm: number.nullable().optional(),

@@ -1,10 +1,12 @@
 /** Reconstructs the observation at any moment of a recorded run, forwards and backwards. Pure. */
+import { formerAfter } from '../../supervisor/observe/former-members.ts';
 import { lagSamplesMax, unknownMember } from '../../supervisor/observe/member-facts.ts';
 import {
   type CallFacts,
   type ClusterFacts,
   eventsMax,
   type FaultFacts,
+  type FormerMember,
   type LinkFacts,
   type MessageFacts,
   messagesMax,
@@ -26,6 +28,7 @@ interface Frame {
   readonly links: ReadonlyMap<string, LinkFacts>;
   readonly calls: ReadonlyMap<string, CallFacts>;
   readonly clusters: ReadonlyMap<string, ClusterFacts>;
+  readonly formerMembers: readonly FormerMember[];
   readonly services: ReadonlyMap<string, ServiceFacts>;
 }
 
@@ -35,6 +38,7 @@ const emptyFrame: Frame = {
   links: new Map(),
   calls: new Map(),
   clusters: new Map(),
+  formerMembers: [],
   services: new Map(),
 };
 
@@ -91,7 +95,9 @@ export class Replay {
    * messages are capped as in a live run, unless `isWhole` is set.
    */
   observationAt(atMs: number, isWhole = false): Observation {
-    const { processes, links, calls, clusters, services } = this.#frameAt(until(this.#records, atMs).length);
+    const { processes, links, calls, clusters, services, formerMembers } = this.#frameAt(
+      until(this.#records, atMs).length,
+    );
     const names = [...processes.keys()];
     const placeOf = ({ from, to }: LinkFacts) => names.indexOf(from) * names.length + names.indexOf(to);
     const events = until(this.#events, atMs).map(({ event }) => event);
@@ -104,6 +110,7 @@ export class Replay {
       links: [...links.values()]
         .sort((a, b) => placeOf(a) - placeOf(b))
         .map((link) => ({ ...link, faults: faultsOn(link, faults) })),
+      ...(formerMembers.length > 0 && { formerMembers }),
       ...(clusters.size > 0 && { clusters: [...clusters.values()] }),
       ...(services.size > 0 && { services: [...services.values()] }),
       ...(calls.size > 0 && { calls: [...calls.values()] }),
@@ -133,7 +140,17 @@ export class Replay {
     const calls = new Map(frame.calls);
     const clusters = new Map(frame.clusters);
     const services = new Map(frame.services);
+    let { formerMembers } = frame;
+    const replace = (known: ProcessFacts | undefined, now: readonly ProcessFacts[], at: number) => {
+      formerMembers = formerAfter(
+        formerMembers,
+        known === undefined ? [] : [known],
+        now,
+        Math.round(at + this.#wallMs),
+      );
+    };
     for (const record of this.#records.slice(frame.count, count)) {
+      if (record.type === 'removed') replace(processes.get(record.name), [], record.at);
       if (record.type === 'removed') for (const facts of [processes, services]) facts.delete(record.name);
       if (record.type === 'service') {
         const { name, address, isUp, error } = record;
@@ -154,9 +171,10 @@ export class Replay {
       if (record.type !== 'process' && record.type !== 'member') continue;
       const known = processes.get(record.name) ?? { ...noProcess, name: record.name };
       const changed = record.type === 'process' ? withProcess(known, record) : this.#withMember(known, record);
+      replace(known, [changed], record.at);
       processes.set(record.name, changed);
     }
-    return { count, processes, links, calls, clusters, services };
+    return { count, processes, links, calls, clusters, services, formerMembers };
   }
 
   #withMember(process: ProcessFacts, { type: _, at, name: __, lag: ___, ...facts }: MemberRecord): ProcessFacts {

@@ -1,5 +1,6 @@
 /** Finds out which etcds can still agree on something, given who runs and which links are cut. Pure. */
-import { quorumOf } from '../../base/quorum.ts';
+import { electorate } from '../../base/quorum.ts';
+import { electorateOf } from '../../supervisor/observe/cluster-progress.ts';
 import { isCut } from '../../supervisor/observe/links.ts';
 import { isEtcd, type Observation } from '../../supervisor/observe/model.ts';
 
@@ -12,10 +13,12 @@ export interface Sides {
   readonly listeners: number;
 }
 
-/** Returns the names of the members on both sides. A link counts only if neither direction is cut. */
+/** Returns the names of the voters on both sides. A link counts only if neither direction is cut. */
 export function sidesOf({ processes, faults }: Pick<Observation, 'processes' | 'faults'>): Sides {
-  const members = processes.filter(isEtcd);
-  const running = members.flatMap(({ name, state }) => (state === 'running' ? [name] : []));
+  const etcds = processes.filter(isEtcd);
+  const isOneCluster = new Set(etcds.flatMap(({ member }) => member.clusterId ?? [])).size < 2;
+  const { voters, quorum } = isOneCluster ? electorateOf(etcds, faults) : electorate(etcds, 0);
+  const running = voters.flatMap(({ name, state }) => (state === 'running' ? [name] : []));
   const isWhole = (a: string, b: string) => !isCut(faults, a, b) && !isCut(faults, b, a);
   const groups: string[][] = [];
   const left = new Set(running);
@@ -35,6 +38,6 @@ export function sidesOf({ processes, faults }: Pick<Observation, 'processes' | '
   return {
     majority,
     minority: running.filter((name) => !majority.includes(name)),
-    listeners: isMesh ? majority.length : Math.min(quorumOf(members.length), majority.length),
+    listeners: isMesh ? majority.length : Math.min(quorum, majority.length),
   };
 }

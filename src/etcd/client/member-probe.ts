@@ -29,7 +29,9 @@ export class MemberProbe {
   async members(
     endpoint: MemberEndpoint,
     timeoutMs: number,
-  ): Promise<Result<readonly { id: string; name: string; clientUrls: readonly string[] }[], string>> {
+  ): Promise<
+    Result<readonly { id: string; name: string; isLearner: boolean; clientUrls: readonly string[] }[], string>
+  > {
     const answer = await this.#connection(endpoint).call('/etcdserverpb.Cluster/MemberList', noBytes, timeoutMs);
     if (!answer.ok) return err(answer.error.text);
     try {

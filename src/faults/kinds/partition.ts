@@ -2,9 +2,9 @@
 
 import { unreachable } from '../../base/assert.ts';
 import { listOf, oneOf, orElse, orNull, variants } from '../../base/json-check.ts';
-import { quorumOf } from '../../base/quorum.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { cutModes } from '../../etcd/admin-protocol.ts';
+import { electorateAmong } from '../../supervisor/participant.ts';
 import { defineLinkFault } from '../links/on-links.ts';
 import type { Link, LinkRule } from '../model/link-backend.ts';
 import {
@@ -306,9 +306,13 @@ function cutAround(type: 'majority' | 'minority', resolver: TargetResolver): Res
   if (!leader.ok) return leader;
   const { name } = leader.value;
   const names = namesOf(resolver.clusterOf(name));
-  if (names.length < 3) return err(`--${type} needs three members or more`);
-  const quorum = quorumOf(names.length);
-  const company = othersThan([name], names).slice(0, (type === 'majority' ? quorum : names.length - quorum) - 1);
+  const { voters, outside, quorum } = electorateAmong(resolver.clusterOf(name));
+  if (voters.length + outside < 3) return err(`--${type} needs three members or more`);
+  if (outside > 0) return err(`--${type} cannot place the voters outside this run: name the sides with --halves`);
+  const company = othersThan([name], namesOf(voters)).slice(
+    0,
+    (type === 'majority' ? quorum : voters.length - quorum) - 1,
+  );
   const group = names.filter((member) => member === name || company.includes(member));
   return halves(group, names);
 }

@@ -1,10 +1,16 @@
 /** Resolves the targets of a fault to processes at injection time. Pure. */
 
 import type { Random } from '../../base/ports.ts';
-import { quorumOf } from '../../base/quorum.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
-import { clusterNames, declaredClusters, isClient, isEtcd, isInCluster } from '../../supervisor/participant.ts';
+import {
+  clusterNames,
+  declaredClusters,
+  electorateAmong,
+  isClient,
+  isEtcd,
+  isInCluster,
+} from '../../supervisor/participant.ts';
 import { isAwake, type LiveParticipant } from './live-state.ts';
 
 /** The name of a process, or one of the `roleTargets`, or `leader:CLUSTER`, `follower:CLUSTER` or `used-by:NAME`. */
@@ -103,7 +109,7 @@ export class TargetResolver {
 
   /**
    * Returns the members that are meant, whether they run or not. The minority is the most that the cluster can lose. It takes
-   * members that are down first, and the leader last. The majority is all the others.
+   * members that are down first, and the leader last. The majority is a quorum of the others. Neither has learners or removed members.
    */
   group({ share, cluster: name }: GroupTarget): Result<readonly LiveParticipant[], string> {
     if (name === null && !this.hasCluster)
@@ -112,18 +118,20 @@ export class TargetResolver {
       );
     const cluster = name === null ? this.mainCluster() : this.clusterOrEntry(name);
     if (!cluster.ok || share === 'all') return cluster;
-    const members = cluster.value;
+    const { voters, outside, quorum } = electorateAmong(cluster.value);
+    const size = voters.length + outside;
     const rankOf = (member: LiveParticipant) => (isAwake(member) ? (member.role === 'leader' ? 2 : 1) : 0);
-    const spare = members.length - quorumOf(members.length);
-    const minority = members
-      .toReversed()
-      .sort((a, b) => rankOf(a) - rankOf(b))
-      .slice(0, spare);
-    if (share === 'minority' && spare === 0)
+    const ranked = voters.toReversed().sort((a, b) => rankOf(a) - rankOf(b));
+    if (share === 'minority' && size === quorum)
       return err(
-        `a cluster of ${members.length} has no minority, because it needs every member: use 3 or more, or name a member`,
+        `a cluster of ${size} has no minority, because it needs every member: use 3 or more, or name a member`,
       );
-    return ok(members.filter((member) => minority.includes(member) === (share === 'minority')));
+    if (share === 'majority' && voters.length < quorum)
+      return err(
+        `only ${voters.length} of the ${size} voters belong to this run, but a majority is ${quorum}: name the members`,
+      );
+    const chosen = share === 'minority' ? ranked.slice(0, size - quorum) : ranked.slice(-quorum);
+    return ok(voters.filter((member) => chosen.includes(member)));
   }
 
   /** Returns the members of the cluster with this name, or else the instances of the entry. */
@@ -166,11 +174,11 @@ export class TargetResolver {
     const found = this.member(target);
     if (!found.ok) return found;
     const { name } = found.value;
-    const { size, quorum, others } = this.#without(name);
-    return isForced || others.length >= quorum
+    const { size, quorum, others, outside } = this.#without(name);
+    return isForced || others.length + outside >= quorum
       ? ok(name)
       : err(
-          `without ${name}, ${others.length} of ${size} members run, but a quorum is ${quorum}: start the others first`,
+          `without ${name}, ${others.length + outside} of ${size} members run, but a quorum is ${quorum}: start the others first`,
         );
   }
 
@@ -178,16 +186,19 @@ export class TargetResolver {
   removable(target: Target, isForced: boolean): Result<string, string> {
     const found = this.expendable(target, isForced);
     if (!found.ok || isForced) return found;
-    const { quorum, others } = this.#without(found.value);
-    return others.some(({ cutFrom }) => others.filter((other) => cutFrom?.has(other.name) !== true).length >= quorum)
+    const { quorum, others, outside } = this.#without(found.value);
+    return others.some(
+      ({ cutFrom }) => others.filter((other) => cutFrom?.has(other.name) !== true).length + outside >= quorum,
+    )
       ? found
       : err(`without ${found.value}, no member reaches a quorum: heal the links between the others first`);
   }
 
+  /** Voters outside the run count as running. */
   #without(name: string) {
-    const cluster = this.clusterOf(name);
-    const others = cluster.filter((member) => member.name !== name && isAwake(member));
-    return { size: cluster.length, quorum: quorumOf(cluster.length), others };
+    const { voters, outside, quorum } = electorateAmong(this.clusterOf(name));
+    const others = voters.filter((member) => member.name !== name && isAwake(member));
+    return { size: voters.length + outside, quorum, others, outside };
   }
 
   /** Returns the etcds. */
@@ -288,7 +299,7 @@ export class TargetResolver {
     if (!cluster.ok) return cluster;
     const running = cluster.value.filter(isAwake);
     if (role === 'random') return this.#anyOf(running, 'no member is running: start one, or heal the active faults');
-    const member = running.find((candidate) => candidate.role === role);
+    const member = electorateAmong(running).voters.find((candidate) => candidate.role === role);
     if (member !== undefined) return ok(member);
     return err(
       role === 'leader'

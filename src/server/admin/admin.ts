@@ -14,6 +14,7 @@ import {
   type AdminRequest,
   type AdminStatus,
   adminOrdersSuffix,
+  voterIds,
 } from '../../etcd/admin-protocol.ts';
 import { alarmNames } from '../../etcd/alarms.ts';
 import { formatId, parseId } from '../cluster/ids.ts';
@@ -241,6 +242,7 @@ export class Admin {
       syncsHit: this.diskFaults.hits,
       clockMs: this.clock.now(),
       alarms: [...new Set(member.alarms().map(({ alarm }) => alarmNames[alarm] ?? String(alarm)))],
+      voters: voterIds(member.members().map(({ id, isLearner }) => ({ id: formatId(id), isLearner }))),
       ...(withLog && { log: logTerms(raft) }),
       links: transport.peerIds().map((peer) => ({
         peer: formatId(peer),

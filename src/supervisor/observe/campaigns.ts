@@ -39,7 +39,7 @@ export interface Campaign {
   readonly ballots: ReadonlyMap<string, Ballot>;
 }
 
-type Observed = Pick<Observation, 'processes' | 'messages' | 'events'>;
+type Observed = Pick<Observation, 'processes' | 'formerMembers' | 'messages' | 'events'>;
 
 /** Returns the attempts of a member to lead in a term, oldest first. Only failed pre-votes and restores let it make several. */
 export function campaignsIn(observation: Observed, member: string, term: number): readonly Campaign[] {
@@ -190,18 +190,26 @@ function ballotOf(asked: readonly MessageFacts[], voter: string, all: readonly M
 }
 
 /** Whether the member got too few votes. */
-export function isFailed({ ballots }: Campaign): boolean {
-  const granted = 1 + [...ballots.values()].filter(({ type }) => type === 'granted').length;
-  return granted < quorumOf(ballots.size + 1);
+export function isFailed(campaign: Campaign): boolean {
+  return votesOf(campaign) < quorumOf(campaign.ballots.size + 1);
+}
+
+/** A member votes for itself. */
+function votesOf({ ballots }: Campaign): number {
+  return 1 + [...ballots.values()].filter(({ type }) => type === 'granted').length;
+}
+
+/** Says how many have voted for the member: `5 of 9 votes`, or `2 of 9 pre-votes`. */
+export function tallyText(campaign: Campaign): string {
+  return `${votesOf(campaign)} of ${campaign.ballots.size + 1} ${campaign.isPreVote ? 'pre-votes' : 'votes'}`;
 }
 
 /** Says why the member asked for votes. */
-export function reasonText({ silentMs, isHandedOver, isLeaderGone }: Campaign): string {
-  if (isHandedOver) return 'it was told to take over';
-  if (isLeaderGone) return 'the leader had closed its connections';
-  return silentMs === null
-    ? 'it had heard no leader since it started'
-    : `it had heard no leader for ${latencyText(silentMs)}`;
+export function reasonText({ silentMs, isHandedOver, isLeaderGone }: Campaign, isBrief = false): string {
+  if (isHandedOver) return isBrief ? 'told to take over' : 'it was told to take over';
+  if (isLeaderGone) return isBrief ? 'the leader was gone' : 'the leader had closed its connections';
+  if (silentMs === null) return isBrief ? 'no leader since its start' : 'it had heard no leader since it started';
+  return `${isBrief ? '' : 'it had '}heard no leader for ${latencyText(silentMs)}`;
 }
 
 /** Says who voted how: `etcd1 yes, etcd2 no answer`. */

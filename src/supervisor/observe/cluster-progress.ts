@@ -3,9 +3,10 @@
  * leaders comes from `leadership.ts`, which also has to judge reports that arrive late. Pure.
  */
 
-import { quorumOf } from '../../base/quorum.ts';
+import { type Electorate, electorate } from '../../base/quorum.ts';
 import { alarmAdvice } from '../../etcd/alarms.ts';
 import { etcdCluster } from '../config/clusters.ts';
+import type { Participant } from '../participant.ts';
 import { inTerm, rivalsText } from './event-text.ts';
 import {
   type ClusterFacts,
@@ -41,16 +42,18 @@ export function milestoneCheck(milestone: ClusterMilestone): (now: Observation) 
 /** Returns null if each cluster has a leader. Otherwise returns what is wrong. */
 export function leaderProblem(observation: Observation): string | null {
   const unled = clustersOf(observation.processes).find(
-    (members) => followedLeaderOf(members, observation) === undefined,
+    (members) => followedLeaderOf(members, observation) === undefined && !followsOutsider(members),
   );
   if (unled === undefined) return null;
   const declared = declaredOf(unled, observation);
   if (declared === undefined) {
-    const voters = votersOf(unled, observation.faults);
-    const names = voters.map(({ name }) => name).join(', ');
-    return voters.length === 1
+    const { voters, outside, quorum } = electorateOf(unled, observation.faults);
+    const names = [...voters.map(({ name }) => name), ...(outside > 0 ? [`${outside} outside this run`] : [])].join(
+      ', ',
+    );
+    return voters.length === 1 && outside === 0
       ? `there is no leader: ${names} has not elected itself`
-      : `there is no leader: ${quorumOf(voters.length)} of the members ${names} must agree on one`;
+      : `there is no leader: ${quorum} of the members ${names} must agree on one`;
   }
   const roles = unled.map((one) => `${one.name}: ${isAlive(one) ? roleText(one) : one.state}`);
   return `${declared.name} has no leader (${roles.join('; ')})`;
@@ -67,8 +70,8 @@ export function newLeaderProblem(observation: Observation): string | null {
 }
 
 function oldLeaderProblem(observation: Observation): string | null {
-  const [leader] = followedLeaders(observation);
-  if (leader === undefined) return null;
+  const outsider = { name: 'a member outside this run', term: lastTermOf(observation.processes.filter(isMember)) };
+  const [leader = outsider] = followedLeaders(observation);
   const { name, term } = leader;
   const isOld =
     term === null ? changesBeforeLastFault(observation).at(-1)?.to === name : term <= termAtLastFault(observation);
@@ -226,10 +229,59 @@ export function alarmWarnings({ processes }: Observation): readonly string[] {
   });
 }
 
-/** Returns the members of a cluster that have a vote. Learners have none, nor have members that a fault has removed. */
-export function votersOf(members: readonly Member[], faults: readonly FaultFacts[]): readonly Member[] {
+/**
+ * Returns who votes in a cluster, by the membership that its most advanced member has applied. Until a member reports
+ * that, all vote but learners and those that a fault has removed.
+ */
+export function electorateOf(members: readonly Member[], faults: readonly FaultFacts[]): Electorate<Member> {
+  const rankOf = (one: Member) => (isAlive(one) ? (one.member.appliedIndex ?? 0) : -1);
+  const [informed] = members.filter(({ member }) => member.voters?.length).sort((a, b) => rankOf(b) - rankOf(a));
+  const ids = informed?.member.voters ?? [];
   const removed = faults.flatMap(({ type, targets }) => (type === 'remove' ? targets : []));
-  return members.filter(({ name, member }) => member.role !== 'learner' && !removed.includes(name));
+  const likely = members.filter(({ name, member }) => member.role !== 'learner' && !removed.includes(name));
+  if (ids.length === 0) return electorate(likely, 0);
+  const listed = members.filter(({ member }) => ids.includes(member.memberId ?? ''));
+  // A member that has not reported its id yet is probably one of the other voters.
+  const unidentified = likely.filter(({ member }) => member.memberId === null).slice(0, ids.length - listed.length);
+  const voters = members.filter((one) => listed.includes(one) || unidentified.includes(one));
+  return electorate(voters, ids.length - voters.length);
+}
+
+/** Returns the participants, of which etcd members have their `vote` if the processes and the voters of their cluster differ. */
+export function withVotes<T extends Participant>(participants: readonly T[], observation: Observation): readonly T[] {
+  const votes = new Map(
+    clustersOf(observation.processes.filter(isEtcd)).flatMap((members) => {
+      const { voters, outside } = electorateOf(members, observation.faults);
+      if (outside === 0 && voters.length === members.length) return [];
+      return members.map((one) => [one.name, { hasVote: voters.includes(one), outside }] as const);
+    }),
+  );
+  return participants.map((one) => {
+    const vote = votes.get(one.name);
+    return vote === undefined ? one : { ...one, vote };
+  });
+}
+
+/** Whether a running member follows a leader that is not a member of the run, and no member is in a later term. */
+export function followsOutsider(members: readonly Member[]): boolean {
+  const ids = members.map(({ member }) => member.memberId);
+  const lastTerm = lastTermOf(members);
+  const follows = (one: Member) => {
+    const { leader, term, voters = [] } = one.member;
+    const isOutsider = leader !== null && leader !== '0' && !ids.includes(leader);
+    return (
+      isAlive(one) &&
+      isEtcd(one) &&
+      isOutsider &&
+      (term ?? 0) === lastTerm &&
+      (voters.length === 0 || voters.includes(leader))
+    );
+  };
+  return !ids.includes(null) && members.some(follows);
+}
+
+function lastTermOf(members: readonly Member[]): number {
+  return Math.max(0, ...members.filter(isAlive).map(({ member }) => member.term ?? 0));
 }
 
 /**
@@ -248,8 +300,9 @@ function followedLeaderOf(members: readonly Member[], observation: Observation):
   const leader = leaderOf(members, observation);
   if (leader === undefined || !isAlive(leader)) return undefined;
   if (!isEtcd(leader)) return leader;
-  const voters = votersOf(members, observation.faults);
-  return voters.includes(leader) && followers(leader, voters) >= quorumOf(voters.length) ? leader : undefined;
+  const { voters, outside, quorum } = electorateOf(members, observation.faults);
+  // Voters outside the run cannot be asked, but a leader steps down without them.
+  return voters.includes(leader) && followers(leader, voters) + outside >= quorum ? leader : undefined;
 }
 
 function followers({ member: leader }: Member, voters: readonly Member[]): number {

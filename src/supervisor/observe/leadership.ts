@@ -23,6 +23,8 @@ export interface Claim {
   readonly role: Role | null;
   /** "0" if the member knows of no leader. Null if it did not say. */
   readonly leader: string | null;
+  /** The ids of the voting members. Absent or empty if the member did not say. */
+  readonly voters?: readonly string[];
   readonly atMs: number;
 }
 
@@ -85,7 +87,7 @@ interface Cluster {
 }
 
 /** What a member said last. */
-interface MemberState {
+interface MemberState extends Pick<Claim, 'voters'> {
   readonly process: string;
   readonly term: number;
   readonly role: Role;
@@ -334,7 +336,8 @@ function stateAfter(claim: Claim, old: MemberState | undefined): MemberState {
   const { atMs } = claim;
   const isNewCandidate = role === 'candidate' && old?.candidacy?.term !== term;
   const candidacy = isNewCandidate ? { term, atMs } : (old?.candidacy ?? null);
-  return { process, term, role, leader, alive: true, wanted: Math.max(wanted, campaigns), candidacy, followed, atMs };
+  const state = { process, term, role, leader, alive: true, candidacy, followed, atMs };
+  return { ...state, wanted: Math.max(wanted, campaigns), ...(claim.voters && { voters: claim.voters }) };
 }
 
 function roleOf({ leader, member }: Claim, same: MemberState | null): Role {
@@ -404,7 +407,8 @@ function isLost({ members, term, leader, sinceMs }: Cluster): boolean {
   const turned = (one: MemberState | undefined) =>
     one?.alive === true && one.term >= term && one.leader !== leader && knew(one);
   if (leader !== null && turned(members.get(leader))) return true;
-  return [...members.values()].filter(turned).length >= quorumOf(voterCount(members));
+  const { voters, quorum } = votersUnder(leader, members);
+  return voters.filter(turned).length >= quorum;
 }
 
 /** Whether a leader that seemed to be lost still leads in its term. Both the leader and a majority must say so. */
@@ -412,13 +416,18 @@ function isBack({ members, term, leader, lostMs, ended }: Cluster, paused: Reado
   if (leader === null || lostMs === null || ended) return false;
   const supports = (one: MemberState | undefined) =>
     one?.alive === true && one.term === term && one.leader === leader && !paused.has(one.process);
-  return (
-    supports(members.get(leader)) && [...members.values()].filter(supports).length >= quorumOf(voterCount(members))
-  );
+  const { voters, outside, quorum } = votersUnder(leader, members);
+  return supports(members.get(leader)) && voters.filter(supports).length + outside >= quorum;
 }
 
-function voterCount(members: Cluster['members']): number {
-  return [...members.values()].filter((one) => one.role !== 'learner').length;
+/** Returns the voters in the run, and the number of the others, as far as the leader has named them. */
+function votersUnder(leader: string | null, members: Cluster['members']) {
+  const ids = members.get(leader ?? '')?.voters ?? [];
+  const voters = [...members].flatMap(([id, one]) =>
+    (ids.length > 0 ? ids.includes(id) : one.role !== 'learner') ? one : [],
+  );
+  const count = Math.max(ids.length, voters.length);
+  return { voters, outside: count - voters.length, quorum: quorumOf(count) };
 }
 
 /**

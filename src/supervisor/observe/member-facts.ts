@@ -64,10 +64,13 @@ export function unknownMember(clientUrl: string): TrackedMember {
  * had applied: until it answers, nobody may take it for caught up.
  */
 export function restarted({ facts }: TrackedMember, clientUrl: string): TrackedMember {
-  const { memberId, clusterId, term, raftIndex, dbBytes, dbInUseBytes, lag } = facts;
+  const { memberId, clusterId, term, raftIndex, dbBytes, dbInUseBytes, lag, voters } = facts;
   const kept = { memberId, clusterId, role: lastingRole(facts), term, raftIndex, dbBytes, dbInUseBytes, lag };
   const fresh = unknownMember(clientUrl);
-  return { ...fresh, facts: { ...fresh.facts, ...kept, unhealthyTerm: null, updatedMs: facts.updatedMs } };
+  return {
+    ...fresh,
+    facts: { ...fresh.facts, ...kept, ...(voters && { voters }), unhealthyTerm: null, updatedMs: facts.updatedMs },
+  };
 }
 
 /** Returns the record after the process has ended. */
@@ -106,7 +109,8 @@ export function withAdmin(record: TrackedMember, status: AdminStatus): TrackedMe
     campaignInMs: status.election?.campaignInMs ?? null,
     raftIndex: status.committed,
     appliedIndex: status.applied,
-    alarms: alarmsAfter(record.facts, status.alarms),
+    alarms: listAfter(record.facts.alarms, status.alarms),
+    voters: listAfter(record.facts.voters, status.voters),
     log: logAfter(record.facts, status),
     source: 'admin',
     updatedMs: atMs,
@@ -135,7 +139,7 @@ export function withPolled(
   const inUse = { dbInUseBytes: dbInUseBytes === 0 ? null : dbInUseBytes };
   // A member that no longer belongs to a cluster reports no version.
   const version = rest.version === '' ? counted.facts.version : rest.version;
-  const alarms = alarmsAfter(record.facts, alarmsIn(status.errors));
+  const alarms = listAfter(record.facts.alarms, alarmsIn(status.errors));
   return {
     ...counted,
     facts: { ...counted.facts, ...rest, ...inUse, version, alarms, role, source: 'poll', updatedMs: atMs },
@@ -143,12 +147,16 @@ export function withPolled(
 }
 
 export function withAlarms(record: TrackedMember, alarms: readonly string[]): TrackedMember {
-  return { ...record, facts: { ...record.facts, alarms: alarmsAfter(record.facts, alarms) } };
+  return { ...record, facts: { ...record.facts, alarms: listAfter(record.facts.alarms, alarms) } };
+}
+
+export function withVoters(record: TrackedMember, voters: readonly string[]): TrackedMember {
+  return { ...record, facts: { ...record.facts, voters: listAfter(record.facts.voters, voters) } };
 }
 
 /** An unchanged list keeps its identity, so that a recording does not repeat it. */
-function alarmsAfter({ alarms }: MemberFacts, reported: MemberFacts['alarms']): MemberFacts['alarms'] {
-  return alarms?.join() === reported?.join() ? alarms : reported;
+function listAfter(known: readonly string[] | undefined, reported: typeof known): typeof known {
+  return known?.join() === reported?.join() ? known : reported;
 }
 
 /** Adds what a line of the member's log says. */

@@ -41,6 +41,8 @@ export interface MemberFacts {
   readonly campaignInMs: number | null;
   /** The cluster's active alarms, such as `NOSPACE`. Absent if the member has not reported them. */
   readonly alarms?: readonly string[] | undefined;
+  /** The sorted ids of the voting members, as far as this member has applied the log. Absent or empty if it does not tell. */
+  readonly voters?: readonly string[] | undefined;
   /** Only bundled members report their Raft log, and only while a dashboard shows it. */
   readonly log?: RaftLogFacts | undefined;
   /** Empty in a declared cluster. */
@@ -117,8 +119,17 @@ export interface ProcessFacts {
   readonly proxy?: string | undefined;
   /** Present if it has a data folder for disk faults. */
   readonly hasData?: true | undefined;
+  /** Present for a member of a generated cluster, whose name is that of its entry. Recordings omit it. */
+  readonly generated?: { readonly entry: string; readonly dataDir: string } | undefined;
   /** Present for a remote member. It has no process, and counts as stopped while it does not respond. */
   readonly remote?: RemoteFacts | undefined;
+}
+
+/** A member that has left the run, or whose process is now another member. */
+export interface FormerMember extends Pick<ProcessFacts, 'name' | 'colourIndex'> {
+  readonly memberId: string;
+  /** When its process left the run. Null if it has stayed. */
+  readonly leftMs: number | null;
 }
 
 export interface RemoteFacts {
@@ -282,6 +293,8 @@ export interface Observation {
   readonly atMs: number;
   readonly startedMs: number;
   readonly processes: readonly ProcessFacts[];
+  /** The oldest first. Absent if there are none. */
+  readonly formerMembers?: readonly FormerMember[];
   /** The declared clusters. Absent if the run has none. */
   readonly clusters?: readonly ClusterFacts[];
   readonly links: readonly LinkFacts[];

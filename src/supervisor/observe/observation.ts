@@ -5,6 +5,7 @@ import { proxyAddress } from '../etcd/endpoint.ts';
 import { describeExit } from '../process/machine.ts';
 import type { SupervisedProcess } from '../process/process.ts';
 import { isKeptDown } from '../process/wish.ts';
+import { formerAfter } from './former-members.ts';
 import { linksOf } from './links.ts';
 import type { MemberSource } from './member-source.ts';
 import type {
@@ -51,12 +52,15 @@ const ageMaxMs = 500;
 /** Returns the observation that follows `before`, or `before` itself if that is recent and nothing has changed. */
 export function observationOf(before: Observation, observed: Observed): Observation {
   const { clusters, calls, services = [], faults, events, messages } = observed;
+  const processes = unchanged(before.processes, [
+    ...observed.remote.map((member) => ({ ...factsOf(member.status(), observed), remote: member.facts })),
+    ...observed.processes.map((process) => processFacts(process, before, observed)),
+  ]);
+  const formerMembers = formerAfter(before.formerMembers ?? [], before.processes, processes, Date.now());
   const fresh = {
     startedMs: before.startedMs,
-    processes: unchanged(before.processes, [
-      ...observed.remote.map((member) => ({ ...factsOf(member.status(), observed), remote: member.facts })),
-      ...observed.processes.map((process) => processFacts(process, observed)),
-    ]),
+    processes,
+    ...(formerMembers.length > 0 && { formerMembers }),
     ...(clusters.length > 0 && { clusters: unchanged(before.clusters ?? [], clusters) }),
     links: sharing(before.links, linkFacts(before, observed)),
     ...(calls !== undefined && { calls: unchanged(before.calls ?? [], calls) }),
@@ -72,11 +76,14 @@ export function observationOf(before: Observation, observed: Observed): Observat
   return isRecent && sameFields({ ...fresh, atMs: before.atMs }, before) ? before : { ...fresh, atMs };
 }
 
-function processFacts(process: ObservedProcess, observed: Observed): ProcessFacts {
+function processFacts(process: ObservedProcess, before: Observation, observed: Observed): ProcessFacts {
   const proxy = proxyAddress(process.spec.command, process.spec.env);
   const facts = factsOf(process.status(new Date()), observed);
+  const { entry, generated } = process.spec;
+  const known = () => before.processes.find(({ name }) => name === facts.name)?.generated;
   return {
     ...facts,
+    ...(generated && { generated: known() ?? { entry, dataDir: generated.dataDir } }),
     ...(isStoppedByUser(process, facts, observed.faults) && { idle: 'stopped' }),
     // What was measured is Docker's client.
     ...(process.containers?.running.length ? { cpu: null, rssBytes: null } : {}),

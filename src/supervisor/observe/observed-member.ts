@@ -1,7 +1,7 @@
 /** Watches one etcd of the run and passes on what it says: over its admin socket if it has one, else by its log and by asking it. */
 
 import type { Result } from '../../base/result.ts';
-import type { AdminMessage, AdminStatus } from '../../etcd/admin-protocol.ts';
+import { type AdminMessage, type AdminStatus, voterIds } from '../../etcd/admin-protocol.ts';
 import { type MemberEndpoint, plainEndpoint } from '../../etcd/member-endpoint.ts';
 import { type MemberFailure, type MemberStatus, needsRoot } from '../../etcd/member-status.ts';
 import { AdminClient } from '../etcd/admin-client.ts';
@@ -18,6 +18,7 @@ import {
   withLeaderTerm,
   withMetrics,
   withPolled,
+  withVoters,
 } from './member-facts.ts';
 import type { LinkView, MemberSource, SourceListener } from './member-source.ts';
 import { meanRtt, readMetrics } from './metrics-text.ts';
@@ -31,6 +32,11 @@ export interface Probe {
   health(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<number, string>>;
   /** Requests the alarms without a user. */
   alarms(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<readonly string[], string>>;
+  /** Requests the members that the etcd knows, without asking its leader. */
+  members?(
+    endpoint: MemberEndpoint,
+    timeoutMs: number,
+  ): Promise<Result<readonly { readonly id: string; readonly isLearner: boolean }[], string>>;
   /** Requests a page over HTTP. */
   page(endpoint: MemberEndpoint, path: string, timeoutMs: number): Promise<Result<string, string>>;
   close(): void;
@@ -236,9 +242,16 @@ export class ObservedMember implements MemberSource {
     const instance = this.#instance;
     const sentMs = performance.now();
     this.#polling = true;
-    const answer = await probe.status(this.#endpoint, timeoutMs);
+    const [answer, members] = await Promise.all([
+      probe.status(this.#endpoint, timeoutMs),
+      // An etcd logs each request that it refuses.
+      this.#statusError === null ? probe.members?.(this.#endpoint, timeoutMs) : undefined,
+    ]);
     this.#polling = false;
     if (instance !== this.#instance || !this.#running || this.#hasAdminStatus) return;
+    // A list that the member does not tell any more, as once it requires a user, may be outdated.
+    if (members?.ok === true) this.#record = withVoters(this.#record, voterIds(members.value));
+    else if (answer.ok ? members !== undefined : needsRoot(answer.error)) this.#record = withVoters(this.#record, []);
     this.#statusError = answer.ok ? null : answer.error.text;
     this.#unanswered = answer.ok ? 0 : this.#unanswered + 1;
     this.#dueMs = answer.ok ? 0 : performance.now() + Math.min(backOffMaxMs, backOffMs * 2 ** this.#unanswered);
@@ -370,7 +383,11 @@ export class ObservedMember implements MemberSource {
 
   #claim(claim: Omit<Claim, 'process' | 'member' | 'cluster'>): void {
     if (this.#identity === null) return;
-    this.#listener.onInput({ type: 'claim', claim: { ...claim, ...this.#identity, process: this.name } });
+    const { voters } = this.facts;
+    this.#listener.onInput({
+      type: 'claim',
+      claim: { ...claim, ...this.#identity, process: this.name, ...(voters && { voters }) },
+    });
     this.#sample(Number.NEGATIVE_INFINITY); // nobody knows for how long this was on its way
   }
 

@@ -5,9 +5,10 @@ import type { Observation } from './model.ts';
 export type NameOf = (name: string) => string;
 
 /** Until it is known which process a member is, events may name it by its id. */
-export function namesIn({ processes }: Pick<Observation, 'processes'>): NameOf {
-  const names = new Map(
-    processes.flatMap(({ name, member }) => (member?.memberId ? [[member.memberId, name] as const] : [])),
-  );
+export function namesIn({ processes, formerMembers = [] }: Pick<Observation, 'processes' | 'formerMembers'>): NameOf {
+  const names = new Map([
+    ...formerMembers.map(({ name, memberId }) => [memberId, name] as const),
+    ...processes.flatMap(({ name, member }) => (member?.memberId ? [[member.memberId, name] as const] : [])),
+  ]);
   return (name) => names.get(name) ?? name;
 }

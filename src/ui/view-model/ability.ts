@@ -1,7 +1,12 @@
 /** Says in a few words whether a cluster can take writes now, and how many of its members take part. Pure. */
 
-import { quorumOf } from '../../base/quorum.ts';
-import { alarmsOf, clustersOf, declaredOf, votersOf } from '../../supervisor/observe/cluster-progress.ts';
+import {
+  alarmsOf,
+  clustersOf,
+  declaredOf,
+  electorateOf,
+  followsOutsider,
+} from '../../supervisor/observe/cluster-progress.ts';
 import { rivalsText } from '../../supervisor/observe/event-text.ts';
 import { isCut } from '../../supervisor/observe/links.ts';
 import {
@@ -41,8 +46,9 @@ function abilityOfDeclared({ name, leader, rivals }: ClusterFacts, members: read
 function abilityOfEtcds(members: readonly Member[], observation: Observation): Span {
   // A flapping fault may be off at the moment.
   const steady = observation.faults.filter(({ isFlapping }) => isFlapping !== true);
-  const voters = votersOf(members, steady);
-  const quorum = quorumOf(voters.length);
+  const { voters, outside, quorum: wholeQuorum } = electorateOf(members, steady);
+  // Voters outside the run count as connected, because a leader steps down without them.
+  const quorum = Math.max(1, wholeQuorum - outside);
   const groups = voters.map((one) => ({ one, reached: reachableFrom(one, voters, steady) }));
   // A leader believes that it leads until its election timeout is over, or until it hears of a later term.
   const led = groups.find(
@@ -51,12 +57,12 @@ function abilityOfEtcds(members: readonly Member[], observation: Observation): S
       reached.filter((peer) => (peer.member.term ?? 0) <= (member.term ?? 0)).length >= quorum,
   );
   const count = led?.reached.length ?? Math.max(0, ...groups.map(({ reached }) => reached.length));
-  const share = `${count} of ${voters.length} connected`;
+  const share = `${count} of ${voters.length} connected${outside > 0 ? `, ${outside} outside` : ''}`;
   const alarm = alarmText(members, steady);
   if (alarm !== null) return { text: `${alarm}, ${share}: writes fail`, style: 'bad' };
   if (led === undefined) {
     if (followsOutsider(members)) return { text: `${share}: the leader is outside this run`, style: 'dim' };
-    if (count < quorum) return { text: `No quorum, ${share}: writes wait`, style: 'bad' };
+    if (count + outside < wholeQuorum) return { text: `No quorum, ${share}: writes wait`, style: 'bad' };
     if (voters.every(({ member }) => member.role === null))
       return { text: 'No member has reported its role', style: 'warn' };
     return { text: `No leader, ${share}: writes wait`, style: 'warn' };
@@ -84,13 +90,6 @@ function alarmText(members: readonly Member[], faults: readonly FaultFacts[]): s
   return faults.some(({ type, targets }) => type === 'alarm' && members.some(({ name }) => targets.includes(name)))
     ? 'Alarm'
     : null;
-}
-
-function followsOutsider(members: readonly Member[]): boolean {
-  const ids = members.map(({ member }) => member.memberId);
-  const follows = ({ state, member: { leader } }: Member) =>
-    state === 'running' && leader !== null && leader !== '0' && !ids.includes(leader);
-  return !ids.includes(null) && members.some(follows);
 }
 
 /** Returns the members that run and hear this one, and that it hears, with itself. A member that does not run has no company. */

@@ -59,7 +59,14 @@ export function headerLine(title: string, observation: Observation, view: ViewNa
   const tabs = viewNames.flatMap((name, index) =>
     isOffered(name, observation) ? span(` ${index + 1} ${name} `, name === view ? 'selected' : 'dim') : [],
   );
-  const right = lineWidth(left) + lineWidth([...tabs, uptime]) < width ? [...tabs, uptime] : [uptime];
+  // A narrow screen names only the current view.
+  const numbers = tabs.map((tab) => (tab.style === 'selected' ? tab : span(` ${tab.text.charAt(1)}`, 'dim')));
+  const forms = [
+    [...tabs, uptime],
+    [span('views', 'dim'), ...numbers, uptime],
+    [span('views 1-4', 'dim'), uptime],
+  ];
+  const right = forms.find((form) => lineWidth(left) + lineWidth(form) < width) ?? [uptime];
   return spread(left, right, width);
 }
 
@@ -231,7 +238,8 @@ export function keyBarView(focus: SectionName, situation: Situation, keymap: Key
   const own = offered(focus, situation, keymap)
     .map((name) => keyCell(keymap, name, situation.isFrozen ? frozenLabels[name] : undefined))
     .filter((cell) => cell !== null);
-  while (right.length > 2 && cellsWidth(right) > width / 3) right.shift();
+  // The palette has all commands for which the bar has no room.
+  while (right.length > (width < nameWidthMin ? 2 : 3) && cellsWidth(right) > width / 3) right.shift();
   const rightWidth = cellsWidth(right);
   const left: KeyCell[] = [];
   for (const cell of own) {

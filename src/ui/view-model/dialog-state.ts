@@ -6,7 +6,7 @@ import type { KeyEvent, MouseEvent } from '../input/event.ts';
 import type { Keymap } from '../input/keymap.ts';
 import { withoutLastWord } from '../input/last-word.ts';
 import type { Choice } from './actions.ts';
-import { paletteItems } from './palette.ts';
+import { paletteItems, preselected } from './palette.ts';
 
 export type Dialog =
   | { readonly type: 'help'; readonly scroll: number }
@@ -19,7 +19,8 @@ export type Dialog =
 interface PaletteDialog {
   readonly type: 'palette';
   readonly query: string;
-  readonly index: number;
+  /** Null until the user has moved. `preselected` then applies. */
+  readonly index: number | null;
   /** What was known when the palette was opened. Its items come from that, so that none of them moves while somebody chooses. */
   readonly observation: Observation;
 }
@@ -31,6 +32,7 @@ export type DialogStep =
   /** `sure`: the user has answered the question about this choice. */
   | { readonly type: 'choose'; readonly choice: Choice; readonly sure: boolean }
   | { readonly type: 'perform'; readonly binding: Binding }
+  | { readonly type: 'go-to'; readonly process: string }
   | { readonly type: 'quit' };
 
 export interface DialogContext {
@@ -74,7 +76,7 @@ export function stepDialog(dialog: Dialog, event: KeyEvent, around: DialogContex
 function stepPalette(dialog: PaletteDialog, { key, text }: KeyEvent, around: DialogContext): DialogStep {
   const { query, index, observation } = dialog;
   const { keymap } = around;
-  const ask = (next: string): DialogStep => ({ type: 'show', dialog: { ...dialog, query: next, index: 0 } });
+  const ask = (next: string): DialogStep => ({ type: 'show', dialog: { ...dialog, query: next, index: null } });
   const editing = keymap.textBindingOf(key);
   if (editing === 'text-erase') return ask([...query].slice(0, -1).join(''));
   if (editing === 'text-erase-all') return ask('');
@@ -82,8 +84,10 @@ function stepPalette(dialog: PaletteDialog, { key, text }: KeyEvent, around: Dia
   if (text !== '') return ask(query + text);
   const binding = keymap.dialogBindingOf(key);
   if (binding === 'dialog-close' || (binding === null && editing === 'text-cancel')) return close;
-  const item = binding === 'dialog-accept' ? paletteItems(query, observation, keymap)[index] : undefined;
+  const items = binding === 'dialog-accept' ? paletteItems(query, observation, keymap) : [];
+  const item = items[index ?? preselected(query, items)];
   if (item === undefined) return { type: 'show', dialog: moved(dialog, binding, around) };
+  if (item.type === 'process') return { type: 'go-to', process: item.name };
   return item.type === 'choice'
     ? { type: 'choose', choice: item.choice, sure: false }
     : { type: 'perform', binding: item.binding };
@@ -92,7 +96,7 @@ function stepPalette(dialog: PaletteDialog, { key, text }: KeyEvent, around: Dia
 /** Adds pasted text to what is being typed. */
 export function pasteInto(dialog: Dialog, text: string): Dialog {
   if (dialog.type !== 'palette') return dialog;
-  return { ...dialog, query: dialog.query + (text.split(/[\r\n]/)[0] ?? ''), index: 0 };
+  return { ...dialog, query: dialog.query + (text.split(/[\r\n]/)[0] ?? ''), index: null };
 }
 
 /** The wheel moves within a dialog, and a click closes it. */
@@ -114,8 +118,8 @@ function moved(dialog: Dialog, binding: DialogBinding | null, around: DialogCont
       return index === null ? dialog : { ...dialog, index };
     }
     case 'palette': {
-      const { length } = paletteItems(dialog.query, dialog.observation, around.keymap);
-      const index = movedIndex(binding, dialog.index, length);
+      const items = paletteItems(dialog.query, dialog.observation, around.keymap);
+      const index = movedIndex(binding, dialog.index ?? preselected(dialog.query, items), items.length);
       return index === null ? dialog : { ...dialog, index };
     }
     case 'confirm':
@@ -149,7 +153,7 @@ function scrolledTo(binding: DialogBinding | null, scroll: number, max: number):
 /** Returns the new index, or null if the key does not move anything. Going up from the first entry leads to the last one. */
 function movedIndex(binding: DialogBinding | null, index: number, count: number): number | null {
   const last = Math.max(0, count - 1);
-  if (binding === 'dialog-up' && index === 0) return last;
+  if (binding === 'dialog-up' && index <= 0) return last;
   if (binding === 'dialog-down' && index >= last) return 0;
   const to = scrolledTo(binding, index, last);
   return to === null ? null : Math.max(0, Math.min(to, last));

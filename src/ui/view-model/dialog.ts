@@ -10,7 +10,7 @@ import { helpLines } from './chrome.ts';
 import type { Dialog } from './dialog-state.ts';
 import type { Size } from './layout.ts';
 import { clip, clipStart, type Line, padLine, padTo, printable, span, spread, wrapWords } from './line.ts';
-import { paletteItems, queryProblem } from './palette.ts';
+import { paletteItems, preselected, queryProblem } from './palette.ts';
 
 export interface DialogView {
   readonly title: string;
@@ -87,7 +87,7 @@ export function dialogView(
     case 'palette': {
       const items = paletteItems(dialog.query, dialog.observation, keymap);
       const count = Math.max(1, Math.min(room - 1, paletteRowsMax));
-      const index = Math.min(dialog.index, Math.max(0, items.length - 1));
+      const index = Math.min(dialog.index ?? preselected(dialog.query, items), Math.max(0, items.length - 1));
       const problem = items.length > 0 ? [] : wrapWords(printable(queryProblem(dialog.query)), inner).slice(0, count);
       const list = [...listLines(items, index, count, inner), ...problem.map((text): Line => [span(text, 'dim')])];
       const lines = [

@@ -1,7 +1,14 @@
 /** The events of the timeline in words, and which of them a short screen shows. Pure. */
 
 import { displayWidth } from '../../base/display-width.ts';
-import { ballotsText, campaignBehind, isFailed, lastElected, reasonText } from '../../supervisor/observe/campaigns.ts';
+import {
+  ballotsText,
+  campaignBehind,
+  isFailed,
+  lastElected,
+  reasonText,
+  tallyText,
+} from '../../supervisor/observe/campaigns.ts';
 import { inTerm, rivalsText } from '../../supervisor/observe/event-text.ts';
 import { clockMsText, latencyText } from '../../supervisor/observe/format.ts';
 import type { Observation, RunEvent } from '../../supervisor/observe/model.ts';
@@ -43,7 +50,8 @@ export function eventLines(
   const add = (event: RunEvent) => {
     if (free === 0 || chosen.has(event)) return;
     const why = explanationOf(event, observation, width - explanationIndent);
-    const line = [span(`${clockMsText(event.atMs, offsetMinutes)} `, 'dim'), ...eventSpans(event, nameOf)];
+    const isPreVote = event.type === 'election' && campaignBehind(event, observation)?.isPreVote === true;
+    const line = [span(`${clockMsText(event.atMs, offsetMinutes)} `, 'dim'), ...eventSpans(event, nameOf, isPreVote)];
     const offer = event === elected && replayKey !== null ? [span(`  ${replayKey} replays it`, 'accent')] : [];
     const lines = [lineWidth([...line, ...offer]) <= width ? [...line, ...offer] : line];
     if (why !== null && free > 1) lines.push([span(' '.repeat(explanationIndent)), span(why, 'dim')]);
@@ -96,16 +104,21 @@ function lastElection(events: readonly RunEvent[], nameOf: NameOf): readonly Run
 const explanationIndent = 15;
 
 /**
- * Says how a leader was elected, or why a campaign failed. Null if there is nothing to say, or nobody has reported the votes. If not all of it
- * fits, the votes are left, because they decide.
+ * Says how a leader was elected, or why a campaign failed. Null if there is nothing to say, or nobody has reported the votes. The tally comes
+ * first, because it decides. A narrow line names only those who have not voted for the member.
  */
 function explanationOf(event: RunEvent, observation: Observation, width: number): string | null {
   const campaign = campaignBehind(event, observation);
   if (campaign === null || (event.type === 'election' && !isFailed(campaign))) return null;
   const votes = printable(ballotsText(campaign));
   if (votes === '') return reasonText(campaign);
-  const whole = `${reasonText(campaign)} · ${votes}`;
-  return displayWidth(whole) <= width ? whole : votes;
+  const ballots = new Map([...campaign.ballots].filter(([, { type }]) => type !== 'granted'));
+  const [all, missing] = [votes, printable(ballotsText({ ...campaign, ballots }))].map((text) =>
+    text === '' ? tallyText(campaign) : `${tallyText(campaign)}: ${text}`,
+  );
+  const brief = reasonText(campaign, true);
+  const forms = [`${all} · ${reasonText(campaign)}`, `${all} · ${brief}`, `${missing} · ${brief}`];
+  return forms.find((form) => displayWidth(form) <= width) ?? missing ?? null;
 }
 
 /** Whether an event only explains another. `led` are the clusters that are known to have had a leader afterwards. */
@@ -121,8 +134,8 @@ function isDetail(event: RunEvent, led: ReadonlySet<string>): boolean {
   }
 }
 
-/** Returns what happened as a sentence. */
-export function eventSpans(event: RunEvent, nameOf: NameOf): Line {
+/** Returns what happened as a sentence. `isPreVote`: a campaign has not got beyond its pre-vote. */
+export function eventSpans(event: RunEvent, nameOf: NameOf, isPreVote = false): Line {
   const mark = marks.find((one) => one.type === event.type);
   const sign = span(`${mark?.sign ?? '·'} `, mark?.style ?? 'dim');
   switch (event.type) {
@@ -144,7 +157,12 @@ export function eventSpans(event: RunEvent, nameOf: NameOf): Line {
     case 'two-leaders-ended':
       return [sign, span(`no longer two leaders, after ${latencyText(event.afterMs)}`)];
     case 'election':
-      return [sign, span(`${printable(nameOf(event.member))} campaigns in term ${event.term}`)];
+      return [
+        sign,
+        span(
+          `${printable(nameOf(event.member))} ${isPreVote ? 'asks for pre-votes for' : 'campaigns in'} term ${event.term}`,
+        ),
+      ];
     case 'fault-injected':
       return [sign, span(`${event.fault.id} `, 'fault'), span(printable(event.fault.text))];
     case 'fault-effective':

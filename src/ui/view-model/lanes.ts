@@ -1,6 +1,6 @@
 /** Finds out who led when, which processes were down, and which had faults, from the events of a run. Pure. */
 import { splitBrainPeriods, timelineOf } from '../../supervisor/observe/leader-timeline.ts';
-import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
+import { eventsMax, type FaultFacts, type Observation, type RunEvent } from '../../supervisor/observe/model.ts';
 import type { NameOf } from '../../supervisor/observe/process-names.ts';
 
 /** The time from `fromMs` up to but not including `toMs`, which is Infinity while it goes on. */
@@ -56,6 +56,28 @@ export function lanesOf(events: readonly RunEvent[], nameOf: NameOf): ReadonlyMa
       { leads, contested, down: down.all(), faulted: faulted.all() },
     ]),
   );
+}
+
+/** A member that starts this much later than the first has been added, or has waited. */
+const lateStartMs = 1_000;
+
+/** Returns when a member was not part of the run: before a late first start, and after each time that it has left. */
+export function absencesOf(name: string, { events, startedMs, formerMembers = [] }: Observation): readonly Interval[] {
+  const startsMs = events.flatMap((event) =>
+    event.type === 'member-started' && event.name === name ? event.atMs : [],
+  );
+  const [firstMs = startedMs] = startsMs;
+  // The first events of a long run are gone.
+  const isLate =
+    firstMs > (events.find(({ type }) => type === 'member-started')?.atMs ?? firstMs) + lateStartMs &&
+    events.length < eventsMax;
+  const left = formerMembers.flatMap(({ leftMs, ...former }) =>
+    former.name === name && leftMs !== null ? leftMs : [],
+  );
+  return [
+    ...(isLate ? [{ fromMs: startedMs, toMs: firstMs }] : []),
+    ...left.map((fromMs) => ({ fromMs, toMs: startsMs.find((atMs) => atMs >= fromMs) ?? Number.POSITIVE_INFINITY })),
+  ];
 }
 
 /** Returns the processes that a fault is about. If some are at an end of every link that it touches, only those count, not their peers. */

@@ -19,6 +19,13 @@ export interface Rect extends Size {
   readonly column: number;
 }
 
+export interface Section {
+  readonly name: SectionName;
+  readonly rect: Rect;
+  /** The rows that it has left to the logs, because it would not fill them. It is arranged as if it had them. */
+  readonly spareRows?: number;
+}
+
 export interface Layout {
   readonly width: number;
   readonly height: number;
@@ -26,7 +33,7 @@ export interface Layout {
   /** The panel of the tour. It has no height without one. */
   readonly panel: Rect;
   /** The parts that are shown, from the top, each with room for its title and body. */
-  readonly sections: readonly { readonly name: SectionName; readonly rect: Rect }[];
+  readonly sections: readonly Section[];
   readonly status: Rect;
   readonly keys: Rect;
 }
@@ -41,6 +48,8 @@ export interface Contents {
   readonly raftLogs?: number;
   /** Whether all processes are etcds, whose routine lines the overview leaves out. */
   readonly hasOnlyEtcds?: boolean;
+  /** Returns how many rows the timeline fills of a body of this size. The logs get the others. */
+  timelineRows?(body: Size): number;
 }
 
 /** A smaller screen is laid out as if it had this size, and then cut off. */
@@ -113,19 +122,21 @@ function overview(body: Rect, contents: Contents, isTour: boolean): Layout['sect
   );
   const asked = timelineMin === 0 ? 0 : Math.max(timelineMin, share);
   const hasLogs = rest - asked >= sectionMin;
-  const timeline = hasLogs || asked === 0 ? asked : rest;
+  const links = body.width < besideWidthMin ? 0 : Math.min(linksWidth(contents.members), Math.floor(body.width / 2));
+  const left = links === 0 ? body.width : body.width - links - 1;
+  const filled =
+    asked > 0 && hasLogs ? 1 + (contents.timelineRows?.({ width: left, height: asked - 1 }) ?? asked) : asked;
+  // The links have a title, column titles and a row for each member.
+  const needed = Math.min(asked, Math.max(timelineMin, filled, links === 0 ? 0 : lanes));
+  const timeline = hasLogs || asked === 0 ? needed : rest;
+  const spare = hasLogs ? asked - needed : 0;
   const top = { ...body, height: hasLogs || timeline > 0 ? members : body.height };
   const middle = { ...body, row: body.row + members, height: timeline };
   const bottom = { ...body, row: middle.row + timeline, height: rest - timeline };
-  const sections: { name: SectionName; rect: Rect }[] = [{ name: 'members', rect: top }];
+  const sections: Section[] = [{ name: 'members', rect: top }];
   if (timeline > 0) {
-    const links = Math.min(linksWidth(contents.members), Math.floor(body.width / 2));
-    if (body.width < besideWidthMin) sections.push({ name: 'timeline', rect: middle });
-    else {
-      const left = body.width - links - 1;
-      sections.push({ name: 'timeline', rect: { ...middle, width: left } });
-      sections.push({ name: 'links', rect: { ...middle, column: left + 1, width: links } });
-    }
+    sections.push({ name: 'timeline', rect: { ...middle, width: left }, ...(spare > 0 && { spareRows: spare }) });
+    if (links > 0) sections.push({ name: 'links', rect: { ...middle, column: left + 1, width: links } });
   }
   return hasLogs ? [...sections, { name: 'logs', rect: bottom }] : sections;
 }

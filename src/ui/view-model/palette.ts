@@ -7,12 +7,20 @@ import type { Binding } from '../input/bindings.ts';
 import { type Keymap, keyText } from '../input/keymap.ts';
 import { commandText } from '../source.ts';
 import { allChoices, type Choice } from './actions.ts';
+import { printable } from './line.ts';
+import { membershipChoices } from './membership-actions.ts';
 import { isOffered } from './offers.ts';
 import { allRelayChoices } from './relay-actions.ts';
 
 export type PaletteItem =
   | { readonly type: 'choice'; readonly label: string; readonly hint: string; readonly choice: Choice }
-  | { readonly type: 'binding'; readonly label: string; readonly hint: string; readonly binding: Binding };
+  | { readonly type: 'binding'; readonly label: string; readonly hint: string; readonly binding: Binding }
+  /** Selects the process, and shows its log lines. */
+  | { readonly type: 'process'; readonly label: string; readonly hint: string; readonly name: string };
+
+const asTyped = 'As typed';
+/** Fewer letters begin too many verbs. */
+const verbLettersMin = 3;
 
 /** What the palette offers besides actions on the run. */
 const offered: readonly Binding[] = [
@@ -37,9 +45,11 @@ const offered: readonly Binding[] = [
 
 /** Returns the items that match, the best first. */
 export function paletteItems(query: string, observation: Observation, keymap: Keymap): readonly PaletteItem[] {
-  const choices = [...allChoices(observation), ...allRelayChoices(observation)].map((choice): PaletteItem => {
-    return { type: 'choice', label: choice.label, hint: commandText(choice.action), choice };
-  });
+  const choices = [...allChoices(observation), ...membershipChoices(observation), ...allRelayChoices(observation)].map(
+    (choice): PaletteItem => {
+      return { type: 'choice', label: choice.label, hint: commandText(choice.action), choice };
+    },
+  );
   const bindings = offered
     .filter((binding) => isOffered(binding, observation))
     .map((binding): PaletteItem => {
@@ -50,9 +60,44 @@ export function paletteItems(query: string, observation: Observation, keymap: Ke
         binding,
       };
     });
-  const found = fuzzyFilter(query, [...choices, ...bindings], (item) => `${item.label} ${item.hint}`);
+  const processes = observation.processes.map(
+    ({ name }): PaletteItem => ({ type: 'process', label: `Go to ${printable(name)}`, hint: '', name }),
+  );
+  const matches = fuzzyFilter(query, [...choices, ...bindings, ...processes], (item) => `${item.label} ${item.hint}`);
+  const typedName = query.trim().toLowerCase();
+  const rankOf = (item: PaletteItem) => {
+    const name = item.type === 'process' && typedName !== '' ? item.name.toLowerCase() : null;
+    if (name === typedName) return 0;
+    if (isNamedBy(query, item)) return 1;
+    return name?.startsWith(typedName) === true ? 2 : 3;
+  };
+  const found = matches
+    .map((item) => ({ item, rank: rankOf(item) }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ item }) => item);
   const typed = typedFault(query);
   return typed === null ? found : [typed, ...found.filter((item) => item.hint !== typed.hint)];
+}
+
+/**
+ * Returns the index of the item that Enter chooses before the user has moved, or -1 for none. An item that acts on the
+ * run without a question is preselected only if the query names it.
+ */
+export function preselected(query: string, [first]: readonly PaletteItem[]): number {
+  if (first?.type !== 'choice' || first.choice.question !== null) return 0;
+  return first.label === asTyped || isNamedBy(query, first) ? 0 : -1;
+}
+
+/** Whether each word of the query begins a word of the item, and one of them says what the item does. */
+function isNamedBy(query: string, item: PaletteItem): boolean {
+  const wordsOf = (text: string) => text.toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? [];
+  const typed = wordsOf(query);
+  const command =
+    item.type === 'choice' ? item.choice.action.words.filter((word) => word !== 'fault' && word !== 'run') : [];
+  const words = [...wordsOf(item.label), ...wordsOf(item.hint)];
+  const verbs = [words[0] ?? '', ...wordsOf(command[0] ?? '').slice(0, 1)];
+  const isVerb = (word: string) => word.length >= verbLettersMin && verbs.some((verb) => verb.startsWith(word));
+  return typed.some(isVerb) && typed.every((word) => words.some((one) => one.startsWith(word)));
 }
 
 /** Returns the fault that the query spells out, such as `delay 300ms`. It ranks above all fuzzy matches. */
@@ -62,7 +107,7 @@ function typedFault(query: string): PaletteItem | null {
   if (!parsed.ok || parsed.value.type === 'list') return null;
   const action = { words: ['fault', ...fault], fault: parsed.value };
   const hint = commandText(action);
-  return { type: 'choice', label: 'As typed', hint, choice: { label: 'As typed', action, question: null } };
+  return { type: 'choice', label: asTyped, hint, choice: { label: asTyped, action, question: null } };
 }
 
 /** Explains a query that matches no item. If it starts like a fault, this is the fault's syntax error. */

@@ -9,7 +9,7 @@ import { namesIn } from '../../supervisor/observe/process-names.ts';
 import { processStyle } from '../theme.ts';
 import { type Axis, axisOf, type Cell, columnOf, covered, joined } from './axis.ts';
 import { electionRows, eventLines, eventSpans, marks } from './event-lines.ts';
-import { type Interval, lanesOf, type TimelineLane } from './lanes.ts';
+import { absencesOf, type Interval, lanesOf, type TimelineLane } from './lanes.ts';
 import { clipLine, type Line, padTo, printable, shortName, span, spread } from './line.ts';
 import { type Step, stepLines, winningSteps } from './steps.ts';
 import { costText, writesLine } from './writes.ts';
@@ -68,7 +68,7 @@ export function timelineView(
 ): TimelineView {
   const { width, height } = size;
   const shown = windowOf(window, observation);
-  const members = observation.processes.filter(isMember);
+  const members = laneOwners(observation, shown);
   const lanes = lanesOf(observation.events, namesIn(observation));
   const range = `${elapsedText(shown.toMs - shown.fromMs)}${window.endMs === null ? '' : `, to ${clockText(shown.toMs, offsetMinutes)}`}`;
   const labelWidth = Math.min(12, Math.max(4, ...members.map((one) => displayWidth(one.name)))) + 1;
@@ -80,9 +80,16 @@ export function timelineView(
   const reserved = explains ? electionRows - (writesRow === null ? 1 : 0) : 1;
   const full = height >= members.length + reserved && members.length > 0;
   const lines = full
-    ? members.map((one) => laneLine(one, lanes.get(one.name), axis, labelWidth))
+    ? members.map((one) => laneLine(one, lanes.get(one.name), absencesOf(one.name, observation), axis, labelWidth))
     : height > 1 && members.length > 0
-      ? [stripLine(withClusters(observation).processes, lanes, axis, labelWidth)]
+      ? [
+          stripLine(
+            [...withClusters(observation).processes, ...members.slice(observation.processes.filter(isMember).length)],
+            lanes,
+            axis,
+            labelWidth,
+          ),
+        ]
       : [];
   const load = height > lines.length ? writesRow : null;
   const drawn = load === null ? lines : [...lines, load];
@@ -99,6 +106,16 @@ export function timelineView(
     range,
     lines: [...drawn, ...marks, ...scale, ...captions].slice(0, height).map((line) => clipLine(line, width)),
   };
+}
+
+type LaneOwner = Pick<ProcessFacts, 'name' | 'colourIndex'>;
+
+/** Returns the members, followed by those that have left since the interval began. */
+export function laneOwners({ processes, formerMembers = [] }: Observation, { fromMs }: Interval): readonly LaneOwner[] {
+  const former = formerMembers.filter(
+    ({ name, leftMs }) => leftMs !== null && leftMs > fromMs && !processes.some((process) => process.name === name),
+  );
+  return [...processes.filter(isMember), ...new Map(former.toReversed().map((one) => [one.name, one])).values()];
 }
 
 /** The events keep this many rows before the messages of the last election get any. */
@@ -142,16 +159,24 @@ export function timelineTitle(
   return cost !== '' && whole.length <= width - titleFrameColumns ? whole : `${took} · ${range}`;
 }
 
-function laneLine(process: ProcessFacts, lane: TimelineLane | undefined, axis: Axis, labelWidth: number): Line {
+function laneLine(
+  process: LaneOwner,
+  lane: TimelineLane | undefined,
+  absences: readonly Interval[],
+  axis: Axis,
+  labelWidth: number,
+): Line {
   const leads = covered(lane?.leads ?? [], axis);
   const contested = covered(lane?.contested ?? [], axis);
   const down = covered(lane?.down ?? [], axis);
   const faulted = covered(lane?.faulted ?? [], axis);
   const born = columnOf(axis.startedMs, axis);
+  const absent = covered(absences, axis);
   const cells = leads.map((isLeading, column): Cell => {
     if (column < born) return [' ', 'text'];
     if (contested[column] === true) return ['▒', 'bad'];
     if (isLeading) return faulted[column] === true ? ['▓', 'fault'] : ['█', processStyle(process.colourIndex)];
+    if (absent[column] === true) return [' ', 'text'];
     if (down[column] === true) return ['×', 'bad'];
     return faulted[column] === true ? ['░', 'fault'] : ['─', 'dim'];
   });
@@ -161,9 +186,9 @@ function laneLine(process: ProcessFacts, lane: TimelineLane | undefined, axis: A
   ];
 }
 
-/** Returns one lane for these members. It shows the number of the one that leads, counted from 1 in the order of the table. */
+/** Returns one lane for these members. Each reign is a bar that begins with the leader's name, or `e5` for `etcd5` if it is short. */
 function stripLine(
-  members: readonly ProcessFacts[],
+  members: readonly LaneOwner[],
   lanes: ReadonlyMap<string, TimelineLane>,
   axis: Axis,
   labelWidth: number,
@@ -172,10 +197,17 @@ function stripLine(
   const cells: Cell[] = Array.from({ length: axis.columns }, (_, column) =>
     column < born ? [' ', 'text'] : ['─', 'dim'],
   );
-  for (const [index, member] of members.entries()) {
-    for (const [column, isLeading] of covered(lanes.get(member.name)?.leads ?? [], axis).entries()) {
-      if (isLeading) cells[column] = [String((index + 1) % 10), processStyle(member.colourIndex)];
-    }
+  const leads = members.map(({ name }) => covered(lanes.get(name)?.leads ?? [], axis));
+  const owners = cells.map((_, column) => members.findLast((_member, at) => leads[at]?.[column] === true));
+  for (let from = 0, to = 0; from < owners.length; from = to) {
+    const owner = owners[from];
+    while (to < owners.length && owners[to] === owner) to++;
+    if (owner === undefined) continue;
+    const name = printable(owner.name);
+    const fits = (form: string) => form.length <= to - from && displayWidth(form) === form.length;
+    const label = [name, name.replace(/^(.).*?(\d+)$/, '$1$2')].find(fits) ?? '';
+    for (let column = from; column < to; column++)
+      cells[column] = [label[column - from] ?? '█', processStyle(owner.colourIndex)];
   }
   return [span(padTo('leads', labelWidth), 'dim'), ...joined(cells)];
 }

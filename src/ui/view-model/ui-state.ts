@@ -194,6 +194,8 @@ function after(state: UiState, step: DialogStep, context: Context): UiTransition
       return step.sure ? act(closed, step.choice, context) : choose(closed, step.choice, context);
     case 'perform':
       return perform(closed, step.binding, context);
+    case 'go-to':
+      return select(closed, context.newest, rowNames(context.newest).indexOf(step.process));
     case 'quit':
       return { state: closed, effects: [{ type: 'quit' }] };
     default:
@@ -230,7 +232,7 @@ function perform(state: UiState, binding: Binding, context: Context): UiTransiti
     case 'help':
       return only({ ...state, dialog: { type: 'help', scroll: 0 } });
     case 'palette':
-      return only({ ...state, dialog: { type: 'palette', query: '', index: 0, observation: context.newest } });
+      return only({ ...state, dialog: { type: 'palette', query: '', index: null, observation: context.newest } });
     case 'theme': {
       const next = themeNames[(themeNames.indexOf(state.theme) + 1) % themeNames.length] ?? state.theme;
       return only({ ...state, theme: next, notice: { level: 'info', text: `theme: ${next}` } });

@@ -1,10 +1,11 @@
 /**
- * Draws sequences of faults, and compares the dashboard's statements with a real put, and with the terms and votes in the members' own logs.
+ * Draws sequences of faults, changes the membership, and compares the dashboard's statements with a real put, and with the terms and votes in the members' own logs.
  * `TRUTH_SEED=N` draws another sequence.
  */
 
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { execa } from 'execa';
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { askSupervisor } from '../../../src/supervisor/control/client.ts';
@@ -20,6 +21,7 @@ import { agreedMoment } from '../../../src/ui/view-model/moment.ts';
 import { stepsOf } from '../../../src/ui/view-model/steps.ts';
 import { TestClient } from '../../support/client.ts';
 import { faultOf } from '../../support/fault-words.ts';
+import { freePorts } from '../../support/ports.ts';
 import { until } from '../../support/until.ts';
 import { detachedCluster } from './detached-cluster.ts';
 
@@ -76,6 +78,7 @@ it(`says only what is true under the faults of seed ${seed}`, { timeout: 180_000
   }
   expectTrueElections(observation, logs);
   for (const { atMs } of stepsOf(observation)) expectTrueHeader(agreedMoment(past.observationAt(atMs)), logs);
+  await changeMembership(run);
 });
 
 async function joinRun(controlFolder: string): Promise<Run> {
@@ -103,6 +106,36 @@ async function inject(run: Run, command: string): Promise<void> {
 async function heal(run: Run): Promise<void> {
   await inject(run, 'heal --all');
   await until(() => isWhole(run.observation()));
+}
+
+/** Adds a learner that never starts, and removes the followers with etcdctl, of which the supervisor is not told. */
+async function changeMembership(run: Run): Promise<void> {
+  const withRole = (role: string) =>
+    run
+      .observation()
+      .processes.filter(isMember)
+      .filter(({ state, member }) => state === 'running' && member.role === role);
+  // etcd refuses a change for 5 s after a member has connected.
+  const change = async (...words: readonly string[]) => {
+    const etcdctl = join(import.meta.dirname, '../../../dist/shims/etcdctl');
+    const flags = () => ['--endpoints', withRole('leader')[0]?.member.clientUrl ?? '', 'member', ...words];
+    await until(async () => !(await execa(etcdctl, flags(), { reject: false })).failed, {
+      what: words.join(' '),
+      everyMs: 500,
+    });
+    await expectTrueAbility(run);
+  };
+  const [unused] = await freePorts(1);
+  await change('add', 'learner', '--learner', `--peer-urls=http://127.0.0.1:${unused}`);
+  const [first, second] = withRole('follower');
+  await change('remove', first?.member.memberId ?? '');
+  await inject(run, `pause ${second?.name}`);
+  await expectTrueAbility(run);
+  await inject(run, 'heal --all');
+  await expectTrueAbility(run);
+  const [last] = withRole('follower');
+  await change('remove', last?.member.memberId ?? '');
+  await until(() => abilityOf(run.observation())?.text === '1 of 1 connected: writes work');
 }
 
 /** Lets each follower campaign in vain for the next term. */

@@ -153,7 +153,7 @@ describe('the log pane', () => {
       await driver.rows(5);
       driver.type('&error');
       driver.keys('enter', 'home');
-      expect((await driver.rows(5)).at(-1)).toBe('15:00:00 web     error 4');
+      expect((await driver.rows(5)).at(-1)).toBe('15:00:00 web   E error 4');
       driver.pane.showAnswered('web');
       expect((await driver.rows(5)).at(-1)).toBe('15:47:50 web   Delete everything?');
     });
@@ -170,7 +170,7 @@ describe('the log pane', () => {
       const stall = vi.spyOn(performance, 'now').mockReturnValue(Number.POSITIVE_INFINITY);
       driver.keys('enter', ...keys);
       stall.mockRestore();
-      expect((await driver.rows(5)).at(-1)).toBe(`15:00:00 web     ${last}`);
+      expect((await driver.rows(5)).at(-1)).toBe(`15:00:00 web   E ${last}`);
     });
   });
 

@@ -13,7 +13,14 @@ it('stand where etcd writes ids', () => {
 
 it('stay the same object until one changes', () => {
   expect(memberNames([member('etcd1', 'ce15836d1ba5c146'), member('etcd2', 'b5')], names)).toBe(names);
-  expect(memberNames([member('etcd1', 'ce15836d1ba5c146'), member('etcd2', null)], names)).not.toBe(names);
+  expect(memberNames([member('etcd1', 'ce15836d1ba5c146'), member('etcd2', 'b6')], names)).not.toBe(names);
+});
+
+it('stay for a member that has left, and leave a command that can be pasted', () => {
+  const later = memberNames([member('etcd2', 'b6')], names);
+  expect(withNames('ce15836d1ba5c146 is lost: run: etcdctl member remove ce15836d1ba5c146', later)).toBe(
+    'etcd1 is lost: run: etcdctl member remove ce15836d1ba5c146',
+  );
 });
 
 it.each([

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { formerAfter } from '../../../src/supervisor/observe/former-members.ts';
 import { namesIn } from '../../../src/supervisor/observe/process-names.ts';
 import { eventSpans } from '../../../src/ui/view-model/event-lines.ts';
 import { lanesOf } from '../../../src/ui/view-model/lanes.ts';
@@ -17,6 +18,24 @@ const view = (
 ) => timelineView(observation, window, null, { width, height }, 0).lines.map(text);
 
 describe('lanes', () => {
+  it('keep a member that has left while it is in view, with its name in the votes', () => {
+    const processes = leaderKilled.processes.slice(1);
+    const formerMembers = formerAfter([], leaderKilled.processes, processes, startMs + 50_000);
+    const left = { ...leaderKilled, processes, formerMembers };
+    const shown = view(left, live, 120, 14).join('\n');
+    expect(shown).toMatch(/^etcd1 +─*[█▓]+×+ {5}/m);
+    expect(shown).toContain('etcd1 silent');
+    expect(view({ ...left, atMs: startMs + 200_000 }, live, 120, 14).join('\n')).not.toMatch(/^etcd1 /m);
+  });
+
+  it('begin when their member has been added', () => {
+    const started = (name: string, afterMs: number) =>
+      ({ type: 'member-started', name, pid: 1, atMs: startMs + afterMs }) as const;
+    const events = [started('etcd1', 0), started('etcd2', 0), started('etcd3', 30_000)];
+    const [, second, third] = view({ ...calm, atMs: startMs + 60_000, events }, live, 67, 14);
+    expect([second, third]).toEqual([`etcd2 ${'─'.repeat(60)}`, `etcd3 ${' '.repeat(30)}${'─'.repeat(30)}`]);
+  });
+
   it('say who led from when to when', () => {
     const lanes = lanesOf(healed.events, namesIn(healed));
     expect(lanes.get('etcd1')?.leads).toEqual([{ fromMs: startMs + 850, toMs: startMs + 45_004 }]);
@@ -60,7 +79,7 @@ describe('the timeline', () => {
   it('has one lane for all where there is no room', () => {
     const lines = view(leaderCutOff, live, 60, 2);
     expect(lines).toHaveLength(2);
-    expect(lines[0]).toMatch(/^leads +1+2+3+$/);
+    expect(lines[0]).toMatch(/^leads etcd1█+etcd2█+etcd3█+$/);
     expect(lines[1]).toBe('12:01:11.230 ★ etcd3 leads in term 4, 1.2s after etcd2');
   });
 
@@ -108,7 +127,7 @@ describe('the timeline', () => {
       expect(sections.map(({ name }) => name)).toEqual(['members', 'timeline', 'logs']);
       expect(view(leaderCutOff, live, 80, (sections[1]?.rect.height ?? 0) - 1).slice(-4)).toEqual([
         '12:01:11.230 ★ etcd3 leads in term 4, 1.2s after etcd2',
-        '               it had heard no leader for 1.1s · etcd1 yes, etcd2 silent',
+        '               2 of 3 votes: etcd1 yes, etcd2 silent · heard no leader for 1.1s',
         '12:01:11.180 ▲ etcd3 campaigns in term 4',
         '12:01:10.000 ! f2 etcd2 is cut off from etcd1, etcd3',
       ]);

@@ -286,11 +286,51 @@ describe('the palette', () => {
     expect(press(calm, ...find('zzzz')).effects).toEqual([]);
   });
 
+  const generated = {
+    ...calm,
+    processes: calm.processes.map((process) =>
+      process.member === null
+        ? process
+        : { ...process, generated: { entry: 'etcd', dataDir: `/data/${process.name}` } },
+    ),
+  };
+
+  it.each(['', 'add', 'leader', 'kl', 'stp', 'etcd'])('injects and stops nothing on Enter after %j', (query) => {
+    expect(press(calm, ':', ...query, 'enter').effects.filter(({ type }) => type === 'act')).toEqual([]);
+  });
+
+  it('takes a loose match that the user has moved to', () => {
+    expect(press(calm, ':', ...'kl leader', 'down', 'enter').effects).toMatchObject([
+      { action: { words: ['fault', 'kill', 'leader'] } },
+    ]);
+  });
+
+  it('goes to the process whose name is typed', () => {
+    expect(press(calm, ':', ...'web', 'enter')).toMatchObject({
+      state: { selected: 'web' },
+      effects: [{ type: 'show-logs', of: 'web' }],
+    });
+  });
+
+  it.each([
+    ['add', 'etcd=4', /^Add etcd4 .* --members 4/],
+    ['remove', 'etcd=2', /^Remove etcd3, and delete its data in \/data\/etcd3\? .* --members 2/],
+  ])('asks before it does "%s", and says what the next start needs', (query, count, question) => {
+    const asked = press(generated, ':', ...query, 'enter');
+    expect(asked).toMatchObject({
+      state: { dialog: { choice: { question: expect.stringMatching(question) } } },
+      effects: [],
+    });
+    expect(press(generated, ':', ...query, 'enter', 'y').effects).toMatchObject([
+      { action: { words: ['scale', count] } },
+    ]);
+  });
+
   it('supports pasting and editing', () => {
     const { state } = press(calm, ':', 'a', 'b', 'backspace');
-    expect(state.dialog).toMatchObject({ type: 'palette', query: 'a', index: 0 });
+    expect(state.dialog).toMatchObject({ type: 'palette', query: 'a', index: null });
     const pasted = update(state, { type: 'paste', text: 'bc\nq' }, aroundOf(state, calm)).state;
-    expect(pasted.dialog).toMatchObject({ type: 'palette', query: 'abc', index: 0 });
+    expect(pasted.dialog).toMatchObject({ type: 'palette', query: 'abc', index: null });
   });
 
   it('runs the selected action, even if the run has changed since the palette opened', () => {

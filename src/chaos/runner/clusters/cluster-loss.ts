@@ -1,7 +1,13 @@
 /** Decides whether faults leave a cluster no way to elect a leader or to accept a write. Pure. */
-import { quorumOf } from '../../../base/quorum.ts';
 import { isSevered } from '../../../supervisor/observe/links.ts';
-import { groupOf, isEtcd, isInCluster, isRaft, type Participant } from '../../../supervisor/participant.ts';
+import {
+  electorateAmong,
+  groupOf,
+  isEtcd,
+  isInCluster,
+  isRaft,
+  type Participant,
+} from '../../../supervisor/participant.ts';
 import { peersIn, type Topology } from '../../topology.ts';
 import { dependenciesOf, type Fault, hits } from '../probes/fairness.ts';
 
@@ -33,13 +39,14 @@ export function isLost(group: string, topology: Topology, faults: readonly Fault
     const isStopped = ({ harm, targets }: Fault) =>
       harm === 'stops-cluster' && members.some((one) => targets.includes(one.name));
     if (faults.some(isStopped)) return false;
-    const needed = members.some(isEtcd) || isRaft(members) ? quorumOf(members.length) : 1;
+    const { voters, outside, quorum } = electorateAmong(members);
+    const needed = members.some(isEtcd) || isRaft(members) ? quorum - outside : 1;
     const hasDependencies = (member: Participant) =>
       dependenciesOf(member, topology, topology.participants.filter(isInCluster))
         .filter((other) => other !== groupOf(member) && !callers.includes(other))
         .every((other) => reachedBy(member, peersIn(topology, other)).length > 0 && works(other, [...callers, name]));
-    return members.some(
-      (member) => isRunning(member) && reachedBy(member, members).length >= needed && hasDependencies(member),
+    return voters.some(
+      (member) => isRunning(member) && reachedBy(member, voters).length >= needed && hasDependencies(member),
     );
   }
   return !works(group, []);

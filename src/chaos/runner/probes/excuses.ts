@@ -2,6 +2,7 @@
 
 import { endsOf } from '../../../faults/model/link-resolver.ts';
 import type { Run } from '../../../run/run.ts';
+import { withVotes } from '../../../supervisor/observe/cluster-progress.ts';
 import { type FaultFacts, isEtcd } from '../../../supervisor/observe/model.ts';
 import { groupOf } from '../../../supervisor/participant.ts';
 import type { ReportedTopology, Topology } from '../../topology.ts';
@@ -134,5 +135,6 @@ export function topologyOf({ participants, supervisor, observer }: ObservedRun):
     } as const;
   });
   const tasks = processes.flatMap(({ name, type }) => (type === 'task' ? name : []));
-  return { processes, participants, tasks, calls: observer.observation().calls ?? [] };
+  const observation = observer.observation();
+  return { processes, participants: withVotes(participants, observation), tasks, calls: observation.calls ?? [] };
 }

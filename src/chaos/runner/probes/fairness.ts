@@ -1,11 +1,16 @@
 /** Decides when no application could keep the limits of a probe, for scenarios with `fair: true`. Pure. */
 
-import { quorumOf } from '../../../base/quorum.ts';
 import type { Harm } from '../../../faults/model/kind.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';
 import type { FaultFacts } from '../../../supervisor/observe/model.ts';
-import { groupOf, isInCluster, type Participant, selectorsOf } from '../../../supervisor/participant.ts';
+import {
+  electorateAmong,
+  groupOf,
+  isInCluster,
+  type Participant,
+  selectorsOf,
+} from '../../../supervisor/participant.ts';
 import type { PolledProbe, ProbeLimits } from '../../scenario/scenario.ts';
 import { calledBy, groupsOf, peersIn, type Topology } from '../../topology.ts';
 import type { BoundProbe } from './bound-probe.ts';
@@ -124,7 +129,8 @@ function workingOf(
 /** A cluster needs a quorum. Of other replicas one is enough, if it was started at all. */
 function hasEnough(topology: Topology, group: string, counts: (peer: Participant) => boolean): boolean {
   const peers = peersIn(topology, group);
-  if (peers.some(isInCluster)) return peers.filter(counts).length >= quorumOf(peers.length);
+  const { voters, outside, quorum } = electorateAmong(peers);
+  if (peers.some(isInCluster)) return voters.filter(counts).length + outside >= quorum;
   const started = peers.filter(({ name }) => !topology.tasks.includes(name));
   return (started.length > 0 ? started : peers).some(counts);
 }

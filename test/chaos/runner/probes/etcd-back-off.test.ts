@@ -23,7 +23,7 @@ it.each([
     const clock = new ManualClock();
     let emit = (_event: object) => {};
     const observer = {
-      observation: () => ({ processes: [] }),
+      observation: () => ({ processes: [], faults: [] }),
       subscribe: () => () => {},
       follow(listener: typeof emit) {
         emit = listener;

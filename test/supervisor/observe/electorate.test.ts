@@ -1,0 +1,65 @@
+/** Everything that counts voters follows etcd's membership, and not the processes of the run. */
+import { expect, it } from 'vitest';
+import { sidesOf } from '../../../src/chaos/scenario/sides.ts';
+import { TargetResolver } from '../../../src/faults/model/target-resolver.ts';
+import { leaderProblem, newLeaderProblem, withVotes } from '../../../src/supervisor/observe/cluster-progress.ts';
+import type { MemberFacts, Observation } from '../../../src/supervisor/observe/model.ts';
+import { abilityOf } from '../../../src/ui/view-model/ability.ts';
+import { liveMember } from '../../support/participants.ts';
+import { calm, facts, leaderKilled, member } from '../../ui/observations.ts';
+
+const [one = '', two = '', three = ''] = [0, 1, 2].map((index) => member(index).memberId ?? '');
+
+/** etcd1 leads, unless `changes` say otherwise. A stopped member still has the first membership. */
+function cluster(
+  voters: readonly string[],
+  stopped: readonly number[],
+  changes: Partial<MemberFacts> = {},
+): Observation {
+  const processes = [0, 1, 2].map((index) =>
+    stopped.includes(index)
+      ? facts(index, {
+          state: 'stopped',
+          member: member(index, { role: null, leader: null, voters: [one, two, three] }),
+        })
+      : facts(index, { member: member(index, { role: index === 0 ? 'leader' : 'follower', voters, ...changes }) }),
+  );
+  return { ...calm, processes };
+}
+
+it.each([
+  ['two are removed', cluster([one], [1, 2]), '1 of 1 connected: writes work', null],
+  ['one is removed and one is down', cluster([one, two], [1, 2]), 'No quorum, 1 of 2 connected: writes wait', /2 of/],
+  [
+    'two of five are outside',
+    cluster([one, two, three, 'a', 'b'], [1, 2]),
+    '1 of 3 connected, 2 outside: writes work',
+    null,
+  ],
+  ['one of four is outside', cluster([one, two, three, 'a'], [1, 2]), /^No quorum/, /3 of .* 1 outside this run/],
+  ['the leader is outside', cluster([one, 'a'], [1, 2], { role: 'follower', leader: 'a' }), /leader is outside/, null],
+])('the title and the wait for a leader are right if %s', (_, observation, title, problem) => {
+  expect(abilityOf(observation)?.text).toMatch(title);
+  expect(leaderProblem(observation)).toEqual(problem && expect.stringMatching(problem));
+});
+
+it('takes no leader outside the run for a new one while its term is the old one', () => {
+  const { processes } = cluster([one, 'a'], [1, 2], { role: 'follower', leader: 'a' });
+  const fault = leaderKilled.events.findIndex(({ type }) => type === 'fault-injected');
+  expect(newLeaderProblem({ ...calm, processes, events: leaderKilled.events.slice(0, fault + 1) })).toMatch(
+    /as before/,
+  );
+});
+
+it('leaves a learner out of majority, minority, follower and the sides', () => {
+  const observation = cluster([one, three], []);
+  const members = ['etcd1', 'etcd2', 'etcd3'].map((name) =>
+    liveMember(name, { role: name === 'etcd1' ? 'leader' : 'follower' }),
+  );
+  const resolver = new TargetResolver(withVotes(members, observation), { below: () => 0 });
+  expect(resolver.ends('majority')).toMatchObject({ value: [{ name: 'etcd1' }, { name: 'etcd3' }] });
+  expect(resolver.ends('minority')).toMatchObject({ error: expect.stringContaining('a cluster of 2 has no minority') });
+  expect(resolver.process('follower')).toMatchObject({ value: { name: 'etcd3' } });
+  expect(resolver.expendable('etcd3', false).ok).toBe(false);
+  expect(sidesOf(observation)).toEqual({ majority: ['etcd1', 'etcd3'], minority: [], listeners: 2 });
+});
