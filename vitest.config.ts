@@ -28,8 +28,8 @@ const offlineEnv = {
 const common = {
   ...(wrapper && { pool: wrappedPool(wrapper), env: offlineEnv }),
   setupFiles: recordsResults ? ['test/support/runner/file-cpu-time.ts', 'test/support/runner/count-starts.ts'] : [],
-  // Keeps transformed modules in node_modules, which saves a third of the next run of one file.
-  experimental: { fsModuleCache: true },
+  // Keeping transformed modules saves a third of the next run of one file. The global setup may reinstall node_modules.
+  experimental: { fsModuleCache: true, fsModuleCachePath: 'tmp/module-cache' },
   // What `.slow` in the name does for a file, this tag does for one test.
   tags: [{ name: 'slow', ...(!runsSlow && { skip: true }) }],
   // Most tests of programs wait half of the time. Projects overlap only if they have the same number of workers.
