@@ -1,19 +1,19 @@
-/**
- * Reports changes of files, one burst at a time. Watchpack watches folders and never single files, so an atomic save is seen like any other.
- * On macOS it needs at most 20 descriptors for any tree. It is also pure JavaScript, and can be bundled.
- */
+/** Reports changes of files, one burst at a time. */
 
 import { relative } from 'node:path';
-import Watchpack from 'watchpack';
+import { errnoCode } from '../../base/go/errno.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { reasonOf } from '../../base/thrown.ts';
 import { Bursts, Loops } from './bursts.ts';
-import { KnownFiles } from './known-files.ts';
+import { FileTree, fallbackPollMs, type TreeOptions } from './file-tree.ts';
 import type { WatchSettings } from './settings.ts';
-import { onWatchLimit } from './watch-limit.ts';
-import { isFolder, WatchedPaths } from './watched-paths.ts';
+import { WatchedPaths } from './watched-paths.ts';
 
 const progressMs = 5_000;
+const inotifyLimits: Readonly<Record<string, string>> = {
+  ENOSPC: 'max_user_watches=524288',
+  EMFILE: 'max_user_instances=1024',
+};
 const advice = 'add it to .gitignore, or to ignore under watch';
 
 export interface FileEvents {
@@ -59,53 +59,50 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
     schedule();
   };
 
-  /** The files that count. A folder that is moved or deleted may be reported without what was in it. */
-  const known = new KnownFiles();
-  const remove = (path: string) => {
-    for (const file of known.remove(path)) noteChange(file);
-  };
-  // What does not exist yet may become a file or a folder, and is watched as both.
-  const unknown = new Set(paths.bases.filter((path) => isFolder(path) === null));
-  let isScanning = true;
-  const watcher = new Watchpack({ ignored: (path) => !paths.matters(path), ignoreInitial: false, persistent: false });
-  watcher.on('change', (path, mtimeMs, _, kind) => {
-    if (kind === 'unlink-dir') remove(path);
-    if (kind === 'add-dir' || kind === 'unlink-dir' || !paths.counts(path)) return;
-    if (unknown.has(path) && isFolder(path) === true) return;
-    if (kind === 'unlink') known.remove(path);
-    else known.add(path);
-    const wasThere = isScanning && kind === 'add' && !(mtimeMs > sinceMs && mtimeMs <= Date.now());
-    if (!wasThere) noteChange(path);
-  });
-  watcher.on('remove', remove);
+  const { roots } = paths;
+  const count = () => trees.reduce((sum, { size }) => sum + size, 0);
   const progress = setInterval(
     () =>
-      events.onNote(
-        `still scanning the files to watch: ${known.size} so far; narrower patterns or ignore shorten this`,
-      ),
+      events.onNote(`still scanning the files to watch: ${count()} so far; narrower patterns or ignore shorten this`),
     progressMs,
   ).unref();
-  const endLimitNote = onWatchLimit(events.onNote);
-  watcher.on('ready', () => {
-    clearInterval(progress);
-    isScanning = false;
-    events.onNote(
-      `watching ${known.size} file${known.size === 1 ? '' : 's'}${known.size === 0 ? `: nothing matches ${settings.paths.join(', ')} yet; what git ignores counts only if you name its path` : ''}`,
-    );
-  });
+  let scanning = roots.length;
   let hasFailed = false;
-  watcher.on('error', (error) => {
-    if (!hasFailed) events.onNote(`cannot watch all files, so changes may be missed: ${reasonOf(error)}`);
-    hasFailed = true;
-  });
-  watcher.watch({
-    files: paths.bases.filter((path) => isFolder(path) !== true),
-    directories: paths.bases.filter((path) => isFolder(path) !== false),
-  });
+  const options: TreeOptions = {
+    paths,
+    method: methodOf(process.env['WATCHPACK_POLLING']),
+    sinceMs,
+    onChanged: noteChange,
+    onScanned() {
+      if (--scanning > 0) return;
+      clearInterval(progress);
+      const none = `: nothing matches ${settings.paths.join(', ')} yet; what git ignores counts only if you name its path`;
+      events.onNote(`watching ${count()} file${count() === 1 ? '' : 's'}${count() === 0 ? none : ''}`);
+    },
+    onUnwatched(error) {
+      if (!hasFailed)
+        events.onNote(`some folders are only polled every ${fallbackPollMs / 1000} s: ${remedyFor(error)}`);
+      hasFailed = true;
+    },
+  };
+  const trees = roots.map((root) => new FileTree(root, options));
   return () => {
     clearTimeout(timer);
     clearInterval(progress);
-    endLimitNote();
-    watcher.close();
+    for (const tree of trees) tree.close();
   };
+}
+
+/** The variable has the meaning that it has for webpack: an interval in milliseconds, or any other word than `false`. */
+function methodOf(polling = ''): TreeOptions['method'] {
+  if (Number(polling) > 0) return Number(polling);
+  if (!['', '0', 'false'].includes(polling)) return fallbackPollMs;
+  return process.platform === 'darwin' ? 'tree' : 'folders';
+}
+
+function remedyFor(error: unknown): string {
+  const limit = inotifyLimits[errnoCode(error) ?? ''];
+  if (limit === undefined) return reasonOf(error);
+  const raise = process.platform === 'linux' ? `sudo sysctl fs.inotify.${limit}` : 'ulimit -n 4096';
+  return `the system's limit on watches is reached: narrow the patterns, or run ${raise}`;
 }

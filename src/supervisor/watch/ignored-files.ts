@@ -1,11 +1,13 @@
 /** Knows which files of a project are not its sources: those that git ignores, and virtual environments. Paths are absolute. */
-import { existsSync } from 'node:fs';
+import { type Dirent, existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import ignore, { type Ignore } from 'ignore';
 import { readTextFile } from '../../base/files/text-file.ts';
 
 /** A folder with one of these in it is an environment of Python or conda, whatever its name is. */
 const environmentMarks = ['pyvenv.cfg', 'conda-meta'];
+
+export type Entry = Pick<Dirent, 'name'>;
 
 interface Rules {
   readonly folder: string;
@@ -16,12 +18,13 @@ export class IgnoredFiles {
   readonly #top: string;
   /** The rules that apply in each folder, the nearest first. */
   readonly #rules = new Map<string, readonly Rules[]>();
+  #listing: { readonly folder: string; readonly entries: readonly Entry[] } | null = null;
 
   /** The `.gitignore` files above `project` count up to the root of its repository. */
   constructor(project: string) {
     let top = project;
-    while (!isRepository(top) && top !== dirname(top)) top = dirname(top);
-    this.#top = isRepository(top) ? top : project;
+    while (!this.#exists(top, '.git') && top !== dirname(top)) top = dirname(top);
+    this.#top = this.#exists(top, '.git') ? top : project;
   }
 
   /** Whether the path is ignored below `base`. Rules that ignore `base` itself do not count, because the user has named it. */
@@ -40,14 +43,31 @@ export class IgnoredFiles {
   /** Lets the next questions look at the disk again. */
   forget(): void {
     this.#rules.clear();
+    this.#listing = null;
+  }
+
+  /** Tells the entries of a folder, so that the next questions about it need not look at the disk. */
+  listed(folder: string, entries: readonly Entry[]): void {
+    this.#listing = { folder, entries };
+  }
+
+  isEnvironment(folder: string): boolean {
+    return environmentMarks.some((mark) => this.#exists(folder, mark));
+  }
+
+  #exists(folder: string, name: string): boolean {
+    const listing = this.#listing;
+    return listing?.folder === folder
+      ? listing.entries.some((entry) => entry.name === name)
+      : existsSync(join(folder, name));
   }
 
   #rulesIn(folder: string): readonly Rules[] {
     const known = this.#rules.get(folder);
     if (known !== undefined) return known;
-    const isTop = join(this.#top, '/').startsWith(join(folder, '/')) || isRepository(folder);
+    const isTop = join(this.#top, '/').startsWith(join(folder, '/')) || this.#exists(folder, '.git');
     const rules = [
-      ...rulesOf(folder, '.gitignore'),
+      ...(this.#exists(folder, '.gitignore') ? rulesOf(folder, '.gitignore') : []),
       ...(isTop ? rulesOf(folder, '.git/info/exclude') : this.#rulesIn(dirname(folder))),
     ];
     this.#rules.set(folder, rules);
@@ -55,17 +75,7 @@ export class IgnoredFiles {
   }
 }
 
-export function isEnvironment(folder: string): boolean {
-  return environmentMarks.some((mark) => existsSync(`${folder}/${mark}`));
-}
-
-function isRepository(folder: string): boolean {
-  return existsSync(join(folder, '.git'));
-}
-
 function rulesOf(folder: string, name: string): readonly Rules[] {
-  // Most folders have no such file, and an exception costs more than the question.
-  if (!existsSync(`${folder}/${name}`)) return [];
   try {
     const { text } = readTextFile(join(folder, name));
     return [{ folder, patterns: ignore({ ignoreCase: false, allowRelativePaths: true }).add(text) }];

@@ -1,9 +1,9 @@
 /** Decides which files a `watch` setting means, and which folders can hold none. Paths are absolute. */
 import { existsSync, statSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import picomatch from 'picomatch';
 import { tryOr } from '../../base/try-or.ts';
-import { IgnoredFiles, isEnvironment } from './ignored-files.ts';
+import { type Entry, IgnoredFiles } from './ignored-files.ts';
 import { escapeGlob, type WatchSettings } from './settings.ts';
 
 /** What tools and editors write by themselves. A pattern that begins with such a folder, or names such a file, still means it. */
@@ -32,10 +32,10 @@ export class WatchedPaths {
   readonly #unwantedName: RegExp;
   /** For each wanted pattern, whether the files in a folder can count. A scan asks for each of them. */
   readonly #folders = new Map<Glob, Map<string, boolean>>();
-  /** A scan asks about one file several times in a row. */
-  #last = { path: '', counts: false };
+  readonly #folder: string;
 
   constructor({ folder, paths, ignore }: WatchSettings) {
+    this.#folder = folder;
     this.#ignored = new IgnoredFiles(folder);
     const patterns = ignore.map(withoutEndSlash);
     const names = patterns
@@ -50,43 +50,47 @@ export class WatchedPaths {
     );
   }
 
-  /** The files and folders in which all matches are. They may not exist. */
-  get bases(): readonly string[] {
-    return [...new Set(this.#wanted.map(({ base }) => base))];
+  /** The existing folders in which all matches are. None is within another. */
+  get roots(): readonly string[] {
+    const existing = (path: string): string =>
+      isFolder(path) === true || path === '/' ? path : existing(dirname(path));
+    const rootOf = ({ base }: Glob) => (within(this.#folder, base) === null ? existing(dirname(base)) : this.#folder);
+    const all = [...new Set(this.#wanted.map(rootOf))];
+    return all.filter((root) => !all.some((other) => other !== root && within(other, root) !== null));
   }
 
   /** Lets the next questions look at the disk again. */
   forget(): void {
     this.#ignored.forget();
     this.#folders.clear();
-    this.#last = { path: '', counts: false };
+  }
+
+  /** See `IgnoredFiles.listed`. */
+  listed(folder: string, entries: readonly Entry[]): void {
+    this.#ignored.listed(folder, entries);
   }
 
   /** Whether a change of this file counts. */
-  counts(path: string): boolean {
-    if (path !== this.#last.path) {
-      const isWanted = (glob: Glob) => {
-        const below = within(glob.base, path);
-        return below !== null && glob.matches(below) && this.#admits(glob, path, false);
-      };
-      this.#last = { path, counts: this.#wanted.some(isWanted) && !this.#isUnwanted(path) };
-    }
-    return this.#last.counts;
+  counts(file: string): boolean {
+    const isWanted = (glob: Glob) => {
+      const below = within(glob.base, file);
+      return below !== null && glob.matches(below) && this.#admits(glob, file, false);
+    };
+    return this.#wanted.some(isWanted) && !this.#isUnwanted(file);
   }
 
-  /**
-   * Whether the path has to be watched, because it counts as a file, or may lead to such a file as a folder. It is not
-   * examined: a folder whose name would count as a file is listed, but nothing in it matters unless a pattern leads there.
-   */
-  matters(path: string): boolean {
-    return (
-      this.counts(path) || this.#wanted.some((glob) => within(path, glob.base) !== null || this.#mayEnter(glob, path))
-    );
+  /** Whether a file that counts can be in this folder, at any depth. A virtual environment shows only once it is listed. */
+  enters(folder: string): boolean {
+    const leadsOn = (glob: Glob) => {
+      const below = within(glob.base, folder);
+      return below !== null && glob.leadsOn(below) && this.#admits(glob, folder, true);
+    };
+    return this.leadsToBase(folder) || (this.#wanted.some(leadsOn) && !this.#isUnwanted(folder));
   }
 
-  #mayEnter(glob: Glob, folder: string): boolean {
-    const below = within(glob.base, folder);
-    return below !== null && glob.leadsOn(below) && this.#admits(glob, folder, true) && !this.#isUnwanted(folder);
+  /** Whether a pattern begins with this path. */
+  leadsToBase(path: string): boolean {
+    return this.#wanted.some(({ base }) => within(path, base) !== null);
   }
 
   /** Whether neither the path, which is within the pattern's base, nor a folder on the way to it is ignored. */
@@ -104,7 +108,8 @@ export class WatchedPaths {
     const isOpen =
       known.get(folder) ??
       (folder === glob.base ||
-        (this.#admits(glob, folder, true) && (folder.endsWith(`/${glob.fileName}`) || !isEnvironment(folder))));
+        (this.#admits(glob, folder, true) &&
+          (folder.endsWith(`/${glob.fileName}`) || !this.#ignored.isEnvironment(folder))));
     known.set(folder, isOpen);
     return isOpen;
   }

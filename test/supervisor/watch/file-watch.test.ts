@@ -1,21 +1,106 @@
-import fs from 'node:fs';
+import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { dirname, join, relative } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { deferred } from '../../../src/base/deferred.ts';
+import { FileTree, type TreeOptions } from '../../../src/supervisor/watch/file-tree.ts';
 import { watchFiles } from '../../../src/supervisor/watch/file-watch.ts';
+import { WatchedPaths } from '../../../src/supervisor/watch/watched-paths.ts';
+
+vi.mock('node:fs', { spy: true });
+
+function project(...files: readonly string[]) {
+  const folder = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'ctl-watch-')));
+  onTestFinished(() => fs.rmSync(folder, { recursive: true }));
+  const at = (path: string) => join(folder, path);
+  const write = (path: string, text = '') => {
+    fs.mkdirSync(dirname(at(path)), { recursive: true });
+    fs.writeFileSync(at(path), text);
+  };
+  for (const file of files) write(file);
+  return { folder, at, write };
+}
+
+async function mirror(folder: string, patterns: readonly string[], method: TreeOptions['method']) {
+  const changed = new Set<string>();
+  const scanned = deferred();
+  const tree = new FileTree(folder, {
+    paths: new WatchedPaths({ folder, paths: patterns, ignore: [], debounceMs: 0 }),
+    method,
+    sinceMs: Number.POSITIVE_INFINITY,
+    onChanged: (file) => changed.add(relative(folder, file)),
+    onScanned: scanned.resolve,
+    onUnwatched: (error) => expect.unreachable(String(error)),
+  });
+  onTestFinished(() => tree.close());
+  await scanned.promise;
+  const expectChanged = async (...files: readonly string[]) => {
+    await expect.poll(() => [...changed].sort(), { interval: 5 }).toEqual(files);
+    changed.clear();
+  };
+  return { tree, expectChanged };
+}
+
+describe.each([process.platform === 'darwin' ? 'tree' : 'folders', 5] as const)('by the method %s', (method) => {
+  it('reports atomic saves, and folders that are moved, replaced or new', async () => {
+    const { folder, at, write } = project('src/a.ts', 'src/lib/b.ts', 'src/c.md');
+    const { tree, expectChanged } = await mirror(folder, ['src/**/*.ts', 'later/d.ts'], method);
+    write('src/a.tmp', 'new');
+    fs.renameSync(at('src/a.tmp'), at('src/a.ts'));
+    await expectChanged('src/a.ts');
+    fs.renameSync(at('src/lib'), at('src/core'));
+    await expectChanged('src/core/b.ts', 'src/lib/b.ts');
+    fs.rmSync(at('src'), { recursive: true });
+    write('src/core/e.ts');
+    await expectChanged('src/a.ts', 'src/core/b.ts', 'src/core/e.ts');
+    write('src/core/e.ts', 'changed');
+    write('later/d.ts');
+    await expectChanged('later/d.ts', 'src/core/e.ts');
+    expect(tree.size).toBe(2);
+  });
+
+  it('follows only the symbolic link with which a pattern begins', async () => {
+    const { folder, at, write } = project('real/a.ts', 'other/b.ts');
+    fs.symlinkSync(at('real'), at('src'));
+    fs.symlinkSync(at('other'), at('real/link'));
+    const { expectChanged } = await mirror(folder, ['src/**/*.ts'], method);
+    write('other/b.ts', 'changed');
+    write('real/a.ts', 'changed');
+    await expectChanged('src/a.ts');
+  });
+});
+
+it('watches a tree at its root, whose events name paths', async () => {
+  const { folder, write } = project('src/lib/a.ts');
+  vi.mocked(fs.watch).mockClear();
+  const { expectChanged } = await mirror(folder, ['src'], 'tree');
+  write('src/lib/a.ts', 'changed');
+  await expectChanged('src/lib/a.ts');
+  // On Linux, Node makes further calls by itself.
+  expect(vi.mocked(fs.watch).mock.calls[0]).toEqual([
+    folder,
+    { persistent: false, recursive: true },
+    expect.anything(),
+  ]);
+});
+
+it('stats each matching file once, and lists no folder in which nothing can match', async () => {
+  const { folder } = project('packages/a/src/a.ts', 'packages/a/src/a.png', 'packages/a/test/b.ts', 'docs/c.ts');
+  for (const call of [fs.lstatSync, fs.readdirSync]) vi.mocked(call).mockClear();
+  await mirror(folder, ['packages/*/src/*.ts'], 3_600_000);
+  const pathsOf = (call: typeof fs.lstatSync | typeof fs.readdirSync) =>
+    vi.mocked(call).mock.calls.map(([path]) => relative(folder, String(path)));
+  expect(pathsOf(fs.lstatSync)).toEqual(['packages/a/src/a.ts']);
+  expect(pathsOf(fs.readdirSync)).toEqual(['', 'packages', 'packages/a', 'packages/a/src']);
+});
 
 it("says how to raise the system's limit on watches", async () => {
-  const folder = fs.mkdtempSync(join(tmpdir(), 'ctl-watch-'));
-  const watch = vi.spyOn(fs, 'watch').mockImplementation(() => {
-    throw Object.assign(new Error('ENOSPC: System limit for number of file watchers reached'), { code: 'ENOSPC' });
+  const { folder } = project();
+  vi.mocked(fs.watch).mockImplementationOnce(() => {
+    throw Object.assign(new Error('System limit for number of file watchers reached'), { code: 'ENOSPC' });
   });
   const notes: string[] = [];
   const settings = { folder, paths: ['.'], ignore: [], debounceMs: 0 };
-  const close = watchFiles(settings, Date.now(), { onNote: (text) => notes.push(text), onChanged() {} });
-  onTestFinished(() => {
-    close();
-    watch.mockRestore();
-    fs.rmSync(folder, { recursive: true });
-  });
+  onTestFinished(watchFiles(settings, Date.now(), { onNote: (text) => notes.push(text), onChanged() {} }));
   await expect.poll(() => notes.join()).toMatch(/limit on watches is reached.*(?:max_user_watches|ulimit)/);
 });

@@ -35,7 +35,7 @@ describe('the files that a watch means', () => {
   it('leave out the folders in which nothing can match', () => {
     const paths = pathsOf(['*.go', 'web/src/**'], ['web/src/out']);
     const folders = ['', '/web', '/web/src/a/b', '/cmd/deep', '/web/src/out', '/web/src/node_modules'];
-    expect(folders.map((folder) => paths.matters(`/my [app]${folder}`))).toEqual([
+    expect(folders.map((folder) => paths.enters(`/my [app]${folder}`))).toEqual([
       true,
       true,
       true,
@@ -52,7 +52,7 @@ it.each([
   ['{api/v1,web}/*.go', ['api', 'api/v1'], ['api/v1/deep']],
 ])('%s enters %j, and not %j', (pattern, entered, left) => {
   const paths = pathsOf([pattern]);
-  expect([...entered, ...left].filter((folder) => paths.matters(`/my [app]/${folder}`))).toEqual(entered);
+  expect([...entered, ...left].filter((folder) => paths.enters(`/my [app]/${folder}`))).toEqual(entered);
 });
 
 describe('in a project inside a repository', () => {
@@ -91,6 +91,6 @@ describe('in a project inside a repository', () => {
   ])('%s: %s counts: %s', (pattern, file, counts) => {
     const paths = new WatchedPaths({ folder, paths: [pattern], ignore: [], debounceMs: 0 });
     expect(paths.counts(join(folder, file))).toBe(counts);
-    expect(paths.matters(join(folder, file))).toBe(counts);
+    if (counts) expect(paths.enters(dirname(join(folder, file)))).toBe(true);
   });
 });
