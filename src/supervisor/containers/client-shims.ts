@@ -21,8 +21,8 @@ export interface ClientShim {
   readonly folder: ClientFolder;
 }
 
-/** The limit of macOS, which is the lower one. */
-const socketPathBytesMax = 103;
+/** Leaves room for the rest of a socket's path, which can have 103 bytes on macOS. */
+const parentBytesMax = 64;
 
 export class ClientShims {
   readonly composeTurns = new ComposeTurns();
@@ -50,7 +50,7 @@ export class ClientShims {
     if (this.#folder === undefined) this.#folder = tryOr(() => this.#create(), null);
     if (this.#folder === null) return null;
     const folder = new ClientFolder(join(this.#folder, tag.slice(this.#runTag.length)));
-    if (Buffer.byteLength(folder.socket) > socketPathBytesMax || !folder.reset()) return null;
+    if (!folder.reset()) return null;
     // Scripts test whether docker-compose is installed, so it gets a shim only if it is.
     const names: readonly ClientProgram[] = found.hasCompose ? ['docker', 'docker-compose'] : ['docker'];
     const install = (parent: string) => tryOr(() => installShims(parent, names), null);
@@ -67,7 +67,10 @@ export class ClientShims {
 
   /** Only this user may enter the folder, because its sockets give control of the engine. */
   #create(): string {
-    const folder = mkdtempSync(join(resolve(tmpdir()), 'clusterctl-docker-'));
+    const parent = resolve(tmpdir());
+    const folder = mkdtempSync(
+      join(Buffer.byteLength(parent) > parentBytesMax ? '/tmp' : parent, 'clusterctl-docker-'),
+    );
     this.#onFolder(folder);
     return folder;
   }
@@ -78,9 +81,12 @@ export class ClientShims {
  * it. Null if another user could change it. Throws if it cannot be written.
  */
 function installShims(parent: string, names: readonly ClientProgram[]): string | null {
+  // dash drops variables such as `discovery.type`. With -p, bash reads no file and no option from the environment.
+  const shell = existsSync('/bin/bash') ? '/bin/bash -p' : '/bin/sh';
+  const scriptOf = (name: ClientProgram) => shimScript(name, shell);
   const uid = process.getuid?.() ?? 0;
   const root = join(parent, `${shimFolderPrefix}${uid}`);
-  const folder = join(root, createHash('sha256').update(names.map(shimScript).join()).digest('hex').slice(0, 12));
+  const folder = join(root, createHash('sha256').update(names.map(scriptOf).join()).digest('hex').slice(0, 12));
   if (folder.includes(delimiter)) return null;
   for (const path of [root, folder]) {
     // A process that changes its user must be able to search its PATH, whatever the umask.
@@ -90,7 +96,7 @@ function installShims(parent: string, names: readonly ClientProgram[]): string |
   }
   for (const name of names.filter((one) => !existsSync(join(folder, one)))) {
     const unfinished = join(folder, `.${name}.${process.pid}`);
-    writeFileSync(unfinished, shimScript(name), { mode: 0o755 });
+    writeFileSync(unfinished, scriptOf(name), { mode: 0o755 });
     chmodSync(unfinished, 0o755);
     renameSync(unfinished, join(folder, name));
   }

@@ -168,6 +168,17 @@ export class OwnedContainers {
     for (const adopted of this.#ownership.adopted) if (!this.#containers.has(adopted.id)) this.#own(adopted);
   }
 
+  /** Takes over the containers that another entry has started as its dependencies, after this one had attached. */
+  async #adoptStarted(): Promise<void> {
+    const adopt = async (id: string) => {
+      const inspected = this.#containers.has(id) ? null : await this.engine.inspect(id);
+      if (inspected?.ok !== true || inspected.value === null || !isAlive(inspected.value)) return;
+      this.#ownership.inspected(inspected.value);
+      this.#adopt();
+    };
+    await Promise.all(this.#ownership.unstartedIds.map((id) => this.#queueOf(id).run(() => adopt(id))));
+  }
+
   #followStop(container: Container, { query, responded }: Exchange): void {
     this.#ownership.stopped(container);
     const requestedMs = stopTimeoutMsOf(Number.parseInt(new URLSearchParams(query).get('t') ?? '', 10));
@@ -264,6 +275,7 @@ export class OwnedContainers {
 
   /** Resolves to the running containers whose output or exit a client of the instance waits for, also those of others. */
   async followed(): Promise<readonly Container[]> {
+    await this.#adoptStarted();
     const inspected = await Promise.all([...this.#ownership.followedIds].map((id) => this.engine.inspect(id)));
     return inspected.flatMap((result) => (result.ok ? (result.value ?? []) : [])).filter(isAlive);
   }
@@ -286,6 +298,7 @@ export class OwnedContainers {
   async #watch(): Promise<void> {
     const { signal } = this.#ended;
     while (!signal.aborted) {
+      await this.#adoptStarted();
       await this.survivors();
       await pause(refreshMs, signal);
     }

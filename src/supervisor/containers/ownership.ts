@@ -35,6 +35,17 @@ export class Ownership {
     this.#attachments.set(attachment.container.id, attachment);
   }
 
+  /** Call this with each newer state of a container. Another client may start one to which Compose has attached. */
+  inspected(container: Container): void {
+    const attachment = this.#attachments.get(container.id);
+    if (attachment !== undefined) this.#attachments.set(container.id, { ...attachment, container });
+  }
+
+  /** The ids of the containers to which a running Compose has attached before they ran. */
+  get unstartedIds(): readonly string[] {
+    return this.#attachedByCompose.flatMap((container) => (isAlive(container) ? [] : container.id));
+  }
+
   waited({ id }: Container): void {
     this.#awaited.add(id);
   }

@@ -40,7 +40,7 @@ export interface Announcement {
 export function parseAnnouncement(text: string): Announcement | null {
   const [command = '', context = '', engine = '', buildxStore = '', rest] = text.split('\0');
   if (rest === undefined) return null;
-  return { createsProject: /^compose (?:up|run|watch)$/.test(command), context, engine, buildxStore };
+  return { createsProject: /^compose (?:up|run|watch|create)$/.test(command), context, engine, buildxStore };
 }
 
 /** Each fails unless the program reaches the engine through the socket. Compose has no simpler command in all versions. */
@@ -51,13 +51,13 @@ const probes: Readonly<Record<ClientProgram, string>> = {
 };
 
 /**
- * The script leads a client to the socket only if its subcommand can start or follow a container, its flags choose no
+ * The script leads a client to the socket only if its subcommand can start or follow a container or takes a turn, its flags choose no
  * engine, its context has a unix socket, and a probe has passed through. Every other client costs no further process.
  * A subcommand that is misread leaves the client unobserved, so that faults are refused.
  */
-export function shimScript(program: ClientProgram): string {
+export function shimScript(program: ClientProgram, shell: string): string {
   const { socket, called, unreachable, announcement, acceptance, buildxStore } = clientFiles;
-  const script = `#!/bin/sh
+  const script = `#!${shell}
 __rest=$PATH: PATH=
 while [ -n "$__rest" ]; do
   case \${__rest%%:*} in */${shimFolderPrefix}*/*) ;; *) PATH=$PATH\${__rest%%:*}: ;; esac
@@ -77,6 +77,7 @@ __follows() {
       --ansi | --parallel | --progress) __skip=skip: ;;
       -* | container) ;;
       compose) __command='compose ' ;;
+      create) [ -n "$__command" ] && __command=$__command$__word; return ;;
       run | up | start | attach | logs | wait | watch) __command=$__command$__word && return ;;
       *) return 1 ;;
     esac

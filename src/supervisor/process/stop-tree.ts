@@ -29,9 +29,9 @@ export interface GroupProcess {
 
 /** Matches the command of a shell. The group is present if a command string follows. */
 export const shellCommand = /^(?:\S*\/)?(?:a|ba|da|k|z)?sh ((?:-\S+ (?:pipefail )?)*?-\w*c )?/;
-/** Programs that only run a command, and forward signals to it. */
+/** Programs that only run a command, and forward signals to it. Compose kills its containers at a second signal. */
 const runnerCommand =
-  /^(?:\S*node )?(?:\S*\/)?(?:(?:p?np[mx]|yarn|corepack|cross-env|dotenv)(?:(?:-[\d.]+|-cli)?\.[cm]?js)?|g?make|g?timeout|setsid|uvx?|node(?: -\S+)*? --run)(?: |$)/;
+  /^(?:\S*node )?(?:\S*\/)?(?:(?:p?np[mx]|yarn|corepack|cross-env|dotenv)(?:(?:-[\d.]+|-cli)?\.[cm]?js)?|g?make|g?timeout|setsid|uvx?|docker(?: -.*?)? compose|node(?: -\S+)*? --run)(?: |$)/;
 
 export interface TreeNode extends GroupProcess {
   /** From the top of the group down to the parent. */

@@ -20,7 +20,7 @@ export function reusesContainer(command: string): boolean {
  * output or the exit of one. Null for other subcommands and programs.
  */
 export function clientActivity(processCommand: string): 'runs' | 'follows' | null {
-  const isClient = /^(?:\S*\/)?(?:(?:python[\d.]*|sh) \S*\/)?(?:docker|podman|nerdctl)(?:-compose)? /.test(
+  const isClient = /^(?:\S*\/)?(?:(?:python[\d.]*|sh|bash(?: -p)?) \S*\/)?(?:docker|podman|nerdctl)(?:-compose)? /.test(
     processCommand,
   );
   const subcommand = isClient ? subcommandOf(processCommand) : '';

@@ -1,5 +1,5 @@
 /** The shims, with a client that only prints how it was called. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -46,9 +46,15 @@ it('gives each run the same PATH, and none of its own if the observation is off'
 
 it('leads only clients that can own or follow a container to the socket, and keeps their variables', async () => {
   const { containers, shell } = begin();
-  const observed = ['docker -l info container run x', 'docker compose -p build -f ps logs', 'docker-compose up'];
+  const observed = [
+    'docker -l info container run x',
+    'docker compose -p build -f ps logs',
+    'docker-compose up',
+    'docker compose create',
+  ];
   const direct = [
     'docker ps',
+    'docker create x',
     'docker buildx build -t run .',
     'docker exec db npm start',
     'docker compose -p up build',
@@ -62,6 +68,17 @@ it('leads only clients that can own or follow a container to the socket, and kee
     ...observed.map(() => true),
     ...direct.map(() => false),
   ]);
+});
+
+it.runIf(existsSync('/bin/bash'))('passes on variables whose names no shell can assign', async () => {
+  const client = mkdtempSync(join(folder, 'env-'));
+  symlinkSync('/usr/bin/env', join(client, 'docker'));
+  const [shims] = begin().env['PATH']?.split(':') ?? [];
+  const { stdout } = await execa('docker', {
+    env: { PATH: `${shims}:${client}`, 'discovery.type': 'single' },
+    extendEnv: false,
+  });
+  expect(stdout).toContain('discovery.type=single');
 });
 
 it('runs the command of a client that cannot reach the socket once, directly', async () => {

@@ -39,6 +39,22 @@ it('holds only the requests about a container while that container starts', asyn
   expect(await admitted.at(-1)).toBe(true);
 });
 
+it('owns a container that another entry starts after Compose has attached to it', async () => {
+  let Running = false;
+  class Engine extends DockerEngine {
+    override inspect = async (Id: string) => ok(parseContainer({ Id, State: { Status: 'created', Running } }));
+  }
+  const owned = new OwnedContainers(new Engine('/nonexistent'), 'true', () => {});
+  onTestFinished(() => owned.end());
+  for (const line of ['POST /containers/db/attach', 'GET /events']) await owned.onRequest(exchange(line));
+  expect([await owned.followed(), owned.all]).toEqual([[], []]);
+  Running = true;
+  await owned.followed();
+  expect(owned.all).toMatchObject([{ id: 'db', state: 'running' }]);
+  Running = false;
+  await owned.survivors();
+});
+
 describe('the turns of Compose', () => {
   const listing = (project: string) =>
     `GET /containers/json?filters=${encodeURIComponent(`{"label":{"com.docker.compose.project=${project}":true}}`)}`;

@@ -40,6 +40,8 @@ it.each<[Partial<GroupProcess>, boolean]>([
   [{ command: '/bin/uv tool uvx rq worker' }, true],
   [{ command: 'node --no-warnings --run dev' }, true],
   [{ command: 'node /usr/bin/corepack pnpm dev' }, true],
+  [{ command: 'docker --host unix:///tmp/observer.sock compose up' }, true],
+  [{ command: 'docker run --rm redis' }, false],
   [{ command: 'uvicorn app:app' }, false],
   [{ command: 'node make-thumbnails.js' }, false],
   [{ command: 'node timeout.js' }, false],

@@ -4,6 +4,7 @@ import { durationText } from '../../../supervisor/observe/event-text.ts';
 /** A step that has injected faults. Its times are on the clock of the run. */
 export interface FaultStep {
   readonly text: string;
+  /** When the step began, or should have by its `at`. */
   readonly startMs: number;
   readonly injectedMs: number;
   /** Its `for`, if it has one. */
@@ -32,7 +33,7 @@ export class Overlaps {
     });
     if (missed === undefined) return null;
     return (
-      `\`${text}\` began ${durationText(injectedMs - startMs)} after its step, when \`${missed.text}\` was already over, ` +
+      `\`${text}\` began ${durationText(injectedMs - startMs)} late, when \`${missed.text}\` was already over, ` +
       'so they did not overlap: raise `for` of the earlier fault'
     );
   }

@@ -140,7 +140,7 @@ export class StepRunner {
       if (task.type === 'sequence') await this.carryOut(task.steps);
       else if (task.type === 'parallel') await Promise.all(task.steps.map((branch) => this.carryOut([branch])));
       else {
-        await this.#single(step, task);
+        await this.#single(step, task, step.atMs === null ? null : startMs + step.atMs);
         continue;
       }
       await this.#expectAfter(step);
@@ -190,7 +190,8 @@ export class StepRunner {
     return this.#rechecks.close();
   }
 
-  async #single(step: PlannedStep, task: Single): Promise<void> {
+  /** `dueMs` is the time of its `at`, which earlier steps may have overrun. */
+  async #single(step: PlannedStep, task: Single, dueMs: number | null): Promise<void> {
     const startMs = this.#clock.monotonicMs();
     this.#progress.begin(step.text, step.line);
     if (task.type === 'fault')
@@ -217,7 +218,7 @@ export class StepRunner {
     });
     const { faults = [], healsMs = Number.POSITIVE_INFINITY, injectedMs } = done;
     if (task.type === 'fault' && injectedMs !== undefined)
-      this.#checkOverlaps({ text, startMs, injectedMs, forMs: task.command.forMs }, faults);
+      this.#checkOverlaps({ text, startMs: dueMs ?? startMs, injectedMs, forMs: task.command.forMs }, faults);
     const { isArmed, defers } = task.type === 'fault' ? verbOf(task.command) : {};
     for (const id of faults) {
       this.#follow(at, id, isArmed && !defers);

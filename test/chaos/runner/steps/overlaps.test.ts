@@ -10,7 +10,7 @@ function warning(startMs: number, injectedMs: number, endMs = 1_010): string | n
 
 it('says that a late fault has missed the one during which its step began', () => {
   expect(warning(20, 1_520)).toBe(
-    '`fault kill b` began 1.5 s after its step, when `fault pause a --for 1s` was already over, ' +
+    '`fault kill b` began 1.5 s late, when `fault pause a --for 1s` was already over, ' +
       'so they did not overlap: raise `for` of the earlier fault',
   );
 });

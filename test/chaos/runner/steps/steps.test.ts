@@ -100,33 +100,40 @@ describe('a fault that cannot be undone when it expires', () => {
   });
 });
 
-it('warns of a fault that begins after the end of one that it was written to overlap', async () => {
-  const clock = new ManualClock();
-  const first = deferred();
-  const warnings: string[] = [];
-  const step = (words: string) =>
-    ({ ...alarm, text: words, task: { type: 'fault', command: faultOf(words), order: [] } }) as const;
-  const execute = async ({ type }: FaultCommand) => {
-    if (type === 'kill') {
-      await clock.advance(1_000);
-      first.resolve();
-      await new Promise(setImmediate);
-      await clock.advance(500);
-    }
-    return ok({ text: '', faults: [{ ...fault, id: type, injectedMs: clock.now() }] });
-  };
-  const context = {
-    clock,
-    interrupted: never,
-    untilBaseline: async () => {},
-    warn: (text: string) => warnings.push(text),
-    run: { everybody: [], faults: { faults: () => [], execute } },
-    faults: { healed: (id: string) => (id === 'pause' ? first.promise : new Promise(() => {})) },
-  } as unknown as StepContext;
-  const steps = new StepRunner(context, { begin: () => {}, end: () => {}, check: () => {} });
-  await steps.carryOut([step('pause a --for 1s'), step('kill b')]);
-  expect(warnings).toEqual([expect.stringContaining('`kill b` began 1.5 s after its step, when `pause a --for 1s`')]);
-});
+it.each(['kill', 'restart'])(
+  'warns of a fault that misses one that it was written to overlap, if %s is slow',
+  async (slow) => {
+    const clock = new ManualClock();
+    const first = deferred();
+    const warnings: string[] = [];
+    const step = (words: string) =>
+      ({ ...alarm, text: words, task: { type: 'fault', command: faultOf(words), order: [] } }) as const;
+    const execute = async ({ type }: FaultCommand) => {
+      if (type === slow) {
+        await clock.advance(1_000);
+        first.resolve();
+        await new Promise(setImmediate);
+        await clock.advance(500);
+      }
+      return ok({ text: '', faults: [{ ...fault, id: type, injectedMs: clock.now() }] });
+    };
+    const context = {
+      clock,
+      interrupted: never,
+      untilBaseline: async () => {},
+      warn: (text: string) => warnings.push(text),
+      run: { everybody: [], faults: { faults: () => [], execute } },
+      faults: { healed: (id: string) => (id === 'pause' ? first.promise : new Promise(() => {})) },
+    } as unknown as StepContext;
+    const steps = new StepRunner(context, { begin: () => {}, end: () => {}, check: () => {} });
+    await steps.carryOut([
+      step('pause a --for 1s'),
+      ...(slow === 'kill' ? [] : [step('restart c')]),
+      { ...step('kill b'), atMs: 0 },
+    ]);
+    expect(warnings.at(-1)).toContain('`kill b` began 1.5 s late, when `pause a --for 1s`');
+  },
+);
 
 describe('a fault whose target is chosen at run time', () => {
   const task = (words: readonly string[], order: readonly string[] = []) =>
