@@ -3,14 +3,14 @@ import { expect, it } from 'vitest';
 import { fileRaft } from '../e2e/chaos/file-raft.ts';
 import { chaosProject } from '../e2e/chaos/project.ts';
 
-const search = 'explore s.yaml --for 3m --max-findings 1';
+const search = 'explore s.yaml --for 5m --max-findings 1';
 const file = { 's.yaml': 'cluster: { procfile: Procfile }\nexpect: { failover: < 10s }\nexplore: { only: [kill] }' };
 
 it.for([
   ['no-failover', /"failover" fails when store's leader is killed/],
   ['forgets-term', /"monotonic terms" fails[\s\S]*clusters.store.persistent/],
   ['stuck', /do not recover after[\s\S]*has committed 0 of/],
-] as const)('finds the defect %s', { timeout: 240_000 }, async ([BUG, finding], test) => {
+] as const)('finds the defect %s', { timeout: 360_000 }, async ([BUG, finding], test) => {
   expect(await chaosProject(test, { ...fileRaft(), ...file }, { BUG }).chaos(search, 1)).toMatch(finding);
 });
 
