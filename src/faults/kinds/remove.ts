@@ -27,7 +27,7 @@ export const remove = defineEtcdFault<CommandOn<'remove'> & { readonly isForced:
     [
       `Remove ${target} from the cluster`,
       { type: 'remove', target, isForced: false },
-      `Remove ${target}? A new member can take its place.`,
+      `Remove ${target}? Its data is deleted when a new member takes its place.`,
     ],
   ],
   takesData: () => true,

@@ -3,12 +3,12 @@
  * single files, so an atomic save is seen like any other. An event only says where to look: a change is a difference
  * from the mirror. Libraries take four to fifteen times the CPU of a plain walk for their first scan.
  */
-import { type FSWatcher, lstatSync, readdirSync, type Stats, watch } from 'node:fs';
+import { type FSWatcher, lstatSync, readdirSync, type Stats, statSync, watch } from 'node:fs';
 import { tryOr } from '../../base/try-or.ts';
 import { isFolder, type WatchedPaths } from './watched-paths.ts';
 
 export interface TreeOptions {
-  readonly paths: Pick<WatchedPaths, 'counts' | 'enters' | 'leadsToBase' | 'listed'>;
+  readonly paths: Pick<WatchedPaths, 'counts' | 'enters' | 'leadsToBase' | 'listed' | 'namedIn'>;
   /** `folders`: a watcher for each. `tree`: one for all, as macOS needs. A number is the interval of polls, in milliseconds. */
   readonly method: 'folders' | 'tree' | number;
   /** A file that the first scan finds has changed if it is newer than this Unix time. */
@@ -35,6 +35,8 @@ type Scan = 'first' | 'anew' | 'poll';
 
 /** The interval for folders that cannot be watched. */
 export const fallbackPollMs = 5_000;
+/** No event tells that the root, or the target of a link, has been created or replaced. It is checked at this interval. */
+const topsPollMs = 1_000;
 /** A scan yields to the event loop after this time. */
 const sliceMs = 10;
 
@@ -45,6 +47,9 @@ export class FileTree {
   readonly #root: Folder;
   readonly #due = new Map<Folder, Scan>();
   readonly #polled = new Set<Folder>();
+  /** The identity of the folder to which each top leads. */
+  readonly #tops = new Map<Folder, string>();
+  readonly #topsPoll = setInterval(() => this.#renewTops(), topsPollMs).unref();
   #poll: NodeJS.Timeout | undefined;
   #slice: NodeJS.Immediate | undefined;
   #isScanned = false;
@@ -56,14 +61,27 @@ export class FileTree {
 
   close(): void {
     clearInterval(this.#poll);
+    clearInterval(this.#topsPoll);
     clearImmediate(this.#slice);
     this.#drop(this.#root, () => {});
   }
 
   #newFolder(path: string, isTop: boolean, scan: Scan): Folder {
     const folder = { path, files: new Map(), folders: new Map(), isTop, watcher: null };
+    if (isTop) this.#tops.set(folder, identityOf(path));
     this.#schedule(folder, scan === 'poll' ? 'anew' : scan);
     return folder;
+  }
+
+  #renewTops(): void {
+    for (const [top, before] of this.#tops) {
+      const identity = identityOf(top.path);
+      if (identity === before) continue;
+      this.#tops.set(top, identity);
+      top.watcher?.close();
+      top.watcher = null;
+      this.#schedule(top, 'anew');
+    }
   }
 
   #schedule(folder: Folder, scan: Scan): void {
@@ -87,11 +105,17 @@ export class FileTree {
   #scan(folder: Folder, scan: Scan): void {
     if (scan !== 'poll') this.#watch(folder);
     const gone = new Set([...folder.files.keys(), ...folder.folders.keys()]);
-    const entries = tryOr(() => readdirSync(folder.path, { withFileTypes: true }), []);
-    this.#options.paths.listed(folder.path, entries);
-    for (const entry of entries) {
+    const { paths } = this.#options;
+    const entries = tryOr(() => readdirSync(folder.path, { withFileTypes: true }), null);
+    if (entries !== null) paths.listed(folder.path, entries);
+    for (const entry of entries ?? []) {
       gone.delete(entry.name);
       this.#update(folder, entry.name, entry, scan);
+    }
+    // A folder that may not be listed may still be passed through.
+    for (const name of entries === null ? paths.namedIn(folder.path) : []) {
+      gone.delete(name);
+      this.#update(folder, name, statsOf(childOf(folder, name)), scan);
     }
     for (const name of gone) this.#update(folder, name, undefined, scan);
   }
@@ -159,8 +183,8 @@ export class FileTree {
   ): void {
     const { paths, onChanged } = this.#options;
     const path = childOf(folder, name);
-    // Only a link that the user has named is followed.
-    const isLink = entry?.isSymbolicLink() === true && paths.leadsToBase(path) && isFolder(path) === true;
+    // Only a link that the user has named is followed. Its target may come later.
+    const isLink = entry?.isSymbolicLink() === true && paths.leadsToBase(path) && isFolder(path) !== false;
     const hasFolder = isLink || entry?.isDirectory() === true;
     const known = folder.folders.get(name);
     if (known !== undefined && hasFolder && known.isTop === isLink) {
@@ -194,6 +218,7 @@ export class FileTree {
     folder.watcher?.close();
     this.#due.delete(folder);
     this.#polled.delete(folder);
+    this.#tops.delete(folder);
     this.size -= folder.files.size;
     for (const name of folder.files.keys()) onRemoved(childOf(folder, name));
     for (const child of folder.folders.values()) this.#drop(child, onRemoved);
@@ -202,6 +227,12 @@ export class FileTree {
 
 function childOf({ path }: Folder, name: string): string {
   return path === '/' ? `/${name}` : `${path}/${name}`;
+}
+
+/** A new folder may get the inode of a deleted one. */
+function identityOf(path: string): string {
+  const stats = tryOr(() => statSync(path), null);
+  return stats === null ? '' : `${stats.dev} ${stats.ino} ${stats.birthtimeMs}`;
 }
 
 function statsOf(path: string): Stats | undefined {

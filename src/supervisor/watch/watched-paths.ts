@@ -93,6 +93,11 @@ export class WatchedPaths {
     return this.#wanted.some(({ base }) => within(path, base) !== null);
   }
 
+  /** Returns the names in this folder with which patterns go on. */
+  namedIn(folder: string): readonly string[] {
+    return this.#wanted.flatMap(({ base }) => within(folder, base)?.split('/')[0] || []);
+  }
+
   /** Whether neither the path, which is within the pattern's base, nor a folder on the way to it is ignored. */
   #admits(glob: Glob, path: string, isFolder: boolean): boolean {
     if (path === glob.base) return true;

@@ -1,7 +1,7 @@
 /** The palette offers everything that can be done, and finds it by a few of its letters. Pure. */
 
 import { parseFault } from '../../faults/planning/parse.ts';
-import { verbCalled } from '../../faults/table.ts';
+import { type FaultCommand, faultKinds, verbCalled } from '../../faults/table.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import type { Binding } from '../input/bindings.ts';
 import { type Keymap, keyText } from '../input/keymap.ts';
@@ -107,7 +107,19 @@ function typedFault(query: string): PaletteItem | null {
   if (!parsed.ok || parsed.value.type === 'list') return null;
   const action = { words: ['fault', ...fault], fault: parsed.value };
   const hint = commandText(action);
-  return { type: 'choice', label: asTyped, hint, choice: { label: asTyped, action, question: null } };
+  return {
+    type: 'choice',
+    label: asTyped,
+    hint,
+    choice: { label: asTyped, action, question: questionOf(parsed.value) },
+  };
+}
+
+/** A typed change of the membership asks the question of its palette entry. */
+function questionOf(command: FaultCommand): string | null {
+  if (command.type !== 'remove' && command.type !== 'replace') return null;
+  const [offer] = faultKinds.find(({ type }) => type === command.type)?.memberOffers?.(printable(command.target)) ?? [];
+  return offer?.[2] ?? null;
 }
 
 /** Explains a query that matches no item. If it starts like a fault, this is the fault's syntax error. */

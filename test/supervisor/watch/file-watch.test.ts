@@ -35,7 +35,7 @@ async function mirror(folder: string, patterns: readonly string[], method: TreeO
   onTestFinished(() => tree.close());
   await scanned.promise;
   const expectChanged = async (...files: readonly string[]) => {
-    await expect.poll(() => [...changed].sort(), { interval: 5 }).toEqual(files);
+    await expect.poll(() => [...changed].sort(), { interval: 5, timeout: 20_000 }).toEqual(files);
     changed.clear();
   };
   return { tree, expectChanged };
@@ -67,6 +67,30 @@ describe.each([process.platform === 'darwin' ? 'tree' : 'folders', 5] as const)(
     write('other/b.ts', 'changed');
     write('real/a.ts', 'changed');
     await expectChanged('src/a.ts');
+  });
+
+  it('follows a link whose target comes late, and is replaced', async () => {
+    const { folder, at, write } = project('next/a.ts');
+    fs.symlinkSync(at('real'), at('src'));
+    const { expectChanged } = await mirror(folder, ['src/**/*.ts'], method);
+    write('real/a.ts');
+    await expectChanged('src/a.ts');
+    fs.renameSync(at('real'), at('old'));
+    fs.renameSync(at('next'), at('real'));
+    await expectChanged('src/a.ts');
+    write('real/b.ts');
+    await expectChanged('src/b.ts');
+  });
+
+  it('passes through a folder that it may not list', async () => {
+    const { folder, write } = project('a/b/c.ts');
+    vi.mocked(fs.readdirSync).mockImplementationOnce(() => {
+      throw new Error('EACCES');
+    });
+    const { tree, expectChanged } = await mirror(folder, ['a/b/**'], method);
+    expect(tree.size).toBe(1);
+    write('a/b/c.ts', 'changed');
+    await expectChanged('a/b/c.ts');
   });
 });
 

@@ -305,6 +305,13 @@ describe('the palette', () => {
     ]);
   });
 
+  it.each(['remove etcd1', 'replace leader'])('asks before the typed fault %j', (query) => {
+    expect(press(calm, ':', ...query, 'enter')).toMatchObject({
+      state: { dialog: { choice: { question: expect.stringContaining('data') } } },
+      effects: [],
+    });
+  });
+
   it('goes to the process whose name is typed', () => {
     expect(press(calm, ':', ...'web', 'enter')).toMatchObject({
       state: { selected: 'web' },
