@@ -7,11 +7,15 @@ export function quorumOf(voters: number): number {
 export interface Electorate<T> {
   /** The voters that belong to the run. */
   readonly voters: readonly T[];
-  /** The number of the other voters. Nothing is known about them. */
+  /** The number of the other voters. Those that have started count as connected, because they cannot be asked. */
   readonly outside: number;
+  /** How many of `voters` must agree. */
+  readonly needed: number;
   readonly quorum: number;
 }
 
-export function electorate<T>(voters: readonly T[], outside: number): Electorate<T> {
-  return { voters, outside, quorum: quorumOf(voters.length + outside) };
+/** `unstarted` of the `outside` voters have never run. */
+export function electorate<T>(voters: readonly T[], outside: number, unstarted = 0): Electorate<T> {
+  const quorum = quorumOf(voters.length + outside);
+  return { voters, outside, quorum, needed: quorum - (outside - unstarted) };
 }

@@ -169,6 +169,8 @@ export interface AdminStatus {
   readonly alarms?: readonly string[];
   /** The sorted ids of the voting members. Absent from older members. */
   readonly voters?: readonly string[];
+  /** Those of `voters` that have never published their client URLs. Absent from older members. */
+  readonly unstartedVoters?: readonly string[];
   /** Present only on request. */
   readonly log?: AdminLog;
 }
@@ -206,7 +208,17 @@ export type AdminPush =
   /** `missed` is the number of messages before these that were too many to report. */
   | { readonly event: 'messages'; readonly messages: readonly AdminMessage[]; readonly missed: number };
 
+export interface ListedMember {
+  readonly id: string;
+  readonly isLearner: boolean;
+  readonly clientUrls: readonly string[];
+}
+
 /** Returns the ids of the members that vote, sorted, so that the lists of all members of a cluster are equal. */
-export function voterIds(members: readonly { readonly id: string; readonly isLearner: boolean }[]): readonly string[] {
-  return members.flatMap(({ id, isLearner }) => (isLearner ? [] : id)).sort();
+export function voterIds(members: readonly ListedMember[]): Required<Pick<AdminStatus, 'voters' | 'unstartedVoters'>> {
+  const idsOf = (some: readonly ListedMember[]) => some.flatMap(({ id, isLearner }) => (isLearner ? [] : id)).sort();
+  return {
+    voters: idsOf(members),
+    unstartedVoters: idsOf(members.filter(({ clientUrls }) => clientUrls.length === 0)),
+  };
 }

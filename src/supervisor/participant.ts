@@ -7,8 +7,8 @@ import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { type ClusterTraits, etcdCluster } from './config/clusters.ts';
 
 export interface Participant {
-  /** Present while the voters of its etcd cluster are not exactly its processes. `outside` counts the other voters. */
-  readonly vote?: { readonly hasVote: boolean; readonly outside: number };
+  /** Present while the voters of its etcd cluster are not exactly its processes. */
+  readonly vote?: { readonly hasVote: boolean } & Pick<Electorate<never>, 'outside' | 'needed'>;
   readonly name: string;
   /** The Procfile entry that it is an instance of, or its own name. */
   readonly entry: string;
@@ -172,5 +172,6 @@ function addressesOf(endpoint: MemberEndpoint | null): readonly Address[] {
 /** Returns who votes among the members of one cluster. */
 export function electorateAmong<T extends Participant>(members: readonly T[]): Electorate<T> {
   const voters = members.filter(({ vote }) => vote?.hasVote !== false);
-  return electorate(voters, Math.max(0, ...members.map(({ vote }) => vote?.outside ?? 0)));
+  const vote = members.find((one) => one.vote !== undefined)?.vote;
+  return { ...electorate(voters, vote?.outside ?? 0), ...(vote && { needed: vote.needed }) };
 }

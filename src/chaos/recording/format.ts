@@ -125,6 +125,7 @@ const member = z.object({
   syncP99Ms: number.nullable().optional(),
   alarms: names.optional(),
   voters: names.optional(),
+  unstartedVoters: names.optional(),
   clientUrl: text.optional(),
   healthMs: number.nullable().optional(),
   unhealthyTerm: number.nullable().optional(),

@@ -242,7 +242,9 @@ export class Admin {
       syncsHit: this.diskFaults.hits,
       clockMs: this.clock.now(),
       alarms: [...new Set(member.alarms().map(({ alarm }) => alarmNames[alarm] ?? String(alarm)))],
-      voters: voterIds(member.members().map(({ id, isLearner }) => ({ id: formatId(id), isLearner }))),
+      ...voterIds(
+        member.members().map(({ id, isLearner, clientUrls }) => ({ id: formatId(id), isLearner, clientUrls })),
+      ),
       ...(withLog && { log: logTerms(raft) }),
       links: transport.peerIds().map((peer) => ({
         peer: formatId(peer),

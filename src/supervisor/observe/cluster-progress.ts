@@ -244,16 +244,29 @@ export function electorateOf(members: readonly Member[], faults: readonly FaultF
   // A member that has not reported its id yet is probably one of the other voters.
   const unidentified = likely.filter(({ member }) => member.memberId === null).slice(0, ids.length - listed.length);
   const voters = members.filter((one) => listed.includes(one) || unidentified.includes(one));
-  return electorate(voters, ids.length - voters.length);
+  const outside = ids.length - voters.length;
+  const isOutside = (id: string) => !listed.some(({ member }) => member.memberId === id);
+  const unstarted = informed?.member.unstartedVoters?.filter(isOutside).length ?? 0;
+  return electorate(voters, outside, Math.max(0, unstarted - unidentified.length));
+}
+
+/** Returns the names of the etcds that have exited without an error, and that their cluster no longer lists. */
+export function removedMembers({ processes }: Observation): readonly string[] {
+  return clustersOf(processes.filter(isEtcd)).flatMap((members) => {
+    const { voters } = electorateOf(members, []);
+    const isRemoved = (one: Member) =>
+      one.state === 'stopped' && one.exit?.code === 0 && one.member.role !== 'learner' && !voters.includes(one);
+    return members.filter(isRemoved).map(({ name }) => name);
+  });
 }
 
 /** Returns the participants, of which etcd members have their `vote` if the processes and the voters of their cluster differ. */
 export function withVotes<T extends Participant>(participants: readonly T[], observation: Observation): readonly T[] {
   const votes = new Map(
     clustersOf(observation.processes.filter(isEtcd)).flatMap((members) => {
-      const { voters, outside } = electorateOf(members, observation.faults);
+      const { voters, outside, needed } = electorateOf(members, observation.faults);
       if (outside === 0 && voters.length === members.length) return [];
-      return members.map((one) => [one.name, { hasVote: voters.includes(one), outside }] as const);
+      return members.map((one) => [one.name, { hasVote: voters.includes(one), needed, outside }] as const);
     }),
   );
   return participants.map((one) => {
@@ -300,9 +313,9 @@ function followedLeaderOf(members: readonly Member[], observation: Observation):
   const leader = leaderOf(members, observation);
   if (leader === undefined || !isAlive(leader)) return undefined;
   if (!isEtcd(leader)) return leader;
-  const { voters, outside, quorum } = electorateOf(members, observation.faults);
+  const { voters, needed } = electorateOf(members, observation.faults);
   // Voters outside the run cannot be asked, but a leader steps down without them.
-  return voters.includes(leader) && followers(leader, voters) + outside >= quorum ? leader : undefined;
+  return voters.includes(leader) && followers(leader, voters) >= needed ? leader : undefined;
 }
 
 function followers({ member: leader }: Member, voters: readonly Member[]): number {

@@ -110,7 +110,7 @@ export function withAdmin(record: TrackedMember, status: AdminStatus): TrackedMe
     raftIndex: status.committed,
     appliedIndex: status.applied,
     alarms: listAfter(record.facts.alarms, status.alarms),
-    voters: listAfter(record.facts.voters, status.voters),
+    ...votersAfter(record.facts, status),
     log: logAfter(record.facts, status),
     source: 'admin',
     updatedMs: atMs,
@@ -150,8 +150,17 @@ export function withAlarms(record: TrackedMember, alarms: readonly string[]): Tr
   return { ...record, facts: { ...record.facts, alarms: listAfter(record.facts.alarms, alarms) } };
 }
 
-export function withVoters(record: TrackedMember, voters: readonly string[]): TrackedMember {
-  return { ...record, facts: { ...record.facts, voters: listAfter(record.facts.voters, voters) } };
+type Voters = Pick<MemberFacts, 'voters' | 'unstartedVoters'>;
+
+export function withVoters(record: TrackedMember, voters: Voters): TrackedMember {
+  return { ...record, facts: { ...record.facts, ...votersAfter(record.facts, voters) } };
+}
+
+function votersAfter(known: Voters, reported: Voters): Voters {
+  return {
+    voters: listAfter(known.voters, reported.voters),
+    unstartedVoters: listAfter(known.unstartedVoters, reported.unstartedVoters),
+  };
 }
 
 /** An unchanged list keeps its identity, so that a recording does not repeat it. */

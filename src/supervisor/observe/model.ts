@@ -43,6 +43,8 @@ export interface MemberFacts {
   readonly alarms?: readonly string[] | undefined;
   /** The sorted ids of the voting members, as far as this member has applied the log. Absent or empty if it does not tell. */
   readonly voters?: readonly string[] | undefined;
+  /** Those of `voters` that have never run. */
+  readonly unstartedVoters?: readonly string[] | undefined;
   /** Only bundled members report their Raft log, and only while a dashboard shows it. */
   readonly log?: RaftLogFacts | undefined;
   /** Empty in a declared cluster. */

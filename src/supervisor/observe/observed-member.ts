@@ -1,7 +1,7 @@
 /** Watches one etcd of the run and passes on what it says: over its admin socket if it has one, else by its log and by asking it. */
 
 import type { Result } from '../../base/result.ts';
-import { type AdminMessage, type AdminStatus, voterIds } from '../../etcd/admin-protocol.ts';
+import { type AdminMessage, type AdminStatus, type ListedMember, voterIds } from '../../etcd/admin-protocol.ts';
 import { type MemberEndpoint, plainEndpoint } from '../../etcd/member-endpoint.ts';
 import { type MemberFailure, type MemberStatus, needsRoot } from '../../etcd/member-status.ts';
 import { AdminClient } from '../etcd/admin-client.ts';
@@ -33,10 +33,7 @@ export interface Probe {
   /** Requests the alarms without a user. */
   alarms(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<readonly string[], string>>;
   /** Requests the members that the etcd knows, without asking its leader. */
-  members?(
-    endpoint: MemberEndpoint,
-    timeoutMs: number,
-  ): Promise<Result<readonly { readonly id: string; readonly isLearner: boolean }[], string>>;
+  members?(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<readonly ListedMember[], string>>;
   /** Requests a page over HTTP. */
   page(endpoint: MemberEndpoint, path: string, timeoutMs: number): Promise<Result<string, string>>;
   close(): void;
@@ -251,7 +248,7 @@ export class ObservedMember implements MemberSource {
     if (instance !== this.#instance || !this.#running || this.#hasAdminStatus) return;
     // A list that the member does not tell any more, as once it requires a user, may be outdated.
     if (members?.ok === true) this.#record = withVoters(this.#record, voterIds(members.value));
-    else if (answer.ok ? members !== undefined : needsRoot(answer.error)) this.#record = withVoters(this.#record, []);
+    else if (answer.ok ? members !== undefined : needsRoot(answer.error)) this.#record = withVoters(this.#record, {});
     this.#statusError = answer.ok ? null : answer.error.text;
     this.#unanswered = answer.ok ? 0 : this.#unanswered + 1;
     this.#dueMs = answer.ok ? 0 : performance.now() + Math.min(backOffMaxMs, backOffMs * 2 ** this.#unanswered);

@@ -46,9 +46,8 @@ function abilityOfDeclared({ name, leader, rivals }: ClusterFacts, members: read
 function abilityOfEtcds(members: readonly Member[], observation: Observation): Span {
   // A flapping fault may be off at the moment.
   const steady = observation.faults.filter(({ isFlapping }) => isFlapping !== true);
-  const { voters, outside, quorum: wholeQuorum } = electorateOf(members, steady);
-  // Voters outside the run count as connected, because a leader steps down without them.
-  const quorum = Math.max(1, wholeQuorum - outside);
+  const { voters, outside, needed } = electorateOf(members, steady);
+  const quorum = Math.max(1, needed);
   const groups = voters.map((one) => ({ one, reached: reachableFrom(one, voters, steady) }));
   // A leader believes that it leads until its election timeout is over, or until it hears of a later term.
   const led = groups.find(
@@ -62,7 +61,7 @@ function abilityOfEtcds(members: readonly Member[], observation: Observation): S
   if (alarm !== null) return { text: `${alarm}, ${share}: writes fail`, style: 'bad' };
   if (led === undefined) {
     if (followsOutsider(members)) return { text: `${share}: the leader is outside this run`, style: 'dim' };
-    if (count + outside < wholeQuorum) return { text: `No quorum, ${share}: writes wait`, style: 'bad' };
+    if (count < needed) return { text: `No quorum, ${share}: writes wait`, style: 'bad' };
     if (voters.every(({ member }) => member.role === null))
       return { text: 'No member has reported its role', style: 'warn' };
     return { text: `No leader, ${share}: writes wait`, style: 'warn' };

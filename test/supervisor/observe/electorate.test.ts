@@ -1,5 +1,6 @@
 /** Everything that counts voters follows etcd's membership, and not the processes of the run. */
 import { expect, it } from 'vitest';
+import { checkOf } from '../../../src/chaos/runner/steps/steps.ts';
 import { sidesOf } from '../../../src/chaos/scenario/sides.ts';
 import { TargetResolver } from '../../../src/faults/model/target-resolver.ts';
 import { leaderProblem, newLeaderProblem, withVotes } from '../../../src/supervisor/observe/cluster-progress.ts';
@@ -37,10 +38,28 @@ it.each([
     null,
   ],
   ['one of four is outside', cluster([one, two, three, 'a'], [1, 2]), /^No quorum/, /3 of .* 1 outside this run/],
+  [
+    'one of four has never started',
+    cluster([one, two, three, 'a'], [2], { unstartedVoters: ['a'] }),
+    /^No quorum/,
+    /3 of .* 1 outside this run/,
+  ],
   ['the leader is outside', cluster([one, 'a'], [1, 2], { role: 'follower', leader: 'a' }), /leader is outside/, null],
 ])('the title and the wait for a leader are right if %s', (_, observation, title, problem) => {
   expect(abilityOf(observation)?.text).toMatch(title);
   expect(leaderProblem(observation)).toEqual(problem && expect.stringMatching(problem));
+});
+
+it.each([
+  [[one, two], 0, null],
+  [[one, two], 1, 'etcd3 is not running and ready yet'],
+  [[one, two, three], 0, 'etcd3 is not running and ready yet'],
+])('with the voters %j, a scenario waits for etcd3 after exit code %i: %s', (voters, code, problem) => {
+  const observation = cluster(voters, [2], { appliedIndex: Number.MAX_SAFE_INTEGER });
+  const processes = observation.processes.map((one) =>
+    one.state === 'stopped' ? { ...one, exit: { code, signal: null } } : one,
+  );
+  expect(checkOf('caught-up')({ ...observation, processes })).toBe(problem);
 });
 
 it('takes no leader outside the run for a new one while its term is the old one', () => {

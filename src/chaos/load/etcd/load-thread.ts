@@ -50,7 +50,7 @@ export class LoadThread {
     );
   }
 
-  /** Call this when a member may have moved to a new address. */
+  /** Call this when a member may have moved to a new address, or has been removed. */
   updateEndpoints(): void {
     const members = this.#cluster.members().filter(({ name }) => this.#memberNames.includes(name));
     if (members.length > 0)

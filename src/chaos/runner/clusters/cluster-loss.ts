@@ -39,8 +39,8 @@ export function isLost(group: string, topology: Topology, faults: readonly Fault
     const isStopped = ({ harm, targets }: Fault) =>
       harm === 'stops-cluster' && members.some((one) => targets.includes(one.name));
     if (faults.some(isStopped)) return false;
-    const { voters, outside, quorum } = electorateAmong(members);
-    const needed = members.some(isEtcd) || isRaft(members) ? quorum - outside : 1;
+    const { voters, needed: forQuorum } = electorateAmong(members);
+    const needed = members.some(isEtcd) || isRaft(members) ? forQuorum : 1;
     const hasDependencies = (member: Participant) =>
       dependenciesOf(member, topology, topology.participants.filter(isInCluster))
         .filter((other) => other !== groupOf(member) && !callers.includes(other))

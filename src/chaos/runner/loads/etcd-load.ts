@@ -6,6 +6,7 @@ import { ok } from '../../../base/result.ts';
 import { firstCluster } from '../../../run/first-cluster.ts';
 import { programsFolder } from '../../../run/programs.ts';
 import { etcdCluster } from '../../../supervisor/config/clusters.ts';
+import { removedMembers } from '../../../supervisor/observe/cluster-progress.ts';
 import type { LoadPlan } from '../../load/etcd/api.ts';
 import { LoadThread } from '../../load/etcd/load-thread.ts';
 import type { CheckReport } from '../../result/result.ts';
@@ -36,7 +37,12 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
       thread = await LoadThread.start(
         { program: join(programsFolder, 'load.js'), target, plan, seed, history },
         {
-          members: () => [...context.members].map(([name, { url }]) => ({ name, endpoint: url })),
+          members() {
+            const removed = removedMembers(run.observer.observation());
+            return [...context.members].flatMap(([name, { url }]) =>
+              removed.includes(name) ? [] : { name, endpoint: url },
+            );
+          },
           hasFaults: async () => run.faults.faults().length > 0,
         },
       );
@@ -54,11 +60,13 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
       pending.abort();
       invariant(thread !== undefined, 'a load is started before it is finished');
       const fromMs = context.clock.monotonicMs();
+      const removed = removedMembers(run.observer.observation()).length;
+      if (removed > 0) thread.updateEndpoints();
       const regression = await thread.finish();
       const check = { kind: 'load', subject: 'recovery', when: { fromMs, toMs: context.clock.monotonicMs() } } as const;
       // `finish` rejects unless every member has responded.
       const coverage = [
-        { what: 'responding members', phase: 'after', required: 1, seen: memberCount, advice: '' },
+        { what: 'responding members', phase: 'after', required: 1, seen: memberCount - removed, advice: '' },
       ] as const;
       reports.push(
         regression === null

@@ -129,8 +129,8 @@ function workingOf(
 /** A cluster needs a quorum. Of other replicas one is enough, if it was started at all. */
 function hasEnough(topology: Topology, group: string, counts: (peer: Participant) => boolean): boolean {
   const peers = peersIn(topology, group);
-  const { voters, outside, quorum } = electorateAmong(peers);
-  if (peers.some(isInCluster)) return voters.filter(counts).length + outside >= quorum;
+  const { voters, needed } = electorateAmong(peers);
+  if (peers.some(isInCluster)) return voters.filter(counts).length >= needed;
   const started = peers.filter(({ name }) => !topology.tasks.includes(name));
   return (started.length > 0 ? started : peers).some(counts);
 }

@@ -17,6 +17,7 @@ import {
   followedLeaders,
   leaderProblem,
   milestoneCheck,
+  removedMembers,
   withClusters,
 } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText, inTerm } from '../../../supervisor/observe/event-text.ts';
@@ -533,14 +534,17 @@ export function hasCluster({ processes }: Observation): boolean {
 
 /**
  * Returns which member is not running and ready yet, or null. Without a cluster, all processes count that have not
- * finished. Those that a fault keeps down for good are not waited for.
+ * finished. Removed members, and those that a fault keeps down for good, are not waited for.
  */
 function absentProblem(now: Observation): string | null {
   const { processes, faults } = now;
   const timed = faults.find(({ healsMs }) => healsMs !== null);
   if (timed !== undefined) return `a fault is still active: ${timed.text}`;
-  const awaited = processes.filter(({ member, state, exit }) =>
-    hasCluster(now) ? member !== null : state !== 'stopped' || (exit !== null && exit.code !== 0),
+  const removed = removedMembers(now);
+  const awaited = processes.filter(({ name, member, state, exit }) =>
+    hasCluster(now)
+      ? member !== null && !removed.includes(name)
+      : state !== 'stopped' || (exit !== null && exit.code !== 0),
   );
   const away = awaited.find(
     ({ name, state, ready }) =>
