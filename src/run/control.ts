@@ -58,6 +58,7 @@ export interface ControlledRun extends WatchedRun {
   readonly history: string | null;
   /** The members that run elsewhere, and the processes. */
   readonly everybody: readonly (RemoteMember | SupervisedProcess)[];
+  unreachedVariables(name: string): readonly string[];
   execute(request: ControlRequest, warn: Warn): Promise<Result<null, string>>;
   chooseEtcd(name: string, etcd: string): Promise<Result<null, string>>;
   scale(counts: Readonly<Record<string, number>>): Promise<Result<null, string>>;
@@ -121,7 +122,11 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     if (!command.ok) return command;
     const execute = () => faults.execute(command.value);
     const done = await (command.value.type === 'list' ? execute() : requests.track(execute));
-    return done.ok ? { ok: true, status: status(), fault: done.value } : { ok: false, error: done.error };
+    if (!done.ok) return { ok: false, error: done.error };
+    const restarted = 'env' in command.value ? done.value.faults.flatMap(({ targets }) => targets) : [];
+    const notes = new Set([done.value.note ?? [], ...restarted.map((name) => run.unreachedVariables(name))].flat());
+    const fault = { ...done.value, ...(notes.size > 0 && { note: [...notes].join('\n') }) };
+    return { ok: true, status: status(), fault };
   };
   const called = (name: string) => supervisor.processes.filter(({ spec }) => spec.name === name || spec.entry === name);
   /** Fails with the reason if the process cannot receive input. */

@@ -27,7 +27,7 @@ export function obstaclesOf(
   const used = new Map(variables.filter(({ shadowedBy }) => shadowedBy === null).map((one) => [one.key, one]));
   const unchanged = [...used.values()].filter(({ key }) => !keys.includes(key));
   return keys.flatMap((name) => {
-    if (assignedBy(command).has(name))
+    if (overrides(command, name))
       return `--env ${name} has no effect on ${entry}, whose command sets ${name} itself: write ${name}=\${${name}:-DEFAULT} there`;
     const built = unchanged
       .filter(({ builtFrom }) => builtFrom?.includes(name))
@@ -38,6 +38,16 @@ export function obstaclesOf(
     if (built.length > 0 || !keepsOutside(command, name)) return built;
     return `--env ${name} does not reach the container of ${entry}: add -e ${name} to its command`;
   });
+}
+
+/** Whether an assignment, and not an argument, sets the variable before the command has read it. */
+function overrides(command: string, name: string): boolean {
+  if (!assignedBy(command).has(name)) return false;
+  const assignment = new RegExp(
+    String.raw`(?:^|[;&]|-e|--env)\s*(?:(?:exec|export|(?:cross-)?env|\w+=\S*)\s+)*${name}=`,
+  );
+  const at = command.search(assignment);
+  return at >= 0 && !new RegExp(String.raw`\$\{?${name}\b`).test(command.slice(0, at));
 }
 
 /** A container inherits no variable from the client that runs it. An env file may pass one on by its name. */

@@ -99,7 +99,7 @@ export interface FaultReply {
   readonly lostWrites?: readonly { readonly process: string; readonly file: string | null; readonly bytes: number }[];
   /** Why the injected fault has shown no effect, if that is known. */
   readonly hint?: string;
-  /** Says that real etcd recovers more slowly, if the user has chosen no recovery. */
+  /** Warnings, one on each line: that real etcd recovers more slowly, or that `--env` cannot reach its process. */
   readonly note?: string;
   /** The result for people, with a line for each fault. */
   readonly text: string;

@@ -23,11 +23,30 @@ import {
 export type ClusterMilestone = 'leader' | 'new-leader' | 'caught-up';
 
 /**
+ * A restarted leader knows less than its followers until it commits an entry of its term. Most Rafts append one at once, but
+ * some wait for the next write.
+ */
+const leaderSettlesMs = 3_000;
+
+/**
  * Returns a function that says why the clusters have not reached the milestone, or null once they have. Use each function for one wait:
  * `caught-up` means what was committed when it first saw a leader, because under load there is always more.
  */
-export function milestoneCheck(milestone: ClusterMilestone): (now: Observation) => string | null {
+export function milestoneCheck(
+  milestone: ClusterMilestone,
+  monotonicMs = () => performance.now(),
+): (now: Observation) => string | null {
   let committed: Map<string, number> | null = null;
+  const steady = new Map<string, { readonly position: string; readonly sinceMs: number }>();
+  /** Returns the commit index of a declared cluster's leader, once that has stopped growing. */
+  const settledIndex = (members: readonly Member[], now: Observation) => {
+    const leader = followedLeaderOf(members, now);
+    if (leader === undefined || isEtcd(leader)) return null;
+    const { term, raftIndex } = leader.member;
+    const position = `${term} ${raftIndex}`;
+    if (steady.get(leader.name)?.position !== position) steady.set(leader.name, { position, sinceMs: monotonicMs() });
+    return monotonicMs() - (steady.get(leader.name)?.sinceMs ?? 0) >= leaderSettlesMs ? raftIndex : null;
+  };
   return (now) => {
     const problem = milestone === 'new-leader' ? newLeaderProblem(now) : leaderProblem(now);
     if (problem !== null || milestone !== 'caught-up') return problem;
@@ -35,6 +54,10 @@ export function milestoneCheck(milestone: ClusterMilestone): (now: Observation) 
     // A restore begins a new log, and a member's index is that of the old one until it reports again.
     if (now.events.some(isRestore))
       for (const [name, index] of committedIndexes(now)) committed.set(name, Math.min(index, committed.get(name) ?? 0));
+    for (const members of clustersOf(now.processes)) {
+      const index = settledIndex(members, now) ?? Number.POSITIVE_INFINITY;
+      for (const { name } of members) committed.set(name, Math.min(index, committed.get(name) ?? 0));
+    }
     return behindProblem(now, committed);
   };
 }

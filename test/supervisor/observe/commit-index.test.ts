@@ -15,3 +15,20 @@ it('a declared cluster has caught up when each member has the commit index that 
   expect(problemWith(12, null, 9)).toBe('b reports no commit index: no such field');
   expect(problemWith(15, 12, 9)).toBeNull();
 });
+
+it('a leader that restarts with a lower commit index sets the goal only once it has kept that index', () => {
+  const cluster = new FakeCluster();
+  let nowMs = 0;
+  const caughtUp = milestoneCheck('caught-up', () => nowMs);
+  const problemAt = (atMs: number, ...indexes: number[]) => {
+    nowMs = atMs;
+    for (const [at, raftIndex] of indexes.entries()) cluster.set('abc'.charAt(at), { hasCommit: true, raftIndex });
+    return caughtUp(cluster.run.observer.observation());
+  };
+  cluster.elect('a');
+  expect(problemAt(0, 0, 9, 2)).toBe('a has committed 0 of 9 entries');
+  expect(problemAt(2_900, 4, 9, 2)).toBe('a has committed 4 of 9 entries');
+  expect(problemAt(5_800, 4, 9, 2)).toBe('a has committed 4 of 9 entries');
+  expect(problemAt(5_900, 4, 9, 2)).toBe('c has committed 2 of 4 entries');
+  expect(problemAt(6_000, 4, 9, 4)).toBeNull();
+});
