@@ -51,8 +51,9 @@ export function totalsLines({ checks, probes }: Totals): readonly string[] {
   return [...checks.map((check) => `checked: ${countsLine(check)}`), ...wrongAnswerLines(probes)];
 }
 
-/** Names the checks without their counts, for the terminal. */
+/** Names the checks that have observed something, without their counts, for the terminal. */
 export function checkedLines({ checks, probes }: Totals): readonly string[] {
-  const names = checks.map(({ name }) => shownName(name));
+  const observed = checks.filter(({ coverage }) => coverage.length === 0 || coverage.some(({ seen }) => seen > 0));
+  const names = observed.map(({ name }) => shownName(name));
   return [...(names.length === 0 ? [] : [`Checked: ${names.join('; ')}.`]), ...wrongAnswerLines(probes)];
 }
