@@ -4,6 +4,7 @@ import { displayWidth } from '../base/display-width.ts';
 import { warning } from '../base/notice.ts';
 import { timeOfDay } from '../base/time-of-day.ts';
 import { ClockSteps, orderAfter } from '../supervisor/history/clock-steps.ts';
+import { requestedExitNote } from '../supervisor/history/exit-notes.ts';
 import type { HistoryRecord, HistoryStream } from '../supervisor/history/format.ts';
 import { HistoryReader } from '../supervisor/history/reader.ts';
 import { readUnfinished } from '../supervisor/history/unfinished.ts';
@@ -153,6 +154,8 @@ function last(lines: HistoryLine[], count: number): HistoryLine[] {
 }
 
 function linesOf(name: string, { timeMs, stream, block }: HistoryRecord): HistoryLine[] {
+  // The supervisor does not print this note, which only the dashboard's filter needs.
+  if (stream === 'n' && block.toString() === `${requestedExitNote}\n`) return [];
   const lines: HistoryLine[] = [];
   for (let from = 0; from < block.length; ) {
     const end = block.indexOf(0x0a, from);

@@ -28,6 +28,6 @@ it('every lesson notices its action, and takes the answer that the members give'
     return all.toSorted((a, b) => a.applied - b.applied)[0]?.name;
   });
   await tour.take('Catching up', press('H'), leaderAmong);
-  await tour.take('Replacing a member', press(':replace follower\r'), spareAmong);
+  await tour.take('Replacing a member', press(':replace follower\ry'), spareAmong);
   await terminal.shows(/Tour 8\/8: The end/);
 });

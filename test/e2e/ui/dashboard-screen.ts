@@ -88,12 +88,16 @@ class Mask {
     const at = (title: string) => rows.findIndex((row) => new RegExp(`^[━─]{2} ${title} `).test(row));
     const [members, timeline, logs] = [at('Members'), at('Leadership'), at('Logs')];
     if (members !== 1 || timeline < members || logs < timeline) return rows.map((row) => row.trimEnd()).join('\n');
+    // The logs begin where the events end, and their number differs from run to run. So masked events count as logs.
+    const middle = this.#middle(rows.slice(timeline, logs)).map((row) => row.trimEnd());
+    const known = middle.findLastIndex((row) => row !== '…') + 1;
     const masked = [
       this.#header(rows[0] ?? ''),
       rows[1] ?? '',
       ...this.#table(rows.slice(2, timeline)),
-      ...this.#middle(rows.slice(timeline, logs)),
+      ...middle.slice(0, known),
       this.#logTitle(rows[logs] ?? ''),
+      ...middle.slice(known),
       ...rows.slice(logs + 1, -2).map((row) => row.replace(logRow, '…')),
       ...rows.slice(-2).map((row) => row.replace(/(?<=127\.0\.0\.1:)\d{5}/g, '#####')),
     ];

@@ -52,6 +52,7 @@ const lessons: readonly (readonly [name: string, act: (terminal: Tmux) => Promis
     async (terminal) => {
       await terminal.type(':replace follower');
       await terminal.press('Enter');
+      await terminal.type('y');
     },
   ],
 ];
