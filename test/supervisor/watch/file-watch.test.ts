@@ -1,13 +1,23 @@
-import * as fs from 'node:fs';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, type MockInstance, onTestFinished, vi } from 'vitest';
 import { deferred } from '../../../src/base/deferred.ts';
 import { FileTree, type TreeOptions } from '../../../src/supervisor/watch/file-tree.ts';
 import { watchFiles } from '../../../src/supervisor/watch/file-watch.ts';
 import { WatchedPaths } from '../../../src/supervisor/watch/watched-paths.ts';
 
-vi.mock('node:fs', { spy: true });
+/** Files share their modules, so vi.mock() would reach other tests. */
+function spyOn(name: 'lstatSync' | 'readdirSync' | 'watch') {
+  const spy: MockInstance = vi.spyOn(fs, name);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
+  return spy;
+}
 
 function project(...files: readonly string[]) {
   const folder = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'ctl-watch-')));
@@ -84,7 +94,7 @@ describe.each([process.platform === 'darwin' ? 'tree' : 'folders', 5] as const)(
 
   it('passes through a folder that it may not list', async () => {
     const { folder, write } = project('a/b/c.ts');
-    vi.mocked(fs.readdirSync).mockImplementationOnce(() => {
+    spyOn('readdirSync').mockImplementationOnce(() => {
       throw new Error('EACCES');
     });
     const { tree, expectChanged } = await mirror(folder, ['a/b/**'], method);
@@ -96,31 +106,26 @@ describe.each([process.platform === 'darwin' ? 'tree' : 'folders', 5] as const)(
 
 it('watches a tree at its root, whose events name paths', async () => {
   const { folder, write } = project('src/lib/a.ts');
-  vi.mocked(fs.watch).mockClear();
+  const watch = spyOn('watch');
   const { expectChanged } = await mirror(folder, ['src'], 'tree');
   write('src/lib/a.ts', 'changed');
   await expectChanged('src/lib/a.ts');
   // On Linux, Node makes further calls by itself.
-  expect(vi.mocked(fs.watch).mock.calls[0]).toEqual([
-    folder,
-    { persistent: false, recursive: true },
-    expect.anything(),
-  ]);
+  expect(watch.mock.calls[0]).toEqual([folder, { persistent: false, recursive: true }, expect.anything()]);
 });
 
 it('stats each matching file once, and lists no folder in which nothing can match', async () => {
   const { folder } = project('packages/a/src/a.ts', 'packages/a/src/a.png', 'packages/a/test/b.ts', 'docs/c.ts');
-  for (const call of [fs.lstatSync, fs.readdirSync]) vi.mocked(call).mockClear();
+  const [lstat, readdir] = [spyOn('lstatSync'), spyOn('readdirSync')];
   await mirror(folder, ['packages/*/src/*.ts'], 3_600_000);
-  const pathsOf = (call: typeof fs.lstatSync | typeof fs.readdirSync) =>
-    vi.mocked(call).mock.calls.map(([path]) => relative(folder, String(path)));
-  expect(pathsOf(fs.lstatSync)).toEqual(['packages/a/src/a.ts']);
-  expect(pathsOf(fs.readdirSync)).toEqual(['', 'packages', 'packages/a', 'packages/a/src']);
+  const pathsOf = (spy: MockInstance) => spy.mock.calls.map(([path]) => relative(folder, String(path)));
+  expect(pathsOf(lstat)).toEqual(['packages/a/src/a.ts']);
+  expect(pathsOf(readdir)).toEqual(['', 'packages', 'packages/a', 'packages/a/src']);
 });
 
 it("says how to raise the system's limit on watches", async () => {
   const { folder } = project();
-  vi.mocked(fs.watch).mockImplementationOnce(() => {
+  spyOn('watch').mockImplementationOnce(() => {
     throw Object.assign(new Error('System limit for number of file watchers reached'), { code: 'ENOSPC' });
   });
   const notes: string[] = [];
