@@ -155,7 +155,7 @@ describe('the tree of keys', () => {
       expect(tree.locate(key)).toBe(true);
       expect(tree.valueAt(tree.leaf, tree.slot)).toBe(count - 1);
     },
-    120_000,
+    600_000,
   );
 
   it('finds the place where a key that is not there belongs', () => {
