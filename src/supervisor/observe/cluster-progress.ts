@@ -32,10 +32,7 @@ const leaderSettlesMs = 3_000;
  * Returns a function that says why the clusters have not reached the milestone, or null once they have. Use each function for one wait:
  * `caught-up` means what was committed when it first saw a leader, because under load there is always more.
  */
-export function milestoneCheck(
-  milestone: ClusterMilestone,
-  monotonicMs = () => performance.now(),
-): (now: Observation) => string | null {
+export function milestoneCheck(milestone: ClusterMilestone): (now: Observation) => string | null {
   let committed: Map<string, number> | null = null;
   const steady = new Map<string, { readonly position: string; readonly sinceMs: number }>();
   /** Returns the commit index of a declared cluster's leader, once that has stopped growing. */
@@ -44,8 +41,8 @@ export function milestoneCheck(
     if (leader === undefined || isEtcd(leader)) return null;
     const { term, raftIndex } = leader.member;
     const position = `${term} ${raftIndex}`;
-    if (steady.get(leader.name)?.position !== position) steady.set(leader.name, { position, sinceMs: monotonicMs() });
-    return monotonicMs() - (steady.get(leader.name)?.sinceMs ?? 0) >= leaderSettlesMs ? raftIndex : null;
+    if (steady.get(leader.name)?.position !== position) steady.set(leader.name, { position, sinceMs: now.atMs });
+    return now.atMs - (steady.get(leader.name)?.sinceMs ?? 0) >= leaderSettlesMs ? raftIndex : null;
   };
   return (now) => {
     const problem = milestone === 'new-leader' ? newLeaderProblem(now) : leaderProblem(now);

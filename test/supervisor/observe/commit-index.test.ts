@@ -18,12 +18,10 @@ it('a declared cluster has caught up when each member has the commit index that 
 
 it('a leader that restarts with a lower commit index sets the goal only once it has kept that index', () => {
   const cluster = new FakeCluster();
-  let nowMs = 0;
-  const caughtUp = milestoneCheck('caught-up', () => nowMs);
+  const caughtUp = milestoneCheck('caught-up');
   const problemAt = (atMs: number, ...indexes: number[]) => {
-    nowMs = atMs;
     for (const [at, raftIndex] of indexes.entries()) cluster.set('abc'.charAt(at), { hasCommit: true, raftIndex });
-    return caughtUp(cluster.run.observer.observation());
+    return caughtUp({ ...cluster.run.observer.observation(), atMs });
   };
   cluster.elect('a');
   expect(problemAt(0, 0, 9, 2)).toBe('a has committed 0 of 9 entries');
