@@ -94,7 +94,7 @@ function timesOf(
   // A probe needs time to miss its limit.
   const minMs = explore.holdMs ?? (probes.some(({ type }) => type === 'polled') ? holdMs : 0);
   if (!isOnLeader(candidate)) return { ms: candidate.verb === 'stop' ? holdMs : minMs || shortMs };
-  // One of two etcd members is no quorum.
+  // One of two etcd members is not a quorum.
   if (members.some(isEtcd) && !isRaft(members)) return { ms: holdMs };
   return { ms: minMs, failoverMs: explore.holdMs ?? Math.max(minMs, failoverMsOf(expect, name)) };
 }
