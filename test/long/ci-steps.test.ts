@@ -265,7 +265,7 @@ it('fails for a file that exceeds the budget, counts a retried file once, and pa
       'exempt.test.js': starting('start'),
     },
   );
-  editScript('main', 'budget=.ci/budget.json; main');
+  editScript('main "$@"', 'budget=.ci/budget.json; main "$@"');
   const { exitCode, stdout } = await script();
   expect([exitCode, stdout.match(/^FAILED.*\n.*/gm)]).toEqual([
     1,
