@@ -1,4 +1,4 @@
-/** Ordinary Docker commands have the same results in an entry as in a shell. docs/reference/containers.md lists the differences. */
+/** Ordinary Docker commands have the same results in an entry as in a shell. docs/spec/containers.md lists the differences. */
 import { existsSync } from 'node:fs';
 import { describe, it, type TestContext } from 'vitest';
 import { dockerProjects } from './docker-project.ts';

@@ -55,7 +55,7 @@ export interface Verb<C extends Command> {
   parse(words: Words): Result<C, string>;
   /** Returns the arguments after the verb that `parse` reads as this command. */
   format(command: C): readonly string[];
-  /** The checks of the command as JSON. docs/reference/control-protocol.md describes its fields. */
+  /** The checks of the command as JSON. docs/spec/control-protocol.md describes its fields. */
   readonly fields: Fields<Omit<C, keyof Command>>;
   /** Returns the command as logs and the timeline may show it. */
   withoutSecrets?(command: C): C;

@@ -1,4 +1,4 @@
-/** Checks faults that other programs send as JSON. docs/reference/control-protocol.md describes their fields. Pure. */
+/** Checks faults that other programs send as JSON. docs/spec/control-protocol.md describes their fields. Pure. */
 
 import { numberFrom, object, oneOf } from '../../base/json-check.ts';
 import { err, type Result } from '../../base/result.ts';

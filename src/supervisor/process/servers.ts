@@ -1,4 +1,4 @@
-/** The servers whose manuals ask for a particular stop. docs/reference/supervising.md has the same table. Pure. */
+/** The servers whose manuals ask for a particular stop. docs/spec/supervising.md has the same table. Pure. */
 import type { Signal } from './machine.ts';
 
 export interface Server {

@@ -18,6 +18,7 @@ const slow = [
     'session',
     'settings',
   ].map((name) => `reference/${name}`),
+  'spec/chaos-history',
 ];
 const pathOf = (page: string): string => `docs/${page}.md`;
 const pages = [...quick.map(pathOf), ...(isFull ? ['README.md', ...slow.map(pathOf)] : [])];

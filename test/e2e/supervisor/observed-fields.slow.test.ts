@@ -1,10 +1,10 @@
-/** Checks that a run reports every event and every fact that docs/reference/observing.md lists, and that the page lists every field. */
+/** Checks that a run reports every event and every fact that docs/spec/observing.md lists, and that the page lists every field. */
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RunEvent } from '../../../src/supervisor/observe/model.ts';
 import { ObservedCluster } from './observed-cluster.ts';
 
-const page = readFileSync(new URL('../../../docs/reference/observing.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/spec/observing.md', import.meta.url), 'utf8');
 
 /** Returns the rows of the table with this head: the names in backquotes of its first two columns. */
 function table(head: string): { readonly first: string[]; readonly second: string[] }[] {

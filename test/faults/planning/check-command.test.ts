@@ -27,7 +27,7 @@ describe('a fault as JSON', () => {
   it.each(extremes)('can go as far as its words: %s', (line) => expect(refusal(faultOf(line))).toBe('accepted'));
 
   it('is documented', () => {
-    const document = readFileSync(new URL('../../../docs/reference/control-protocol.md', import.meta.url), 'utf8');
+    const document = readFileSync(new URL('../../../docs/spec/control-protocol.md', import.meta.url), 'utf8');
     const table = document.slice(document.indexOf('| `type` |'), document.indexOf('### What comes back'));
     const documented = [...table.matchAll(/^\| ([^|]+) \|/gm)].flatMap(([, cell = '']) =>
       cell.split(', ').map((one) => one.slice(1, -1)),

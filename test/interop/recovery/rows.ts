@@ -10,7 +10,7 @@ export interface Row {
   readonly needsDisks?: true;
   /** Whether all members start at once. The outage then depends on free CPU time, so the clusters run one at a time. */
   readonly startsAll?: true;
-  /** Matches the differences that docs/reference/compatibility.md lists. */
+  /** Matches the differences that docs/{reference,spec}/compatibility.md list. */
   readonly listed?: RegExp;
 }
 

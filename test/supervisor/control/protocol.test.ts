@@ -8,7 +8,7 @@ import {
 } from '../../../src/supervisor/control/protocol.ts';
 import { isToken } from '../../../src/supervisor/control/token.ts';
 
-const document = readFileSync(new URL('../../../docs/reference/control-protocol.md', import.meta.url), 'utf8');
+const document = readFileSync(new URL('../../../docs/spec/control-protocol.md', import.meta.url), 'utf8');
 
 describe('the control protocol', () => {
   it('has every command in its document, and no other', () => {

@@ -26,7 +26,7 @@ it.each([
 });
 
 it('the manual has the table of servers', () => {
-  const rows = readFileSync('docs/reference/supervising.md', 'utf8').matchAll(
+  const rows = readFileSync('docs/spec/supervising.md', 'utf8').matchAll(
     /^\| (`.*`) \| (SIG[A-Z]+) \| (SIG[A-Z]+)? ?\|/gm,
   );
   const documented = [...rows].flatMap(([, names = '', signal, fastSignal]) =>

@@ -1,4 +1,4 @@
-/** Parses histories: one JSON object a line, as docs/reference/chaos-history.md describes them. */
+/** Parses histories: one JSON object a line, as docs/spec/chaos-history.md describes them. */
 import { findUndecoded } from '../../../base/decode-text.ts';
 import type { Problem } from '../../../base/files/problem.ts';
 import { isObject } from '../../../base/json-check.ts';

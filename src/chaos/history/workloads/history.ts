@@ -1,4 +1,4 @@
-/** The history of a workload: requests to any store, and its responses. Format: docs/reference/chaos-history.md. */
+/** The history of a workload: requests to any store, and its responses. Format: docs/spec/chaos-history.md. */
 import type { Verdict } from '../verdict.ts';
 
 export const workloads = ['register', 'set', 'counter', 'queue', 'lock'] as const;

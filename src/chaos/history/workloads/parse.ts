@@ -1,4 +1,4 @@
-/** Parses the history of a workload: one JSON object a line, as docs/reference/chaos-history.md describes them. */
+/** Parses the history of a workload: one JSON object a line, as docs/spec/chaos-history.md describes them. */
 import type { Problem } from '../../../base/files/problem.ts';
 import { parseObject } from '../../../base/json-check.ts';
 import { err, ok, type Result } from '../../../base/result.ts';

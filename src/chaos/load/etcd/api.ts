@@ -44,7 +44,7 @@ export interface LoadSpec {
   readonly plan: LoadPlan;
   /** Decides keys, values and the order of operations. */
   readonly seed: number;
-  /** The file that gets the history (docs/reference/chaos-history.md). It is replaced if it exists. */
+  /** The file that gets the history (docs/spec/chaos-history.md). It is replaced if it exists. */
   readonly history: string;
 }
 

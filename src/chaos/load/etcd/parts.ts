@@ -1,4 +1,4 @@
-/** Requests to the keys as a history describes them (docs/reference/chaos-history.md), in the form of etcd's API, and the answers back. */
+/** Requests to the keys as a history describes them (docs/spec/chaos-history.md), in the form of etcd's API, and the answers back. */
 import { compareResult, compareTarget } from '../../../etcd/proto/etcdserverpb-kv.ts';
 import {
   deleteRangeRequest,
