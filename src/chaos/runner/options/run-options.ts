@@ -31,8 +31,9 @@ export function runOptionsOf(scenario: Scenario, file: string, flags: ClusterFla
   const own = cluster.procfile === null ? null : resolve(cwd, cluster.procfile);
   const procfile = flags.procfile === null ? own : resolve(flags.procfile);
   const remote = remoteOf(cluster.remote, cwd, flags.remote);
-  // A real etcd on the command line has its own version and recovery.
-  const ofBundled = (flags.etcd ?? 'bundled') === 'bundled' ? cluster : { etcdVersion: null, recovery: null };
+  // Another etcd on the command line has its own version. It may be a build of the bundled one, so it keeps `recovery: etcd`.
+  const ofOther = { etcdVersion: null, recovery: cluster.recovery === 'fast' ? null : cluster.recovery };
+  const ofBundled = (flags.etcd ?? 'bundled') === 'bundled' ? cluster : ofOther;
   return {
     procfile,
     remote,
