@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { execaSync } from 'execa';
 import { expect, it } from 'vitest';
+import { recallBugs } from '../../bench/support/recall-bugs.ts';
 
 const script = new URL('../../scripts/mutants.mjs', import.meta.url);
 
@@ -18,6 +19,10 @@ it('every planted bug matches the source, and has a seed that finds it', () => {
     .trimEnd()
     .split('\n');
   expect(rows.map((row) => row.split('\t')[0]).sort()).toEqual(namesIn('mutants').sort());
+});
+
+it('every bug of the recall benchmark is planted', () => {
+  expect(namesIn('mutants')).toEqual(expect.arrayContaining(recallBugs.map(({ name }) => name)));
 });
 
 it('every small limit matches the source', () => {

@@ -1,0 +1,100 @@
+/**
+ * The bugs of the recall benchmark. The list is fixed, so that a search cannot improve its score by losing a bug.
+ *
+ * It has every mutant of `test/simulator/mutants/raft.txt` that met both conditions when the list was made:
+ * 1. `killed.tsv` named a safety check for it: election safety, leader completeness, log matching, state machine safety, one vote a
+ *    term, terms, log, state, proposals, read index, linearizable reads, or one that begins with "durable". A crash counts if the
+ *    mutant edits `raft/` or `consensus/`.
+ * 2. It can do harm without a change of membership. That rules out alone-elsewhere, campaigns-while-installing,
+ *    campaigns-with-pending-change, learner-campaigns, learner-counts, new-member-counts-match and snapshot-keeps-members.
+ */
+
+export interface RecallBug {
+  readonly name: string;
+  readonly members: number;
+  /** Why no fault can show the bug to a client, on real processes with `recovery: etcd`. Such a bug is not in the score. */
+  readonly unobservable?: string;
+}
+
+const withThreeMembers = [
+  'vote-before-save',
+  'vote-not-synced',
+  'vote-not-saved',
+  'votes-twice',
+  'votes-for-shorter-log',
+  'votes-for-older-log',
+  'votes-for-any-log',
+  'pre-vote-is-vote',
+  'pre-vote-counts',
+  'refusals-count',
+  'one-commits',
+  'votes-kept-for-next-term',
+  'acknowledges-before-save',
+  'votes-before-save',
+  'acknowledges-while-saving',
+  'keeps-conflicting-entries',
+  'truncates-always',
+  'skips-previous-term',
+  'commits-earlier-terms',
+  'heartbeat-commits-beyond-match',
+  'heartbeat-commits-what-it-has',
+  'read-without-quorum',
+  'read-before-commit-in-term',
+  'read-confirmed-by-any-heartbeat',
+  'read-one-early',
+  'read-at-once',
+  'read-contexts-mixed-up',
+  'read-joins-round',
+  'vote-forgotten-at-restart',
+  'term-forgotten-at-restart',
+  'applied-again',
+  'forwarded-twice',
+  'proposed-twice',
+  'installs-older-snapshot',
+  'snapshot-keeps-log',
+  'saves-while-installing',
+  'held-back-forgotten',
+  'snapshot-acknowledged-at-once',
+  'applies-unsaved',
+  'vote-forgotten-on-step-down',
+  'read-index-applied',
+  'partly-applied-counts-whole',
+  'replaced-not-written',
+  'queue-tail-proposed-twice',
+  'reads-share-the-first-index',
+  'founder-without-data-founds-again',
+  'fast-forwards-over-conflicts',
+  'first-voter-never-sorted',
+  'stale-votes',
+  'failed-snapshot-counts-as-installed',
+  'overtaken-save-counts',
+];
+/** Half of an odd number of voters, rounded up, is a quorum. */
+const withFourMembers = ['half-elects', 'half-commits'];
+const withFiveMembers = ['stale-acknowledgements', 'match-kept-for-next-term', 'read-with-one-answer'];
+
+export const recallBugs: readonly RecallBug[] = [
+  ...withThreeMembers.map((name) => ({ name, members: 3 })),
+  ...withFourMembers.map((name) => ({ name, members: 4 })),
+  ...withFiveMembers.map((name) => ({ name, members: 5 })),
+  {
+    name: 'votes-counted-twice',
+    members: 5,
+    unobservable: 'a candidate requests each vote once, and neither TCP nor a fault duplicates a message',
+  },
+  {
+    name: 'waiting-answers-one-save-early',
+    members: 3,
+    unobservable: 'it requires two saves at once, and a sync blocks the next save',
+  },
+  {
+    name: 'leader-counts-unsynced',
+    members: 3,
+    unobservable: 'a leader sends no commit index during its sync, and applies only synced entries',
+  },
+  {
+    name: 'lone-voter-leads-before-save',
+    members: 1,
+    unobservable: 'the only voter acknowledges nothing before the sync that also saves its vote',
+  },
+];
