@@ -105,22 +105,39 @@ const composeSchema = z.object({ services: z.record(z.string(), maybe(serviceSch
 /** Matches the images of language runtimes, which run mounted source code. */
 const runtimeImage = /(?:^|\/)(?:node|bun|deno|python|ruby|php|golang|rust|elixir)(?:[:@]|$)/;
 
-/** Reads a Compose file. A service that runs from source is taken for the application, and left out. */
-export function publishedPorts(file: string, content: string, env: Variables): PublishedPorts {
+/**
+ * Reads a Compose file. A service is taken for the application, and left out, if it runs from source or if its image has
+ * one of the `projectNames`.
+ */
+export function publishedPorts(
+  file: string,
+  content: string,
+  env: Variables,
+  projectNames: readonly string[],
+): PublishedPorts {
   const names = new Map<number, string>();
   const read = readForeignFile(file, content, composeSchema);
   if (!read.ok) return { names, notes: [`${file}: cannot read its services: declare them in clusterctl.yaml`] };
   const skipped: string[] = [];
   for (const [name, { build, image = '', ports = [] } = {}] of Object.entries(read.value.data.services)) {
-    const isApplication = build !== undefined || runtimeImage.test(image);
+    const isApplication =
+      build !== undefined ||
+      runtimeImage.test(image) ||
+      projectNames.some((own) => lastNameIn(own) === lastNameIn(image));
     const fixed = isApplication ? [] : ports.flatMap((mapping) => hostPort(mapping, env) ?? []);
     if (fixed.length === 0) skipped.push(name);
     for (const [index, port] of fixed.entries()) names.set(port, index === 0 ? name : `${name}-${port}`);
   }
   const notes = [`${file}: its services are not started: run docker compose up, or add that as an entry`];
   if (skipped.length > 0)
-    notes.push(`${file}: not declared, because run from source or without a fixed port: ${skipped.join(', ')}`);
+    notes.push(`${file}: not declared, because they are the application or have no fixed port: ${skipped.join(', ')}`);
   return { names, notes };
+}
+
+/** Returns `shop` for the image `ghcr.io/acme/shop:1.2`, the package `@acme/shop`, or the module `github.com/acme/shop/v2`. */
+function lastNameIn(path: string): string {
+  const untagged = path.replace(/\$\{[^}]*\}/g, '').replace(/(?:@\w+:\w+|:[^/]*|\/v\d+)$/, '');
+  return untagged.replace(/.*\//, '').toLowerCase().replaceAll('_', '-');
 }
 
 function hostPort(mapping: z.output<typeof portSchema>, env: Variables): number | null {

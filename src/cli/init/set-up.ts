@@ -1,10 +1,11 @@
 /** Sets up the working folder: finds its processes, and writes the files that it does not have yet. */
 
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { formatProblem, type Problem } from '../../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
+import { parseObject } from '../../base/json-check.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { defaultOptions, defaultProcfile } from '../../run/options.ts';
 import { configFile } from '../../run/read-config.ts';
@@ -70,7 +71,7 @@ function withServices(stack: Stack): Stack {
   const { names, notes } =
     compose === undefined
       ? { names: new Map<number, string>(), notes: [] }
-      : publishedPorts(compose, readTextFile(compose, yamlBytesMax).text, variablesInFiles(['.env']));
+      : publishedPorts(compose, readTextFile(compose, yamlBytesMax).text, variablesInFiles(['.env']), projectNames());
   const env = variablesInFiles([...shared, ...envFile]);
   const configured = configuredServers(stack, env);
   const found = localServices(env, names, stack.processes, configured.urls);
@@ -86,6 +87,17 @@ function withServices(stack: Stack): Stack {
     project: { ...stack.project, services: Object.fromEntries(services) },
     notCarriedOver: [...stack.notCarriedOver, ...notes, ...configured.notes],
   };
+}
+
+/** Returns the name of the working folder, and those that its manifests give the project. */
+function projectNames(): readonly string[] {
+  const names = [
+    basename(process.cwd()),
+    ...['package.json', 'composer.json'].map((file) => parseObject(readIfThere(file))?.['name']),
+    ...['pyproject.toml', 'Cargo.toml'].map((file) => /^name\s*=\s*["'](.+?)["']/m.exec(readIfThere(file))?.[1]),
+    /^module\s+(\S+)/m.exec(readIfThere('go.mod'))?.[1],
+  ];
+  return names.flatMap((name) => (typeof name === 'string' && name !== '' ? name : []));
 }
 
 function configuredServers({ processes }: Stack, env: EnvironmentVariables): ConfiguredServers {

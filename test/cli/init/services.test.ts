@@ -35,12 +35,24 @@ it('takes names and fixed ports from a Compose file', () => {
   web: { ports: [{ published: 9000, target: 80 }, "53:53/udp"] }
   app: { build: ., ports: ["3000:3000"] }
   random: { ports: [6379] }`;
-  const { names, notes } = publishedPorts('compose.yaml', compose, {});
+  const { names, notes } = publishedPorts('compose.yaml', compose, {}, []);
   expect(localServices({ STORE: 'localhost:5433' }, names, [web])).toEqual([
     { name: 'postgres', port: 5433, variables: ['STORE'] },
     { name: 'web-2', port: 9000, variables: [] },
   ]);
   expect(notes.at(-1)).toMatch(/not declared.*: app, random$/);
+});
+
+it.each([
+  ['sissbruecker/linkding:latest', 'linkding'],
+  [`listmonk/listmonk:\${TAG:-latest}`, 'github.com/knadh/listmonk'],
+  ['localhost:5000/acme/my-shop@sha256:0a1b', '@acme/My_Shop'],
+  ['shop', 'github.com/acme/shop/v2'],
+])('does not take the image %s of the project %s for a service', (image, project) => {
+  const compose = `services:
+  app: { image: "${image}", ports: ["9000:9000"] }
+  db: { image: "postgres:17", ports: ["5432:5432"] }`;
+  expect([...publishedPorts('compose.yaml', compose, {}, [project]).names]).toEqual([[5432, 'db']]);
 });
 
 it('takes an empty host for a service that is switched off, unless the port is that of a known server', () => {

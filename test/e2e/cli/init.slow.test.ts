@@ -77,6 +77,16 @@ it('declares services without their passwords', async () => {
   expect(read('clusterctl.yaml') + JSON.stringify(result)).not.toContain('hunter2');
 });
 
+it("does not declare the application's own Compose port as a service", async () => {
+  here.write({
+    Procfile: 'web: true\n',
+    'go.mod': 'module example.com/acme/letters\n',
+    'compose.yaml':
+      'services: { app: { image: acme/letters, ports: ["9000:9000"] }, db: { image: postgres, ports: ["5432:5432"] } }',
+  });
+  expect((await init()).services).toEqual(['db']);
+});
+
 it('finds applications in subfolders', async () => {
   here.write({
     'api/manage.py': '',
