@@ -26,7 +26,7 @@ const expectTimeoutMs = 60_000;
 export interface ActionContext
   extends ExpectContext,
     Pick<StepContext, 'faults' | 'actionVariables' | 'startAppending' | 'relayed' | 'untilBaseline'> {
-  readonly ports: Pick<StepContext['ports'], 'until'>;
+  readonly ports: Pick<StepContext['ports'], 'until' | 'opensLate'>;
   readonly run: TracedRun & {
     readonly faults: Pick<Run['faults'], 'faults' | 'execute'>;
   };
@@ -105,10 +105,11 @@ export class ScenarioAction {
   }
 
   /** Runs the command `prepare`, if the action has one. */
-  async prepare(id = this.tracer.nextId()): Promise<Preparation> {
+  async prepare(sharedId?: number): Promise<Preparation> {
     const { context, plan, tracer } = this;
+    const id = sharedId ?? tracer.nextId();
     if (plan.prepare === null) return { id, failure: null };
-    await context.ports.until(plan.prepare);
+    await context.ports.until(plan.prepare, true);
     await tracer.startUnjudged();
     this.#announce(id, 'none');
     const { result, ...times } = await timedAttempt({ type: 'exec', command: plan.prepare }, context, {
@@ -116,6 +117,7 @@ export class ScenarioAction {
       signal: context.interrupted,
       start: (command) => context.startAppending(command, `prepare-${plan.name}`),
     });
+    if (result.type !== 'passed' && (await this.#opensLate(plan.prepare))) return this.prepare(sharedId);
     return {
       id,
       failure:
@@ -185,8 +187,15 @@ export class ScenarioAction {
     const result = await this.run();
     if (result.attempt.type !== 'passed' && (await this.tracer.tlsFallbackCount()) > tlsFallbacks)
       return this.runWhenListening();
+    if (result.attempt.type !== 'passed' && (await this.#opensLate(targetOf(plan.check))))
+      return this.runWhenListening();
     if (ports?.ok !== false || result.attempt.type === 'passed') return result;
     return { ...result, attempt: { ...result.attempt, message: ports.error } };
+  }
+
+  /** After a fault, a failure is no sign of a port that is not open yet. */
+  async #opensLate(target: string): Promise<boolean> {
+    return this.context.faults.periods.length === 0 && (await this.context.ports.opensLate(target));
   }
 
   untilListening(): Promise<Result<void, string>> {

@@ -30,6 +30,8 @@ export class ListeningPorts {
   readonly #awaited = new Map<string, { readonly starts: number; readonly result: Result<void, string> }>();
   /** The texts for which a fixed port has been seen to listen. */
   readonly #reached = new Set<string>();
+  /** For each text, the fixed ports on which nothing listened, and which it may never call. */
+  readonly #postponed = new Map<string, readonly number[]>();
   readonly #clock: Clock;
   readonly #warn: (text: string) => void;
 
@@ -53,8 +55,11 @@ export class ListeningPorts {
   /**
    * Waits for the ports in a URL, or in a command and the files that it names, once after each start of a process. Fails
    * if a variable stays unset, or if nothing listens on a fixed port while a process listens on another.
+   *
+   * A command may send an address only as data, as when it registers a webhook. If it `mayCallNothing`, or names the
+   * variable of a process too, a fixed port that no process has been given is left to `opensLate`.
    */
-  async until(target: string): Promise<Result<void, string>> {
+  async until(target: string, mayCallNothing = false): Promise<Result<void, string>> {
     const { processes } = this.#run.supervisor;
     const starts = processes.reduce((sum, process) => sum + process.starts, 0);
     const last = this.#awaited.get(target);
@@ -62,7 +67,8 @@ export class ListeningPorts {
     const text = [target, ...(shellWords(target) ?? []).map((word) => scriptAt(resolve(this.#cwd, word)))].join('\n');
     const fixed = [...new Set([...text.matchAll(localAddress)].map(([, port]) => Number(port)))];
     // By the convention of Procfiles, `web` serves HTTP.
-    const names = text.match(/\bCLUSTERCTL_PORT_\w+/g) ?? (fixed.length > 0 ? [] : ['CLUSTERCTL_PORT_WEB']);
+    const names: readonly string[] =
+      text.match(/\bCLUSTERCTL_PORT_\w+/g) ?? (fixed.length > 0 ? [] : ['CLUSTERCTL_PORT_WEB']);
     for (const name of new Set(names)) {
       const process = processes.find(({ spec }) => portVariablesOf(spec).includes(name));
       if (process === undefined || (process.spec.port !== null && process.spec.ready.type !== 'started')) continue;
@@ -71,9 +77,26 @@ export class ListeningPorts {
       if (port === null) return err(`$${name} has no value, because ${process.spec.name} listens on no port`);
       this.variables[name] = String(port);
     }
-    const result = fixed.length > 0 ? await this.#untilFixed(target, fixed) : ok(undefined);
+    const hasVariable = processes.some(({ spec }) => portVariablesOf(spec).some((name) => names.includes(name)));
+    const isCalled =
+      !(mayCallNothing || hasVariable) ||
+      this.#reached.has(target) ||
+      processes.some(({ spec }) => spec.port !== null && fixed.includes(spec.port));
+    let result: Result<void, string> = ok(undefined);
+    if (fixed.length > 0 && isCalled) result = await this.#untilFixed(target, fixed);
+    else if (fixed.length > 0 && (await system.listening(fixed)).length > 0) this.#reached.add(target);
+    else if (fixed.length > 0) this.#postponed.set(target, fixed);
     this.#awaited.set(target, { starts, result });
     return result;
+  }
+
+  /** Call this when a command has failed. Waits for the ports that `until` has left out, and resolves to whether one has opened. */
+  async opensLate(target: string): Promise<boolean> {
+    const ports = this.#postponed.get(target);
+    if (ports === undefined) return false;
+    this.#postponed.delete(target);
+    await this.#untilFixed(target, ports);
+    return this.#reached.has(target);
   }
 
   /** Warns once if a process has listened on another port for a while, and goes on waiting: it may open this port later. */
