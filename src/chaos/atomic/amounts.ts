@@ -15,10 +15,10 @@ export function ownExecutionOf(baseline: Baseline, execution: ComparedExecution)
     if (usual === undefined) return !baseline.kinds.has(write.kind);
     return isOverwrite(write) && usual.values.size <= usual.max && !usual.values.has(write.value);
   };
-  const { rules, background } = baseline;
+  const { rules, background, queues } = baseline;
   const writes = execution.writes.filter(
     (write) =>
-      rulingOn(rules, 'owner', { write, background, mayBeLate: expected.get(write.kind)?.isDeferred === true })
+      rulingOn(rules, 'owner', { write, background, queues, mayBeLate: expected.get(write.kind)?.isDeferred === true })
         ?.effect !== 'ignore',
   );
   return { ...execution, writes, novel: writes.filter(isNovel), remaining: remainingOf(writes) };

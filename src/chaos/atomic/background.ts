@@ -5,23 +5,31 @@ import { matchesCall } from '../../faults/model/call.ts';
 import type { CallSite, Profile, Trace } from '../call-sites.ts';
 import { type Answers, answersFlags, answersLine } from '../scenario/answers.ts';
 import { isIncidental, roleByName } from './default-answers.ts';
-import { type CommittedWrite, writesIn } from './writes.ts';
+import type { ExecutionRecord } from './journal.ts';
+import { type CommittedWrite, isSameStatement, writesIn } from './writes.ts';
 
 export interface Background {
   /** Whether its process makes such a write while idle too. */
   hasWrite(write: CommittedWrite): boolean;
   /** Whether it is opaque, and its call has the label or size of a call of the action, which no idle call has. */
   isToldApart(write: CommittedWrite): boolean;
+  /** Whether its process was later seen to make this statement independently of executions. */
+  hasTimer(write: CommittedWrite): boolean;
 }
 
 /** `sites` are the regular calls of the action. */
-export function backgroundOf(idle: Trace, sites: readonly CallSite[]): Background {
+export function backgroundOf(
+  idle: Trace,
+  sites: readonly CallSite[],
+  timers: readonly CommittedWrite[] = [],
+): Background {
   const nameOf = ({ caller, kind }: CommittedWrite): string => `${caller} ${kind}`;
   const byName = groupBy(
     writesIn(idle).filter(({ hasId }) => !hasId),
     nameOf,
   );
   return {
+    hasTimer: (write) => !write.hasId && timers.some((timer) => isSameStatement(timer, write)),
     isToldApart: ({ origin }) =>
       origin !== undefined &&
       sites.some(
@@ -35,6 +43,20 @@ export function backgroundOf(idle: Trace, sites: readonly CallSite[]): Backgroun
       return write.key === first.key || others.length === 0 || others.some(({ key }) => key !== first.key);
     },
   };
+}
+
+/** Leaves out the timers whose writes most executions without faults make too, because those are known to be the action's. */
+export function foreignTimers(
+  timers: readonly CommittedWrite[],
+  records: readonly ExecutionRecord[],
+): readonly CommittedWrite[] {
+  // Readable writes are counted by their kind, whichever process makes them.
+  const isLike = (timer: CommittedWrite, write: CommittedWrite): boolean =>
+    timer.verb === 'opaque' ? isSameStatement(timer, write) : timer.kind === write.kind;
+  return timers.filter(
+    (timer) =>
+      2 * records.filter(({ writes }) => writes.some((write) => isLike(timer, write))).length <= records.length,
+  );
 }
 
 /**

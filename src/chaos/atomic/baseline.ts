@@ -4,12 +4,13 @@ import { groupBy } from '../../base/group-by.ts';
 import { regularSites, sitesOf, type Trace } from '../call-sites.ts';
 import { mergedAnswers } from '../scenario/answers.ts';
 import type { AtomicPlan } from '../scenario/scenario.ts';
-import { backgroundOf } from './background.ts';
+import { backgroundOf, foreignTimers } from './background.ts';
 import { deferredFilter, factsOf, withExemption, withExpiries, withOperations } from './classify.ts';
 import { isIncidental, type RoleOf, roleByName } from './default-answers.ts';
 import type { ExecutionRecord } from './journal.ts';
-import type { BaselineFacts, ExpectedWrite, WriteFacts } from './model.ts';
+import type { BaselineFacts, ExpectedWrite, Queue, WriteFacts } from './model.ts';
 import { unreadDatabaseOf } from './opaque-writes.ts';
+import { queuesOf } from './queues.ts';
 import { type Rule, rulesFor, rulingOn } from './rules/rule.ts';
 import { ruleTable } from './rules/table.ts';
 import {
@@ -21,6 +22,7 @@ import {
   isSameTarget,
   matchedRows,
   remainingOf,
+  writesIn,
 } from './writes.ts';
 
 export interface Baseline extends BaselineFacts {
@@ -35,6 +37,8 @@ export interface BaselineOptions {
   readonly hasExpect?: boolean;
   /** A search judges, and not `chaos run`. Its plan is strict. */
   readonly isSearch?: boolean;
+  /** The writes that recur independently of executions, and that `idle` may lack. */
+  readonly timers?: readonly CommittedWrite[];
 }
 
 type Executions = readonly (readonly CommittedWrite[])[];
@@ -44,7 +48,13 @@ export function baselineOf(
   records: readonly ExecutionRecord[],
   idle: Trace,
   given: AtomicPlan,
-  { roleOf = roleByName, rules: table = ruleTable, hasExpect = false, isSearch = false }: BaselineOptions = {},
+  {
+    roleOf = roleByName,
+    rules: table = ruleTable,
+    hasExpect = false,
+    isSearch = false,
+    timers = [],
+  }: BaselineOptions = {},
 ): Baseline {
   const plan = {
     ...given,
@@ -54,11 +64,15 @@ export function baselineOf(
     ),
   };
   const rules = rulesFor(table, !plan.isStrict ? 'lenient' : isSearch ? 'search' : 'strict');
-  const background = backgroundOf(idle, regularSites(records.map(({ unchecked }) => sitesOf(unchecked, idle))).sites);
-  const executions = records.map(({ writes }) =>
-    withExpiries(writes.filter((write) => !isBackground(write, { rules, background }))),
-  );
-  const isDeferred = deferredFilter(executions, roleOf);
+  const { sites } = regularSites(records.map(({ unchecked }) => sitesOf(unchecked, idle)));
+  const foreign = foreignTimers(timers, records);
+  const background = backgroundOf(idle, sites, foreign);
+  const executionsWith = (queues: readonly Queue[]): Executions =>
+    records.map(({ writes }) =>
+      withExpiries(writes.filter((write) => !isBackground(write, { rules, background, queues }))),
+    );
+  const whole = executionsWith([]);
+  const isDeferred = deferredFilter(whole, roleOf);
   const prepared = records.flatMap((record) => record.prepared ?? []);
   // Some facts depend on which other writes are compared. The user's answers come last, so that they change no fact.
   const unanswered = <Facts extends WriteFacts>(write: Facts) => withExemption(write, mergedAnswers(), rules);
@@ -66,6 +80,17 @@ export function baselineOf(
     [...groupBy(part.flat(), ({ kind }) => kind).values()]
       .flatMap((alike) => expectedOf(alike, part, prepared, isDeferred, roleOf) ?? [])
       .map((write) => unanswered({ ...write, isLeftToExpect: hasExpect && isInUnreadDatabase(write) }));
+  const expected = expectedIn(whole);
+  const queues = queuesOf({
+    executions: records.map(({ writes }) =>
+      writes.filter(({ verb, target }) => verb !== 'opaque' || !plan.require.includes(target)),
+    ),
+    expected,
+    outboxes: outboxesOf(expected, whole, isDeferred),
+    idle: [...writesIn(idle), ...foreign].filter(({ hasId }) => !hasId),
+    isDeferred,
+  });
+  const executions = executionsWith(queues);
   const observed = expectedIn(executions);
   const outboxes = outboxesOf(observed, executions, isDeferred);
   const related = observed.map((write) => unanswered(withRelations(write, observed, outboxes)));
@@ -73,6 +98,7 @@ export function baselineOf(
   return {
     writes: writes.map((write) => withExemption(write, plan, rules)),
     outboxes: outboxes.filter(({ target }) => !plan.require.includes(target)),
+    queues,
     kinds: new Set(executions.flat().map(({ kind }) => kind)),
     unchecked: records.flatMap(({ unchecked }) => unchecked),
     requests: requestsOf(executions, writes, expectedIn),
@@ -84,12 +110,12 @@ export function baselineOf(
   };
 }
 
-/** Whether a rule takes it for work that its process also does while idle. Its time plays no part. */
+/** Whether a rule takes it for work that its process also does while idle, or for a call to its queue. Its time plays no part. */
 export function isBackground(
   write: CommittedWrite,
-  { rules, background }: Pick<Baseline, 'rules' | 'background'>,
+  { rules, background, queues }: Pick<Baseline, 'rules' | 'background' | 'queues'>,
 ): boolean {
-  return rulingOn(rules, 'owner', { write, background, mayBeLate: true })?.effect === 'ignore';
+  return rulingOn(rules, 'owner', { write, background, queues, mayBeLate: true })?.effect === 'ignore';
 }
 
 function requestsOf(

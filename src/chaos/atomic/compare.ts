@@ -15,6 +15,7 @@ import type {
   QuestionReason,
 } from './model.ts';
 import { answerOfSide, questionAbout, type Side } from './questions.ts';
+import { jobStateOf } from './queues.ts';
 import { type RequestProblem, rulingOn } from './rules/rule.ts';
 import type { CommittedWrite } from './writes.ts';
 import { amountOf } from './writes.ts';
@@ -136,6 +137,17 @@ function withoutAllowed(all: Amounts, baseline: Baseline, execution: OwnExecutio
 export function noteOf(difference: Difference, { rules }: Baseline): string | null {
   const ruling = rulingOn(rules, 'note', difference);
   return ruling?.effect === 'note' ? ruling.sentence : null;
+}
+
+/** Returns the missing writes that `comesLater` allows, although their job may have been completed. */
+export function ambiguousLosses(baseline: Baseline, compared: ComparedExecution): readonly ExpectedWrite[] {
+  const execution = ownExecutionOf(baseline, compared);
+  return amountsOf(baseline, execution).missing.flatMap(({ write }) =>
+    baseline.plan.comesLater.includes(write.target) &&
+    baseline.queues.some((queue) => jobStateOf(write, queue, execution) === 'ambiguous')
+      ? write
+      : [],
+  );
 }
 
 /** Returns the targets whose default answers have changed the verdict on an execution. `withoutDefaults` is a baseline without roles. */

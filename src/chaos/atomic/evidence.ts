@@ -1,11 +1,13 @@
 /** Looks in the writes of an execution for the evidence that the rules ask for. Pure. */
 
+import type { TracedCall } from '../../faults/model/call.ts';
 import { callName } from '../call-sites.ts';
 import { withExpiries } from './classify.ts';
 import { isIncidental } from './default-answers.ts';
-import type { Amount, Amounts, BaselineFacts, ExpectedWrite, OwnExecution, WriteFacts } from './model.ts';
+import type { Amount, Amounts, BaselineFacts, ExpectedWrite, OwnExecution, Queue, WriteFacts } from './model.ts';
+import { isQueueCall, jobStateOf } from './queues.ts';
 import type { CommittedWrite } from './writes.ts';
-import { amountOf, contentOf, insertedRowsIn, isOverwrite, isSameTarget, remainingOf } from './writes.ts';
+import { amountOf, contentOf, insertedRowsIn, isOverwrite, isSameTarget, remainingOf, writesIn } from './writes.ts';
 
 /**
  * Whether the execution has left a key of this pattern without its usual expiry. Only keys with the execution's id count,
@@ -90,7 +92,7 @@ export function unreadCallIn(
   if (execution.isTruncated) return 'so many calls';
   const usual = new Set([...baseline.unchecked, ...baseline.idle].map(callName));
   return execution.unchecked
-    .filter((call) => !usual.has(callName(call)))
+    .filter((call) => !usual.has(callName(call)) && !isBackgroundCall(call, baseline))
     .flatMap(({ caller, server, unchecked = [] }) => {
       // A timer of another process, or on another server, must not excuse the execution.
       const isOnLink = ({ write }: Amount): boolean => write.caller === caller && write.server === server;
@@ -99,6 +101,12 @@ export function unreadCallIn(
       );
     })
     .at(0)?.what;
+}
+
+function isBackgroundCall(call: TracedCall, { plan, background, queues }: BaselineFacts): boolean {
+  const isBackground = (write: CommittedWrite): boolean =>
+    background.hasTimer(write) || queues.some((queue) => isQueueCall(write, queue));
+  return plan.isStrict && writesIn([call]).some((write) => write.verb === 'opaque' && isBackground(write));
 }
 
 /** Looks for a compensation: a refund, a cancelled order, stock that is put back, or a delete that may cascade. */
@@ -125,9 +133,10 @@ export function mayBeUndone(write: ExpectedWrite, { writes, novel, hasSucceeded 
 /** Returns an unfinished entry from which the application can still make the missing write. */
 export function storedJobFor(
   missing: ExpectedWrite,
-  { writes, outboxes, background }: BaselineFacts,
+  baseline: BaselineFacts,
   execution: OwnExecution,
 ): CommittedWrite | undefined {
+  const { writes, outboxes, background, plan } = baseline;
   // The usual job is stored, and has not reached its usual last state.
   const isPending = (outbox: ExpectedWrite): boolean => {
     const isEarlier = writes.findIndex(({ kind }) => kind === outbox.kind) < writes.indexOf(missing);
@@ -148,11 +157,25 @@ export function storedJobFor(
   // A worker's write is missing, and the action has made its usual unreadable call, such as a job library's script.
   const mayHaveQueued = ({ verb, isDeferred, kind, min }: ExpectedWrite): boolean =>
     missing.isDeferred && verb === 'opaque' && !isDeferred && min > 0 && amountOf(execution.writes, kind) >= min;
+  const completed = baseline.queues.find(
+    (queue) => plan.isStrict && jobStateOf(missing, queue, execution) === 'completed',
+  );
+  const isCompleted = (outbox: ExpectedWrite): boolean =>
+    completed?.states.some((state) => isSameTarget(state, outbox)) === true;
   return (
-    outboxes.find(isPending) ??
+    outboxes.find((outbox) => isPending(outbox) && !isCompleted(outbox)) ??
     writes.find(isExtraJob) ??
     remainingOf(execution.novel).find(isNewEntry) ??
     // An unreadable link on which the process also polls is in use anyway, so it is not a sign of a job.
-    writes.find((write) => mayHaveQueued(write) && !background.hasWrite(write))
+    writes.find((write) => completed === undefined && mayHaveQueued(write) && !background.hasWrite(write))
   );
+}
+
+/** Returns the queue in which the job for a missing write may still be, after a fault on its worker. */
+export function unfinishedJobFor(
+  missing: ExpectedWrite,
+  { queues }: BaselineFacts,
+  execution: OwnExecution,
+): Queue | undefined {
+  return queues.find((queue) => ['open', 'ambiguous'].includes(jobStateOf(missing, queue, execution) ?? ''));
 }

@@ -5,18 +5,20 @@ import { tracedCallsMax } from '../../faults/calls/ledger.ts';
 import type { TracedCall } from '../../faults/model/call.ts';
 import type { Trace } from '../call-sites.ts';
 import { callName } from '../call-sites.ts';
-import { type CommittedWrite, writesIn } from './writes.ts';
+import { type CommittedWrite, statementOf, writesIn } from './writes.ts';
 
 /** What one trace has shown. At most one execution begins in a trace. */
 interface Page {
   /** The latest execution that has begun. */
   executionId: number | null;
   hasExecution: boolean;
+  /** When the trace has started, on the clock of the run. The other times count from there. */
+  readonly startMs: number;
   endMs: number;
   writes: readonly CommittedWrite[];
   /** The requests of the action's command. */
   requests: Trace;
-  unchecked: Trace;
+  calls: Trace;
   isTruncated: boolean;
 }
 
@@ -28,12 +30,14 @@ export interface ExecutionRecord {
   readonly acknowledged?: readonly string[];
   /** The calls that may have written more. */
   readonly unchecked: Trace;
+  /** The calls until the next execution that have written, may have written, or were hit by a fault. */
+  readonly calls?: Trace;
   /** A trace was full, so writes may be missing. */
   readonly isTruncated: boolean;
 }
 
 export class WriteJournal {
-  #page = emptyPage(null);
+  #page = emptyPage(null, 0);
   readonly #pages = [this.#page];
   readonly #executionIds = new Set<number>();
 
@@ -62,14 +66,29 @@ export class WriteJournal {
   update(trace: Trace, length = trace.length, requests = this.#page.requests): void {
     this.#page.requests = requests;
     this.#page.writes = writesIn(trace, this.#page.endMs, requestFinder(requests));
-    this.#page.unchecked = trace.filter(({ unchecked = [] }) => unchecked.length > 0);
+    this.#page.calls = trace.filter((call) => call.committed ?? call.unchecked ?? call.commitsUnchecked ?? call.effect);
     this.#page.isTruncated ||= length >= tracedCallsMax;
   }
 
   /** Call this when a new trace has started. */
-  turnPage(): void {
-    this.#page = emptyPage(this.#page.executionId);
+  turnPage(nowMs: number): void {
+    this.#page = emptyPage(this.#page.executionId, nowMs);
     this.#pages.push(this.#page);
+  }
+
+  /**
+   * Returns one write for each statement that has recurred without an id while no execution could have caused it: before
+   * the first execution, or more than `quietMs` after the latest.
+   */
+  timerWrites(quietMs: number): readonly CommittedWrite[] {
+    let quietFromMs = Number.NEGATIVE_INFINITY;
+    const unprompted = this.#pages.flatMap(({ hasExecution, executionId, startMs, endMs, calls }) => {
+      if (hasExecution) quietFromMs = executionId === null ? Number.POSITIVE_INFINITY : startMs + endMs + quietMs;
+      return writesIn(calls.filter(({ atMs, wasPending }) => startMs + atMs > quietFromMs && !wasPending));
+    });
+    return [...groupBy(unprompted, statementOf).values()].flatMap((alike) =>
+      new Set(alike.map(({ commit }) => commit)).size > 1 && !alike.some(({ hasId }) => hasId) ? alike.slice(0, 1) : [],
+    );
   }
 
   recordOf(id: number): ExecutionRecord {
@@ -81,13 +100,15 @@ export class WriteJournal {
         .filter((write) => (this.#latestIdIn(write) ?? executionId) === id)
         .map((write) => (executionId === id ? write : { ...write, isLate: true })),
     );
+    const calls = own.flatMap((page) => page.calls);
     return {
       writes,
+      calls,
       ...(previous?.executionId === null && previous.hasExecution && { prepared: previous.writes }),
       acknowledged: own.flatMap(({ requests }) =>
         [...namesOf(requests)].flatMap(([call, name]) => (call.committed && call !== requests.at(-1) ? name : [])),
       ),
-      unchecked: own.flatMap(({ unchecked }) => unchecked),
+      unchecked: calls.filter(({ unchecked = [] }) => unchecked.length > 0),
       isTruncated: own.some(({ isTruncated }) => isTruncated),
     };
   }
@@ -98,8 +119,17 @@ export class WriteJournal {
   }
 }
 
-function emptyPage(executionId: number | null): Page {
-  return { executionId, hasExecution: false, endMs: 0, writes: [], requests: [], unchecked: [], isTruncated: false };
+function emptyPage(executionId: number | null, startMs: number): Page {
+  return {
+    executionId,
+    hasExecution: false,
+    startMs,
+    endMs: 0,
+    writes: [],
+    requests: [],
+    calls: [],
+    isTruncated: false,
+  };
 }
 
 /** Returns a function that finds `CommittedWrite.request` for a moment. Work after a response belongs to its request. */

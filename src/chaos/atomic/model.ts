@@ -66,12 +66,30 @@ export interface ExpectedWrite extends WriteFacts {
   readonly exemption: Exemption | null;
 }
 
+/** A queue whose jobs are queued, claimed or completed with unreadable calls. Its writes are those of the executions without faults. */
+export interface Queue {
+  readonly worker: string;
+  /** The worker's opaque writes to the queue, including its polls. */
+  readonly calls: readonly CommittedWrite[];
+  /** The statements that the action itself makes in each execution. */
+  readonly handlerCalls: readonly CommittedWrite[];
+  /** The worker's readable writes to the queue, such as the claim of a job. */
+  readonly states: readonly ExpectedWrite[];
+  /** The effect of a job. */
+  readonly work: readonly ExpectedWrite[];
+  /** The write that puts a job into the queue, or null if none is known. */
+  readonly enqueue: CommittedWrite | null;
+  /** The call that completes a job. Null if none differs from the claims and the polls. */
+  readonly completion: CommittedWrite | null;
+}
+
 /** What the executions without faults have shown. */
 export interface BaselineFacts {
   /** In the order of an execution. */
   readonly writes: readonly ExpectedWrite[];
   /** The inserts that stand for work to be done later. Here `isDeferred` says that a worker does it. */
   readonly outboxes: readonly ExpectedWrite[];
+  readonly queues: readonly Queue[];
   /** The kinds of all writes of the executions, including those that cancel each other. */
   readonly kinds: ReadonlySet<string>;
   readonly unchecked: Trace;
@@ -99,6 +117,8 @@ export interface Amounts {
 
 export interface ComparedExecution extends ExecutionRecord {
   readonly hasSucceeded: boolean;
+  /** A fault of any kind has overlapped it. */
+  readonly isFaulted?: boolean;
 }
 
 /** An execution without its background work. */

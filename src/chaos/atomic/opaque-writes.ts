@@ -29,6 +29,11 @@ export function unreadDatabaseOf({ access, unchecked = [] }: TracedCall): Unchec
   return access === 'read' ? undefined : unchecked.find(({ isDatabase }) => isDatabase);
 }
 
+/** Returns the statement or script that an opaque write stands for. A connection that cannot be read has none. */
+export function unreadStatementOf({ origin, target }: TracedWrite): Unchecked | undefined {
+  return origin?.unchecked?.find(({ what }) => what === target);
+}
+
 /** The target of the opaque writes on a connection that cannot be read. */
 export function callsTo(server: string): string {
   return `calls to ${server}`;

@@ -8,8 +8,9 @@ import { type AtomicCode, type WriteComparison, type WriteCount, writesText } fr
 import type { Answers } from '../scenario/answers.ts';
 import { answerKeys, answerTable, givenAnswers, mergedAnswers } from '../scenario/answers.ts';
 import { type Baseline, isCleanup, requiredOf } from './baseline.ts';
-import type { Amount, Difference, ExpectedWrite, QuestionReason } from './model.ts';
-import { writesIn } from './writes.ts';
+import type { Amount, Difference, ExpectedWrite, QuestionReason, Queue } from './model.ts';
+import { isQueueCall } from './queues.ts';
+import { type CommittedWrite, writesIn } from './writes.ts';
 
 const titles: Readonly<Record<AtomicCode, string>> = {
   'half-done': 'half done',
@@ -103,6 +104,29 @@ export function defaultsLine(targets: readonly string[]): string {
   return `default answers: by their names, differences in ${targets.join(', ')} were taken for bookkeeping or jobs; require those that matter`;
 }
 
+export function ambiguousLossLine({ caller, target }: ExpectedWrite): string {
+  return `unchecked: whether ${caller} retries the job for ${target}, because its completion and its retry look alike: check the data with expect`;
+}
+
+/** Names the timers that `limitLines` lacks. */
+export function timerLines(
+  { background, queues, plan }: Baseline,
+  timers: readonly CommittedWrite[],
+): readonly string[] {
+  const isNamed = (write: CommittedWrite): boolean =>
+    (background.hasWrite(write) && !background.isToldApart(write)) || queues.some((queue) => isQueueCall(write, queue));
+  const ignored = timers.filter((write) => plan.isStrict && background.hasTimer(write) && !isNamed(write));
+  return [...groupBy(ignored, ({ caller }) => caller)].map(
+    ([caller, writes]) =>
+      `not compared: the timers of ${caller} (${unique(writes.map(({ target }) => target)).join(', ')})`,
+  );
+}
+
+function queueLine({ worker, calls, work }: Queue): string {
+  const effect = unique(work.map(({ target }) => target)).join(', ');
+  return `unchecked: the calls of ${worker} to its job queue (${unique(calls.map(({ target }) => target)).join(', ')})${effect && `: only the job's effect on ${effect} is compared`}`;
+}
+
 /** Lists what the check compares. */
 export function requiredText(baseline: Baseline): string {
   return writesText(countsOf(requiredOf(baseline).map((write) => ({ write, amount: write.min }))));
@@ -110,10 +134,12 @@ export function requiredText(baseline: Baseline): string {
 
 /** Returns a line for each thing that the check leaves out. `files` are the databases that bypass the relay. */
 export function limitLines(
-  { writes, unchecked, idle, plan }: Baseline,
+  { writes, unchecked, idle, plan, queues }: Baseline,
   files: readonly (Unchecked & { readonly process: string })[],
 ): readonly string[] {
-  const idleWrites = writesIn(idle);
+  const unreadQueues = queues.filter(({ calls }) => plan.isStrict && calls.length > 0);
+  const isOnQueue = (write: CommittedWrite): boolean => unreadQueues.some((queue) => isQueueCall(write, queue));
+  const idleWrites = writesIn(idle).filter((write) => !isOnQueue(write));
   const exempt = [
     ...writes
       .filter((write) => write.exemption !== null && !isCleanup(write))
@@ -137,7 +163,10 @@ export function limitLines(
   );
   const unread = [
     ...sitesOf(unchecked, idle).flatMap(({ call }) =>
-      (call.unchecked ?? []).map((entry) => ({ ...entry, process: `${call.caller}>${call.server}` })),
+      (writesIn([call]).some(isOnQueue) ? [] : (call.unchecked ?? [])).map((entry) => ({
+        ...entry,
+        process: `${call.caller}>${call.server}`,
+      })),
     ),
     ...files,
   ];
@@ -148,10 +177,14 @@ export function limitLines(
   return unique([
     ...(allowed.length === 0 ? [] : [`your answers: ${allowed.join('; ')}`]),
     ...(reasons.length === 0 ? [] : [`not compared: ${reasons.join('; ')}`]),
+    ...unreadQueues.map(queueLine),
     ...unread.map(({ process, what, remedy }) => `unchecked: ${what} (${process})${remedy ? `: ${remedy}` : ''}`),
     ...answerKeys
       .flatMap((answer) => (answer === 'require' ? [] : plan[answer]))
-      .filter((target) => !targets.includes(target) && !idleWrites.some((write) => write.target === target))
+      .filter(
+        (target) =>
+          ![...writes, ...idleWrites, ...queues.flatMap(({ calls }) => calls)].some((write) => write.target === target),
+      )
       .map((target) => `no write matches ${target}: the action writes to ${targets.join(', ') || 'nothing'}`),
   ]);
 }

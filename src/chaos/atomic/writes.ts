@@ -2,7 +2,7 @@
 import { groupBy } from '../../base/group-by.ts';
 import type { Write } from '../../faults/model/write.ts';
 import type { Trace } from '../call-sites.ts';
-import { type TracedWrite, withOpaqueWrites } from './opaque-writes.ts';
+import { type TracedWrite, unreadStatementOf, withOpaqueWrites } from './opaque-writes.ts';
 
 export interface CommittedWrite extends TracedWrite {
   readonly caller: string;
@@ -55,6 +55,15 @@ export function writesIn(
 
 export function isSameTarget(a: CommittedWrite, b: CommittedWrite): boolean {
   return a.server === b.server && a.target === b.target;
+}
+
+/** Is equal for the writes of one kind by one process. Opaque ones must also come from the same statement or script. */
+export function statementOf(write: CommittedWrite): string {
+  return `${write.caller} ${write.kind} ${unreadStatementOf(write)?.statement}`;
+}
+
+export function isSameStatement(a: CommittedWrite, b: CommittedWrite): boolean {
+  return a.kind === b.kind && statementOf(a) === statementOf(b);
 }
 
 /** Whether a repetition with the same key and value changes nothing. */

@@ -57,6 +57,12 @@ export interface Unchecked {
   readonly isDatabase?: true;
   /** Identifies the first key of a script. */
   readonly key?: Digest;
+  /** The table that a `with` clause changes. */
+  readonly table?: string;
+  /** Identifies the statement or script, with those of its values that are a plain word, such as `done`. */
+  readonly statement?: Digest;
+  /** The size of all its values. */
+  readonly valueBytes?: number;
 }
 
 /** The fields that a traced call has while the relay records writes. */

@@ -1,7 +1,7 @@
 /** The state that the readers of all connections share. It reduces values to what a `Write` may contain. Pure. */
 import { createHash } from 'node:crypto';
 import { plainText } from '../../base/plain-text.ts';
-import type { Digest, Write } from '../model/write.ts';
+import type { Digest, Unchecked, Write } from '../model/write.ts';
 import { jsonFields, unorderedText } from './json-fields.ts';
 import { keyPattern } from './labels.ts';
 import { remember } from './remember.ts';
@@ -11,6 +11,8 @@ const actionIdsMax = 16;
 /** ISO 8601, the same without separators, or a Unix time from 2020 to 2049 in seconds or a fraction of them. */
 const time =
   /^["']?(?:\d{4}-\d\d-\d\d[ T]\d\d:\d\d[\d:. +Z-]*|20\d{12}|(?:1[6-9]|2[0-4])\d{8}(?:\d{3}){0,3}(?:\.\d+)?)["']?$/;
+/** Unlike an id or a time, such a value is the same for each job: a state, or an operation. */
+const plainWord = /^'?[a-z_]{2,32}'?$/i;
 const nameCharsMax = 200;
 /** Covers all time zones, and the length of a search. */
 const clockToleranceMs = 86_400_000;
@@ -38,6 +40,14 @@ export class WriteContext {
   digest(values: readonly string[]): Digest {
     const text = values.map((value) => `${value.length}:${value}`).join('');
     return createHash('sha256').update(this.#salt).update(text, 'latin1').digest('base64url');
+  }
+
+  /** Describes an unreadable statement or script. `text` identifies it without its values. */
+  statement(text: string, values: readonly string[]): Pick<Unchecked, 'statement' | 'valueBytes'> {
+    return {
+      statement: this.digest([text, ...values.filter((value) => plainWord.test(value))]),
+      valueBytes: values.reduce((sum, { length }) => sum + length, 0),
+    };
   }
 
   /** Returns a digest that equals no other. */

@@ -253,7 +253,7 @@ describe('a late write', () => {
     const journal = new WriteJournal();
     journal.beginExecution(1);
     journal.endExecution([]);
-    journal.turnPage();
+    journal.turnPage(0);
     journal.beginExecution(2);
     journal.endExecution([markedOrder(1), item(2)]);
     expect(journal.recordOf(1).writes).toMatchObject([{ target: 'orders', isLate: true }]);

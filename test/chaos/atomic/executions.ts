@@ -45,6 +45,27 @@ export function unread(fields: Partial<TracedCall> = {}): Call {
   });
 }
 
+/** A Lua script. */
+export function script(statement: string, caller = 'worker', valueBytes = 10): Call {
+  const unchecked = [{ reason: 'procedure', what: 'a Lua script', statement, valueBytes }] as const;
+  return unread({ caller, server: 'redis', label: 'evalsha', unchecked });
+}
+
+/** A worker's statement that changes the table `jobs` in a `with` clause. */
+export function withClause(statement: string, valueBytes = 10): Call {
+  const what = 'a write to jobs in a with clause';
+  const unchecked = [{ reason: 'statement', what, table: 'jobs', statement, valueBytes }] as const;
+  return unread({ caller: 'worker', label: 'with', unchecked });
+}
+
+/** A fault hits the call. */
+export function hit(type: 'lose-request' | 'lose-response' | 'kill-caller', call: Call): Call {
+  return (id) => {
+    const { committed, unchecked, ...request } = call(id);
+    return { ...(type === 'lose-request' ? { ...request, responseBytes: null } : call(id)), effect: { type } };
+  };
+}
+
 /** A call to a database behind TLS, which only its size tells from another. */
 export function encrypted(requestBytes: number): Call {
   const unchecked = [{ reason: 'tls', what: 'MySQL with TLS', remedy: 'turn TLS off', isDatabase: true }] as const;
@@ -71,7 +92,7 @@ export function recordOf(calls: readonly Call[], id: number) {
     const request = trace.find(({ committed }) => committed === one.commit)?.request;
     return request === undefined ? one : { ...one, request };
   });
-  return { writes, unchecked: trace.filter(({ unchecked }) => unchecked), isTruncated: false };
+  return { writes, calls: trace, unchecked: trace.filter(({ unchecked }) => unchecked), isTruncated: false };
 }
 
 export function learned(

@@ -200,10 +200,10 @@ it.each([
   const gate = (value: string) => write('update', 'gates', { key: 'main', value });
   const journal = new WriteJournal();
   for (const id of [1, 2, 3]) {
-    journal.turnPage();
+    journal.turnPage(0);
     journal.disown();
     journal.update([gate(prepared)(id)]);
-    journal.turnPage();
+    journal.turnPage(0);
     journal.beginExecution(id);
     journal.endExecution([order(id), gate('closed')(id)]);
   }

@@ -2,7 +2,18 @@
 
 import type { RuleId } from '../../../src/chaos/atomic/rules/table.ts';
 import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
-import { type Call, encrypted, inRequest, late, own, unread, write } from './executions.ts';
+import {
+  type Call,
+  encrypted,
+  hit,
+  inRequest,
+  late,
+  script as lua,
+  own,
+  unread,
+  withClause,
+  write,
+} from './executions.ts';
 
 export type Verdict = 'pass' | 'note' | 'question' | 'finding';
 
@@ -12,6 +23,7 @@ export interface RuleExample {
   /** Further calls of the first execution without faults. */
   readonly once?: readonly Call[];
   readonly idle?: readonly Call[];
+  readonly timers?: readonly Call[];
   readonly prepare?: readonly Call[];
   readonly trial: readonly Call[];
   readonly outcome: 'succeeded' | 'failed' | 'overlapped';
@@ -49,6 +61,7 @@ const [push, pop] = [
 const [invoice, receipt] = [own('insert', 'invoices', {}, 'worker'), own('insert', 'receipts', {}, 'worker')];
 const job = own('insert', 'jobs');
 const attempt = own('update', 'jobs', { isRelative: true }, 'worker');
+const complete = withClause('complete');
 const done = (key: string) => (id: number) => own('update', 'tasks', { key: key + id, value: 'done' }, 'worker')(id);
 const upsert =
   (table: string, value: string): Call =>
@@ -80,6 +93,17 @@ const notes = { plan: lenient, verdicts: ['note', 'finding'] } as const;
 
 export const ruleExamples: Readonly<Record<RuleId, RuleExample>> = {
   'late-opaque': { verdicts: ['pass', 'question'], clean: [script, order], ...succeeded(script, order, late(script)) },
+  'queue-call': {
+    verdicts: ['pass', 'question'],
+    clean: [order, job, attempt, invoice, complete],
+    ...succeeded(order, job, attempt, invoice, complete, complete),
+  },
+  timer: {
+    verdicts: ['pass', 'question'],
+    timers: [lua('sweep', 'web')],
+    clean: [order, lua('debit', 'web')],
+    ...succeeded(order, lua('debit', 'web'), lua('sweep', 'web')),
+  },
   'told-apart': {
     verdicts: ['question', 'pass'],
     idle: [encrypted(30)],
@@ -140,6 +164,11 @@ export const ruleExamples: Readonly<Record<RuleId, RuleExample>> = {
 
   'work-done-once': { ...excuses, clean: [order, push, pop, invoice], ...succeeded(order, invoice) },
   'default-job-state': { ...excuses, clean: [job, attempt, invoice], ...succeeded(job, attempt, attempt, invoice) },
+  'claimed-again': {
+    ...excuses,
+    clean: [order, own('put', 'jobs'), attempt, invoice, complete],
+    ...succeeded(order, own('put', 'jobs'), attempt, attempt, invoice, complete),
+  },
   'comes-later': {
     verdicts: ['pass', 'question'],
     plan: { comesLater: ['invoices', 'welcome'] },
@@ -166,6 +195,11 @@ export const ruleExamples: Readonly<Record<RuleId, RuleExample>> = {
     ...failed(),
   },
   'stored-job': { ...asks, clean: [order, push, pop, invoice], ...succeeded(order, push) },
+  'unfinished-job': {
+    ...asks,
+    clean: [order, job, attempt, invoice, complete],
+    ...succeeded(order, job, hit('lose-response', attempt)),
+  },
   'unread-call': { ...asks, clean: [order, item], ...failed(order, unanswered) },
   opaque: { ...asks, clean: [script, order], ...failed(script) },
   replaced: { ...asks, clean: [order, item], ...succeeded(order, own('put', 'items')) },

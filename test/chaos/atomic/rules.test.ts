@@ -22,7 +22,12 @@ function verdictOf(example: RuleExample, rules: readonly Rule[]): Verdict {
   }
   const idleCalls = idle.map((call) => call(0));
   const learned = {
-    ...baselineOf(records, idleCalls, plan, { rules, isSearch: true, hasExpect: example.hasExpect === true }),
+    ...baselineOf(records, idleCalls, plan, {
+      rules,
+      timers: recordOf(example.timers ?? [], 0).writes,
+      isSearch: true,
+      hasExpect: example.hasExpect === true,
+    }),
     ...(example.hidesRequests && { requests: null }),
   };
   const baseline = withVital(learned, example.isVital ? [...learned.kinds] : []);

@@ -1,7 +1,8 @@
 /** What the record takes from the server's response and from the headers, and not from the statement alone. */
+import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { amountOf, writesIn } from '../../../src/chaos/atomic/writes.ts';
-import { http, mysql, mysqlLogin, postgres, postgresLogin, query, uint32 } from './conversations.ts';
+import { amountOf, statementOf, writesIn } from '../../../src/chaos/atomic/writes.ts';
+import { http, mysql, mysqlLogin, postgres, postgresLogin, query, redis, uint32 } from './conversations.ts';
 import { recorded, type Turn } from './recorded.ts';
 
 function recordOf(turns: readonly Turn[]) {
@@ -36,6 +37,12 @@ describe('a statement that the server has refused', () => {
   ])('is opaque only if it may have committed: %s', (_, turns, opaque) => {
     expect(recordOf(turns).all.map(({ target }) => target)).toEqual(opaque);
   });
+});
+
+it('a Lua script is the same whether its text or its SHA-1 is sent', () => {
+  const commands = ['EVAL return 0', `EVALSHA ${createHash('sha1').update('return').digest('hex')} 0`, 'EVAL other 0'];
+  const [text, sha, other] = recordOf(commands.map((command) => [redis(command), ':1\r\n'])).all.map(statementOf);
+  expect([sha === text, other === text]).toEqual([true, false]);
 });
 
 describe('two equal upserts in MySQL', () => {

@@ -60,8 +60,8 @@ function scoreOf(
   labels: readonly Label[],
 ): Omit<Score, 'application' | 'action'> {
   const isDamaged = ({ id }: RecordedRun): boolean => labels.some(({ runs, damage }) => damage && runs.includes(id));
-  const verdicts = stacks.flatMap(({ faultless, idle, hidesRequests, vital, runs }) => {
-    const learned = baselineOf(faultless, idle, { ...mergedAnswers(), isStrict: true }, { isSearch: true });
+  const verdicts = stacks.flatMap(({ faultless, idle, timers = [], hidesRequests, vital, runs }) => {
+    const learned = baselineOf(faultless, idle, { ...mergedAnswers(), isStrict: true }, { isSearch: true, timers });
     const baseline = withVital({ ...learned, ...(hidesRequests && { requests: null }) }, vital);
     return runs.map((run) => ({ run, baseline, difference: compare(baseline, run) }));
   });

@@ -21,7 +21,7 @@ export interface RecordedStack extends Omit<AtomicInput, 'executions'> {
 export function writeRecording(file: string, stacks: readonly RecordedStack[]): void {
   const numbers = new Map<unknown, string>();
   const text = JSON.stringify(stacks, (name, value: unknown) => {
-    if (!['key', 'value', 'insertedRow', 'commit'].includes(name) || value === undefined)
+    if (!['key', 'value', 'insertedRow', 'statement', 'commit'].includes(name) || value === undefined)
       return name === 'columnValues' ? undefined : value;
     if (!numbers.has(value)) numbers.set(value, String(numbers.size));
     return numbers.get(value);

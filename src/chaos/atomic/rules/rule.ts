@@ -11,6 +11,7 @@ import type {
   LenientQuestion,
   OwnExecution,
   QuestionType,
+  Queue,
   WriteFacts,
 } from '../model.ts';
 import type { CommittedWrite } from '../writes.ts';
@@ -28,7 +29,7 @@ export type RequestProblem = 'inseparable' | 'worker' | 'acknowledged';
 interface Stages {
   /** Is a write the execution's own? `mayBeLate`: its kind may follow the end of the action. */
   owner: {
-    case: { write: CommittedWrite; background: Background; mayBeLate: boolean };
+    case: { write: CommittedWrite; background: Background; queues: readonly Queue[]; mayBeLate: boolean };
     effect: 'ignore' | 'compare';
   };
   /** Is a kind of write compared? `require` also removes its default answers. */

@@ -18,9 +18,11 @@ import {
   isWorkDoneOnce,
   mayBeUndone,
   storedJobFor,
+  unfinishedJobFor,
   unreadCallIn,
 } from '../evidence.ts';
 import { isAfterthought, isQuantity, mayAccompany } from '../lenient.ts';
+import { isQueueCall } from '../queues.ts';
 import { isOverwrite, isSameTarget } from '../writes.ts';
 import type { Rule } from './rule.ts';
 
@@ -37,6 +39,23 @@ export const ruleTable = [
     effect: 'ignore',
     lenient: 'same',
     sentence: 'an unreadable call after the end of the action',
+  },
+  {
+    stage: 'owner',
+    id: 'queue-call',
+    // A retry repeats these calls and a lost claim omits them, so only the effect of the job can be compared.
+    when: ({ write, queues }) => queues.some((queue) => isQueueCall(write, queue)),
+    effect: 'ignore',
+    lenient: 'off',
+    sentence: "a worker's unreadable call to its queue",
+  },
+  {
+    stage: 'owner',
+    id: 'timer',
+    when: ({ write, background }) => background.hasTimer(write),
+    effect: 'ignore',
+    lenient: 'off',
+    sentence: 'it recurs independently of executions',
   },
   {
     stage: 'owner',
@@ -283,11 +302,23 @@ export const ruleTable = [
   },
   {
     stage: 'job',
+    id: 'claimed-again',
+    when: ({ write, answer, baseline }) =>
+      answer === 'mayRepeat' &&
+      !baseline.plan.require.includes(write.target) &&
+      write.verb === 'update' &&
+      baseline.queues.some(({ states, work }) => work.length > 0 && states[0]?.kind === write.kind),
+    effect: 'allow',
+    lenient: 'off',
+    sentence: 'a job that is retried is claimed again, and its effect is compared',
+  },
+  {
+    stage: 'job',
     id: 'comes-later',
     when: ({ write, answer, baseline, execution }) =>
       answer === 'mayLose' &&
       baseline.plan.comesLater.includes(write.target) &&
-      storedJobFor(write, baseline, execution) !== undefined,
+      (storedJobFor(write, baseline, execution) ?? unfinishedJobFor(write, baseline, execution)) !== undefined,
     effect: 'allow',
     lenient: 'same',
     sentence: 'it comes later, and its job is stored',
@@ -340,6 +371,16 @@ export const ruleTable = [
     lenient: 'note',
     sentence: ({ write, baseline, execution }) =>
       `a job in ${storedJobFor(write, baseline, execution)?.target} may be left for later`,
+  },
+  {
+    stage: 'question',
+    id: 'unfinished-job',
+    when: ({ write, answer, baseline, execution }) =>
+      answer === 'mayLose' && unfinishedJobFor(write, baseline, execution) !== undefined,
+    effect: 'question',
+    type: 'job',
+    lenient: 'off',
+    sentence: ({ write }) => `${write.caller} was not seen to complete its job, which may be left for later`,
   },
   {
     stage: 'question',

@@ -248,7 +248,7 @@ export class CallPhase implements LivePhase<CallMove> {
   #caveats(): readonly string[] {
     const prefix = this.#options.scenario.actions.length > 1 ? `${this.#action}: ` : '';
     const { holdMs } = this.#options.scenario.explore;
-    const limits = [...(this.#scope?.limits ?? [])];
+    const limits = [...(this.#scope?.limits ?? []), ...new Set(this.#reviews.flatMap((review) => review.limits))];
     for (const { what, remedy } of this.#scope === undefined ? [] : (this.#options.files ?? []))
       if (!limits.some((limit) => limit.includes(what))) limits.push(`unchecked: ${what}: ${remedy}`);
     if (holdMs !== null && holdMs > delayMaxMs)

@@ -78,7 +78,7 @@ export class Actions {
     const hasRaces =
       (explore.hasRaces === true && context.run.relay !== null) ||
       leavesOf(steps).some(({ action }) => action.type === 'action' && action.overlap);
-    this.#tracer = new CallTracer(context.run, atomic.length > 0 || hasRaces, hasRaces);
+    this.#tracer = new CallTracer(context.run, context.clock, atomic.length > 0 || hasRaces, hasRaces);
     this.#learning = new Map(inSteps.filter((name) => atomic.includes(name)).map((name) => [name, null]));
     this.#actions = new Map(
       actions.map((plan) => [plan.name, new ScenarioAction(plan, expect.checks, context, this.#tracer)]),

@@ -2,13 +2,15 @@
 
 import { backgroundLines } from '../../atomic/background.ts';
 import { type Baseline, baselineOf, requiredOf, withVital } from '../../atomic/baseline.ts';
-import { compare, defaultsUsed, noteOf } from '../../atomic/compare.ts';
+import { ambiguousLosses, compare, defaultsUsed, noteOf } from '../../atomic/compare.ts';
+import type { RoleOf } from '../../atomic/default-answers.ts';
 import type { ExecutionRecord } from '../../atomic/journal.ts';
 import { reassignLateWrites, type StackExecution } from '../../atomic/late-writes.ts';
 import { mayBeCache } from '../../atomic/lenient.ts';
 import type { Difference } from '../../atomic/model.ts';
 import { unreadDatabaseLines } from '../../atomic/unread-databases.ts';
 import {
+  ambiguousLossLine,
   comparisonOf,
   defaultsLine,
   limitLines,
@@ -16,8 +18,9 @@ import {
   questionOf,
   reasonText,
   requiredText,
+  timerLines,
 } from '../../atomic/words.ts';
-import { kindOf } from '../../atomic/writes.ts';
+import { type CommittedWrite, kindOf } from '../../atomic/writes.ts';
 import type { CallSite, Profile, Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../result/result.ts';
 import type { Question } from '../../result/write-comparison.ts';
@@ -53,12 +56,16 @@ export interface AtomicReview {
   readonly questions: readonly (Question & { readonly executionId: number })[];
   /** The targets whose default answers have changed a verdict. */
   readonly defaults: readonly string[];
+  /** What it leaves out beyond its scope. */
+  readonly limits: readonly string[];
 }
 
 /** All that the verdicts on one stack depend on. It contains digests, so it must not be stored as it is. */
 export interface AtomicInput {
   readonly faultless: readonly ExecutionRecord[];
   readonly idle: Trace;
+  /** The writes that recur independently of executions. */
+  readonly timers?: readonly CommittedWrite[];
   readonly hidesRequests: boolean;
   /** The kinds of writes whose loss has failed the action. */
   readonly vital: readonly string[];
@@ -92,8 +99,12 @@ export class AtomicCheck {
   /** The executions whose writes have had their time. */
   readonly #judged = new Set<Execution>();
   /** The baseline as it would be without default answers. */
-  readonly #withoutDefaults: Baseline;
+  #withoutDefaults: Baseline;
   #baseline: Baseline;
+  readonly #isSearch: boolean;
+  /** The kinds of writes whose loss has failed the action. */
+  readonly #vital: string[] = [];
+  #timers: readonly CommittedWrite[] = [];
 
   constructor(action: ScenarioAction, plan: AtomicPlan, profile: Profile, files: DatabaseFiles, isSearch: boolean) {
     this.#action = action;
@@ -101,13 +112,9 @@ export class AtomicCheck {
     this.#profile = profile;
     this.#firstExecutionAt = action.executions.length;
     this.#faultless = profile.executionIds.map((id) => action.tracer.journal.recordOf(id));
-    const hidden = action.hidesRequests && { requests: null };
-    const options = { hasExpect: action.hasExpect, isSearch };
-    this.#baseline = { ...baselineOf(this.#faultless, profile.idle, plan, options), ...hidden };
-    this.#withoutDefaults = {
-      ...baselineOf(this.#faultless, profile.idle, plan, { ...options, roleOf: () => null }),
-      ...hidden,
-    };
+    this.#isSearch = isSearch;
+    this.#timers = action.tracer.journal.timerWrites(action.plan.settleWithinMs);
+    [this.#baseline, this.#withoutDefaults] = this.#baselines();
     const declined = new Set(profile.sites.flatMap(({ call }) => (call.isTlsDeclined ? call.server : [])));
     this.scope = {
       required: requiredText(this.#baseline),
@@ -125,6 +132,28 @@ export class AtomicCheck {
     };
   }
 
+  #baselines(): readonly [Baseline, withoutDefaults: Baseline] {
+    const { hidesRequests, hasExpect } = this.#action;
+    const baselineWith = (roleOf?: RoleOf): Baseline => ({
+      ...baselineOf(this.#faultless, this.#profile.idle, this.#plan, {
+        hasExpect,
+        roleOf,
+        isSearch: this.#isSearch,
+        timers: this.#timers,
+      }),
+      ...(hidesRequests && { requests: null }),
+    });
+    return [withVital(baselineWith(), this.#vital), baselineWith(() => null)];
+  }
+
+  /** The idle calls are learnt in about a second, so slower timers show only in later waits. */
+  #learnTimers(): void {
+    const timers = this.#action.tracer.journal.timerWrites(this.#action.plan.settleWithinMs);
+    if (timers.length === this.#timers.length) return;
+    this.#timers = timers;
+    [this.#baseline, this.#withoutDefaults] = this.#baselines();
+  }
+
   /**
    * Waits until the writes of an execution are atomic, at most for `settleWithin`. Resolves to the difference, or null. With
    * `sharesWait`, it waits only briefly, and leaves the rest to `settlePending`.
@@ -132,6 +161,7 @@ export class AtomicCheck {
   async settle(execution: Execution, sharesWait = false): Promise<Difference | null> {
     const { stalls } = this.#action.context;
     const { tailMs, windowMs } = this.#profile;
+    this.#learnTimers();
     this.#recoveredMs = stalls.runningMs();
     const shortEndMs = this.#recoveredMs + (tailMs > 0 ? 2 * windowMs : pollMs);
     const current = (): Difference | null => compare(this.#baseline, this.#stackExecution(execution));
@@ -227,7 +257,8 @@ export class AtomicCheck {
   /** Call this with the execution that has lost the request of such a call. */
   noteLoss(site: CallSite, execution: Execution): void {
     if (execution.outcome === 'succeeded') return;
-    this.#baseline = withVital(this.#baseline, kindsAt(site));
+    this.#vital.push(...kindsAt(site));
+    this.#baseline = withVital(this.#baseline, this.#vital);
     // The scenario has not asked for this fault.
     this.#closed.add(execution);
     this.#pending.delete(execution);
@@ -257,6 +288,8 @@ export class AtomicCheck {
       [...this.#differencesOf(executions)].filter(
         ([execution, difference]) => !this.#closed.has(execution) && !this.#reportedKeys.has(this.#keyOf(difference)),
       );
+    await this.#action.tracer.read();
+    this.#learnTimers();
     await this.#poll(() => open().every(([, difference]) => this.#noteOf(difference) !== null));
     const notes = new Set<string>();
     for (const [execution, difference] of open()) {
@@ -265,7 +298,7 @@ export class AtomicCheck {
       notes.add(`note: ${note}`);
     }
     for (const execution of executions) this.#judged.add(execution);
-    const { questions, defaults } = this.review();
+    const { questions, defaults, limits: lateLimits } = this.review();
     const undecided = [...passBlockers, ...questions.flatMap((question) => questionLines(question))];
     if (this.#plan.isStrict && undecided.length > 0)
       return { ...inconclusive('atomic', undecided.join('; ')), subject };
@@ -276,7 +309,7 @@ export class AtomicCheck {
       kind: 'atomic',
       subject,
       outcome: 'passed',
-      detail: [`all or nothing of: ${required || 'no write'}`, ...notes, ...limits].join('; '),
+      detail: [`all or nothing of: ${required || 'no write'}`, ...notes, ...limits, ...lateLimits].join('; '),
       coverage: [
         { what: 'runs under a fault', phase: 'run', required: 1, seen, advice },
         { what: 'kinds of writes', phase: 'run', required: 0, seen: requiredOf(this.#baseline).length, advice },
@@ -286,6 +319,7 @@ export class AtomicCheck {
 
   /** Compares the executions as they are now, so a stored job that has been done in the meantime raises no question. */
   review(): AtomicReview {
+    this.#learnTimers();
     const { executions, plan } = this.#action;
     const questions = [...this.#differencesOf(executions.slice(this.#firstExecutionAt))].flatMap(
       ([execution, difference]) =>
@@ -296,7 +330,11 @@ export class AtomicCheck {
     const defaults = [...this.#judged].flatMap((execution) =>
       defaultsUsed(this.#baseline, this.#withoutDefaults, this.#stackExecution(execution)),
     );
-    return { questions: distinctQuestions(questions), defaults: [...new Set(defaults)] };
+    const losses = [...this.#judged].flatMap((execution) =>
+      ambiguousLosses(this.#baseline, this.#stackExecution(execution)),
+    );
+    const limits = [...timerLines(this.#baseline, this.#timers), ...losses.map(ambiguousLossLine)];
+    return { questions: distinctQuestions(questions), defaults: [...new Set(defaults)], limits: [...new Set(limits)] };
   }
 
   hasStoredJob(): boolean {
@@ -313,7 +351,8 @@ export class AtomicCheck {
       faultless: this.#faultless,
       idle: this.#profile.idle,
       hidesRequests,
-      vital: this.#baseline.writes.flatMap(({ kind, isVital }) => (isVital ? kind : [])),
+      timers: this.#timers,
+      vital: this.#vital,
       executions: reassignLateWrites(this.#baseline, recorded),
     };
   }

@@ -154,7 +154,11 @@ export async function learnLateCalls(action: ScenarioAction, profile: Profile): 
     idle = [...idle, ...(await idleCalls(action, idleMs))];
   }
   const executions = [first.value];
-  const isRegular = () => executions.every((execution) => unexplained(execution, idle).length > 0);
+  // Timers and new connections leave a different call in each execution.
+  const isRegular = (): boolean => {
+    const [names = [], ...others] = executions.map((one) => unexplained(one, idle).map(({ call }) => callName(call)));
+    return names.some((name) => others.every((other) => other.includes(name)));
+  };
   while (executions.length < cleanExecutions && isRegular()) {
     const execution = await cleanExecution(action, windowMs);
     if (!execution.ok) return execution;

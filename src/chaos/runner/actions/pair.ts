@@ -204,7 +204,7 @@ export class Pair {
       ),
     );
     const sites = this.#sides.flatMap(({ profile }) => profile.sites);
-    const judge = { rules: raceRules, background: backgroundOf(this.#idle, sites) };
+    const judge = { rules: raceRules, background: backgroundOf(this.#idle, sites), queues: [] };
     const isOwn = (write: CommittedWrite): boolean =>
       write.hasId
         ? results.some(({ execution }) => write.actionIds?.includes(execution.id))

@@ -1,6 +1,7 @@
 /** The relay's trace, which all actions of a run share, and the ids of their executions. */
 import { randomInt } from 'node:crypto';
 import { invariant } from '../../../base/assert.ts';
+import type { Clock } from '../../../base/ports.ts';
 import type { Relay } from '../../../faults/links/relay.ts';
 import { requiresTls } from '../../../faults/protocols/postgres/optional-tls.ts';
 import type { Run } from '../../../run/run.ts';
@@ -25,14 +26,16 @@ export class CallTracer {
   ungrouped: Trace = [];
   readonly #comparesColumns: boolean;
   readonly #run: TracedRun;
+  readonly #clock: Clock;
   /** The kind of database that each service is, as far as its URL says. */
   #databases: ReadonlyMap<string, string> = new Map();
   /** Ids have nine digits: they fit an INTEGER column, and do not change the size of a request. */
   #lastId = randomInt(100_000_000, 900_000_000);
 
-  constructor(run: TracedRun, recordsWrites: boolean, comparesColumns = false) {
+  constructor(run: TracedRun, clock: Clock, recordsWrites: boolean, comparesColumns = false) {
     this.#comparesColumns = comparesColumns;
     this.#run = run;
+    this.#clock = clock;
     this.recordsWrites = recordsWrites;
   }
 
@@ -59,7 +62,7 @@ export class CallTracer {
     const ended = await this.#calls.startTrace();
     if (!this.recordsWrites) return;
     this.#record(ended);
-    this.journal.turnPage();
+    this.journal.turnPage(this.#clock.monotonicMs());
   }
 
   /** Resolves to the calls on all links since `start`, and updates the journal. */

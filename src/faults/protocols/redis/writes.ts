@@ -1,5 +1,6 @@
 /** Reads writes from a Redis connection, with pipelines, MULTI and WATCH. Pure. */
 
+import { createHash } from 'node:crypto';
 import type { Unchecked, Write } from '../../model/write.ts';
 import { keyPattern } from '../labels.ts';
 import type { WriteContext } from '../write-context.ts';
@@ -53,10 +54,7 @@ export class RedisReader implements WriteReader {
         this.#hasSubscribed = true;
         continue;
       }
-      if (scripting.test(name)) {
-        const hasKey = Number(args[1]) > 0;
-        call.add({ unchecked: [{ ...script, ...(hasKey && { key: this.#context.digest(args.slice(2, 3)) }) }] });
-      }
+      if (scripting.test(name)) call.add({ unchecked: [this.#scriptOf(name, args)] });
       const mayCommit = name === 'exec' || (writeRules.has(name) && !blocking.test(name));
       this.#hold(this.#pending, {
         call,
@@ -77,6 +75,16 @@ export class RedisReader implements WriteReader {
       this.#complete(request, response);
       request.settle?.();
     }
+  }
+
+  #scriptOf(name: string, [source = '', keyCount, ...values]: readonly string[]): Unchecked {
+    // A client may send the text of a script first, and later its SHA-1.
+    const sha = name === 'eval' ? createHash('sha1').update(source, 'latin1').digest('hex') : source.toLowerCase();
+    return {
+      ...script,
+      ...this.#context.statement(sha, values),
+      ...(Number(keyCount) > 0 && { key: this.#context.digest(values.slice(0, 1)) }),
+    };
   }
 
   #hold(queue: Request[], request: Request): void {

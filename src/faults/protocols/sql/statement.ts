@@ -36,6 +36,8 @@ export interface StatementPlan extends Statement<ChangePlan> {
   readonly parameterCount?: number;
   /** The arguments of an `execute`, which take the place of parameters. */
   readonly arguments?: readonly string[];
+  /** Of an unchecked statement: what identifies it without its literals, and those. */
+  readonly form?: { readonly text: Digest; readonly literals: readonly string[] };
 }
 
 export const unknownStatement = {
@@ -60,16 +62,35 @@ export class StatementParser {
   }
 
   parse(sql: string): readonly StatementPlan[] {
-    return tokenize(sql, this.dialect).map((tokens) => ({
-      ...this.#plan(tokens),
-      parameterCount: tokens.filter(({ type }) => type === 'parameter').length,
-    }));
+    return tokenize(sql, this.dialect).map((tokens) => {
+      const plan = this.#plan(tokens);
+      const isKnown = plan.unchecked !== undefined && plan.unchecked !== unknownStatement.unchecked;
+      return {
+        ...plan,
+        ...(isKnown && { form: this.#formOf(tokens) }),
+        parameterCount: tokens.filter(({ type }) => type === 'parameter').length,
+      };
+    });
   }
 
-  /** Calls `parameters` only for a statement that changes a table. */
+  /** Calls `parameters` only for a statement that changes a table, or is unchecked. */
   bind(plan: StatementPlan, parameters: () => readonly string[] = () => []): Statement {
     const bind = (change: ChangePlan) => bindChange(change, plan.arguments ?? parameters(), this.#context);
-    return { ...plan, change: plan.change && bind(plan.change), nested: plan.nested?.map(bind) };
+    const { unchecked, form } = plan;
+    const identity = form && this.#context.statement(form.text, [...form.literals, ...parameters()]);
+    return {
+      ...plan,
+      change: plan.change && bind(plan.change),
+      nested: plan.nested?.map(bind),
+      ...(unchecked && identity && { unchecked: { ...unchecked, ...identity } }),
+    };
+  }
+
+  #formOf(tokens: Tokens): NonNullable<StatementPlan['form']> {
+    return {
+      text: this.#context.digest(tokens.map(({ type, text }) => (type === 'literal' ? '' : text))),
+      literals: tokens.flatMap(({ type, text }) => (type === 'literal' ? text : [])),
+    };
   }
 
   #plan(tokens: Tokens): StatementPlan {
@@ -136,15 +157,16 @@ export class StatementParser {
       this.#query(after(after(part, 'as'), '(').slice(0, -1)),
     );
     const changes = parts.flatMap(({ change }) => change ?? []);
-    const uncounted = changes.find(({ rows }) => rows === null);
+    const table = changes.find(({ rows }) => rows === null)?.fields.target;
     const { change } = main;
     return {
       ...main,
       ...(change && picksRows(change.fields.verb, tokens) && { change: asRelative(change) }),
       nested: changes.filter(({ rows }) => rows !== null),
-      unchecked: uncounted
-        ? uncheckedStatement(`a write to ${uncounted.fields.target} in a with clause`)
-        : [main, ...parts].find(({ unchecked }) => unchecked)?.unchecked,
+      unchecked:
+        table !== undefined
+          ? { ...uncheckedStatement(`a write to ${table} in a with clause`), table }
+          : [main, ...parts].find(({ unchecked }) => unchecked)?.unchecked,
     };
   }
 

@@ -15,7 +15,7 @@ it('repeats an action for all of settleWithin after a stall, and then fails it',
     { name: 'save', settleWithinMs: 500 } as ActionPlan,
     [],
     context as ActionContext,
-    new CallTracer({ participants: [], relay: null, supervisor: { processes: [] } }, false),
+    new CallTracer({ participants: [], relay: null, supervisor: { processes: [] } }, clock, false),
   );
   vi.spyOn(action, 'untilListening').mockResolvedValue(ok(undefined));
   const execution = { id: 1, outcome: 'failed', isFaulted: false, fromMs: 0, toMs: 0 } as const;

@@ -168,6 +168,15 @@ it('a write has the ids of actions in its literals and parameters, and no other 
   expect(change?.fields.actionIds).toEqual([actionId, actionId + 1]);
 });
 
+it('an unchecked statement is the same for each job, unless its text or a word among its values differs', () => {
+  const identity = (id: string, state: string, column = 'state') =>
+    read(`with j as (update jobs set ${column} = $1 where id = '${id}' returning 1) select 1`, [state]).unchecked;
+  const done = identity('9', 'done');
+  expect(identity('10', 'done')).toEqual({ ...done, table: 'jobs', valueBytes: (done?.valueBytes ?? 0) + 1 });
+  expect(identity('9', 'wait')?.statement).not.toBe(done?.statement);
+  expect(identity('9', 'done', 'phase')?.statement).not.toBe(done?.statement);
+});
+
 it('a write with the ids of many actions has the latest', () => {
   const ids = Array.from({ length: 50 }, (_, at) => actionId + at);
   expect(read('update a set ids = $1', [ids.join()]).change?.fields.actionIds).toContain(actionId + 49);
