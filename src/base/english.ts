@@ -7,3 +7,8 @@ export function listed(words: readonly string[], conjunction: 'and' | 'or'): str
 export function counted(count: number, noun: string, plural = `${noun}s`): string {
   return `${count} ${count === 1 ? noun : plural}`;
 }
+
+/** Returns a list such as "a, b, and 3 more". */
+export function firstOf(words: readonly string[], countMax: number): string {
+  return words.slice(0, countMax).join(', ') + (words.length > countMax ? `, and ${words.length - countMax} more` : '');
+}

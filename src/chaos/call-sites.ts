@@ -1,5 +1,6 @@
 /** Separates an action's calls from heartbeats and polling, and gives each a name that is stable across executions. Pure. */
 
+import { firstOf } from '../base/english.ts';
 import { groupBy } from '../base/group-by.ts';
 import type { CallCommand } from '../faults/calls/call-words.ts';
 import {
@@ -156,6 +157,5 @@ export function callName({ caller, server, label }: Pick<TracedCall, 'caller' | 
 /** Lists the first few different calls. */
 export function callNames(calls: Trace): string {
   const shownMax = 8;
-  const names = [...new Set(calls.map(callName))];
-  return names.slice(0, shownMax).join(', ') + (names.length > shownMax ? `, and ${names.length - shownMax} more` : '');
+  return firstOf([...new Set(calls.map(callName))], shownMax);
 }

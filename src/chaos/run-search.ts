@@ -99,11 +99,13 @@ async function runEngine(search: Search): Promise<Exploration> {
   const explore = reachOf(request.subject.scenario, topology);
   const verdict = engine.verdict(reachPassBlockers(topology, explore));
   const sweeps = phases.filter((phase) => phase.type === 'live');
+  const others = sweeps.length === phases.length ? ['Other kinds of faults were not tried.'] : [];
   return {
     ...start,
     ...verdict,
     learned: learnedText(topology),
-    summary: verdict.summary + (sweeps.length === phases.length ? ' Other kinds of faults were not tried.' : ''),
+    summary: [verdict.summary, ...others].join(' '),
+    summaryLines: [...verdict.summaryLines, ...others],
     gaps: [...gapsOf(topology, explore), ...verdict.gaps],
     caveats: [
       ...verdict.caveats,

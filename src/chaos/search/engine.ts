@@ -91,6 +91,7 @@ export class SearchEngine {
         // A later phase may have left some of its share.
         await this.#round(tier, false);
       }
+      for (const driver of this.#drivers) if (driver instanceof LiveDriver) driver.reportUnconfirmed();
     } catch (error) {
       this.#errors.push(messageOf(error));
     }

@@ -78,6 +78,16 @@ export class Findings {
       this.#ledger.retry(suspect, { outcome: 'not-tried', detail: 'an earlier trial had damaged its stack' });
   }
 
+  /** Reports a failure that the search has had no time to repeat, unless a finding has the same cause. */
+  reportUnconfirmed(sighting: Sighting, suspect: Entry): void {
+    const { symptom, ran, trial } = sighting;
+    const known = this.#reportedLike(sighting);
+    if (known === undefined && this.#listener.hasEnough?.()) return;
+    const { finding } = known ?? this.#report(unconfirmed(sighting, trial), undefined);
+    const detail = `${symptom.check}: ${symptom.detail}`;
+    this.#ledger.settle(suspect, { outcome: 'failed', detail, evidence: ran.evidence, symptom, finding });
+  }
+
   async #blame(sighting: Sighting): Promise<Result<Blame, string>> {
     const [cause] = this.#repeater.phase.shrinking.causesOf(sighting.symptom, sighting.trial);
     if (this.#confirming.has(cause) && !this.#rivals.has(cause)) this.#rivals.set(cause, sighting);

@@ -16,6 +16,16 @@ export function isTried({ outcome }: Pick<Entry, 'outcome'>): boolean {
   return outcome !== 'not-tried';
 }
 
+/** Whether it has run to its end, but has no verdict, because its stack was not checked for late damage. */
+export function isUnchecked(entry: Entry): boolean {
+  return entry.wasSurvived === true && !isTried(entry) && !entry.hasMissed;
+}
+
+/** Whether it counts among the trials that the search has tried. A pass requires `isTried`. */
+export function hasRun(entry: Entry): boolean {
+  return isTried(entry) || isUnchecked(entry);
+}
+
 export class TrialLedger {
   readonly #phase: Phase;
   readonly #selection: TrialSelection;
@@ -81,7 +91,11 @@ export class TrialLedger {
   }
 
   start(entry: Entry): void {
-    update(entry, { state: 'running', hasBegun: true });
+    update(entry, { state: 'running' });
+  }
+
+  noteSurvival(entry: Entry): void {
+    update(entry, { wasSurvived: true, hasMissed: false });
   }
 
   /** Queues trials again that their stack has not judged. */
@@ -124,4 +138,10 @@ function update(entry: Entry, change: Partial<Entry>): void {
 export function inconclusiveClause(entries: readonly Pick<Entry, 'outcome'>[]): string {
   const count = entries.filter(({ outcome }) => outcome === 'inconclusive').length;
   return count === 0 ? '' : `, ${count} of them inconclusive`;
+}
+
+/** Follows a sentence that counts the tried trials. */
+export function uncheckedSentences(entries: readonly Entry[]): readonly string[] {
+  const count = entries.filter(isUnchecked).length;
+  return count === 0 ? [] : [`Not checked for late damage: ${count} of them.`];
 }

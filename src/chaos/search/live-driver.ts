@@ -50,6 +50,8 @@ export class LiveDriver implements Driver {
   isStackBroken = false;
   readonly #options: DriverOptions;
   readonly #findings: Findings;
+  /** The failed runs whose trials wait to be run again. */
+  readonly #unconfirmed = new Map<Entry, Ran>();
   #startProblem: string | null = null;
   #failedStarts = 0;
   #hasWatched: boolean;
@@ -101,6 +103,15 @@ export class LiveDriver implements Driver {
       const neededMs = next === undefined ? 0 : this.phase.expectedMs(next.trial) + this.phase.closingMs(next.trial);
       if (deadline.leftMs() <= this.#openingMs + neededMs) return;
       await this.#runStack(turn, 'trial');
+    }
+  }
+
+  /** Call this when the search has ended. */
+  reportUnconfirmed(): void {
+    for (const [entry, ran] of this.#unconfirmed) {
+      const [{ trial, outcome }, [symptom]] = [entry, ran.symptoms];
+      if (outcome === 'inconclusive' && symptom !== undefined)
+        this.#findings.reportUnconfirmed({ trial, history: trial, symptom, ran, isDelayed: false }, entry);
     }
   }
 
@@ -256,7 +267,7 @@ export class LiveDriver implements Driver {
     this.#begin('waiting for repairs');
     this.#sharesWaits = !stack.hasEnded && (await this.phase.settle?.(stack, isRepeatable)) === true && !stack.hasEnded;
     for (const attempt of attempts) {
-      const { entry, violation } = attempt;
+      const { entry, violation, failed } = attempt;
       if (this.#sharesWaits)
         await this.#record(
           attempt,
@@ -267,6 +278,8 @@ export class LiveDriver implements Driver {
         // Without the time for another run, an unconfirmed violation must still prevent a pass.
         if (violation)
           this.ledger.settle(entry, { outcome: 'inconclusive', detail: `not confirmed: ${violation.detail}` });
+        if (failed !== null) this.#unconfirmed.set(entry, failed);
+        else if (!attempt.hasMissed) this.ledger.noteSurvival(entry);
         this.ledger.putBack([entry]);
         if (stack.hasEnded && entry !== journal.current) journal.pending.push(attempt);
       }
@@ -281,9 +294,13 @@ export class LiveDriver implements Driver {
   async #record(attempt: Attempt, journal: Journal, repeat: Repeater['repeat']): Promise<void> {
     const { ledger } = this;
     const { entry, failed, followUps, hasMissed, detail } = attempt;
+    this.#unconfirmed.delete(entry);
     if (failed !== null) return this.#confirmInPlace(entry, failed, repeat);
     ledger.add(followUps);
-    if (!hasMissed) return void journal.survived.push(attempt);
+    if (!hasMissed) {
+      ledger.noteSurvival(entry);
+      return void journal.survived.push(attempt);
+    }
     journal.missed.add(entry);
     if (entry.mayMiss) ledger.settle(entry, { outcome: 'not-tried', detail, hasMissed });
     else ledger.retry(entry, { outcome: entry.isRetried ? 'inconclusive' : 'not-tried', detail, hasMissed });

@@ -45,8 +45,8 @@ export interface Entry<Move = unknown> extends Proposal<Move> {
   readonly checks: readonly CheckCounts[];
   /** It has had a run without a verdict, and gets only one more. */
   readonly isRetried: boolean;
-  /** It has been started at least once, even if it has no verdict. */
-  readonly hasBegun?: true;
+  /** It has been survived at least once, but its stack may have ended before the checks for late damage. */
+  readonly wasSurvived?: true;
   /** Its fault had no effect in its last run. */
   readonly hasMissed?: boolean;
   readonly symptom?: Symptom;
@@ -112,8 +112,8 @@ export interface Wording<Move> {
   /** Returns the lines that introduce newly planned trials. */
   announce(added: readonly Entry<Move>[]): readonly string[];
   progress(entries: readonly Entry<Move>[]): string;
-  /** Returns whole sentences. */
-  summary(entries: readonly Entry<Move>[]): string;
+  /** Returns whole sentences, whose lists have at most `namesMax` names. */
+  summary(entries: readonly Entry<Move>[], namesMax: number): readonly string[];
 }
 
 /** What a phase could not test. Each text includes its remedy. */

@@ -167,14 +167,22 @@ export function baselineLines({ scenarios: [baseline] }: Exploration): readonly 
 }
 
 /** Returns the last lines of a search: what was found, what is open, and what to do next. */
-export function closingLines(result: Exploration, format = answersLine): readonly string[] {
+export function closingLines(
+  result: Pick<Exploration, 'actions' | 'trials' | 'findings' | 'questions'>,
+  format = answersLine,
+): readonly string[] {
   const { findings, questions = [] } = result;
-  const files = findings.map(({ file }) => shellWord(file)).join(' ');
+  const filesWith = (outcome: Finding['outcome']): string =>
+    findings.flatMap((finding) => (finding.outcome === outcome ? shellWord(finding.file) : [])).join(' ');
+  const [failed, unconfirmed] = [filesWith('failed'), filesWith('inconclusive')];
+  const labelOf = ({ outcome, isKnown }: Finding): string =>
+    outcome === 'inconclusive' ? 'not confirmed' : isKnown ? 'still fails' : 'found';
   return [
     ...commitLines(result),
-    ...findings.map(({ file, title, isKnown }) => `${isKnown ? 'still fails' : 'found'}: ${title}  ${file}`),
+    ...findings.map((finding) => `${labelOf(finding)}: ${finding.title}  ${finding.file}`),
     ...questions.map((question) => questionText(question, format)),
-    ...(findings.length === 0 ? [] : [`next: fix the application until this passes: clusterctl chaos run ${files}`]),
+    ...(failed === '' ? [] : [`next: fix the application until this passes: clusterctl chaos run ${failed}`]),
+    ...(unconfirmed === '' ? [] : [`next: see whether this fails again: clusterctl chaos run ${unconfirmed}`]),
     ...(questions.length === 0 ? [] : ['next: search again with one of the two answers to each question']),
   ];
 }

@@ -27,6 +27,8 @@ export interface Exploration extends Totals {
   readonly learned: string;
   /** How far the search got, in words. */
   readonly summary: string;
+  /** The same in short lines, without long lists. Absent if the search has ended with its first run. */
+  readonly summaryLines?: readonly string[];
   readonly extent: Extent;
   /** Absent if the search has ended with its first run. */
   readonly timeSpent?: readonly TimeSpent[];

@@ -1,16 +1,17 @@
 /** Decides the outcome of a search. It passes only if every essential trial has passed, and nothing is in doubt. Pure. */
 import { basename } from 'node:path';
-import { counted } from '../../base/english.ts';
+import { counted, firstOf } from '../../base/english.ts';
 import { severest } from '../result/result.ts';
 import type { Deadline } from './deadline.ts';
 import type { Driver } from './driver.ts';
-import { type Essential, isTried } from './ledger.ts';
+import { type Essential, hasRun, isTried, isUnchecked } from './ledger.ts';
 import type { Failure } from './phase.ts';
 import type { Exploration, Finding, TrialResult } from './result.ts';
 import type { Shard } from './selection.ts';
 import type { Totals } from './totals.ts';
 
 export type Verdict = Totals &
+  Required<Pick<Exploration, 'summaryLines'>> &
   Pick<
     Exploration,
     | 'outcome'
@@ -40,6 +41,8 @@ interface Searched {
 
 /** The detail of a trial that the search has not reached. */
 export const notReached = 'the search ended first';
+/** The detail of a trial whose stack has ended before its last checks. */
+export const notChecked = 'survived, but not checked for late damage';
 const namesMax = 3;
 /** Allows for a busier machine, and for the stacks that a change of turn costs. */
 const safetyFactor = 2;
@@ -50,23 +53,30 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, pass
   const entries = drivers.flatMap(({ ledger }) => ledger.entries).filter(({ exclusion }) => exclusion === undefined);
   const essentials = drivers.flatMap(({ ledger }) => ledger.essentials);
   const untried = essentials.filter((essential) => !essential.entries.some(isTried));
-  const unreached = [
-    ...untried.filter(isWaiting).map(({ name }) => name),
-    ...drivers.flatMap((driver) => driver.unfinished()),
-  ];
+  const waiting = untried.filter(isWaiting).map(({ name }) => name);
+  const unfinished = drivers.flatMap((driver) => driver.unfinished());
+  const unreached = [...waiting, ...unfinished];
   const problems = [...stops, ...drivers.flatMap(({ problem }) => problem ?? [])];
   const enoughMs = unreached.length > 0 && problems.length === 0 ? enoughMsOf(drivers, deadline) : undefined;
   const limits = drivers.map(({ phase, ledger }) => phase.limits?.(ledger.entries));
   const limitsOf = (kind: 'passBlockers' | 'gaps' | 'caveats') => limits.flatMap((limit) => limit?.[kind] ?? []);
   const questions = limits.flatMap((limit) => limit?.questions ?? []);
-  const objections = [
+  const blockers = [
     ...(questions.length === 0 ? [] : [counted(questions.length, 'open question')]),
     ...problems,
     ...passBlockers,
     ...new Set(limitsOf('passBlockers')),
-    ...(unreached.length === 0 ? [] : [unreachedText(unreached, enoughMs)]),
-    ...(findings.length > 0 ? [] : untried.filter((essential) => !isWaiting(essential)).map(futileText)),
   ];
+  const futile = findings.length > 0 ? [] : untried.filter((essential) => !isWaiting(essential)).map(futileText);
+  const advice = enoughMs === undefined ? [] : [adviceText(enoughMs)];
+  const unreachedText = [`essential, but without a verdict: ${firstOf(unreached, namesMax)}`, ...advice].join(': ');
+  const objections = [...blockers, ...(unreached.length === 0 ? [] : [unreachedText]), ...futile];
+  const sentences = (listedMax: number): readonly string[] => [
+    ...(shard ? [`This is shard ${shard.index}/${shard.count}.`] : []),
+    ...drivers.flatMap(({ phase, ledger }) => phase.wording.summary(ledger.entries, listedMax)),
+    ...(notes.length === 0 ? [] : [`Made ${counted(notes.length, 'note')}.`]),
+  ];
+  const lacking = [...(waiting.length === 0 ? [] : [counted(waiting.length, 'essential trial')]), ...unfinished];
   const tried = entries.filter(isTried);
   const hasPassed =
     objections.length === 0 &&
@@ -76,16 +86,21 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, pass
     ...totals,
     outcome: severest([...findings.map(({ outcome }) => outcome), hasPassed ? 'passed' : 'inconclusive']),
     summary: [
-      ...(shard ? [`This is shard ${shard.index}/${shard.count}.`] : []),
-      ...drivers.map(({ phase, ledger }) => phase.wording.summary(ledger.entries)),
-      ...(notes.length === 0 ? [] : [`Made ${counted(notes.length, 'note')}.`]),
+      ...sentences(Number.POSITIVE_INFINITY),
       ...(objections.length === 0 ? [] : [`Incomplete: ${objections.join('; ')}.`]),
     ].join(' '),
+    summaryLines: [
+      ...sentences(namesMax),
+      ...[...blockers, ...futile, ...lacking.map((name) => `no verdict on ${name}`)].map(
+        (text) => `Incomplete: ${text}.`,
+      ),
+      ...advice.map((text) => `${text}.`),
+    ],
     extent: {
       planned: entries.length,
-      tried: tried.length,
+      tried: entries.filter(hasRun).length,
       essential: essentials.length,
-      essentialTried: essentials.length - untried.length,
+      essentialTried: essentials.filter((essential) => essential.entries.some(hasRun)).length,
     },
     ...(enoughMs !== undefined && { enoughMs }),
     gaps: [...new Set(limitsOf('gaps'))],
@@ -112,13 +127,8 @@ function enoughMsOf(drivers: readonly Driver[], deadline: Deadline): number {
   return Math.ceil(ms / unitMs) * unitMs;
 }
 
-function unreachedText(names: readonly string[], enoughMs: number | undefined): string {
-  const more = names.length > namesMax ? `, and ${names.length - namesMax} more` : '';
-  const advice =
-    enoughMs === undefined
-      ? ''
-      : `: --for ${enoughMs < 60_000 ? `${enoughMs / 1_000}s` : `${enoughMs / 60_000}m`} should be enough`;
-  return `essential, but without a verdict: ${names.slice(0, namesMax).join(', ')}${more}${advice}`;
+function adviceText(enoughMs: number): string {
+  return `--for ${enoughMs < 60_000 ? `${enoughMs / 1_000}s` : `${enoughMs / 60_000}m`} should be enough`;
 }
 
 function futileText({ name, entries }: Essential): string {
@@ -131,8 +141,8 @@ function trialsOf({ phase, ledger }: Driver): readonly TrialResult[] {
     ...phase.wording.describe(entry.trial),
     phase: entry.kind,
     essential: essential.has(entry),
-    outcome: entry.outcome,
-    detail: entry.detail ?? notReached,
+    outcome: isUnchecked(entry) ? 'inconclusive' : entry.outcome,
+    detail: isUnchecked(entry) ? notChecked : (entry.detail ?? notReached),
     evidence: entry.evidence,
     checks: entry.checks,
     ...(entry.symptom?.writes && { missing: [...new Set(entry.symptom.writes.missing.map(({ target }) => target))] }),

@@ -26,7 +26,7 @@ import { type Exploration, extentText, suitesOf } from '../../chaos/search/resul
 import type { Shard } from '../../chaos/search/selection.ts';
 import { completed, type Subject } from '../../chaos/search/subject.ts';
 import { checkedLines } from '../../chaos/search/totals.ts';
-import { notReached } from '../../chaos/search/verdict.ts';
+import { notChecked, notReached } from '../../chaos/search/verdict.ts';
 import { writeReport } from '../../chaos/search/write.ts';
 import { defaultProcfile } from '../../run/options.ts';
 import type { RunPlan } from '../../run/plan.ts';
@@ -199,7 +199,7 @@ function conclude(
   screen: ExploreScreen,
   flags: OwnValues,
 ): void {
-  const { outcome, summary, trials } = result;
+  const { outcome, summary, summaryLines = [summary], trials } = result;
   const isKept = flags.report !== null || outcome !== 'passed' || result.notes !== undefined;
   try {
     if (isKept) writeReport(result, folder);
@@ -212,10 +212,11 @@ function conclude(
       flags.junit,
       suitesOf(result).map((suite) => redactor.redact(suite)),
     );
-  for (const trial of trials) if (trial.outcome === 'inconclusive') screen.note(`? ${trial.faults}: ${trial.detail}`);
+  for (const { outcome, faults, detail } of trials)
+    if (outcome === 'inconclusive' && detail !== notChecked) screen.note(`? ${faults}: ${detail}`);
   for (const line of checkedLines(result)) screen.note(line);
   for (const line of [...result.caveats, ...result.gaps, ...baselineLines(result)]) screen.note(line);
-  screen.note(summary);
+  for (const line of summaryLines) screen.note(line);
   for (const line of closingLines(result, flags.action.length > 0 ? answersFlags : answersLine)) screen.note(line);
   const extent = result.extent.planned === 0 ? '' : `: ${extentText(result.extent)}`;
   screen.note(

@@ -4,6 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { CallPhase } from '../../../src/chaos/phases/calls/call-phase.ts';
 import { AtomicCheck } from '../../../src/chaos/runner/actions/atomic-check.ts';
 import { type Answers, answersLine } from '../../../src/chaos/scenario/answers.ts';
+import { closingLines } from '../../../src/chaos/search/report.ts';
 import { TrialSelection } from '../../../src/chaos/search/selection.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { isFull, sweep } from '../../support/sweep.ts';
@@ -72,6 +73,57 @@ it('a search is inconclusive until its question is answered', async () => {
     (await simulateSearch({ ...limited, atomic: answersLine(answers).replace('atomic: {', '{ strict: true,') }))
       .outcome;
   expect([await outcomeWith(question.harmless), await outcomeWith(question.harmful)]).toEqual(['passed', 'failed']);
+});
+
+it('a search withdraws its question about a script that its waits have shown to be a timer', async () => {
+  const shop = { calls: ['evalsha price', orders], commits: [orders], storesIds: true, callMs: 500, timerMs: 900 };
+  const { outcome, questions, caveats } = await simulateSearch({
+    ...plainDraw,
+    ...shop,
+    explore: 'only: [call orders --lose-response], except: [call times]',
+  });
+  expect([outcome, questions]).toEqual(['passed', undefined]);
+  expect(caveats).toContain('not compared: the timers of web (a Lua script)');
+});
+
+describe('a search that runs out of time', () => {
+  const slow = { ...plainDraw, storesIds: true, callMs: 2_000, settleWithinMs: 10_000, forMs: 26_000 };
+
+  it('gives a failure that it could not repeat a title, a scenario and a closing line', async () => {
+    const commits = [orders, items];
+    const verdict = await simulateSearch({ ...slow, commits, calls: commits });
+    expect(verdict).toMatchObject({ outcome: 'inconclusive', findings: [{ repeated: false, file: 'order' }] });
+    expect(closingLines(verdict)).toEqual(
+      expect.arrayContaining([
+        expect.stringMatching(/^not confirmed: half done when web loses the response to commit 1 .* order$/),
+        'next: see whether this fails again: clusterctl chaos run order',
+      ]),
+    );
+  });
+
+  it('counts the trials that it has not checked for late damage, and names each gap in a short line', async () => {
+    const commits = [orders];
+    const { extent, trials, summaryLines } = await simulateSearch({
+      ...slow,
+      commits,
+      calls: commits,
+      callMs: 10,
+      forMs: 4_000,
+      explore: '',
+    });
+    expect(extent).toMatchObject({ tried: 1, essentialTried: 1 });
+    expect(trials.filter(({ outcome }) => outcome !== 'not-tried')).toHaveLength(1);
+    expect(summaryLines).toEqual([
+      'Tried 1 of 6 faults at calls.',
+      'Not checked for late damage: 1 of them.',
+      'Not tried: 5 because the search ended.',
+      expect.stringMatching(/^Tried 0 of \d+ single faults/),
+      expect.stringMatching(/^Never tried: [^,]+, [^,]+, [^,]+, and \d+ more\.$/),
+      'Incomplete: no verdict on 3 essential trials.',
+      'Incomplete: no verdict on late calls of order (settleWithin is 10s).',
+      '--for 2m should be enough.',
+    ]);
+  });
 });
 
 it('a search is inconclusive if its action writes nothing', async () => {

@@ -55,6 +55,8 @@ export interface Shop {
   readonly storesIds?: boolean;
   /** After a failed call, web makes the remaining commits `lateMs` later, unless it is killed first. */
   readonly repairs?: 'all' | 'all-but-culprit';
+  /** From the first fault on, web runs a script this often. Each call whose label begins with `evalsha` is unreadable. */
+  readonly timerMs?: number;
   readonly callMs: number;
   /** When a retry or a worker's call comes. */
   readonly lateMs: number;
@@ -221,9 +223,11 @@ export class SimulatedShop {
       ? ({ ...row, verb: 'update', key: 'one', actionIds: [] } as const)
       : ({ ...row, verb: 'insert', actionIds: storesIds ? [Number(id)] : [] } as const);
     const committed = commits.includes(label) ? [write] : [];
+    const isScript = label.startsWith('evalsha');
+    const unchecked = isScript && { unchecked: [{ reason: 'procedure', what: 'a Lua script', statement: label }] };
     const rule =
       this.#ledger.count(call, 'request') ??
-      this.#ledger.count(Object.assign(call, { responseBytes: 9, committed }), 'response');
+      this.#ledger.count(Object.assign(call, { responseBytes: 9, committed }, unchecked), 'response');
     if (rule === null) return undefined;
     this.#emit({ type: 'fault-effective', id: String(rule.id), afterMs: 0 } as RunEvent);
     this.#heal(String(rule.id));
@@ -237,6 +241,8 @@ export class SimulatedShop {
     }
     const [id, injectedMs] = [++this.#faults, this.#clock.now()];
     const { type, forMs = restartMs } = command;
+    const { timerMs } = this.#shop;
+    if (id === 1 && timerMs) this.#timers.push(this.#clock.every(timerMs, () => this.#call('evalsha sweep')));
     const times =
       type === 'call' ? { effectiveMs: null, healsMs: null } : { effectiveMs: injectedMs, healsMs: injectedMs + forMs };
     const targets = targetsOf(command);

@@ -110,7 +110,7 @@ explore: { only: [call] }`,
     const output = await chaos('explore shop.yaml --report report', 1);
     expect(output).toMatch(/seen once.* found\/save-1.yaml\n.*stored twice/);
     expect(output).toMatch(/response to call 1 of save: store "POST \/rows" +3 of 3/);
-    expect(output).toMatch(/^Tried 1 of \d faults at calls\. Not tried: \d skipped after a finding\./m);
+    expect(output).toMatch(/^Tried 1 of \d faults at calls\.\nNot tried: \d skipped after a finding\./m);
     expect(output).toContain('retrying after an error');
     // The title stands where the finding is confirmed, and at the end.
     expect(output.match(/response to call 1 of save/g)).toHaveLength(2);

@@ -12,7 +12,7 @@ import type { AtomicScope } from '../../runner/actions/atomic-check.ts';
 import { actionPhrase, soleActionName } from '../../scenario/from-commands.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { actionText } from '../../scenario/schedule.ts';
-import { inconclusiveClause, isTried } from '../../search/ledger.ts';
+import { hasRun, inconclusiveClause, uncheckedSentences } from '../../search/ledger.ts';
 import type { Entry, Failure, FailureText, Wording } from '../../search/phase.ts';
 import type { TrialResult } from '../../search/result.ts';
 import { type CallMove, type CallTrial, faultsOf } from './plan.ts';
@@ -73,7 +73,7 @@ export function callWording(action: string, scenario: Scenario, learned: () => L
       return learned().profile === null ? action : `${action}: trial ${begun} of ${entries.length}`;
     },
 
-    summary(entries: readonly Entry<CallMove>[]): string {
+    summary(entries: readonly Entry<CallMove>[]): readonly string[] {
       return sweepSummary(entries, scenario.actions.length > 1 ? `the calls of ${action}` : 'calls');
     },
   };
@@ -180,20 +180,16 @@ export function missText({ faults }: CallMove, miss: string): string {
 }
 
 /** Accounts for every trial, so that the numbers add up to those that were announced. */
-function sweepSummary(entries: readonly Entry<CallMove>[], calls: string): string {
-  const untried = entries.filter((entry) => !isTried(entry));
+function sweepSummary(entries: readonly Entry<CallMove>[], calls: string): readonly string[] {
+  const untried = entries.filter((entry) => !hasRun(entry));
   const skipped = untried.filter(({ state }) => state === 'skipped').length;
   const missed = untried.filter(({ state, hasMissed }) => state !== 'skipped' && hasMissed).length;
-  const unchecked = untried.filter(
-    ({ state, hasMissed, hasBegun }) => state !== 'skipped' && !hasMissed && hasBegun,
-  ).length;
   const reasons = [
     [skipped, 'skipped after a finding'],
     [missed, 'whose call did not come'],
-    [unchecked, 'begun but not checked for late damage'],
-    [untried.length - skipped - missed - unchecked, 'because the search ended'],
+    [untried.length - skipped - missed, 'because the search ended'],
   ] as const;
   const rest = reasons.flatMap(([count, reason]) => (count === 0 ? [] : `${count} ${reason}`));
   const tried = `Tried ${entries.length - untried.length} of ${counted(entries.length, 'fault')} at ${calls}${inconclusiveClause(entries)}.`;
-  return rest.length === 0 ? tried : `${tried} Not tried: ${rest.join(', ')}.`;
+  return [tried, ...uncheckedSentences(entries), ...(rest.length === 0 ? [] : [`Not tried: ${rest.join(', ')}.`])];
 }

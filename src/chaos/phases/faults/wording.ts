@@ -1,5 +1,5 @@
 /** Puts single faults, pairs and sequences into words, and says how many a search has tried. Pure. */
-import { counted, listed } from '../../../base/english.ts';
+import { counted, firstOf, listed } from '../../../base/english.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { inconclusiveClause } from '../../search/ledger.ts';
 import type { Wording } from '../../search/phase.ts';
@@ -16,7 +16,7 @@ export function faultWording(scenario: Scenario, shard: Shard | undefined, learn
   return {
     name: 'a single fault',
     progress: progressText,
-    summary: summaryText,
+    summary: summarySentences,
     faultsOf: ({ ran, trial }) => trialWords(injectedIn(ran.result, trial)),
     explain: (failure) => failureText(failure, scenario),
 
@@ -50,7 +50,7 @@ function progressText(entries: readonly FaultEntry[]): string {
 }
 
 /** Says how many trials were not tried, and which kinds of faults never. */
-function summaryText(all: readonly FaultEntry[]): string {
+function summarySentences(all: readonly FaultEntry[], namesMax: number): readonly string[] {
   const entries = all.filter(({ exclusion }) => exclusion === undefined);
   const leftOut = all.length - entries.length;
   const verbsOf = (some: readonly FaultEntry[]) =>
@@ -66,6 +66,6 @@ function summaryText(all: readonly FaultEntry[]): string {
   return [
     `Tried ${shares.length === 0 ? 'no fault' : listed(shares, 'and')}${inconclusiveClause(entries)}.`,
     ...(leftOut === 0 ? [] : [`The plan leaves out ${counted(leftOut, 'more single fault')}.`]),
-    ...(untried.length === 0 ? [] : [`Never tried: ${untried.join(', ')}.`]),
-  ].join(' ');
+    ...(untried.length === 0 ? [] : [`Never tried: ${firstOf(untried, namesMax)}.`]),
+  ];
 }

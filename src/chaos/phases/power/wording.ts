@@ -49,10 +49,10 @@ export function powerWording({ explore }: Scenario): Wording<Cut> {
       return `${entries.filter(isTried).length} of ${counted(entries.length, 'power failure')} at file calls tried`;
     },
 
-    summary(entries: readonly Entry<Cut>[]): string {
+    summary(entries: readonly Entry<Cut>[]): readonly string[] {
       const missed = entries.filter(({ hasMissed }) => hasMissed).length;
       const tried = `Tried ${entries.filter(isTried).length} of ${counted(entries.length, 'power failure')} at file calls`;
-      return `${tried}${missed === 0 ? '' : `; ${missed} more did not count`}.`;
+      return [`${tried}${missed === 0 ? '' : `; ${missed} more did not count`}.`];
     },
   };
 }

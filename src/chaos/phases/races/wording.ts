@@ -2,7 +2,7 @@
 
 import { counted } from '../../../base/english.ts';
 import { soleActionName } from '../../scenario/from-commands.ts';
-import { isTried } from '../../search/ledger.ts';
+import { hasRun, isTried, uncheckedSentences } from '../../search/ledger.ts';
 import type { Entry, Wording } from '../../search/phase.ts';
 import type { RaceMove } from './plan.ts';
 import { moveWords } from './plan.ts';
@@ -31,9 +31,9 @@ export const raceWording: Wording<RaceMove> = {
   announce: (added) => [`${counted(added.length, 'overlap')} of two executions planned`],
 
   summary(entries) {
-    const skipped = entries.filter(({ state }) => state === 'skipped').length;
-    const tried = `Tried ${entries.filter(isTried).length} of ${counted(entries.length, 'overlap')}`;
-    return `${tried}${skipped === 0 ? '' : `, and skipped ${skipped}`}.`;
+    const skipped = entries.filter((entry) => entry.state === 'skipped' && !hasRun(entry)).length;
+    const tried = `Tried ${entries.filter(hasRun).length} of ${counted(entries.length, 'overlap')}`;
+    return [`${tried}${skipped === 0 ? '' : `, and skipped ${skipped}`}.`, ...uncheckedSentences(entries)];
   },
 };
 
