@@ -218,10 +218,17 @@ function expectationsOf(raw: NonNullable<RawScenario['expect']>): Expectations {
     leaderless: leaderlessOf(raw.leaderless ?? {}),
     oneLeader: raw.oneLeader ?? null,
     writeGapMs: limitOf(raw.writeGap),
-    ...(raw.failover && { failoverMs: limitMs(raw.failover) }),
+    ...(raw.failover && failoverOf(raw.failover)),
     ...(raw.monotonicTerms && { hasMonotonicTerms: true }),
     ...stepExpectationsOf(raw),
   };
+}
+
+function failoverOf(
+  raw: string | { readonly limit: string; readonly required?: boolean | undefined },
+): Pick<Expectations, 'failoverMs' | 'requiresFailover'> {
+  const { limit, required = true } = typeof raw === 'string' ? { limit: raw } : raw;
+  return { failoverMs: limitMs(limit), requiresFailover: required };
 }
 
 function leaderlessOf(raw: string | Readonly<Record<string, string>>): Expectations['leaderless'] {

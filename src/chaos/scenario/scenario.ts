@@ -302,6 +302,8 @@ export interface Expectations extends StepExpectations {
   readonly writeGapMs: number | null;
   /** How long a Raft without one member may take to elect a leader and accept a write. */
   readonly failoverMs?: number;
+  /** Whether the check of `failoverMs` is inconclusive unless it has observed a failover. */
+  readonly requiresFailover?: boolean;
   /** No member of a Raft may campaign or lead below a term that it has led. */
   readonly hasMonotonicTerms?: true;
 }

@@ -107,7 +107,17 @@ const finalExpectations = {
     .optional()
     .describe('No two members claim to lead at the same time (always), or in the same term (per-term)'),
   failover: z
-    .union([limit('The limit'), z.literal(false)], { error: 'expected a limit such as < 30s, or false' })
+    .union(
+      [
+        limit('The limit'),
+        z.strictObject({
+          limit: limit('The limit'),
+          required: promise('With false, the check also passes if no failover was observed (default true)'),
+        }),
+        z.literal(false),
+      ],
+      { error: 'expected a limit such as < 30s, { limit: < 30s, required: false }, or false' },
+    )
     .optional()
     .describe(
       'How long a Raft without one member may take to elect a leader and accept a write; chaos explore adds it',

@@ -136,9 +136,7 @@ export function scenarioText(
   for (const step of setup) document.addIn(['setup'], document.createNode(step, { flow: true }));
   if (listsFileCalls) document.set('fileCalls', 'true');
   if (isQuiet) removeTraffic(document, scenario);
-  else if (raftLimitMs !== undefined)
-    for (const [key, value] of Object.entries({ failover: `< ${formatMs(raftLimitMs)}`, monotonicTerms: 'true' }))
-      if (!document.hasIn(['expect', key])) document.setIn(['expect', key], value);
+  addRaftChecks(document, scenario, isQuiet ? undefined : raftLimitMs);
   const hasReads = scenario.load.type === 'workload' && scenario.load.plan.operations.includes('read');
   if (testsCluster && hasReads && !isQuiet && !document.hasIn(['load', 'electionReads']))
     document.setIn(['load', 'electionReads'], 'true');
@@ -162,6 +160,17 @@ export function scenarioText(
   const heading = comment.flatMap((line) => plainText(line).split('\n')).map((line) => `# ${line}\n`);
   // The first comment is about the user's file.
   return heading.join('') + document.toString(layout).replace(/^(?:#.*\n|\n)+/, '');
+}
+
+/** Most trials cause no failover, so none requires one. The search as a whole does, through its essential trials. */
+function addRaftChecks(document: Document, { expect }: Scenario, raftLimitMs: number | undefined): void {
+  const limitMs = document.hasIn(['expect', 'failover']) ? expect.failoverMs : raftLimitMs;
+  if (limitMs !== undefined) {
+    const failover = { limit: `< ${formatMs(limitMs)}`, required: 'false' };
+    document.setIn(['expect', 'failover'], document.createNode(failover, { flow: true }));
+  }
+  if (raftLimitMs !== undefined && !document.hasIn(['expect', 'monotonicTerms']))
+    document.setIn(['expect', 'monotonicTerms'], 'true');
 }
 
 function writtenAwaitEtcd(awaited: true | AwaitedEtcd): string | object {

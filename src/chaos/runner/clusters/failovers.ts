@@ -54,6 +54,7 @@ export class Failovers {
   readonly #context: FailoverContext;
   readonly #client: FailoverClient;
   readonly #limitMs: number | undefined;
+  readonly #isRequired: boolean;
   readonly #all: Failover[] = [];
   readonly #faults = new Map<string, FaultFacts>();
   /** Aborts when the faults change. */
@@ -66,6 +67,7 @@ export class Failovers {
     this.#context = context;
     this.#client = client;
     this.#limitMs = expect.failoverMs;
+    this.#isRequired = expect.requiresFailover === true;
     const isAwaited = leavesOf(steps).some(
       ({ action }) => action.type === 'fault' && action.untilFailover !== undefined,
     );
@@ -105,13 +107,14 @@ export class Failovers {
       ? `had a leader and accepted a write within ${longest}`
       : `had a leader within ${longest}; writes are not checked without a load on the members`;
     const detail = complete.length === 0 ? 'no member was away alone for long enough' : `the majority ${progress}`;
-    const seen = complete.length;
+    const [seen, required] = [complete.length, Number(this.#isRequired)];
+    const advice = 'add a step such as { fault: kill leader, for: 30s, until: failover } after wait: caught-up';
     return [
       {
         kind: 'failover',
         outcome: 'passed',
         detail,
-        coverage: [{ what: 'absences of a member', phase: 'run', required: 0, seen, advice: '' }],
+        coverage: [{ what: 'failovers', phase: 'run', required, seen, advice }],
       },
     ];
   }

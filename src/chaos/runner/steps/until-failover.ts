@@ -6,16 +6,25 @@ import type { Failover } from '../clusters/failovers.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { pause } from '../waits.ts';
 
-/** Resolves when the fault may be healed: after the failover, but within these bounds. */
+/** Resolves when the fault may be healed: after the failover, but within these bounds. Stalls extend `maxMs`. */
 export async function untilFailover(
   failover: Failover,
   { minMs, maxMs }: { readonly minMs: number; readonly maxMs: number },
-  { clock, interrupted }: Pick<StepContext, 'clock' | 'interrupted'>,
+  { clock, interrupted, stalls }: Pick<StepContext, 'clock' | 'interrupted' | 'stalls'>,
 ): Promise<Pick<StepResult, 'detail' | 'failover'>> {
   const startMs = clock.monotonicMs();
   const over = new AbortController();
-  const timeout = pause(failover.fromMs + maxMs - startMs, AbortSignal.any([interrupted, over.signal]), clock);
-  await Promise.race([failover.ended, timeout]);
+  const signal = AbortSignal.any([interrupted, over.signal]);
+  const leftMs = () => {
+    const span = { fromMs: failover.fromMs, toMs: clock.monotonicMs() };
+    const stalledMs = stalls.within(span);
+    // Stalls would excuse a time that only equals the limit of `expect.failover`.
+    return span.fromMs + maxMs + (stalledMs > 0 ? stalledMs + 1 : 0) - span.toMs;
+  };
+  const timeout = async () => {
+    for (let ms = leftMs(); ms > 0 && !signal.aborted; ms = leftMs()) await pause(ms, signal, clock);
+  };
+  await Promise.race([failover.ended, timeout()]);
   over.abort();
   await pause(startMs + minMs - clock.monotonicMs(), interrupted, clock);
   const { cluster, fault, leader, problem, hasWritten } = failover;

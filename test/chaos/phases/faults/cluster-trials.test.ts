@@ -226,6 +226,15 @@ describe('the scenarios of a search', () => {
     expect([checks.failoverMs, checks.hasMonotonicTerms]).toEqual([failoverMs, hasMonotonicTerms]);
   });
 
+  it.each<[string, Topology, number]>([
+    ['', raft, 30_000],
+    ['expect: { failover: < 1.5s }', raft, 1_500],
+    // As in the first run, before the search knows of the Raft.
+    ['expect: { failover: < 8s }', shop, 8_000],
+  ])('require no failover of a trial: %j', (text, topology, failoverMs) => {
+    expect(written(`load: false\n${text}`, topology).expect).toMatchObject({ failoverMs, requiresFailover: false });
+  });
+
   it('demand no progress in a storm', () => {
     const probes = 'probes: { up: { exec: a, outage: < 1s }, audit: { exec: b, invariant: true, outage: < 1s } }';
     const storm = written(`${probes}\nexpect: { leaderless: < 3s, writeGap: < 3s }`, etcd, true);

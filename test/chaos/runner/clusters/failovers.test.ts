@@ -126,6 +126,21 @@ describe('expect.failover', () => {
     },
   );
 
+  it.each([
+    ['{ wait: 9s }', 'passed'],
+    ['{ fault: kill a }, { wait: 9s }', 'failed'],
+  ])('with required: false, under %s, has %s', async (steps, outcome) => {
+    const { play } = rehearse(`expect: { failover: { limit: < 5s, required: false } }\nsteps: [${steps}]`);
+    expect(await play()).toMatchObject({ outcome });
+  });
+
+  it('fails although the machine stalls, because the fault lasts that much longer', async () => {
+    const { clock, context, play } = rehearse(under('{ fault: kill a, for: 5s, until: failover }'));
+    context.stalls.start();
+    clock.after(1_000, () => clock.jump(300));
+    expect(await play()).toMatchObject({ outcome: 'failed', code: 'no-failover' });
+  });
+
   it('fails a leader that accepts no write while a follower is away', async () => {
     const { play } = rehearse(under('{ fault: kill c }, { wait: 6s }'), undefined, async () => err('status 503'));
     expect(await play()).toMatchObject({
@@ -146,12 +161,17 @@ describe('expect.failover', () => {
   it.each([
     '{ fault: kill a }, { wait: 4s }',
     '{ fault: kill a }, { wait: 1s }, { fault: pause b }, { wait: 9s }',
-    '{ fault: kill b }, { fault: heal --all }, { fault: kill a }, { wait: 9s }',
     '{ fault: partition --isolate a --flap 1s }, { wait: 9s }',
     '{ fault: partition --bridge b }, { wait: 9s }',
+  ])('demands no progress, and is inconclusive, under %s', async (steps) => {
+    expect(await rehearse(under(steps)).play()).toMatchObject({ outcome: 'inconclusive', code: 'too-little-evidence' });
+  });
+
+  it.each([
+    '{ fault: kill b }, { fault: heal --all }, { fault: kill a }, { wait: 9s }',
     '{ fault: partition --isolate c }, { wait: 4s }, { fault: heal --all }, { fault: kill a }, { wait: 8s }',
-  ])('demands no progress under %s', async (steps) => {
-    expect(await rehearse(under(steps)).play()).toMatchObject({ outcome: 'passed' });
+  ])('judges only the absence of the follower under %s', async (steps) => {
+    expect(await rehearse(under(steps)).play()).toMatchObject({ outcome: 'passed', coverage: [{ seen: 1 }] });
   });
 });
 
@@ -160,7 +180,7 @@ it('demands no failover from an isolation that misses the links between members'
     'expect: { failover: < 5s }\nsteps: [{ fault: partition --isolate a }, { wait: 9s }]',
   );
   cluster.calls = [{ caller: 'web', server: 'a', connections: 1 }];
-  expect(await play()).toMatchObject({ outcome: 'passed' });
+  expect(await play()).toMatchObject({ outcome: 'inconclusive' });
 });
 
 describe('expect.monotonicTerms', () => {
