@@ -193,6 +193,8 @@ interface CheckDetails {
   readonly backAfterMs?: number;
   /** Set if a probe was watched well past its limit, and did not come back. */
   readonly staysDown?: true;
+  /** Set if the check has no limit, so that it only reports a figure. */
+  readonly isMeasurement?: true;
   /** The first line of output that a `never` probe has matched. */
   readonly line?: string;
   /** The time that decided the outcome. Absent if that is the whole run. */

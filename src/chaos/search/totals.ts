@@ -34,8 +34,11 @@ function addFeatures(platform: Platform, earlier: Platform | undefined): Platfor
   return { ...platform, features: [...new Map(features.map((feature) => [feature.name, feature])).values()] };
 }
 
-export function passedCounts({ checks }: ScenarioResult): readonly CheckCounts[] {
-  return checks.filter(({ outcome }) => outcome === 'passed').map(({ name, coverage }) => ({ name, coverage }));
+/** Leaves out the measurements, which cannot fail. */
+export function passedCounts({ checks }: Pick<ScenarioResult, 'checks'>): readonly CheckCounts[] {
+  return checks
+    .filter(({ outcome, isMeasurement }) => outcome === 'passed' && !isMeasurement)
+    .map(({ name, coverage }) => ({ name, coverage }));
 }
 
 function shownName(name: string): string {

@@ -80,7 +80,7 @@ export function historyChecks(
   return [
     ...findings
       .filter(({ check }) => !unwanted.includes(check))
-      .map((finding) => reportOf(finding, source?.coverage(finding.check) ?? coverage)),
+      .map((finding) => reportOf(finding, source?.coverage(finding.check) ?? coverage, limits)),
     ...missing.map((subject) => ({
       ...inconclusive('history', 'the load had no operations that test this: add them, or remove it from expect'),
       subject,
@@ -88,9 +88,11 @@ export function historyChecks(
   ];
 }
 
-function reportOf({ check, verdict }: Finding, coverage: Coverage): CheckReport {
+function reportOf({ check, verdict }: Finding, coverage: Coverage, { writeGapMs }: CheckLimits): CheckReport {
   const report = { kind: 'history', subject: check, detail: verdict.text } as const;
-  if (verdict.type === 'passed') return { ...report, outcome: 'passed', coverage };
+  const isMeasurement = check === 'write gap' && writeGapMs === null;
+  if (verdict.type === 'passed')
+    return { ...report, outcome: 'passed', coverage, ...(isMeasurement && { isMeasurement }) };
   if (verdict.type === 'undecided') return { ...report, outcome: 'inconclusive', code: 'undecided' };
   return { ...report, outcome: 'failed', code: verdict.code, witness: verdict.witness };
 }

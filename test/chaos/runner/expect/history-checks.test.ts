@@ -5,6 +5,7 @@ import { expect, it } from 'vitest';
 import { historyChecks } from '../../../../src/chaos/runner/expect/history-checks.ts';
 import { judge } from '../../../../src/chaos/runner/judge.ts';
 import type { PromiseName } from '../../../../src/chaos/scenario/scenario.ts';
+import { passedCounts } from '../../../../src/chaos/search/totals.ts';
 import { inTurn } from '../../history/judge.ts';
 import type { Line } from '../../history/model.ts';
 
@@ -13,16 +14,29 @@ interface Expected {
   readonly writeGapMs?: number;
 }
 
-/** Returns the name and the outcome of each check of a history. */
-function outcomesOf(lines: readonly Line[], { promises = {}, writeGapMs }: Expected = {}) {
+function resultsOf(lines: readonly Line[], { promises = {}, writeGapMs }: Expected = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   const file = join(folder, 'history.jsonl');
   writeFileSync(file, lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
   const output = new Map(Object.entries(promises) as [PromiseName, boolean][]); // the keys are typed above
   const results = historyChecks(file, { promises: output, writeGapMs: writeGapMs ?? null }).map(judge);
   rmSync(folder, { recursive: true });
-  return results.map(({ name, outcome }) => [name, outcome]);
+  return results;
 }
+
+/** Returns the name and the outcome of each check of a history. */
+function outcomesOf(lines: readonly Line[], expected?: Expected) {
+  return resultsOf(lines, expected).map(({ name, outcome }) => [name, outcome]);
+}
+
+it.each([
+  [{}, false],
+  [{ writeGapMs: 3000 }, true],
+])('a search counts the write gap as checked only with a limit: %j', (expected, isCounted) => {
+  const checks = resultsOf([{ version: 1 }, ...inTurn([{ type: 'put', key: 'x', value: '1', revision: 2 }])], expected);
+  expect(checks).toContainEqual(expect.objectContaining({ name: 'write gap', outcome: 'passed' }));
+  expect(passedCounts({ checks }).some(({ name }) => name === 'write gap')).toBe(isCounted);
+});
 
 it('a write gap limit is inconclusive without writers', () => {
   const get = { type: 'get', key: 'x', value: null, revision: 1 };
