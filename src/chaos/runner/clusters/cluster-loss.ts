@@ -13,14 +13,20 @@ import { dependenciesOf, type Fault, hits } from '../probes/fairness.ts';
 
 /**
  * etcd and a Raft are lost without a quorum. Any other group is lost only if none of its processes runs and reaches the
- * clusters that it depends on, because a single survivor may be expected to take over.
+ * clusters that it depends on, because a single survivor may be expected to take over. To a client
+ * that is given only some processes of the group as its `nodes`, it is also lost if that holds for each of them.
  */
-export function isLost(group: string, topology: Topology, faults: readonly Fault[]): boolean {
+export function isLost(
+  group: string,
+  topology: Topology,
+  faults: readonly Fault[],
+  nodes: readonly Participant[] = [],
+): boolean {
   const rolling = faults.find(({ harm }) => harm === 'stops-in-turn');
   if (rolling !== undefined) {
     const others = faults.filter((fault) => fault !== rolling);
     return rolling.targets.some((name) =>
-      isLost(group, topology, [{ ...rolling, harm: 'stops', targets: [name] }, ...others]),
+      isLost(group, topology, [{ ...rolling, harm: 'stops', targets: [name] }, ...others], nodes),
     );
   }
   const stops = faults.filter(({ harm }) => harm === 'stops');
@@ -45,9 +51,9 @@ export function isLost(group: string, topology: Topology, faults: readonly Fault
       dependenciesOf(member, topology, topology.participants.filter(isInCluster))
         .filter((other) => other !== groupOf(member) && !callers.includes(other))
         .every((other) => reachedBy(member, peersIn(topology, other)).length > 0 && works(other, [...callers, name]));
-    return voters.some(
-      (member) => isRunning(member) && reachedBy(member, voters).length >= needed && hasDependencies(member),
-    );
+    const serves = (member: Participant) =>
+      isRunning(member) && reachedBy(member, voters).length >= needed && hasDependencies(member);
+    return voters.some(serves) && (name !== group || nodes.length === 0 || nodes.some(serves));
   }
   return !works(group, []);
 }

@@ -1,11 +1,11 @@
 /** Records the times for which a fair scenario must not blame a cluster, because its own faults were the cause. */
 import type { Clock } from '../../../base/ports.ts';
 import { type FaultFacts, isEtcd, type ProcessFacts, type RunEvent } from '../../../supervisor/observe/model.ts';
-import { groupOf } from '../../../supervisor/participant.ts';
+import { groupOf, selectorsOf } from '../../../supervisor/participant.ts';
 import { fromUnixMs } from '../../clock.ts';
 import type { Span } from '../../result/result.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
-import { groupsOf } from '../../topology.ts';
+import { groupsOf, peersIn } from '../../topology.ts';
 import { type ObservedRun, restartMaxMs, topologyOf } from '../probes/excuses.ts';
 import { backOffMs, type Fault, hits, withHarm } from '../probes/fairness.ts';
 import { isLost } from './cluster-loss.ts';
@@ -14,19 +14,24 @@ import { isLost } from './cluster-loss.ts';
 export class FaultImpact {
   readonly #run: ObservedRun;
   readonly #clock: Clock;
+  /** The selectors in `load.nodes`. Empty if the load has none. */
+  readonly #nodes: readonly string[];
   readonly #faults = new Map<string, FaultFacts>();
   readonly #healedMs = new Map<string, number>();
   /** By group: faults leave it no way to work. */
   readonly #lost = new Periods();
+  /** By group: faults leave the load no way to write to it. */
+  readonly #unwritable = new Periods();
   /** By cluster: a member runs, but a fault keeps it from reporting its role. */
   readonly #unobserved = new Periods();
   /** By process: it is the target of a fault. */
   readonly #targeted = new Periods();
   readonly #leave: (() => void)[] = [];
 
-  constructor(run: ObservedRun, { isFair, expect }: Pick<Scenario, 'isFair' | 'expect'>, clock: Clock) {
+  constructor(run: ObservedRun, { isFair, expect, load }: Pick<Scenario, 'isFair' | 'expect' | 'load'>, clock: Clock) {
     this.#run = run;
     this.#clock = clock;
+    this.#nodes = (load.type === 'workload' && load.plan.nodes) || [];
     const hasLimits = expect.leaderless.length > 0 || expect.writeGapMs !== null;
     if (!isFair || (!hasLimits && expect.oneLeader === null)) return;
     this.#leave.push(
@@ -37,12 +42,12 @@ export class FaultImpact {
     );
   }
 
-  /** Returns how much of the span faults have left one of these groups unable to work. */
+  /** Returns how much of the span faults have left the load no way to write to one of these groups. */
   lostMs(groups: readonly string[], span: Span): number {
-    return overlapMs(this.#lost.of(groups), span);
+    return overlapMs(this.#unwritable.of(groups), span);
   }
 
-  /** Like `lostMs`, but adds the time in which a fault may have hidden the leader of the cluster. */
+  /** Returns how much of the span faults have left the cluster unable to work, or may have hidden its leader. */
   leaderlessMs(cluster: string, span: Span): number {
     return overlapMs([...this.#lost.of([cluster]), ...this.#unobserved.of([cluster])], span);
   }
@@ -65,7 +70,8 @@ export class FaultImpact {
     const healed = event.type === 'fault-healed' ? this.#faults.get(event.id) : undefined;
     if (healed === undefined) return;
     this.#healedMs.set(healed.id, nowMs);
-    this.#lost.extend({ fromMs: nowMs, toMs: nowMs + backOffMs(healed, this.#clock.now() - healed.injectedMs) });
+    const backOff = { fromMs: nowMs, toMs: nowMs + backOffMs(healed, this.#clock.now() - healed.injectedMs) };
+    for (const periods of [this.#lost, this.#unwritable]) periods.extend(backOff);
     this.#update(nowMs);
   }
 
@@ -79,6 +85,12 @@ export class FaultImpact {
     const groups = faults.length === 0 ? [] : groupsOf(topology.participants);
     this.#lost.set(
       groups.filter((group) => isLost(group, topology, faults)),
+      atMs,
+    );
+    const nodesOf = (group: string) =>
+      peersIn(topology, group).filter((peer) => selectorsOf(peer).some((name) => this.#nodes.includes(name)));
+    this.#unwritable.set(
+      groups.filter((group) => isLost(group, topology, faults, nodesOf(group))),
       atMs,
     );
     this.#unobserved.set(topology.participants.filter(({ name }) => hidden.includes(name)).map(groupOf), atMs);

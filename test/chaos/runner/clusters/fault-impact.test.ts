@@ -35,8 +35,8 @@ it.each<[string, readonly string[]]>([
   expect(['kv', 'db', 'etcd'].filter((cluster) => isLost(cluster, topology, faults))).toEqual(lost);
 });
 
-function watch(text: string, cluster = new FakeCluster()) {
-  const scenario = scenarioOf(`load: false\n${text}`);
+function watch(text: string, cluster = new FakeCluster(), load = 'false') {
+  const scenario = scenarioOf(`load: ${load}\n${text}`);
   const { run, clock } = cluster;
   const impact = new FaultImpact(run, scenario, clock);
   const checks = new LeaderChecks(run.observer, scenario.expect, clock, impact);
@@ -72,6 +72,14 @@ describe('leaderless', () => {
     expect(verdict()).toContain('failed: at most 6000 ms');
   });
 
+  it('still requires a failover if the only node of a workload is killed', async () => {
+    const load = '{ workload: set, nodes: [a], client: ./client }';
+    const { cluster, clock, verdict } = watch(`fair: true\n${limit}`, undefined, load);
+    cluster.inject('kill a');
+    await clock.advance(6_000);
+    expect(verdict()).toContain('failed: at most 6000 ms');
+  });
+
   it('does not count a leader that a fault keeps from reporting its role', async () => {
     const { cluster, clock, verdict } = watch(`fair: true\n${limit}`);
     cluster.inject('limit a --files');
@@ -101,10 +109,15 @@ it.each([
 });
 
 it.each([
-  [['kill a'], 'failed'],
-  [['kill a', 'pause b'], 'passed'],
-])('a write gap under %j has %s', async (faults, outcome) => {
-  const { cluster, clock, impact } = watch('fair: true\nexpect: { oneLeader: always }');
+  ['kv', ['kill a'], 'failed'],
+  ['kv', ['kill a', 'pause b'], 'passed'],
+  ['a', ['kill a'], 'passed'],
+  ['a', ['partition --isolate a'], 'passed'],
+  ['a', ['kill b'], 'failed'],
+  ['a, b', ['kill a'], 'failed'],
+])('a write gap at the nodes %s under %j has %s', async (nodes, faults, outcome) => {
+  const load = `{ workload: set, nodes: [${nodes}], client: ./client }`;
+  const { cluster, clock, impact } = watch('fair: true\nexpect: { writeGap: < 3s }', undefined, load);
   for (const words of faults) cluster.inject(words);
   await clock.advance(10_000);
   cluster.heal();
