@@ -1,5 +1,7 @@
 /** Names the failures under faults on processes and links, and says what to change. Pure. */
+import { faultKinds } from '../../../faults/table.ts';
 import { declaredClusters, groupOf, selectorsOf } from '../../../supervisor/participant.ts';
+import type { CheckCode } from '../../result/result.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import type { Failure, FailureText } from '../../search/phase.ts';
 import { calledBy, groupsOf, peersIn } from '../../topology.ts';
@@ -8,6 +10,9 @@ import { injectedIn } from './injected.ts';
 import { isPermanent, type Trial, type TrialFault, takesBackData, trialSentence } from './trial.ts';
 
 type Failed = Failure<TrialFault>;
+
+/** The cause of these failures precedes their time span. Other failures are complete only at its end. */
+const outageCodes: readonly (CheckCode | null)[] = ['no-failover', 'no-leader', 'write-gap', 'outage', 'too-slow'];
 
 export function failureText(failed: Failed, scenario: Scenario): FailureText {
   const { symptom } = failed;
@@ -36,13 +41,25 @@ function disasterHint(trial: Trial): string | undefined {
   );
 }
 
-function persistenceHint(trial: Trial, { ran }: Failed): string | undefined {
-  const declared = declaredClusters(ran.result.topology?.participants ?? []);
+function persistenceHint(trial: Trial, failed: Failed): string | undefined {
+  if (!followsRestart(failed)) return undefined;
+  const declared = declaredClusters(failed.ran.result.topology?.participants ?? []);
   const cluster = trial.flatMap(({ candidate }) => candidate.restarts ?? []).find((name) => declared.includes(name));
   return (
     cluster &&
     `if the members of ${cluster} keep nothing across restarts by design, set clusters.${cluster}.persistent to false in clusterctl.yaml`
   );
+}
+
+/** Whether a fault had started a process again when the check failed, or when the run failed to recover. */
+function followsRestart({ symptom: { code, when }, ran: { result, symptoms } }: Failed): boolean {
+  const lasts = symptoms.some((symptom) => symptom.code === 'not-recovered');
+  const failedMs =
+    when === undefined || lasts ? Number.POSITIVE_INFINITY : outageCodes.includes(code) ? when.fromMs : when.toMs;
+  return (result.faults ?? []).some(({ type, fromMs, toMs }) => {
+    const kind = faultKinds.find((one) => one.type === type);
+    return kind?.ends !== undefined && (kind.lasts ? toMs : fromMs) <= failedMs;
+  });
 }
 
 /** The search chooses its key by the ranges of earlier runs, and a process may open a wider one later. */

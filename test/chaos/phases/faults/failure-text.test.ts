@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest';
+import { failureText } from '../../../../src/chaos/phases/faults/failure-text.ts';
+import type { TrialFault } from '../../../../src/chaos/phases/faults/trial.ts';
+import type { Failure } from '../../../../src/chaos/search/phase.ts';
+import { membersOf } from '../../runner/clusters/fake-cluster.ts';
+import { scenarioOf } from './shop.ts';
+
+const topology = { participants: membersOf('kv', ['a', 'b', 'c']), tasks: [], calls: [] };
+
+/** The fault lasts from 10 to 20 ms. `codes` are those of the run's symptoms, and `span` is the time of the first. */
+function hintOf(verb: string, codes: readonly string[], span: readonly number[]): string | undefined {
+  const [fromMs, toMs] = span;
+  const symptoms = codes.map((code) => ({ code, when: span.length === 0 ? undefined : { fromMs, toMs } }));
+  const candidate = { verb, says: verb, aim: {}, goesBackTo: null, restarts: ['kv'] };
+  const result = { topology, faults: [{ type: verb, fromMs: 10, toMs: 20 }] };
+  const failure = { trial: [{ candidate }], symptom: symptoms[0], ran: { result, symptoms } };
+  return failureText(failure as unknown as Failure<TrialFault>, scenarioOf('load: false')).hint;
+}
+
+it.each<[string, readonly string[], readonly number[], boolean]>([
+  ['kill', ['no-failover'], [10, 20], false],
+  ['kill', ['write-gap'], [9, 25], false],
+  ['kill', ['two-leaders'], [15, 15], false],
+  ['restart', ['two-leaders'], [5, 5], false],
+  ['kill', ['two-leaders'], [25, 25], true],
+  ['restart', ['term-decreased'], [15, 15], true],
+  ['kill', ['no-leader', 'not-recovered'], [10, 90], true],
+  ['kill', ['lost-write'], [], true],
+])('the hint about persistent follows only a restart: %s, %j at %j', (verb, codes, span, hasHint) => {
+  expect(hintOf(verb, codes, span)?.includes('clusters.kv.persistent') ?? false).toBe(hasHint);
+});
