@@ -14,6 +14,8 @@ export class OneLeaderTally {
   readonly #heardMs: Map<string, number>;
   readonly #heard = new Set<string>();
   readonly #leadersByTerm = new Map<number, string>();
+  /** The term of each member whose last report was neither that of a leader nor that of a candidate. */
+  readonly #followedTerms = new Map<string, number | null>();
   #answers = 0;
   #hasLed = false;
   /** The first findings of each kind. */
@@ -38,6 +40,9 @@ export class OneLeaderTally {
     this.#heard.add(process);
     this.#answers++;
     this.#claims.add(sample);
+    const followedTerm = this.#followedTerms.get(process);
+    if (leads || sample.campaigns) this.#followedTerms.delete(process);
+    else this.#followedTerms.set(process, term);
     if (!leads) return;
     this.#hasLed = true;
     const failure = (detail: string): Conclusion => ({
@@ -52,7 +57,13 @@ export class OneLeaderTally {
     else {
       const first = this.#leadersByTerm.get(term) ?? process;
       this.#leadersByTerm.set(term, first);
-      if (first !== process) this.#sameTerm ??= failure(`${first} and ${process} both claimed to lead in term ${term}`);
+      // An election begins a term. Either the candidacy went unobserved, or the reported term lags, as in etcd's Status.
+      const doubt =
+        followedTerm === term
+          ? `; ${process} had reported that term as a follower, so check that it reports its current term, not that of its last applied entry`
+          : '';
+      if (first !== process)
+        this.#sameTerm ??= failure(`${first} and ${process} both claimed to lead in term ${term}${doubt}`);
     }
   }
 

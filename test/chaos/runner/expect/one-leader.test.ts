@@ -37,3 +37,13 @@ it.each([
   ['always', `A b ${silenceMaxMs - 199} A b`, 'inconclusive: a did not report its role for 5 s'],
   ['always', 'A b -b 4000 A 4000 A b', 'passed'],
 ] as const)('oneLeader: %s with %s', (rule, answers, verdict) => expect(judge(rule, answers)).toContain(verdict));
+
+it.each([
+  ['A3 b3 a3 B3', true],
+  ['A3 b2 a3 B3', false],
+])(
+  'two leaders in a term name a lagging term as a possible cause only if no new term was reported: %s',
+  (answers, isNamed) => {
+    expect(judge('per-term', answers).includes('not that of its last applied entry')).toBe(isNamed);
+  },
+);
