@@ -4,6 +4,9 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { type Cluster, type Member, startCluster } from 'clusterctl';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { messageOf } from '../../../src/base/thrown.ts';
+import { historyChecks } from '../../../src/chaos/runner/expect/history-checks.ts';
+import { judge } from '../../../src/chaos/runner/judge.ts';
 import { controlFolder } from '../../../src/supervisor/control/path.ts';
 import { askMember } from '../../../src/supervisor/etcd/admin-client.ts';
 import { TestClient } from '../../support/client.ts';
@@ -33,6 +36,25 @@ describe('a member that is an object', () => {
   async function expectOthersUntouched(): Promise<void> {
     expect(await clientOf(memberOf(cluster, 1)).put('colour', 'green')).toMatchObject({ ok: true });
     expect((await restartsOf(cluster)).slice(1)).toEqual(others);
+  }
+
+  /**
+   * A leader counts a TTL from when it applies the grant, which is seconds late if the shared thread is starved. So this waits
+   * for all leases to expire, in place of the checker's limit on lateness. The simulator tests that limit in virtual time.
+   */
+  async function expectPromisesKept(history: string): Promise<void> {
+    const late = /^lease \w+ still lived \d+ ms after/;
+    await cluster
+      .check(patiently)
+      .catch((error: unknown) => expect(messageOf(error).replace(/^leases: /, '')).toMatch(late));
+    const checks = historyChecks(history, { promises: new Map(), writeGapMs: null }).map(judge);
+    expect(checks.map(({ name }) => name)).toEqual(expect.arrayContaining(['hashes', 'leases']));
+    expect(checks.filter(({ outcome, detail }) => outcome !== 'passed' && !late.test(detail))).toEqual([]);
+    vi.useRealTimers();
+    const client = clientOf(memberOf(cluster, 1));
+    await expect
+      .poll(() => client.call('etcdserverpb.Lease/LeaseLeases', {}), { timeout: 60_000 })
+      .toMatchObject({ answer: { leases: [] } });
   }
 
   it.each(['crash-at-once', 'crash-in-a-timer', 'crash-in-a-promise'])('ends alone after a %s', async (bug) => {
@@ -78,7 +100,8 @@ describe('a member that is an object', () => {
   it('keeps the promises of etcd under faults and changes, also while the test has fake timers', async () => {
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
-    await cluster.load({ puts: 30, gets: 30, locks: 3, leases: 3, watchers: 2 });
+    const history = join(scratchFolder(), 'history.jsonl');
+    await cluster.load({ puts: 30, gets: 30, locks: 3, leases: 3, watchers: 2, history });
     await cluster.during(cluster.stop('leader'), () => cluster.newLeader(patiently));
     await cluster.caughtUp(patiently);
     await cluster.during(cluster.partition({ isolate: 'leader' }), () => cluster.newLeader(patiently));
@@ -88,7 +111,7 @@ describe('a member that is an object', () => {
     await cluster.caughtUp(patiently);
     await cluster.change({ defrag: 'etcd2' });
     await cluster.change({ replace: 'etcd1' });
-    expect((await cluster.check()).map(({ name }) => name)).toContain('hashes');
+    await expectPromisesKept(history);
     expect(await cluster.log('etcd2')).toContain('"etcd-version":"3.7');
     expect(await cluster.log('etcd3')).not.toContain('"etcd-version":"3.7');
   }, 240_000);
