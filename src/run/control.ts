@@ -58,7 +58,7 @@ export interface ControlledRun extends WatchedRun {
   readonly history: string | null;
   /** The members that run elsewhere, and the processes. */
   readonly everybody: readonly (RemoteMember | SupervisedProcess)[];
-  unreachedVariables(name: string): readonly string[];
+  unreachedVariables(names: readonly string[]): Promise<readonly string[]>;
   execute(request: ControlRequest, warn: Warn): Promise<Result<null, string>>;
   chooseEtcd(name: string, etcd: string): Promise<Result<null, string>>;
   scale(counts: Readonly<Record<string, number>>): Promise<Result<null, string>>;
@@ -124,7 +124,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     const done = await (command.value.type === 'list' ? execute() : requests.track(execute));
     if (!done.ok) return { ok: false, error: done.error };
     const restarted = 'env' in command.value ? done.value.faults.flatMap(({ targets }) => targets) : [];
-    const notes = new Set([done.value.note ?? [], ...restarted.map((name) => run.unreachedVariables(name))].flat());
+    const notes = new Set([done.value.note ?? [], await run.unreachedVariables(restarted)].flat());
     const fault = { ...done.value, ...(notes.size > 0 && { note: [...notes].join('\n') }) };
     return { ok: true, status: status(), fault };
   };

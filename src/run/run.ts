@@ -258,10 +258,12 @@ export class Run {
     ];
   }
 
-  /** Returns a warning for each variable that a fault has set for the process, but that cannot have its effect. */
-  unreachedVariables(name: string): readonly string[] {
-    const process = this.supervisor.processes.find(({ spec }) => spec.name === name);
-    return unreachedVariables(this.#plan, name, Object.keys(process?.variables ?? {}));
+  /** Resolves to a warning for each variable that a fault has set for these processes, but that cannot have its effect. */
+  async unreachedVariables(names: readonly string[]): Promise<readonly string[]> {
+    const warnings = this.supervisor.processes
+      .filter(({ spec }) => names.includes(spec.name))
+      .map(({ spec, variables, pid }) => unreachedVariables(this.#plan, spec.name, Object.keys(variables), pid));
+    return (await Promise.all(warnings)).flat();
   }
 
   get options(): RunOptions {

@@ -1,34 +1,47 @@
 /** Finds out why a variable that a restart sets with `--env` cannot have the effect that its user expects. */
 import type { Variable } from '../supervisor/env-file/merge.ts';
 import { isOurs } from '../supervisor/env-file/template.ts';
+import { missingVariables } from '../supervisor/process/missing-variables.ts';
 import type { RunPlan } from './plan.ts';
 import { processSettings } from './process-settings.ts';
 import { ownEnvFiles } from './read-config.ts';
 import { readEnvFiles } from './read-env.ts';
 import { assignedBy } from './unset-variables.ts';
 
-/** Returns a sentence for each obstacle, with its remedy. `keys` are all variables that faults have set for the process. */
-export function unreachedVariables(plan: RunPlan, process: string, keys: readonly string[]): readonly string[] {
+/**
+ * Resolves to a sentence for each obstacle, with its remedy. `keys` are all variables that faults have set for the process,
+ * and `pid` is that of the instance which has started with them.
+ */
+export async function unreachedVariables(
+  plan: RunPlan,
+  process: string,
+  keys: readonly string[],
+  pid: number,
+): Promise<readonly string[]> {
   const { planned, config, options } = plan;
   const spec = planned.all.find(({ name }) => name === process);
   if (spec === undefined) return [];
   const envFiles = ownEnvFiles(processSettings(spec, config, options).all, options);
   // The start of the run has reported the problems of these files.
   const own = envFiles.length === 0 ? null : readEnvFiles({ ...options, envFiles }, () => {}, {}, isOurs);
-  return obstaclesOf(spec, [...plan.fileVariables, ...(own?.ok ? own.value : [])], keys);
+  const variables = [...plan.fileVariables, ...(own?.ok ? own.value : [])];
+  return obstaclesOf(spec, variables, keys, await missingVariables(pid, keys));
 }
 
-/** A later one of the `variables` overrides an earlier one. */
+/** A later one of the `variables` overrides an earlier one. `missing` are the keys that the running program lacks. */
 export function obstaclesOf(
   { entry, command }: { readonly entry: string; readonly command: string },
   variables: readonly Variable[],
   keys: readonly string[],
+  missing: readonly string[] = [],
 ): readonly string[] {
   const used = new Map(variables.filter(({ shadowedBy }) => shadowedBy === null).map((one) => [one.key, one]));
   const unchanged = [...used.values()].filter(({ key }) => !keys.includes(key));
   return keys.flatMap((name) => {
     if (overrides(command, name))
       return `--env ${name} has no effect on ${entry}, whose command sets ${name} itself: write ${name}=\${${name}:-DEFAULT} there`;
+    if (missing.includes(name))
+      return `--env ${name} is not in the environment of the program that ${entry} runs: if its command clears the environment, as env -i and sudo do, pass on ${name}=$${name}`;
     const built = unchanged
       .filter(({ builtFrom }) => builtFrom?.includes(name))
       .map(

@@ -24,3 +24,9 @@ it.each<[string, string, readonly string[], readonly string[]]>([
     expected.map((part) => expect.stringContaining(part)),
   );
 });
+
+it('warns of a variable that the running program lacks', () => {
+  expect(obstaclesOf({ entry: 'web', command: 'env -i ./web' }, [], ['V', 'W'], ['V'])).toEqual([
+    expect.stringContaining('--env V is not in the environment of the program that web runs'),
+  ]);
+});

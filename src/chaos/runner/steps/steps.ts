@@ -384,7 +384,8 @@ export class StepRunner {
     for (const name of chosen) this.#chosen.delete(name);
     if (!done.ok) return { outcome: 'inconclusive', detail: done.error };
     const { faults, text, hint, doubt } = done.value;
-    if ('env' in command && command.env !== undefined) this.#warnOfUnreached(faults.flatMap(({ targets }) => targets));
+    if ('env' in command && command.env !== undefined)
+      await this.#warnOfUnreached(faults.flatMap(({ targets }) => targets));
     if (doubt !== undefined) return { outcome: 'inconclusive', detail: doubt };
     if (faults.length === 0 || !isInjection(command)) return { outcome: 'passed', detail: text.replaceAll('\n', '; ') };
     if (verbOf(command).isArmed)
@@ -401,8 +402,8 @@ export class StepRunner {
     return { outcome: 'passed', detail, faults: faults.map(({ id }) => id), ...healsMs, injectedMs };
   }
 
-  #warnOfUnreached(processes: readonly string[]): void {
-    for (const text of processes.flatMap((name) => this.#context.run.unreachedVariables(name))) {
+  async #warnOfUnreached(processes: readonly string[]): Promise<void> {
+    for (const text of await this.#context.run.unreachedVariables(processes)) {
       if (!this.#warnings.has(text)) this.#context.warn(text);
       this.#warnings.add(text);
     }
