@@ -23,12 +23,19 @@ export function reassignLateWrites<Given extends StackExecution>(
   const cleanups = baseline.writes.filter((write) => write.exemption?.id === 'cancelled-by-delete' && isCleanup(write));
   const hasBegun = ({ hasSucceeded, writes }: StackExecution): boolean =>
     hasSucceeded || required.some(({ kind }) => amountOf(remainingOf(writes), kind) > 0);
+  // A job that has left none of its writes with an id has not run, so a write without an id is not its own either.
+  const mayHaveWorked = ({ writes }: StackExecution, { caller, isDeferred }: ExpectedWrite): boolean => {
+    const marked = required.filter((other) => isDeferred && other.isDeferred && other.caller === caller && other.hasId);
+    return marked.length === 0 || marked.some(({ kind }) => amountOf(writes, kind) > 0);
+  };
   for (const [at, execution] of executions.entries())
     for (const expected of [...required, ...cleanups])
       for (const write of execution.writes.filter(({ kind, hasId }) => kind === expected.kind && !hasId).reverse()) {
         if (countOf(execution, expected) <= expected.max) break;
         const earlier = executions.slice(0, at);
-        const lacking = earlier.filter((other) => !execution.isTrial && countOf(other, expected) < expected.min);
+        const lacking = earlier.filter(
+          (other) => !execution.isTrial && countOf(other, expected) < expected.min && mayHaveWorked(other, expected),
+        );
         const owner =
           earlier.findLast((other) => isRepetition(write, other, expected)) ??
           lacking.findLast(hasBegun) ??

@@ -159,9 +159,9 @@ export function jobStateOf(missing: ExpectedWrite, queue: Queue, execution: Comp
   const steps = writes.filter(
     (write) => isQueueCall(write, queue) || queue.states.some((state) => isSameTarget(state, write)),
   );
-  // An unusual call before the completion may have queued a retry as a new job.
+  // An unusual call before the completion may have queued a retry as a new job. In a table, that would be a readable insert.
   const isUsual = (step: CommittedWrite | undefined): boolean =>
-    step?.verb !== 'opaque' || queue.calls.some((call) => isAlike(call, step));
+    step?.verb !== 'opaque' || queue.states.length > 0 || queue.calls.some((call) => isAlike(call, step));
   const completions = steps.filter((step, at) => completes(step, completion, queue) && isUsual(steps[at - 1]));
   const otherJobs = writes.filter(({ kind }) => kind === missing.kind).length / (missing.statements ?? 1);
   if (completions.length > otherJobs) return 'completed';

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { baselineOf } from '../../../src/chaos/atomic/baseline.ts';
 import { ambiguousLosses, compare } from '../../../src/chaos/atomic/compare.ts';
 import { WriteJournal } from '../../../src/chaos/atomic/journal.ts';
+import { reassignLateWrites } from '../../../src/chaos/atomic/late-writes.ts';
 import { limitLines, questionOf } from '../../../src/chaos/atomic/words.ts';
 import type { AtomicPlan } from '../../../src/chaos/scenario/scenario.ts';
 import { type Call, hit, late, noLists, own, recordOf, script, unread, withClause, write } from './executions.ts';
@@ -162,6 +163,12 @@ describe('a missing write of a worker', () => {
     expect(judged(clean, trial, answered)).toBe('not-done');
   });
 
+  it('is a finding if a timer of the queue comes just before the completion', () => {
+    const claimed = [order, job, libraries['with clauses'].claim];
+    const trial = [...claimed, hit('lose-request', invoice), withClause('schedule'), withClause('complete')];
+    expect(judged([...claimed, invoice, withClause('complete')], trial, answered)).toBe('not-done');
+  });
+
   it('may come later if the worker has queued another job before the completion', () => {
     const trial = [order, ...enqueue, claim, hit('lose-request', invoice), script('add later'), complete];
     expect(judged(clean, trial, answered)).toBe('pass with a caveat');
@@ -189,6 +196,20 @@ it('the calls to a queue are compared if the user requires them', () => {
 it("a worker's poll is not a leftover of a failed action", () => {
   const clean = [order, job, withClause('claim'), invoice, withClause('complete')];
   expect(judged(clean, [hit('lose-request', order), late(withClause('schedule'))], {}, false)).toBe('pass');
+});
+
+it.each([
+  ['stays doubled while that job has not run', [], [0, 2]],
+  ['belongs to that job once it has run', [invoice], [1, 1]],
+])('a late decrement without an id after a lost claim %s', (_, later, counts) => {
+  const decrement = write('update', 'stock', { isRelative: true, key: 'paper', value: '1' }, 'worker');
+  const clean = [order, job, claim, invoice, decrement, withClause('complete')];
+  const executions = [
+    { ...recordOf([order, job, hit('lose-response', claim), ...later], 8), isFaulted: true, isTrial: true },
+    { ...recordOf([...clean, decrement], 9), isFaulted: false, isTrial: false },
+  ].map((execution) => ({ ...execution, hasSucceeded: true }));
+  const reassigned = reassignLateWrites(baselineFor(clean), executions);
+  expect(reassigned.map(({ writes }) => writes.filter(({ target }) => target === 'stock').length)).toEqual(counts);
 });
 
 describe('a timer', () => {
