@@ -43,7 +43,7 @@ export function commitLines({
       const done = commits.filter(({ number }) => number < call.number + Number(call.phase === 'response')).length;
       if (outcome === 'inconclusive' || (outcome === 'failed' && finding === null)) undecided.add(done);
       else judged.add(done);
-      if (finding !== null && files.includes(finding) && done > 0 && done < commits.length)
+      if (outcome === 'failed' && finding !== null && files.includes(finding) && done > 0 && done < commits.length)
         gaps.set(done, { file: finding, missing: new Set([...(gaps.get(done)?.missing ?? []), ...missing]) });
     }
     const lines = commits.flatMap(({ server, committed }, at) => {

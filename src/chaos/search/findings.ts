@@ -84,8 +84,8 @@ export class Findings {
     const known = this.#reportedLike(sighting);
     if (known === undefined && this.#listener.hasEnough?.()) return;
     const { finding } = known ?? this.#report(unconfirmed(sighting, trial), undefined);
-    const detail = `${symptom.check}: ${symptom.detail}`;
-    this.#ledger.settle(suspect, { outcome: 'failed', detail, evidence: ran.evidence, symptom, finding });
+    const detail = `not confirmed: it looks like ${finding.file}`;
+    this.#ledger.settle(suspect, { outcome: 'inconclusive', detail, evidence: ran.evidence, symptom, finding });
   }
 
   async #blame(sighting: Sighting): Promise<Result<Blame, string>> {

@@ -17,6 +17,7 @@ import { actionPhrase } from '../scenario/from-commands.ts';
 import { callGrid, commitLines } from './call-trials.ts';
 import { type Exploration, type Finding, rateText, type TrialResult, trialMarks } from './result.ts';
 import { countsLine, totalsLines } from './totals.ts';
+import { notChecked } from './verdict.ts';
 
 const meanings = {
   passed: 'survived',
@@ -164,6 +165,16 @@ export function explorationMarkdown(result: Exploration): string {
 /** Returns the last lines of the processes if the run without faults has not passed. */
 export function baselineLines({ scenarios: [baseline] }: Exploration): readonly string[] {
   return (baseline?.output ?? []).flatMap((log) => [`${outputTitle(log)}:`, ...log.lines.map((line) => `    ${line}`)]);
+}
+
+/** Lists the inconclusive trials, except those that the summary counts or the closing lines name. */
+export function inconclusiveLines({ trials, findings }: Pick<Exploration, 'trials' | 'findings'>): readonly string[] {
+  const unconfirmed = findings.flatMap(({ outcome, file }) => (outcome === 'inconclusive' ? file : []));
+  return trials.flatMap(({ outcome, faults, detail, finding }) =>
+    outcome === 'inconclusive' && detail !== notChecked && !unconfirmed.includes(finding ?? '')
+      ? `? ${faults}: ${detail}`
+      : [],
+  );
 }
 
 /** Returns the last lines of a search: what was found, what is open, and what to do next. */

@@ -21,12 +21,12 @@ import { actionsFile, scenarioOfCommands } from '../../chaos/scenario/from-comma
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import { withRaces } from '../../chaos/scenario/scenario.ts';
 import { calledHosts, configuredHosts } from '../../chaos/search/other-hosts.ts';
-import { baselineLines, closingLines } from '../../chaos/search/report.ts';
+import { baselineLines, closingLines, inconclusiveLines } from '../../chaos/search/report.ts';
 import { type Exploration, extentText, suitesOf } from '../../chaos/search/result.ts';
 import type { Shard } from '../../chaos/search/selection.ts';
 import { completed, type Subject } from '../../chaos/search/subject.ts';
 import { checkedLines } from '../../chaos/search/totals.ts';
-import { notChecked, notReached } from '../../chaos/search/verdict.ts';
+import { notReached } from '../../chaos/search/verdict.ts';
 import { writeReport } from '../../chaos/search/write.ts';
 import { defaultProcfile } from '../../run/options.ts';
 import type { RunPlan } from '../../run/plan.ts';
@@ -199,7 +199,7 @@ function conclude(
   screen: ExploreScreen,
   flags: OwnValues,
 ): void {
-  const { outcome, summary, summaryLines = [summary], trials } = result;
+  const { outcome, summary, summaryLines = [summary] } = result;
   const isKept = flags.report !== null || outcome !== 'passed' || result.notes !== undefined;
   try {
     if (isKept) writeReport(result, folder);
@@ -212,8 +212,7 @@ function conclude(
       flags.junit,
       suitesOf(result).map((suite) => redactor.redact(suite)),
     );
-  for (const { outcome, faults, detail } of trials)
-    if (outcome === 'inconclusive' && detail !== notChecked) screen.note(`? ${faults}: ${detail}`);
+  for (const line of inconclusiveLines(result)) screen.note(line);
   for (const line of checkedLines(result)) screen.note(line);
   for (const line of [...result.caveats, ...result.gaps, ...baselineLines(result)]) screen.note(line);
   for (const line of summaryLines) screen.note(line);

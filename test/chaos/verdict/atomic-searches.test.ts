@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest';
 import { CallPhase } from '../../../src/chaos/phases/calls/call-phase.ts';
 import { AtomicCheck } from '../../../src/chaos/runner/actions/atomic-check.ts';
 import { type Answers, answersLine } from '../../../src/chaos/scenario/answers.ts';
-import { closingLines } from '../../../src/chaos/search/report.ts';
+import { closingLines, inconclusiveLines } from '../../../src/chaos/search/report.ts';
 import { TrialSelection } from '../../../src/chaos/search/selection.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { isFull, sweep } from '../../support/sweep.ts';
@@ -93,6 +93,7 @@ describe('a search that runs out of time', () => {
     const commits = [orders, items];
     const verdict = await simulateSearch({ ...slow, commits, calls: commits });
     expect(verdict).toMatchObject({ outcome: 'inconclusive', findings: [{ repeated: false, file: 'order' }] });
+    expect(inconclusiveLines(verdict)).toEqual([]);
     expect(closingLines(verdict)).toEqual(
       expect.arrayContaining([
         expect.stringMatching(/^not confirmed: half done when web loses the response to commit 1 .* order$/),
