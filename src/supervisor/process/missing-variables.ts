@@ -1,6 +1,6 @@
 /** Observes whether the programs of a process that has just started have inherited certain variables. */
 import { pollUntil } from '../../base/poll-until.ts';
-import type { EnvironmentTable } from '../../base/system/api.ts';
+import type { EnvironmentTable, RunningProgram } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
 import { treeMembers } from './inspect.ts';
 
@@ -14,8 +14,8 @@ export async function missingVariables(pid: number, keys: readonly string[]): Pr
   let before: readonly string[] = [];
   let missing: readonly string[] = [];
   const isConfirmed = async () => {
-    const now = missingIn(await system.environments(), pid, keys);
-    // An environment is also empty for a moment during an exec or an exit.
+    const now = missingIn(await system.environments(), pid, keys, system.program);
+    // The reads of one poll are not atomic.
     [missing, before] = [now.filter((key) => before.includes(key)), now];
     return missing.length > 0;
   };
@@ -24,7 +24,12 @@ export async function missingVariables(pid: number, keys: readonly string[]): Pr
 }
 
 /** Only the leaves of the tree count, because a wrapper has what it withholds. Empty if an environment is unknown. Pure. */
-export function missingIn(table: EnvironmentTable, pid: number, keys: readonly string[]): readonly string[] {
+export function missingIn(
+  table: EnvironmentTable,
+  pid: number,
+  keys: readonly string[],
+  program: (pid: number) => Pick<RunningProgram, 'command'>,
+): readonly string[] {
   const all = new Map(
     table.ids().flatMap((id) => {
       const status = table.status(id);
@@ -33,7 +38,13 @@ export function missingIn(table: EnvironmentTable, pid: number, keys: readonly s
   );
   if (!all.has(pid)) return [];
   const parents = new Set([...all.values()].map(({ parentId }) => parentId));
-  const environments = treeMembers(pid, all).flatMap((id) => (parents.has(id) ? [] : [table.environment(id)]));
+  const environments = treeMembers(pid, all)
+    .filter((id) => !parents.has(id))
+    .map((id) => {
+      const environment = table.environment(id);
+      // During an exec or an exit, which can last on a busy machine, both the environment and the command are empty.
+      return environment === '' && program(id).command === '' ? null : environment;
+    });
   const lacks = (environment: string | null, key: string) =>
     environment !== null && intactEnvironment.test(environment) && !`\0${environment}`.includes(`\0${key}=`);
   return keys.filter((key) => environments.every((environment) => lacks(environment, key)));

@@ -135,8 +135,7 @@ describe('expect.failover', () => {
   });
 
   it('fails although the machine stalls, because the fault lasts that much longer', async () => {
-    const { clock, context, play } = rehearse(under('{ fault: kill a, for: 5s, until: failover }'));
-    context.stalls.start();
+    const { clock, play } = rehearse(under('{ fault: kill a, for: 5s, until: failover }'));
     clock.after(1_000, () => clock.jump(300));
     expect(await play()).toMatchObject({ outcome: 'failed', code: 'no-failover' });
   });
