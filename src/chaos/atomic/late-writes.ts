@@ -2,7 +2,7 @@
 
 import { type Baseline, isBackground, isCleanup, requiredOf } from './baseline.ts';
 import type { ComparedExecution, ExpectedWrite } from './model.ts';
-import { amountOf, type CommittedWrite, contentOf, isOverwrite, remainingOf } from './writes.ts';
+import { amountOf, type CommittedWrite, contentOf, isOverwrite, remainingOf, writesIn } from './writes.ts';
 
 export interface StackExecution extends ComparedExecution {
   readonly isFaulted: boolean;
@@ -31,7 +31,7 @@ export function reassignLateWrites<Given extends StackExecution>(
   for (const [at, execution] of executions.entries())
     for (const expected of [...required, ...cleanups])
       for (const write of execution.writes.filter(({ kind, hasId }) => kind === expected.kind && !hasId).reverse()) {
-        if (countOf(execution, expected) <= expected.max) break;
+        if (countOf(execution, expected) <= (isStray(expected, execution, baseline) ? 0 : expected.max)) break;
         const earlier = executions.slice(0, at);
         const lacking = earlier.filter(
           (other) => !execution.isTrial && countOf(other, expected) < expected.min && mayHaveWorked(other, expected),
@@ -45,6 +45,24 @@ export function reassignLateWrites<Given extends StackExecution>(
         owner.writes.push(write);
       }
   return executions;
+}
+
+/** Whether it is a worker's write without an id, in a failed execution that has stored nothing with its id, and so no job. */
+export function isStray(write: ExpectedWrite, execution: ComparedExecution, baseline: Baseline): boolean {
+  const storesId = baseline.writes.some(({ hasId, isDeferred, isRegular }) => hasId && !isDeferred && isRegular);
+  const hasStored = execution.hasSucceeded || execution.writes.some(({ hasId }) => hasId);
+  return write.isDeferred && !write.hasId && storesId && !hasStored;
+}
+
+/** Returns the kind of a worker's write whose response a fault has hit, if a late retry would double it and show no id. */
+export function untraceableKindIn({ calls = [] }: ComparedExecution, baseline: Baseline): string | undefined {
+  const hit = writesIn(calls.filter(({ effect }) => effect !== undefined));
+  const isOfQueue = (write: ExpectedWrite): boolean =>
+    write.isInOutbox || baseline.queues.some(({ states }) => states.some(({ kind }) => kind === write.kind));
+  return requiredOf(baseline)
+    .filter((write) => write.isDeferred && !write.hasId && !isOfQueue(write))
+    .filter((write) => write.verb !== 'opaque' && write.verb !== 'delete' && !isOverwrite(write))
+    .find(({ kind }) => hit.some((write) => write.kind === kind))?.kind;
 }
 
 /** Counts as the baseline does. */

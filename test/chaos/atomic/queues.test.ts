@@ -169,6 +169,15 @@ describe('a missing write of a worker', () => {
     expect(judged([...claimed, invoice, withClause('complete')], trial, answered)).toBe('not-done');
   });
 
+  it('may come later if the completion has no response, or follows the write of another job', () => {
+    const failed = [order, ...enqueue, claim, hit('lose-request', invoice)];
+    const unanswered: Call = (id) => ({ ...complete(id), responseBytes: null });
+    expect(judged(clean, [...failed, unanswered], answered)).toBe('pass with a caveat');
+    const { writes } = recordOf(failed, 9);
+    const execution = { ...recordOf([...failed, claim, () => invoice(8), complete], 9), writes, hasSucceeded: true };
+    expect(compare(baselineFor(clean, answered), execution)).toBeNull();
+  });
+
   it('may come later if the worker has queued another job before the completion', () => {
     const trial = [order, ...enqueue, claim, hit('lose-request', invoice), script('add later'), complete];
     expect(judged(clean, trial, answered)).toBe('pass with a caveat');
@@ -186,6 +195,13 @@ it("a worker's stored function is compared unless it belongs to the queue", () =
   const debit = unread({ caller: 'worker' });
   const clean = [order, job, claim, invoice, debit, withClause('complete')];
   expect(judged(clean, [...clean, debit])).toEqual({ mayRepeat: ['the function f'] });
+});
+
+it('a process that is its own worker must still queue the job once', () => {
+  const [add, work] = [script('add', 'web'), own('insert', 'invoices')];
+  const clean = [order, add, ...[script('claim', 'web'), work, script('finish', 'web')].map(late)];
+  expect(judged(clean, [...clean, late(script('claim', 'web'))])).toBe('pass');
+  expect(judged(clean, [add, ...clean])).toEqual({ mayRepeat: ['a Lua script'] });
 });
 
 it('the calls to a queue are compared if the user requires them', () => {

@@ -10,7 +10,7 @@ import { ManualClock } from '../../support/manual-clock.ts';
 import { isFull, sweep } from '../../support/sweep.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
 import { defaultForMs, drawSearch, plainDraw, type SearchDraw, simulateSearch } from './simulated-search.ts';
-import { workerCall } from './simulated-shop.ts';
+import { decrementCall, workerCall } from './simulated-shop.ts';
 
 const [orders, items, notes] = ['insert into orders', 'insert into items', 'insert into notes'];
 const reads = Array.from({ length: 8 }, (_, at) => `select from t${at}`);
@@ -84,6 +84,32 @@ it('a search withdraws its question about a script that its waits have shown to 
   });
   expect([outcome, questions]).toEqual(['passed', undefined]);
   expect(caveats).toContain('not compared: the timers of web (a Lua script)');
+});
+
+describe('a late decrement without an id that is retried', () => {
+  const shop = { calls: [...reads.slice(0, 2), orders], commits: [orders, decrementCall], callMs: 100 };
+  const searchWith = (lateMs: number, only: string) =>
+    simulateSearch({
+      ...plainDraw,
+      ...shop,
+      variant: 'retried-decrement',
+      storesIds: true,
+      lateMs,
+      explore: `only: [${only}], except: [call times]`,
+    });
+
+  it('is blamed on its lost response, and not on the execution that runs then', async () => {
+    const { findings } = await searchWith(1_900, 'call --lose-response, call --lose-request');
+    expect(findings).toMatchObject([{ title: expect.stringMatching(/^done twice when .* response .*update stock/) }]);
+  });
+
+  it('is correct after a lost request', async () => {
+    expect(await searchWith(1_900, 'call --lose-request')).toMatchObject({ outcome: 'passed' });
+  });
+
+  it.each([4_300, 4_700])('prevents a pass if it comes after %i ms, during another trial', async (lateMs) => {
+    expect((await searchWith(lateMs, 'call --lose-response')).outcome).not.toBe('passed');
+  });
 });
 
 describe('a search that runs out of time', () => {

@@ -38,6 +38,7 @@ export interface Shop {
     | 'vanishing-call'
     | 'reports-success'
     | 'resends'
+    | 'retried-decrement'
     | 'hangs'
     | 'stuck'
     | 'rate-limit';
@@ -65,6 +66,8 @@ export interface Shop {
 
 export const participants = ['web', 'db'].map((name) => liveProcess(name));
 export const workerCall = 'insert into mails';
+/** A relative update without an id, which follows the action and is retried after any error. */
+export const decrementCall = 'update stock';
 const restartMs = 2_000;
 const poolSize = 10;
 const rateLimit = 7;
@@ -154,6 +157,8 @@ export class SimulatedShop {
     for (const label of calls) {
       if (variant === 'vanishing-call' && label === culprit && this.#faults > 0) continue;
       const effect = this.#call(label, id);
+      if (variant === 'retried-decrement' && label === calls.at(-1) && effect?.type !== 'lose-request')
+        this.#timers.push(this.#clock.after(callMs, () => this.#decrement()));
       if (effect?.type === 'late') await pause(effect.delayMs, this.context.interrupted, this.#clock);
       if (effect === undefined || effect.type === 'late' || label === this.#shop.optionalCall) continue;
       this.#hasFailed = true;
@@ -173,6 +178,10 @@ export class SimulatedShop {
           this.#call(workerCall, id)?.type === 'lose-response' && variant === 'late-worker' && this.#damaged.add(id),
       );
     return true;
+  }
+
+  #decrement(): void {
+    if (this.#call(decrementCall) !== undefined) this.#later(() => this.#decrement());
   }
 
   #repair(failed: string, effect: CallEffect, id: string): void {
@@ -220,7 +229,13 @@ export class SimulatedShop {
     const { commits = [], storesIds } = this.#shop;
     const row = { store: 'sql', target: label.replace(/.* /, ''), count: 1, value: id } as const;
     const write = label.startsWith('update')
-      ? ({ ...row, verb: 'update', key: 'one', actionIds: [] } as const)
+      ? ({
+          ...row,
+          verb: 'update',
+          key: 'one',
+          actionIds: [],
+          ...(label === decrementCall && { isRelative: true }),
+        } as const)
       : ({ ...row, verb: 'insert', actionIds: storesIds ? [Number(id)] : [] } as const);
     const committed = commits.includes(label) ? [write] : [];
     const isScript = label.startsWith('evalsha');

@@ -189,7 +189,8 @@ export class CallPhase implements LivePhase<CallMove> {
       this.#measured.executions++;
       this.#measured.executionsMs += Math.max(0, clock.monotonicMs() - startMs - addedMs(move));
       this.#measured.checksMs += checkMs;
-      followUps.push(...(this.#plan?.followUp(move, sites, this.#dataChecks) ?? []));
+      const caused = sites.filter((site) => !stack.atomicCheck(this.#action)?.isTimer(site));
+      followUps.push(...(this.#plan?.followUp(move, caused, this.#dataChecks) ?? []));
       detail = `${this.#action} ${reported}`;
     }
     return { hasMissed: false, detail, followUps };

@@ -151,7 +151,7 @@ export class Actions {
   /** Is undefined unless the action is atomic, and its profile is known. */
   atomicCheck(
     name: string,
-  ): Pick<AtomicCheck, 'scope' | 'hasPending' | 'settlePending' | 'hasStoredJob' | 'review'> | undefined {
+  ): Pick<AtomicCheck, 'scope' | 'hasPending' | 'settlePending' | 'hasStoredJob' | 'isTimer' | 'review'> | undefined {
     return this.#atomicChecks.get(name);
   }
 

@@ -5,7 +5,7 @@ import { type Baseline, baselineOf, requiredOf, withVital } from '../../atomic/b
 import { ambiguousLosses, compare, defaultsUsed, noteOf } from '../../atomic/compare.ts';
 import type { RoleOf } from '../../atomic/default-answers.ts';
 import type { ExecutionRecord } from '../../atomic/journal.ts';
-import { reassignLateWrites, type StackExecution } from '../../atomic/late-writes.ts';
+import { isStray, reassignLateWrites, type StackExecution, untraceableKindIn } from '../../atomic/late-writes.ts';
 import { mayBeCache } from '../../atomic/lenient.ts';
 import type { Difference } from '../../atomic/model.ts';
 import { unreadDatabaseLines } from '../../atomic/unread-databases.ts';
@@ -20,7 +20,7 @@ import {
   requiredText,
   timerLines,
 } from '../../atomic/words.ts';
-import { type CommittedWrite, kindOf } from '../../atomic/writes.ts';
+import { type CommittedWrite, kindOf, writesIn } from '../../atomic/writes.ts';
 import type { CallSite, Profile, Trace } from '../../call-sites.ts';
 import type { CheckReport } from '../../result/result.ts';
 import type { Question } from '../../result/write-comparison.ts';
@@ -88,8 +88,12 @@ export class AtomicCheck {
   readonly #trials = new Set<Execution>();
   /** The executions whose difference is already reported or explained. */
   readonly #closed = new Set<Execution>();
+  /** The trials that the search makes again. Only their surplus writes still count, which may be an earlier trial's late retry. */
+  readonly #redone = new Set<Execution>();
   readonly #reportedKeys = new Set<string>();
   readonly #testedKinds = new Set<string>();
+  /** The kinds of writes that were watched for a late retry, and have had none. */
+  readonly #unretriedKinds = new Set<string>();
   /** The trials whose wait is put off, each with the key of its difference. */
   readonly #pending = new Map<Execution, string>();
   /** When the last trial has recovered, on the clock that stops during stalls. */
@@ -165,6 +169,7 @@ export class AtomicCheck {
     this.#recoveredMs = stalls.runningMs();
     const shortEndMs = this.#recoveredMs + (tailMs > 0 ? 2 * windowMs : pollMs);
     const current = (): Difference | null => compare(this.#baseline, this.#stackExecution(execution));
+    await this.#watchForRetry(execution);
     await this.#poll(() => {
       const difference = current();
       return difference === null || ((sharesWait || this.#isLasting(difference)) && stalls.runningMs() >= shortEndMs);
@@ -175,6 +180,15 @@ export class AtomicCheck {
     // While other executions are pending, this difference may be the repair of one of them.
     else if (this.hasPending || !this.#isLasting(difference)) this.#pending.set(execution, this.#keyOf(difference));
     return difference;
+  }
+
+  /** A retry without an id would count for whichever execution runs then, so the first such trial of each kind is watched alone. */
+  async #watchForRetry(execution: Execution): Promise<void> {
+    const kind = untraceableKindIn(this.#stackExecution(execution), this.#baseline);
+    if (kind === undefined || this.#unretriedKinds.has(kind)) return;
+    const isDoubled = (): boolean => compare(this.#baseline, this.#stackExecution(execution))?.code === 'done-twice';
+    await this.#poll(isDoubled);
+    if (!isDoubled()) this.#unretriedKinds.add(kind);
   }
 
   get hasPending(): boolean {
@@ -204,7 +218,7 @@ export class AtomicCheck {
     if (!isSteady) for (const execution of since) this.#trials.delete(execution);
     for (const [execution, key] of pending) {
       // A repair without an id may have counted for a later execution, so the search makes these trials again, one at a time.
-      if (!isSteady) this.#closed.add(execution);
+      if (!isSteady) this.#redone.add(execution);
       else {
         this.#countWait(key);
         this.verdictOf(execution);
@@ -286,7 +300,8 @@ export class AtomicCheck {
     const executions = this.#action.executions.slice(this.#firstExecutionAt);
     const open = (): readonly (readonly [Execution, Difference])[] =>
       [...this.#differencesOf(executions)].filter(
-        ([execution, difference]) => !this.#closed.has(execution) && !this.#reportedKeys.has(this.#keyOf(difference)),
+        ([execution, difference]) =>
+          this.#isOpen(execution, difference) && !this.#reportedKeys.has(this.#keyOf(difference)),
       );
     await this.#action.tracer.read();
     this.#learnTimers();
@@ -323,7 +338,7 @@ export class AtomicCheck {
     const { executions, plan } = this.#action;
     const questions = [...this.#differencesOf(executions.slice(this.#firstExecutionAt))].flatMap(
       ([execution, difference]) =>
-        difference.question === null || !this.#judged.has(execution) || this.#closed.has(execution)
+        difference.question === null || !this.#judged.has(execution) || !this.#isOpen(execution, difference)
           ? []
           : { ...questionOf(plan.name, difference, difference.question, this.#baseline), executionId: execution.id },
     );
@@ -335,6 +350,12 @@ export class AtomicCheck {
     );
     const limits = [...timerLines(this.#baseline, this.#timers), ...losses.map(ambiguousLossLine)];
     return { questions: distinctQuestions(questions), defaults: [...new Set(defaults)], limits: [...new Set(limits)] };
+  }
+
+  /** Whether all that the call has written comes from a timer. */
+  isTimer({ call }: CallSite): boolean {
+    const writes = writesIn([call]);
+    return writes.length > 0 && writes.every(this.#baseline.background.hasTimer);
   }
 
   hasStoredJob(): boolean {
@@ -355,6 +376,13 @@ export class AtomicCheck {
       vital: this.#vital,
       executions: reassignLateWrites(this.#baseline, recorded),
     };
+  }
+
+  #isOpen(execution: Execution, { code, written }: Difference): boolean {
+    if (this.#closed.has(execution)) return false;
+    if (!this.#redone.has(execution)) return true;
+    const record = this.#stackExecution(execution);
+    return code === 'done-twice' || written.some(({ write }) => isStray(write, record, this.#baseline));
   }
 
   /** Returns null for a violation. */
