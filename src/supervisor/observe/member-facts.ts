@@ -119,12 +119,12 @@ export function withAdmin(record: TrackedMember, status: AdminStatus): TrackedMe
 }
 
 /**
- * Status has the term of the last applied entry, so a new leader reports an earlier term until its first commit. Its log
- * has already named the right one.
+ * Status has the term of the last applied entry, so a member reports an earlier term from an election until the next
+ * commit. Its log has already named the right one. `hasLogged`: the known term is from the log of this instance.
  */
-export function withLeaderTerm(status: MemberStatus, { role, term }: MemberFacts): MemberStatus {
-  const hasWon = status.leader === status.memberId && (role === 'leader' || role === 'candidate');
-  return hasWon && term !== null && term > status.term ? { ...status, term } : status;
+export function withLoggedTerm(status: MemberStatus, { role, term }: MemberFacts, hasLogged: boolean): MemberStatus {
+  const isKnown = status.leader === status.memberId ? role === 'leader' || role === 'candidate' : hasLogged;
+  return isKnown && term !== null && term > status.term ? { ...status, term } : status;
 }
 
 /** Adds the answer to a Status request. Status does not report campaigns, so `role` comes from what else is known. */

@@ -15,7 +15,7 @@ import {
   withAdmin,
   withAlarms,
   withClaim,
-  withLeaderTerm,
+  withLoggedTerm,
   withMetrics,
   withPolled,
   withVoters,
@@ -324,7 +324,7 @@ export class ObservedMember implements MemberSource {
   }
 
   #polled(response: MemberStatus, sentMs: number, probe: Probe): void {
-    const status = withLeaderTerm(response, this.facts);
+    const status = withLoggedTerm(response, this.facts, this.#loggedMs > 0);
     const before = this.#lastPolled;
     this.#lastPolled = status;
     this.#identify(status.memberId, status.clusterId);

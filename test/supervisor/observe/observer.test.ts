@@ -306,6 +306,21 @@ describe('Observer', () => {
     expect([...terms]).toEqual([5]);
   });
 
+  it('keeps the term of a candidate, whose status has an earlier one', async () => {
+    const member = new ObservedMember(spec('a'), { onInput() {}, onFacts() {}, onSample() {}, onMessages() {} });
+    closers.push(() => member.exited());
+    member.started(spec('a'));
+    member.readLog(Buffer.concat([identityLine('1'), logLine('1 became candidate at term 5')]));
+    await member.poll({
+      status: async () => ok({ ...polled, memberId: '1', leader: '0', term: 4 }),
+      alarms: async () => ok([]),
+      health: async () => ok(1),
+      page: async () => err(''),
+      close() {},
+    });
+    expect(member.facts).toMatchObject({ role: 'candidate', term: 5 });
+  });
+
   it('reads the alarms of one that denies its status, and blames a leader only for checks in its term', async () => {
     const member = new ObservedMember(spec('a'), { onInput() {}, onFacts() {}, onSample() {}, onMessages() {} });
     closers.push(() => member.exited());
