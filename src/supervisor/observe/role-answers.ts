@@ -23,6 +23,8 @@ const roles = ['leader', 'candidate', 'follower'] as const;
 
 /** The time limit for finding the term in a line that has matched. */
 const termMs = 200;
+/** A time limit starts a thread, which delays the report of a role on a busy machine. So few lines go without one. */
+const fewLines = 4;
 
 /** The role in a log line. Fails if a pattern times out. */
 type Reading = Result<ReportedRole, string>;
@@ -75,14 +77,17 @@ function matcher(patterns: RolePatterns, wrap: (pattern: string) => string): (li
     return [{ role, regex, pattern: new LinePattern(regex), hasTerm: source.includes('(?<term>') }];
   });
   return (lines) => {
-    const results = all.map(({ pattern }) => pattern.testAll(lines));
+    const results = all.map(({ pattern }) =>
+      lines.length <= fewLines ? lines.map((line) => pattern.test(line)) : pattern.testAll(lines),
+    );
     return lines.flatMap((line, at): Reading[] => {
       const index = results.findIndex((matches) => matches[at] !== 'no match');
       const found = all[index];
       if (found === undefined) return [];
       if (results[index]?.[at] === 'undecided') return [err(found.pattern.tooSlowOn(line))];
       const match = () => found.regex.exec(visibleText(line)) ?? found.regex.exec(line);
-      const term = found.hasTerm ? withTimeLimit(termMs, () => match()?.groups?.['term'] ?? null) : null;
+      const termOf = () => match()?.groups?.['term'] ?? null;
+      const term = !found.hasTerm ? null : found.pattern.isQuickOn(line) ? termOf() : withTimeLimit(termMs, termOf);
       return [ok({ role: found.role, term: countOf(term), problem: null })];
     });
   };

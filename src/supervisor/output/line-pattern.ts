@@ -40,9 +40,14 @@ export class LinePattern {
 
   /** Tries one line. Short ones go without the limit if they can, because setting it takes longer than a hundred tests. */
   test(line: string): LineMatch {
-    if (line.length > shortLength || this.#repeatsGroup) return this.testAll([line])[0] ?? 'undecided';
+    if (!this.isQuickOn(line)) return this.testAll([line])[0] ?? 'undecided';
     const visible = visibleText(line);
     return visible !== line && this.#from(0, visible) === 'match' ? 'match' : this.#from(0, line);
+  }
+
+  /** Whether this line needs no time limit. */
+  isQuickOn(line: string): boolean {
+    return line.length <= shortLength && !this.#repeatsGroup;
   }
 
   /** Returns the result for each line. Wastes half a second of processor time at most, however many of them are hard. */
