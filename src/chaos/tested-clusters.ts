@@ -1,6 +1,7 @@
 /** Which clusters of a run are themselves under test, and what may be demanded of them. Pure. */
+import { err, ok, type Result } from '../base/result.ts';
 import { etcdCluster } from '../supervisor/config/clusters.ts';
-import { clusterNames, declaredClusters, isRaft, type Participant } from '../supervisor/participant.ts';
+import { clusterNames, declaredClusters, isRaft, isRemoteMember, type Participant } from '../supervisor/participant.ts';
 import { groupUses } from './etcd-uses.ts';
 import type { Expectations } from './scenario/scenario.ts';
 import { peersIn, type Topology } from './topology.ts';
@@ -38,6 +39,18 @@ export function mainRafts(participants: readonly Participant[]): readonly string
   return (declared.length > 0 ? declared : [etcdCluster]).filter((name) =>
     isRaft(participants.filter(({ cluster }) => cluster === name)),
   );
+}
+
+/** Returns the members of the Raft that a sequence steers: the only cluster that the word `leader` is about. */
+export function steerableRaft<P extends Participant>(participants: readonly P[]): Result<readonly P[], string> {
+  const declared = declaredClusters(participants);
+  if (declared.length > 1)
+    return err(`this requires a single declared cluster, but the run has ${declared.join(', ')}`);
+  const members = participants.filter(({ cluster }) => cluster === (declared[0] ?? etcdCluster));
+  if (members.some(isRemoteMember)) return err('this requires members that run on this machine');
+  return isRaft(members)
+    ? ok(members)
+    : err('this requires a Raft, which is etcd or a declared cluster with three or more members that report terms');
 }
 
 /** Returns how long a search waits for a successor in this cluster. */

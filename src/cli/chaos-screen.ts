@@ -26,7 +26,7 @@ const outcomeWidth = 'inconclusive'.length;
 const columnsDefault = 80;
 
 export class ChaosScreen {
-  readonly #isQuiet: boolean;
+  #isQuiet: boolean;
   readonly #hasColour: boolean;
   /** Whether a line can be replaced. */
   readonly #isLive = isatty(1) && process.env['TERM'] !== 'dumb';
@@ -39,6 +39,11 @@ export class ChaosScreen {
     this.#hasColour = wantsColour(colour);
   }
 
+  /** Ends the quiet, when the terminal is free. */
+  unmute(): void {
+    this.#isQuiet = false;
+  }
+
   open(file: string, seed: number): void {
     this.#startMs = clockMs();
     this.#print(`${file} with seed ${seed}`);
@@ -47,6 +52,10 @@ export class ChaosScreen {
   begin(text: Redacted<string>): void {
     this.#status = `${this.#time()}  ${text} …`;
     this.#draw();
+  }
+
+  say(sentence: Redacted<string>): void {
+    this.#print(`${this.#time()}  # ${oneLine(sentence)}`);
   }
 
   end({ text, outcome, detail, line }: Redacted<StepResult>): void {

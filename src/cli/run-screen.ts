@@ -12,7 +12,7 @@ import type { Output } from '../supervisor/output/output.ts';
 import { outcomeOf } from '../supervisor/process/process-status.ts';
 import { terminalsOf } from '../supervisor/process/terminals.ts';
 import type { Dashboard } from '../ui/dashboard.ts';
-import { commandText } from '../ui/source.ts';
+import { commandText, type Narration } from '../ui/source.ts';
 import type { Language } from '../ui/tour/languages.ts';
 import { complain } from './complain.ts';
 import { nearby, wordsNaming } from './control-target.ts';
@@ -59,10 +59,15 @@ export function noScreen(): RunScreen {
   return { output: noOutput(), open: async () => {}, lent: () => null, close: () => {}, flush: async () => {} };
 }
 
-/** With a `tour`, the dashboard shows that in its language, and nothing of the run is left when it closes. */
-export async function dashboardScreen(settings: DashboardSettings, tour: Language | null = null): Promise<RunScreen> {
+/** With a `tour` in its language or a `narration`, the dashboard shows that, and nothing of the run is left when it closes. */
+export async function dashboardScreen(
+  settings: DashboardSettings,
+  tour: Language | null = null,
+  narration?: () => Narration,
+): Promise<RunScreen> {
+  const isPlain = tour === null && narration === undefined;
   const { HeldOutput } = await import('../supervisor/output/held-output.ts');
-  const held = new HeldOutput(tour === null ? linesLeft : 0);
+  const held = new HeldOutput(isPlain ? linesLeft : 0);
   const errors = new HeldErrors();
   let dashboard: Pick<Dashboard, 'close' | 'report' | 'lent'> | null = null;
   let load: RunLoad | null = null;
@@ -77,7 +82,7 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
     dashboard?.close();
     dashboard = null;
     // A user who has quit has seen the lines already, and a tour's members print nothing of interest.
-    if (hasFailed || (tour === null && (closing?.needsLines() ?? true))) held.release();
+    if (hasFailed || (isPlain && (closing?.needsLines() ?? true))) held.release();
     // These follow the lines, which take a turn to be written.
     void held.output.flush(1_000).then(() => errors.release());
   };
@@ -106,7 +111,7 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
       errors.hold((text) => dashboard?.report(text));
       const named = wordsNaming(run.source);
       const logs = history === null ? null : commandText({ words: ['logs'] }, named);
-      if (tour === null) closing = closingOutputOf(run, logs);
+      if (isPlain) closing = closingOutputOf(run, logs);
       load = new RunLoad({
         ended: run.ended,
         writePrefix: run.dashboardSetup.writePrefix,
@@ -115,7 +120,8 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
       });
       dashboard = ui.openDashboard({
         source: {
-          title: tour === null ? titleOf(run) : 'tour',
+          title: tour === null ? (narration?.().title ?? titleOf(run)) : 'tour',
+          ...(narration && { narration }),
           named,
           observation: () => observer.observation(),
           subscribe: (listener) => observer.subscribe(listener),

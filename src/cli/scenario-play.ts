@@ -15,7 +15,7 @@ import type { ScenarioResult } from '../chaos/result/result.ts';
 import { inconclusive, judge } from '../chaos/runner/judge.ts';
 import type { ClusterFlags } from '../chaos/runner/options/run-options.ts';
 import { quietPlan, redactorOf } from '../chaos/runner/options/secrets.ts';
-import { flagWords, programOf } from '../chaos/runner/request.ts';
+import { flagWords, programOf, type ScenarioRequest } from '../chaos/runner/request.ts';
 import { runScenario } from '../chaos/runner/run-scenario.ts';
 import type { ScenarioFile } from '../chaos/scenario-file.ts';
 import type { ChaosScreen } from './chaos-screen.ts';
@@ -32,8 +32,12 @@ export interface PlayOptions {
   /** The evidence folder. If null, a temporary one is used, and kept only if the scenario does not pass. */
   readonly keptIn: string | null;
   readonly screen: ChaosScreen;
+  readonly audience?: Audience;
   readonly interrupted: AbortSignal;
 }
+
+/** Shows the run itself. */
+export type Audience = NonNullable<ScenarioRequest['viewer']> & { say(sentence: string): void };
 
 export interface Played {
   readonly result: Redacted<ScenarioResult>;
@@ -75,7 +79,9 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
       program,
       interrupted,
       redactor,
+      viewer: options.audience,
       progress: {
+        say: (sentence) => (options.audience ?? screen).say(redactor.redact(sentence)),
         begin: (text) => screen.begin(redactor.redact(text)),
         end: (step) => screen.end(redactor.redact(step)),
         check: (check) => screen.check(redactor.redact(check)),

@@ -9,7 +9,7 @@ import { containerAddresses } from '../supervisor/containers/container-addresses
 import { withDependencies } from '../supervisor/dependency-order.ts';
 import { clusterHintOf, joiningEnv } from '../supervisor/etcd/members.ts';
 import { leadersIn, withVotes } from '../supervisor/observe/cluster-progress.ts';
-import { isEtcd, type MemberFacts, type Observation, type RunEvent } from '../supervisor/observe/model.ts';
+import { isEtcd, isMember, type MemberFacts, type Observation, type RunEvent } from '../supervisor/observe/model.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
 import type { Participant } from '../supervisor/participant.ts';
 import { sharedTable } from '../supervisor/process/parts.ts';
@@ -30,7 +30,7 @@ import { linksOf } from './links/link-carriers.ts';
 import type { Relay } from './links/relay.ts';
 import type { LiveParticipant } from './model/live-state.ts';
 import type { ContainerHandle, FaultProcesses, ProcessHandle } from './model/processes.ts';
-import { type FaultTools, firstFailure, type Outcome, success } from './model/tools.ts';
+import { type FaultTools, firstFailure, type Outcome, type SteeredLinks, success } from './model/tools.ts';
 import type { FaultPlan } from './planning/plan.ts';
 import type { ProxyThread } from './proxy/thread.ts';
 import type { RemoteFaults } from './remote/remote-faults.ts';
@@ -49,7 +49,7 @@ export interface RunFaultsOptions {
   readonly supervisor: Supervisor;
   readonly inventory: () => readonly Participant[];
   /** Knows who leads, and the ids of etcds that are not bundled. */
-  readonly observer: Pick<Observer, 'poll' | 'pollRoles' | 'observation'>;
+  readonly observer: Pick<Observer, 'poll' | 'pollRoles' | 'refreshRoles' | 'observation'>;
   readonly proxy: ProxyThread;
   readonly fabric: ClusterFabric;
   readonly tracers: DiskTracers;
@@ -118,10 +118,18 @@ export function newRunFaults({
     members: admin,
     diskOf,
     leaderOf,
+    async standings(names: readonly string[]) {
+      const { processes: all } = await observer.refreshRoles(names, viewTimeoutMs);
+      return new Map(
+        all.filter(isMember).flatMap(({ name, member }) => (names.includes(name) ? [[name, member] as const] : [])),
+      );
+    },
+    steerLinks: (links: SteeredLinks | null): Promise<Outcome> => controller.steerLinks(links),
+    hasOnlyLinks: (): boolean => controller.hasOnlyLinks,
     moveLeader,
     ...(remote !== null && { remote: remote.faults }),
   };
-  return new FaultController({
+  const controller = new FaultController({
     ...tools,
     ...(remote !== null && { adopt: (plan: FaultPlan) => remote.faults.adopt(plan) }),
     standIns,
@@ -139,6 +147,7 @@ export function newRunFaults({
     now: () => Date.now(),
     onEvent,
   });
+  return controller;
 }
 
 /** Heals all faults if one would outlast the run. Resolves when the processes may stop; null means at once. */

@@ -9,6 +9,7 @@ import { damage } from './kinds/damage.ts';
 import { defrag } from './kinds/defrag.ts';
 import { delay } from './kinds/delay.ts';
 import { disk } from './kinds/disk.ts';
+import { elect } from './kinds/elect.ts';
 import { elections } from './kinds/elections.ts';
 import { heal, list, resume } from './kinds/healing-verbs.ts';
 import { kill } from './kinds/kill.ts';
@@ -38,6 +39,7 @@ const table = [
   pause,
   resume,
   moveLeader,
+  elect,
   partition,
   delay,
   loss,

@@ -349,6 +349,11 @@ export interface Cluster extends AsyncDisposable {
   restart(target: Target, options?: RestartOptions): Promise<void>;
   /** Hands leadership over to this member, unless it leads already, or to any other if none is given. */
   moveLeader(to?: Target): Promise<void>;
+  /**
+   * Gives this member the first chance to win an election, through cuts and pauses alone. Resolves to whether the voters
+   * have elected it. Also works on a declared Raft, with `links: true`.
+   */
+  elect(target: Target): Promise<boolean>;
   partition(shape: PartitionShape, options?: PartitionOptions): Promise<Fault>;
   /** Delays messages by this time. */
   delay(by: Time, options?: LinkOptions & { readonly jitter?: Time }): Promise<Fault>;

@@ -165,6 +165,10 @@ export class RunningCluster implements Cluster {
     });
   }
 
+  async elect(target: Target): Promise<boolean> {
+    return (await this.#execute({ type: 'elect', target })).isElected === true;
+  }
+
   async moveLeader(to?: Target): Promise<void> {
     try {
       await this.#execute({ type: 'move-leader', to: to ?? null });

@@ -73,7 +73,12 @@ export class Dashboard {
   constructor(options: DashboardOptions) {
     const { source, input, output, keymap, offsetMinutes, tour } = options;
     this.#options = options;
-    this.#scene = new Scene(source, { ...initialState(options.theme), tour: tour === null ? null : firstPage });
+    this.#scene = new Scene(source, {
+      ...initialState(options.theme),
+      tour: tour === null ? null : firstPage,
+      // The leadership view has the Raft logs.
+      ...(source.narration && { narration: source.narration(), view: 'leadership' }),
+    });
     this.#terminal = new Terminal(input, output, {
       onText: (text) => this.#guarded(() => this.#onText(text)),
       onResize: () => this.#guarded(() => this.#screen.repaint()),

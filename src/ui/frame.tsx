@@ -27,6 +27,7 @@ import {
 import { type Line, printable, span } from './view-model/line.ts';
 import { linksView } from './view-model/links.ts';
 import { membersView, rowNames } from './view-model/members.ts';
+import { narrationView } from './view-model/narration.ts';
 import { hasCluster } from './view-model/offers.ts';
 import { type ProcessScreen, screenRows } from './view-model/process-screen.ts';
 import { raftLogLines, raftLogsLegend, raftMembers } from './view-model/raft-logs.ts';
@@ -118,11 +119,10 @@ export class Frame {
       raftLogs: state.frozen === null ? raftMembers(observation, state.selected).length : 0,
       hasOnlyEtcds: observation.processes.every(isEtcd),
       // Steps and the tour must not move what people are reading.
-      ...(state.frozen === null &&
-        state.tour === null && { timelineRows: (body: Size) => timelineOf(body).lines.length }),
+      ...(state.frozen === null && !hasPanel(state) && { timelineRows: (body: Size) => timelineOf(body).lines.length }),
     };
     const zoomed = state.zoomed ? state.focus : null;
-    const layout = layoutOf(size, shownView(state), zoomed, contents, state.tour === null ? 0 : panelRows);
+    const layout = layoutOf(size, shownView(state), zoomed, contents, hasPanel(state) ? panelRows : 0);
     const place = { observation, newest, writes, processScreen, state, theme, timelineOf };
     const bars = this.#bars(title, place, layout);
     const screen = new Rows(layout);
@@ -197,7 +197,7 @@ export class Frame {
     };
     // Nobody can connect to a recording, the tour has clients of its own, and a dialog would cover half of the line.
     const urls =
-      isOver || state.tour !== null || state.dialog !== null
+      isOver || hasPanel(state) || state.dialog !== null
         ? []
         : observation.processes.flatMap((process) => process.member?.clientUrl || []);
     const bar = keyBarView(state.focus, situation, keymap, width);
@@ -212,8 +212,11 @@ export class Frame {
 
   #panel(rect: Rect, { newest, state, theme }: Place): readonly string[] {
     const { texts } = this.#setting;
-    if (state.tour === null || texts === null || rect.height === 0) return [];
-    const view = { ...panelView(state.tour, newest, texts, rect), width: rect.width, height: rect.height };
+    const { tour, narration } = state;
+    if (rect.height === 0) return [];
+    const shown = narration ? narrationView(narration, rect) : tour && texts && panelView(tour, newest, texts, rect);
+    if (shown === null) return [];
+    const view = { ...shown, width: rect.width, height: rect.height };
     return this.#surface('tour').drawSection(view, theme);
   }
 
@@ -339,6 +342,10 @@ interface Place {
   readonly state: UiState;
   readonly theme: Theme;
   timelineOf(body: Size): TimelineView & { readonly steps: ShownSteps | null };
+}
+
+function hasPanel({ tour, narration }: UiState): boolean {
+  return tour !== null || narration !== undefined;
 }
 
 function shownView({ view, tour }: UiState): ViewName {

@@ -20,8 +20,11 @@ export class Guide {
     this.#effects = effects;
   }
 
-  /** Lets the tour see what the members report. */
+  /** Lets the tour see what the members report, or shows the next sentence of a scenario. */
   watch(newest: Observation): void {
+    const narration = this.#source.narration?.();
+    if (narration !== undefined && narration !== this.#scene.state.narration)
+      this.#scene.state = { ...this.#scene.state, narration };
     const { tour } = this.#scene.state;
     if (tour === null) return;
     const next = watchMembers(tour, newest, this.#source.load?.isOn === true);

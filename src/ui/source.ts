@@ -36,6 +36,12 @@ export interface DashboardLoad {
   read(member: string, consistency: 'linearizable' | 'serializable'): Promise<string | null>;
 }
 
+/** What a scenario has said about its steps so far, oldest first. */
+export interface Narration {
+  readonly title: string;
+  readonly sentences: readonly string[];
+}
+
 export interface DashboardSource {
   /** The name of the run: its Procfile, or the folder of a generated cluster. */
   readonly title: string;
@@ -51,6 +57,8 @@ export interface DashboardSource {
   onOutput?(listener: () => void, signal: AbortSignal): void;
   /** Includes the members' Raft logs in observations, until the returned function is called. Missing in a recording. */
   watchRaftLogs?(): () => void;
+  /** Present while a scenario plays. It returns the same object until the next change of the observation. */
+  narration?(): Narration;
   /** Earlier moments, if the run is a recording. Its observation then never changes. */
   readonly past?: Past;
   /** Missing if nothing can be written, as to a recording. */

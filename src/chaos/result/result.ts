@@ -106,7 +106,21 @@ export interface StepResult {
   /** The line of the scenario that it comes from. */
   readonly line: number;
   /** `pause` is a wait for a time. Absent for a group of steps. */
-  readonly action?: 'fault' | 'pause' | 'wait' | 'run' | 'etcdctl' | 'action';
+  readonly action?:
+    | 'fault'
+    | 'pause'
+    | 'wait'
+    | 'run'
+    | 'etcdctl'
+    | 'action'
+    | 'sequence'
+    | 'names'
+    | 'state'
+    | 'writes';
+  /** In a sequence: the number of its try, from 1. */
+  readonly try?: number;
+  /** What a member was seen to do in this step, such as `n3 voted for n1 in term 4`. */
+  readonly observed?: string;
   /** What a `wait` waited for. */
   readonly until?: Milestone;
   /** With `until: failover`: how long it took until another member led. Null if the others did not take over. */

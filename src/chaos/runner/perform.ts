@@ -26,6 +26,7 @@ import type { ReportedTopology } from '../topology.ts';
 import { Actions } from './actions/actions.ts';
 import { Failovers } from './clusters/failovers.ts';
 import { FaultImpact } from './clusters/fault-impact.ts';
+import { MemberSteps } from './clusters/member-steps.ts';
 import { checkTerms, type TermCheck } from './clusters/term-check.ts';
 import { StepContext } from './context/step-context.ts';
 import { Crashes, type Stability } from './crashes/crashes.ts';
@@ -84,6 +85,7 @@ export async function perform(
       request.progress.end(result);
       recording.step(result);
     },
+    say: (sentence) => request.progress.say?.(sentence),
     check: (result) => request.progress.check(result),
   };
   const performance = new ScenarioRun(run, stateDir, logs, { ...request, progress }, clock, startMs);
@@ -151,6 +153,10 @@ class ScenarioRun {
       () => this.#beforeFault(),
       this.#actions,
       this.#failovers,
+      {
+        members: new MemberSteps(this.#context, this.#load),
+        around: this.#load.aroundSequence,
+      },
     );
     this.#startup = new Startup(request, this.#context, {
       run: (steps) => this.#carryOut(steps),
@@ -174,7 +180,9 @@ class ScenarioRun {
     if (this.#run.remote !== null) interrupted.addEventListener('abort', heal);
     await this.#startAndRun().finally(() => interrupted.removeEventListener('abort', heal));
     if (this.#request.scenario.isFair) {
-      const isBaseline = this.#request.scenario.steps.every(({ action }) => action.type !== 'fault');
+      const isBaseline = this.#request.scenario.steps.every(
+        ({ action }) => action.type !== 'fault' && action.type !== 'sequence',
+      );
       const containerData = isBaseline ? await containerDataOf(this.#run, this.#stateDir) : [];
       this.#topology = {
         ...topologyOf(this.#run),

@@ -2,6 +2,7 @@
 
 import type { Redacted, Redactor } from '../../base/redactor.ts';
 import type { Report } from '../../run/report.ts';
+import type { Run } from '../../run/run.ts';
 import type { CheckReport, CheckResult, ScenarioResult, StepResult } from '../result/result.ts';
 import { remoteProgram } from '../result/result.ts';
 import type { Scenario } from '../scenario/scenario.ts';
@@ -31,6 +32,10 @@ export interface ScenarioRequest {
   /** Aborted when the user wants no more. */
   readonly interrupted: AbortSignal;
   readonly redactor: Redactor;
+  /** Gets the run before anything starts, and then its result before it closes. The result is null after an interruption. */
+  readonly viewer?:
+    | { open(run: Run): Promise<void>; close(result: Redacted<ScenarioResult> | null): Promise<void> }
+    | undefined;
   readonly progress: ProgressListener;
   readonly report: Report;
 }
@@ -77,6 +82,8 @@ export function programOf({ scenario: { cluster }, flags }: Pick<ScenarioRequest
 export interface ProgressListener {
   /** Something has begun that may take a while. `line` is 0 if it is no step. */
   begin(text: string, line: number): void;
+  /** A step with the key `say` begins. */
+  say?(sentence: string): void;
   /** The result of a step is known. A fault may go on, and is reported once more if its expectation then breaks. */
   end(result: StepResult): void;
   check(result: CheckResult): void;

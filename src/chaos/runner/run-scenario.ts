@@ -36,7 +36,16 @@ async function runHeadless(request: ScenarioRequest): Promise<Ran> {
       members === undefined ? [] : await lintScenario(request.scenario, request.file, request.flags, members);
     reportAll(mistakes, request.report);
     if (mistakes.length > 0) return err('usage' as const);
-    const result = await withLogs(run, request, (logs) => perform(run, stateDir, logs, request, historyClock));
+    const result = await withLogs(run, request, async (logs) => {
+      await request.viewer?.open(run);
+      let performed: Redacted<ScenarioResult> | null = null;
+      try {
+        performed = await perform(run, stateDir, logs, request, historyClock);
+        return performed;
+      } finally {
+        await request.viewer?.close(performed);
+      }
+    });
     if (result === null)
       return err(run.remote?.faults.unhealed.length ? ('failed' as const) : ('interrupted' as const));
     if (result.outcome !== 'passed' && run.remote === null && !request.discardsData) keepData(stateDir, request);

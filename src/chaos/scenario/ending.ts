@@ -17,6 +17,7 @@ export interface OpenFault {
 /** Returns the faults that can be the last step, and have no time. */
 export function openFaults(steps: readonly Step[]): readonly OpenFault[] {
   return steps.slice(-1).flatMap(({ action, line }) => {
+    if (action.type === 'sequence') return [];
     if (action.type === 'repeat') return openFaults(action.steps);
     if ('steps' in action) return action.steps.flatMap((step) => openFaults([step]));
     if (action.type !== 'fault' || action.time !== null) return [];

@@ -11,6 +11,7 @@ import { takesOneAway } from '../../faults/planning/plan.ts';
 import { isInjection, verbOf } from '../../faults/table.ts';
 import { durationMs } from '../../supervisor/config/value-schemas.ts';
 import { toTiming } from '../../supervisor/ready/check-schema.ts';
+import { parseMemberState } from './member-state.ts';
 import { scenarioChecks } from './parse-probes.ts';
 import {
   type Action,
@@ -21,11 +22,17 @@ import {
   type TimeSpan,
 } from './scenario.ts';
 import { type RawStep, verbs } from './schema.ts';
+import { timeoutsIn } from './value-schemas.ts';
 
 /** How long a step may take that waits for the cluster, or runs a command. */
 const milestoneWithinMs = 10_000;
 export const recoveredWithinMs = 60_000;
 const commandWithinMs = 60_000;
+/** The same in a sequence, in election timeouts. */
+const stateWithinTimeouts = 12;
+const triesDefault = 3;
+/** The election timeout with which a sequence is checked before it runs. */
+const assumedElectionMs = 1_000;
 /** The most steps that a scenario can have, with all repetitions. */
 const stepsMax = 10_000;
 
@@ -62,9 +69,11 @@ function countOf(steps: readonly Step[]): number {
 const companions = {
   for: ['fault'],
   idle: ['fault'],
-  until: ['fault'],
+  until: ['fault', 'writes'],
   atLeast: ['fault'],
-  within: ['wait', 'run', 'etcdctl'],
+  within: ['wait', 'run', 'etcdctl', 'names', 'writes'],
+  to: ['writes'],
+  tries: ['sequence'],
   on: ['run', 'etcdctl'],
   repeat: ['do'],
   under: ['action'],
@@ -76,10 +85,13 @@ const companions = {
 class StepParser {
   readonly #lineOf: LineOf;
   readonly #complaints: Complaint[];
+  /** Null outside a sequence. */
+  readonly #electionMs: number | null;
 
-  constructor(lineOf: LineOf, complaints: Complaint[]) {
+  constructor(lineOf: LineOf, complaints: Complaint[], electionMs: number | null = null) {
     this.#lineOf = lineOf;
     this.#complaints = complaints;
+    this.#electionMs = electionMs;
   }
 
   list(raw: readonly RawStep[], path: YamlPath): readonly Step[] {
@@ -100,6 +112,13 @@ class StepParser {
       const isStray = raw[key as keyof typeof companions] !== undefined && !owners.some((owner) => owner === verb);
       if (isStray) return this.#complain([...path, key], `${key} belongs to ${owners.join(', ')}, not to ${verb}`);
     }
+    const relative = (['wait', 'for', 'within'] as const).find((key) => timeoutsIn(raw[key] ?? '') !== null);
+    if (relative !== undefined && this.#electionMs === null)
+      return this.#complain(
+        [...path, relative],
+        'only a sequence measures the election timeout',
+        'move the step into a sequence, or use a duration such as 2s',
+      );
     const line = this.#lineOf(path);
     const action = this.#action(raw, path);
     if (action === null) return null;
@@ -108,14 +127,35 @@ class StepParser {
       path,
       atMs: raw.at === undefined ? null : durationMs(raw.at),
       action,
+      ...(raw.say !== undefined && { says: raw.say }),
       expect: stepExpectationsOf(raw.expect ?? {}),
     };
   }
 
   #action(raw: RawStep, path: YamlPath): Action | null {
-    const withinMs = raw.within === undefined ? null : durationMs(raw.within);
+    const withinMs = raw.within === undefined ? null : this.#spanOf(raw.within).maxMs;
+    const stateWithinMs =
+      withinMs ?? (this.#electionMs === null ? milestoneWithinMs : stateWithinTimeouts * this.#electionMs);
+    if (raw.until !== undefined && (raw.until === 'acknowledged') !== (raw.writes !== undefined))
+      return this.#complain(
+        [...path, 'until'],
+        'until is failover or elected with fault, and acknowledged with writes',
+      );
+    if (raw.sequence !== undefined)
+      return this.#sequence(raw.sequence, raw.tries ?? triesDefault, [...path, 'sequence']);
+    if (raw.names !== undefined)
+      return { type: 'names', roles: new Map(Object.entries(raw.names)), withinMs: stateWithinMs };
+    if (raw.writes !== undefined) {
+      if (raw.until === undefined && withinMs !== null)
+        return this.#complain([...path, 'within'], 'within requires a step that waits', 'add until: acknowledged');
+      return { type: 'writes', count: raw.writes, to: raw.to ?? 'leader', withinMs: raw.until ? stateWithinMs : null };
+    }
     if (raw.fault !== undefined) {
       const fault = this.#fault(raw.fault, raw.for, [...path, 'fault']);
+      if (fault?.type === 'fault' && raw.until === 'elected')
+        return fault.command.type === 'elect' && !fault.command.holdsVotes && (raw.atLeast ?? raw.idle) === undefined
+          ? { ...fault, mustElect: true }
+          : this.#complain([...path, 'until'], 'until: elected requires a plain elect', 'as in fault: elect follower');
       if (fault?.type === 'fault' && (raw.until ?? raw.atLeast) !== undefined)
         return this.#untilFailover(fault, raw, path);
       if (fault?.type !== 'fault' || raw.idle === undefined) return fault;
@@ -128,7 +168,9 @@ class StepParser {
     if (raw.wait !== undefined) {
       const until = milestones.find((milestone) => milestone === raw.wait);
       if (until !== undefined) return waitFor(until, withinMs);
-      if (withinMs === null) return { type: 'pause', time: spanOf(raw.wait) };
+      const state = parseMemberState(raw.wait);
+      if (state !== null) return { type: 'state', state, text: raw.wait, withinMs: stateWithinMs };
+      if (withinMs === null) return { type: 'pause', time: this.#spanOf(raw.wait) };
       return this.#complain(
         [...path, 'within'],
         'within applies to a wait for a state, not for a duration',
@@ -142,6 +184,26 @@ class StepParser {
     if (steps !== undefined) return { type: 'repeat', times, steps: this.list(steps, [...path, 'do']) };
     if (random !== undefined) return { type: 'random', steps: this.list(random, [...path, 'random']) };
     return { type: 'parallel', steps: this.list(parallel ?? [], [...path, 'parallel']) };
+  }
+
+  #sequence(raw: readonly RawStep[], tries: number, path: YamlPath): Action | null {
+    if (this.#electionMs !== null || path.includes('parallel') || path[0] === 'setup')
+      return this.#complain(
+        path,
+        'a sequence cannot be part of a sequence, of parallel, or of setup',
+        'move it to steps',
+      );
+    const steps = new StepParser(this.#lineOf, this.#complaints, assumedElectionMs).list(raw, path);
+    const stepsAt = (electionMs: number) => new StepParser(this.#lineOf, [], electionMs).list(raw, path);
+    return { type: 'sequence', tries, steps, stepsAt };
+  }
+
+  #spanOf(text: string): TimeSpan {
+    const timeouts = timeoutsIn(text);
+    const msOf = (count: number) => Math.max(1, Math.round(count * (this.#electionMs ?? assumedElectionMs)));
+    if (timeouts !== null) return { minMs: msOf(timeouts[0]), maxMs: msOf(timeouts[1]), text };
+    const [from = '', to = from] = text.split('..');
+    return { minMs: durationMs(from), maxMs: durationMs(to) };
   }
 
   #untilFailover(fault: Extract<Action, { type: 'fault' }>, raw: RawStep, path: YamlPath): Action | null {
@@ -221,7 +283,7 @@ class StepParser {
         'leave out for',
       );
     const fault = { type: 'fault', command: parsed.value, text: maskEnvFlags(words.map(shellWord).join(' ')) } as const;
-    if (forMs === undefined) return { ...fault, time: time === undefined ? null : spanOf(time) };
+    if (forMs === undefined) return { ...fault, time: time === undefined ? null : this.#spanOf(time) };
     if (time !== undefined) return this.#complain(path, 'the duration is set by both for and --for', 'leave out --for');
     return { ...fault, time: { minMs: forMs, maxMs: forMs } };
   }
@@ -237,11 +299,6 @@ function waitFor(until: Milestone, withinMs: number | null): Action {
   if (until === 'recovered') return { type: 'wait', until, withinMs: withinMs ?? recoveredWithinMs, afterFaults: true };
   const isAfterFaults = withinMs === null && (until === 'healed' || until === 'caught-up');
   return { type: 'wait', until, withinMs: withinMs ?? milestoneWithinMs, ...(isAfterFaults && { afterFaults: true }) };
-}
-
-function spanOf(text: string): TimeSpan {
-  const [from = '', to = from] = text.split('..');
-  return { minMs: durationMs(from), maxMs: durationMs(to) };
 }
 
 /** Converts what a step or the scenario expects of members and of the application. */

@@ -17,6 +17,7 @@ import {
 import { targetOf } from '../../supervisor/ready/check.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
 import { mainRafts } from '../tested-clusters.ts';
+import { stepReferences } from './member-references.ts';
 import {
   actionVariables,
   type Expectations,
@@ -28,6 +29,8 @@ import {
   type Scenario,
   type Step,
   type StepExpectations,
+  sequenceNames,
+  sequencePattern,
   stormPattern,
 } from './scenario.ts';
 import { workloadReferences } from './workload-references.ts';
@@ -68,7 +71,7 @@ export function referenceComplaints(scenario: Scenario, scope: Scope): readonly 
     ),
     ...scenario.probes.flatMap((probe) => probeReferences(probe, scope)),
     ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, run)]),
-    ...faultComplaints(splitAtInventoryChange(scenario)[0], run),
+    ...stepReferences(splitAtInventoryChange(scenario)[0], run.participants, scenario.load),
     ...checksIn(scenario).flatMap((located) => checkComplaints(located, run)),
     ...healComplaints(scenario),
     ...actionComplaints(scenario, run),
@@ -176,10 +179,11 @@ function* stepComplaints({ action, expect, path }: Step, run: Scope): Generator<
 
 /** Returns the faults that work only if a command or a process does something that the scenario does not show. */
 export function referenceWarnings(scenario: Scenario, scope: Scope): readonly Complaint[] {
-  const [, later] = splitAtInventoryChange(scenario);
+  const [earlier, later] = splitAtInventoryChange(scenario);
+  const named = [...earlier.filter(({ action }) => action.type === 'names'), ...later];
   const hint = `ignore this if the command in line ${later[0]?.line} changes that`;
   return [
-    ...faultComplaints(later, scope).map((complaint) => ({ ...complaint, hint })),
+    ...[...stepReferences(named, scope.participants, scenario.load)].map((complaint) => ({ ...complaint, hint })),
     ...resumeWarnings(scenario),
     ...patternWarnings(scenario, scope),
   ];
@@ -196,6 +200,8 @@ function* patternWarnings({ explore }: Scenario, { participants }: Scope): Gener
     ...groupTargets,
     operationsPattern,
     stormPattern,
+    sequencePattern,
+    ...sequenceNames,
     ...samples.flatMap(([, text]) => text.split(' ')),
   ];
   for (const key of ['only', 'except'] as const)
@@ -212,18 +218,11 @@ function* patternWarnings({ explore }: Scenario, { participants }: Scope): Gener
 
 /** Splits the steps before the first `scale` or `reload`, after which the run may have other processes. */
 function splitAtInventoryChange({ setup, steps }: Scenario): readonly [readonly Step[], readonly Step[]] {
-  const leaves = leavesOf([...setup, ...steps]);
+  const leaves = allSteps([...setup, ...steps]);
   const index = leaves.findIndex(
     ({ action }) => action.type === 'run' && /\bclusterctl\b.*\b(?:scale|reload)\b/i.test(action.command),
   );
   return index < 0 ? [leaves, []] : [leaves.slice(0, index), leaves.slice(index)];
-}
-
-function faultComplaints(steps: readonly Step[], { participants }: Scope): readonly Complaint[] {
-  return steps.flatMap(({ action, path }) => {
-    const message = action.type === 'fault' ? faultProblem(action.command, participants) : null;
-    return message === null ? [] : { path: [...path, 'fault'], target: 'value', message };
-  });
 }
 
 /** These are not errors, because `resume` also continues a process to which a script has sent SIGSTOP. */
@@ -266,6 +265,11 @@ function* restoreComplaints({ setup, steps, load }: Scenario, { participants }: 
       yield { ...at, message, hint: 'use the built-in load, or start your program with run' };
     }
   }
+}
+
+/** Returns the steps in the order of the file, each group before the steps within it. */
+export function allSteps(steps: readonly Step[]): readonly Step[] {
+  return steps.flatMap((step) => [step, ...('steps' in step.action ? allSteps(step.action.steps) : [])]);
 }
 
 /** Returns the steps that have no others within them, in the order of the file. */

@@ -4,7 +4,8 @@ import type { YamlPath } from '../../base/files/yaml.ts';
 import { targetsOf } from '../../faults/planning/plan.ts';
 import { type FaultCommands, remoteProblem } from '../../faults/remote/commands.ts';
 import { isInjection } from '../../faults/table.ts';
-import type { Scenario, Step, StepExpectations } from './scenario.ts';
+import { allSteps } from './references.ts';
+import type { Scenario, StepExpectations } from './scenario.ts';
 
 export interface RemoteRun {
   readonly commands: FaultCommands;
@@ -53,8 +54,4 @@ function* writeComplaints(expect: StepExpectations, path: YamlPath, { mayWrite }
     const message = `${side}: this would write to a remote cluster`;
     if (expect[side] !== null && !mayWrite) yield { path: [...path, side], target: 'key', message, hint: allowWrites };
   }
-}
-
-function allSteps(steps: readonly Step[]): readonly Step[] {
-  return steps.flatMap((step) => [step, ...('steps' in step.action ? allSteps(step.action.steps) : [])]);
 }

@@ -13,6 +13,8 @@ import type { ReadySetting } from '../../supervisor/ready/setting.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
 import type { WorkloadPlan } from '../load/workloads/plan.ts';
 import type { Answers } from './answers.ts';
+import type { MemberState } from './member-state.ts';
+import type { NamedRoles } from './names.ts';
 
 export interface Scenario {
   readonly name: string;
@@ -208,6 +210,8 @@ export function isInstanceOf(process: string, name: string): boolean {
 export interface TimeSpan {
   readonly minMs: number;
   readonly maxMs: number;
+  /** Present if it is written in election timeouts. */
+  readonly text?: string;
 }
 
 export interface Step {
@@ -218,6 +222,8 @@ export interface Step {
   /** When to begin, counted from the beginning of the list that the step is in. Null: when the step before is done. */
   readonly atMs: number | null;
   readonly action: Action;
+  /** A sentence for people about what the step is for. */
+  readonly says?: string;
   readonly expect: StepExpectations;
 }
 
@@ -232,6 +238,8 @@ export type Action =
       readonly idleMs?: number;
       /** The fault ends when the other members have taken over, but not before `minMs`. `time` is then its limit. */
       readonly untilFailover?: { readonly minMs: number };
+      /** The fault is `elect`, and the next steps require its victory. */
+      readonly mustElect?: true;
     }
   | { readonly type: 'pause'; readonly time: TimeSpan }
   /** With `afterFaults`, the time counts from the moment when the faults with `for` are due to heal. */
@@ -246,6 +254,18 @@ export type Action =
       readonly name: string;
       readonly faults: readonly CallCommand[];
       readonly overlap?: Overlap;
+    }
+  /** Names the members that have these roles, as soon as there are enough. */
+  | { readonly type: 'names'; readonly roles: NamedRoles; readonly withinMs: number }
+  | { readonly type: 'state'; readonly state: MemberState; readonly text: string; readonly withinMs: number }
+  /** `to` is a member, a name or `leader`. Without `withinMs`, the step does not wait for the responses. */
+  | { readonly type: 'writes'; readonly count: number; readonly to: string; readonly withinMs: number | null }
+  /** `steps` are only for lint: their times assume an election timeout, which `stepsAt` takes. */
+  | {
+      readonly type: 'sequence';
+      readonly tries: number;
+      readonly steps: readonly Step[];
+      stepsAt(electionMs: number): readonly Step[];
     }
   | { readonly type: 'repeat'; readonly times: number; readonly steps: readonly Step[] }
   /** One of the steps. */
@@ -322,3 +342,15 @@ export function withRaces(explore: ExplorePlan): ExplorePlan {
 export const operationsPattern = 'operations';
 /** The word by which they name the storm on a Raft. */
 export const stormPattern = 'storm';
+/** The word by which they name all election sequences. */
+export const sequencePattern = 'sequence';
+/** The files in examples/chaos/elections, in the order in which a search tries them. */
+export const sequenceNames = [
+  'deposed',
+  'second-vote',
+  'laggard',
+  'long-tail',
+  'figure-8',
+  'late-vote',
+  'second-reign',
+] as const;

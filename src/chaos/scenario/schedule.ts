@@ -30,6 +30,7 @@ export interface PlannedStep {
   /** When to begin, counted from the beginning of the list that the step is in. Null: when the step before is done. */
   readonly atMs: number | null;
   readonly task: Task;
+  readonly says?: string;
   readonly expect: StepExpectations;
 }
 
@@ -40,10 +41,13 @@ export type Task =
       /** All members, in the order in which `random` picks the running ones. Empty if no target is random. */
       readonly order: readonly string[];
       readonly idleMs?: number | undefined;
+      readonly mustElect?: true;
       readonly untilFailover?: { readonly minMs: number } | undefined;
     }
   | { readonly type: 'pause'; readonly ms: number }
-  | Extract<Action, { readonly type: 'wait' | 'run' | 'etcdctl' | 'action' }>
+  | Extract<Action, { readonly type: 'wait' | 'run' | 'etcdctl' | 'action' | 'names' | 'state' | 'writes' }>
+  /** The step `sequence`. Each call of `stepsAt` makes new random choices. */
+  | { readonly type: 'tries'; readonly tries: number; stepsAt(electionMs: number): readonly PlannedStep[] }
   | { readonly type: 'sequence'; readonly steps: readonly PlannedStep[] }
   | { readonly type: 'parallel'; readonly steps: readonly PlannedStep[] };
 
@@ -59,7 +63,7 @@ export function scheduleOf(
 
 /** `isChoice` is true within a `random` step. */
 function plan(step: Step, random: Random, members: readonly string[], isChoice: boolean): PlannedStep {
-  const { line, atMs, expect, action } = step;
+  const { line, atMs, expect, action, says } = step;
   const planAll = (steps: readonly Step[]) => steps.map((child) => plan(child, random, members, isChoice));
   const planned = (text: string, task: Task, name = text): PlannedStep => ({
     text,
@@ -68,6 +72,7 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
     expect,
     task,
     name: isChoice ? 'random steps' : name,
+    ...(says !== undefined && { says }),
   });
   switch (action.type) {
     case 'fault': {
@@ -75,6 +80,8 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
       const forMs = time === null ? null : drawTime(time, random);
       const order = targetsOf(command).includes('random') ? shuffled(members, random) : [];
       const text = `fault ${action.text}`;
+      if (action.mustElect)
+        return planned(`${text}, until elected`, { type: 'fault', command, order, mustElect: true });
       const end = untilFailover === undefined ? '' : ', until a failover';
       if (forMs === null || time === null || command.forMs !== undefined)
         return planned(`${text}${end}`, { type: 'fault', command, order, idleMs, untilFailover });
@@ -93,11 +100,27 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
       return planned(`etcdctl ${action.line}${onText(action)}`, action);
     case 'action':
       return planned(actionText(action.name, action.faults.map(formatFault), action.overlap), action);
+    case 'names':
+      return planned(`names ${[...action.roles].map(([name, role]) => `${name}: ${role}`).join(', ')}`, action);
+    case 'state':
+      return planned(`wait ${action.text}`, action);
+    case 'writes':
+      return planned(
+        `writes ${action.count} to ${action.to}${action.withinMs === null ? '' : ', until acknowledged'}`,
+        action,
+      );
+    case 'sequence': {
+      const own = seededRandom(random.below(2 ** 30));
+      const stepsAt = (electionMs: number) =>
+        action.stepsAt(electionMs).map((child) => plan(child, own, members, isChoice));
+      return planned('sequence', { type: 'tries', tries: action.tries, stepsAt });
+    }
     case 'repeat': {
       const rounds = Array.from({ length: action.times }, (_, at) => {
         const round = planned(`round ${at + 1} of ${action.times}`, { type: 'sequence', steps: planAll(action.steps) });
         // Only the whole group waits for its time, and only after it the expectations are checked.
-        return { ...round, atMs: null, expect: nothingExpected };
+        const { says: _says, ...silent } = round;
+        return { ...silent, atMs: null, expect: nothingExpected };
       });
       return planned(`repeat ${action.times}`, { type: 'sequence', steps: rounds });
     }
@@ -127,8 +150,8 @@ function onText({ on }: { readonly on?: Addressee }): string {
   return on === undefined ? '' : ` (on the ${on})`;
 }
 
-function spanText({ minMs, maxMs }: TimeSpan): string {
-  return minMs === maxMs ? formatMs(minMs) : `${formatMs(minMs)}..${formatMs(maxMs)}`;
+function spanText({ minMs, maxMs, text }: TimeSpan): string {
+  return text ?? (minMs === maxMs ? formatMs(minMs) : `${formatMs(minMs)}..${formatMs(maxMs)}`);
 }
 
 function drawTime({ minMs, maxMs }: TimeSpan, random: Random): number {

@@ -19,8 +19,10 @@ import {
 import { readyCheckSchema } from '../../supervisor/ready/setting-schema.ts';
 import { actionSchema, atomicSchema } from './action-schema.ts';
 import { guaranteeKeys, loadSchema, requestSchema } from './load-schema.ts';
+import { parseMemberState, stateForms } from './member-state.ts';
+import { namedRoles } from './names.ts';
 import { addressees, milestones } from './scenario.ts';
-import { durationPattern, text, timingMinMs, whole, words } from './value-schemas.ts';
+import { durationPattern, text, timeoutsIn, timeoutsPattern, timingMinMs, whole, words } from './value-schemas.ts';
 
 const repeatMax = 10_000;
 
@@ -33,13 +35,22 @@ function isSpan(text: string): boolean {
   return durationMs(from) <= durationMs(to) && durationMs(to) <= durationMaxMs;
 }
 
+function isTime(text: string): boolean {
+  return spanPattern.test(text) ? isSpan(text) : timeoutsIn(text) !== null;
+}
+
 function span(description: string) {
   return z
     .string({ error: spanError })
-    .regex(spanPattern, { error: spanError, abort: true })
-    .refine(isSpan, { error: spanError })
+    .regex(new RegExp(`${spanPattern.source}|${timeoutsPattern.source}`), { error: spanError, abort: true })
+    .refine(isTime, { error: spanError })
     .describe(description);
 }
+
+const waitError = `expected ${milestones.join(', ')}, or a duration such as 2s, or a state such as etcd1 is leader`;
+const namesError = `expected names with their roles, as in { a: leader, b: follower }; the roles are ${namedRoles.join(', ')}`;
+const writesMax = 1_000;
+const triesMax = 100;
 
 function limit(description: string) {
   const error = 'expected a limit such as < 3s';
@@ -139,20 +150,30 @@ const stepKeys = {
   ).optional(),
   for: span('With fault: its duration, or a range such as 1s..5s. The next steps run meanwhile').optional(),
   until: z
-    .literal('failover', { error: 'expected failover' })
+    .enum(['failover', 'elected', 'acknowledged'], { error: 'expected failover, elected or acknowledged' })
     .optional()
     .describe(
-      'With fault and for: heals as soon as another member leads and has acknowledged a write. The next steps wait',
+      'With fault and for, failover: heals as soon as another member leads and has acknowledged a write. With elect, elected: a refusal is inconclusive. With writes, acknowledged: waits for them',
     ),
   atLeast: duration('With until: the minimum duration of the fault').optional(),
   idle: duration('With fault: probes pause until this long after it, and their next attempt is not excused').optional(),
   wait: z
-    .string({ error: `expected ${milestones.join(', ')}, or a duration such as 2s` })
-    .refine((text) => milestones.some((milestone) => milestone === text) || (spanPattern.test(text) && isSpan(text)), {
-      error: `expected ${milestones.join(', ')}, or a duration such as 2s`,
+    .string({ error: waitError })
+    .refine((text) => milestones.some((one) => one === text) || isTime(text) || parseMemberState(text) !== null, {
+      error: waitError,
     })
     .optional()
-    .describe(`Waits for a duration, a range such as 1s..5s, or a state: ${milestones.join(', ')}`),
+    .describe(`Waits for a duration, a range such as 1s..5s, or a state: ${milestones.join(', ')}, ${stateForms}`),
+  names: z
+    .record(z.string().regex(/^[A-Za-z][\w-]*$/, { error: namesError }), z.enum(namedRoles, { error: namesError }), {
+      error: namesError,
+    })
+    .optional()
+    .describe('Names the members of a Raft that have these roles now: leader, follower, or the voters for a majority'),
+  writes: whole(1, writesMax).optional().describe('Sends so many writes of the load to one member of a Raft'),
+  to: words('With writes: a member, a name, or leader (default)', 'expected a member or a name').optional(),
+  tries: whole(1, triesMax).optional().describe('With sequence: how often it may miss its state (default 3)'),
+  say: words('A sentence about the step, for the output and the dashboard', 'expected a sentence').optional(),
   run: words('Runs a command, which has to exit with 0', commandError).optional(),
   etcdctl: words(
     'Runs the bundled etcdctl with these arguments',
@@ -174,9 +195,14 @@ const stepKeys = {
   stall: duration(
     'With overlap: the first execution stops renewing its lock, and the second gets this long to take it',
   ).optional(),
-  within: duration(
-    'The timeout of a wait (default 10s, or 1m for recovered), or of run or etcdctl (default 1m)',
-  ).optional(),
+  within: z
+    .union([duration('A duration'), z.string().regex(/^\d{1,4}(?:\.\d+)? timeouts?$/)], {
+      error: 'expected a duration such as 10s',
+    })
+    .optional()
+    .describe(
+      'The timeout of a wait, names or writes (default 10s, or 1m for recovered), or of run or etcdctl (default 1m)',
+    ),
   on: z
     .enum(addressees, { error: 'expected majority, minority or leader' })
     .optional()
@@ -191,7 +217,19 @@ const stepKeys = {
 };
 
 /** What a step does. Each has exactly one of these, and `repeat` only with `do`. */
-export const verbs = ['fault', 'wait', 'run', 'etcdctl', 'action', 'do', 'random', 'parallel'] as const;
+export const verbs = [
+  'fault',
+  'wait',
+  'run',
+  'etcdctl',
+  'action',
+  'do',
+  'random',
+  'parallel',
+  'sequence',
+  'names',
+  'writes',
+] as const;
 
 export const stepsError = 'expected a list of steps, as in [{ fault: kill leader }]';
 function stepList() {
@@ -204,6 +242,11 @@ const stepSchema = z.strictObject(
     ...stepKeys,
     get do(): StepList {
       return stepList().optional().describe('Runs these steps in order');
+    },
+    get sequence(): StepList {
+      return stepList()
+        .optional()
+        .describe('Steers a Raft with these steps, whose times may be in election timeouts, as in 0.5 timeouts');
     },
     get random(): StepList {
       return stepList().optional().describe('Runs one of these steps, chosen by the seed');

@@ -12,6 +12,14 @@ export function limitMs(text: string): number {
 
 export const durationPattern = String.raw`(?:\d+(?:\.\d+)?(?:ms|s|m|h))+`;
 
+export const timeoutsPattern = /^(\d{1,4}(?:\.\d+)?)(?:\.\.(\d{1,4}(?:\.\d+)?))? timeouts?$/;
+
+/** Returns the bounds of a time in election timeouts, such as `0.5 timeouts` or `1..2 timeouts`. Null for other texts. */
+export function timeoutsIn(text: string): readonly [min: number, max: number] | null {
+  const [, min, max = min] = timeoutsPattern.exec(text) ?? [];
+  return Number(min) <= Number(max) ? [Number(min), Number(max)] : null;
+}
+
 export function text(error: string) {
   return z.string({ error }).trim().min(1, { error });
 }

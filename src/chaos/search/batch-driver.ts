@@ -160,7 +160,9 @@ export class BatchDriver implements Driver {
     const isClear =
       symptom === undefined ? result.checks.every(({ outcome }) => outcome === 'passed') : done < batch.length;
     const seen = { evidence, checks: passedCounts(result), detail: causeText(ran) };
-    const miss = result.steps.find(({ action, outcome }) => action === 'fault' && outcome === 'inconclusive');
+    const miss = result.steps.find(
+      ({ action, outcome }) => (action === 'fault' || action === 'sequence') && outcome === 'inconclusive',
+    );
     for (const [at, entry] of begun.entries()) {
       if (entry === last && symptom !== undefined) ledger.settle(entry, { ...seen, outcome: 'failed' });
       else if (at < done && isClear) ledger.settle(entry, { ...seen, outcome: 'passed', detail: '' });

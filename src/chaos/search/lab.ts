@@ -10,7 +10,7 @@ import type { Symptom } from './symptom.ts';
 export type Purpose = 'baseline' | 'trial' | 'long-trial' | 'repetition';
 
 export interface WrittenStep {
-  readonly [key: string]: string | readonly (WrittenStep | string)[];
+  readonly [key: string]: string | WrittenStep | readonly (WrittenStep | string)[];
 }
 
 export const recovered: WrittenStep = { wait: 'recovered' };
@@ -27,6 +27,10 @@ export interface Script {
   readonly isQuiet?: boolean;
   /** No cluster can be expected to make progress under its faults, so all limits on outages are left out. */
   readonly demandsNoProgress?: boolean;
+  /** Each key is used unless the `expect` of the file has it. */
+  readonly expect?: Readonly<Record<string, string>>;
+  /** Replaces the seed of the search. */
+  readonly seed?: number;
   /** Used unless the file has `settle`. */
   readonly settleMs?: number | undefined;
 }

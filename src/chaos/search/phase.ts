@@ -11,7 +11,7 @@ import type { CheckReport, Outcome } from '../result/result.ts';
 import type { Question } from '../result/write-comparison.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { LiveStack, Ran, Script } from './lab.ts';
-import type { Finding, TrialResult } from './result.ts';
+import type { Exploration, Finding, TrialResult } from './result.ts';
 import type { Terms } from './selection.ts';
 import type { Symptom } from './symptom.ts';
 import type { CheckCounts } from './totals.ts';
@@ -126,6 +126,7 @@ export interface Limits {
   readonly gaps?: readonly string[];
   /** What it has left out or cannot decide. */
   readonly caveats?: readonly string[];
+  readonly sequences?: Exploration['extent']['sequences'];
 }
 
 /** The members of a phase itself plan its trials. */

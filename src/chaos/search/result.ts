@@ -81,6 +81,8 @@ interface Extent {
   readonly tried: number;
   readonly essential: number;
   readonly essentialTried: number;
+  /** The election sequences of a Raft. Absent if none is planned. */
+  readonly sequences?: { readonly planned: number; readonly reached: number } | undefined;
 }
 
 export interface TrialResult {
@@ -110,8 +112,13 @@ export function rateText({ failures, runs, repeated }: Finding): string {
 }
 
 /** Says how much was tried, as in "40 of 122 trials tried, 5 of 5 essential". */
-export function extentText({ planned, tried, essential, essentialTried }: Extent): string {
-  return `${tried} of ${counted(planned, 'trial')} tried, ${essentialTried} of ${essential} essential`;
+export function extentText({ planned, tried, essential, essentialTried, sequences }: Extent): string {
+  const steered = sequences === undefined ? '' : `, ${sequencesText(sequences)}`;
+  return `${tried} of ${counted(planned, 'trial')} tried, ${essentialTried} of ${essential} essential${steered}`;
+}
+
+export function sequencesText({ planned, reached }: NonNullable<Extent['sequences']>): string {
+  return `${reached} of ${counted(planned, 'election sequence')} reached`;
 }
 
 export function learnedText(topology: Topology): string {

@@ -3,9 +3,10 @@
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { Redacted } from '../../base/redactor.ts';
 import type { Scenario } from '../scenario/scenario.ts';
+import type { ScenarioFile } from '../scenario-file.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { Deadline } from './deadline.ts';
-import type { Ran } from './lab.ts';
+import type { Ran, Script } from './lab.ts';
 import type { Phase } from './phase.ts';
 import type { LabOptions, ProcessLab } from './process-lab.ts';
 import type { Finding } from './result.ts';
@@ -18,11 +19,16 @@ export interface SearchRequest extends LabOptions {
   readonly out: string;
   readonly findingsMax?: number | undefined;
   readonly shard?: Shard | undefined;
+  /** What a Raft is steered through. */
+  readonly sequences: readonly ElectionSequence[];
   readonly interrupted: AbortSignal;
   readonly listener: SearchListener;
   /** Resolves to whether the actions may go on calling the servers that their first run has called. */
   mayCall(topology: ReportedTopology): Promise<boolean>;
 }
+
+/** A scenario whose only step is a `sequence`, with its `steps` and `expect` as they are written. */
+export interface ElectionSequence extends ScenarioFile, Required<Pick<Script, 'steps' | 'expect'>> {}
 
 export interface SearchListener {
   /** From now on, `status` returns the progress. */

@@ -1,7 +1,7 @@
 /** What is explored: the user's file, completed by the command line. Each trial is this file with steps. */
 
 import { basename, dirname, relative, resolve } from 'node:path';
-import { type Document, isMap, parseDocument } from 'yaml';
+import { type Document, isMap, type Node, parseDocument } from 'yaml';
 import { invariant } from '../../base/assert.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import { plainText } from '../../base/plain-text.ts';
@@ -116,6 +116,7 @@ export function scenarioText(
     demandsNoProgress = false,
     comment = [],
     mayRemain = [],
+    expect = {},
   }: Additions,
 ): string {
   const document = documentOf(text);
@@ -126,12 +127,12 @@ export function scenarioText(
   const withinMs = (longFactor + 2) * holdOf(scenario);
   const withTimeout = (step: WrittenStep | string): WrittenStep | string => {
     if (typeof step === 'string') return step;
-    if (typeof step['do'] === 'object') return { ...step, do: step['do'].map(withTimeout) };
+    if (Array.isArray(step['do'])) return { ...step, do: step['do'].map(withTimeout) };
     return step === recovered && withinMs > recoveredWithinMs ? { ...step, within: formatMs(withinMs) } : { ...step };
   };
   // An action that has run opens its connections, and must work again in the end.
   const actions = isQuiet && steps.length > 0 ? [] : scenario.actions.map(({ name }) => ({ action: name }));
-  const nodes = [...actions, ...steps].map((step) => document.createNode(withTimeout(step), { flow: !isQuiet }));
+  const nodes = [...actions, ...steps].map((step) => stepNode(document, withTimeout(step), !isQuiet));
   if (setup.length > 0 && !document.has('setup')) document.set('setup', document.createNode([]));
   for (const step of setup) document.addIn(['setup'], document.createNode(step, { flow: true }));
   if (listsFileCalls) document.set('fileCalls', 'true');
@@ -140,6 +141,8 @@ export function scenarioText(
   const hasReads = scenario.load.type === 'workload' && scenario.load.plan.operations.includes('read');
   if (testsCluster && hasReads && !isQuiet && !document.hasIn(['load', 'electionReads']))
     document.setIn(['load', 'electionReads'], 'true');
+  for (const [key, value] of Object.entries(expect))
+    if (!document.hasIn(['expect', key])) document.setIn(['expect', key], value);
   if (demandsNoProgress) removeLimits(document, scenario);
   for (const { name, atomic } of scenario.actions) {
     if (atomic === null) continue;
@@ -171,6 +174,13 @@ function addRaftChecks(document: Document, { expect }: Scenario, raftLimitMs: nu
   }
   if (raftLimitMs !== undefined && !document.hasIn(['expect', 'monotonicTerms']))
     document.setIn(['expect', 'monotonicTerms'], 'true');
+}
+
+/** A sequence gets a line for each of its steps. */
+function stepNode(document: Document, step: WrittenStep | string, isOneLine: boolean): Node {
+  if (typeof step === 'string' || !Array.isArray(step['sequence']))
+    return document.createNode(step, { flow: isOneLine });
+  return document.createNode({ ...step, sequence: step['sequence'].map((inner) => stepNode(document, inner, true)) });
 }
 
 function writtenAwaitEtcd(awaited: true | AwaitedEtcd): string | object {

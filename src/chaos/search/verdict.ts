@@ -6,7 +6,7 @@ import type { Deadline } from './deadline.ts';
 import type { Driver } from './driver.ts';
 import { type Essential, hasRun, isTried, isUnchecked } from './ledger.ts';
 import type { Failure } from './phase.ts';
-import type { Exploration, Finding, TrialResult } from './result.ts';
+import { type Exploration, type Finding, sequencesText, type TrialResult } from './result.ts';
 import type { Shard } from './selection.ts';
 import type { Totals } from './totals.ts';
 
@@ -60,6 +60,7 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, pass
   const enoughMs = unreached.length > 0 && problems.length === 0 ? enoughMsOf(drivers, deadline) : undefined;
   const limits = drivers.map(({ phase, ledger }) => phase.limits?.(ledger.entries));
   const limitsOf = (kind: 'passBlockers' | 'gaps' | 'caveats') => limits.flatMap((limit) => limit?.[kind] ?? []);
+  const [sequences] = limits.flatMap((limit) => limit?.sequences ?? []);
   const questions = limits.flatMap((limit) => limit?.questions ?? []);
   const blockers = [
     ...(questions.length === 0 ? [] : [counted(questions.length, 'open question')]),
@@ -87,6 +88,7 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, pass
     outcome: severest([...findings.map(({ outcome }) => outcome), hasPassed ? 'passed' : 'inconclusive']),
     summary: [
       ...sentences(Number.POSITIVE_INFINITY),
+      ...(sequences ? [`${sequencesText(sequences)}.`] : []),
       ...(objections.length === 0 ? [] : [`Incomplete: ${objections.join('; ')}.`]),
     ].join(' '),
     summaryLines: [
@@ -101,6 +103,7 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, pass
       tried: entries.filter(hasRun).length,
       essential: essentials.length,
       essentialTried: essentials.filter((essential) => essential.entries.some(hasRun)).length,
+      ...(sequences && { sequences }),
     },
     ...(enoughMs !== undefined && { enoughMs }),
     gaps: [...new Set(limitsOf('gaps'))],

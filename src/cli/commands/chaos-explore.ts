@@ -22,14 +22,16 @@ import { parseScenario } from '../../chaos/scenario/parse.ts';
 import { withRaces } from '../../chaos/scenario/scenario.ts';
 import { calledHosts, configuredHosts } from '../../chaos/search/other-hosts.ts';
 import { baselineLines, closingLines, inconclusiveLines } from '../../chaos/search/report.ts';
-import { type Exploration, extentText, suitesOf } from '../../chaos/search/result.ts';
+import { type Exploration, extentText, sequencesText, suitesOf } from '../../chaos/search/result.ts';
 import type { Shard } from '../../chaos/search/selection.ts';
 import { completed, type Subject } from '../../chaos/search/subject.ts';
 import { checkedLines } from '../../chaos/search/totals.ts';
 import { notReached } from '../../chaos/search/verdict.ts';
 import { writeReport } from '../../chaos/search/write.ts';
+import { readSequences } from '../../chaos/sequence-files.ts';
 import { defaultProcfile } from '../../run/options.ts';
 import type { RunPlan } from '../../run/plan.ts';
+import { examplesFolder } from '../../run/programs.ts';
 import { reportAll } from '../../run/report.ts';
 import { actionCommandsOf, actionFlags, actionFlagsProblem } from '../action-flags.ts';
 import { defineCommand } from '../command.ts';
@@ -171,6 +173,7 @@ async function search(
     findingsMax: flags['max-findings'] ?? undefined,
     shard: flags.shard ?? undefined,
     interrupted: interrupted.signal,
+    sequences: readSequences(examplesFolder),
     listener: screen,
     mayCall: async (topology) => consent.allows(await calledHosts(topology, consent.known)),
     warn: (text) => screen.warn(text),
@@ -218,8 +221,9 @@ function conclude(
   for (const line of summaryLines) screen.note(line);
   for (const line of closingLines(result, flags.action.length > 0 ? answersFlags : answersLine)) screen.note(line);
   const extent = result.extent.planned === 0 ? '' : `: ${extentText(result.extent)}`;
+  const reached = result.extent.sequences === undefined ? '' : `: ${sequencesText(result.extent.sequences)}`;
   screen.note(
-    `${outcome}${outcome === 'failed' ? '' : extent}${isKept ? `; the report is ${join(folder, 'report.html')}` : ''}`,
+    `${outcome}${outcome === 'failed' ? reached : extent}${isKept ? `; the report is ${join(folder, 'report.html')}` : ''}`,
     outcome,
   );
   printResult(flags, result, []);

@@ -9,7 +9,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import { actionsFile, scenarioOfCommands } from '../../chaos/scenario/from-commands.ts';
 import { scenarioJsonSchema } from '../../chaos/scenario/parse.ts';
 import { defaultProcfile } from '../../run/options.ts';
-import { programsFolder } from '../../run/programs.ts';
+import { examplesFolder } from '../../run/programs.ts';
 import { actionCommandsOf, actionFlags, actionFlagsProblem } from '../action-flags.ts';
 import { defineCommand } from '../command.ts';
 import { failed, misused } from '../complain.ts';
@@ -17,7 +17,6 @@ import { taking, textFlag, type Values } from '../flags.ts';
 import { printResult } from '../output.ts';
 import { outputFlags, scenarioFlags } from '../shared-flags.ts';
 
-const examplesFolder = join(programsFolder, '..', 'examples', 'chaos');
 const defaultExample = 'leader-loss';
 /** The examples name the schema by this path. */
 const schemaFile = 'chaos.schema.json';

@@ -4,6 +4,7 @@ import type { CommandTable } from '../command.ts';
 export const chaosCommands: CommandTable = {
   run: () => import('./chaos-run.ts'),
   explore: () => import('./chaos-explore.ts'),
+  watch: () => import('./chaos-watch.ts'),
   init: () => import('./chaos-init.ts'),
   lint: () => import('./chaos-lint.ts'),
   record: () => import('./chaos-record.ts'),

@@ -3,9 +3,10 @@ import type { SerialQueue } from '../../base/serial-queue.ts';
 import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
 import { effectiveAt } from '../../supervisor/observe/upgrade.ts';
 import type { FaultKind } from '../model/kind.ts';
+import { without } from '../model/link-resolver.ts';
 import type { FaultProcesses } from '../model/processes.ts';
 import { groupIn } from '../model/target-resolver.ts';
-import { findProcess, type Outcome } from '../model/tools.ts';
+import { findProcess, type Outcome, type SteeredLinks } from '../model/tools.ts';
 import { formatFault } from '../planning/parse.ts';
 import { type FaultPlan, targetsOf } from '../planning/plan.ts';
 import { carrierOf, type Injection } from '../table.ts';
@@ -51,6 +52,8 @@ export interface ActiveFaultsOptions {
 }
 
 export class ActiveFaults {
+  /** The links of an instantaneous fault that changes them while it runs. */
+  steered: (SteeredLinks & { readonly plan: FaultPlan }) | null = null;
   readonly #options: ActiveFaultsOptions;
   readonly #byId = new Map<string, ActiveFault>();
   #lastId = 0;
@@ -66,10 +69,13 @@ export class ActiveFaults {
 
   /** What they are to do now, without those that are absent for a while or being healed. */
   get plans(): readonly FaultPlan[] {
-    return this.all.flatMap(({ plan, kind, flapping, lifetime }) => {
+    const { steered } = this;
+    const plans = this.all.flatMap(({ plan, kind, flapping, lifetime }) => {
       const isLifted = lifetime.signal.aborted && kind.lastsUntilUndone !== true;
-      return isLifted || flapping?.isAbsent === true ? [] : [plan];
+      if (isLifted || flapping?.isAbsent === true) return [];
+      return kind.keepsOnlyLinks && steered ? { ...plan, links: without(steered.open, plan.links ?? []) } : plan;
     });
+    return steered === null ? plans : [...plans, { ...steered.plan, links: steered.cut }];
   }
 
   get(id: string): ActiveFault | null {
@@ -154,8 +160,8 @@ export class ActiveFaults {
     this.#options.onEvent({ type: 'fault-effective', atMs, id, afterMs: atMs - injectedMs });
   }
 
-  /** Adds to the text of a fault why it has had no effect. */
-  misfired(active: ActiveFault, reason: string): void {
+  /** Adds to the text of a fault what has come of it, or why it has had no effect. */
+  explain(active: ActiveFault, reason: string): void {
     active.facts = { ...active.facts, text: `${active.plan.text}; ${reason}` };
     this.#note(active.facts, reason);
   }

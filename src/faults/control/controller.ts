@@ -18,16 +18,20 @@ import { hasContainers } from '../../supervisor/participant.ts';
 import { fileCallsOf } from '../disk/aim-steps.ts';
 import type { StandIns } from '../etcd/stand-ins.ts';
 import { composeLinks } from '../links/compose.ts';
+import { trafficOn } from '../links/on-links.ts';
+import type { Link } from '../model/link-backend.ts';
 import { endsOf } from '../model/link-resolver.ts';
 import type { LiveParticipant } from '../model/live-state.ts';
 import { TargetResolver } from '../model/target-resolver.ts';
 import {
+  type Applied,
   type FaultReport,
   type FaultTools,
   type FileCalls,
   findProcess,
   firstFailure,
   type Outcome,
+  type SteeredLinks,
   success,
   type Trigger,
 } from '../model/tools.ts';
@@ -75,7 +79,7 @@ interface Lifted {
 /** A fault that has begun. `done` resolves when its command can return. */
 interface Begun extends FaultReport {
   readonly active: ActiveFault;
-  readonly done: Promise<Outcome>;
+  readonly done: Promise<Applied>;
   readonly gaps: readonly string[];
 }
 
@@ -95,6 +99,8 @@ export class FaultController {
   readonly #queue = new SerialQueue();
   readonly #active: ActiveFaults;
   readonly #firings = new Map<string, Promise<Result<string, string>>>();
+  /** The instantaneous faults on links that are in progress. All but the first are about to be refused. */
+  readonly #steerers = new Set<FaultPlan>();
   #closing: Promise<void> | null = null;
   /** Aborted when the run is ending. */
   readonly #lifetime = new AbortController();
@@ -140,6 +146,25 @@ export class FaultController {
     const isTied = ({ kind, plan }: ActiveFault) =>
       (kind.isTiedToEtcd === true && plan.process === name) || endsOf(plan.links ?? []).includes(name);
     return this.#active.all.find(isTied)?.facts ?? null;
+  }
+
+  get hasOnlyLinks(): boolean {
+    return this.#active.all.some(({ kind, facts }) => kind.keepsOnlyLinks && facts.effectiveMs !== null);
+  }
+
+  /** See `FaultTools.steerLinks`. */
+  steerLinks(links: SteeredLinks | null): Promise<Outcome> {
+    return this.#queue.run(async () => {
+      const [plan] = this.#steerers;
+      if (this.#closing !== null || plan === undefined) return err('the run is stopping');
+      this.#active.steered = links && { ...links, plan };
+      return this.#options.links.setLinks(composeLinks(this.#active.plans));
+    });
+  }
+
+  /** Resolves to a counter of what has been sent on these links. */
+  traffic(links: readonly Link[]): Promise<number> {
+    return trafficOn(links, this.#options.links);
   }
 
   /** Whether a fault will outlast the run unless it is undone while the members still run. */
@@ -229,9 +254,9 @@ export class FaultController {
     if (!begun.ok) return begun;
     const faults = begun.value.flatMap((result) => (result.ok ? result.value : []));
     const all = faults.map(({ active }) => active);
-    const outcome = firstFailure(
-      await Promise.all(begun.value.map((result) => (result.ok ? result.value.done : result))),
-    );
+    const outcomes = await Promise.all(begun.value.map((result) => (result.ok ? result.value.done : result)));
+    const outcome = firstFailure(outcomes);
+    const [election] = outcomes.flatMap((done) => (done.ok && done.value?.isElected !== undefined ? done.value : []));
     if (!outcome.ok) {
       // The faults of one command stand or fall together.
       if (begun.value.length > 1) await this.#heal(all.map(({ facts }) => facts.id));
@@ -250,6 +275,7 @@ export class FaultController {
     return ok({
       text,
       faults: all.map(({ facts }) => facts),
+      ...(election && { isElected: election.isElected, election: election.summary ?? '' }),
       ...(hint !== null && { hint }),
       ...(isMilder && { note: recoveryNote }),
       ...(doubt !== undefined && { doubt }),
@@ -358,15 +384,19 @@ export class FaultController {
     }
     const isEffective = await kind.watch(plan, this.#options);
     const active = this.#active.add(plan, request);
+    const replaced = this.#active.all.filter((other) => other !== active && replaces(active, other));
+    for (const other of replaced) other.lifetime.abort();
     const applied = await kind.apply(plan, this.#options, this.#active.plans);
     if (!applied.ok) {
       this.#active.withdraw(active);
+      for (const other of replaced) this.#active.end(other);
       await lift([plan], this.#active.plans, this.#options);
       return applied;
     }
     const report: FaultReport = applied.value ?? {};
     const gaps = kind.gaps ? await kind.gaps(plan, this.#options) : [];
     this.#active.injected(active, [report.summary ?? [], report.doubt ?? [], gaps].flat());
+    for (const other of replaced) this.#active.end(other);
     const polled = new AbortController();
     const missed = deferred();
     const check = async () => {
@@ -397,20 +427,24 @@ export class FaultController {
   }
 
   /** Executes a fault that ends as soon as its steps are done. */
-  async #finish(active: ActiveFault): Promise<Outcome> {
+  async #finish(active: ActiveFault): Promise<Applied> {
     const { procedures } = this.#options;
+    if (active.plan.links !== undefined) this.#steerers.add(active.plan);
     const done = await procedures.begin(active.plan);
+    this.#steerers.delete(active.plan);
+    if (done.ok && done.value?.summary !== undefined) this.#active.explain(active, done.value.summary);
     if (done.ok) this.#active.markEffective(active);
     this.#active.end(active);
     if (active.kind.bringsNewMember) await this.#queue.run(() => this.#setLinks());
-    return firstFailure([done, await procedures.end(active.plan)]);
+    const ended = await procedures.end(active.plan);
+    return done.ok && !ended.ok ? ended : done;
   }
 
   /** Executes the steps of a lasting fault, and rolls them back on failure. */
   async #proceed(active: ActiveFault): Promise<Outcome> {
     const trigger = active.kind.isArmed && this.#triggerOf(active);
     const begun = await this.#options.procedures.begin(active.plan, trigger);
-    return trigger !== undefined && begun.ok ? begun : this.#conclude(active, begun);
+    return trigger !== undefined && begun.ok ? success : this.#conclude(active, firstFailure([begun]));
   }
 
   /** An armed fault whose nested fault has failed has no effect, and stays listed with the reason. */
@@ -426,7 +460,7 @@ export class FaultController {
       },
       missed: async (reason) => {
         this.#firings.set(active.facts.id, Promise.resolve(err(reason)));
-        this.#active.misfired(active, reason);
+        this.#active.explain(active, reason);
         await this.#heal([active.facts.id]);
       },
       spent: async () => {
@@ -448,7 +482,7 @@ export class FaultController {
       if (active.kind.defers && fault !== undefined) active.successor = fault.id;
       const reason = injected.ok ? (injected.value.doubt ?? injected.value.hint) : injected.error;
       if (reason !== undefined) {
-        this.#active.misfired(active, `${nested.value.type} failed: ${reason}`);
+        this.#active.explain(active, `${nested.value.type} failed: ${reason}`);
         return err(reason);
       }
     }
@@ -583,6 +617,11 @@ export class FaultController {
       `${target} is not paused (${names.length === 0 ? 'no process is paused' : `paused: ${names.join(', ')}`})`,
     );
   }
+}
+
+function replaces({ kind, plan }: ActiveFault, other: ActiveFault): boolean {
+  const isAlike = kind.keepsOnlyLinks === true && other.kind.keepsOnlyLinks === true;
+  return isAlike && other.plan.targets.some((name) => plan.targets.includes(name));
 }
 
 /** Says that the time of a fault on a remote member was over before its effect showed. Null if it was not. */

@@ -1,7 +1,7 @@
 /** Carries out the faults that take several steps, and undoes them. */
 import { err } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { type FaultTools, type Outcome, type Steps, success, type Trigger } from '../model/tools.ts';
+import { type Applied, type FaultTools, type Outcome, type Steps, success, type Trigger } from '../model/tools.ts';
 import type { FaultPlan } from '../planning/plan.ts';
 import { carrierOf, kindOf } from '../table.ts';
 
@@ -10,7 +10,7 @@ interface Running {
   readonly subject: string | undefined;
   readonly isShared: boolean;
   readonly cancel: AbortController;
-  readonly done: Promise<Outcome>;
+  readonly done: Promise<Applied>;
   /** Null unless it is being undone. */
   ending: Promise<Outcome> | null;
 }
@@ -36,7 +36,7 @@ export class Procedures {
   }
 
   /** Succeeds when the effect has been observed. Never rejects. */
-  async begin(plan: FaultPlan, trigger?: Trigger): Promise<Outcome> {
+  async begin(plan: FaultPlan, trigger?: Trigger): Promise<Applied> {
     const kind = carrierOf(plan);
     if (!('steps' in kind)) return success;
     const rival = [...this.#running].find(([{ command }]) => kind.isExclusive && kindOf(command).isExclusive)?.[0];

@@ -5,7 +5,8 @@ import { listOf, oneOf, orElse, orNull, variants } from '../../base/json-check.t
 import { err, ok, type Result } from '../../base/result.ts';
 import { cutModes } from '../../etcd/admin-protocol.ts';
 import { electorateAmong } from '../../supervisor/participant.ts';
-import { defineLinkFault } from '../links/on-links.ts';
+import { defineLinkFault, whyUnreached } from '../links/on-links.ts';
+import type { Command, FaultKind, Plan } from '../model/kind.ts';
 import type { Link, LinkRule } from '../model/link-backend.ts';
 import {
   allPeers,
@@ -21,6 +22,7 @@ import {
   routed,
   rulesOn,
   specifiedLinks,
+  without,
 } from '../model/link-resolver.ts';
 import {
   formatLinks,
@@ -35,6 +37,7 @@ import {
 } from '../model/link-words.ts';
 import type { LiveParticipant } from '../model/live-state.ts';
 import type { Target, TargetResolver } from '../model/target-resolver.ts';
+import type { LinkTools } from '../model/tools.ts';
 import { type Flags, flagValue, flagWords, targetField } from '../model/words.ts';
 
 type Shape =
@@ -42,6 +45,8 @@ type Shape =
   /** Null takes the first half of the members and the rest, in their order. */
   | { readonly type: 'halves'; readonly group: readonly Target[] | null }
   | { readonly type: 'links'; readonly links: readonly LinkSpec[] }
+  /** Cuts all other links between the members of a cluster. */
+  | { readonly type: 'only'; readonly links: readonly LinkSpec[] }
   | { readonly type: 'ring' | (typeof aroundLeader)[number] };
 
 const modes = [...cutModes, 'refuse'] as const;
@@ -74,13 +79,20 @@ const shapeFlags: Flags = {
   },
   ring: { summary: 'Connect each member only to two neighbours' },
   link: scopeFlags.link,
+  only: {
+    takes: 'value',
+    valueName: 'LINKS',
+    summary: 'Keep only these links of a cluster open, or none; replaces the last --only',
+  },
   'leader-outbound': { summary: 'Nobody hears the leader' },
   'leader-inbound': { summary: 'The leader hears nobody' },
   majority: { summary: 'Two parts, with the leader in the larger one' },
   minority: { summary: 'Two parts, with the leader in the smaller one' },
 };
 
-export const partition = defineLinkFault<PartitionCommand>({
+const noLink = 'none';
+
+const common = defineLinkFault<PartitionCommand>({
   type: 'partition',
   usage: 'partition FLAG',
   summary: 'Cut links',
@@ -98,6 +110,7 @@ export const partition = defineLinkFault<PartitionCommand>({
       bridge: { target: targetField },
       ring: {},
       links: { links: linksField },
+      only: { links: (value, at) => (Array.isArray(value) && value.length === 0 ? ok([]) : linksField(value, at)) },
       'leader-outbound': {},
       'leader-inbound': {},
       majority: {},
@@ -153,10 +166,46 @@ export const partition = defineLinkFault<PartitionCommand>({
       command: { ...command, partition: shape },
       text: messages === null ? text : `${text} (${messages.join(', ')} only)`,
       targets,
-      links: routed(rulesOn(links, { cut: true }, messages), resolver).map((rule) => inMode(rule, mode)),
+      links: routed(rulesOn(links, { cut: true }, messages), resolver).map((rule) =>
+        inMode(rule, mode ?? (shape.type === 'only' ? 'hold' : null)),
+      ),
     });
   },
 });
+
+/**
+ * A sequence changes the open links faster than traffic could show the effect. So the effect counts as observed once the
+ * rules apply, unless the members are known to connect past them. Only the first of several changes looks for that,
+ * because it takes a good part of a short election timeout.
+ */
+const onlyLinks: FaultKind<PartitionCommand> = {
+  ...common,
+  keepsOnlyLinks: true,
+  async watch(plan, tools) {
+    const isReached = tools.hasOnlyLinks();
+    return () => isReached || unreachedBy(plan, tools) === null;
+  },
+  gaps: async (plan, tools) => (tools.hasOnlyLinks() ? [] : (common.gaps?.(plan, tools) ?? [])),
+  hint: unreachedBy,
+};
+
+export const partition: FaultKind<PartitionCommand> = {
+  ...common,
+  variantFor: (command) => (keepsOnlyLinks(command) ? onlyLinks : undefined),
+};
+
+export function keepsOnlyLinks({
+  type,
+  partition: shape,
+}: Command & Partial<Pick<PartitionCommand, 'partition'>>): boolean {
+  return type === 'partition' && shape?.type === 'only';
+}
+
+/** Followers may never have called each other, so all links of the cluster count. */
+function unreachedBy({ targets, links: rules = [] }: Plan, { links }: LinkTools): string | null {
+  const relayed = meshOf(targets).map((link): Link => ({ ...link, isRelayed: true }));
+  return rules.some(({ isRelayed }) => isRelayed) ? whyUnreached(relayed, links) : null;
+}
 
 function inMode(rule: LinkRule, mode: PartitionCommand['mode']): LinkRule {
   if (mode === 'refuse') return { ...rule, mode: 'reset', refuses: true };
@@ -164,9 +213,9 @@ function inMode(rule: LinkRule, mode: PartitionCommand['mode']): LinkRule {
 }
 
 function parseShape(flag: string, values: readonly string[]): Result<Shape, string> {
-  if (flag === 'link') {
-    const links = parseLinks(values);
-    return links.ok ? ok({ type: 'links', links: links.value }) : links;
+  if (flag === 'link' || flag === 'only') {
+    const links = flag === 'only' && values.join() === noLink ? ok([]) : parseLinks(values);
+    return links.ok ? ok({ type: flag === 'link' ? 'links' : flag, links: links.value }) : links;
   }
   const [value = '', second] = values;
   if (second !== undefined) return err(`--${flag} is given twice`);
@@ -178,12 +227,13 @@ function parseShape(flag: string, values: readonly string[]): Result<Shape, stri
 
 function flagOf(shape: Shape): Readonly<Record<string, string | true>> {
   if (shape.type === 'links') return { link: formatLinks(shape.links) };
+  if (shape.type === 'only') return { only: formatLinks(shape.links) || noLink };
   if (shape.type === 'halves') return { halves: shape.group?.join(',') ?? true };
   return { [shape.type]: 'target' in shape ? shape.target : true };
 }
 
 function retargetShape(shape: Shape, replace: (target: Target) => Target): Shape {
-  if (shape.type === 'links') return { ...shape, links: retargetLinks(shape.links, replace) };
+  if ('links' in shape) return { ...shape, links: retargetLinks(shape.links, replace) };
   if (shape.type === 'halves') return { ...shape, group: shape.group?.map(replace) ?? null };
   return 'target' in shape ? { ...shape, target: replace(shape.target) } : shape;
 }
@@ -213,6 +263,8 @@ function cutOf(partition: Shape, resolver: TargetResolver): Result<Cut, string> 
       const { links, choice, where } = chosen.value;
       return ok({ links, shape: choice, text: `cut: ${where}`, targets: hitBy(links, resolver) });
     }
+    case 'only':
+      return cutOthers(partition.links, resolver);
     case 'leader-outbound':
     case 'leader-inbound':
       return cutLeader(partition.type, resolver);
@@ -222,6 +274,25 @@ function cutOf(partition: Shape, resolver: TargetResolver): Result<Cut, string> 
     default:
       return unreachable(partition);
   }
+}
+
+function cutOthers(specs: readonly LinkSpec[], resolver: TargetResolver): Result<Cut, string> {
+  const open = specifiedLinks(specs, resolver);
+  if (!open.ok) return open;
+  const { links, choice, where } = open.value;
+  const ends = endsOf(links);
+  const cluster = ends[0] === undefined ? resolver.mainCluster() : ok(resolver.clusterOf(ends[0]));
+  if (!cluster.ok) return cluster;
+  const names = namesOf(cluster.value);
+  const [stranger] = othersThan(names, ends);
+  if (stranger !== undefined)
+    return err(`--only takes the links of one cluster, and ${stranger} is not a member of it: use --link`);
+  return ok({
+    links: without(links, meshOf(names)),
+    shape: { type: 'only', links: choice.links },
+    text: where === '' ? `all links between ${names.join(', ')} are cut` : `only these links are open: ${where}`,
+    targets: names,
+  });
 }
 
 function cutHalves(group: readonly Target[] | null, resolver: TargetResolver): Result<Cut, string> {

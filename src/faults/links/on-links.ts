@@ -1,7 +1,7 @@
 import { err } from '../../base/result.ts';
 import type { Command, FaultKind, Immediate, Plan, Stepwise, Traits, Verb } from '../model/kind.ts';
-import type { Link } from '../model/link-backend.ts';
-import { endsOf, namesOf } from '../model/link-resolver.ts';
+import type { Link, LinkBackend } from '../model/link-backend.ts';
+import { endsOf, hasLink, namesOf } from '../model/link-resolver.ts';
 import { isAwake } from '../model/live-state.ts';
 import { firstFailure, type LinkTools, type Outcome, success } from '../model/tools.ts';
 import { composeLinks } from './compose.ts';
@@ -18,7 +18,7 @@ export function defineLinkFault<C extends Command>(
     whyUnseen: 'there has been no traffic on these links',
     hint,
     gaps,
-    admit,
+    admit: admitLinks,
     watch,
     apply: setLinks,
     lift: setLinks,
@@ -42,7 +42,7 @@ export function defineRelayFault<C extends Command>(
   };
 }
 
-function admit({ links: rules = [] }: Plan, { links }: LinkTools): Outcome {
+export function admitLinks({ links: rules = [] }: Plan, { links }: LinkTools): Outcome {
   const unsupported = rules.filter(({ to, isRelayed }) => !isRelayed && !links.supports(to).ok);
   return firstFailure(unsupported.map(({ from }) => links.supports(from)));
 }
@@ -53,9 +53,20 @@ async function gaps({ links: rules = [] }: Plan, { links }: LinkTools): Promise<
 }
 
 function hint({ links: rules = [] }: Plan, { links }: LinkTools): string | null {
-  const relayed = rules.filter(({ isRelayed }) => isRelayed);
+  return whyUnreached(rules, links);
+}
+
+/** Returns why rules on these links are known to miss their traffic, or null. */
+export function whyUnreached(chosen: readonly Link[], links: LinkBackend): string | null {
+  const relayed = chosen.filter(({ isRelayed }) => isRelayed);
   if (relayed.length === 0) return null;
   return links.bypass?.(relayed) ?? links.whyUnused?.(relayed) ?? null;
+}
+
+/** Resolves to a counter of what has been sent on these links, whether it has passed or not. */
+export async function trafficOn(chosen: readonly Link[], links: Pick<LinkBackend, 'observed'>): Promise<number> {
+  const observed = await links.observed(new Set(endsOf(chosen)));
+  return observed.filter((link) => hasLink(chosen, link)).reduce((sum, { passed, hit }) => sum + passed + hit, 0);
 }
 
 function setLinks(_: Plan, { links }: LinkTools, active: readonly Plan[]): Promise<Outcome> {

@@ -170,6 +170,8 @@ interface ProcessEffects<C extends Command> {
 }
 
 interface ClusterEffects {
+  /** The fault says which links of its targets are open. It replaces an earlier one with this trait, in one change. */
+  readonly keepsOnlyLinks?: true;
   /** The fault deliberately discards the writes since the fault with this verb. */
   readonly goesBackTo?: string;
   /** The fault changes the whole cluster, and is refused while another one with this trait is in progress. */

@@ -207,6 +207,15 @@ export function othersThan(some: readonly string[], all: readonly string[]): str
   return all.filter((name) => !some.includes(name));
 }
 
+export function hasLink(links: readonly Link[], { from, to }: Link): boolean {
+  return links.some((link) => link.from === from && link.to === to);
+}
+
+/** Returns the links of `all` that are not among `some`. */
+export function without<L extends Link>(some: readonly Link[], all: readonly L[]): L[] {
+  return all.filter((link) => !hasLink(some, link));
+}
+
 /** Returns both directions of every link between the two groups. */
 export function between(group: readonly string[], others: readonly string[]): Link[] {
   return group.flatMap((a) =>

@@ -7,9 +7,10 @@ import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { ReleaseName } from '../../etcd/releases.ts';
 import type { RestoreOptions, RestoreProblem } from '../../server/restore/restore.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
+import type { MemberFacts } from '../../supervisor/observe/model.ts';
 import type { CallFault } from './call.ts';
 import type { FileAim, FileCall, KeptPages } from './file-call.ts';
-import type { Link, LinkBackend } from './link-backend.ts';
+import type { Link, LinkBackend, LinkRule } from './link-backend.ts';
 import type { FaultProcesses, GeneratedMember, ProcessHandle } from './processes.ts';
 
 /** The result of work that has no value. The error is a sentence for the user. */
@@ -18,7 +19,7 @@ export type Outcome = Result<void, string>;
 export const success: Outcome = ok(undefined);
 
 /** Returns the first failure among these, or success. */
-export function firstFailure(outcomes: readonly Outcome[]): Outcome {
+export function firstFailure(outcomes: readonly Result<unknown, string>[]): Outcome {
   return outcomes.find((outcome) => !outcome.ok) ?? success;
 }
 
@@ -86,8 +87,20 @@ export interface FaultTools extends ProcessTools, LinkTools {
   giveNewAddress(name: string): Promise<Outcome>;
   /** Returns who leads the cluster of these members, or null. */
   leaderOf(names: readonly string[]): Promise<string | null>;
+  /** Asks these members for their roles and terms now. A paused member keeps what it has reported last. */
+  standings(names: readonly string[]): Promise<ReadonlyMap<string, Pick<MemberFacts, 'role' | 'term'>>>;
+  /** Takes over links until it is called with null. Fails once the run is closing. */
+  steerLinks(links: SteeredLinks | null): Promise<Outcome>;
+  /** Whether a `partition --only` is active and effective. */
+  hasOnlyLinks(): boolean;
   /** Resolves when the leadership has moved. */
   moveLeader(from: string, to: string): Promise<Outcome>;
+}
+
+/** `open` overrides `partition --only`, but no other fault. */
+export interface SteeredLinks {
+  readonly open: readonly Link[];
+  readonly cut: readonly LinkRule[];
 }
 
 export interface NewCertificates {
@@ -119,7 +132,7 @@ export function failsCalls(rule: DiskRule | null): boolean {
 }
 
 /** What applying a fault has revealed. `summary` and `doubt` become a part of its text. */
-export interface FaultReport extends Pick<FaultReply, 'doubt' | 'lostWrites'> {
+export interface FaultReport extends Pick<FaultReply, 'doubt' | 'lostWrites' | 'isElected'> {
   readonly summary?: string;
 }
 
@@ -176,7 +189,7 @@ export interface MemberBackend {
 /** The steps of one fault. An error that they throw counts as their failure. */
 export interface Steps {
   /** Succeeds when the effect has been observed. Ends soon after `signal` is aborted. Armed faults get a trigger. */
-  begin(signal: AbortSignal, trigger?: Trigger): Promise<Outcome>;
+  begin(signal: AbortSignal, trigger?: Trigger): Promise<Applied>;
   /**
    * Undoes what must not stay. Called after `begin` has ended, and again if it has failed. Nothing may be started once
    * the run is closing, but the next run of the cluster must find everything in order.

@@ -97,6 +97,10 @@ export interface FaultReply {
   readonly gaps?: readonly string[];
   /** What a power failure has discarded. `file` is null for a bundled member, which reports only a total. */
   readonly lostWrites?: readonly { readonly process: string; readonly file: string | null; readonly bytes: number }[];
+  /** After `elect`: whether the member leads. */
+  readonly isElected?: boolean | undefined;
+  /** After `elect`: what was observed of the election. `text` includes this clause. */
+  readonly election?: string;
   /** Why the injected fault has shown no effect, if that is known. */
   readonly hint?: string;
   /** Warnings, one on each line: that real etcd recovers more slowly, or that `--env` cannot reach its process. */

@@ -1,4 +1,5 @@
 /** Watches one member of a cluster that `clusterctl.yaml` declares: asks it for its role again and again, or reads that from its log. */
+import { deferred } from '../../base/deferred.ts';
 import { pause } from '../../base/pause.ts';
 import { type Membership, processVariable, type RoleQuery } from '../config/clusters.ts';
 import type { ProcessSpec } from '../process/spec.ts';
@@ -32,6 +33,9 @@ export class DeclaredMember implements MemberSource {
   #spec: ProcessSpec | null = null;
   /** Aborted when the process ends or is suspended. */
   #awake = new AbortController();
+  /** Ends the pause before the next request, whose end `#answered` reports. */
+  #wanted = new AbortController();
+  #answered = deferred();
 
   constructor(name: string, membership: Membership, listener: DeclaredListener) {
     const { cluster, question, patterns } = membership;
@@ -74,6 +78,13 @@ export class DeclaredMember implements MemberSource {
     void (question === null ? this.#keepRepeating(signal) : this.#keepAsking(question, this.#spec, signal));
   }
 
+  /** Resolves when a request that begins after this call has ended. It never does if the process ends or is suspended first. */
+  async askNow(): Promise<void> {
+    if (this.membership.question === null || this.#awake.signal.aborted) return;
+    this.#wanted.abort();
+    await this.#answered.promise;
+  }
+
   readLog(block: Buffer): void {
     if (this.#readLines === null || this.#spec === null) return;
     for (const reading of this.#readLines(block.toString('utf8').split(/\r?\n/).slice(0, -1))) {
@@ -89,12 +100,14 @@ export class DeclaredMember implements MemberSource {
   }
 
   async #keepAsking(question: RoleQuery, { cwd, env, readyEnv }: ProcessSpec, signal: AbortSignal): Promise<void> {
+    signal.addEventListener('abort', () => this.#wanted.abort());
     const { askRole } = await import('./ask-role.ts');
     const read = answerReader(question, this.membership.patterns);
     const environment = { cwd, env: { ...env, ...readyEnv, [processVariable]: this.#name } };
     let failures = 0;
     while (!signal.aborted) {
-      const askedMs = performance.now();
+      const [askedMs, answered] = [performance.now(), this.#answered];
+      [this.#wanted, this.#answered] = [new AbortController(), deferred()];
       const answer = await askRole(question, environment, signal);
       if (signal.aborted) return;
       const reading = answer.ok ? read(answer.value) : answer;
@@ -103,7 +116,8 @@ export class DeclaredMember implements MemberSource {
         this.#note(reading.value);
         this.#sample(askedMs, reading.value);
       } else if (failures >= failuresUntilSilent) this.#fallSilent(reading.error);
-      await pause(question.intervalMs, signal);
+      answered.resolve();
+      await pause(question.intervalMs, this.#wanted.signal);
     }
   }
 

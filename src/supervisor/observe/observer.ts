@@ -218,6 +218,18 @@ export class Observer {
     return this.observation();
   }
 
+  /** Asks these members for their roles, also in declared clusters. Members that log their roles are not asked. */
+  async refreshRoles(names: readonly string[], timeoutMs: number): Promise<Observation> {
+    const refresh = async (member: MemberSource | undefined) => {
+      if (member instanceof DeclaredMember) await member.askNow();
+      if (!(member instanceof ObservedMember) || !member.running) return;
+      await (member.reportsItself ? member.requestStatusIfConnected() : member.poll(await this.#openProbe()));
+    };
+    const awake = names.filter((name) => !this.#paused.has(name));
+    await within(Promise.all(awake.map((name) => refresh(this.#members.get(name)))), timeoutMs);
+    return this.observation();
+  }
+
   /** Keeps the regular polls going for a while without a subscriber. */
   #renewLease(): void {
     clearTimeout(this.#lease ?? undefined);

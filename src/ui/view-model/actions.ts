@@ -1,5 +1,6 @@
 /** What can be done to a run at this moment: the meaning of a key, and everything together for the palette. Pure. */
 
+import { elect } from '../../faults/kinds/elect.ts';
 import type { Offer } from '../../faults/model/kind.ts';
 import { formatMs, formatShare } from '../../faults/model/words.ts';
 import { faultWords } from '../../faults/planning/parse.ts';
@@ -172,7 +173,8 @@ export function allChoices(observation: Observation): readonly Choice[] {
       ...peersOf(process, observation).map((peer) => cut(name, peer)),
       ...delayChoices(name).map((choice) => ({ ...choice, label: `Delay messages of ${name}: ${choice.label}` })),
     ];
-    if (!isEtcd(process)) return [...life, ...onLinks, ...onOwnDisk];
+    const elects = process.member?.term == null || onLinks.length === 0 ? [] : (elect.memberOffers?.(name) ?? []);
+    if (!isEtcd(process)) return [...life, ...onLinks, ...onOwnDisk, ...elects.map(offered)];
     return [
       ...life,
       ...onLinks,

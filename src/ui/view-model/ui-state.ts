@@ -7,7 +7,7 @@ import type { Binding } from '../input/bindings.ts';
 import type { InputEvent, KeyEvent, MouseEvent } from '../input/event.ts';
 import { keyText } from '../input/keymap.ts';
 import { typedText } from '../input/typed-text.ts';
-import { commandText, type DashboardAction } from '../source.ts';
+import { commandText, type DashboardAction, type Narration } from '../source.ts';
 import { type ThemeName, themeNames } from '../theme.ts';
 import type { TourState } from '../tour/tour-state.ts';
 import { type ActionBinding, type Choice, intentOf, isAlive } from './actions.ts';
@@ -59,6 +59,8 @@ export interface UiState {
   readonly lastAction: DashboardAction | null;
   /** Null if there is no tour. */
   readonly tour: TourState | null;
+  /** Present while a scenario plays. */
+  readonly narration?: Narration;
 }
 
 export type UiEffect =

@@ -163,6 +163,13 @@ function setUp(undo: (plan: FaultPlan) => Promise<Outcome> = async () => success
   let beginning = async (): Promise<Outcome> => success;
   const tools: FaultTools = {
     ...memberClients,
+    async standings() {
+      const done = await beginning();
+      if (!done.ok) throw new Error(done.error);
+      return new Map();
+    },
+    steerLinks: (steered): Promise<Outcome> => faults.steerLinks(steered),
+    hasOnlyLinks: (): boolean => faults.hasOnlyLinks,
     processes,
     links,
     members: {
@@ -187,7 +194,12 @@ function setUp(undo: (plan: FaultPlan) => Promise<Outcome> = async () => success
   // The steps of the faults that last need a real cluster.
   const beginSteps = (plan: FaultPlan) => {
     const kind = kindOf(plan.command);
-    return 'steps' in kind && !kind.lasts ? kind.steps(plan, tools).begin(new AbortController().signal) : beginning();
+    return 'steps' in kind && !kind.lasts
+      ? kind
+          .steps(plan, tools)
+          .begin(new AbortController().signal)
+          .catch(({ message }: Error) => err(message))
+      : beginning();
   };
   const faults = new FaultController({
     ...tools,
@@ -238,6 +250,47 @@ describe('a fault', () => {
     expect([links.rules, faults.faults()]).toEqual([[], []]);
     expect(told()).toEqual(['fault-injected f1', 'fault-effective f1', 'fault-healed f1']);
     expect(processes.calls).toEqual(['note a: fault f1: a is cut off from b, c', 'note a: fault f1: healed']);
+  });
+
+  it('replaces an earlier partition --only in one change, and needs no traffic', async () => {
+    const { faults, links } = setUp();
+    links.hits = false;
+    const changes: string[] = [];
+    links.setLinks = async (rules) => {
+      changes.push(rules.map(({ from, to }) => from + to).join());
+      return success;
+    };
+    expect(await text(faults, 'partition --only a=b')).toMatch(/^f1: only these links are open: a and b \(after/);
+    await text(faults, 'partition --only b>c');
+    await text(faults, 'partition --only none');
+    expect(changes).toEqual(['ac,bc,ca,cb', 'ab,ac,ba,ca,cb', 'ab,ac,ba,bc,ca,cb']);
+    expect(faults.faults().map(({ id }) => id)).toEqual(['f3']);
+  });
+
+  it('lets an election open the links that partition --only has cut, and no others', async () => {
+    const { faults, links, begin, processes } = setUp();
+    const cuts = () => links.rules.map(({ from, to }) => from + to).join();
+    await text(faults, 'partition --only none');
+    const seen: string[] = [];
+    begin(async () => {
+      await faults.steerLinks({ open: [{ from: 'b', to: 'c' }], cut: [] });
+      seen.push(cuts());
+      seen.push(
+        processes
+          .all()
+          .flatMap(({ name, paused }) => (paused ? name : []))
+          .join(),
+      );
+      return err('enough');
+    });
+    expect(await text(faults, 'elect b')).toBe('refused: enough');
+    expect(processes.all().filter(({ paused }) => paused)).toEqual([]);
+    expect([seen, cuts()]).toEqual([['ab,ac,ba,ca,cb', 'a'], 'ab,ac,ba,bc,ca,cb']);
+    links.hits = true;
+    await text(faults, 'partition --link c>b');
+    expect(await text(faults, 'elect b')).toBe(
+      'refused: another fault cuts the link from c to b: heal it, or choose --voters',
+    );
   });
 
   it('is reported as gone if another request heals it meanwhile', async () => {

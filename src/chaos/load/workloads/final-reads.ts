@@ -8,17 +8,18 @@ import type { Attempt } from './plan.ts';
 /** How long responses must stay the same. Nodes may agree by chance while they catch up or roll back. */
 const stableMs = 1_000;
 
-/** Reads until the nodes agree and show all acknowledged writes, or until the time is up. One client for each node. */
+/** Reads until the nodes agree and show all acknowledged writes, or until the time is up or `isDecided`. One client for each node. */
 export async function readUntilSettled(
   clients: readonly Client[],
   ledger: WriteLedger,
   { plan, signal, runningMs }: ClientContext,
+  isDecided = () => false,
 ): Promise<void> {
   const endMs = runningMs() + plan.settleWithinMs;
   /** The keys that have not settled, each with what the nodes agreed on in the last round. */
   const open = new Map<string, string | null>(ledger.usedKeys.map((key) => [key, null]));
   for (; ; await pause(stableMs, signal)) {
-    const isLast = runningMs() >= endMs;
+    const isLast = runningMs() >= endMs || isDecided();
     let answering = clients;
     for (const [key, before] of open) {
       const reads = await Promise.all(answering.map((client) => client.ask({ type: 'read', key }, 'final')));

@@ -14,6 +14,7 @@ interface KeyState {
   acknowledged: number;
   /** The latest call of an acknowledged write. */
   lastCallMs: number;
+  lastReturnMs: number;
 }
 
 export class WriteLedger {
@@ -25,6 +26,8 @@ export class WriteLedger {
   readonly writtenKeys: string[] = [];
   /** How often a read or a dequeue has returned a value that was written since `startPeriod`. */
   readBacks = 0;
+  /** Whether a read has missed a write that a linearizable store had acknowledged before. */
+  hasStaleRead = false;
   readonly #newValues = new Set<unknown>();
   readonly #plan: Pick<WorkloadPlan, 'workload' | 'guarantees'>;
   readonly #keys = new Map<string, KeyState>();
@@ -52,7 +55,12 @@ export class WriteLedger {
   begin({ type, key, value }: Request): void {
     if (!isWrite(type)) return;
     this.#newValues.add(value);
-    const state: KeyState = this.#keys.get(key) ?? { values: new Map(), acknowledged: 0, lastCallMs: -Infinity };
+    const state: KeyState = this.#keys.get(key) ?? {
+      values: new Map(),
+      acknowledged: 0,
+      lastCallMs: -Infinity,
+      lastReturnMs: -Infinity,
+    };
     this.#keys.set(key, state);
     const written = state.values.get(value);
     if (written === undefined) state.values.set(value, { writtenMs: Infinity, removedMs: null });
@@ -68,6 +76,7 @@ export class WriteLedger {
       if (outcome === 'unknown') this.unansweredDequeues++;
     }
     const state = this.#keys.get(key);
+    if (state !== undefined && type === 'read' && outcome === 'ok') this.hasStaleRead ||= this.#isStale(attempt, state);
     if (state === undefined || !isWrite(type) || outcome === 'unknown') return;
     const written = state.values.get(value);
     if (type === 'remove' && written !== undefined) written.removedMs = outcome === 'ok' ? attempt.return : null;
@@ -75,9 +84,15 @@ export class WriteLedger {
     else {
       state.values.set(value, { writtenMs: attempt.return, removedMs: null });
       state.lastCallMs = Math.max(state.lastCallMs, attempt.call);
+      state.lastReturnMs = Math.max(state.lastReturnMs, attempt.return);
       if (state.acknowledged++ === 0) this.writtenKeys.push(key);
       if (type === 'enqueue' && !this.dequeued.has(value)) this.queued.add(value);
     }
+  }
+
+  #isStale(read: Attempt, { lastReturnMs }: KeyState): boolean {
+    const { consistency, allow } = this.#plan.guarantees;
+    return consistency === 'linearizable' && allow.length === 0 && read.call > lastReturnMs && !this.isUpToDate(read);
   }
 
   /** Whether a successful read shows every acknowledged write. Except on a set, no write may overlap the read. */

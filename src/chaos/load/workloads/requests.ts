@@ -10,6 +10,10 @@ import type { Attempt, WorkloadPlan } from './plan.ts';
  */
 const liveKeys = 3;
 const writesPerKey = 12;
+/** No run has enough writes for its other keys to reach this index. */
+const loneKeysFrom = 100_000_000;
+/** Each key costs two final reads at each node. */
+const loneKeysMax = 20;
 
 export const firstKey = keyAt(0);
 
@@ -17,6 +21,7 @@ export class Requests {
   readonly random: Random;
   readonly #plan: WorkloadPlan;
   #values = 0;
+  #loneSources = 0;
 
   constructor(plan: WorkloadPlan, seed: number) {
     this.#plan = plan;
@@ -26,6 +31,15 @@ export class Requests {
   /** Returns a request with a unique value. A counter grows by 1. */
   fresh(type: OperationType, key: string): Request {
     return { type, key, value: this.#plan.workload === 'counter' ? 1 : String(++this.#values) };
+  }
+
+  /** Returns a source of writes. Unless the keys are fixed, no later write has their keys, so none can hide their loss. */
+  loneWrites(): () => Request {
+    const { workload, keys } = this.#plan;
+    const type = workload === 'register' ? 'write' : workload === 'queue' ? 'enqueue' : 'add';
+    const first = loneKeysFrom + loneKeysMax * this.#loneSources++;
+    let count = 0;
+    return () => this.fresh(type, keys === null ? keyAt(first + (count++ % loneKeysMax)) : this.key());
   }
 
   /** Returns a key to write to. Unless the keys are fixed, the first key keeps its value from before any fault. */

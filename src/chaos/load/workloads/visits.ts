@@ -3,7 +3,14 @@ import { deferred } from '../../../base/deferred.ts';
 import { pause } from '../../../base/pause.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { messageOf } from '../../../base/thrown.ts';
-import { hasChanged } from '../../history/workloads/history.ts';
+import { hasChanged, type Request } from '../../history/workloads/history.ts';
+import {
+  chosenWriteTimeoutMs,
+  sequentialClients,
+  shareWrites,
+  type WriteOptions,
+  type Written,
+} from '../chosen-writes.ts';
 import { attemptText, Client, type ClientContext } from './client.ts';
 import type { Placement } from './placement.ts';
 import type { Traffic } from './traffic/traffic.ts';
@@ -11,6 +18,9 @@ import type { Traffic } from './traffic/traffic.ts';
 const retryMs = 100;
 /** A new leader may serve stale reads only until it has committed its first entry, which takes a few milliseconds. */
 const electionReadMs = 5;
+/** A sequence stretches that time, and is without a leader for long. Its faults need the CPU. */
+const sequenceReadMs = 40;
+const burstClientsMax = 64;
 
 export class Visits {
   readonly #placements: readonly Placement[];
@@ -38,6 +48,33 @@ export class Visits {
     });
   }
 
+  /** Sends `count` writes from `requestOf`. Null if the workload cannot write at this node. */
+  writeMany(
+    node: string,
+    count: number,
+    { isBurst, signal }: WriteOptions,
+    requestOf: () => Request,
+  ): Promise<Written> | null {
+    const { workload, client: kind } = this.#context.plan;
+    if (workload === 'lock' || !this.#placements.some((place) => place.node.name === node)) return null;
+    const stopped = AbortSignal.any([signal, this.#stopped]);
+    // Each client of a program is a process.
+    const clients = isBurst && kind.type === 'http' ? burstClientsMax : sequentialClients;
+    return shareWrites(count, clients, stopped, async (use) =>
+      this.#visit(
+        node,
+        async (client) => {
+          await use(async () => {
+            const attempt = await client.ask(requestOf(), 'steps', chosenWriteTimeoutMs);
+            return attempt.outcome === 'ok' ? ok(undefined) : err(attemptText(attempt));
+          });
+          return ok('');
+        },
+        stopped,
+      ),
+    );
+  }
+
   /** Reads until the node responds. Resolves after the first attempt, and at once if the workload has no reads. */
   async read(node: string, key: string): Promise<void> {
     if (!this.#context.plan.operations.includes('read')) return;
@@ -54,13 +91,14 @@ export class Visits {
   }
 
   /** Reads the key that `keyOf` returns at every node, again and again, until `signal` aborts. */
-  keepReading(keyOf: () => string, signal: AbortSignal): void {
+  keepReading(keyOf: () => string, signal: AbortSignal, isInSequence: boolean): void {
     const stopped = AbortSignal.any([signal, this.#stopped]);
+    const pauseMs = isInSequence ? sequenceReadMs : electionReadMs;
     for (const node of new Set(this.#placements.map((place) => place.node.name)))
       void this.#visit(node, async (client) => {
         while (!stopped.aborted) {
           await client.ask({ type: 'read', key: keyOf() }, 'steps');
-          await pause(client.isConnected ? electionReadMs : retryMs, stopped);
+          await pause(client.isConnected ? pauseMs : retryMs, stopped);
         }
         return ok('');
       });
@@ -75,11 +113,12 @@ export class Visits {
   #visit(
     name: string,
     use: (client: Client) => Promise<Result<string, string>>,
+    signal = this.#context.signal,
   ): Promise<Result<string, string>> | null {
     const place = this.#placements.find(({ node }) => node.name === name);
     if (place === undefined) return null;
     if (this.#stopped.aborted) return Promise.resolve(err('the load has ended'));
-    const client = new Client(place.node, place.side, this.#context);
+    const client = new Client(place.node, place.side, { ...this.#context, signal });
     const visit: Promise<Result<string, string>> = use(client)
       .finally(() => client.close())
       .catch((error: unknown) => err(messageOf(error)))

@@ -7,6 +7,7 @@ import { pollUntil } from '../../../base/poll-until.ts';
 import type { Result } from '../../../base/result.ts';
 import type { Coverage } from '../../history/coverage.ts';
 import { hasChanged, isWrite, type Workload } from '../../history/workloads/history.ts';
+import type { WriteOptions, Written } from '../chosen-writes.ts';
 import { Pause } from '../pause.ts';
 import { Client, type ClientContext, now } from './client.ts';
 import { Exposure } from './exposure.ts';
@@ -30,6 +31,8 @@ export interface WorkloadSpec extends Partial<Pick<ClientContext, 'runningMs'>> 
   readonly seed: number;
   /** The path of the history file. */
   readonly history: string;
+  /** Once a stale read has decided the verdict, the store does not get `settleWithin` to recover. */
+  readonly failsFast?: boolean;
 }
 
 const trafficKinds: Readonly<Record<Workload, new (context: TrafficContext) => Traffic>> = {
@@ -44,9 +47,11 @@ const trafficKinds: Readonly<Record<Workload, new (context: TrafficContext) => T
 const restartMs = 500;
 /** How long after a heal the store still counts as disturbed. */
 const aftermathMs = 5_000;
+const sequenceFault = 'sequence';
 
 export class WorkloadRun {
   readonly #plan: WorkloadPlan;
+  readonly #failsFast: boolean;
   readonly #requests: Requests;
   readonly #ledger: WriteLedger;
   readonly #exposure: Exposure;
@@ -64,13 +69,15 @@ export class WorkloadRun {
   #loops: Promise<PromiseSettledResult<void>[]> = Promise.resolve([]);
   readonly #visits: Visits;
   #injections = 0;
+  #isInSequence = false;
   /** The latest call of a write that was served. */
   #writtenMs = 0;
   /** The key of the last acknowledged write, which a new leader is the likeliest to lack. */
   #writtenKey = firstKey;
 
   /** Throws if the plan has too few clients, or if the history cannot be written. */
-  constructor({ plan, nodes, seed, history, runningMs = now }: WorkloadSpec) {
+  constructor({ plan, nodes, seed, history, runningMs = now, failsFast = false }: WorkloadSpec) {
+    this.#failsFast = failsFast;
     const placements = placeClients(plan, nodes);
     const names = nodes.map(({ name }) => name);
     this.#plan = plan;
@@ -119,9 +126,24 @@ export class WorkloadRun {
     }
   }
 
+  /** Waits once until the store has something to lose. The sequence counts as a fault that overlaps each of its own. */
+  async aroundSequence<T>(execute: () => Promise<T>): Promise<T> {
+    await this.aroundInjection(async () => this.faultInjected(sequenceFault, sequenceFault));
+    this.#isInSequence = true;
+    return execute().finally(() => {
+      this.#isInSequence = false;
+      this.faultHealed(sequenceFault);
+    });
+  }
+
   /** Resolves to the key of an acknowledged write at this node, or to the error. Null if it cannot write there. */
   writeAt(node: string): Promise<Result<string, string>> | null {
     return this.#visits.write(node);
+  }
+
+  /** See `Visits.writeMany`. */
+  sendWrites(node: string, count: number, options: WriteOptions): Promise<Written> | null {
+    return this.#visits.writeMany(node, count, options, this.#requests.loneWrites());
   }
 
   /** Reads the key at this node until it responds. Resolves after the first attempt. */
@@ -131,7 +153,7 @@ export class WorkloadRun {
 
   /** Reads the last written key at every node, again and again, until `signal` aborts. */
   keepReading(signal: AbortSignal): void {
-    this.#visits.keepReading(() => this.#writtenKey, signal);
+    this.#visits.keepReading(() => this.#writtenKey, signal, this.#isInSequence);
   }
 
   faultInjected(id: string, command: string): void {
@@ -153,8 +175,10 @@ export class WorkloadRun {
    */
   async finish(waitedMs = 0): Promise<Regression | null> {
     const { workload, timeoutMs } = this.#plan;
+    const isDecided = () => this.#failsFast && this.#ledger.hasStaleRead;
+    const isCutShort = isDecided();
     const settleWithinMs = Math.max(
-      this.#plan.settleWithinMs - waitedMs,
+      isCutShort ? 0 : this.#plan.settleWithinMs - waitedMs,
       Math.min(timeoutMs, this.#plan.settleWithinMs),
     );
     const context = { ...this.#context, plan: { ...this.#plan, settleWithinMs } };
@@ -172,9 +196,11 @@ export class WorkloadRun {
     await Promise.all(others.map((client) => client.close()));
     const regression = await this.#survey.untilRecovered(isWritable ? settleWithinMs : timeoutMs);
     if (workload === 'queue') await drain(this.#survey.clientsWith('definite'), this.#ledger, context);
-    else if (workload !== 'lock') await readUntilSettled(this.#finalReaders, this.#ledger, context);
+    else if (workload !== 'lock') await readUntilSettled(this.#finalReaders, this.#ledger, context, isDecided);
     await this.close();
-    return regression;
+    return regression && isCutShort
+      ? { ...regression, doubt: 'the wait was cut short after a stale read' }
+      : regression;
   }
 
   coverage(): Coverage {

@@ -112,3 +112,10 @@ export function healthyRunOf(topology: Topology): readonly LiveParticipant[] {
     topology.calls.flatMap(({ caller, server }) => (caller === name ? server : [])),
   );
 }
+
+/** Returns the words for the leader and for a follower of a cluster. */
+export function rolesIn(cluster: string, topology: Topology): readonly string[] {
+  return processAims(topology).flatMap(({ group, target }) =>
+    group === cluster && /^(?:leader|follower)\b/.test(target) ? target : [],
+  );
+}

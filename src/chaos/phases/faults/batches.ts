@@ -41,6 +41,10 @@ function clusterOf(entry: FaultEntry | undefined): string | undefined {
   return entry?.isRetried ? undefined : entry?.trial[0]?.cluster;
 }
 
+export function isSteered({ trial: [fault] }: FaultEntry): boolean {
+  return fault?.sequence !== undefined;
+}
+
 export function isLong({ trial }: FaultEntry, { holdMs }: Batching): boolean {
   return trial.some(({ ms, times, meanwhile }) => ms > holdMs || meanwhile !== undefined || times !== undefined);
 }

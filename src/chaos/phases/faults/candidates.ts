@@ -184,6 +184,20 @@ export function isolationsOf(candidates: readonly Candidate[], { participants }:
   });
 }
 
+/** Returns the stop that replaces a kill which would endanger data. */
+export function asStop(kill: Candidate): Candidate {
+  const stop = (text: string) => text.replace(/^kill/, 'stop');
+  const { words, sample, says, aliases = [] } = kill;
+  return {
+    ...kill,
+    verb: 'stop',
+    words: stop(words),
+    sample: stop(sample),
+    says: says.replace('killed', 'stopped'),
+    aliases: aliases.map(stop),
+  };
+}
+
 export function isOnLeader({ aim }: Candidate): boolean {
   return aim.names.some((name) => /^leader(?::|$)/.test(name));
 }

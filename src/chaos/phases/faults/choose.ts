@@ -4,7 +4,13 @@ import type { Complaint } from '../../../base/files/checked-yaml.ts';
 import { faultVerbs } from '../../../faults/table.ts';
 import { scenarioProblems } from '../../runner/lint/lint.ts';
 import { parseScenario } from '../../scenario/parse.ts';
-import { type ExplorePlan, operationsPattern, stormPattern } from '../../scenario/scenario.ts';
+import {
+  type ExplorePlan,
+  operationsPattern,
+  sequenceNames,
+  sequencePattern,
+  stormPattern,
+} from '../../scenario/scenario.ts';
 import { isAddress } from '../../search/reach.ts';
 import { TrialSelection } from '../../search/selection.ts';
 import { type Subject, scenarioText } from '../../search/subject.ts';
@@ -45,7 +51,9 @@ export function* patternComplaints(
   for (const { key, at, pattern } of selection.unmatched()) {
     if (
       isOtherwiseValid(pattern) ||
-      (key === 'except' && ([...faultVerbs, operationsPattern, stormPattern].includes(pattern) || isAddress(pattern)))
+      (key === 'except' &&
+        ([...faultVerbs, operationsPattern, stormPattern, sequencePattern, ...sequenceNames].includes(pattern) ||
+          isAddress(pattern)))
     )
       continue;
     const nearest = selection.nearest(pattern);
@@ -64,6 +72,7 @@ export function* patternComplaints(
 
 /** Resolves to the lint error of each fault that cannot work here, such as new certificates without TLS. */
 async function refusalsOf(subject: Subject, candidates: readonly Candidate[]): Promise<ReadonlyMap<Candidate, string>> {
+  if (candidates.length === 0) return new Map();
   const { file, flags, scenario } = subject;
   const steps = stepsOf(candidates.map((candidate) => ({ candidate, ms: holdOf(scenario), isBehind: false })));
   const parsed = parseScenario(file, scenarioText(subject, { steps, seed: 0, cwd: scenario.cwd }));

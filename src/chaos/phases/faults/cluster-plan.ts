@@ -4,11 +4,13 @@ import { isRaft } from '../../../supervisor/participant.ts';
 import type { ScenarioResult } from '../../result/result.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import type { Limits, Proposal } from '../../search/phase.ts';
+import type { ElectionSequence } from '../../search/search.ts';
 import { type TestedCluster, testedClusters } from '../../tested-clusters.ts';
 import type { Topology } from '../../topology.ts';
 import type { FaultEntry } from './batches.ts';
 import type { Candidate } from './candidates.ts';
 import { clusterFaults, clusterTrials } from './cluster-trials.ts';
+import { planSequences } from './sequences.ts';
 import { stormOf, stormParts } from './storm.ts';
 import type { TrialFault } from './trial.ts';
 
@@ -17,8 +19,10 @@ type ExclusionsOf = (candidates: readonly Candidate[]) => Promise<ReadonlyMap<Ca
 /** The essential trials of an application that calls the cluster have a rank of about -30,000. */
 const ranks = {
   essential: -45_000,
+  sequence: -36_000,
   storm: -35_000,
   afterApplication: -25_000,
+  sequenceAfterApplication: -24_500,
   stormAfterApplication: -24_000,
 } as const;
 /** For a storm whose search has measured no failover, as in another shard. It is etcd's election timeout. */
@@ -27,6 +31,8 @@ const electionDefaultMs = 1_000;
 export class ClusterPlan {
   readonly #scenario: Scenario;
   readonly #exclusionsOf: ExclusionsOf;
+  readonly #sequences: readonly ElectionSequence[];
+  readonly #sequenceGaps: string[] = [];
   /** By cluster. */
   readonly #gaps = new Map<string, readonly string[]>();
   readonly #electionMs = new Map<string, number>();
@@ -35,7 +41,8 @@ export class ClusterPlan {
   /** The sentences about faults after which nobody took over, by their steps. */
   readonly #unreplaced = new Map<string, string>();
 
-  constructor(scenario: Scenario, exclusionsOf: ExclusionsOf) {
+  constructor(scenario: Scenario, exclusionsOf: ExclusionsOf, sequences: readonly ElectionSequence[] = []) {
+    this.#sequences = sequences;
     this.#scenario = scenario;
     this.#exclusionsOf = exclusionsOf;
   }
@@ -57,13 +64,29 @@ export class ClusterPlan {
       const rank = isCalled ? ranks.afterApplication : ranks.essential;
       for (const { essential, fault } of trials.filter((trial) => this.#isNew(trial.essential)))
         proposals.push({ trial: [fault], kind: 'single', rank, essential, shardKey: `cluster ${name}` });
-      if (this.#isNew(name)) proposals.push(...(await this.#storm(cluster, topology)));
+      if (this.#isNew(name))
+        proposals.push(...(await this.#steered(cluster, topology)), ...(await this.#storm(cluster, topology)));
     }
     return proposals;
   }
 
   #isNew(key: string): boolean {
     return !this.#proposed.has(key) && this.#proposed.add(key).has(key);
+  }
+
+  async #steered(cluster: TestedCluster, topology: Topology): Promise<readonly Proposal<TrialFault>[]> {
+    if (!isRaft(cluster.members)) return [];
+    const electionMs = () => this.#electionMs.get(cluster.name) ?? electionDefaultMs;
+    const subject = { cluster, topology, scenario: this.#scenario };
+    const { trials, gaps } = await planSequences(this.#sequences, subject, this.#exclusionsOf, electionMs);
+    this.#sequenceGaps.push(...gaps);
+    const rank = cluster.isCalled ? ranks.sequenceAfterApplication : ranks.sequence;
+    return trials.map((fault) => ({
+      trial: [{ ...fault, ms: 0, isBehind: false }],
+      kind: 'sequence',
+      rank,
+      shardKey: fault.candidate.words,
+    }));
   }
 
   async #storm(cluster: TestedCluster, topology: Topology): Promise<readonly Proposal<TrialFault>[]> {
@@ -108,6 +131,11 @@ export class ClusterPlan {
 
   limits(entries: readonly FaultEntry[]): Required<Pick<Limits, 'passBlockers' | 'gaps' | 'caveats'>> {
     const cutShort = entries.filter(({ trial, hasMissed }) => hasMissed && trial[0]?.storm !== undefined);
+    const unreached = entries.flatMap(({ trial: [fault], hasMissed, detail }) =>
+      hasMissed && fault?.sequence !== undefined && fault.sequence.seed === undefined
+        ? `the ${fault.candidate.words} was ${detail}`
+        : [],
+    );
     // Without `hold`, a fault lasts until `expect.failover` fails, unless the user has turned that off.
     const isHoldShort = this.#scenario.explore.holdMs !== null;
     const unproven = [...this.#rafts].filter(
@@ -122,7 +150,12 @@ export class ClusterPlan {
     return {
       passBlockers: unproven.map((name) => `${name} never failed over within explore.hold: raise it, or remove it`),
       gaps: [...this.#gaps.values()].flat(),
-      caveats: [...this.#unreplaced.values(), ...cutShort.map(({ detail }) => `the storm ended early: ${detail}`)],
+      caveats: [
+        ...this.#sequenceGaps,
+        ...unreached,
+        ...this.#unreplaced.values(),
+        ...cutShort.map(({ detail }) => `the storm ended early: ${detail}`),
+      ],
     };
   }
 }

@@ -4,7 +4,7 @@ import { isEtcd, isRaft } from '../../../supervisor/participant.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { holdOf } from '../../search/timing.ts';
 import { failoverMsOf, type TestedCluster } from '../../tested-clusters.ts';
-import { type Candidate, endangersData, isOnLeader, samples } from './candidates.ts';
+import { asStop, type Candidate, endangersData, isOnLeader, samples } from './candidates.ts';
 import { shortMs } from './singles.ts';
 import type { EssentialTrial } from './trial.ts';
 
@@ -29,19 +29,6 @@ export function clusterFaults(
       (wanted) => own.find((one) => one.sample === wanted && (wanted === samples.killAll || isOnLeader(one))) ?? [],
     )
     .map((candidate) => (exclusions.get(candidate) === endangersData ? asStop(candidate) : candidate));
-}
-
-function asStop(kill: Candidate): Candidate {
-  const stop = (text: string) => text.replace(/^kill/, 'stop');
-  const { words, sample, says, aliases = [] } = kill;
-  return {
-    ...kill,
-    verb: 'stop',
-    words: stop(words),
-    sample: stop(sample),
-    says: says.replace('killed', 'stopped'),
-    aliases: aliases.map(stop),
-  };
 }
 
 /** `faults` come from `clusterFaults`, and `exclusions` has the reason for each that must not be injected. */

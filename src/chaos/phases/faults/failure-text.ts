@@ -7,6 +7,7 @@ import type { Failure, FailureText } from '../../search/phase.ts';
 import { calledBy, groupsOf, peersIn } from '../../topology.ts';
 import { samples } from './candidates.ts';
 import { injectedIn } from './injected.ts';
+import { type SequenceTrial, storyOf } from './sequences.ts';
 import { isPermanent, type Trial, type TrialFault, takesBackData, trialSentence } from './trial.ts';
 
 type Failed = Failure<TrialFault>;
@@ -17,6 +18,8 @@ const outageCodes: readonly (CheckCode | null)[] = ['no-failover', 'no-leader', 
 export function failureText(failed: Failed, scenario: Scenario): FailureText {
   const { symptom } = failed;
   const trial = injectedIn(failed.ran.result, failed.trial);
+  const [sequence] = trial.flatMap((fault) => fault.sequence ?? []);
+  if (sequence !== undefined) return sequenceText(failed, sequence, trial);
   return {
     name: symptom.subject,
     title: `${symptom.says} ${trialSentence(trial)}${takesBackData(trial) ? ' (this takes back data on purpose)' : ''}`,
@@ -28,6 +31,20 @@ export function failureText(failed: Failed, scenario: Scenario): FailureText {
       slownessHint(failed, scenario) ??
       persistenceHint(trial, failed),
     takesBackData: takesBackData(trial),
+  };
+}
+
+function sequenceText(failed: Failed, { file }: SequenceTrial, trial: Trial): FailureText {
+  const { symptom, ran } = failed;
+  const story = storyOf(ran.result.steps, symptom);
+  const rule = file.scenario.steps.flatMap(({ says }) => says ?? []).join(' ');
+  return {
+    name: file.scenario.name,
+    title: `${symptom.says} ${trialSentence(trial)}${story === '' ? '' : `: ${story}`}`,
+    hint: [`the sequence tests this rule: ${rule.replace(/\.$/, '')}`, persistenceHint(trial, failed) ?? []]
+      .flat()
+      .join('; '),
+    takesBackData: false,
   };
 }
 

@@ -5,10 +5,11 @@ import { operationsPattern, type Scenario } from '../../scenario/scenario.ts';
 import type { Ran, Script } from '../../search/lab.ts';
 import type { BatchPhase, Limits, Proposal, Queue, Shrinking, Suspects, Wording } from '../../search/phase.ts';
 import { learnedText } from '../../search/result.ts';
+import type { ElectionSequence } from '../../search/search.ts';
 import type { Shard, Terms } from '../../search/selection.ts';
 import { holdOf, judgesInTheEnd } from '../../search/timing.ts';
 import type { Topology } from '../../topology.ts';
-import { type Batching, batchOf, type FaultEntry, isLong } from './batches.ts';
+import { type Batching, batchOf, type FaultEntry, isLong, isSteered } from './batches.ts';
 import { Breadth, pathOf, type Tier } from './breadth.ts';
 import { type Candidate, candidatesOf, isolationsOf, leftOutByUser, samples, termsOf } from './candidates.ts';
 import { ClusterPlan } from './cluster-plan.ts';
@@ -41,6 +42,7 @@ interface FaultPhaseOptions {
   /** What etcd's members report, such as `3.6.5`. */
   readonly etcdVersion?: string;
   readonly shard?: Shard | undefined;
+  readonly sequences?: readonly ElectionSequence[];
   readonly random: Random;
   /** Resolves to the reason for each fault that is left out. */
   exclusionsOf(candidates: readonly Candidate[]): Promise<ReadonlyMap<Candidate, string>>;
@@ -59,6 +61,8 @@ const ranks = {
 } as const;
 /** So many sequences are drawn to find one that fits into the remaining time. */
 const drawsMax = 20;
+const seedMax = 1_000_000;
+
 export class FaultPhase implements BatchPhase<TrialFault> {
   readonly type = 'batch';
   readonly expectedMs = expectedMs;
@@ -82,7 +86,11 @@ export class FaultPhase implements BatchPhase<TrialFault> {
 
   constructor(options: FaultPhaseOptions) {
     this.#options = options;
-    this.#clusters = new ClusterPlan(options.scenario, (candidates) => options.exclusionsOf(candidates));
+    this.#clusters = new ClusterPlan(
+      options.scenario,
+      (candidates) => options.exclusionsOf(candidates),
+      options.sequences,
+    );
     this.shrinking = faultShrinking(this.#knownFaults);
     this.wording = faultWording(options.scenario, options.shard, () => learnedText(this.#topology));
     this.#batching = { holdMs: holdOf(options.scenario), sharesClusters: !judgesInTheEnd(options.scenario) };
@@ -192,7 +200,11 @@ export class FaultPhase implements BatchPhase<TrialFault> {
   limits(entries: readonly FaultEntry[]): Limits {
     const leftOut = this.#leftOutOperations ?? [];
     const { passBlockers, gaps, caveats } = this.#clusters.limits(entries);
+    const steered = entries.filter(isSteered);
+    const countOf = (some: readonly FaultEntry[]) => new Set(some.map(({ trial }) => trial[0]?.candidate)).size;
+    const reached = countOf(steered.filter(({ outcome }) => outcome === 'passed' || outcome === 'failed'));
     return {
+      ...(steered.length > 0 && { sequences: { planned: countOf(steered), reached } }),
       gaps,
       passBlockers: [...passBlockers, ...etcdPassBlockers(this.#options.scenario, entries)],
       caveats: [
@@ -233,6 +245,8 @@ export class FaultPhase implements BatchPhase<TrialFault> {
       )
     )
       return null;
+    const repetition = this.#repetition(entries, leftMs);
+    if (repetition !== null) return repetition;
     const failed = entries.filter(({ outcome }) => outcome === 'failed');
     const survived = entries
       .flatMap(({ kind, outcome, trial }) => (kind === 'single' && outcome === 'passed' ? trial : []))
@@ -245,6 +259,24 @@ export class FaultPhase implements BatchPhase<TrialFault> {
       if (expectedMs(trial) <= leftMs) return { trial, kind: 'sequence', rank: ranks.sequence };
     }
     return null;
+  }
+
+  /** Returns an election sequence with other timing, unless those would get more than half of the improvised time. */
+  #repetition(entries: readonly FaultEntry[], leftMs: number): Proposal<TrialFault> | null {
+    const { random } = this.#options;
+    const timeOf = (some: readonly FaultEntry[]) => expectedMs(some.flatMap(({ trial }) => trial));
+    const improvised = entries.filter(({ rank }) => rank === ranks.sequence);
+    const failed = entries.flatMap(({ outcome, trial }) =>
+      outcome === 'failed' ? trial.map(({ candidate }) => candidate) : [],
+    );
+    const originals = entries.flatMap((entry) => (isSteered(entry) && !improvised.includes(entry) ? entry.trial : []));
+    const open = originals.filter(({ candidate }) => !failed.includes(candidate));
+    const repeated = improvised.filter(isSteered);
+    const fault = open[repeated.length % open.length];
+    if (fault?.sequence === undefined) return null;
+    const trial = [{ ...fault, sequence: { ...fault.sequence, seed: random.below(seedMax) } }];
+    const fits = expectedMs(trial) <= Math.min(leftMs, timeOf(improvised) - 2 * timeOf(repeated));
+    return fits ? { trial, kind: 'sequence', rank: ranks.sequence, mayMiss: true } : null;
   }
 
   batchOf(queue: Queue<TrialFault>, leftMs: number): readonly FaultEntry[] {
@@ -301,9 +333,13 @@ export class FaultPhase implements BatchPhase<TrialFault> {
   }
 
   scriptOf(trial: Trial): Script {
+    const [sequence] = trial.flatMap((fault) => fault.sequence ?? []);
     return {
       steps: stepsOf(trial),
-      ...(trial.some(({ storm }) => storm !== undefined) && { demandsNoProgress: true }),
+      ...((sequence !== undefined || trial.some(({ storm }) => storm !== undefined)) && { demandsNoProgress: true }),
+      ...(sequence && { expect: sequence.file.expect }),
+      ...(sequence?.isCalled === false && { settleMs: 0 }),
+      ...(sequence?.seed !== undefined && { seed: sequence.seed }),
     };
   }
 }

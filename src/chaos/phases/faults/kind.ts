@@ -1,7 +1,7 @@
 /** Adds faults on processes and links to a search. */
 
 import { seededRandom } from '../../../base/prng.ts';
-import { isVolatile } from '../../../supervisor/participant.ts';
+import { isRaft, isVolatile } from '../../../supervisor/participant.ts';
 import { groupUses } from '../../etcd-uses.ts';
 import type { Phase } from '../../search/phase.ts';
 import type { PhaseKind, Search } from '../../search/search.ts';
@@ -13,6 +13,7 @@ import { candidatesOf, isolationsOf } from './candidates.ts';
 import { exclusionsOf, patternComplaints } from './choose.ts';
 import { FaultPhase } from './fault-phase.ts';
 import { operationsOf } from './operations.ts';
+import { sequenceParts } from './sequences.ts';
 import { stormParts } from './storm.ts';
 
 export const faultKind: PhaseKind = {
@@ -22,7 +23,14 @@ export const faultKind: PhaseKind = {
     const operations = () => operationsOf(topology, baseline.result.etcd.version, holdOf(scenario)).candidates;
     const ofEtcd = groupUses(topology).length > 0 ? [...isolationsOf(candidates, topology), ...operations()] : [];
     const ofStorms = testedClusters(topology).flatMap((cluster) => [...stormParts(cluster, topology).values()].flat());
-    return patternComplaints(scenario.explore, [...candidates, ...ofEtcd, ...ofStorms], isOtherwiseValid);
+    const ofSequences = testedClusters(topology)
+      .filter(({ members }) => isRaft(members))
+      .flatMap((cluster) => request.sequences.flatMap((file) => sequenceParts(file, cluster, topology)));
+    return patternComplaints(
+      scenario.explore,
+      [...candidates, ...ofEtcd, ...ofStorms, ...ofSequences],
+      isOtherwiseValid,
+    );
   },
   phasesOf,
 };
@@ -43,6 +51,7 @@ function phasesOf(
     mayProbeAnything: polled.length === 0 || polled.some(({ processes = [] }) => processes.length === 0),
     etcdVersion: etcd.version,
     shard: request.shard,
+    sequences: request.sequences,
     random: seededRandom(request.seed),
     exclusionsOf: (candidates) =>
       exclusionsOf(lab.subject, selection, candidates, spared, groupsOf(topology.participants.filter(isVolatile))),

@@ -7,7 +7,7 @@ import { stormPattern } from '../../scenario/scenario.ts';
 import type { WrittenStep } from '../../search/lab.ts';
 import type { TestedCluster } from '../../tested-clusters.ts';
 import type { Topology } from '../../topology.ts';
-import { processAims } from './aims.ts';
+import { rolesIn } from './aims.ts';
 import { aimAtAll, type Candidate, termsOf } from './candidates.ts';
 
 export interface Storm {
@@ -40,7 +40,7 @@ const injectionMs = 250;
 /** A storm may hit any member, so each of its parts stands for a fault on the leader and for one on a follower. */
 export function stormParts(cluster: TestedCluster, topology: Topology): ReadonlyMap<Part, readonly Candidate[]> {
   const { name: group, members, hasPeerLinks } = cluster;
-  const roles = processAims(topology).filter((aim) => aim.group === group && /^(?:leader|follower)\b/.test(aim.target));
+  const roles = rolesIn(group, topology);
   const possible = isRaft(members) ? parts.filter(({ verb }) => hasPeerLinks || verb === 'restart') : [];
   const candidateOf = ({ verb, wordsOf }: Part, target: string): Candidate => {
     const names = [target, group];
@@ -53,7 +53,7 @@ export function stormParts(cluster: TestedCluster, topology: Topology): Readonly
       ...(verb === 'restart' && { restarts: [group] }),
     };
   };
-  return new Map(possible.map((part) => [part, roles.map(({ target }) => candidateOf(part, target))]));
+  return new Map(possible.map((part) => [part, roles.map((target) => candidateOf(part, target))]));
 }
 
 /** Returns null if no cut and no restart is among the `allowed` parts. */

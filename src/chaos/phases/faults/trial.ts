@@ -5,6 +5,7 @@ import { formatMs } from '../../../faults/model/words.ts';
 import { recoveredWithinMs } from '../../scenario/parse-steps.ts';
 import { recovered, type WrittenStep } from '../../search/lab.ts';
 import type { Candidate } from './candidates.ts';
+import { type SequenceTrial, sequenceMs, sequenceSteps } from './sequences.ts';
 import { type Storm, stormMs, stormSteps } from './storm.ts';
 
 export type Trial = readonly TrialFault[];
@@ -34,6 +35,8 @@ export interface TrialFault {
   readonly cluster?: string;
   /** Replaces the candidate, which only names it. */
   readonly storm?: Storm;
+  /** The same for an election sequence. */
+  readonly sequence?: SequenceTrial;
 }
 
 export interface EssentialTrial {
@@ -63,6 +66,7 @@ export function stepsOf(moves: Trial): readonly WrittenStep[] {
   const trial = unrolled(moves);
   return trial.flatMap((fault, at) => {
     if (fault.storm !== undefined) return [...stormSteps(fault.storm), recovered];
+    if (fault.sequence !== undefined) return [...sequenceSteps(fault.sequence), recovered];
     const { ms, idleMs, times, actions = [], before, meanwhile, afterMs, failoverMs } = fault;
     const { words, timing, goesBackTo } = fault.candidate;
     const half = { wait: formatMs(Math.round(ms / 2)) };
@@ -190,6 +194,7 @@ export function expectedMs(trial: Trial): number {
       sum +
       (fault.afterMs ?? 0) +
       (fault.storm === undefined ? 0 : stormMs(fault.storm)) +
+      (fault.sequence === undefined ? 0 : sequenceMs(fault.sequence)) +
       (fault.failoverMs === undefined ? 0 : electionMs) +
       (fault.candidate.operation?.ms ?? 0) +
       (isTimed(fault) ? fault.ms : 0) +

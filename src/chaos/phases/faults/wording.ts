@@ -5,7 +5,7 @@ import { inconclusiveClause } from '../../search/ledger.ts';
 import type { Wording } from '../../search/phase.ts';
 import type { TrialResult } from '../../search/result.ts';
 import type { Shard } from '../../search/selection.ts';
-import type { FaultEntry } from './batches.ts';
+import { type FaultEntry, isSteered } from './batches.ts';
 import { failureText } from './failure-text.ts';
 import { injectedIn } from './injected.ts';
 import type { Trial, TrialFault } from './trial.ts';
@@ -32,7 +32,8 @@ export function faultWording(scenario: Scenario, shard: Shard | undefined, learn
       const pairs = added.filter(({ kind }) => kind === 'pair').length;
       const operations = added.some(({ trial }) => isOperations(trial)) ? 'The routine operations, ' : '';
       const storms = added.filter(({ trial }) => trial.some(({ storm }) => storm !== undefined)).length;
-      const sequences = `${operations}${storms === 0 ? '' : `${counted(storms, 'storm')}, `}`;
+      const steered = added.filter(isSteered).length;
+      const sequences = `${operations}${steered === 0 ? '' : `${counted(steered, 'election sequence')}, `}${storms === 0 ? '' : `${counted(storms, 'storm')}, `}`;
       const counts =
         sequences === '' && singles + pairs === 0
           ? 'No new faults'
@@ -58,7 +59,7 @@ function summarySentences(all: readonly FaultEntry[], namesMax: number): readonl
   const tried = verbsOf(entries.filter(({ outcome }) => outcome !== 'not-tried'));
   const untried = [...verbsOf(all)].filter((verb) => !tried.has(verb)).sort();
   const shares = (['single', 'pair', 'sequence'] as const).flatMap((kind) => {
-    const planned = entries.filter((entry) => entry.kind === kind);
+    const planned = entries.filter((entry) => entry.kind === kind && !isSteered(entry));
     const count = planned.filter(({ outcome }) => outcome !== 'not-tried').length;
     const total = counted(planned.length, kind === 'single' ? 'single fault' : kind);
     return planned.length === 0 ? [] : `${count} of ${total}`;

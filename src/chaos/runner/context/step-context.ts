@@ -96,6 +96,10 @@ export class StepContext {
     this.stalls.start();
   }
 
+  get failsFast(): boolean {
+    return this.#options.failsFast === true;
+  }
+
   warn(text: string): void {
     this.#options.warn?.(text);
   }

@@ -9,6 +9,7 @@ import { EtcdClient } from '../../../etcd/client/etcd-client.ts';
 import type { User } from '../../../etcd/client/login.ts';
 import { targetOf } from '../../../etcd/client/member-socket.ts';
 import type { MemberEndpoint } from '../../../etcd/member-endpoint.ts';
+import { chosenWriteTimeoutMs } from '../../load/chosen-writes.ts';
 import { withDeadline } from '../waits.ts';
 
 /** A write without a response for this long counts as refused. */
@@ -17,6 +18,9 @@ const writeMs = 1_500;
 const writeMinMs = 300;
 /** Limits how many writes are pending during a long fault. */
 export const pendingMaxMs = 15_000;
+
+/** etcd puts at most 1 MiB of entries into one message. */
+const burstBytes = 32 * 1024;
 
 /** The key that writes go to. The load has other keys. */
 export const probeKey = 'clusterctl/chaos/probe';
@@ -78,8 +82,21 @@ export class MemberWrites {
     return err(`cannot log in to test a write: ${errorText(login.error)}: increase the \`for\` of the fault`);
   }
 
-  #put(user: User | null, timeoutMs: number) {
-    const request = { key: this.#key, value: Buffer.from(String(this.#clock.monotonicMs())) };
+  /**
+   * Sends a write, and waits for long. A write of a burst needs no login, for which a member without a quorum would wait.
+   * It is large, so that a leader needs several messages for a few dozen.
+   */
+  async send(isBurst: boolean): Promise<Result<void, string>> {
+    const response = await this.#put(
+      isBurst ? null : environmentUser(),
+      chosenWriteTimeoutMs,
+      isBurst ? burstBytes : 0,
+    );
+    return response.ok ? ok(undefined) : err(response.error.message);
+  }
+
+  #put(user: User | null, timeoutMs: number, bytes = 0) {
+    const request = { key: this.#key, value: Buffer.from(String(this.#clock.monotonicMs()).padEnd(bytes)) };
     return this.#withClient(user, (client) =>
       client.call('/etcdserverpb.KV/Put', request, { timeoutMs, signal: this.#signal }),
     );

@@ -7,6 +7,7 @@ import { firstCluster } from '../../../run/first-cluster.ts';
 import { programsFolder } from '../../../run/programs.ts';
 import { etcdCluster } from '../../../supervisor/config/clusters.ts';
 import { removedMembers } from '../../../supervisor/observe/cluster-progress.ts';
+import { sequentialClients, shareWrites } from '../../load/chosen-writes.ts';
 import type { LoadPlan } from '../../load/etcd/api.ts';
 import { LoadThread } from '../../load/etcd/load-thread.ts';
 import type { CheckReport } from '../../result/result.ts';
@@ -56,9 +57,21 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
       writes.set(member, known);
       return known.attempt(pendingMaxMs).then((written) => (written.ok ? ok(key) : written));
     },
-    async finish() {
+    sendWrites(member, count, { isBurst, signal }) {
+      const endpoint = context.members.get(member);
+      if (endpoint === undefined) return null;
+      const stopped = AbortSignal.any([signal, pending.signal]);
+      const own = new MemberWrites(endpoint, `${context.prefix}${probeKey}`, stopped, context.clock);
+      return shareWrites(count, isBurst ? count : sequentialClients, stopped, (use) => use(() => own.send(isBurst)));
+    },
+    async finish(waitedMs = 0) {
       pending.abort();
       invariant(thread !== undefined, 'a load is started before it is finished');
+      // The run has failed already, and a member that is stuck would hold up the final reads for a minute.
+      if (context.failsFast && waitedMs > 0) {
+        reports.push(inconclusive('load', 'no final reads were made, because the members have not recovered'));
+        return thread.close();
+      }
       const fromMs = context.clock.monotonicMs();
       const removed = removedMembers(run.observer.observation()).length;
       if (removed > 0) thread.updateEndpoints();

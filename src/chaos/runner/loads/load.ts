@@ -3,16 +3,19 @@
 import type { FaultCommand } from '../../../faults/table.ts';
 import type { CheckReport } from '../../result/result.ts';
 import type { FailoverClient } from '../clusters/failovers.ts';
+import type { MemberWriter } from '../clusters/member-steps.ts';
 import type { StepContext } from '../context/step-context.ts';
 import type { CoverageSource, HistoryExpectations } from '../expect/history-checks.ts';
 
-export interface Load extends Partial<FailoverClient> {
+export interface Load extends Partial<FailoverClient & MemberWriter> {
   /** The clusters or entries that its clients write to. Absent if that is unknown. */
   readonly groups?: readonly string[];
   /** Resolves when the first fault may be injected. Rejects with a message for the user. */
   start(): Promise<void>;
   /** Wraps the execution of each fault step, for a load that has to prepare for it. */
   aroundFault?: AroundFault;
+  /** Wraps a sequence, whose faults must not wait. */
+  aroundSequence?: AroundSequence;
   /**
    * Resolves when the history is complete. All faults must be healed. Rejects with a message for the user. `waitedMs` is
    * how long the run has already waited in vain for a recovery, which the load need not wait again.
@@ -25,6 +28,8 @@ export interface Load extends Partial<FailoverClient> {
 }
 
 export type AroundFault = <T>(command: FaultCommand, execute: () => Promise<T>) => Promise<T>;
+
+export type AroundSequence = <T>(execute: () => Promise<T>) => Promise<T>;
 
 export interface LoadOptions {
   readonly context: StepContext;

@@ -6,10 +6,12 @@ import { messageOf } from '../../../base/thrown.ts';
 import { isRestore } from '../../../supervisor/observe/cluster-progress.ts';
 import { clusterNames } from '../../../supervisor/participant.ts';
 import { runClock } from '../../clock.ts';
+import type { WriteOptions, Written } from '../../load/chosen-writes.ts';
 import { type CheckReport, onClock } from '../../result/result.ts';
 import type { LoadChoice } from '../../scenario/scenario.ts';
 import type { FailoverClient } from '../clusters/failovers.ts';
 import type { FaultImpact } from '../clusters/fault-impact.ts';
+import type { MemberWriter } from '../clusters/member-steps.ts';
 import { excuseWriteGap } from '../context/stalls.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { inconclusive } from '../judge.ts';
@@ -17,7 +19,7 @@ import type { ScenarioRequest } from '../request.ts';
 import { commandLoad } from './command-load.ts';
 import { etcdLoad } from './etcd-load.ts';
 import { HistoryCoverage } from './history-coverage.ts';
-import type { AroundFault, Load, LoadOptions } from './load.ts';
+import type { AroundFault, AroundSequence, Load, LoadOptions } from './load.ts';
 import { workloadLoad } from './workload.ts';
 
 type Choices = { [Choice in LoadChoice as Choice['type']]: Choice };
@@ -33,7 +35,7 @@ function createLoad<Type extends keyof Choices>(choice: Choices[Type] & { type: 
   return loadKinds[choice.type](choice, options);
 }
 
-export class ScenarioLoad implements FailoverClient {
+export class ScenarioLoad implements FailoverClient, MemberWriter {
   readonly #request: ScenarioRequest;
   readonly #context: StepContext;
   readonly #unsubscribe: () => void;
@@ -64,6 +66,12 @@ export class ScenarioLoad implements FailoverClient {
     if (this.#load !== null && command.type === 'restore') this.#foreignRestores--;
     return this.#load?.aroundFault?.(command, execute) ?? execute();
   };
+
+  readonly aroundSequence: AroundSequence = (execute) => this.#load?.aroundSequence?.(execute) ?? execute();
+
+  sendWrites(member: string, count: number, options: WriteOptions): Promise<Written> | null {
+    return this.#load?.sendWrites?.(member, count, options) ?? null;
+  }
 
   writeAt(member: string): Promise<Result<string, string>> | null {
     return this.#load?.writeAt?.(member) ?? null;

@@ -48,7 +48,14 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
     groups,
     async start() {
       const runningMs = () => context.stalls.runningMs();
-      workload = new WorkloadRun({ plan, runningMs, seed, history, nodes: await storeNodes(plan, context) });
+      workload = new WorkloadRun({
+        plan,
+        runningMs,
+        seed,
+        history,
+        failsFast: context.failsFast,
+        nodes: await storeNodes(plan, context),
+      });
       if (context.interrupted.aborted) workload.cancel();
       context.interrupted.addEventListener('abort', () => workload?.cancel());
       await workload.start();
@@ -56,6 +63,9 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
     },
     aroundFault: (command, execute) =>
       workload && isInjection(command) ? workload.aroundInjection(execute) : execute(),
+    aroundSequence: (execute) => workload?.aroundSequence(execute) ?? execute(),
+    sendWrites: (member, count, options) =>
+      hasStarted ? (workload?.sendWrites(member, count, options) ?? null) : null,
     writeAt: (member) => (hasStarted ? (workload?.writeAt(member) ?? null) : null),
     readAt: async (member, key) => workload?.readAt(member, key),
     async finish(waitedMs) {

@@ -9,7 +9,7 @@ import { ok, type Result } from '../../../base/result.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { groupIn, roleIn } from '../../../faults/model/target-resolver.ts';
 import { ledClustersOf, retarget, targetsOf } from '../../../faults/planning/plan.ts';
-import { isInjection, verbOf } from '../../../faults/table.ts';
+import { type FaultCommand, isInjection, verbOf } from '../../../faults/table.ts';
 import { bundledFolders } from '../../../run/bundled-folders.ts';
 import { etcdCluster } from '../../../supervisor/config/clusters.ts';
 import { endpointsValue, endpointsVariable } from '../../../supervisor/etcd/endpoint.ts';
@@ -32,18 +32,20 @@ import type { PlannedStep, Task } from '../../scenario/schedule.ts';
 import { sidesOf } from '../../scenario/sides.ts';
 import type { Actions } from '../actions/actions.ts';
 import type { Failovers } from '../clusters/failovers.ts';
+import type { MemberSteps } from '../clusters/member-steps.ts';
 import { lastWords } from '../context/program.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { lastHealMs } from '../crashes/crash-loop.ts';
 import { checkAnswers, expectWithinMs } from '../expect/answers.ts';
 import { Rechecks } from '../expect/rechecks.ts';
 import { judge } from '../judge.ts';
-import type { AroundFault } from '../loads/load.ts';
+import type { AroundFault, AroundSequence } from '../loads/load.ts';
 import type { ProgressListener } from '../request.ts';
 import { pause } from '../waits.ts';
 import { untilFired } from './aimed-kills.ts';
 import { type FaultStep, Overlaps } from './overlaps.ts';
 import { readinessProblem, recoveredCheck } from './recovered.ts';
+import { runSequence } from './sequence.ts';
 import { untilFailover } from './until-failover.ts';
 
 const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
@@ -53,7 +55,7 @@ const leaderWithinMs = 10_000;
 /** How long it may take until the effect of a fault is seen. A fault without an observed effect proves nothing. */
 const effectWithinMs = 30_000;
 
-type Verdict = Pick<StepResult, 'outcome' | 'detail' | 'when' | 'failover'>;
+type Verdict = Pick<StepResult, 'outcome' | 'detail' | 'when' | 'failover' | 'observed'>;
 
 /** The result of a step. */
 interface Done extends Verdict {
@@ -65,7 +67,13 @@ interface Done extends Verdict {
   readonly injectedMs?: number;
 }
 
-type Single = Exclude<Task, { type: 'sequence' | 'parallel' }>;
+type Single = Exclude<Task, { type: 'sequence' | 'parallel' | 'tries' }>;
+
+/** What the steps on single members of a Raft need. */
+interface Steering {
+  readonly members: MemberSteps;
+  readonly around: AroundSequence;
+}
 
 export class StepRunner {
   readonly #context: StepContext;
@@ -88,6 +96,9 @@ export class StepRunner {
   /** The kills that wait for a file call, by id, each with the index of its result. */
   readonly #aimed = new Map<string, number>();
   readonly #warnings = new Set<string>();
+  readonly #steering: Steering | undefined;
+  /** The try of the running sequence. Null outside one. */
+  #try: number | null = null;
   #hasStopped = false;
   readonly #clock: Clock;
 
@@ -98,7 +109,9 @@ export class StepRunner {
     untilStarted = async (): Promise<string | null> => null,
     actions?: Actions,
     failovers?: Pick<Failovers, 'of' | 'restMs'>,
+    steering?: Steering,
   ) {
+    this.#steering = steering;
     this.#failovers = failovers;
     this.#clock = context.clock;
     this.#untilStarted = untilStarted;
@@ -124,7 +137,7 @@ export class StepRunner {
   /** How long a step has waited for a recovery since the last heal, if that wait has failed. Otherwise 0. */
   get waitedInVainMs(): number {
     const wait = this.#results.find(
-      ({ until, outcome }) => (until === 'recovered' || until === 'caught-up') && outcome === 'failed',
+      ({ until, outcome }) => (until === 'recovered' || until === 'caught-up') && outcome !== 'passed',
     );
     return wait === undefined ? 0 : Math.max(0, wait.endMs - lastHealMs(this.#context.faults.periods, wait.startMs));
   }
@@ -133,12 +146,15 @@ export class StepRunner {
   async carryOut(steps: readonly PlannedStep[]): Promise<void> {
     const { interrupted } = this.#context;
     const startMs = this.#clock.monotonicMs();
-    for (const step of steps) {
+    for (const [at, step] of steps.entries()) {
       if (step.atMs !== null) await pause(startMs + step.atMs - this.#clock.monotonicMs(), interrupted, this.#clock);
       if (this.#hasStopped || interrupted.aborted) return;
       const { task } = step;
-      if ('steps' in task) this.#rechecks.replace(step.expect);
-      if (task.type === 'sequence') await this.carryOut(task.steps);
+      await this.#steering?.members.prepareFor(steps[at + 1]?.task);
+      if (step.says !== undefined) this.#progress.say?.(this.#steering?.members.withMembers(step.says) ?? step.says);
+      if ('steps' in task || task.type === 'tries') this.#rechecks.replace(step.expect);
+      if (task.type === 'tries') await this.#sequence(step, task);
+      else if (task.type === 'sequence') await this.carryOut(task.steps);
       else if (task.type === 'parallel') await Promise.all(task.steps.map((branch) => this.carryOut([branch])));
       else {
         await this.#single(step, task, step.atMs === null ? null : startMs + step.atMs);
@@ -187,8 +203,48 @@ export class StepRunner {
   }
 
   /** Resolves when no expectation is being checked. */
-  close(): Promise<void> {
-    return this.#rechecks.close();
+  async close(): Promise<void> {
+    await Promise.all([this.#rechecks.close(), this.#steering?.members.endWrites()]);
+  }
+
+  async #sequence({ text, name, line }: PlannedStep, task: Extract<Task, { type: 'tries' }>): Promise<void> {
+    invariant(this.#steering !== undefined, 'a scenario with a sequence passes its steering to its steps');
+    const startMs = this.#clock.monotonicMs();
+    this.#progress.begin('prepare the sequence', 0);
+    await this.#rechecks.beforeFault();
+    const absence = await this.#untilApplication();
+    const tools = { ...this.#steering, context: this.#context, caughtUp: () => checkOf('caught-up') };
+    const done =
+      absence === null
+        ? await runSequence(task, { ...tools, carryOut: (steps, number) => this.#tryOnce(steps, number) })
+        : ({ outcome: 'inconclusive', detail: absence } as const);
+    if (this.#context.interrupted.aborted || this.#hasStopped) return;
+    const endMs = this.#clock.monotonicMs();
+    this.#note({ text, name, line, action: 'sequence', startMs, endMs, ...done });
+  }
+
+  /** The step that misses its state counts as passed, because the result of the sequence reports it. */
+  async #tryOnce(steps: readonly PlannedStep[], number: number): Promise<StepResult | null> {
+    const first = this.#results.length;
+    this.#try = number;
+    await this.carryOut(steps).finally(() => {
+      this.#try = null;
+    });
+    const own = this.#results.slice(first);
+    const miss = own.find(({ outcome }) => outcome === 'inconclusive');
+    if (miss === undefined || own.some(({ outcome }) => outcome === 'failed')) return null;
+    for (const [at, result] of own.entries()) this.#results[first + at] = { ...result, outcome: 'passed' };
+    this.#hasStopped = false;
+    this.#progress.say?.(`Try ${number} has missed its state.`);
+    return miss;
+  }
+
+  /** Resolves to why a fault would not meet the application, or to null. */
+  async #untilApplication(): Promise<string | null> {
+    await this.#context.untilBaseline();
+    const absence = await this.#untilStarted();
+    if (absence === null) await this.#actions?.beforeFault();
+    return absence;
   }
 
   /** `dueMs` is the time of its `at`, which earlier steps may have overrun. */
@@ -213,6 +269,7 @@ export class StepRunner {
       name,
       line,
       ...action,
+      ...(this.#try !== null && { try: this.#try }),
       startMs,
       endMs: this.#clock.monotonicMs(),
       ...withAnswers(done, answers),
@@ -285,13 +342,16 @@ export class StepRunner {
   async #do(task: Single): Promise<Done> {
     switch (task.type) {
       case 'fault': {
-        await this.#context.untilBaseline();
-        const absence = await this.#untilStarted();
+        const absence = this.#try === null ? await this.#untilApplication() : null;
         if (absence !== null) return { outcome: 'inconclusive', detail: absence };
-        await this.#actions?.beforeFault();
-        if (task.untilFailover !== undefined) return this.#injectUntilFailover(task, task.untilFailover.minMs);
-        return task.idleMs === undefined ? this.#inject(task) : this.#injectWhileIdle(task, task.idleMs);
+        const commands = this.#steering?.members.commandsOf(task.command) ?? [task.command];
+        return together(await Promise.all(commands.map((command) => this.#fault({ ...task, command }))));
       }
+      case 'names':
+      case 'state':
+      case 'writes':
+        invariant(this.#steering !== undefined, 'a scenario with steps on members passes its steering to its steps');
+        return this.#steering.members.carryOut(task);
       case 'action':
         invariant(this.#actions !== undefined, 'a scenario with actions passes them to its steps');
         return this.#actions.step(task.name, task.faults, task.overlap);
@@ -315,6 +375,11 @@ export class StepRunner {
       default:
         return unreachable(task);
     }
+  }
+
+  #fault(task: Extract<Task, { type: 'fault' }>): Promise<Done> {
+    if (task.untilFailover !== undefined) return this.#injectUntilFailover(task, task.untilFailover.minMs);
+    return task.idleMs === undefined ? this.#inject(task) : this.#injectWhileIdle(task, task.idleMs);
   }
 
   async #injectUntilFailover(task: Extract<Task, { type: 'fault' }>, minMs: number): Promise<Done> {
@@ -352,7 +417,7 @@ export class StepRunner {
     });
   }
 
-  async #inject({ command, order }: Extract<Task, { type: 'fault' }>): Promise<Done> {
+  async #inject({ command, order, mustElect }: Extract<Task, { type: 'fault' }>): Promise<Done> {
     for (const cluster of ledClustersOf(command)) {
       const problemOf = (now: Observation) =>
         leaderProblem(withClusters(now, cluster === null ? undefined : [cluster]));
@@ -380,16 +445,23 @@ export class StepRunner {
     for (const name of chosen) this.#chosen.add(name);
     // If too few members run, `random` stays, and the fault says what is wrong.
     const aimed = retarget(command, (target) => (target === 'random' ? (names.shift() ?? target) : target));
-    const done = await this.#aroundFault(aimed, () => run.faults.execute(aimed));
+    const execute = () => run.faults.execute(aimed);
+    // The load must know of a restore even in a sequence.
+    const done = await (this.#try === null || aimed.type === 'restore' ? this.#aroundFault(aimed, execute) : execute());
     for (const name of chosen) this.#chosen.delete(name);
     if (!done.ok) return { outcome: 'inconclusive', detail: done.error };
-    const { faults, text, hint, doubt } = done.value;
+    const { faults, text, hint, doubt, election, isElected } = done.value;
+    if (mustElect && !isElected) return { outcome: 'inconclusive', detail: `not reached: ${election}` };
     if ('env' in command && command.env !== undefined)
       await this.#warnOfUnreached(faults.flatMap(({ targets }) => targets));
     if (doubt !== undefined) return { outcome: 'inconclusive', detail: doubt };
     if (faults.length === 0 || !isInjection(command)) return { outcome: 'passed', detail: text.replaceAll('\n', '; ') };
     if (verbOf(command).isArmed)
       return { outcome: 'passed', detail: text, faults: faults.map(({ id }) => id), ...healsMs };
+    // The election's own clause already names its winner.
+    if (election !== undefined) this.#steering?.members.newLeaders();
+    const crashed = command.type === 'kill' || command.type === 'stop';
+    const observed = election ?? (crashed && this.#try !== null ? endText(command, faults) : undefined);
     const effects = await Promise.all(faults.map((fault) => this.#effectOf(fault)));
     const unseen = faults[effects.indexOf(null)];
     if (unseen !== undefined)
@@ -399,7 +471,14 @@ export class StepRunner {
       };
     const detail = faults.map((fault, at) => `${fault.text} (after ${Math.round(effects[at] ?? 0)} ms)`).join('; ');
     const injectedMs = fromUnixMs(Math.max(...faults.map((fault) => fault.injectedMs)), this.#clock);
-    return { outcome: 'passed', detail, faults: faults.map(({ id }) => id), ...healsMs, injectedMs };
+    return {
+      outcome: 'passed',
+      detail,
+      faults: faults.map(({ id }) => id),
+      ...healsMs,
+      injectedMs,
+      ...(observed && { observed }),
+    };
   }
 
   async #warnOfUnreached(processes: readonly string[]): Promise<void> {
@@ -436,6 +515,8 @@ export class StepRunner {
     const tookMs = Math.round(this.#clock.monotonicMs() - startMs);
     if (lost !== undefined)
       return this.#late(startMs, `not after ${tookMs} ms: the probe ${lost} has missed its limit, and is still down`);
+    if (!waited.ok && this.#try !== null)
+      return { outcome: 'inconclusive', detail: `not reached: after ${withinMs} ms, ${waited.error}` };
     if (!waited.ok)
       return this.#late(startMs, `not within ${withinMs} ms: ${waited.error}${await this.#context.memberTrouble()}`);
     return {
@@ -496,6 +577,25 @@ export class StepRunner {
   }
 }
 
+/** Joins the results of one fault on each member of a name. */
+function together([first, ...others]: readonly Done[]): Done {
+  invariant(first !== undefined, 'a name stands for a member at least');
+  if (others.length === 0) return first;
+  const all = [first, ...others];
+  const observed = all.flatMap((done) => done.observed ?? []).join(', ');
+  return {
+    ...(all.find(({ outcome }) => outcome !== 'passed') ?? first),
+    detail: all.map(({ detail }) => detail).join('; '),
+    faults: all.flatMap(({ faults = [] }) => faults),
+    ...(observed !== '' && { observed }),
+  };
+}
+
+function endText({ type, forMs }: FaultCommand, faults: readonly FaultFacts[]): string {
+  const what = forMs !== undefined ? 'restarted' : type === 'kill' ? 'was killed' : 'was stopped';
+  return `${faults.flatMap(({ targets }) => targets).join(', ')} ${what}`;
+}
+
 /** Returns the verdict on a step together with its expectations. */
 function withAnswers(done: Verdict, reports: readonly CheckReport[]): Verdict {
   const answers = reports.map(judge);
@@ -508,6 +608,7 @@ function withAnswers(done: Verdict, reports: readonly CheckReport[]): Verdict {
     detail: [done.detail, ...output].filter((text) => text !== '').join('; '),
     when,
     ...(done.failover && { failover: done.failover }),
+    ...(done.observed !== undefined && { observed: done.observed }),
   };
 }
 

@@ -43,7 +43,7 @@ function resultOf(written: readonly WrittenStep[], application: Application): Sc
         text,
         name: text,
         action: 'fault' in step ? 'fault' : 'wait',
-        ...(step['wait'] === 'recovered' && { until: 'recovered' }),
+        ...('wait' in step && step['wait'] === 'recovered' && { until: 'recovered' }),
         line: 1,
         startMs: 0,
         endMs: 0,

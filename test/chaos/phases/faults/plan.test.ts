@@ -21,7 +21,7 @@ describe('candidate faults', () => {
       participants: [...shop.participants, liveMember('etcd4'), liveMember('etcd5')],
     });
     expect(new Set(five.map(({ verb }) => verb))).toEqual(
-      new Set(faultKinds.flatMap(({ type, isArmed }) => (isArmed ? [] : type))),
+      new Set(faultKinds.flatMap(({ type, isArmed }) => (isArmed || type === 'elect' ? [] : type))),
     );
     for (const { type, samples = [] } of faultKinds)
       for (const [, sample] of samples)

@@ -1,0 +1,43 @@
+# yaml-language-server: $schema=../chaos.schema.json
+cluster: { members: 3, recovery: etcd }
+settle: 0s
+expect: { oneLeader: per-term }
+steps:
+  - say: Only a member with all committed entries can lead, it reads only after a commit of its own, and what it has acknowledged is on its disk.
+    sequence:
+      - { names: { a: leader, b: follower, c: voters } }
+      - { fault: partition --only a=c, say: $b is cut off. }
+      - { fault: pause b }
+      - { writes: 100, to: a, until: acknowledged, say: $a and $c commit many writes without $b. }
+      - say: $c crashes while it acknowledges more.
+        parallel:
+          - { writes: 30, to: a }
+          - { do: [{ wait: 0.03..0.08 timeouts }, { fault: kill c, for: 0.8 timeouts }] }
+      - { fault: partition --only none }
+      - { fault: pause a }
+      - { fault: resume b }
+      - { wait: c is up }
+      - { fault: elect b --voters c, say: "$b asks first. $c must refuse, because $b lacks committed entries." }
+      - repeat: 2
+        do:
+          - { fault: partition --only b>c }
+          - { wait: 0.03..0.06 timeouts }
+          - { fault: partition --only c>b }
+          - { wait: 0.03..0.06 timeouts }
+      - { fault: partition --only none }
+      - { fault: elect c --voters b, until: elected, say: "$c is elected, and does not know yet what is committed." }
+      - repeat: 2
+        say: $c hears from $b, but cannot commit before $b has caught up.
+        do:
+          - { fault: partition --only c>b }
+          - { wait: 0.05..0.1 timeouts }
+          - { fault: partition --only b>c }
+          - { wait: 0.05..0.1 timeouts }
+      - { fault: partition --only b=c, say: "$b catches up, perhaps from a snapshot." }
+      - { writes: 1, to: leader, until: acknowledged }
+      - { fault: kill b, for: 1ms, say: $b crashes and restarts. }
+      - { wait: b is up }
+      - { fault: heal --all, say: All links heal. }
+      - { wait: caught-up, within: 20 timeouts }
+      - { wait: 0.3..0.6 timeouts }
+      - { fault: elect b, until: elected, say: "$b is elected, so that the clients read its copy." }

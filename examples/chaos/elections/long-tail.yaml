@@ -1,0 +1,27 @@
+# yaml-language-server: $schema=../chaos.schema.json
+cluster: { members: 3, recovery: etcd }
+settle: 0s
+expect: { oneLeader: per-term }
+steps:
+  - say: A log is more up to date by its last term, not by its length, and a follower commits only entries that the leader has confirmed.
+    sequence:
+      - { names: { a: leader, b: follower, c: voters } }
+      - { writes: 12, to: a, until: acknowledged }
+      - { fault: partition --only a=b }
+      - { wait: 0.1..0.2 timeouts }
+      - { fault: partition --only none, say: All links are cut. }
+      - { writes: 40, to: a, say: "$a appends many entries, which reach nobody." }
+      - { fault: elect b --voters c, until: elected, say: $c elects $b. }
+      - { fault: partition --only b=c }
+      - { writes: 5, to: b, until: acknowledged, say: $b commits a few entries in a later term. }
+      - { wait: 0.2 timeouts }
+      - { fault: partition --only none }
+      - { fault: pause b }
+      - { fault: elect a --voters c, say: $a has the longer log and asks first. $c must refuse. }
+      - { fault: partition --only a=c, say: "$c leads, and replaces the entries of $a." }
+      - { wait: a or c is leader }
+      - { writes: 5, to: leader, until: acknowledged }
+      - { fault: heal --all, say: All links heal. }
+      - { wait: caught-up, within: 20 timeouts }
+      - { wait: 0.3..0.6 timeouts }
+      - { fault: elect a, until: elected, say: "$a is elected, so that the clients read its copy." }

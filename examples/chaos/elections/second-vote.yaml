@@ -1,0 +1,32 @@
+# yaml-language-server: $schema=../chaos.schema.json
+cluster: { members: 3, recovery: etcd }
+settle: 0s
+expect: { oneLeader: per-term }
+steps:
+  - say: A member votes only once in a term, so it saves its term and its vote before it responds.
+    tries: 5
+    sequence:
+      - { names: { a: leader, b: follower, c: voters } }
+      - { fault: partition --only a=b, say: "$c falls behind, so that it may vote for $a and for $b." }
+      - { wait: 0.2 timeouts }
+      - { fault: partition --only none }
+      - { fault: pause b }
+      - { fault: elect a --voters c, until: elected, say: "$c votes for $a in a new term, but hears nothing of the result." }
+      - { fault: pause c }
+      - { fault: pause a }
+      - { fault: partition --only b=c }
+      - { fault: resume b, say: "$b campaigns, until its next term is that of $a." }
+      - { wait: b is one term behind a }
+      - { wait: 0..0.3 timeouts }
+      - { fault: kill c, for: 1ms, say: $c crashes and restarts. }
+      - { wait: c is up }
+      - { wait: 0.15 timeouts }
+      - { wait: b is one term behind a, within: 0.1 timeouts }
+      - { wait: b is in the term of a, say: $b asks $c for its vote in the same term. $c must refuse. }
+      - { wait: b hears c, within: 0.5 timeouts }
+      - { wait: 0.1 timeouts }
+      - { wait: c is in the term of a, within: 0.2 timeouts }
+      - { fault: heal --all, say: All links heal. }
+      - { wait: caught-up, within: 20 timeouts }
+      - { wait: 0.3..0.6 timeouts }
+      - { fault: elect b, until: elected, say: "$b is elected, so that the clients read its copy." }

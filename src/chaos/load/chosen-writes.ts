@@ -1,0 +1,46 @@
+/** The writes that a step sends to one member, through clients of their own. */
+import type { Result } from '../../base/result.ts';
+
+export interface WriteOptions {
+  /** All are sent at once, because no response is expected soon. */
+  readonly isBurst: boolean;
+  /** Abandons the writes that have no response yet. */
+  readonly signal: AbortSignal;
+}
+
+export interface Written {
+  readonly acknowledged: number;
+  /** The error of the last write that has failed. */
+  readonly error: string | null;
+}
+
+/** Sends a write, and resolves when it is acknowledged or has failed. */
+type Write = () => Promise<Result<unknown, string>>;
+
+/** A write may be acknowledged several elections later, and that is when a Raft tends to be wrong. */
+export const chosenWriteTimeoutMs = 120_000;
+export const sequentialClients = 8;
+
+/** Shares `count` writes among clients. `withClient` opens one for a function, and closes it. A client stops at its first failure. */
+export async function shareWrites(
+  count: number,
+  clients: number,
+  signal: AbortSignal,
+  withClient: (use: (write: Write) => Promise<void>) => Promise<unknown>,
+): Promise<Written> {
+  let [left, acknowledged] = [count, 0];
+  let error: string | null = null;
+  const use = async (write: Write) => {
+    while (left > 0 && !signal.aborted) {
+      left--;
+      const written = await write();
+      if (!written.ok) {
+        error = written.error;
+        return;
+      }
+      acknowledged++;
+    }
+  };
+  await Promise.all(Array.from({ length: Math.min(count, clients) }, () => withClient(use)));
+  return { acknowledged, error };
+}

@@ -1,0 +1,160 @@
+/** Plans the election sequences of a Raft, and says what has become of them. Pure. */
+import { listed } from '../../../base/english.ts';
+import type { StepResult } from '../../result/result.ts';
+import { stepReferences } from '../../scenario/member-references.ts';
+import { allSteps } from '../../scenario/references.ts';
+import { type Scenario, type Step, sequencePattern } from '../../scenario/scenario.ts';
+import type { WrittenStep } from '../../search/lab.ts';
+import type { ElectionSequence } from '../../search/search.ts';
+import type { Symptom } from '../../search/symptom.ts';
+import { steerableRaft, type TestedCluster } from '../../tested-clusters.ts';
+import type { Topology } from '../../topology.ts';
+import { rolesIn } from './aims.ts';
+import { aimAtAll, asStop, type Candidate, endangersData, termsOf } from './candidates.ts';
+
+/** A sequence as one trial has it. */
+export interface SequenceTrial {
+  readonly file: ElectionSequence;
+  /** Its kills are stops, because they would endanger data. */
+  readonly isGentle: boolean;
+  /** Whether an application may show late harm after it. */
+  readonly isCalled: boolean;
+  /** Present in a repetition, whose timing it varies. */
+  readonly seed?: number;
+  /** Returns how long an election of the cluster takes. */
+  electionMs(): number;
+}
+
+export interface PlannedSequences {
+  readonly trials: readonly { readonly candidate: Candidate; readonly sequence: SequenceTrial }[];
+  /** A sentence for each reason for which sequences are left out. */
+  readonly gaps: readonly string[];
+}
+
+type ExclusionsOf = (candidates: readonly Candidate[]) => Promise<ReadonlyMap<Candidate, string>>;
+
+/** Guesses, in election times: the measurement and the recovery, and each `elect`. */
+const overheadElections = 5;
+const electElections = 4;
+const largerCluster = 5;
+
+/** Returns the faults for which a sequence stands in `only` and `except`. It may hit any member. `elect` cuts and pauses. */
+export function sequenceParts(
+  file: ElectionSequence,
+  { name: group }: TestedCluster,
+  topology: Topology,
+): readonly Candidate[] {
+  const hasKill = allSteps(file.scenario.steps).some(
+    ({ action }) => action.type === 'fault' && action.command.type === 'kill',
+  );
+  return rolesIn(group, topology).flatMap((target) =>
+    [`partition --isolate ${target} --mode hold`, `pause ${target}`, ...(hasKill ? [`kill ${target}`] : [])].map(
+      (words) => {
+        const [verb = '', names] = [words.split(' ')[0], [target, group]];
+        return {
+          ...candidateOf(file, group),
+          verb,
+          words,
+          aliases: [[sequencePattern, file.scenario.name, 'elect', words, ...names].join(' ')],
+          aim: { ...aimAtAll([group]), names },
+          ...(verb === 'kill' && { restarts: [group] }),
+        };
+      },
+    ),
+  );
+}
+
+/** `cluster` must be a Raft. */
+export async function planSequences(
+  files: readonly ElectionSequence[],
+  {
+    cluster,
+    topology,
+    scenario,
+  }: { readonly cluster: TestedCluster; readonly topology: Topology; readonly scenario: Scenario },
+  exclusionsOf: ExclusionsOf,
+  electionMs: () => number,
+): Promise<PlannedSequences> {
+  const trials: PlannedSequences['trials'][number][] = [];
+  const leftOut = new Map<string, string[]>();
+  for (const file of files) {
+    const parts = sequenceParts(file, cluster, topology);
+    const unfit = whyUnfit(file, cluster, topology, scenario);
+    const exclusions = unfit === null ? [...(await exclusionsOf(parts))] : [];
+    const stops = exclusions.flatMap(([kill, reason]) => (reason === endangersData ? asStop(kill) : []));
+    const reasons = [...exclusions, ...(await exclusionsOf(stops))].map(([, reason]) => reason);
+    const reason = unfit ?? reasons.find((one) => one !== endangersData);
+    if (reason !== undefined) {
+      leftOut.set(reason, [...(leftOut.get(reason) ?? []), file.scenario.name]);
+      continue;
+    }
+    const candidate = {
+      ...candidateOf(file, cluster.name),
+      aliases: parts.flatMap(termsOf),
+      ...(parts.some(({ restarts }) => restarts) && { restarts: [cluster.name] }),
+    };
+    trials.push({ candidate, sequence: { file, isGentle: stops.length > 0, isCalled: cluster.isCalled, electionMs } });
+  }
+  const gaps = [...leftOut].map(([reason, names]) =>
+    names.length === files.length
+      ? `${cluster.name} gets no election sequence: ${reason}`
+      : `${cluster.name} does not get the election ${names.length === 1 ? 'sequence' : 'sequences'} ${listed(names, 'and')}: ${reason}`,
+  );
+  return { trials, gaps };
+}
+
+function whyUnfit(
+  file: ElectionSequence,
+  cluster: TestedCluster,
+  { participants }: Topology,
+  { load }: Scenario,
+): string | null {
+  const raft = steerableRaft(participants);
+  if (!raft.ok) return raft.error;
+  if (raft.value[0]?.cluster !== cluster.name) return 'only the declared cluster is steered';
+  if (!cluster.hasPeerLinks) return 'the links between its members bypass the relay';
+  if (file.scenario.cluster.members === largerCluster && cluster.members.length !== largerCluster)
+    return 'it needs five members';
+  const writes = allSteps(file.scenario.steps).filter(
+    ({ action }) => action.type === 'names' || action.type === 'writes',
+  );
+  const [complaint] = stepReferences(writes, participants, load);
+  return complaint?.message.replace(/^writes: this/, 'a step with writes') ?? null;
+}
+
+function candidateOf({ scenario: { name } }: ElectionSequence, cluster: string): Candidate {
+  const traits = { rank: 1, harm: 'stops', timing: 'instant', goesBackTo: null } as const;
+  const words = `${sequencePattern} ${name}`;
+  return {
+    ...traits,
+    verb: sequencePattern,
+    words,
+    sample: sequencePattern,
+    says: `the ${words} runs`,
+    aim: aimAtAll([cluster]),
+  };
+}
+
+export function sequenceSteps({ file, isGentle }: SequenceTrial): readonly WrittenStep[] {
+  const gentle = (step: WrittenStep): WrittenStep =>
+    Object.fromEntries(
+      Object.entries(step).map(([key, value]) => {
+        if (key === 'fault' && typeof value === 'string') return [key, value.replace(/^kill /, 'stop ')];
+        return [key, Array.isArray(value) ? value.map(gentle) : value];
+      }),
+    );
+  return isGentle ? file.steps.map(gentle) : file.steps;
+}
+
+export function sequenceMs({ file, electionMs }: SequenceTrial): number {
+  const isElect = ({ action }: Step) => action.type === 'fault' && action.command.type === 'elect';
+  return (overheadElections + electElections * allSteps(file.scenario.steps).filter(isElect).length) * electionMs();
+}
+
+/** Returns what the members were seen to do in the try that led to the symptom. Empty if nothing was seen. */
+export function storyOf(steps: readonly StepResult[], { when }: Pick<Symptom, 'when'>): string {
+  const inTries = steps.filter((step) => step.try !== undefined);
+  const before = inTries.filter(({ startMs }) => startMs <= (when?.toMs ?? Number.POSITIVE_INFINITY));
+  const last = before.at(-1)?.try;
+  return before.flatMap((step) => (step.try === last ? (step.observed ?? []) : [])).join(', ');
+}

@@ -1,0 +1,69 @@
+/** Checks the steps that are about single members of a Raft, and the faults that use their names. Pure. */
+import type { Complaint } from '../../base/files/checked-yaml.ts';
+import { namesOf } from '../../faults/model/link-resolver.ts';
+import { faultProblem } from '../../faults/planning/dry-run.ts';
+import { type Participant, selectorsOf } from '../../supervisor/participant.ts';
+import { steerableRaft } from '../tested-clusters.ts';
+import { namesIn } from './member-state.ts';
+import { assignNames, type Names, withNames } from './names.ts';
+import type { Action, LoadChoice, Step } from './scenario.ts';
+
+/** `steps` are in the order of the file, and a group comes before its steps. */
+export function* stepReferences(
+  steps: readonly Step[],
+  participants: readonly Participant[],
+  load: LoadChoice,
+): Generator<Complaint> {
+  const raft = steerableRaft(participants);
+  const members = raft.ok ? namesOf(raft.value) : [];
+  let names: Names = new Map();
+  for (const { action, path } of steps) {
+    const about = (key: string, message: string, hint?: string): Complaint => ({
+      path: [...path, key],
+      target: 'value',
+      message,
+      ...(hint !== undefined && { hint }),
+    });
+    const key = keyOf(action);
+    if (key !== null && !raft.ok) {
+      yield about(key, `${key}: ${raft.error}`);
+      return;
+    }
+    if (action.type === 'names') {
+      const assigned = assignNames(action.roles, members.length, members[0], members.slice(1));
+      if (!assigned.ok) {
+        yield about('names', `names: ${assigned.error} in a cluster of ${members.length}`, 'add members');
+        return;
+      }
+      names = new Map([...names, ...assigned.value]);
+    }
+    if (action.type === 'fault') {
+      const [message] = withNames(action.command, names).flatMap((one) => faultProblem(one, participants) ?? []);
+      if (message !== undefined) yield about('fault', message);
+    }
+    const used = action.type === 'state' ? namesIn(action.state) : action.type === 'writes' ? [action.to] : [];
+    const known = [...new Set([...names.keys(), ...members, ...(action.type === 'writes' ? ['leader'] : [])])];
+    for (const name of used.filter((one) => !known.includes(one)))
+      yield about(
+        action.type === 'writes' ? 'to' : 'wait',
+        `there is no member ${name}`,
+        `there are ${known.join(', ')}`,
+      );
+    const problem = action.type === 'writes' ? whyNoWrites(load, raft.ok ? raft.value : []) : null;
+    if (problem !== null) yield about('writes', `writes: ${problem}`);
+  }
+}
+
+function keyOf({ type }: Action): string | null {
+  return type === 'state' ? 'wait' : type === 'names' || type === 'writes' || type === 'sequence' ? type : null;
+}
+
+/** Returns why the load cannot write at each of these members, or null. */
+function whyNoWrites(load: LoadChoice, members: readonly Participant[]): string | null {
+  if (load.type === 'plan' && members.every(({ etcd }) => etcd !== undefined)) return null;
+  if (load.type !== 'workload' || load.plan.workload === 'lock')
+    return 'this requires the built-in load on etcd, or a workload other than lock';
+  const { nodes } = load.plan;
+  const missing = members.find((member) => nodes !== null && !selectorsOf(member).some((name) => nodes.includes(name)));
+  return missing === undefined ? null : `load.nodes must include ${missing.name}: name the whole cluster`;
+}

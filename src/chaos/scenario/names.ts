@@ -1,0 +1,54 @@
+/** The names that a step gives to whoever has a role at that moment. Pure. */
+import { err, ok, type Result } from '../../base/result.ts';
+import type { LinkSpec } from '../../faults/model/link-words.ts';
+import { retarget, targetsOf } from '../../faults/planning/plan.ts';
+import type { FaultCommand } from '../../faults/table.ts';
+
+/** `voters` are as many followers as a candidate needs for a majority: one of three members, or two of five. */
+export const namedRoles = ['leader', 'follower', 'voters'] as const;
+export type NamedRoles = ReadonlyMap<string, (typeof namedRoles)[number]>;
+
+/** The members that each name stands for. */
+export type Names = ReadonlyMap<string, readonly string[]>;
+
+/** Gives each member at most one name. `size` is the number of voting members. The error says what is missing. */
+export function assignNames(
+  roles: NamedRoles,
+  size: number,
+  leader: string | undefined,
+  followers: readonly string[],
+): Result<Names, string> {
+  const free = { leader: leader === undefined ? [] : [leader], follower: [...followers] };
+  const names = new Map<string, readonly string[]>();
+  for (const [name, role] of roles) {
+    const count = role === 'voters' ? Math.floor(size / 2) : 1;
+    const members = free[role === 'leader' ? role : 'follower'].splice(0, count);
+    if (members.length < count) return err(`no ${role === 'leader' ? role : 'follower'} is left for ${name}`);
+    names.set(name, members);
+  }
+  return ok(names);
+}
+
+/** Replaces the names in a command. A name of several members gives a link, a voter or a command for each. */
+export function withNames(command: FaultCommand, names: Names): readonly FaultCommand[] {
+  const membersOf = (target: string) => names.get(target) ?? [target];
+  const firstOf = (target: string) => membersOf(target)[0] ?? target;
+  const linksOf = (specs: readonly LinkSpec[]) =>
+    specs.flatMap((spec) =>
+      membersOf(spec.from).flatMap((from) => membersOf(spec.to).map((to) => ({ ...spec, from, to }))),
+    );
+  if (command.type === 'elect') {
+    const voters = command.voters?.flatMap(membersOf);
+    return [{ ...command, target: firstOf(command.target), ...(voters && { voters }) }];
+  }
+  if (command.type === 'partition' && 'links' in command.partition)
+    return [{ ...command, partition: { ...command.partition, links: linksOf(command.partition.links) } }];
+  if (command.type === 'partition' && command.partition.type === 'halves')
+    return [{ ...command, partition: { type: 'halves', group: command.partition.group?.flatMap(membersOf) ?? null } }];
+  const groups = [...new Set(targetsOf(command))].filter((target) => membersOf(target).length > 1);
+  const choices = groups.reduce<readonly ReadonlyMap<string, string>[]>(
+    (all, group) => all.flatMap((chosen) => membersOf(group).map((member) => new Map([...chosen, [group, member]]))),
+    [new Map()],
+  );
+  return choices.map((chosen) => retarget(command, (target) => chosen.get(target) ?? firstOf(target)));
+}

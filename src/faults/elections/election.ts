@@ -1,0 +1,295 @@
+/**
+ * Gives one member of a Raft the first chance to win an election, with nothing but links and pauses. It knows the members
+ * only by their roles and terms. docs/spec/elections.md explains each phase. Pure.
+ */
+import { err, ok, type Result } from '../../base/result.ts';
+import type { MemberFacts } from '../../supervisor/observe/model.ts';
+import type { Link } from '../model/link-backend.ts';
+import { between } from '../model/link-resolver.ts';
+
+/** A term is null while it is unknown. Without a pattern for candidates, a candidate looks like a follower. */
+export type Standing = Pick<MemberFacts, 'role' | 'term'>;
+export type Standings = ReadonlyMap<string, Standing>;
+
+/** Each method rejects if the election has to end at once. */
+export interface ElectionTools {
+  /** Resolves to what the members report now. A paused member keeps what it has reported last. */
+  standings(): Promise<Standings>;
+  /** Opens only these links between the members. The others hold their messages, or lose them with `reset`. */
+  open(links: readonly Link[], others?: 'hold' | 'reset'): Promise<void>;
+  setPaused(names: readonly string[], isPaused: boolean): Promise<void>;
+  /** Resolves to a counter of what has been sent on these links. */
+  traffic(links: readonly Link[]): Promise<number>;
+  sleep(ms: number): Promise<void>;
+  nowMs(): number;
+}
+
+export interface Ballot {
+  readonly candidate: string;
+  readonly voters: readonly string[];
+  /** Ends when the voters have heard the request for votes, before their responses arrive. */
+  readonly holdsVotes: boolean;
+  /** About how long a follower waits before it campaigns. Null if that has to be measured. */
+  readonly timeoutMs: number | null;
+}
+
+export interface ElectionResult {
+  /** `asked` is the end with `holdsVotes`. `leads`: there was no election, because the candidate has never stepped down. */
+  readonly outcome: 'won' | 'leads' | 'refused' | 'asked';
+  /** The candidate's term in the end. */
+  readonly term: number;
+}
+
+/**
+ * `split`: the voters campaign in the candidate's term. `outrun`: a voter has begun a term first. `stuck`: the candidate
+ * has not begun a term.
+ */
+type Round = Exclude<ElectionResult['outcome'], 'leads'> | 'split' | 'outrun' | 'stuck';
+
+/** In election timeouts, which are at least a timer's minimum: how long to wait for a campaign that may not show. */
+export const timerMax = 3;
+/** The same for a campaign that will show. */
+const campaignMax = 5;
+const responseTime = 0.4;
+const reconnectTime = 0.4;
+const stepTime = 0.04;
+const stepMinMs = 15;
+/** Applies if no campaign shows within `measureMaxMs`, as with pre-vote and without a pattern for candidates. */
+const timeoutDefaultMs = 3_000;
+const measureMaxMs = 10_000;
+const timeoutMinMs = 150;
+const roundsMax = 12;
+/** A refusal may show only in that the candidate gets nowhere, and one lost request would look the same. */
+const silentRefusalsMin = 2;
+
+/** The error says why the candidate has not had its chance. The caller resumes the voters. */
+export function holdElection(ballot: Ballot, tools: ElectionTools): Promise<Result<ElectionResult, string>> {
+  return new Election(ballot, tools).hold();
+}
+
+class Election {
+  readonly #ballot: Ballot;
+  readonly #tools: ElectionTools;
+  readonly #requests: readonly Link[];
+  readonly #responses: readonly Link[];
+  #timeoutMs: number;
+  #now: Standings = new Map();
+  /** Whether a member has raised its term without hearing another, which pre-vote rules out. */
+  #campaignsAlone = false;
+  #showsPreVotes = false;
+  /** A reset has discarded what the voters have sent up to this term. */
+  #voidTerm = -1;
+
+  constructor(ballot: Ballot, tools: ElectionTools) {
+    const links = between([ballot.candidate], ballot.voters);
+    this.#ballot = ballot;
+    this.#tools = tools;
+    this.#requests = links.filter(({ from }) => from === ballot.candidate);
+    this.#responses = links.filter(({ to }) => to === ballot.candidate);
+    this.#timeoutMs = ballot.timeoutMs ?? timeoutDefaultMs;
+  }
+
+  async hold(): Promise<Result<ElectionResult, string>> {
+    const { candidate, voters } = this.#ballot;
+    await this.#tools.open([]);
+    await this.#look();
+    const [hasLed, firstTerm] = [this.#leads, this.#votersTerm];
+    if (this.#ballot.timeoutMs === null) await this.#measure();
+    await this.#awaitVoters((voter) => this.#campaigns(voter));
+    // With pre-vote, nobody can depose a leader. It has to notice by itself that it has no majority.
+    const isUndeposed = () => this.#leads && this.#term >= this.#votersTerm;
+    if (!(await this.#until(() => !isUndeposed(), timerMax * this.#timeoutMs)))
+      return ok({ outcome: 'leads', term: this.#term });
+    let [round, silentRefusals]: [Round | null, number] = [null, 0];
+    let hasSplit = false;
+    for (let number = 0; number < roundsMax; number++) {
+      const isBehind = this.#votersTerm > Math.max(this.#voidTerm, this.#term + (this.#campaignsAlone ? 1 : 0));
+      const isFresh = round === null && !hasLed && !isBehind;
+      if (round === 'outrun' || isBehind || (round === null && hasLed)) round = await this.#catchUp();
+      let isFair = false;
+      if (round === null || round === 'split' || round === 'stuck') {
+        // With pre-vote, a pause decides the race only against timers that count ticks. A fair race is quicker.
+        const isWorthPause = !hasSplit || (this.#showsPreVotes && number % 2 === 1);
+        const hasHeadStart = this.#campaignsAlone || (isWorthPause && this.#term >= this.#votersTerm);
+        const requests = await this.#tools.traffic(this.#requests);
+        if (hasHeadStart) await this.#giveHeadStart(isFresh);
+        const hasRequest = isFresh || (await this.#tools.traffic(this.#requests)) > requests;
+        const responses = await this.#tools.traffic(this.#responses);
+        isFair = hasHeadStart && hasRequest && this.#term >= this.#votersTerm;
+        round = await this.#exchange(timerMax);
+        isFair &&= (await this.#tools.traffic(this.#responses)) > responses;
+      }
+      const usurper = voters.find(
+        (voter) => this.#now.get(voter)?.role === 'leader' && this.#termOf(voter) > firstTerm,
+      );
+      if (usurper !== undefined)
+        return err(`${usurper} has won term ${this.#termOf(usurper)} before ${candidate} could`);
+      if (round === 'won' || round === 'asked' || round === 'refused') return ok({ outcome: round, term: this.#term });
+      hasSplit ||= round === 'split';
+      if (!hasSplit && isFair) silentRefusals++;
+      if (silentRefusals >= silentRefusalsMin) return ok({ outcome: 'refused', term: this.#term });
+    }
+    return err(
+      `${voters.join(', ')} did not hear a request for votes from ${candidate} first in ${roundsMax} tries: check that the members report their terms, or raise --election-timeout`,
+    );
+  }
+
+  async #measure(): Promise<void> {
+    const startMs = this.#tools.nowMs();
+    const { candidate, voters } = this.#ballot;
+    const before = this.#now;
+    const hasBegun = (name: string) =>
+      this.#hasRisen(name, before) || (this.#campaigns(name) && before.get(name)?.role !== this.#now.get(name)?.role);
+    if (await this.#until(() => [candidate, ...voters].some(hasBegun), measureMaxMs, stepMinMs))
+      this.#timeoutMs = Math.max(timeoutMinMs, 1.5 * (this.#tools.nowMs() - startMs));
+  }
+
+  /** Waits, with all links closed, until the timer of each voter has fired. That ends a leader's lease, and an old campaign. */
+  async #awaitVoters(isDone = (_voter: string) => false): Promise<void> {
+    const before = this.#now;
+    const { voters } = this.#ballot;
+    const hasFired = (voter: string) =>
+      this.#hasRisen(voter, before) || this.#now.get(voter)?.role === 'leader' || isDone(voter);
+    await this.#untilCampaign(() => voters.every(hasFired));
+  }
+
+  /** All links must be closed. */
+  async #untilCampaign(hasBegun: () => boolean): Promise<void> {
+    if (hasBegun()) return;
+    // A term may still rise through a message that has passed before.
+    await this.#until(hasBegun, this.#stepMs);
+    const before = this.#now;
+    await this.#until(hasBegun, timerMax * this.#timeoutMs);
+    this.#campaignsAlone ||= !this.#showsPreVotes && [...before.keys()].some((name) => this.#hasRisen(name, before));
+    if (this.#campaignsAlone) this.#campaignsAlone = await this.#until(hasBegun, campaignMax * this.#timeoutMs);
+  }
+
+  /**
+   * Tells the candidate the term of the voters. Makes void any vote that it casts meanwhile, and what it has sent as a
+   * leader. Resolves to what has happened while the members connected again.
+   */
+  async #catchUp(): Promise<Round> {
+    await this.#pass(this.#responses);
+    await this.#until(() => this.#term >= this.#votersTerm, responseTime * this.#timeoutMs);
+    // A reset may cost a slow reconnect, so it is used only where waiting would not help.
+    if (!this.#campaignsAlone) {
+      this.#voidTerm = this.#votersTerm;
+      await this.#pass([], 'reset');
+      return this.#exchange(reconnectTime);
+    }
+    await this.#pass([]);
+    await this.#awaitVoters();
+    return 'stuck';
+  }
+
+  /**
+   * Pauses the voters until the candidate campaigns. A voter that wakes may begin one term, so it needs two more.
+   * `isFresh`: if the candidate is asking for pre-votes already, its request is still held.
+   */
+  async #giveHeadStart(isFresh: boolean): Promise<void> {
+    const { candidate, voters } = this.#ballot;
+    await this.#tools.open([]);
+    await this.#tools.setPaused(voters, true);
+    await this.#look();
+    const isPreCandidate = () => this.#now.get(candidate)?.role === 'pre-candidate';
+    const showsRequest = isFresh || !isPreCandidate();
+    const hasAsked = () => showsRequest && isPreCandidate();
+    while (this.#term < this.#votersTerm + 2 && !hasAsked()) {
+      const term = this.#term;
+      await this.#untilCampaign(() => this.#term > term || hasAsked());
+      if (this.#term <= term) break;
+    }
+    if (!this.#campaignsAlone) await this.#tools.open(this.#requests);
+    await this.#tools.setPaused(voters, false);
+    // A refusal does not reset a voter's timer, so one that is overdue should fire before the request.
+    if (this.#campaignsAlone) await this.#tools.sleep(2 * this.#stepMs);
+  }
+
+  /** Opens the two directions in turn, so that no message of a winner gets out, and no vote for a voter. */
+  async #exchange(timeouts: number): Promise<Round> {
+    const round = await this.#alternate(timeouts);
+    // A voter that has granted a pre-vote refuses the vote only as a rival, which its role may not show.
+    return round === 'refused' && !this.#campaignsAlone ? 'split' : round;
+  }
+
+  async #alternate(timeouts: number): Promise<Round> {
+    const firstTerm = this.#term;
+    let endMs = this.#tools.nowMs() + timeouts * this.#timeoutMs;
+    /** The last term in which the candidate is known to have campaigned. */
+    let ownTerm = this.#term > this.#votersTerm ? this.#term : null;
+    let hasAsked = false;
+    while (this.#tools.nowMs() < endMs) {
+      await this.#pass(this.#requests);
+      if (this.#votersTerm > Math.max(this.#term, this.#voidTerm)) return hasAsked ? 'refused' : 'outrun';
+      const { voters } = this.#ballot;
+      const isHeard = ownTerm === this.#term && voters.every((voter) => this.#termOf(voter) === ownTerm);
+      const isSplit = isHeard && voters.some((voter) => this.#campaigns(voter));
+      if (isHeard && !isSplit && this.#ballot.holdsVotes) return 'asked';
+      const term = this.#term;
+      await this.#pass(this.#responses);
+      if (isHeard) await this.#until(() => this.#leads || this.#term > term, (responseTime / 2) * this.#timeoutMs);
+      if (this.#leads) return 'won';
+      // A pre-vote tells no term, so the candidate may learn it only from the response to its own request.
+      if (this.#term > term && this.#votersTerm === this.#voidTerm && this.#term <= this.#voidTerm) return 'stuck';
+      if (this.#term > term && this.#term <= this.#votersTerm) return isHeard && !isSplit ? 'refused' : 'outrun';
+      if (this.#term > this.#votersTerm && this.#term > (ownTerm ?? firstTerm)) {
+        // A campaign that has begun gets its time.
+        if (ownTerm === null) endMs = Math.max(endMs, this.#tools.nowMs() + this.#timeoutMs);
+        ownTerm = this.#term;
+      }
+      // A response on a new connection may need one more round trip.
+      if (isHeard && this.#term === term && (hasAsked || isSplit)) return isSplit ? 'split' : 'refused';
+      hasAsked = isHeard && this.#term === term;
+    }
+    return ownTerm === null ? 'stuck' : 'split';
+  }
+
+  async #pass(links: readonly Link[], others: 'hold' | 'reset' = 'hold'): Promise<void> {
+    await this.#tools.open(links, others);
+    await this.#tools.sleep(this.#stepMs);
+    await this.#look();
+  }
+
+  async #until(isMet: () => boolean, withinMs: number, everyMs = this.#stepMs): Promise<boolean> {
+    for (const endMs = this.#tools.nowMs() + withinMs; !isMet(); await this.#look()) {
+      if (this.#tools.nowMs() >= endMs) return false;
+      await this.#tools.sleep(everyMs);
+    }
+    return true;
+  }
+
+  async #look(): Promise<void> {
+    this.#now = await this.#tools.standings();
+    this.#showsPreVotes ||= [...this.#now.values()].some(({ role }) => role === 'pre-candidate');
+  }
+
+  get #stepMs(): number {
+    return Math.max(stepMinMs, stepTime * this.#timeoutMs);
+  }
+
+  get #leads(): boolean {
+    return this.#now.get(this.#ballot.candidate)?.role === 'leader';
+  }
+
+  get #term(): number {
+    return this.#termOf(this.#ballot.candidate);
+  }
+
+  get #votersTerm(): number {
+    return Math.max(...this.#ballot.voters.map((voter) => this.#termOf(voter)));
+  }
+
+  #termOf(name: string): number {
+    return this.#now.get(name)?.term ?? 0;
+  }
+
+  #campaigns(name: string): boolean {
+    const role = this.#now.get(name)?.role;
+    return role === 'candidate' || role === 'pre-candidate';
+  }
+
+  /** A member that has just started may not have reported a term before. */
+  #hasRisen(name: string, before: Standings): boolean {
+    return this.#termOf(name) > (before.get(name)?.term ?? Number.POSITIVE_INFINITY);
+  }
+}

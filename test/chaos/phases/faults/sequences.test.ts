@@ -1,0 +1,146 @@
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { seededRandom } from '../../../../src/base/prng.ts';
+import { type FaultEntry, isSteered } from '../../../../src/chaos/phases/faults/batches.ts';
+import { endangersData, leftOutByUser, termsOf } from '../../../../src/chaos/phases/faults/candidates.ts';
+import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
+import { storyOf } from '../../../../src/chaos/phases/faults/sequences.ts';
+import { expectedMs, trialWords } from '../../../../src/chaos/phases/faults/trial.ts';
+import type { StepResult } from '../../../../src/chaos/result/result.ts';
+import { parseScenario } from '../../../../src/chaos/scenario/parse.ts';
+import { sequenceNames } from '../../../../src/chaos/scenario/scenario.ts';
+import { TrialLedger } from '../../../../src/chaos/search/ledger.ts';
+import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
+import { scenarioText } from '../../../../src/chaos/search/subject.ts';
+import { readSequences } from '../../../../src/chaos/sequence-files.ts';
+import type { Topology } from '../../../../src/chaos/topology.ts';
+import { liveMember } from '../../../support/participants.ts';
+import { membersOf } from '../../runner/clusters/fake-cluster.ts';
+import { call, scenarioOf } from './shop.ts';
+
+const examples = join(import.meta.dirname, '../../../../examples/chaos');
+const sequences = readSequences(examples);
+const etcdOf = (size: number): Topology => ({
+  participants: Array.from({ length: size }, (_, at) => liveMember(`e${at + 1}`)),
+  tasks: [],
+  calls: [],
+});
+const raft: Topology = { participants: membersOf('kv', ['a', 'b', 'c']), tasks: [], calls: [call('a', 'b')] };
+const ofThree = sequenceNames.filter((name) => name !== 'second-reign');
+
+async function planned(topology: Topology, text = '', isSpared = false) {
+  const scenario = scenarioOf(`cluster: {}\n${text}`);
+  const selection = new TrialSelection(scenario.explore);
+  const phase = new FaultPhase({
+    scenario,
+    sequences,
+    probed: [],
+    random: seededRandom(1),
+    exclusionsOf: async (candidates) =>
+      new Map(
+        candidates.flatMap((one) => {
+          if (!selection.allows(termsOf(one))) return [[one, leftOutByUser]];
+          return isSpared && one.verb === 'kill' ? [[one, endangersData]] : [];
+        }),
+      ),
+  });
+  const ledger = new TrialLedger(phase, selection);
+  ledger.add(await phase.propose(topology));
+  const entries = () => ledger.entries as readonly FaultEntry[];
+  const steered = entries().filter(isSteered);
+  const names = steered.map(({ trial }) => trial[0]?.sequence?.file.scenario.name);
+  return { phase, ledger, entries, steered, names, limits: () => phase.limits(entries()) };
+}
+
+describe('the election sequences of a search', () => {
+  it('are the files of the examples, each with its rule', () => {
+    expect(readdirSync(join(examples, 'elections')).sort()).toEqual(sequenceNames.map((name) => `${name}.yaml`).sort());
+    for (const { scenario } of sequences) expect(scenario.steps).toMatchObject([{ says: expect.any(String) }]);
+  });
+
+  it('come after the essential trials and before the storm, and are not essential', async () => {
+    const { ledger, steered } = await planned(etcdOf(5));
+    const words = (ledger.waiting as readonly FaultEntry[]).map(({ trial }) => trialWords(trial));
+    expect(words.slice(4, 12)).toEqual([...sequenceNames.map((name) => `sequence ${name}`), 'storm etcd']);
+    expect(steered.filter(({ essential }) => essential !== undefined)).toEqual([]);
+    expect(words.filter((text) => /^elect\b/.test(text))).toEqual([]);
+  });
+
+  it.each<[Topology, string, readonly string[], string]>([
+    [etcdOf(3), '', ofThree, 'etcd does not get the election sequence second-reign: it needs five members'],
+    [etcdOf(3), 'explore: { only: [figure-8] }', ['figure-8'], leftOutByUser],
+    [etcdOf(3), 'explore: { only: [sequence] }', ofThree, 'five members'],
+    [
+      etcdOf(3),
+      'explore: { except: [kill] }',
+      ['deposed', 'long-tail', 'figure-8', 'late-vote'],
+      'second-vote and laggard',
+    ],
+    [etcdOf(5), 'explore: { except: [pause leader] }', [], 'etcd gets no election sequence: left out by explore'],
+    [raft, '', ['second-vote', 'late-vote'], 'a step with writes requires the built-in load on etcd, or a workload'],
+    [{ ...raft, calls: [] }, '', [], 'the links between its members bypass the relay'],
+  ])('are chosen in case %#', async (topology, text, expected, caveat) => {
+    const { names, limits } = await planned(topology, text);
+    expect([names, limits().caveats?.join('\n')]).toEqual([expected, expect.stringContaining(caveat)]);
+  });
+
+  it('are not for a cluster without terms', async () => {
+    const { names } = await planned({ ...raft, participants: membersOf('kv', ['a', 'b', 'c'], { mayBeRaft: false }) });
+    expect(names).toEqual([]);
+  });
+
+  it('stop a member whose data must be spared', async () => {
+    const { phase, steered } = await planned(etcdOf(3), '', true);
+    const steps = JSON.stringify(steered.map(({ trial }) => phase.scriptOf(trial)));
+    expect([steps.match(/"kill /g), steps.match(/"stop /g)?.length]).toEqual([null, 3]);
+  });
+
+  it('are written as scenarios with roles, a line for each step, and the check of one leader', async () => {
+    const { phase, steered } = await planned(etcdOf(3), 'explore: { only: [laggard] }');
+    const text = 'cluster: { members: 3 }\nexpect: { leaderless: < 3s }\n';
+    const flags = { etcd: null, members: null, procfile: null, formation: null };
+    const script = { ...phase.scriptOf(steered[0]?.trial ?? []), seed: 1, cwd: '.' };
+    const written = scenarioText({ file: 's.yaml', text, scenario: scenarioOf(text), flags }, script);
+    expect(written).toContain('\n      - { names: { a: leader, b: follower, c: voters } }\n');
+    expect(parseScenario('s.yaml', written)).toMatchObject({
+      value: { expect: { oneLeader: 'per-term', leaderless: [] } },
+    });
+  });
+
+  it('count as reached only with a verdict, and name the step that was missed', async () => {
+    const { ledger, steered, limits } = await planned(etcdOf(3));
+    const [first = expect.unreachable(), second = expect.unreachable()] = steered;
+    ledger.settle(first, { outcome: 'passed', detail: '' });
+    ledger.settle(second, { outcome: 'not-tried', hasMissed: true, detail: 'not reached in 5 tries: line 9' });
+    expect(limits().sequences).toEqual({ planned: 6, reached: 1 });
+    expect(limits().caveats).toContain('the sequence second-vote was not reached in 5 tries: line 9');
+  });
+
+  it('are repeated with other seeds in at most half of the time that is left', async () => {
+    const { phase, ledger, entries } = await planned(etcdOf(3));
+    for (const entry of ledger.waiting) ledger.settle(entry, { outcome: 'passed', detail: '' });
+    const added = Array.from({ length: 30 }, () => {
+      const [entry = expect.unreachable()] = ledger.add([phase.improvise(entries(), 600_000) ?? expect.unreachable()]);
+      ledger.settle(entry, { outcome: 'passed', detail: '' });
+      return entry as FaultEntry;
+    });
+    const repetitions = added.filter(isSteered);
+    const timeOf = (some: readonly FaultEntry[]) => expectedMs(some.flatMap(({ trial }) => trial));
+    expect(timeOf(repetitions) / timeOf(added)).toSatisfy((share: number) => share > 0.4 && share <= 0.5);
+    expect(new Set(repetitions.map(({ trial }) => phase.scriptOf(trial).seed)).size).toBe(repetitions.length);
+  });
+});
+
+it('tells the story of the try that led to the symptom', () => {
+  const step = (number: number, startMs: number, observed: string) =>
+    ({ try: number, startMs, observed }) as StepResult;
+  const steps = [
+    step(1, 0, 'n3 voted for n1 in term 4'),
+    step(1, 1, 'n3 restarted'),
+    step(1, 3, 'n2 won'),
+    step(2, 9, 'n1 won'),
+  ];
+  expect(storyOf(steps, { when: { fromMs: 2, toMs: 2 } })).toBe('n3 voted for n1 in term 4, n3 restarted');
+  expect(storyOf(steps, {})).toBe('n1 won');
+});

@@ -1,0 +1,131 @@
+import { expect, it } from 'vitest';
+import { ok } from '../../../../src/base/result.ts';
+import { MemberSteps } from '../../../../src/chaos/runner/clusters/member-steps.ts';
+import type { StepContext } from '../../../../src/chaos/runner/context/step-context.ts';
+import { StepRunner } from '../../../../src/chaos/runner/steps/steps.ts';
+import { scheduleOf } from '../../../../src/chaos/scenario/schedule.ts';
+import { formatFault } from '../../../../src/faults/planning/parse.ts';
+import type { FaultCommand } from '../../../../src/faults/table.ts';
+import { scenarioOf } from '../../phases/faults/shop.ts';
+import { FakeCluster, faultsOf } from '../clusters/fake-cluster.ts';
+
+interface Behaviour {
+  /** Whether each `elect` in turn is won. */
+  readonly victories?: readonly boolean[];
+  readonly failsOver?: boolean;
+  readonly acknowledges?: boolean;
+  readonly sends?: boolean;
+}
+
+/** `a` leads, and `b` replaces it 400 ms after the first cut. */
+async function play(
+  sequence: string,
+  { victories = [], failsOver = true, acknowledges = true, sends = true }: Behaviour = {},
+) {
+  const cluster = new FakeCluster();
+  const { clock } = cluster;
+  cluster.elect('a');
+  const log: string[] = [];
+  const results = [...victories];
+  let sent = 0;
+  const execute = async (command: FaultCommand) => {
+    const words = formatFault(command);
+    if (log.length === 1 && failsOver)
+      clock.after(400, () => {
+        cluster.set('a', { role: 'follower' });
+        cluster.elect('b');
+      });
+    log.push(words);
+    const faults = command.type === 'heal' ? [] : faultsOf(words, cluster.participants, clock.now());
+    return ok({
+      text: '',
+      faults,
+      ...(command.type === 'elect' && { isElected: results.shift(), election: 'c has voted' }),
+    });
+  };
+  const observer = { ...cluster.run.observer, refreshRoles: async () => {} };
+  const context = {
+    clock,
+    run: {
+      ...cluster.run,
+      observer,
+      everybody: [],
+      faults: { execute, faults: () => [], traffic: async () => (sends ? ++sent : 0) },
+    },
+    interrupted: new AbortController().signal,
+    faults: { healed: async () => {}, periods: [] },
+    untilBaseline: async () => {},
+    until: async () => ok(undefined),
+    warn: () => {},
+  } as unknown as StepContext;
+  const members = new MemberSteps(context, {
+    sendWrites: async (_, count) =>
+      acknowledges ? { acknowledged: count, error: null } : { acknowledged: 0, error: 'status 421' },
+  });
+  const waiting =
+    (text: string) =>
+    <T>(run: () => Promise<T>) => {
+      log.push(text);
+      return run();
+    };
+  const said: string[] = [];
+  const progress = { begin() {}, end() {}, check() {}, say: (sentence: string) => void said.push(sentence) };
+  const aroundFault = <T>(_: FaultCommand, run: () => Promise<T>) => waiting('wait for the workload')(run);
+  const steering = { members, around: waiting('wait for the workload') };
+  const steps = new StepRunner(context, progress, aroundFault, undefined, undefined, undefined, steering);
+  let isDone = false;
+  const done = steps.carryOut(scheduleOf(scenarioOf(`steps: [{ sequence: [${sequence}] }]`), 1, [])).finally(() => {
+    isDone = true;
+  });
+  for (; !isDone; await new Promise(setImmediate)) await clock.advance(50);
+  await done;
+  const unpassed = steps.results.filter(({ outcome }) => outcome !== 'passed');
+  return { log, said, results: steps.results, unpassed };
+}
+
+const elect = '{ names: { x: follower } }, { fault: elect x, until: elected, say: $x costs $5 }, { fault: pause x }';
+
+it('measures the election timeout, waits once for the workload, and heals in the end', async () => {
+  const { log, said, unpassed, results } = await play(elect, { victories: [true] });
+  expect(log).toEqual([
+    'wait for the workload',
+    'partition --only b=c',
+    expect.stringMatching(/^heal /),
+    expect.stringMatching(/^elect a --election-timeout 4\d\dms$/),
+    'pause a',
+    'heal --all',
+  ]);
+  expect([said, unpassed]).toEqual([['a costs $5'], []]);
+  expect(results.flatMap(({ observed }) => observed ?? [])).toEqual(['b led term 2', 'c has voted']);
+});
+
+it('starts again after a missed state, with another follower', async () => {
+  const { log, unpassed, results } = await play(elect, { victories: [false, true] });
+  expect(log.filter((words) => words.startsWith('pause'))).toEqual(['pause c']);
+  expect([unpassed, results.at(-1)?.detail]).toEqual([[], expect.stringContaining('reached in try 2')]);
+});
+
+it.each<[string, Behaviour, string]>([
+  [
+    elect,
+    { victories: [false, false, false] },
+    'not reached in 3 tries: line 1, fault elect x, until elected: c has voted',
+  ],
+  [elect, { failsOver: false }, 'nobody had replaced a, so the election timeout is unknown'],
+  ['{ wait: c is leader, within: 1 timeout }', {}, 'c is follower in term 1'],
+  ['{ writes: 3, to: b }', { acknowledges: false }, 'b has acknowledged 0 of 3 writes (status 421)'],
+  ['{ writes: 3, until: acknowledged, within: 1 timeout }', { acknowledges: false }, 'b has acknowledged 0 of 3'],
+  ['{ wait: b hears c, within: 1 timeout }', { sends: false }, 'c has sent nothing to b'],
+])('is inconclusive if %s is never reached', async (sequence, behaviour, detail) => {
+  const { unpassed } = await play(sequence, behaviour);
+  expect(unpassed).toMatchObject([
+    { action: 'sequence', outcome: 'inconclusive', detail: expect.stringContaining(detail) },
+  ]);
+});
+
+it('passes if the voters refuse a candidate that need not win', async () => {
+  const { unpassed } = await play('{ fault: elect c }, { writes: 2, until: acknowledged }, { wait: b hears c }', {
+    victories: [false],
+  });
+  expect(unpassed).toEqual([]);
+});

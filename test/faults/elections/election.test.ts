@@ -1,0 +1,112 @@
+import { describe, expect, it } from 'vitest';
+import { seededRandom } from '../../../src/base/prng.ts';
+import { type Ballot, holdElection } from '../../../src/faults/elections/election.ts';
+import { type Traits, timerMinMs, VotingModel } from './voting-model.ts';
+
+const seeds = Array.from({ length: 5 }, (_, at) => at + 1);
+const rafts: readonly Traits[] = [false, true].flatMap((hasPreVote) =>
+  [false, true].flatMap((hasLease) =>
+    (['ticks', 'clock'] as const).flatMap((timer) =>
+      (['all', 'candidates'] as const).map((shows) => ({ hasPreVote, hasLease, timer, shows })),
+    ),
+  ),
+);
+
+/** `b` is the candidate. The members that are not voters are paused, as the fault does it. */
+async function elect(
+  lengths: Readonly<Record<string, number>>,
+  traits: Traits,
+  seed: number,
+  ballot: Partial<Ballot> = {},
+) {
+  const model = new VotingModel(lengths, traits, seededRandom(seed));
+  const { voters = ['c'] } = ballot;
+  await model.setPaused(
+    Object.keys(lengths).filter((name) => name !== 'b' && !voters.includes(name)),
+    true,
+  );
+  const held = await holdElection(
+    { candidate: 'b', voters, holdsVotes: false, timeoutMs: 1.2 * timerMinMs, ...ballot },
+    model,
+  );
+  return { outcome: held.ok ? held.value.outcome : held.error, winners: model.winners, heard: [...model.heard] };
+}
+
+const forAllSeeds = <T>(run: (seed: number) => Promise<T>) => Promise.all(seeds.map(run));
+const always = <T>(result: T) => seeds.map(() => result);
+const won = { outcome: 'won', winners: ['b'], heard: [] };
+
+describe.each(rafts)('pre-vote $hasPreVote, lease $hasLease, timer by $timer, showing $shows', (traits) => {
+  it('elects the candidate, and lets none of its heartbeats out', async () => {
+    expect(await forAllSeeds((seed) => elect({ a: 5, b: 5, c: 5 }, traits, seed))).toEqual(always(won));
+  });
+
+  it('elects one of five, and measures the timeout by itself', async () => {
+    const ballot = { voters: ['c', 'd', 'e'], timeoutMs: null };
+    const results = await forAllSeeds((seed) => elect({ a: 5, b: 5, c: 5, d: 4, e: 5 }, traits, seed, ballot));
+    expect(results).toEqual(always(won));
+  });
+
+  it('reports that the voters refuse a shorter log, and lets nobody else win', async () => {
+    const refused = { outcome: 'refused', winners: [], heard: [] };
+    expect(await forAllSeeds((seed) => elect({ a: 5, b: 4, c: 5 }, traits, seed))).toEqual(always(refused));
+  });
+
+  it('ends before the votes arrive', async () => {
+    const results = await forAllSeeds((seed) => elect({ a: 5, b: 5, c: 4 }, traits, seed, { holdsVotes: true }));
+    expect(results).toEqual(always({ outcome: 'asked', winners: [], heard: [] }));
+  });
+});
+
+it.each([false, true])(
+  'elects a member whose campaigns do not show in its role, with pre-vote %s',
+  async (hasPreVote) => {
+    const traits = { hasPreVote, hasLease: true, timer: 'ticks', shows: 'leaders' } as const;
+    expect(await forAllSeeds((seed) => elect({ a: 5, b: 5, c: 5 }, traits, seed))).toEqual(always(won));
+  },
+);
+
+it('does not call it a refusal if the members have no connection', async () => {
+  const traits = { hasPreVote: true, hasLease: true, timer: 'ticks', shows: 'all' } as const;
+  const model = new VotingModel({ a: 5, b: 5, c: 5 }, traits, seededRandom(1));
+  Object.assign(model, { open: async () => {}, traffic: async () => 0 });
+  const held = await holdElection({ candidate: 'b', voters: ['c'], holdsVotes: false, timeoutMs: timerMinMs }, model);
+  expect(held).toMatchObject({
+    ok: false,
+    error: expect.stringContaining('c did not hear a request for votes from b'),
+  });
+});
+
+it.each([
+  { hasPreVote: false, hasLease: false, result: won },
+  { hasPreVote: true, hasLease: true, result: won },
+  { hasPreVote: true, hasLease: false, result: { outcome: 'leads', winners: [], heard: [] } },
+])(
+  'elects the leader only in a new term, with pre-vote $hasPreVote and lease $hasLease',
+  async ({ result, ...some }) => {
+    const traits = { ...some, timer: 'ticks', shows: 'all' } as const;
+    expect(await forAllSeeds((seed) => elect({ b: 5, a: 5, c: 4 }, traits, seed))).toEqual(always(result));
+  },
+);
+
+it.each(rafts)('elects a member that has missed two terms, in Raft %#', async (traits) => {
+  const results = await forAllSeeds(async (seed) => {
+    const model = new VotingModel({ a: 5, b: 6, c: 5 }, traits, seededRandom(seed));
+    Object.assign(model.members[2] ?? {}, { term: 3 });
+    await model.setPaused(['a'], true);
+    const held = await holdElection({ candidate: 'b', voters: ['c'], holdsVotes: false, timeoutMs: timerMinMs }, model);
+    return { outcome: held.ok ? held.value.outcome : held.error, winners: model.winners, heard: [...model.heard] };
+  });
+  expect(results).toEqual(always(won));
+});
+
+it.each(rafts)('does not take a request that a restart has lost for a refusal, in Raft %#', async (traits) => {
+  const outcomes = await forAllSeeds(async (seed) => {
+    const model = new VotingModel({ a: 5, b: 5, c: 5 }, traits, seededRandom(seed));
+    await model.setPaused(['a'], true);
+    await model.open([], 'reset');
+    const held = await holdElection({ candidate: 'b', voters: ['c'], holdsVotes: false, timeoutMs: timerMinMs }, model);
+    return held.ok ? held.value.outcome : held.error;
+  });
+  expect(outcomes).toEqual(always('won'));
+});

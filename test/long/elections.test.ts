@@ -1,0 +1,22 @@
+/** The election sequences find planted bugs in real members, and pass without them. */
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { expect, it } from 'vitest';
+import { chaosProject } from '../e2e/chaos/project.ts';
+
+const root = join(import.meta.dirname, '../..');
+const sequence = (name: string) => join(root, 'examples/chaos/elections', `${name}.yaml`);
+const bugs = [
+  ['votes-for-any-log', 'laggard', /elect b --voters c: .* voted for/],
+  ['votes-for-older-log', 'long-tail', /elect a --voters c: .* voted for/],
+] as const;
+
+it.concurrent.for(bugs)('finds %s with %s', async ([bug, name, story], test) => {
+  const { folder, chaos } = chaosProject(test, {});
+  await execa(process.execPath, ['scripts/plant-bug.mjs', bug, join(folder, 'member')], { cwd: root });
+  expect(await chaos(`run ${sequence(name)} --etcd member/shims --fail-fast --discard-data`, 1)).toMatch(story);
+});
+
+it.for(bugs)('passes without %s, because the voter refuses', async ([, name], test) => {
+  expect(await chaosProject(test, {}).chaos(`run ${sequence(name)}`, 0)).toMatch(/did not elect.*sequence: reached/s);
+});

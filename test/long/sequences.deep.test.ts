@@ -1,0 +1,28 @@
+/** All election sequences on real members, and whole searches that use them. */
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { expect, it } from 'vitest';
+import { sequenceNames } from '../../src/chaos/scenario/scenario.ts';
+import { chaosProject } from '../e2e/chaos/project.ts';
+
+const root = join(import.meta.dirname, '../..');
+const real = process.env['REAL_ETCD_DIR'];
+const etcds = ['bundled', ...(real === undefined ? [] : [join(real, 'etcd')])];
+
+it.for(etcds.flatMap((etcd) => sequenceNames.map((name) => [name, etcd])))(
+  'reaches %s on %s',
+  async ([name, etcd], test) => {
+    await chaosProject(test, {}).chaos(`run ${root}/examples/chaos/elections/${name}.yaml --etcd ${etcd}`, 0);
+  },
+);
+
+it.for([
+  ['vote-forgotten-at-restart', 'second-vote', /voted for \S+ in term (\d+), \S+ restarted, \S+ led term \1 too/],
+  ['commits-earlier-terms', 'figure-8', /the sequence figure-8: .* voted for/],
+] as const)('searches and finds %s, with a scenario that fails again', async ([bug, name, story], test) => {
+  const file = `cluster: { members: 3, etcd: member/shims, recovery: etcd }\nexplore: { only: [${name}] }`;
+  const { folder, chaos } = chaosProject(test, { 's.yaml': file });
+  await execa(process.execPath, ['scripts/plant-bug.mjs', bug, join(folder, 'member')], { cwd: root });
+  expect(await chaos('explore s.yaml --for 6m --max-findings 1', 1)).toMatch(story);
+  await chaos('run found --fail-fast', 1);
+});
