@@ -81,7 +81,8 @@ export class MemberSteps {
 
   /** Call this before each step, with the task of the next. `A hears B` counts from the start of the step before it. */
   async prepareFor(next: Task | undefined): Promise<void> {
-    if (next?.type === 'state' && next.state.type === 'hears') this.#traffic = await this.#trafficOf(next.state);
+    if (next?.type === 'state' && next.state.type === 'hears')
+      this.#traffic = await this.#trafficOf(this.#linksOf(next.state));
   }
 
   /** A state that is not reached makes the step inconclusive, because the steps after it would prove nothing. */
@@ -127,6 +128,17 @@ export class MemberSteps {
     return this.#known;
   }
 
+  /** Waits until each member has sent something to the leader. One that has a role may not have reconnected yet. */
+  async untilConnected(withinMs: number): Promise<Result<unknown, string>> {
+    const leader = newestLeader(await this.standings());
+    if (leader === undefined) return ok(undefined);
+    const others = this.members.filter((name) => name !== leader);
+    return this.#awaitTraffic(
+      others.map((from) => ({ from, to: leader })),
+      withinMs,
+    );
+  }
+
   /** Abandons the writes that still wait for a response. */
   async endWrites(): Promise<void> {
     this.#writes.abort();
@@ -160,7 +172,7 @@ export class MemberSteps {
 
   async #awaitState(state: MemberState, withinMs: number): Promise<Result<string, string>> {
     const members = state.members.flatMap(this.#membersOf);
-    if (state.type === 'hears') return this.#awaitTraffic(state, withinMs);
+    if (state.type === 'hears') return this.#awaitTraffic(this.#linksOf(state), withinMs, this.#traffic);
     const { clock } = this.#context;
     const stalledMs = clock.monotonicMs() + timerMax * (this.electionMs ?? Number.POSITIVE_INFINITY);
     const termsOf = (standings: Standings) => members.map((name) => standings.get(name)?.term).join();
@@ -172,12 +184,15 @@ export class MemberSteps {
     return reached.ok ? ok(standingsText(members, this.#known)) : reached;
   }
 
-  async #awaitTraffic(state: Hears, withinMs: number): Promise<Result<string, string>> {
-    const before = this.#traffic ?? (await this.#trafficOf(state));
+  async #awaitTraffic(
+    links: readonly Link[],
+    withinMs: number,
+    known: readonly number[] | null = null,
+  ): Promise<Result<string, string>> {
+    const before = known ?? (await this.#trafficOf(links));
     this.#traffic = null;
-    const links = this.#linksOf(state);
     const reached = await this.until(withinMs, async () => {
-      const counts = await this.#trafficOf(state);
+      const counts = await this.#trafficOf(links);
       const silent = links.find((_, at) => (counts[at] ?? 0) <= (before[at] ?? 0));
       return silent === undefined ? null : { text: `${silent.from} has sent nothing to ${silent.to}`, isFinal: false };
     });
@@ -188,8 +203,8 @@ export class MemberSteps {
     return members.flatMap(this.#membersOf).flatMap((to) => this.#membersOf(other).map((from) => ({ from, to })));
   }
 
-  #trafficOf(state: Hears): Promise<readonly number[]> {
-    return Promise.all(this.#linksOf(state).map((link) => this.#context.run.faults.traffic([link])));
+  #trafficOf(links: readonly Link[]): Promise<readonly number[]> {
+    return Promise.all(links.map((link) => this.#context.run.faults.traffic([link])));
   }
 
   async #write({ count, to, withinMs }: Extract<Action, { type: 'writes' }>): Promise<Result<string, string>> {

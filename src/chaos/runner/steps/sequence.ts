@@ -15,7 +15,10 @@ import { pause } from '../waits.ts';
 
 export interface SequenceTools {
   readonly context: Pick<StepContext, 'run' | 'clock' | 'faults' | 'interrupted' | 'until'>;
-  readonly members: Pick<MemberSteps, 'electionMs' | 'members' | 'standings' | 'until' | 'endWrites'>;
+  readonly members: Pick<
+    MemberSteps,
+    'electionMs' | 'members' | 'standings' | 'until' | 'untilConnected' | 'endWrites'
+  >;
   readonly around: AroundSequence;
   /** Returns a function that says why the members have not caught up, or null. */
   caughtUp(): (now: Observation) => string | null;
@@ -27,6 +30,7 @@ export interface SequenceTools {
 type Miss = Pick<StepResult, 'detail' | 'until'>;
 
 const recoveryTimeoutMs = 30_000;
+const connectTimeoutMs = 6_000;
 const failoverTimeoutMs = 30_000;
 /** A shorter time could not be told from the time that a fault takes. */
 const electionMinMs = 150;
@@ -70,6 +74,8 @@ async function prepare(tools: SequenceTools, number: number): Promise<Result<num
   const recovered = await context.until(Math.max(0, recoveryTimeoutMs - waitedMs), tools.caughtUp());
   if (!recovered.ok) return err({ detail: recovered.error, until: 'caught-up' });
   if (members.electionMs !== null) {
+    // Not every follower responds to heartbeats, so the try goes on regardless.
+    await members.untilConnected(connectTimeoutMs);
     await pause(restTime * members.electionMs, context.interrupted, context.clock);
     return ok(members.electionMs);
   }
