@@ -41,7 +41,7 @@ runs:
       # Without quotes, the shell finds the files that patterns mean.
       run: |
         export CLUSTERCTL="${CLUSTERCTL:-$ACTION/bin/clusterctl}"
-        "$ACTION/examples/ci/run-scenarios.sh" $SCENARIOS
+        exec "$ACTION/examples/ci/run-scenarios.sh" $SCENARIOS
     - name: Keep the evidence
       if: always() && inputs.artifact != ''
       uses: actions/upload-artifact@v7

@@ -8,7 +8,7 @@
 # CHAOS_EVIDENCE   the folder that gets the evidence (default: chaos-evidence); its junit.xml has the results of all scenarios
 # CHAOS_FLAGS      more flags for `clusterctl chaos run`, such as `--repeat 3`
 # CHAOS_EXPLORE    a time such as 10m: `clusterctl chaos explore` searches so long instead, and writes its scenarios into the evidence
-# On GitHub, the summaries go to the page of the job.
+# On GitHub, the summaries go to the page of the job. SIGTERM and SIGINT are passed on, so a cancelled job ends with its report.
 set -u
 evidence=${CHAOS_EVIDENCE:-chaos-evidence}
 mkdir -p "$evidence" || exit
@@ -19,9 +19,19 @@ else
   set -- run "$@"
 fi
 
+# A shell runs no trap while a command is in the foreground.
 # shellcheck disable=SC2086 # the flags are several words
-"${CLUSTERCTL:-clusterctl}" chaos "$@" --report "$evidence" --junit "$evidence/junit.xml" ${CHAOS_FLAGS:-}
-code=$?
+"${CLUSTERCTL:-clusterctl}" chaos "$@" --report "$evidence" --junit "$evidence/junit.xml" ${CHAOS_FLAGS:-} &
+pid=$!
+trap 'interrupted=1; kill -TERM "$pid" 2> /dev/null' TERM
+trap 'interrupted=1; kill -INT "$pid" 2> /dev/null' INT
+# A signal ends `wait` early.
+interrupted=1
+while [ -n "$interrupted" ]; do
+  interrupted=
+  wait "$pid"
+  code=$?
+done
 
 if [ -n "${GITHUB_STEP_SUMMARY:-}" ]; then
   # One scenario has its evidence in the folder itself, and several have folders of their own.

@@ -1,11 +1,13 @@
 /** Runs the steps of action.yml as a runner of GitHub does: each as a script of its own, with inputs only in its environment. */
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
+import { trySignal } from '../../../src/supervisor/process/alive.ts';
 
 interface Step {
   readonly name: string;
@@ -58,6 +60,33 @@ it('runs all scenarios that a pattern means, and puts what came of them on the p
 it('fails as clusterctl does', () => {
   writeFileSync(join(folder, 'wrong.yaml'), 'steps: 7\n');
   expect(runAction({ scenarios: 'wrong.yaml' })).toBe(2);
+});
+
+it.each([
+  ['SIGTERM', 143],
+  ['SIGINT', 130],
+] as const)('passes %s on, and shows the report of the cancelled run', async (signal, code) => {
+  const clusterctl = join(folder, 'clusterctl');
+  const program = `#!${process.execPath}
+    const timer = setTimeout(() => {}, 60_000);
+    process.on('${signal}', () => {
+      require('node:fs').writeFileSync('cancelled/summary.md', 'interrupted by ${signal}');
+      process.exitCode = ${code};
+      clearTimeout(timer);
+    });
+    console.log(process.pid);`;
+  writeFileSync(clusterctl, program, { mode: 0o755 });
+  rmSync(summary, { force: true });
+  const run = action.runs.steps.find(({ name }) => name === 'Run the scenarios')?.run ?? expect.fail('no such step');
+  const variables = { ACTION: root, CLUSTERCTL: clusterctl, CHAOS_EVIDENCE: 'cancelled', GITHUB_STEP_SUMMARY: summary };
+  const step = spawn('bash', ['-e', '-c', run], { cwd: folder, env: { ...process.env, ...variables } });
+  const pid = Number(await once(step.stdout, 'data'));
+  onTestFinished(() => void trySignal(pid, 'SIGKILL'));
+
+  step.kill(signal);
+
+  expect(await once(step, 'exit')).toEqual([code, null]);
+  expect(readFileSync(summary, 'utf8')).toBe(`interrupted by ${signal}\n`);
 });
 
 it('has every input that the example uses', () => {
