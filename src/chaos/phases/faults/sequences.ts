@@ -154,7 +154,11 @@ export function sequenceMs({ file, electionMs }: SequenceTrial): number {
 /** Returns what the members were seen to do in the try that led to the symptom. Empty if nothing was seen. */
 export function storyOf(steps: readonly StepResult[], { when }: Pick<Symptom, 'when'>): string {
   const inTries = steps.filter((step) => step.try !== undefined);
-  const before = inTries.filter(({ startMs }) => startMs <= (when?.toMs ?? Number.POSITIVE_INFINITY));
-  const last = before.at(-1)?.try;
-  return before.flatMap((step) => (step.try === last ? (step.observed ?? []) : [])).join(', ');
+  const isLater = ({ startMs }: StepResult) => startMs > (when?.toMs ?? Number.POSITIVE_INFINITY);
+  const last = inTries.findLast((step) => !isLater(step))?.try;
+  // A wait may begin only after the state that it reports, which can be the symptom itself.
+  const end = inTries.findIndex((step) => isLater(step) && step.action !== 'state' && step.action !== 'pause');
+  return (end < 0 ? inTries : inTries.slice(0, end))
+    .flatMap((step) => (step.try === last ? (step.observed ?? []) : []))
+    .join(', ');
 }

@@ -144,3 +144,14 @@ it('tells the story of the try that led to the symptom', () => {
   expect(storyOf(steps, { when: { fromMs: 2, toMs: 2 } })).toBe('n3 voted for n1 in term 4, n3 restarted');
   expect(storyOf(steps, {})).toBe('n1 won');
 });
+
+it('ends the story with a state that a wait reports just after the symptom', () => {
+  const steps = [
+    { action: 'fault', try: 1, startMs: 0, observed: 'n3 restarted' },
+    { action: 'pause', try: 1, startMs: 3 },
+    { action: 'state', try: 1, startMs: 4, observed: 'n2 led term 4 too' },
+    { action: 'fault', try: 1, startMs: 5 },
+    { action: 'state', try: 1, startMs: 6, observed: 'n1 led term 5' },
+  ] as StepResult[];
+  expect(storyOf(steps, { when: { fromMs: 2, toMs: 2 } })).toBe('n3 restarted, n2 led term 4 too');
+});
