@@ -59,8 +59,8 @@ const timeoutDefaultMs = 3_000;
 const measureMaxMs = 10_000;
 const timeoutMinMs = 150;
 const roundsMax = 12;
-/** A refusal may show only in that the candidate gets nowhere, and one lost request would look the same. */
-const silentRefusalsMin = 2;
+/** A refusal shows only in that the candidate gets nowhere, and one lost request or vote would look the same. */
+const refusalsMin = 2;
 
 /** The error says why the candidate has not had its chance. The caller resumes the voters. */
 export function holdElection(ballot: Ballot, tools: ElectionTools): Promise<Result<ElectionResult, string>> {
@@ -79,6 +79,7 @@ class Election {
   #showsPreVotes = false;
   /** A reset has discarded what the voters have sent up to this term. */
   #voidTerm = -1;
+  #refusals = 0;
 
   constructor(ballot: Ballot, tools: ElectionTools) {
     const links = between([ballot.candidate], ballot.voters);
@@ -100,7 +101,7 @@ class Election {
     const isUndeposed = () => this.#leads && this.#term >= this.#votersTerm;
     if (!(await this.#until(() => !isUndeposed(), timerMax * this.#timeoutMs)))
       return ok({ outcome: 'leads', term: this.#term });
-    let [round, silentRefusals]: [Round | null, number] = [null, 0];
+    let round: Round | null = null;
     let hasSplit = false;
     for (let number = 0; number < roundsMax; number++) {
       const isBehind = this.#votersTerm > Math.max(this.#voidTerm, this.#term + (this.#campaignsAlone ? 1 : 0));
@@ -124,10 +125,11 @@ class Election {
       );
       if (usurper !== undefined)
         return err(`${usurper} has won term ${this.#termOf(usurper)} before ${candidate} could`);
-      if (round === 'won' || round === 'asked' || round === 'refused') return ok({ outcome: round, term: this.#term });
+      if (round === 'won' || round === 'asked') return ok({ outcome: round, term: this.#term });
       hasSplit ||= round === 'split';
-      if (!hasSplit && isFair) silentRefusals++;
-      if (silentRefusals >= silentRefusalsMin) return ok({ outcome: 'refused', term: this.#term });
+      if (round === 'refused' || (!hasSplit && isFair)) this.#refusals++;
+      if (this.#refusals >= refusalsMin) return ok({ outcome: 'refused', term: this.#term });
+      if (round === 'refused') round = 'stuck';
     }
     return err(
       `${voters.join(', ')} did not hear a request for votes from ${candidate} first in ${roundsMax} tries: check that the members report their terms, or raise --election-timeout`,
@@ -227,7 +229,9 @@ class Election {
       if (isHeard && !isSplit && this.#ballot.holdsVotes) return 'asked';
       const term = this.#term;
       await this.#pass(this.#responses);
-      if (isHeard) await this.#until(() => this.#leads || this.#term > term, (responseTime / 2) * this.#timeoutMs);
+      // On a slow link, the votes may take as long as a campaign lasts.
+      const voteTime = this.#refusals > 0 && this.#campaignsAlone ? 1 / 2 : responseTime / 2;
+      if (isHeard) await this.#until(() => this.#leads || this.#term > term, voteTime * this.#timeoutMs);
       if (this.#leads) return 'won';
       // A pre-vote tells no term, so the candidate may learn it only from the response to its own request.
       if (this.#term > term && this.#votersTerm === this.#voidTerm && this.#term <= this.#voidTerm) return 'stuck';

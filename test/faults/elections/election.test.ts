@@ -110,3 +110,18 @@ it.each(rafts)('does not take a request that a restart has lost for a refusal, i
   });
   expect(outcomes).toEqual(always('won'));
 });
+
+it.each([
+  ['lost', [0, Number.POSITIVE_INFINITY]],
+  ['slow', Array.from({ length: 20 }, () => 0.8 * timerMinMs)],
+])('does not take a %s vote for a refusal', async (_, delaysMs) => {
+  const traits = { hasPreVote: false, hasLease: false, timer: 'ticks', shows: 'all' } as const;
+  const outcomes = await forAllSeeds(async (seed) => {
+    const model = new VotingModel({ a: 5, b: 5, c: 5 }, traits, seededRandom(seed));
+    model.voteDelaysMs = [...delaysMs];
+    await model.setPaused(['a'], true);
+    const held = await holdElection({ candidate: 'b', voters: ['c'], holdsVotes: false, timeoutMs: timerMinMs }, model);
+    return held.ok ? held.value.outcome : held.error;
+  });
+  expect(outcomes).toEqual(always('won'));
+});

@@ -20,6 +20,7 @@ interface Message extends Link {
   readonly term: number;
   readonly length: number;
   readonly isGranted?: boolean;
+  readonly dueMs: number;
 }
 
 interface Member {
@@ -45,6 +46,8 @@ export class VotingModel implements ElectionTools {
   readonly winners: string[] = [];
   /** The leaders from which another member has had a heartbeat since the start. */
   readonly heard = new Set<string>();
+  /** How long the next vote for `b` takes to arrive, and so on. */
+  voteDelaysMs: number[] = [];
   readonly #traits: Traits;
   readonly #random: Random;
   #open: readonly Link[] = [];
@@ -131,6 +134,7 @@ export class VotingModel implements ElectionTools {
     const kept = queued.filter((message) => {
       const member = this.members.find(({ name }) => name === message.to);
       if (!hasLink(this.#open, message)) return !this.#isResetting;
+      if (message.dueMs > this.#nowMs) return true;
       if (member?.isPaused === false) this.#receive(member, message);
       return member?.isPaused === true;
     });
@@ -140,7 +144,9 @@ export class VotingModel implements ElectionTools {
   #send({ name: from, length }: Member, to: string | null, fields: Pick<Message, 'type' | 'term' | 'isGranted'>): void {
     for (const { name } of this.members.filter((other) => other.name !== from && (to ?? other.name) === other.name)) {
       if (between([from], [name]).some((link) => hasLink(this.#handshakes, link))) continue;
-      this.#queue.push({ from, to: name, length, ...fields });
+      const isVote = name === 'b' && fields.type === 'vote-response' && fields.isGranted === true;
+      const dueMs = this.#nowMs + ((isVote && this.voteDelaysMs.shift()) || 0);
+      this.#queue.push({ from, to: name, length, dueMs, ...fields });
       this.#sent.push({ from, to: name });
     }
   }
