@@ -68,8 +68,8 @@ export function paletteItems(query: string, observation: Observation, keymap: Ke
   const rankOf = (item: PaletteItem) => {
     const name = item.type === 'process' && typedName !== '' ? item.name.toLowerCase() : null;
     if (name === typedName) return 0;
-    if (isNamedBy(query, item)) return 1;
-    return name?.startsWith(typedName) === true ? 2 : 3;
+    if (isNamedBy(query, item)) return item.label.toLowerCase().startsWith(`${typedName} `) ? 1 : 2;
+    return name?.startsWith(typedName) === true ? 3 : 4;
   };
   const found = matches
     .map((item) => ({ item, rank: rankOf(item) }))

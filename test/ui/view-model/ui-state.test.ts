@@ -262,6 +262,10 @@ describe('the palette', () => {
     expect(commands(calm, ...find('fault pause etcd3'))).toEqual(['clusterctl fault pause etcd3']);
   });
 
+  it('ranks the action that the query names above one whose name only begins so', () => {
+    expect(commands(calm, ...find('elect'))).toEqual([expect.stringMatching(/^clusterctl fault elect etcd/)]);
+  });
+
   it('runs a fully typed command exactly', () => {
     expect(commands(calm, ...find('delay 300ms'))).toEqual(['clusterctl fault delay 300ms']);
     expect(commands(calm, ...find('fault loss 7% --member etcd2'))).toEqual([
