@@ -88,7 +88,7 @@ export const elect: FaultKind<ElectCommand> = {
   plan,
   admit(planned, tools, active) {
     const links = between([planned.command.target], planned.command.voters ?? []);
-    const cuts = active.filter(({ command }) => !keepsOnlyLinks(command));
+    const cuts = active.filter(({ command }) => !keepsOnlyLinks(command) && command.type !== 'elect');
     const cut = cuts.flatMap((other) => other.links ?? []).find((rule) => rule.cut && hasLink(links, rule));
     return cut === undefined
       ? admitLinks(planned, tools)

@@ -20,7 +20,7 @@ const retryMs = 100;
 const electionReadMs = 5;
 /** A sequence stretches that time, and is without a leader for long. Its faults need the CPU. */
 const sequenceReadMs = 40;
-const burstClientsMax = 64;
+const burstClientsMax = 128;
 
 export class Visits {
   readonly #placements: readonly Placement[];

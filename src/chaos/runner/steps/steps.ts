@@ -235,7 +235,7 @@ export class StepRunner {
     if (miss === undefined || own.some(({ outcome }) => outcome === 'failed')) return null;
     for (const [at, result] of own.entries()) this.#results[first + at] = { ...result, outcome: 'passed' };
     this.#hasStopped = false;
-    this.#progress.say?.(`Try ${number} has missed its state.`);
+    this.#progress.say?.(`Try ${number} has missed its state: ${miss.detail.replace(/^not reached: /, '')}.`);
     return miss;
   }
 
