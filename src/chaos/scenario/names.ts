@@ -29,7 +29,10 @@ export function assignNames(
   return ok(names);
 }
 
-/** Replaces the names in a command. A name of several members gives a link, a voter or a command for each. */
+/**
+ * Replaces the names in a command. A name of several members gives a link, a voter or a command for each. They act as
+ * one member: `--only` keeps them connected, and if one is the candidate, the others vote too.
+ */
 export function withNames(command: FaultCommand, names: Names): readonly FaultCommand[] {
   const membersOf = (target: string) => names.get(target) ?? [target];
   const firstOf = (target: string) => membersOf(target)[0] ?? target;
@@ -38,11 +41,17 @@ export function withNames(command: FaultCommand, names: Names): readonly FaultCo
       membersOf(spec.from).flatMap((from) => membersOf(spec.to).map((to) => ({ ...spec, from, to }))),
     );
   if (command.type === 'elect') {
-    const voters = command.voters?.flatMap(membersOf);
+    const voters = command.voters?.flatMap(membersOf).concat(membersOf(command.target).slice(1));
     return [{ ...command, target: firstOf(command.target), ...(voters && { voters }) }];
   }
-  if (command.type === 'partition' && 'links' in command.partition)
-    return [{ ...command, partition: { ...command.partition, links: linksOf(command.partition.links) } }];
+  if (command.type === 'partition' && 'links' in command.partition) {
+    const { type, links } = command.partition;
+    const ends = type === 'only' ? new Set(links.flatMap(({ from, to }) => [from, to])) : [];
+    const inner = [...ends]
+      .map(membersOf)
+      .flatMap((group) => group.flatMap((from, at) => group.slice(at + 1).map((to) => ({ from, to, bothWays: true }))));
+    return [{ ...command, partition: { ...command.partition, links: [...linksOf(links), ...inner] } }];
+  }
   if (command.type === 'partition' && command.partition.type === 'halves')
     return [{ ...command, partition: { type: 'halves', group: command.partition.group?.flatMap(membersOf) ?? null } }];
   const groups = [...new Set(targetsOf(command))].filter((target) => membersOf(target).length > 1);

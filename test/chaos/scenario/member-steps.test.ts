@@ -68,7 +68,9 @@ describe('names', () => {
   const assigned = assignNames(roles, 5, 'n1', ['n2', 'n3', 'n4', 'n5']);
 
   it.each([
-    ['partition --only a=c,b>a', ["partition --only 'n1=n3,n1=n4,n2>n1'"]],
+    ['partition --only a=c,b>a', ["partition --only 'n1=n3,n1=n4,n2>n1,n3=n4'"]],
+    ['partition --only a=b', ['partition --only n1=n2']],
+    ['elect c --voters b', ['elect n3 --voters n2,n4']],
     ['partition --halves a,c', ['partition --halves n1,n3,n4']],
     ['elect b --voters c', ['elect n2 --voters n3,n4']],
     ['kill c', ['kill n3', 'kill n4']],
