@@ -1,5 +1,7 @@
 # yaml-language-server: $schema=../chaos.schema.json
 cluster: { members: 3, recovery: etcd }
+# A quicker load could make the other log the longer one.
+load: { puts: 15/s, gets: 30/s, watchers: 2 }
 settle: 0s
 expect: { oneLeader: per-term }
 steps:
