@@ -261,7 +261,13 @@ it('fails for a file that exceeds the budget, counts a retried file once, and pa
       'below.test.js': starting('start', 'status'),
       'flaky.test.js': starting('chaos run') + recording('flaky', 1),
       'left-out.js': '',
-      'new.test.js': starting('chaos explore', 'test', 'chaos lint'),
+      'new.test.js': starting(
+        '--json chaos explore',
+        '-f Procfile test',
+        'chaos lint',
+        'start --help',
+        '-p 7 run start',
+      ),
       'exempt.test.js': starting('start'),
     },
   );

@@ -18,8 +18,11 @@ declare module 'vitest' {
   }
 }
 
-const searchCommand = /\bclusterctl(?:\.js)?['"]? chaos explore\b/g;
-const stackCommand = /\bclusterctl(?:\.js)?['"]? (?:start|test|tour|session|chaos run|chaos record)\b/g;
+/** Flags may precede the command. */
+const commandOf = (names: string) =>
+  new RegExp(String.raw`\bclusterctl(?:\.js)?['"]?(?: -\S+(?: -| [^-\s]\S*)??)*? (?:${names})\b(?! --help)`, 'g');
+const searchCommand = commandOf('chaos explore');
+const stackCommand = commandOf('start|test|tour|session|chaos run|chaos record');
 const libraryHost = /[/-]host\.js$/;
 
 const starts: Starts = { searches: 0, stacks: 0 };
