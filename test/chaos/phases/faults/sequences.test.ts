@@ -8,7 +8,9 @@ import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
 import { storyOf } from '../../../../src/chaos/phases/faults/sequences.ts';
 import { expectedMs, trialWords } from '../../../../src/chaos/phases/faults/trial.ts';
 import type { StepResult } from '../../../../src/chaos/result/result.ts';
+import { stepReferences } from '../../../../src/chaos/scenario/member-references.ts';
 import { parseScenario } from '../../../../src/chaos/scenario/parse.ts';
+import { allSteps } from '../../../../src/chaos/scenario/references.ts';
 import { sequenceNames } from '../../../../src/chaos/scenario/scenario.ts';
 import { TrialLedger } from '../../../../src/chaos/search/ledger.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
@@ -57,6 +59,13 @@ describe('the election sequences of a search', () => {
   it('are the files of the examples, each with its rule', () => {
     expect(readdirSync(join(examples, 'elections')).sort()).toEqual(sequenceNames.map((name) => `${name}.yaml`).sort());
     for (const { scenario } of sequences) expect(scenario.steps).toMatchObject([{ says: expect.any(String) }]);
+  });
+
+  it('are valid for five members', () => {
+    const complaints = sequences.flatMap(({ scenario }) => [
+      ...stepReferences(allSteps(scenario.steps), etcdOf(5).participants, scenario.load),
+    ]);
+    expect(complaints).toEqual([]);
   });
 
   it('come after the essential trials and before the storm, and are not essential', async () => {
