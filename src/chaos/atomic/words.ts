@@ -163,7 +163,8 @@ export function limitLines(
   );
   const unread = [
     ...sitesOf(unchecked, idle).flatMap(({ call }) =>
-      (writesIn([call]).some(isOnQueue) ? [] : (call.unchecked ?? [])).map((entry) => ({
+      // Within a transaction, a statement is a write only with its commit.
+      (writesIn([{ ...call, commitsUnchecked: true }]).some(isOnQueue) ? [] : (call.unchecked ?? [])).map((entry) => ({
         ...entry,
         process: `${call.caller}>${call.server}`,
       })),

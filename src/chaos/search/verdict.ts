@@ -77,7 +77,9 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, pass
     ...drivers.flatMap(({ phase, ledger }) => phase.wording.summary(ledger.entries, listedMax)),
     ...(notes.length === 0 ? [] : [`Made ${counted(notes.length, 'note')}.`]),
   ];
-  const lacking = [...(waiting.length === 0 ? [] : [counted(waiting.length, 'essential trial')]), ...unfinished];
+  const unchecked = untried.filter((essential) => isWaiting(essential) && essential.entries.some(hasRun)).length;
+  const waitingText = `${counted(waiting.length, 'essential trial')}${unchecked === 0 ? '' : `, ${unchecked} of them tried`}`;
+  const lacking = [...(waiting.length === 0 ? [] : [waitingText]), ...unfinished];
   const tried = entries.filter(isTried);
   const hasPassed =
     objections.length === 0 &&

@@ -114,6 +114,17 @@ describe.each(Object.entries<Library>(libraries))('a queue with %s', (name, { en
   });
 });
 
+it('names the calls to a queue only once if they are in transactions', () => {
+  const inTransaction = (call: Call, transaction: number): readonly Call[] => [
+    (id) => ({ ...call(id), transaction }),
+    (id) => ({ ...call(id), label: 'commit', unchecked: [], transaction, commitsUnchecked: true }),
+  ];
+  const clean = [order, job, ...inTransaction(withClause('claim'), 1), invoice, ...inTransaction(withClause('end'), 2)];
+  expect(limitLines(baselineFor(clean), []).filter((line) => line.includes('worker'))).toEqual([
+    expect.stringContaining('the calls of worker to its job queue'),
+  ]);
+});
+
 describe.each<[string, Library, readonly string[]]>([
   [
     'a function queues the job',

@@ -146,7 +146,7 @@ describe('a search that runs out of time', () => {
       'Not tried: 5 because the search ended.',
       expect.stringMatching(/^Tried 0 of \d+ single faults/),
       expect.stringMatching(/^Never tried: [^,]+, [^,]+, [^,]+, and \d+ more\.$/),
-      'Incomplete: no verdict on 3 essential trials.',
+      'Incomplete: no verdict on 3 essential trials, 1 of them tried.',
       'Incomplete: no verdict on late calls of order (settleWithin is 10s).',
       '--for 2m should be enough.',
     ]);

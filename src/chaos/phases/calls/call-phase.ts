@@ -129,7 +129,7 @@ export class CallPhase implements LivePhase<CallMove> {
       const text = `${this.#action} makes the call ${callNames([call])}, which looks like one of the background: turn that work off for the search`;
       this.#addGap({ ...call, text }, call.label);
     }
-    return this.#plan?.propose(this.#action, profile.sites, waitMs, this.#dataChecks) ?? [];
+    return this.#plan?.propose(this.#action, profile.sites, waitMs, this.#dataChecks, profile.idle) ?? [];
   }
 
   get #dataChecks(): DataChecks {

@@ -7,7 +7,7 @@ import { delayMaxMs } from '../../../faults/model/words.ts';
 import { faultWords, formatFault } from '../../../faults/planning/parse.ts';
 import { connect } from '../../../faults/protocols/operation.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
-import { type CallSite, callName, faultAt, isCommit, sitesOf } from '../../call-sites.ts';
+import { type CallSite, callName, faultAt, isCommit, sitesOf, type Trace } from '../../call-sites.ts';
 import type { WrittenStep } from '../../search/lab.ts';
 import type { Proposal } from '../../search/phase.ts';
 import type { Terms } from '../../search/selection.ts';
@@ -77,13 +77,15 @@ export class SweepPlan {
     this.#spared = spared;
   }
 
-  /** Returns the trials at the calls that are new to the plan. */
+  /** Returns the trials at the calls that are new to the plan. `idle` are the calls that the processes make by themselves. */
   propose(
     action: string,
     sites: readonly CallSite[],
     waitMs = 0,
     checks: DataChecks = 'expect',
+    idle: Trace = [],
   ): readonly Proposal<CallMove>[] {
+    const polls = new Set(idle.map(callName));
     const fresh = sites.filter(({ id }) => !this.#clean.has(id));
     for (const { id } of fresh) this.#clean.add(id);
     const chosen = sampled(fresh);
@@ -104,6 +106,9 @@ export class SweepPlan {
         if (checks !== 'expect' && place?.role === 'write') return isLoss(fault);
         return checks !== 'atomic' && fault === loss && call.access !== 'read';
       };
+      const isFirstOfName = chosen.find((other) => callName(other.call) === callName(call)) === site;
+      // How often a worker polls during an execution is a matter of timing.
+      const repeatsPoll = !isFirstOfName && polls.has(callName(call));
       const single = (fault: AimedFault, times = 1): Proposal<CallMove> => {
         const proposal = proposalOf({ faults: [fault], times, waitMs, place });
         const name = `a lost ${phaseOf(fault.command.effect)} at call ${number} of ${action} (${callName(call)})`;
@@ -111,11 +116,10 @@ export class SweepPlan {
           ...proposal,
           ...(checks !== 'expect' &&
             place && { rank: atomicRank(fault, times, place) + (isPreliminary ? preliminaryPenalty : 0) }),
-          ...(times === 1 && isEssential(fault) && { essential: name }),
+          ...(times === 1 && isEssential(fault) ? { essential: name } : repeatsPoll && { mayMiss: true }),
           shardKey: `${callName(call)} ${fault.command.nth} ${fault.command.effect.type}`,
         };
       };
-      const isFirstOfName = chosen.find((other) => callName(other.call) === callName(call)) === site;
       return [
         ...faults.map((fault) => single(fault)),
         ...(loss && isFirstOfName && waitMs === 0 && !isBrief ? [single(loss, leakRepetitions)] : []),

@@ -39,6 +39,22 @@ function aimsOf({ proposals, selection }: ReturnType<typeof planOf>): readonly s
 }
 
 describe('the calls of an action', () => {
+  it('need not come if they repeat a poll', () => {
+    const [claim, insert] = [call('select from claim', { requestBytes: 80 }), call('insert into orders')];
+    const idle = [call('select from claim')];
+    const proposals = new SweepPlan([], null, []).propose(
+      'save',
+      sitesOf([insert, insert, claim, claim], idle),
+      0,
+      'expect',
+      idle,
+    );
+    const singles = proposals.filter(
+      ({ trial }) => trial[0]?.times === 1 && trial[0].faults[0]?.command.effect.type === 'lose-request',
+    );
+    expect(singles.map(({ mayMiss }) => mayMiss)).toEqual([false, false, false, true]);
+  });
+
   it('are distinguished from heartbeats under TLS by their size', () => {
     const trace = [call('TLS'), call('TLS', { requestBytes: 80 }), call('TLS'), call('TLS', { requestBytes: 90 })];
     expect(aimsOf(planOf(trace, [call('TLS')]))).toEqual(['TLS --except-size 10', 'TLS --except-size 10 --nth 2']);
