@@ -21,7 +21,7 @@ export class UserRuns {
 
   constructor() {
     chmodSync(this.home, 0o777);
-    for (const part of ['bin', 'dist', 'package.json'])
+    for (const part of ['bin', 'dist', 'examples/chaos', 'package.json'])
       cpSync(join(root, part), join(this.home, part), { recursive: true, filter: (path) => !path.endsWith('/sim') });
     cpSync(join(root, 'test/testdata/links'), this.home, { recursive: true });
   }
