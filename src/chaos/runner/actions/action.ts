@@ -193,7 +193,7 @@ export class ScenarioAction {
     return { ...result, attempt: { ...result.attempt, message: ports.error } };
   }
 
-  /** After a fault, a failure is no sign of a port that is not open yet. */
+  /** After a fault, a failure is not a sign of a port that is still closed. */
   async #opensLate(target: string): Promise<boolean> {
     return this.context.faults.periods.length === 0 && (await this.context.ports.opensLate(target));
   }
