@@ -162,9 +162,10 @@ export class FaultController {
     });
   }
 
-  /** Resolves to a counter of what has been sent on these links. */
-  traffic(links: readonly Link[]): Promise<number> {
-    return trafficOn(links, this.#options.links);
+  /** Resolves to a counter that rises when something is sent on these links, and when held messages go on. */
+  async traffic(links: readonly Link[]): Promise<number> {
+    const { sent, released } = await trafficOn(links, this.#options.links);
+    return sent + released;
   }
 
   /** Whether a fault will outlast the run unless it is undone while the members still run. */
@@ -240,7 +241,11 @@ export class FaultController {
 
   #list(): FaultReply {
     const faults = this.faults();
-    const lines = faults.map(({ id, text }) => `${id}: ${text}`);
+    const { steered } = this.#active;
+    const lines = [
+      ...faults.map(({ id, text }) => `${id}: ${text}`),
+      ...(steered === null ? [] : [`in progress: ${steered.plan.text}`]),
+    ];
     return { text: lines.length === 0 ? 'no fault is active' : lines.join('\n'), faults };
   }
 

@@ -147,20 +147,21 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     const members = this.#processes.all().filter(isMeant);
     const statuses = await Promise.all(members.map(async ({ name }) => ({ name, status: await this.status(name) })));
     const names = new Map([...this.#ids].map(([name, id]) => [id, name]));
-    const links = new Map<string, { from: string; to: string; passed: number; hit: number }>();
-    const add = (from: string, to: string, passed: number, hit: number) => {
-      const link = links.get(`${from}>${to}`) ?? { from, to, passed: 0, hit: 0 };
-      links.set(`${from}>${to}`, { from, to, passed: link.passed + passed, hit: link.hit + hit });
+    const links = new Map<string, Required<Omit<LinkObservation, 'isRelayed'>>>();
+    const add = (from: string, to: string, passed: number, hit: number, released: number) => {
+      const sum = links.get(`${from}>${to}`) ?? { passed: 0, hit: 0, released: 0 };
+      const counters = { passed: sum.passed + passed, hit: sum.hit + hit, released: sum.released + released };
+      links.set(`${from}>${to}`, { from, to, ...counters });
     };
     for (const { name, status } of statuses) {
       for (const link of status?.links ?? []) {
         const peer = names.get(link.peer);
         if (peer === undefined) continue;
-        const count = (what: 'outPassed' | 'outHit' | 'inPassed' | 'inHit') =>
+        const count = (what: `${'out' | 'in'}${'Passed' | 'Hit' | 'Late'}`) =>
           this.#rising(`${what} ${name} ${peer}`, link[what]);
-        add(name, peer, count('outPassed'), count('outHit'));
+        add(name, peer, count('outPassed'), count('outHit'), count('outLate'));
         // The sender has already counted what went through.
-        add(peer, name, this.#hasAdmin(peer) ? 0 : count('inPassed'), count('inHit'));
+        add(peer, name, this.#hasAdmin(peer) ? 0 : count('inPassed'), count('inHit'), count('inLate'));
       }
     }
     return [...links.values()];

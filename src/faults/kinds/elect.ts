@@ -215,7 +215,7 @@ function steeringOf(
       }
       for (const name of names) orThrow(await (findProcess(name, tools)?.containers?.settled() ?? success));
     },
-    traffic: (links) => trafficOn(links, tools.links),
+    traffic: async (links) => (await trafficOn(links, tools.links)).sent,
     sleep: (ms) => pause(ms, signal),
     nowMs: () => performance.now(),
   };

@@ -63,10 +63,16 @@ export function whyUnreached(chosen: readonly Link[], links: LinkBackend): strin
   return links.bypass?.(relayed) ?? links.whyUnused?.(relayed) ?? null;
 }
 
-/** Resolves to a counter of what has been sent on these links, whether it has passed or not. */
-export async function trafficOn(chosen: readonly Link[], links: Pick<LinkBackend, 'observed'>): Promise<number> {
-  const observed = await links.observed(new Set(endsOf(chosen)));
-  return observed.filter((link) => hasLink(chosen, link)).reduce((sum, { passed, hit }) => sum + passed + hit, 0);
+/** Resolves to counters of what has been sent on these links, whether it has passed or not, and of releases of held messages. */
+export async function trafficOn(
+  chosen: readonly Link[],
+  links: Pick<LinkBackend, 'observed'>,
+): Promise<{ readonly sent: number; readonly released: number }> {
+  const observed = (await links.observed(new Set(endsOf(chosen)))).filter((link) => hasLink(chosen, link));
+  return {
+    sent: observed.reduce((sum, { passed, hit }) => sum + passed + hit, 0),
+    released: observed.reduce((sum, { released = 0 }) => sum + released, 0),
+  };
 }
 
 function setLinks(_: Plan, { links }: LinkTools, active: readonly Plan[]): Promise<Outcome> {

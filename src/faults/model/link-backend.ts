@@ -53,6 +53,8 @@ export interface LinkObservation extends Link {
   readonly passed: number;
   /** Messages that a rule has dropped, held back or delayed. */
   readonly hit: number;
+  /** Rises when held messages go on, because their link has opened. Absent if that is not observed. */
+  readonly released?: number;
 }
 
 export interface LinkBackend {

@@ -29,7 +29,8 @@ function onEach(command: Injection, resolver: TargetResolver): Result<readonly I
   if (group === null) return ok([command]);
   const isIsolation = command.type === 'partition' && command.partition.type === 'isolate';
   if (!verbOf(command).takesAll && !isIsolation) {
-    if (!isOnLinks(command)) return err(`${command.type} does not accept the target ${target}: name one member`);
+    if (!isOnLinks(command) || command.type === 'elect')
+      return err(`${command.type} does not accept the target ${target}: name one member`);
     // A group is one end of the links.
     return target === 'all'
       ? err(

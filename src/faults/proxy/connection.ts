@@ -29,8 +29,8 @@ export interface ConnectionOptions {
   readonly random: Random;
   /** Returns the current rules. */
   rules(): ConnectionRules;
-  /** Counts what went through untouched, or was hit by a rule: Raft messages if they are visible, otherwise chunks. */
-  count(direction: Direction, fate: 'passed' | 'hit', amount: number): void;
+  /** Counts what went through untouched, or was hit by a rule: Raft messages if they are visible, otherwise chunks. `released` counts lanes. */
+  count(direction: Direction, fate: 'passed' | 'hit' | 'released', amount: number): void;
   /** Absent if the calls on the connection are never counted. */
   readonly intercept?: ((wire: Wire) => CallInterceptor) | undefined;
   readonly etcdReader?: EtcdUseReader | undefined;
@@ -155,7 +155,9 @@ export class Connection {
     for (const direction of directions) {
       const { delayMs, jitterMs, bytesPerSecond, cutAfterBytes } = rules[direction];
       if (cutAfterBytes === undefined) this.#counted[direction] = 0;
-      this.#lanes[direction].apply({ hold: isCut(this.#kind, direction, rules), delayMs, jitterMs, bytesPerSecond });
+      const [lane, hold] = [this.#lanes[direction], isCut(this.#kind, direction, rules)];
+      if (!hold && lane.holdsBytes) this.#options.count(direction, 'released', 1);
+      lane.apply({ hold, delayMs, jitterMs, bytesPerSecond });
     }
     this.#passRefusal();
   }

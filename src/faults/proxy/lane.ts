@@ -63,6 +63,10 @@ export class Lane {
     return this.#settings.hold;
   }
 
+  get holdsBytes(): boolean {
+    return this.isHeld && this.#waitingBytes > 0;
+  }
+
   get isClosed(): boolean {
     return this.#isClosed;
   }

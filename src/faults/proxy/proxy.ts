@@ -42,6 +42,7 @@ const lastAnswersMs = 200;
 interface Counter extends Link {
   passed: number;
   hit: number;
+  released: number;
 }
 
 interface Route extends Call {
@@ -288,7 +289,7 @@ export class LinkProxy {
   }
 
   #counterOf(link: Link): Counter {
-    const counter = this.#counters.get(keyOf(link.from, link.to)) ?? { ...link, passed: 0, hit: 0 };
+    const counter = this.#counters.get(keyOf(link.from, link.to)) ?? { ...link, passed: 0, hit: 0, released: 0 };
     this.#counters.set(keyOf(link.from, link.to), counter);
     return counter;
   }

@@ -272,6 +272,7 @@ describe('a fault', () => {
     const cuts = () => links.rules.map(({ from, to }) => from + to).join();
     await text(faults, 'partition --only none');
     const seen: string[] = [];
+    let listed = '';
     begin(async () => {
       await faults.steerLinks({ open: [{ from: 'b', to: 'c' }], cut: [] });
       seen.push(cuts());
@@ -281,9 +282,12 @@ describe('a fault', () => {
           .flatMap(({ name, paused }) => (paused ? name : []))
           .join(),
       );
+      listed = await text(faults, 'list');
       return err('enough');
     });
+    expect(await text(faults, 'elect all')).toBe('refused: elect does not accept the target all: name one member');
     expect(await text(faults, 'elect b')).toBe('refused: enough');
+    expect(listed).toContain('\nin progress: b gets the first chance to be elected by c');
     expect(processes.all().filter(({ paused }) => paused)).toEqual([]);
     expect([seen, cuts()]).toEqual([['ab,ac,ba,ca,cb', 'a'], 'ab,ac,ba,bc,ca,cb']);
     links.hits = true;

@@ -23,7 +23,7 @@ function set(rules: readonly LinkRule[]): void {
 
 function counters(from: string, to: string) {
   const link = cluster.proxy.observed().find((one) => one.from === from && one.to === to);
-  return link ?? { passed: 0, hit: 0 };
+  return link ?? { passed: 0, hit: 0, released: 0 };
 }
 
 function hitsOfOthers(from: string, to: string): number {
@@ -68,7 +68,9 @@ describe('a fabric between members', () => {
       expect(counters(from, to).passed).toBe(before.passed);
       expect(arrived(text)).toEqual(all.filter((one) => !lost.includes(one)));
       expect(hitsOfOthers(from, to)).toBe(othersBefore);
+      expect(counters(from, to).released).toBe(before.released);
       set([]);
+      expect(counters(from, to).released).toBe((before.released ?? 0) + 2);
       await Promise.all([links.get(link)?.stream.dialer.until(text), links.get(link)?.posts.server.until(text)]);
       expect(arrived(text)).toEqual(all);
     }
