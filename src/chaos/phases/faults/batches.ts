@@ -19,6 +19,7 @@ export function batchOf(queue: Queue<TrialFault>, leftMs: number, plan: Batching
     fitting.length > 0 || running.length > 0 || leftMs <= 0
       ? fitting
       : unblocked.filter(({ kind }) => kind === 'single');
+  if (ready[0] !== undefined && isSteered(ready[0])) return [ready[0]];
   // Long trials get every third stack, so that they neither delay the short ones nor wait for them.
   const longRuns = running.filter((batch) => batch.some((entry) => isLong(entry, plan))).length;
   const long = 3 * longRuns + 1 < running.length ? ready.find((entry) => isLong(entry, plan)) : undefined;

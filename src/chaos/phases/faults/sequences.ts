@@ -15,8 +15,8 @@ import { aimAtAll, asStop, type Candidate, endangersData, termsOf } from './cand
 /** A sequence as one trial has it. */
 export interface SequenceTrial {
   readonly file: ElectionSequence;
-  /** Its kills are stops, because they would endanger data. */
-  readonly isGentle: boolean;
+  /** What its kills are: stops if they would endanger data, and power failures where those are possible. */
+  readonly crash: keyof typeof crashes;
   /** Whether an application may show late harm after it. */
   readonly isCalled: boolean;
   /** Present in a repetition, whose timing it varies. */
@@ -37,6 +37,12 @@ type ExclusionsOf = (candidates: readonly Candidate[]) => Promise<ReadonlyMap<Ca
 const overheadElections = 5;
 const electElections = 4;
 const largerCluster = 5;
+/** Each rewrites the words of a kill. */
+const crashes = {
+  kill: (words: string) => words,
+  stop: (words: string) => words.replace(/^kill /, 'stop '),
+  power: (words: string) => words.replace(/^kill \S+/, '$& --lose-unsynced'),
+} as const;
 
 /** Returns the faults for which a sequence stands in `only` and `except`. It may hit any member. `elect` cuts and pauses. */
 export function sequenceParts(
@@ -93,7 +99,8 @@ export async function planSequences(
       aliases: parts.flatMap(termsOf),
       ...(parts.some(({ restarts }) => restarts) && { restarts: [cluster.name] }),
     };
-    trials.push({ candidate, sequence: { file, isGentle: stops.length > 0, isCalled: cluster.isCalled, electionMs } });
+    const crash = stops.length > 0 ? 'stop' : (await losesPower(parts, cluster, exclusionsOf)) ? 'power' : 'kill';
+    trials.push({ candidate, sequence: { file, crash, isCalled: cluster.isCalled, electionMs } });
   }
   const gaps = [...leftOut].map(([reason, names]) =>
     names.length === files.length
@@ -101,6 +108,23 @@ export async function planSequences(
       : `${cluster.name} does not get the election ${names.length === 1 ? 'sequence' : 'sequences'} ${listed(names, 'and')}: ${reason}`,
   );
   return { trials, gaps };
+}
+
+/** Only a power failure shows a vote or an entry that is written but not synced. Real etcd is spared the tracer's cost. */
+async function losesPower(
+  parts: readonly Candidate[],
+  { members }: TestedCluster,
+  exclusionsOf: ExclusionsOf,
+): Promise<boolean> {
+  if (!members.every(({ etcd, process }) => (etcd ? etcd.isBundled : process?.data?.isInStateDir))) return false;
+  const failures = parts
+    .filter(({ verb }) => verb === 'kill')
+    .map(({ words, aliases = [], ...kill }) => ({
+      ...kill,
+      words: crashes.power(words),
+      aliases: aliases.map((terms) => terms.replace(words, () => crashes.power(words))),
+    }));
+  return failures.length > 0 && (await exclusionsOf(failures)).size === 0;
 }
 
 function whyUnfit(
@@ -135,15 +159,23 @@ function candidateOf({ scenario: { name } }: ElectionSequence, cluster: string):
   };
 }
 
-export function sequenceSteps({ file, isGentle }: SequenceTrial): readonly WrittenStep[] {
-  const gentle = (step: WrittenStep): WrittenStep =>
+export function sequenceSteps({ file, crash }: SequenceTrial): readonly WrittenStep[] {
+  const rewritten = (step: WrittenStep): WrittenStep =>
     Object.fromEntries(
       Object.entries(step).map(([key, value]) => {
-        if (key === 'fault' && typeof value === 'string') return [key, value.replace(/^kill /, 'stop ')];
-        return [key, Array.isArray(value) ? value.map(gentle) : value];
+        if (key === 'fault' && typeof value === 'string') return [key, crashes[crash](value)];
+        return [key, Array.isArray(value) ? value.map(rewritten) : value];
       }),
     );
-  return isGentle ? file.steps.map(gentle) : file.steps;
+  return file.steps.map(rewritten);
+}
+
+/** Returns the verbs of the faults that a sequence injects. */
+export function sequenceVerbs({ file, crash }: SequenceTrial): readonly string[] {
+  const verbs = allSteps(file.scenario.steps).flatMap(({ action }) =>
+    action.type === 'fault' ? action.command.type : [],
+  );
+  return verbs.map((verb) => (verb === 'kill' && crash === 'stop' ? crash : verb));
 }
 
 export function sequenceMs({ file, electionMs }: SequenceTrial): number {

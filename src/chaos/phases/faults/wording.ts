@@ -8,6 +8,7 @@ import type { Shard } from '../../search/selection.ts';
 import { type FaultEntry, isSteered } from './batches.ts';
 import { failureText } from './failure-text.ts';
 import { injectedIn } from './injected.ts';
+import { sequenceVerbs } from './sequences.ts';
 import type { Trial, TrialFault } from './trial.ts';
 import { isOperations, trialSentence, trialWords, unrolled } from './trial.ts';
 
@@ -56,10 +57,12 @@ function summarySentences(all: readonly FaultEntry[], namesMax: number): readonl
   const leftOut = all.length - entries.length;
   const verbsOf = (some: readonly FaultEntry[]) =>
     new Set(some.flatMap(({ trial }) => trial.map(({ candidate }) => candidate.verb)));
-  const tried = verbsOf(entries.filter(({ outcome }) => outcome !== 'not-tried'));
+  const run = entries.filter(({ outcome }) => outcome !== 'not-tried');
+  const sequences = run.flatMap(({ trial }) => trial.flatMap(({ sequence }) => sequence ?? []));
+  const tried = new Set([...verbsOf(run), ...sequences.flatMap(sequenceVerbs)]);
   const untried = [...verbsOf(all)].filter((verb) => !tried.has(verb)).sort();
   const shares = (['single', 'pair', 'sequence'] as const).flatMap((kind) => {
-    const planned = entries.filter((entry) => entry.kind === kind && !isSteered(entry));
+    const planned = entries.filter((entry) => entry.kind === kind);
     const count = planned.filter(({ outcome }) => outcome !== 'not-tried').length;
     const total = counted(planned.length, kind === 'single' ? 'single fault' : kind);
     return planned.length === 0 ? [] : `${count} of ${total}`;

@@ -12,6 +12,7 @@ import { stepReferences } from '../../../../src/chaos/scenario/member-references
 import { parseScenario } from '../../../../src/chaos/scenario/parse.ts';
 import { allSteps } from '../../../../src/chaos/scenario/references.ts';
 import { sequenceNames } from '../../../../src/chaos/scenario/scenario.ts';
+import type { Ran } from '../../../../src/chaos/search/lab.ts';
 import { TrialLedger } from '../../../../src/chaos/search/ledger.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { scenarioText } from '../../../../src/chaos/search/subject.ts';
@@ -102,7 +103,38 @@ describe('the election sequences of a search', () => {
   it('stop a member whose data must be spared', async () => {
     const { phase, steered } = await planned(etcdOf(3), '', true);
     const steps = JSON.stringify(steered.map(({ trial }) => phase.scriptOf(trial)));
-    expect([steps.match(/"kill /g), steps.match(/"stop /g)?.length]).toEqual([null, 3]);
+    expect([steps.match(/"kill /g), steps.match(/"stop /g)?.length]).toEqual([null, 4]);
+  });
+
+  it.each<[string, Topology, string, string]>([
+    ['bundled members', etcdOf(3), '', 'kill c --lose-unsynced'],
+    ['bundled members, if the user excepts that', etcdOf(3), 'explore: { except: [--lose-unsynced] }', 'kill c'],
+    ['members without a data folder', raft, '', 'kill c'],
+  ])('cut the power where that is possible: %s', async (_, topology, text, kill) => {
+    const { phase, steered, names } = await planned(topology, text);
+    const steps = JSON.stringify(phase.scriptOf(steered[names.indexOf('second-vote')]?.trial ?? []));
+    expect(new Set(steps.match(/kill [^"]*/g))).toEqual(new Set([kill]));
+  });
+
+  it('get every stack before a long single fault does', async () => {
+    const { phase, ledger, entries, steered } = await planned(etcdOf(3));
+    for (const entry of ledger.waiting as readonly FaultEntry[])
+      if (entry.essential !== undefined || !(isSteered(entry) || phase.isLong(entry)))
+        ledger.settle(entry, { outcome: 'passed', detail: '' });
+    const steps = [{ name: '', detail: '', failover: { cluster: 'etcd', electionMs: 1_000 } }];
+    phase.observe({ result: { steps } } as unknown as Ran);
+    const running = steered.slice(0, 2).map((entry) => [entry]);
+    for (const entry of running.flat()) ledger.start(entry);
+    const offered = ledger.waiting as readonly FaultEntry[];
+    expect(phase.batchOf({ entries: entries(), offered, running }, 600_000)).toEqual([steered[2]]);
+  });
+
+  it('count as tried faults in the summary', async () => {
+    const { phase, ledger, entries, steered } = await planned(etcdOf(3), 'explore: { only: [laggard] }');
+    for (const entry of steered) ledger.settle(entry, { outcome: 'passed', detail: '' });
+    const summary = phase.wording.summary(entries(), 99).join(' ');
+    expect(summary).toContain('Tried 1 of 1 sequence.');
+    expect(summary).not.toMatch(/\b(kill|pause|partition)\b/);
   });
 
   it('are written as scenarios with roles, a line for each step, and the check of one leader', async () => {
