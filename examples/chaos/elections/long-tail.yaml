@@ -1,21 +1,19 @@
 # yaml-language-server: $schema=../chaos.schema.json
 cluster: { members: 3, recovery: etcd }
-# A quicker load could make the other log the longer one.
-load: { puts: 15/s, gets: 30/s, watchers: 2 }
 settle: 0s
 expect: { oneLeader: per-term }
 steps:
   - say: A log is more up to date by its last term, not by its length, and a follower commits only entries that the leader has confirmed.
     sequence:
       - { names: { a: leader, b: follower, c: voters } }
-      - { writes: 12, to: a, until: acknowledged }
+      - { writes: 12, to: a, until: acknowledged, alone: true, say: "The load rests, so that these steps decide which log is longer." }
       - { fault: partition --only a=b }
       - { wait: 0.1..0.2 timeouts }
       - { fault: partition --only none, say: All links are cut. }
-      - { writes: 120, to: a, say: "$a appends many entries, which reach nobody." }
+      - { writes: 40, to: a, say: "$a appends many entries, which reach nobody." }
       - { fault: elect b --voters c, until: elected, say: $c elects $b. }
       - { fault: partition --only b=c }
-      - { writes: 5, to: b, until: acknowledged, say: $b commits a few entries in a later term. }
+      - { writes: 3, to: b, until: acknowledged, say: $b commits a few entries in a later term. }
       - { wait: 0.2 timeouts }
       - { fault: partition --only none }
       - { fault: pause b }

@@ -4,7 +4,7 @@ settle: 0s
 expect: { oneLeader: per-term }
 steps:
   - say: A member votes only once in a term, so it saves its term and its vote before it responds.
-    tries: 5
+    tries: 6
     sequence:
       - { names: { a: leader, b: follower, c: voters } }
       - { fault: partition --only a=b, say: "$c falls behind, so that it may vote for $a and for $b." }
@@ -14,14 +14,26 @@ steps:
       - { fault: elect a --voters c, until: elected, say: "$c votes for $a in a new term, but hears nothing of the result." }
       - { fault: pause c }
       - { fault: pause a }
-      - { fault: partition --only b=c }
-      - { fault: resume b, say: "$b campaigns, until its next term is that of $a." }
-      - { wait: b is one term behind a }
-      - { wait: 0..0.3 timeouts }
-      - { fault: kill c, for: 1ms, say: $c crashes and restarts. }
-      - { wait: c is up }
-      - { wait: 0.15 timeouts }
-      - { wait: b is one term behind a, within: 0.1 timeouts }
+      # After its restart, c must not campaign before b asks it. What keeps it from that depends on its timer.
+      - random:
+          - do: # A timer that counts ticks stands still in a pause.
+              - { fault: kill c, for: 1ms, say: $c crashes and restarts. }
+              - { wait: c is up }
+              - { fault: pause c }
+              - { fault: partition --only b=c }
+              - { fault: resume b, say: "$b campaigns, until it is in the term of $a." }
+              - { wait: b campaigns in the term of a }
+              - { fault: resume c }
+          - do: # A timer that reads the clock is overdue after a pause.
+              - { fault: partition --only b=c }
+              - { fault: resume b, say: "$b campaigns, until its next term is that of $a." }
+              - { wait: b is one term behind a }
+              - { fault: pause b }
+              - { wait: 2 timeouts }
+              - { fault: kill c, for: 1ms, say: $c crashes and restarts. }
+              - { wait: c is up }
+              - { wait: 0.1 timeouts }
+              - { fault: resume b }
       - { wait: b is in the term of a, say: $b asks $c for its vote in the same term. $c must refuse. }
       - { wait: b hears c, within: 0.5 timeouts }
       - { wait: 0.1 timeouts }

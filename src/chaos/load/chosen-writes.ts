@@ -4,6 +4,8 @@ import type { Result } from '../../base/result.ts';
 export interface WriteOptions {
   /** All are sent at once, because no response is expected soon. */
   readonly isBurst: boolean;
+  /** The other clients of the load begin no operation until `signal` aborts. */
+  readonly isAlone: boolean;
   /** Abandons the writes that have no response yet. */
   readonly signal: AbortSignal;
 }

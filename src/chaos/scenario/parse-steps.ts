@@ -73,6 +73,7 @@ const companions = {
   atLeast: ['fault'],
   within: ['wait', 'run', 'etcdctl', 'names', 'writes'],
   to: ['writes'],
+  alone: ['writes'],
   tries: ['sequence'],
   on: ['run', 'etcdctl'],
   repeat: ['do'],
@@ -148,7 +149,8 @@ class StepParser {
     if (raw.writes !== undefined) {
       if (raw.until === undefined && withinMs !== null)
         return this.#complain([...path, 'within'], 'within requires a step that waits', 'add until: acknowledged');
-      return { type: 'writes', count: raw.writes, to: raw.to ?? 'leader', withinMs: raw.until ? stateWithinMs : null };
+      const { writes: count, to = 'leader', alone: isAlone = false } = raw;
+      return { type: 'writes', count, to, isAlone, withinMs: raw.until ? stateWithinMs : null };
     }
     if (raw.fault !== undefined) {
       const fault = this.#fault(raw.fault, raw.for, [...path, 'fault']);

@@ -259,7 +259,13 @@ export type Action =
   | { readonly type: 'names'; readonly roles: NamedRoles; readonly withinMs: number }
   | { readonly type: 'state'; readonly state: MemberState; readonly text: string; readonly withinMs: number }
   /** `to` is a member, a name or `leader`. Without `withinMs`, the step does not wait for the responses. */
-  | { readonly type: 'writes'; readonly count: number; readonly to: string; readonly withinMs: number | null }
+  | {
+      readonly type: 'writes';
+      readonly count: number;
+      readonly to: string;
+      readonly isAlone: boolean;
+      readonly withinMs: number | null;
+    }
   /** `steps` are only for lint: their times assume an election timeout, which `stepsAt` takes. */
   | {
       readonly type: 'sequence';

@@ -106,7 +106,7 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
       return planned(`wait ${action.text}`, action);
     case 'writes':
       return planned(
-        `writes ${action.count} to ${action.to}${action.withinMs === null ? '' : ', until acknowledged'}`,
+        `writes ${action.count} to ${action.to}${action.isAlone ? ', alone' : ''}${action.withinMs === null ? '' : ', until acknowledged'}`,
         action,
       );
     case 'sequence': {

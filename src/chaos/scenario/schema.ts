@@ -172,6 +172,7 @@ const stepKeys = {
     .describe('Names the members of a Raft that have these roles now: leader, follower, or the voters for a majority'),
   writes: whole(1, writesMax).optional().describe('Sends so many writes of the load to one member of a Raft'),
   to: words('With writes: a member, a name, or leader (default)', 'expected a member or a name').optional(),
+  alone: promise("With writes: the load's own clients rest until the try of the sequence ends, or the last step"),
   tries: whole(1, triesMax).optional().describe('With sequence: how often it may miss its state (default 3)'),
   say: words('A sentence about the step, for the output and the dashboard', 'expected a sentence').optional(),
   run: words('Runs a command, which has to exit with 0', commandError).optional(),

@@ -53,6 +53,8 @@ export interface SharedByRuns {
   readonly tally: Tally;
   /** Never chooses a value twice, so a value that a snapshot brings back is not taken for a later one. */
   readonly choice: Choice;
+  /** Whether the operations that are due are skipped now. */
+  isResting?(): boolean;
 }
 
 export class LoadRun {
@@ -61,6 +63,7 @@ export class LoadRun {
   readonly #file: HistoryFile;
   readonly #journal: Journal;
   readonly #choice: Choice;
+  readonly #isResting: () => boolean;
   readonly #clients: readonly EtcdClient[];
   readonly #keyClients: readonly KeyClient[];
   /** The clients that use a single member, by its endpoint. */
@@ -77,7 +80,7 @@ export class LoadRun {
   #next: Timer | null = null;
   #isRecovering = false;
 
-  constructor(options: LoadSpec, { file, originMs, tally, choice }: SharedByRuns) {
+  constructor(options: LoadSpec, { file, originMs, tally, choice, isResting = () => false }: SharedByRuns) {
     const { plan, target } = options;
     invariant(target.prefix === undefined || plan.compactions === 0, 'a cluster of others is never compacted');
     this.#options = options;
@@ -85,6 +88,7 @@ export class LoadRun {
     this.#file = file;
     this.#journal = new Journal(this.#file, tally, originMs);
     this.#choice = choice;
+    this.#isResting = isResting;
     this.#clients = Array.from({ length: plan.clients }, () => connect(target, target.endpoints));
     this.#values = new Values(plan.valueBytes);
     this.#keys = new LoadKeys(plan.keys, target.prefix);
@@ -253,7 +257,7 @@ export class LoadRun {
     const nowMs = clock.monotonicMs() - startMs;
     for (let kind = pace.take(nowMs); kind !== null; kind = pace.take(nowMs))
       // On a slow machine, the waiters for a lock can pile up until all time out, which is not the cluster's failure.
-      if (kind !== 'lock' || !this.#isRecovering) this.#begin(kind);
+      if (!this.#isResting() && (kind !== 'lock' || !this.#isRecovering)) this.#begin(kind);
     if (pace.nextMs === Number.POSITIVE_INFINITY) return;
     this.#next = clock.after(Math.max(1, pace.nextMs - nowMs), () => this.#keepPace(pace, startMs));
   }

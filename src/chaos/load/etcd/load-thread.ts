@@ -57,6 +57,13 @@ export class LoadThread {
       this.#worker.postMessage({ endpoints: members.map(({ endpoint }) => endpoint) } satisfies NewEndpoints);
   }
 
+  /** Begins no operation until `signal` aborts. The watches go on. */
+  restUntil(signal: AbortSignal): void {
+    if (signal.aborted) return;
+    this.#worker.postMessage('rest' satisfies LoadCommand);
+    signal.addEventListener('abort', () => this.#worker.postMessage('work' satisfies LoadCommand));
+  }
+
   /**
    * Suspends the clients while `restore` runs, and then begins a new part of the history. Unless a fault is active, the
    * previous part ends with final reads and hashes. `finish` reports any error of the load.

@@ -10,8 +10,11 @@ export interface LoadThreadData {
   readonly tally: SharedArrayBuffer;
 }
 
-/** `finish-part` and `close-part` end the clients as `finish` and `close` do, but the thread then waits for `resume`. */
-export type LoadCommand = 'finish' | 'close' | 'finish-part' | 'close-part' | 'resume';
+/**
+ * `finish-part` and `close-part` end the clients as `finish` and `close` do, but the thread then waits for `resume`. From
+ * `rest` to `work`, the operations that are due are skipped.
+ */
+export type LoadCommand = 'finish' | 'close' | 'finish-part' | 'close-part' | 'resume' | 'rest' | 'work';
 
 /** The members have other addresses from now on. */
 export interface NewEndpoints {

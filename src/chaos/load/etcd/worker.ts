@@ -15,7 +15,9 @@ async function main(): Promise<void> {
   const tell = (news: LoadNews) => port.postMessage(news);
   const originMs = hrtimeOriginMs + Number(process.hrtime.bigint()) / 1e6 - performance.now();
   const file = new HistoryFile(options.history);
+  let isResting = false;
   const shared = {
+    isResting: () => isResting,
     file,
     originMs,
     tally: new Tally(tally),
@@ -44,6 +46,12 @@ async function main(): Promise<void> {
     close: () => end(() => run.close()),
     'finish-part': () => run.finish().then(suspended, fail),
     'close-part': () => run.close().then(suspended, fail),
+    async rest() {
+      isResting = true;
+    },
+    async work() {
+      isResting = false;
+    },
     resume() {
       run = new LoadRun(run.options, shared);
       return run.resume().catch(fail);

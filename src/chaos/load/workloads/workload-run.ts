@@ -70,6 +70,8 @@ export class WorkloadRun {
   readonly #visits: Visits;
   #injections = 0;
   #isInSequence = false;
+  /** The planned clients take no turn until this aborts. */
+  #alone = AbortSignal.abort();
   /** The latest call of a write that was served. */
   #writtenMs = 0;
   /** The key of the last acknowledged write, which a new leader is the likeliest to lack. */
@@ -143,6 +145,7 @@ export class WorkloadRun {
 
   /** See `Visits.writeMany`. */
   sendWrites(node: string, count: number, options: WriteOptions): Promise<Written> | null {
+    if (options.isAlone) this.#alone = options.signal;
     return this.#visits.writeMany(node, count, options, this.#requests.loneWrites());
   }
 
@@ -255,7 +258,7 @@ export class WorkloadRun {
       // Jitter keeps the clients from marching in step.
       const dueMs = now() + turnMs * (0.5 + this.#requests.random.below(1_000) / 1_000);
       const isIdle = isStandby && !this.#isDisturbed && !this.#traffic.isObserving;
-      const pauseMs = isIdle ? aftermathMs : await takeTurn();
+      const pauseMs = isIdle ? aftermathMs : this.#alone.aborted ? await takeTurn() : 0;
       await pause(Math.max(dueMs - now(), pauseMs, client.isConnected ? 0 : restartMs), signal);
     }
   }

@@ -139,7 +139,7 @@ export class MemberSteps {
     );
   }
 
-  /** Abandons the writes that still wait for a response. */
+  /** Abandons the writes that still wait for a response, and lets the load go on. */
   async endWrites(): Promise<void> {
     this.#writes.abort();
     this.#writes = new AbortController();
@@ -207,7 +207,7 @@ export class MemberSteps {
     return Promise.all(links.map((link) => this.#context.run.faults.traffic([link])));
   }
 
-  async #write({ count, to, withinMs }: Extract<Action, { type: 'writes' }>): Promise<Result<string, string>> {
+  async #write({ count, to, isAlone, withinMs }: Extract<Action, { type: 'writes' }>): Promise<Result<string, string>> {
     const { clock, interrupted } = this.#context;
     const endMs = clock.monotonicMs() + (withinMs ?? sendMs);
     let [left, problem] = [count, 'nobody leads'];
@@ -215,11 +215,11 @@ export class MemberSteps {
       const member =
         to === 'leader' && !this.#names.has(to) ? newestLeader(await this.standings()) : this.#membersOf(to)[0];
       if (member !== undefined) {
-        const written = await this.#send(member, left, withinMs === null, endMs);
+        const written = await this.#send(member, left, { isBurst: withinMs === null, isAlone }, endMs);
         if (!written.ok) return written;
         left -= written.value?.acknowledged ?? 0;
         if (left === 0) return ok(`${member} acknowledged ${counted(count, 'write')}`);
-        if (withinMs === null && written.value === null) return ok(`${member} got ${counted(count, 'write')}`);
+        if (withinMs === null && written.value === null) return ok(`${member} left writes without a response`);
         problem = `${member} has acknowledged ${count - left} of ${counted(count, 'write')} (${written.value?.error ?? 'no response'})`;
       }
       await pause(writeRetryMs, interrupted, clock);
@@ -228,9 +228,14 @@ export class MemberSteps {
   }
 
   /** Resolves to null if some writes still wait at `endMs`. They go on until `endWrites`. */
-  async #send(member: string, count: number, isBurst: boolean, endMs: number): Promise<Result<Written | null, string>> {
+  async #send(
+    member: string,
+    count: number,
+    options: Omit<WriteOptions, 'signal'>,
+    endMs: number,
+  ): Promise<Result<Written | null, string>> {
     const { clock, interrupted } = this.#context;
-    const sent = this.#writer.sendWrites(member, count, { isBurst, signal: this.#writes.signal });
+    const sent = this.#writer.sendWrites(member, count, { ...options, signal: this.#writes.signal });
     if (sent === null) return err(`the load cannot write to ${member}`);
     const ended = new AbortController();
     const pending: Promise<Written> = sent.finally(() => {

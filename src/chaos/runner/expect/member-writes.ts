@@ -9,7 +9,7 @@ import { EtcdClient } from '../../../etcd/client/etcd-client.ts';
 import type { User } from '../../../etcd/client/login.ts';
 import { targetOf } from '../../../etcd/client/member-socket.ts';
 import type { MemberEndpoint } from '../../../etcd/member-endpoint.ts';
-import { chosenWriteTimeoutMs } from '../../load/chosen-writes.ts';
+import { chosenWriteTimeoutMs, sequentialClients, shareWrites, type Written } from '../../load/chosen-writes.ts';
 import { withDeadline } from '../waits.ts';
 
 /** A write without a response for this long counts as refused. */
@@ -83,23 +83,26 @@ export class MemberWrites {
   }
 
   /**
-   * Sends a write, and waits for long. A write of a burst needs no login, for which a member without a quorum would wait.
-   * It is large, so that a leader needs several messages for a few dozen.
+   * Sends `count` writes on one connection, and waits for long. A write of a burst needs no login, for which a member
+   * without a quorum would wait. It is large, so that a leader needs several messages for a few dozen.
    */
-  async send(isBurst: boolean): Promise<Result<void, string>> {
-    const response = await this.#put(
-      isBurst ? null : environmentUser(),
-      chosenWriteTimeoutMs,
-      isBurst ? burstBytes : 0,
-    );
-    return response.ok ? ok(undefined) : err(response.error.message);
+  send(count: number, isBurst: boolean): Promise<Written> {
+    return this.#withClient(isBurst ? null : environmentUser(), (client) => {
+      const write = async () => {
+        const response = await this.#putWith(client, chosenWriteTimeoutMs, isBurst ? burstBytes : 0);
+        return response.ok ? ok(undefined) : err(response.error.message);
+      };
+      return shareWrites(count, isBurst ? count : sequentialClients, this.#signal, (use) => use(write));
+    });
   }
 
-  #put(user: User | null, timeoutMs: number, bytes = 0) {
+  #put(user: User | null, timeoutMs: number) {
+    return this.#withClient(user, (client) => this.#putWith(client, timeoutMs));
+  }
+
+  #putWith(client: EtcdClient, timeoutMs: number, bytes = 0) {
     const request = { key: this.#key, value: Buffer.from(String(this.#clock.monotonicMs()).padEnd(bytes)) };
-    return this.#withClient(user, (client) =>
-      client.call('/etcdserverpb.KV/Put', request, { timeoutMs, signal: this.#signal }),
-    );
+    return client.call('/etcdserverpb.KV/Put', request, { timeoutMs, signal: this.#signal });
   }
 
   #withClient<T>(user: User | null, call: (client: EtcdClient) => Promise<T>): Promise<T> {

@@ -7,7 +7,6 @@ import { firstCluster } from '../../../run/first-cluster.ts';
 import { programsFolder } from '../../../run/programs.ts';
 import { etcdCluster } from '../../../supervisor/config/clusters.ts';
 import { removedMembers } from '../../../supervisor/observe/cluster-progress.ts';
-import { sequentialClients, shareWrites } from '../../load/chosen-writes.ts';
 import type { LoadPlan } from '../../load/etcd/api.ts';
 import { LoadThread } from '../../load/etcd/load-thread.ts';
 import type { CheckReport } from '../../result/result.ts';
@@ -57,12 +56,12 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
       writes.set(member, known);
       return known.attempt(pendingMaxMs).then((written) => (written.ok ? ok(key) : written));
     },
-    sendWrites(member, count, { isBurst, signal }) {
+    sendWrites(member, count, { isBurst, isAlone, signal }) {
       const endpoint = context.members.get(member);
       if (endpoint === undefined) return null;
       const stopped = AbortSignal.any([signal, pending.signal]);
-      const own = new MemberWrites(endpoint, `${context.prefix}${probeKey}`, stopped, context.clock);
-      return shareWrites(count, isBurst ? count : sequentialClients, stopped, (use) => use(() => own.send(isBurst)));
+      if (isAlone) thread?.restUntil(signal);
+      return new MemberWrites(endpoint, `${context.prefix}${probeKey}`, stopped, context.clock).send(count, isBurst);
     },
     async finish(waitedMs = 0) {
       pending.abort();

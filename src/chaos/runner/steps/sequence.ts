@@ -30,6 +30,7 @@ export interface SequenceTools {
 type Miss = Pick<StepResult, 'detail' | 'until'>;
 
 const recoveryTimeoutMs = 30_000;
+const recoveryMinMs = 5_000;
 const connectTimeoutMs = 6_000;
 const failoverTimeoutMs = 30_000;
 /** A shorter time could not be told from the time that a fault takes. */
@@ -51,9 +52,11 @@ export function runSequence(
 async function tryAll(task: Extract<Task, { type: 'tries' }>, tools: SequenceTools): Promise<Result<string, Miss>> {
   const { context, members } = tools;
   let problem = '';
+  let triedMs: number | null = null;
   for (let number = 1; number <= task.tries && !context.interrupted.aborted; number++) {
-    const electionMs = await prepare(tools, number);
+    const electionMs = await prepare(tools, triedMs);
     if (!electionMs.ok) return err({ ...electionMs.error, detail: `not reached: ${electionMs.error.detail}` });
+    triedMs = context.clock.monotonicMs();
     const miss = await tools.carryOut(task.stepsAt(electionMs.value), number);
     if (context.interrupted.aborted) break;
     const healed = await context.run.faults.execute({ type: 'heal', ids: 'all' });
@@ -66,12 +69,12 @@ async function tryAll(task: Extract<Task, { type: 'tries' }>, tools: SequenceToo
   return err({ detail: `not reached in ${counted(task.tries, 'try', 'tries')}: ${problem}` });
 }
 
-/** Resolves to the election timeout, when the cluster is whole. */
-async function prepare(tools: SequenceTools, number: number): Promise<Result<number, Miss>> {
+/** Resolves to the election timeout, when the cluster is whole. `triedMs` is the start of the last try, which may have waited for that already. */
+async function prepare(tools: SequenceTools, triedMs: number | null): Promise<Result<number, Miss>> {
   const { context, members } = tools;
   const nowMs = context.clock.monotonicMs();
-  const waitedMs = number === 1 ? 0 : nowMs - lastHealMs(context.faults.periods, nowMs);
-  const recovered = await context.until(Math.max(0, recoveryTimeoutMs - waitedMs), tools.caughtUp());
+  const waitedMs = triedMs === null ? 0 : Math.max(0, nowMs - lastHealMs(context.faults.periods, triedMs));
+  const recovered = await context.until(Math.max(recoveryMinMs, recoveryTimeoutMs - waitedMs), tools.caughtUp());
   if (!recovered.ok) return err({ detail: recovered.error, until: 'caught-up' });
   if (members.electionMs !== null) {
     // Not every follower responds to heartbeats, so the try goes on regardless.
@@ -82,7 +85,7 @@ async function prepare(tools: SequenceTools, number: number): Promise<Result<num
   const measured = await measureElection(tools);
   if (!measured.ok) return err({ detail: measured.error });
   members.electionMs = Math.max(electionMinMs, Math.round(measured.value));
-  return prepare(tools, number);
+  return prepare(tools, null);
 }
 
 /** Cuts the leader off from its peers, and resolves to the time until another member leads. */

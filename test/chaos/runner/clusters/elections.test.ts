@@ -26,15 +26,16 @@ it('an election lasts until shortly after the next leader is observed, and at mo
 });
 
 /** Starts a register on the nodes a and b, whose planned clients hardly do anything. Reads at a are stale while `store.isStale`. */
-async function startRegister() {
+async function startRegister(rate = '1/s') {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   const history = join(folder, 'history.jsonl');
-  const { load } = scenarioOf('load: { workload: register, client: c, operations: [read, write], rate: 1/s }');
+  const { load } = scenarioOf(`load: { workload: register, client: c, operations: [read, write], rate: ${rate} }`);
   if (load.type !== 'workload') throw new Error('not a workload');
   const values = new Map<string, unknown>();
-  const store = { isStale: false, staleReads: 0 };
+  const store = { isStale: false, staleReads: 0, reads: 0, writes: 0 };
   const ask = async (node: string, { type, key, value }: Request): Promise<Reply> => {
     if (type === 'write') values.set(key, value);
+    store[type === 'read' ? 'reads' : 'writes']++;
     const isStale = type === 'read' && node === 'a' && store.isStale;
     store.staleReads += Number(isStale);
     return { type: 'ok', value: isStale ? null : (values.get(key) ?? null) };
@@ -73,4 +74,19 @@ it('reads during an election ask for the key of the last write', async () => {
   await until(() => store.staleReads >= 20);
   election.abort();
   expect(await failures()).toEqual(['linearizability']);
+});
+
+it('the planned clients rest from writes that are alone until those are abandoned', async () => {
+  const { workload, store } = await startRegister('1000/s');
+  const alone = new AbortController();
+  await workload.sendWrites('a', 3, { isBurst: false, isAlone: true, signal: alone.signal });
+  workload.keepReading(alone.signal);
+  const readMore = (count: number, { reads } = store) => until(() => store.reads >= reads + count);
+  // A turn that has begun may still end.
+  await readMore(10);
+  const { writes } = store;
+  await readMore(40);
+  expect(store.writes).toBe(writes);
+  alone.abort();
+  await until(() => store.writes > writes);
 });

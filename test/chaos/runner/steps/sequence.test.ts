@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { ok } from '../../../../src/base/result.ts';
+import type { WriteOptions } from '../../../../src/chaos/load/chosen-writes.ts';
 import { MemberSteps } from '../../../../src/chaos/runner/clusters/member-steps.ts';
 import type { StepContext } from '../../../../src/chaos/runner/context/step-context.ts';
 import { StepRunner } from '../../../../src/chaos/runner/steps/steps.ts';
@@ -27,6 +28,8 @@ async function play(
   cluster.elect('a');
   const log: string[] = [];
   const results = [...victories];
+  const recoveryWaits: number[] = [];
+  const writes: WriteOptions[] = [];
   let sent = 0;
   const execute = async (command: FaultCommand) => {
     const words = formatFault(command);
@@ -55,12 +58,17 @@ async function play(
     interrupted: new AbortController().signal,
     faults: { healed: async () => {}, periods: [] },
     untilBaseline: async () => {},
-    until: async () => ok(undefined),
+    until: async (ms: number) => {
+      recoveryWaits.push(ms);
+      return ok(undefined);
+    },
     warn: () => {},
   } as unknown as StepContext;
   const members = new MemberSteps(context, {
-    sendWrites: async (_, count) =>
-      acknowledges ? { acknowledged: count, error: null } : { acknowledged: 0, error: 'status 421' },
+    async sendWrites(_, count, options) {
+      writes.push(options);
+      return acknowledges ? { acknowledged: count, error: null } : { acknowledged: 0, error: 'status 421' };
+    },
   });
   const waiting =
     (text: string) =>
@@ -80,7 +88,7 @@ async function play(
   for (; !isDone; await new Promise(setImmediate)) await clock.advance(50);
   await done;
   const unpassed = steps.results.filter(({ outcome }) => outcome !== 'passed');
-  return { log, said, results: steps.results, unpassed };
+  return { log, said, results: steps.results, unpassed, recoveryWaits, writes };
 }
 
 const elect = '{ names: { x: follower } }, { fault: elect x, until: elected, say: $x costs $5 }, { fault: pause x }';
@@ -128,4 +136,17 @@ it('passes if the voters refuse a candidate that need not win', async () => {
     victories: [false],
   });
   expect(unpassed).toEqual([]);
+});
+
+it('does not wait a second time for a recovery that a try has waited for', async () => {
+  const { recoveryWaits } = await play('{ wait: c is leader, within: 20s }');
+  expect(recoveryWaits.map((ms) => Math.round(ms / 5_000) * 5)).toEqual([30, 30, 10, 10]);
+});
+
+it('lets the load rest from writes with alone until the end of the try', async () => {
+  const { writes } = await play('{ writes: 1, alone: true }, { writes: 1 }');
+  expect(writes.map(({ isAlone, signal }) => [isAlone, signal.aborted])).toEqual([
+    [true, true],
+    [false, true],
+  ]);
 });
