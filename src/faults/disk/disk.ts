@@ -39,9 +39,21 @@ export function memberDisk(name: string, members: MemberBackend, processes: Faul
     },
     async cutPower({ isStrict, keeps }) {
       if (isStrict || keeps) return untraced(isStrict ? '--strict' : '--keep');
-      const lost = await members.losePower(name);
-      if (!lost.ok) return lost;
+      const asked = members.losePower(name);
+      // The member discards its writes itself.
+      const wasPaused = findProcess(name, { processes })?.paused === true;
+      if (wasPaused) processes.resume(name);
+      const lost = await asked;
+      if (!lost.ok) {
+        if (wasPaused) processes.pause(name);
+        return lost;
+      }
       await processes.kill(name);
+      if (lost.value === null)
+        return ok({
+          lostWrites: [],
+          doubt: `the power failure of ${name} is incomplete: the member has not responded`,
+        });
       processes.note(name, `${lost.value} bytes were not synced, and are lost`);
       return ok({ lostWrites: lost.value === 0 ? [] : [{ process: name, file: null, bytes: lost.value }] });
     },

@@ -104,10 +104,11 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     return this.#sendAll((member) => (member === name ? { op: 'set-clock', rule } : null));
   }
 
-  async losePower(name: string): Promise<Result<number, string>> {
+  async losePower(name: string): Promise<Result<number | null, string>> {
     const bundled = this.supports(name);
     if (!bundled.ok) return bundled;
     const reply = await askMember(this.#process(name)?.adminSocket ?? '', { op: 'lose-power' }, powerTimeoutMs);
+    if (reply.type === 'silent') return ok(null);
     if (reply.type !== 'answer')
       return err(`${name} does not respond on its admin socket: wait until it is ready, or leave out --lose-unsynced`);
     return reply.answer.ok ? ok(reply.answer.lostBytes ?? 0) : err(reply.answer.error);

@@ -180,8 +180,11 @@ export interface MemberBackend {
   setClock(name: string, rule: AdminClockRule | null): Promise<Outcome>;
   /** Rewrites the fault files that members read at startup, after they were lost. */
   rewriteOrders(): void;
-  /** Makes a member lose what it has not synced. It has to be killed then. Resolves to the number of bytes. */
-  losePower(name: string): Promise<Result<number, string>>;
+  /**
+   * Makes a member lose what it has not synced. It has to be killed then. Resolves to the number of bytes, or to null if
+   * the member has not responded in time, and may still do it.
+   */
+  losePower(name: string): Promise<Result<number | null, string>>;
   /** Resolves to the number of syncs and writes that rules have hit in this run. Null if the member is unreachable. */
   syncsHit(name: string): Promise<number | null>;
 }

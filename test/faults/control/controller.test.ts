@@ -159,6 +159,7 @@ function setUp(undo: (plan: FaultPlan) => Promise<Outcome> = async () => success
   const links = new FakeLinks();
   const disks = new Map<string, DiskRule>();
   const events: RunEvent[] = [];
+  const power: { lostBytes: number | null } = { lostBytes: 7 };
   let moved: Outcome = success;
   let beginning = async (): Promise<Outcome> => success;
   const tools: FaultTools = {
@@ -179,7 +180,10 @@ function setUp(undo: (plan: FaultPlan) => Promise<Outcome> = async () => success
         return success;
       },
       setClock: async () => success,
-      losePower: async () => ok(7),
+      async losePower(name) {
+        await new Promise(setImmediate);
+        return ok(processes.all().some((one) => one.name === name && one.paused) ? null : power.lostBytes);
+      },
       rewriteOrders: () => {},
       syncsHit: async (name) => (disks.has(name) ? 5 : 0),
       status: async () => null,
@@ -224,7 +228,7 @@ function setUp(undo: (plan: FaultPlan) => Promise<Outcome> = async () => success
   const begin = (steps: typeof beginning) => {
     beginning = steps;
   };
-  return { processes, links, disks, faults, told, events, refuse, begin };
+  return { power, processes, links, disks, faults, told, events, refuse, begin };
 }
 
 async function text(faults: FaultController, line: string): Promise<string> {
@@ -295,6 +299,22 @@ describe('a fault', () => {
     expect(await text(faults, 'elect b')).toBe(
       'refused: another fault cuts the link from c to b: heal it, or choose --voters',
     );
+  });
+
+  it('cuts the power of a paused member', async () => {
+    const { faults } = setUp();
+    await text(faults, 'pause a');
+    const reply = await faults.execute({ type: 'kill', target: 'a', losesUnsynced: true, tearsWal: false });
+    expect(reply).toMatchObject({ value: { lostWrites: [{ process: 'a', bytes: 7 }] } });
+  });
+
+  it('kills a member that may lose its power later, so that the heal starts it again', async () => {
+    const { faults, power, processes } = setUp();
+    power.lostBytes = null;
+    const reply = await faults.execute({ type: 'kill', target: 'a', losesUnsynced: true, tearsWal: false });
+    expect(reply).toMatchObject({ value: { doubt: expect.stringContaining('power failure of a is incomplete') } });
+    await text(faults, 'heal --all');
+    expect(processes.all()[0]).toMatchObject({ state: 'running', starts: 2 });
   });
 
   it('is reported as gone if another request heals it meanwhile', async () => {
