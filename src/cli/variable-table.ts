@@ -8,7 +8,10 @@ export const variableSections: readonly HelpSection[] = [
       ['PORT', 'The port of this process'],
       ['PORT_<NAME>', 'One of its named ports, such as PORT_ADMIN'],
       ['PS', 'Its entry and instance, such as web.1'],
-      ['CLUSTERCTL_PORT_<NAME>', 'A port of another process, such as CLUSTERCTL_PORT_WEB, _WEB_2 or _WEB_ADMIN'],
+      [
+        'CLUSTERCTL_PORT_<NAME>',
+        'A port of another process, such as CLUSTERCTL_PORT_WEB (the first replica), _WEB_2 or _WEB_ADMIN',
+      ],
       ['CLUSTERCTL_ENDPOINTS', 'The client URLs of the etcd members, separated by commas'],
       ['CLUSTERCTL_STATE_DIR', 'The folder for the data of this run'],
       ['CLUSTERCTL_RUN', 'In tests and scenarios: makes clusterctl commands act on this run'],

@@ -154,7 +154,7 @@ async function search(
   const probes = scenario.probes.map(({ name }) => name).join(', ');
   if (!subject.isFromFlags)
     screen.note(
-      `${file} with seed ${seed}; ${probes === '' ? 'no probes, so an outage goes unnoticed (add probes or ready checks)' : `probes: ${probes}`}`,
+      `${file} with seed ${seed}; ${probes === '' ? 'no probes, so an outage goes unnoticed (add probes; without a load, ready checks do too)' : `probes: ${probes}`}`,
     );
   const consent = new HostConsent(plan?.config.testHosts ?? [], screen, interrupted.signal);
   if (scenario.actions.length > 0 && plan !== null && !(await consent.allows(await configuredHosts(plan)))) {

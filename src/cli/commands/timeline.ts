@@ -25,7 +25,7 @@ export const command = defineCommand({
   flags: {
     ...targetFlags,
     ...reachFlags,
-    duration: durationFlag('Stop after this time, instead of at Ctrl-C'),
+    duration: durationFlag('With --endpoints: stop after this time, instead of at Ctrl-C'),
     ...outputFlags,
   },
   ignores: (_, { endpoints }) =>
