@@ -12,6 +12,7 @@ steps:
       - { fault: partition --only none }
       - { fault: pause b }
       - { fault: elect a --voters c, until: elected, say: "$c votes for $a in a new term, but hears nothing of the result." }
+      - { fault: pause c }
       - { fault: pause a }
       # After its restart, c must not campaign before b asks it. What keeps it from that depends on its timer.
       - random:
@@ -24,7 +25,6 @@ steps:
               - { wait: b campaigns in the term of a }
               - { fault: resume c }
           - do: # A timer that reads the clock is overdue after a pause.
-              - { fault: pause c }
               - { fault: partition --only b=c }
               - { fault: resume b, say: "$b campaigns, until its next term is that of $a." }
               - { wait: b is one term behind a }
