@@ -176,11 +176,14 @@ function addRaftChecks(document: Document, { expect }: Scenario, raftLimitMs: nu
     document.setIn(['expect', 'monotonicTerms'], 'true');
 }
 
-/** A sequence gets a line for each of its steps. */
-function stepNode(document: Document, step: WrittenStep | string, isOneLine: boolean): Node {
-  if (typeof step === 'string' || !Array.isArray(step['sequence']))
+/** A sequence gets a line for each of its steps, also for those in a group. */
+function stepNode(document: Document, step: WrittenStep | string, isOneLine: boolean, isInSequence = false): Node {
+  const entries = typeof step === 'string' ? [] : Object.entries(step);
+  const [key, steps] =
+    entries.find(([key, value]) => Array.isArray(value) && (isInSequence || key === 'sequence')) ?? [];
+  if (typeof step === 'string' || key === undefined || !Array.isArray(steps))
     return document.createNode(step, { flow: isOneLine });
-  return document.createNode({ ...step, sequence: step['sequence'].map((inner) => stepNode(document, inner, true)) });
+  return document.createNode({ ...step, [key]: steps.map((inner) => stepNode(document, inner, true, true)) });
 }
 
 function writtenAwaitEtcd(awaited: true | AwaitedEtcd): string | object {

@@ -16,6 +16,8 @@ export class OneLeaderTally {
   readonly #leadersByTerm = new Map<number, string>();
   /** The term of each member whose last report was neither that of a leader nor that of a candidate. */
   readonly #followedTerms = new Map<string, number | null>();
+  /** The last term in which each member has campaigned. A sample that repeats a log line does not say so again. */
+  readonly #campaignTerms = new Map<string, number | null>();
   #answers = 0;
   #hasLed = false;
   /** The first findings of each kind. */
@@ -41,7 +43,8 @@ export class OneLeaderTally {
     this.#answers++;
     this.#claims.add(sample);
     const followedTerm = this.#followedTerms.get(process);
-    if (leads || sample.campaigns) this.#followedTerms.delete(process);
+    if (sample.campaigns) this.#campaignTerms.set(process, term);
+    if (leads || this.#campaignTerms.get(process) === term) this.#followedTerms.delete(process);
     else this.#followedTerms.set(process, term);
     if (!leads) return;
     this.#hasLed = true;

@@ -47,3 +47,13 @@ it.each([
     expect(judge('per-term', answers).includes('not that of its last applied entry')).toBe(isNamed);
   },
 );
+
+it('does not take a candidate for a follower when its last log line is sampled again', () => {
+  const tally = new OneLeaderTally(['a', 'b'], 0);
+  const sample = { cluster: 'db', term: 3, askedMs: 0, heardMs: 1 };
+  tally.onSample({ ...sample, process: 'a', leads: true });
+  tally.onSample({ ...sample, process: 'b', leads: false, campaigns: true });
+  tally.onSample({ ...sample, process: 'b', leads: false });
+  tally.onSample({ ...sample, process: 'b', leads: true });
+  expect(tally.judge('per-term', ['a', 'b'], 2).detail).toBe('a and b both claimed to lead in term 3');
+});
