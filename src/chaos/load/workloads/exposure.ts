@@ -10,6 +10,8 @@ interface Fault {
   /** The queued values or held locks at its start. */
   readonly stake: number;
   readonly overlapsAnother: boolean;
+  /** A step has told the clients to rest while it lasted. */
+  overlapsRest: boolean;
   /** The requests to each node that overlapped it. Where the workload has reads, only these count. */
   readonly requests: Map<string, number>;
 }
@@ -27,6 +29,7 @@ export class Exposure {
   /** The successful operations. `during` lasts from the first fault to the last heal. */
   readonly #writes = { before: 0, during: 0, after: 0 };
   readonly #queries = { before: 0, during: 0, after: 0 };
+  #rest = AbortSignal.abort();
 
   constructor(plan: WorkloadPlan, nodes: readonly string[]) {
     this.#plan = plan;
@@ -37,6 +40,16 @@ export class Exposure {
     return this.#active.size > 0;
   }
 
+  get isResting(): boolean {
+    return !this.#rest.aborted;
+  }
+
+  /** Notes that the planned clients rest until `signal` aborts. The faults of that time require no requests. */
+  restUntil(signal: AbortSignal): void {
+    this.#rest = signal;
+    for (const fault of this.#active.values()) fault.overlapsRest = true;
+  }
+
   injected(id: string, command: string, stake: number, nowMs: number): void {
     const fault = {
       command,
@@ -44,6 +57,7 @@ export class Exposure {
       toMs: Infinity,
       stake,
       overlapsAnother: this.hasActiveFault,
+      overlapsRest: this.isResting,
       requests: new Map(this.#pending),
     };
     this.#faults.push(fault);
@@ -102,7 +116,7 @@ export class Exposure {
     ];
   }
 
-  *#during({ command, fromMs, toMs, stake, overlapsAnother, requests }: Fault): Generator<Requirement> {
+  *#during({ command, fromMs, toMs, stake, overlapsAnother, overlapsRest, requests }: Fault): Generator<Requirement> {
     const { workload, guarantees, operations } = this.#plan;
     const during = { phase: 'during', fault: command } as const;
     const what = operations.includes('read') ? 'attempted reads' : 'requests';
@@ -112,7 +126,7 @@ export class Exposure {
         what,
         node,
         seen,
-        required: toMs - fromMs < observableMs ? 0 : 1,
+        required: overlapsRest || toMs - fromMs < observableMs ? 0 : 1,
         advice: 'make the fault last longer',
       };
     // While another fault lasts, the store may be unable to accept anything.

@@ -70,8 +70,6 @@ export class WorkloadRun {
   readonly #visits: Visits;
   #injections = 0;
   #isInSequence = false;
-  /** The planned clients take no turn until this aborts. */
-  #alone = AbortSignal.abort();
   /** The latest call of a write that was served. */
   #writtenMs = 0;
   /** The key of the last acknowledged write, which a new leader is the likeliest to lack. */
@@ -145,7 +143,7 @@ export class WorkloadRun {
 
   /** See `Visits.writeMany`. */
   sendWrites(node: string, count: number, options: WriteOptions): Promise<Written> | null {
-    if (options.isAlone) this.#alone = options.signal;
+    if (options.isAlone) this.#exposure.restUntil(options.signal);
     return this.#visits.writeMany(node, count, options, this.#requests.loneWrites());
   }
 
@@ -258,7 +256,7 @@ export class WorkloadRun {
       // Jitter keeps the clients from marching in step.
       const dueMs = now() + turnMs * (0.5 + this.#requests.random.below(1_000) / 1_000);
       const isIdle = isStandby && !this.#isDisturbed && !this.#traffic.isObserving;
-      const pauseMs = isIdle ? aftermathMs : this.#alone.aborted ? await takeTurn() : 0;
+      const pauseMs = isIdle ? aftermathMs : this.#exposure.isResting ? 0 : await takeTurn();
       await pause(Math.max(dueMs - now(), pauseMs, client.isConnected ? 0 : restartMs), signal);
     }
   }

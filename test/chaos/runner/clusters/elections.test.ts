@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import type { Request } from '../../../../src/chaos/history/workloads/history.ts';
+import { Exposure } from '../../../../src/chaos/load/workloads/exposure.ts';
 import type { Reply } from '../../../../src/chaos/load/workloads/plan.ts';
 import { WorkloadRun } from '../../../../src/chaos/load/workloads/workload-run.ts';
 import { followElections } from '../../../../src/chaos/runner/clusters/elections.ts';
@@ -89,4 +90,17 @@ it('the planned clients rest from writes that are alone until those are abandone
   expect(store.writes).toBe(writes);
   alone.abort();
   await until(() => store.writes > writes);
+});
+
+it('a fault requires reads unless the clients have been told to rest', () => {
+  const { load } = scenarioOf('load: { workload: register, client: c }');
+  const exposure = new Exposure(load.type === 'workload' ? load.plan : expect.unreachable(), ['a']);
+  const rest = new AbortController();
+  exposure.injected('f1', 'before the rest', 0, 0);
+  exposure.restUntil(rest.signal);
+  exposure.injected('f2', 'in the rest', 0, 0);
+  rest.abort();
+  exposure.injected('f3', 'after the rest', 0, 0);
+  const required = exposure.coverage().flatMap(({ fault, required }) => (required > 0 ? (fault ?? []) : []));
+  expect(required).toEqual(['after the rest']);
 });
