@@ -68,7 +68,16 @@ export async function askTarget(target: ControlTarget, request: AnyRequest): Pro
   const reply = await askSupervisor(target.address, request);
   if (reply === null)
     return err(`the supervisor (process ${target.status.pid}) exited without a response: see clusterctl logs`);
-  return !reply.ok && reply.code === 'unknown-command' ? err(versionMismatch(target)) : reply;
+  if (reply.ok) return reply;
+  const isUnknown = reply.code === 'unknown-command' || (await isUnknownFault(request, reply.error));
+  return isUnknown ? err(versionMismatch(target)) : reply;
+}
+
+/** Whether the supervisor has rejected a field of a fault that is valid in this version. Such an error begins with the field's path. */
+async function isUnknownFault(request: AnyRequest, error: string): Promise<boolean> {
+  if (request.command !== 'fault' || request.fault === undefined || !error.startsWith('fault.')) return false;
+  const { checkFaultCommand } = await import('../faults/planning/check-command.ts');
+  return checkFaultCommand(request.fault).ok;
 }
 
 export function versionMismatch({ status }: ControlTarget): string {

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { askTarget, type ControlTarget } from '../../../src/cli/control-target.ts';
 import { askSupervisor, followSupervisor } from '../../../src/supervisor/control/client.ts';
 import type { RunEvent } from '../../../src/supervisor/observe/model.ts';
 import { scratchFolder } from '../../support/clusters.ts';
@@ -51,4 +52,17 @@ it.each([
   const reply = await askSupervisor(path, { command: 'ports' });
   server.close();
   expect(reply).toEqual({ ok: false, error, code });
+});
+
+it.each([
+  ['a valid fault', { type: 'list' }, 'fault.type: expected one of kill', /^the supervisor \(process 7\) runs another/],
+  ['an invalid fault', { type: 'explode' }, 'fault.type: expected one of kill', /^fault\.type: /],
+  ['a fault without a target', { type: 'list' }, 'no member leads', /^no member leads$/],
+])('blames the version only if the supervisor cannot parse a valid fault: %s', async (_, fault, error, expected) => {
+  const address = join(scratchFolder(), 'old.sock');
+  const server = createServer((socket) => socket.resume().end(`${JSON.stringify({ ok: false, error })}\n`));
+  await once(server.listen(address), 'listening');
+  const reply = await askTarget({ address, status: { pid: 7 } } as ControlTarget, { command: 'fault', fault });
+  server.close();
+  expect(reply).toMatchObject({ ok: false, error: expect.stringMatching(expected) });
 });
