@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { plainText } from '../../base/plain-text.ts';
 import { askSupervisor } from '../../supervisor/control/client.ts';
 import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
-import { alarmWarnings } from '../../supervisor/observe/cluster-progress.ts';
+import { alarmWarnings, removedMembers } from '../../supervisor/observe/cluster-progress.ts';
 import { rivalsText } from '../../supervisor/observe/event-text.ts';
 import { bytesText, countText, latencyText } from '../../supervisor/observe/format.ts';
 import {
@@ -165,7 +165,7 @@ function declaredLines({ processes, clusters = [] }: Observation): string[] {
   ];
 }
 
-function etcdLines(observation: Observation): string[] {
+export function etcdLines(observation: Observation): string[] {
   const { processes } = observation;
   const etcds = processes.filter(isEtcd);
   if (etcds.length === 0) return [];
@@ -174,6 +174,7 @@ function etcdLines(observation: Observation): string[] {
     ...tableLines([columns, ...etcds.map((process) => memberRow(process, process.member, names))]),
     ...alarmWarnings(observation),
     ...etcds.flatMap(silenceOf),
+    ...removedMembers(observation).map((name) => `${name} has been removed from its cluster`),
     ...processes.flatMap(({ name, state, proxy }) =>
       proxy === undefined ? [] : [`${name}: a proxy at ${proxy}, ${state}`],
     ),

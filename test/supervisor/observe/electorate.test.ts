@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { checkOf } from '../../../src/chaos/runner/steps/steps.ts';
 import { sidesOf } from '../../../src/chaos/scenario/sides.ts';
+import { etcdLines } from '../../../src/cli/commands/status.ts';
 import { TargetResolver } from '../../../src/faults/model/target-resolver.ts';
 import { leaderProblem, newLeaderProblem, withVotes } from '../../../src/supervisor/observe/cluster-progress.ts';
 import type { MemberFacts, Observation } from '../../../src/supervisor/observe/model.ts';
@@ -60,6 +61,17 @@ it.each([
     one.state === 'stopped' ? { ...one, exit: { code, signal: null } } : one,
   );
   expect(checkOf('caught-up')({ ...observation, processes })).toBe(problem);
+});
+
+it.each([
+  [[one, two], true],
+  [[one, two, three], false],
+])('with the voters %j, status --cluster calls the stopped etcd3 removed: %s', (voters, isRemoved) => {
+  const observation = cluster(voters, [2]);
+  const processes = observation.processes.map((one) =>
+    one.state === 'stopped' ? { ...one, exit: { code: 0, signal: null } } : one,
+  );
+  expect(etcdLines({ ...observation, processes }).includes('etcd3 has been removed from its cluster')).toBe(isRemoved);
 });
 
 it('takes no leader outside the run for a new one while its term is the old one', () => {
