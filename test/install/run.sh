@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # run.sh [--quick]: packs a fresh clone of the last commit, and installs the package into empty folders: with npm, pnpm, Yarn 1 and
-# Yarn 4, and with npm from the git URL. Runs a three-member cluster from each, and uses the first with other versions of Node, with Bun and
-# with Deno. Fails if any of this fails. All of them come from npm. --quick tries only npm and one other Node.
+# Yarn 4, and with npm from the git URL. Runs a three-member cluster from each, and the README from the first and the last. Uses the
+# first with other versions of Node, with Bun and with Deno, which all come from npm. Fails if any of this fails.
+# --quick tries only npm and one other Node.
 set -uo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 work=$(mktemp -d)
@@ -26,6 +27,19 @@ try() {
     failed=1
     tail -60 "$log"
     echo "$name: FAILED ($((SECONDS - started)) s)"
+  fi
+}
+
+# readme NAME: runs the examples of the README where `try NAME` has installed the package.
+readme() {
+  local started=$SECONDS log=$work/$1-readme.log
+  mkdir "$work/$1/readme" && cd "$work/$1/readme" || exit
+  if PATH=$work/$1/node_modules/.bin:$PATH node "$root/test/manual/run-page.mjs" "$work/clone/README.md" > "$log" 2>&1; then
+    echo "README with $1: ok ($((SECONDS - started)) s)"
+  else
+    failed=1
+    tail -60 "$log"
+    echo "README with $1: FAILED ($((SECONDS - started)) s)"
   fi
 }
 
@@ -89,6 +103,7 @@ try npm "npx --no" npm install --no-audit --no-fund "$tarball"
 # Node 22.0 lacks functions that 20.19 has.
 on_node 22.0.0
 [ "${1:-}" != --quick ] || exit $failed
+readme npm
 pnpm=$(manager pnpm pnpm) || exit
 try pnpm "$pnpm exec" "$pnpm" add "$tarball"
 yarn=$(manager yarn yarn) || exit
@@ -100,4 +115,5 @@ for version in 20.19.0 22 24 26; do on_node "$version"; done
 under bun run
 under deno run -A
 try git "npx --no" npm install --no-audit --no-fund "git+file://$work/clone"
+readme git
 exit $failed
