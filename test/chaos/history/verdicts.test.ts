@@ -196,3 +196,12 @@ it.each<[string, readonly Line[]]>([
 ])('a history passes if %s', (_, lines) => {
   expect(complaintsAbout(lines)).toEqual([]);
 });
+
+it.each<[Line, boolean]>([
+  [{ version: 1 }, true],
+  [{ version: 1, start: 'empty' }, false],
+])('suggests "start":"unknown" for an unwritten value after the header %j: %s', (header, isSuggested) => {
+  const results = check([header, ...inTurn([put('1', 2), get('never written', 2)]), watch, told(event('other', 2))]);
+  expect(JSON.stringify(results)).toContain('nobody wrote');
+  expect(JSON.stringify(results).includes('if the key existed before')).toBe(isSuggested);
+});

@@ -45,6 +45,8 @@ export class History {
   /** For each key that holds a lock: when a client first asked for it, and the operations that created it, by their revisions. */
   readonly lockKeys = new Map<number, { callMs: number; readonly creations: Map<number, number> }>();
   setting: Setting = { start: 'empty', electionTimeoutMs: null };
+  /** Whether the first line has no `start`, so that the default may be wrong. */
+  isStartAssumed = false;
   /** The highest revision that is known to be compacted. What was there before an event up to then may be gone. */
   compactRevision = 0;
   /** How many operations of each outcome there were. */

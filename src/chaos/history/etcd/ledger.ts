@@ -288,9 +288,7 @@ export class RevisionLedger {
   }
 
   #startHint(): string {
-    return this.#history.setting.start === 'empty'
-      ? ' (if the key existed before, add "start":"unknown" to the first line)'
-      : '';
+    return this.#history.isStartAssumed ? ' (if the key existed before, add "start":"unknown" to the first line)' : '';
   }
 
   /** Returns the last operation that gave a key this value, preferably at this revision. */

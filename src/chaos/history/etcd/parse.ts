@@ -141,6 +141,7 @@ export class HistoryParser {
       electionTimeoutMs: fields.has('electionTimeoutMs') ? fields.time('electionTimeoutMs') : null,
     };
     this.#history.setting = setting;
+    this.#history.isStartAssumed = !fields.has('start');
     fields.ignore('note');
     fields.close();
   }
