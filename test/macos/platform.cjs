@@ -20,3 +20,43 @@ JSON.stringify = (value, ...rest) => {
   const isIdentity = Array.isArray(value) && value[0] === process.versions;
   return stringify(isIdentity ? value.map((part) => (part === 'darwin' ? 'linux' : part)) : value, ...rest);
 };
+
+// On Linux, Node's recursive watcher follows each file's inode, and so misses the deletion of a file that was saved atomically. macOS
+// reports every path. So does a watcher for each folder.
+const fs = require('node:fs');
+const { EventEmitter } = require('node:events');
+const { join } = require('node:path');
+const { lstatSync, readdirSync, watch } = fs;
+
+function watchTree(root, { persistent }, listener) {
+  const watchers = new Map();
+  const remove = (below) => {
+    for (const [path, watcher] of watchers) {
+      if (below !== '.' && path !== below && !path.startsWith(`${below}/`)) continue;
+      watcher.close();
+      watchers.delete(path);
+    }
+  };
+  const add = (below) => {
+    const onEvent = (event, name) => {
+      const path = join(below, name);
+      if (event === 'rename') renew(path);
+      listener(event, path);
+    };
+    watchers.set(below, watch(join(root, below), { persistent }, onEvent));
+    for (const entry of readdirSync(join(root, below), { withFileTypes: true }))
+      if (entry.isDirectory()) renew(join(below, entry.name));
+  };
+  const renew = (below) => {
+    remove(below);
+    try {
+      if (lstatSync(join(root, below)).isDirectory()) add(below);
+    } catch {
+      // The folder is gone or unreadable.
+    }
+  };
+  add('.');
+  return Object.assign(new EventEmitter(), { close: () => remove('.') });
+}
+fs.watch = (...given) => (given[1]?.recursive === true ? watchTree(...given) : watch(...given));
+require('node:module').syncBuiltinESMExports();
