@@ -4,7 +4,8 @@ import { endsAsDocumented, otherClusters } from '../support/other-clusters.ts';
 
 const rounds = Array.from({ length: Number(process.env['APPLICATION_ROUNDS'] ?? 10) }, (_, at) => at + 1);
 
-describe.concurrent.for(rounds)('in round %i', (round) => {
+// describe.for ignores `concurrent`.
+describe.concurrent.each(rounds)('in round %i', (round) => {
   const examples = otherClusters.filter(({ mend }) => mend === undefined || round === 1);
   it.for(examples)('the example $name $how', endsAsDocumented);
 });
