@@ -9,13 +9,14 @@ export interface Electorate<T> {
   readonly voters: readonly T[];
   /** The number of the other voters. Those that have started count as connected, because they cannot be asked. */
   readonly outside: number;
+  /** How many of the `outside` voters have not started. */
+  readonly unstarted: number;
   /** How many of `voters` must agree. */
   readonly needed: number;
   readonly quorum: number;
 }
 
-/** `unstarted` of the `outside` voters have never run. */
 export function electorate<T>(voters: readonly T[], outside: number, unstarted = 0): Electorate<T> {
   const quorum = quorumOf(voters.length + outside);
-  return { voters, outside, quorum, needed: quorum - (outside - unstarted) };
+  return { voters, outside, unstarted, quorum, needed: quorum - (outside - unstarted) };
 }

@@ -5,7 +5,7 @@ import { clustersWith, etcdCluster } from '../supervisor/config/clusters.ts';
 import { dependenciesOf } from '../supervisor/config/settings.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
 import { commandOption, runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
-import { peerScheme } from '../supervisor/etcd/members.ts';
+import { clusterHintOf, peerScheme } from '../supervisor/etcd/members.ts';
 import { type DataFolder, type Participant, remoteParticipant } from '../supervisor/participant.ts';
 import { programWord, type Spec } from '../supervisor/plan.ts';
 import { serviceParticipant } from '../supervisor/services/service.ts';
@@ -46,7 +46,9 @@ export function plannedParticipant(spec: Spec, plan: RunPlan, findsBundledEtcd: 
   const settings = processSettings(spec, config, options).all;
   if (!runsEtcdMember(command) && settings.etcd.endpoint === null) {
     const [declared] = clustersWith(config.clusters, spec);
-    return { ...participant, ...(declared && { cluster: declared.name, declared: declared.traits }) };
+    if (declared === undefined) return participant;
+    const omitted = omittedFrom(plan, (other) => clustersWith([declared], other).length > 0);
+    return { ...participant, cluster: declared.name, declared: declared.traits, ...omitted };
   }
   const isGenerated = spec.cluster !== null;
   const env = { ...plan.environment, ...(isGenerated && options.variables), ...settings.env };
@@ -58,7 +60,19 @@ export function plannedParticipant(spec: Spec, plan: RunPlan, findsBundledEtcd: 
     hasPeerTls: isGenerated && (options.tls || peerScheme(command) === 'https'),
     hasFsync: options.fsync !== false && env['ETCD_UNSAFE_NO_FSYNC'] !== 'true',
   };
-  return { ...participant, cluster: etcdCluster, etcd };
+  const hint = clusterHintOf(command, env);
+  const isPeer = (other: Spec) => {
+    if (isGenerated || other.cluster !== null) return other.cluster === spec.cluster;
+    const { token, peers } = clusterHintOf(other.command, plan.environment);
+    return token === hint.token && [...peers].some((peer) => hint.peers.has(peer));
+  };
+  return { ...participant, cluster: etcdCluster, etcd, ...omittedFrom(plan, isPeer) };
+}
+
+function omittedFrom({ planned }: RunPlan, isVoter: (spec: Spec) => boolean): Pick<Participant, 'omittedVoters'> {
+  const chosen = new Set(planned.specs.map(({ name }) => name));
+  const omittedVoters = planned.all.filter((spec) => !chosen.has(spec.name) && isVoter(spec)).map(({ name }) => name);
+  return omittedVoters.length === 0 ? {} : { omittedVoters };
 }
 
 /** Returns the folder that disk faults hit. A bundled member has one only if its Procfile entry sets `data`. */

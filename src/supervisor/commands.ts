@@ -5,6 +5,7 @@ import { SerialQueue } from '../base/serial-queue.ts';
 import type { ControlRequest, ControlWarning } from './control/protocol.ts';
 import { type EtcdProcess, waitForHealth } from './etcd/cluster-health.ts';
 import { clusterHintOf, mayBeOneCluster } from './etcd/members.ts';
+import { canFailOver, omittedAmong } from './participant.ts';
 import { portConflicts } from './ports/preflight.ts';
 import { loadTerminals } from './process/on-terminal.ts';
 import type { SupervisedProcess } from './process/process.ts';
@@ -296,15 +297,19 @@ export class Commands {
     return () => waitForHealth(members, stepTimeoutMs);
   }
 
-  /** Returns the etcds that may belong to the same cluster as this one, including itself. */
+  /** Returns the etcds that may belong to the same cluster as this one, including itself, and those left out of the run if the quorum needs them. */
   #membersWith({ spec }: SupervisedProcess): EtcdProcess[] {
     const hint = clusterHintOf(spec.command, spec.env);
-    return this.#run.processes.all.flatMap((process) => {
-      const { name, endpoint, command, env } = process.spec;
+    const members = this.#run.processes.all.flatMap((process) => {
+      const { name, endpoint, command, env, participant } = process.spec;
       if (endpoint === null || !mayBeOneCluster(hint, clusterHintOf(command, env))) return [];
       const isOver = process.isDown || this.#run.isStopping();
-      return [{ name, endpoint, state: isOver ? 'over' : process.state.type === 'running' ? 'running' : 'coming' }];
+      const state = isOver ? 'over' : process.state.type === 'running' ? 'running' : 'coming';
+      return [{ name, endpoint, state, participant } as const];
     });
+    const participants = members.map(({ participant }) => participant);
+    const omitted = canFailOver(participants, spec.name) ? [] : omittedAmong(participants);
+    return [...members, ...omitted.map((name) => ({ name, state: 'over' }) as const)];
   }
 
   /** Rereads the files and applies them. An error changes nothing, unless it begins with "reloaded". */

@@ -8,7 +8,9 @@ import { type ClusterTraits, etcdCluster } from './config/clusters.ts';
 
 export interface Participant {
   /** Present while the voters of its etcd cluster are not exactly its processes. */
-  readonly vote?: { readonly hasVote: boolean } & Pick<Electorate<never>, 'outside' | 'needed'>;
+  readonly vote?: { readonly hasVote: boolean } & Pick<Electorate<never>, 'outside' | 'unstarted'>;
+  /** The voters of its cluster that were in the Procfile, but not in the run, when it was planned. Absent if there were none. */
+  readonly omittedVoters?: readonly string[];
   readonly name: string;
   /** The Procfile entry that it is an instance of, or its own name. */
   readonly entry: string;
@@ -103,9 +105,10 @@ export function isInCluster({ cluster }: Participant): boolean {
   return cluster !== undefined;
 }
 
-/** Whether the members of a cluster must keep the guarantees of Raft, and so survive the loss of any one of them. */
+/** Whether the members of a cluster must keep the guarantees of Raft. */
 export function isRaft(members: readonly Participant[]): boolean {
-  return members.length >= 3 && members.every((member) => isEtcd(member) || member.declared?.mayBeRaft === true);
+  const size = members.length + omittedAmong(members).length;
+  return size >= 3 && members.every((member) => isEtcd(member) || member.declared?.mayBeRaft === true);
 }
 
 /** Whether it is a member that keeps nothing across restarts. */
@@ -173,5 +176,18 @@ function addressesOf(endpoint: MemberEndpoint | null): readonly Address[] {
 export function electorateAmong<T extends Participant>(members: readonly T[]): Electorate<T> {
   const voters = members.filter(({ vote }) => vote?.hasVote !== false);
   const vote = members.find((one) => one.vote !== undefined)?.vote;
-  return { ...electorate(voters, vote?.outside ?? 0), ...(vote && { needed: vote.needed }) };
+  const omitted = omittedAmong(members).length;
+  return electorate(voters, vote?.outside ?? omitted, vote?.unstarted ?? omitted);
+}
+
+/** Returns the voters of one cluster that are in the Procfile, but have not been added to the run. */
+export function omittedAmong(members: readonly Participant[]): readonly string[] {
+  const omitted = new Set(members.flatMap(({ omittedVoters = [] }) => omittedVoters));
+  return [...omitted].filter((name) => !members.some((member) => member.name === name));
+}
+
+/** Whether the other members of a Raft can elect a leader without this one. */
+export function canFailOver(members: readonly Participant[], name: string): boolean {
+  const { voters, needed } = electorateAmong(members);
+  return voters.filter((voter) => voter.name !== name).length >= needed;
 }

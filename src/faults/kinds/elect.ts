@@ -106,9 +106,10 @@ function plan(command: ElectCommand, resolver: TargetResolver): Result<Plan<Elec
     return err(
       `${name} is not a member of a Raft, which is etcd or a declared cluster with three or more members that report terms`,
     );
-  const { voters: electorate, quorum, outside } = electorateAmong(members);
-  if (outside > 0) return err('the cluster has voters outside this run, whose links cannot be cut: use move-leader');
-  const voters = votersOf(command, found.value, electorate, resolver);
+  const { voters: electorate, quorum, outside, unstarted } = electorateAmong(members);
+  if (outside > unstarted)
+    return err('the cluster has voters outside this run, whose links cannot be cut: use move-leader');
+  const voters = votersOf(command, found.value, electorate, quorum, resolver);
   if (!voters.ok) return voters;
   const stranger = [found.value, ...voters.value].find((member) => !electorate.includes(member));
   if (stranger !== undefined) return err(`${stranger.name} is not a voter of this cluster: name another member`);
@@ -118,7 +119,7 @@ function plan(command: ElectCommand, resolver: TargetResolver): Result<Plan<Elec
   const names = othersThan([name], [...new Set(namesOf(voters.value))]);
   if (names.length + 1 < quorum)
     return err(
-      `${listed([name, ...names], 'and')} cannot be a majority of ${electorate.length}: ${command.voters ? 'name more voters' : 'start the other members'}`,
+      `${listed([name, ...names], 'and')} cannot be a majority of ${electorate.length + outside}: ${command.voters ? 'name more voters' : 'start the other members'}`,
     );
   return ok({
     command: { ...command, target: name, voters: names },
@@ -133,12 +134,13 @@ function votersOf(
   { voters }: ElectCommand,
   candidate: LiveParticipant,
   electorate: readonly LiveParticipant[],
+  quorum: number,
   resolver: TargetResolver,
 ): Result<readonly LiveParticipant[], string> {
   if (voters === undefined) {
     const others = electorate.filter((member) => member !== candidate && isAwake(member));
     const followers = others.filter(({ role }) => role !== 'leader');
-    return ok(2 * (followers.length + 1) > electorate.length ? followers : others);
+    return ok(followers.length + 1 >= quorum ? followers : others);
   }
   const named: LiveParticipant[] = [];
   for (const target of voters) {

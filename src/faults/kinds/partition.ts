@@ -377,12 +377,13 @@ function cutAround(type: 'majority' | 'minority', resolver: TargetResolver): Res
   if (!leader.ok) return leader;
   const { name } = leader.value;
   const names = namesOf(resolver.clusterOf(name));
-  const { voters, outside, quorum } = electorateAmong(resolver.clusterOf(name));
+  const { voters, outside, unstarted, quorum } = electorateAmong(resolver.clusterOf(name));
   if (voters.length + outside < 3) return err(`--${type} needs three members or more`);
-  if (outside > 0) return err(`--${type} cannot place the voters outside this run: name the sides with --halves`);
+  if (outside > unstarted)
+    return err(`--${type} cannot place the voters outside this run: name the sides with --halves`);
   const company = othersThan([name], namesOf(voters)).slice(
     0,
-    (type === 'majority' ? quorum : voters.length - quorum) - 1,
+    (type === 'majority' ? quorum : voters.length + outside - quorum) - 1,
   );
   const group = names.filter((member) => member === name || company.includes(member));
   return halves(group, names);

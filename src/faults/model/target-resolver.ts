@@ -118,7 +118,7 @@ export class TargetResolver {
       );
     const cluster = name === null ? this.mainCluster() : this.clusterOrEntry(name);
     if (!cluster.ok || share === 'all') return cluster;
-    const { voters, outside, quorum } = electorateAmong(cluster.value);
+    const { voters, outside, unstarted, quorum } = electorateAmong(cluster.value);
     const size = voters.length + outside;
     const rankOf = (member: LiveParticipant) => (isAwake(member) ? (member.role === 'leader' ? 2 : 1) : 0);
     const ranked = voters.toReversed().sort((a, b) => rankOf(a) - rankOf(b));
@@ -126,11 +126,16 @@ export class TargetResolver {
       return err(
         `a cluster of ${size} has no minority, because it needs every member: use 3 or more, or name a member`,
       );
+    const spare = size - quorum - unstarted;
+    if (share === 'minority' && spare <= 0)
+      return err(
+        `${unstarted} of the ${size} voters ${unstarted === 1 ? 'was' : 'were'} not started, so the quorum needs all others: start more, or name a member`,
+      );
     if (share === 'majority' && voters.length < quorum)
       return err(
         `only ${voters.length} of the ${size} voters belong to this run, but a majority is ${quorum}: name the members`,
       );
-    const chosen = share === 'minority' ? ranked.slice(0, size - quorum) : ranked.slice(-quorum);
+    const chosen = share === 'minority' ? ranked.slice(0, spare) : ranked.slice(-quorum);
     return ok(voters.filter((member) => chosen.includes(member)));
   }
 
@@ -174,11 +179,11 @@ export class TargetResolver {
     const found = this.member(target);
     if (!found.ok) return found;
     const { name } = found.value;
-    const { size, quorum, others, outside } = this.#without(name);
-    return isForced || others.length + outside >= quorum
+    const { size, quorum, others, elsewhere } = this.#without(name);
+    return isForced || others.length + elsewhere >= quorum
       ? ok(name)
       : err(
-          `without ${name}, ${others.length + outside} of ${size} members run, but a quorum is ${quorum}: start the others first`,
+          `without ${name}, ${others.length + elsewhere} of ${size} members run, but a quorum is ${quorum}: start the others first`,
         );
   }
 
@@ -186,19 +191,19 @@ export class TargetResolver {
   removable(target: Target, isForced: boolean): Result<string, string> {
     const found = this.expendable(target, isForced);
     if (!found.ok || isForced) return found;
-    const { quorum, others, outside } = this.#without(found.value);
+    const { quorum, others, elsewhere } = this.#without(found.value);
     return others.some(
-      ({ cutFrom }) => others.filter((other) => cutFrom?.has(other.name) !== true).length + outside >= quorum,
+      ({ cutFrom }) => others.filter((other) => cutFrom?.has(other.name) !== true).length + elsewhere >= quorum,
     )
       ? found
       : err(`without ${found.value}, no member reaches a quorum: heal the links between the others first`);
   }
 
-  /** Voters outside the run count as running. */
+  /** `elsewhere` is the number of voters outside the run that have started, and so count as running. */
   #without(name: string) {
-    const { voters, outside, quorum } = electorateAmong(this.clusterOf(name));
+    const { voters, outside, unstarted, quorum } = electorateAmong(this.clusterOf(name));
     const others = voters.filter((member) => member.name !== name && isAwake(member));
-    return { size: voters.length + outside, quorum, others, outside };
+    return { size: voters.length + outside, quorum, others, elsewhere: outside - unstarted };
   }
 
   /** Returns the etcds. */

@@ -3,13 +3,11 @@ import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { etcdHealth } from '../ready/attempt.ts';
 
-/** One etcd of the run. */
-export interface EtcdProcess {
-  readonly name: string;
-  readonly endpoint: MemberEndpoint;
-  /** `over`: it is down, and will not start again by itself. */
-  readonly state: 'running' | 'coming' | 'over';
-}
+/** One etcd of the run. `over`: it is down, and will not start again by itself. */
+export type EtcdProcess = { readonly name: string } & (
+  | { readonly state: 'running'; readonly endpoint: MemberEndpoint }
+  | { readonly state: 'coming' | 'over' }
+);
 
 /** The delay between two polls. */
 const intervalMs = 50;
@@ -34,8 +32,8 @@ export async function waitForHealth(
   }
 }
 
-async function healthOf({ name, endpoint, state }: EtcdProcess): Promise<Result<void, string>> {
-  if (state !== 'running') return err(`${name} does not run`);
-  const health = await etcdHealth(endpoint, timeoutMs);
-  return health.ok ? health : err(`${name} is not healthy: ${health.error}`);
+async function healthOf(member: EtcdProcess): Promise<Result<void, string>> {
+  if (member.state !== 'running') return err(`${member.name} does not run`);
+  const health = await etcdHealth(member.endpoint, timeoutMs);
+  return health.ok ? health : err(`${member.name} is not healthy: ${health.error}`);
 }

@@ -6,7 +6,7 @@
 import { type Electorate, electorate } from '../../base/quorum.ts';
 import { alarmAdvice } from '../../etcd/alarms.ts';
 import { etcdCluster } from '../config/clusters.ts';
-import type { Participant } from '../participant.ts';
+import { omittedAmong, type Participant } from '../participant.ts';
 import { inTerm, rivalsText } from './event-text.ts';
 import {
   type ClusterFacts,
@@ -284,9 +284,13 @@ export function removedMembers({ processes }: Observation): readonly string[] {
 export function withVotes<T extends Participant>(participants: readonly T[], observation: Observation): readonly T[] {
   const votes = new Map(
     clustersOf(observation.processes.filter(isEtcd)).flatMap((members) => {
-      const { voters, outside, needed } = electorateOf(members, observation.faults);
-      if (outside === 0 && voters.length === members.length) return [];
-      return members.map((one) => [one.name, { hasVote: voters.includes(one), needed, outside }] as const);
+      const { voters, outside: listed, unstarted: neverRun } = electorateOf(members, observation.faults);
+      const omitted = omittedAmong(participants.filter(({ name }) => members.some((one) => one.name === name))).length;
+      if (listed + omitted === 0 && voters.length === members.length) return [];
+      const outside = members.some(({ member }) => member.voters?.length) ? listed : omitted;
+      // A member that the run leaves out may have started in an earlier run.
+      const unstarted = Math.max(neverRun, Math.min(outside, omitted));
+      return members.map((one) => [one.name, { hasVote: voters.includes(one), outside, unstarted }] as const);
     }),
   );
   return participants.map((one) => {

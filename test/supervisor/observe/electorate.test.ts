@@ -94,3 +94,33 @@ it('leaves a learner out of majority, minority, follower and the sides', () => {
   expect(resolver.expendable('etcd3', false).ok).toBe(false);
   expect(sidesOf(observation)).toEqual({ majority: ['etcd1', 'etcd3'], minority: [], listeners: 2 });
 });
+
+/** The voters `a`, `b`, … are outside the run. */
+function resolverOf(running: number, outside: string, facts: Partial<MemberFacts>, omittedVoters?: readonly string[]) {
+  const observed = cluster([...[one, two, three].slice(0, running), ...outside], [], facts);
+  const processes = observed.processes.slice(0, running);
+  const members = processes.map(({ name }) =>
+    liveMember(name, { role: name === 'etcd1' ? 'leader' : 'follower', ...(omittedVoters && { omittedVoters }) }),
+  );
+  return new TargetResolver(withVotes(members, { ...observed, processes }), { below: () => 0 });
+}
+
+it.each([
+  ['has never run', resolverOf(2, 'a', { unstartedVoters: ['a'] })],
+  ['ran in an earlier run, and is left out of this one', resolverOf(2, 'a', {}, ['etcd3'])],
+  ['is left out, and the membership is unknown', resolverOf(2, '', { voters: [] }, ['etcd3'])],
+])('two of three members can lose neither if the third %s', (_, resolver) => {
+  expect(resolver.ends('minority')).toMatchObject({ error: expect.stringContaining('1 of the 3 voters') });
+  for (const refusal of [resolver.expendable('etcd2', false), resolver.removable('etcd2', false)])
+    expect(refusal).toMatchObject({ error: expect.stringContaining('without etcd2, 1 of 3 members run') });
+});
+
+it.each([
+  ['runs elsewhere', resolverOf(2, 'a', {}), ['etcd2']],
+  ['is started later', resolverOf(3, '', {}, ['etcd3']), ['etcd3']],
+  ['is left out, but is no member any more', resolverOf(3, '', {}, ['etcd4']), ['etcd3']],
+  ['has never run, and another runs elsewhere', resolverOf(3, 'ab', { unstartedVoters: ['a'] }), ['etcd3']],
+])('a cluster has a minority if a voter %s', (_, resolver, names) => {
+  expect(resolver.ends('minority')).toMatchObject({ value: names.map((name) => ({ name })) });
+  expect(resolver.removable('etcd2', false).ok).toBe(true);
+});

@@ -1,5 +1,6 @@
 /** Plans the election sequences of a Raft, and says what has become of them. Pure. */
 import { listed } from '../../../base/english.ts';
+import { electorateAmong } from '../../../supervisor/participant.ts';
 import type { StepResult } from '../../result/result.ts';
 import { stepReferences } from '../../scenario/member-references.ts';
 import { allSteps } from '../../scenario/references.ts';
@@ -136,6 +137,7 @@ function whyUnfit(
   const raft = steerableRaft(participants);
   if (!raft.ok) return raft.error;
   if (raft.value[0]?.cluster !== cluster.name) return 'only the declared cluster is steered';
+  if (electorateAmong(cluster.members).unstarted > 0) return 'not all of its voters are started';
   if (!cluster.hasPeerLinks) return 'the links between its members bypass the relay';
   if (file.scenario.cluster.members === largerCluster && cluster.members.length !== largerCluster)
     return 'it needs five members';
