@@ -1,7 +1,7 @@
 /** Builds the inventory of a run from its plan. Lint uses it as it is, and a run adds the addresses. */
 
 import { locateDataFolder } from '../faults/disk/folder.ts';
-import { clustersWith, etcdCluster } from '../supervisor/config/clusters.ts';
+import { clustersWith, etcdCluster, isListed, memberKindOf } from '../supervisor/config/clusters.ts';
 import { dependenciesOf } from '../supervisor/config/settings.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
 import { commandOption, runsEtcdMember } from '../supervisor/etcd/endpoint.ts';
@@ -47,8 +47,18 @@ export function plannedParticipant(spec: Spec, plan: RunPlan, findsBundledEtcd: 
   if (!runsEtcdMember(command) && settings.etcd.endpoint === null) {
     const [declared] = clustersWith(config.clusters, spec);
     if (declared === undefined) return participant;
-    const omitted = omittedFrom(plan, (other) => clustersWith([declared], other).length > 0);
-    return { ...participant, cluster: declared.name, declared: declared.traits, ...omitted };
+    const omitted = omittedFrom(
+      plan,
+      (other) => isListed(other, declared.members) && !isListed(other, declared.learners),
+    );
+    const memberKind = memberKindOf(declared, spec);
+    return {
+      ...participant,
+      cluster: declared.name,
+      declared: declared.traits,
+      ...(memberKind && { memberKind }),
+      ...omitted,
+    };
   }
   const isGenerated = spec.cluster !== null;
   const env = { ...plan.environment, ...(isGenerated && options.variables), ...settings.env };

@@ -5,7 +5,7 @@ import { SerialQueue } from '../base/serial-queue.ts';
 import type { ControlRequest, ControlWarning } from './control/protocol.ts';
 import { type EtcdProcess, waitForHealth } from './etcd/cluster-health.ts';
 import { clusterHintOf, mayBeOneCluster } from './etcd/members.ts';
-import { canFailOver, omittedAmong } from './participant.ts';
+import { canHaveLeader, omittedAmong } from './participant.ts';
 import { portConflicts } from './ports/preflight.ts';
 import { loadTerminals } from './process/on-terminal.ts';
 import type { SupervisedProcess } from './process/process.ts';
@@ -308,7 +308,7 @@ export class Commands {
       return [{ name, endpoint, state, participant } as const];
     });
     const participants = members.map(({ participant }) => participant);
-    const omitted = canFailOver(participants, spec.name) ? [] : omittedAmong(participants);
+    const omitted = canHaveLeader(participants, ({ name }) => name !== spec.name) ? [] : omittedAmong(participants);
     return [...members, ...omitted.map((name) => ({ name, state: 'over' }) as const)];
   }
 

@@ -4,7 +4,7 @@
  */
 import { type Electorate, electorate } from '../base/quorum.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
-import { type ClusterTraits, etcdCluster } from './config/clusters.ts';
+import { type ClusterTraits, etcdCluster, type MemberKind } from './config/clusters.ts';
 
 export interface Participant {
   /** Present while the voters of its etcd cluster are not exactly its processes. */
@@ -22,6 +22,8 @@ export interface Participant {
   readonly cluster?: string;
   /** Present if its cluster is a declared one. */
   readonly declared?: ClusterTraits;
+  /** Present if its declared cluster lists it as a learner or a witness. */
+  readonly memberKind?: MemberKind;
   readonly etcd?: EtcdTraits;
   /** It is a server outside the run, declared under `services`. */
   readonly isService?: true;
@@ -172,9 +174,17 @@ function addressesOf(endpoint: MemberEndpoint | null): readonly Address[] {
   return host === undefined ? [] : [{ host, port: Number(port) }];
 }
 
+export function isVoter({ vote, memberKind }: Participant): boolean {
+  return memberKind !== 'learner' && vote?.hasVote !== false;
+}
+
+export function canLead(member: Participant): boolean {
+  return isVoter(member) && member.memberKind !== 'witness';
+}
+
 /** Returns who votes among the members of one cluster. */
 export function electorateAmong<T extends Participant>(members: readonly T[]): Electorate<T> {
-  const voters = members.filter(({ vote }) => vote?.hasVote !== false);
+  const voters = members.filter(isVoter);
   const vote = members.find((one) => one.vote !== undefined)?.vote;
   const omitted = omittedAmong(members).length;
   return electorate(voters, vote?.outside ?? omitted, vote?.unstarted ?? omitted);
@@ -186,8 +196,12 @@ export function omittedAmong(members: readonly Participant[]): readonly string[]
   return [...omitted].filter((name) => !members.some((member) => member.name === name));
 }
 
-/** Whether the other members of a Raft can elect a leader without this one. */
-export function canFailOver(members: readonly Participant[], name: string): boolean {
+/** Whether a cluster can have a leader with only the members that are available. etcd and a Raft need a quorum for that. */
+export function canHaveLeader<T extends Participant>(
+  members: readonly T[],
+  isAvailable: (member: T) => boolean,
+): boolean {
   const { voters, needed } = electorateAmong(members);
-  return voters.filter((voter) => voter.name !== name).length >= needed;
+  const available = voters.filter(isAvailable);
+  return available.some(canLead) && (available.length >= needed || !(members.some(isEtcd) || isRaft(members)));
 }

@@ -2,10 +2,10 @@
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import { namesOf } from '../../faults/model/link-resolver.ts';
 import { faultProblem } from '../../faults/planning/dry-run.ts';
-import { type Participant, selectorsOf } from '../../supervisor/participant.ts';
+import { canLead, isVoter, type Participant, selectorsOf } from '../../supervisor/participant.ts';
 import { steerableRaft } from '../tested-clusters.ts';
 import { namesIn } from './member-state.ts';
-import { assignNames, type Names, withNames } from './names.ts';
+import { type Names, plannedNames, withNames } from './names.ts';
 import type { Action, LoadChoice, Step } from './scenario.ts';
 
 /** `steps` are in the order of the file, and a group comes before its steps. */
@@ -15,7 +15,7 @@ export function* stepReferences(
   load: LoadChoice,
 ): Generator<Complaint> {
   const raft = steerableRaft(participants);
-  const members = raft.ok ? namesOf(raft.value) : [];
+  const members = raft.ok ? namesOf(raft.value.filter(isVoter)) : [];
   let names: Names = new Map();
   for (const { action, path } of steps) {
     const about = (key: string, message: string, hint?: string): Complaint => ({
@@ -30,7 +30,7 @@ export function* stepReferences(
       return;
     }
     if (action.type === 'names') {
-      const assigned = assignNames(action.roles, members.length, members[0], members.slice(1));
+      const assigned = plannedNames(action.roles, raft.ok ? raft.value : []);
       if (!assigned.ok) {
         yield about('names', `names: ${assigned.error} in a cluster of ${members.length}`, 'add members');
         return;
@@ -46,10 +46,10 @@ export function* stepReferences(
     for (const name of used.filter((one) => !known.includes(one)))
       yield about(
         action.type === 'writes' ? 'to' : 'wait',
-        `there is no member ${name}`,
+        `there is no ${raft.ok && namesOf(raft.value).includes(name) ? 'voter' : 'member'} ${name}`,
         `there are ${known.join(', ')}`,
       );
-    const problem = action.type === 'writes' ? whyNoWrites(load, raft.ok ? raft.value : []) : null;
+    const problem = action.type === 'writes' ? whyNoWrites(load, raft.ok ? raft.value.filter(canLead) : []) : null;
     if (problem !== null) yield about('writes', `writes: ${problem}`);
   }
 }

@@ -1,8 +1,10 @@
 /** The names that a step gives to whoever has a role at that moment. Pure. */
 import { err, ok, type Result } from '../../base/result.ts';
+import { namesOf } from '../../faults/model/link-resolver.ts';
 import type { LinkSpec } from '../../faults/model/link-words.ts';
 import { retarget, targetsOf } from '../../faults/planning/plan.ts';
 import type { FaultCommand } from '../../faults/table.ts';
+import { canLead, isVoter, type Participant } from '../../supervisor/participant.ts';
 
 /** `voters` are as many followers as a candidate needs for a majority: one of three members, or two of five. */
 export const namedRoles = ['leader', 'follower', 'voters'] as const;
@@ -10,6 +12,13 @@ export type NamedRoles = ReadonlyMap<string, (typeof namedRoles)[number]>;
 
 /** The members that each name stands for. */
 export type Names = ReadonlyMap<string, readonly string[]>;
+
+/** Returns the names in a healthy cluster of these members, whose first one leads. Witnesses get their names last. */
+export function plannedNames(roles: NamedRoles, members: readonly Participant[]): Result<Names, string> {
+  const voters = members.filter(isVoter);
+  const [leader, ...followers] = namesOf([...voters.filter(canLead), ...voters.filter((one) => !canLead(one))]);
+  return assignNames(roles, voters.length, leader, followers);
+}
 
 /** Gives each member at most one name. `size` is the number of voting members. The error says what is missing. */
 export function assignNames(

@@ -3,7 +3,7 @@ import { listed } from '../../base/english.ts';
 import { flag, listOf, numberFrom, orElse } from '../../base/json-check.ts';
 import { pause } from '../../base/pause.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { electorateAmong, isInCluster, isRaft } from '../../supervisor/participant.ts';
+import { canLead, electorateAmong, isInCluster, isRaft } from '../../supervisor/participant.ts';
 import { type ElectionResult, type ElectionTools, holdElection } from '../elections/election.ts';
 import { admitLinks, trafficOn, whyUnreached } from '../links/on-links.ts';
 import type { CommandOn, FaultKind, Plan } from '../model/kind.ts';
@@ -113,6 +113,7 @@ function plan(command: ElectCommand, resolver: TargetResolver): Result<Plan<Elec
   if (!voters.ok) return voters;
   const stranger = [found.value, ...voters.value].find((member) => !electorate.includes(member));
   if (stranger !== undefined) return err(`${stranger.name} is not a voter of this cluster: name another member`);
+  if (!canLead(found.value)) return err(`${name} is a witness, which never leads: name another member`);
   const absent = [found.value, ...voters.value].find((member) => !isAwake(member));
   if (absent !== undefined)
     return err(`${absent.name} is ${absent.paused ? 'paused: resume' : 'not running: start'} it first`);

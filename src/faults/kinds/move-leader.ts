@@ -1,6 +1,7 @@
 /** Makes the leader hand over to another member. */
 import { orNull } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
+import { canLead } from '../../supervisor/participant.ts';
 import { defineEtcdFault } from '../model/kind.ts';
 import { isAwake } from '../model/live-state.ts';
 import type { Target } from '../model/target-resolver.ts';
@@ -30,11 +31,12 @@ export const moveLeader = defineEtcdFault<{ readonly type: 'move-leader'; readon
     const running = cluster.value.filter(isAwake);
     const leader = running.find(({ role }) => role === 'leader');
     if (leader === undefined) return err('the cluster has no leader: wait for an election');
-    const others = running.filter((member) => member !== leader);
+    const others = running.filter((member) => member !== leader && canLead(member));
     const successor = wanted?.value ?? others.find(({ name }) => leader.cutFrom?.has(name) !== true) ?? others[0];
-    if (successor === undefined) return err(`${leader.name} is the only running member: start another one first`);
+    if (successor === undefined) return err(`${leader.name} is the only running voter: start another one first`);
     if (successor.name === leader.name) return err(`${leader.name} is already the leader: name another member`);
     if (!running.includes(successor)) return err(`${successor.name} is not running`);
+    if (!canLead(successor)) return err(`${successor.name} is not a voter of this cluster: name another member`);
     const text = `${leader.name} hands leadership to ${successor.name}`;
     return ok({ command: { type, to: successor.name }, text, targets: [leader.name, successor.name] });
   },

@@ -4,7 +4,7 @@ import { unreachable } from '../../base/assert.ts';
 import { listOf, oneOf, orElse, orNull, variants } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { cutModes } from '../../etcd/admin-protocol.ts';
-import { electorateAmong } from '../../supervisor/participant.ts';
+import { canLead, electorateAmong } from '../../supervisor/participant.ts';
 import { defineLinkFault, whyUnreached } from '../links/on-links.ts';
 import type { Command, FaultKind, Plan } from '../model/kind.ts';
 import type { Link, LinkRule } from '../model/link-backend.ts';
@@ -371,7 +371,7 @@ function cutLeader(type: 'leader-outbound' | 'leader-inbound', resolver: TargetR
   return ok({ links, shape, text, targets: [name] });
 }
 
-/** Puts the leader into the smallest majority or the largest minority. Others are chosen in process order. */
+/** Puts the leader into the smallest majority or the largest minority. Witnesses join it first, then others in process order. */
 function cutAround(type: 'majority' | 'minority', resolver: TargetResolver): Result<Cut, string> {
   const leader = resolver.process('leader');
   if (!leader.ok) return leader;
@@ -381,7 +381,9 @@ function cutAround(type: 'majority' | 'minority', resolver: TargetResolver): Res
   if (voters.length + outside < 3) return err(`--${type} needs three members or more`);
   if (outside > unstarted)
     return err(`--${type} cannot place the voters outside this run: name the sides with --halves`);
-  const company = othersThan([name], namesOf(voters)).slice(
+  // The other side needs a member that can lead.
+  const ranked = voters.toSorted((a, b) => Number(canLead(a)) - Number(canLead(b)));
+  const company = othersThan([name], namesOf(ranked)).slice(
     0,
     (type === 'majority' ? quorum : voters.length + outside - quorum) - 1,
   );

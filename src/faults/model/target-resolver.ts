@@ -4,12 +4,14 @@ import type { Random } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
 import {
+  canLead,
   clusterNames,
   declaredClusters,
   electorateAmong,
   isClient,
   isEtcd,
   isInCluster,
+  isVoter,
 } from '../../supervisor/participant.ts';
 import { isAwake, type LiveParticipant } from './live-state.ts';
 
@@ -109,7 +111,7 @@ export class TargetResolver {
 
   /**
    * Returns the members that are meant, whether they run or not. The minority is the most that the cluster can lose. It takes
-   * members that are down first, and the leader last. The majority is a quorum of the others. Neither has learners or removed members.
+   * members that are down first, then witnesses, and the leader last. The majority is a quorum of the others. Neither has learners or removed members.
    */
   group({ share, cluster: name }: GroupTarget): Result<readonly LiveParticipant[], string> {
     if (name === null && !this.hasCluster)
@@ -120,7 +122,8 @@ export class TargetResolver {
     if (!cluster.ok || share === 'all') return cluster;
     const { voters, outside, unstarted, quorum } = electorateAmong(cluster.value);
     const size = voters.length + outside;
-    const rankOf = (member: LiveParticipant) => (isAwake(member) ? (member.role === 'leader' ? 2 : 1) : 0);
+    const rankOf = (member: LiveParticipant) =>
+      isAwake(member) ? (member.role === 'leader' ? 3 : canLead(member) ? 2 : 1) : 0;
     const ranked = voters.toReversed().sort((a, b) => rankOf(a) - rankOf(b));
     if (share === 'minority' && size === quorum)
       return err(
@@ -304,7 +307,8 @@ export class TargetResolver {
     if (!cluster.ok) return cluster;
     const running = cluster.value.filter(isAwake);
     if (role === 'random') return this.#anyOf(running, 'no member is running: start one, or heal the active faults');
-    const member = electorateAmong(running).voters.find((candidate) => candidate.role === role);
+    const voters = running.filter((candidate) => isVoter(candidate) && candidate.role === role);
+    const member = voters.find(canLead) ?? voters[0];
     if (member !== undefined) return ok(member);
     return err(
       role === 'leader'

@@ -1,6 +1,7 @@
 /** Plans faults against an inventory before anything runs: for lint, the search, and the start of a run. Pure. */
 import { ok, type Result } from '../../base/result.ts';
 import {
+  canLead,
   hasDataFolder,
   isClient,
   isEtcd,
@@ -18,7 +19,7 @@ import { type FaultPlan, isOnDisk, isOnLinks, targetsOf } from './plan.ts';
 
 /**
  * Returns the participants as they are in a healthy run with the tap. `usedBy` returns the servers to which a caller
- * has open connections. The member at `leaderIndex`, modulo the size, leads each cluster.
+ * has open connections. Of the members that can lead a cluster, the one at `leaderIndex`, modulo their number, does.
  */
 export function healthyRun(
   participants: readonly Participant[],
@@ -28,7 +29,7 @@ export function healthyRun(
   const names = namesOf(participants);
   return participants.map((participant) => {
     const { name, cluster, process, etcd } = participant;
-    const members = participants.filter((other) => other.cluster === cluster);
+    const members = participants.filter((other) => other.cluster === cluster && canLead(other));
     const role = members[leaderIndex % members.length] === participant ? 'leader' : 'follower';
     // Bundled members apply link rules themselves, and generated ones have the fabric.
     const isTapped = process !== undefined && !etcd?.isBundled && !etcd?.isGenerated;

@@ -40,15 +40,21 @@ export interface DeclaredCluster {
   readonly name: string;
   /** Names of entries or instances. */
   readonly members: readonly string[];
+  readonly learners: readonly string[];
+  readonly witnesses: readonly string[];
   /** Null if the roles are read from the members' output. */
   readonly question: RoleQuery | null;
   readonly patterns: RolePatterns;
   readonly traits: ClusterTraits;
 }
 
+/** A learner neither votes nor leads. A witness votes, but never leads. Any other member has no kind. */
+export type MemberKind = 'learner' | 'witness';
+
 /** The cluster of one process, with its variables filled in. */
 export interface Membership extends Pick<DeclaredCluster, 'question' | 'patterns'> {
   readonly cluster: string;
+  readonly kind?: MemberKind;
 }
 
 /** Holds the name of the queried process. */
@@ -63,8 +69,16 @@ interface Named {
 }
 
 /** Returns the clusters that list the process. */
-export function clustersWith(clusters: readonly DeclaredCluster[], { name, entry }: Named): readonly DeclaredCluster[] {
-  return clusters.filter(({ members }) => members.includes(name) || members.includes(entry));
+export function clustersWith(clusters: readonly DeclaredCluster[], process: Named): readonly DeclaredCluster[] {
+  return clusters.filter(({ members }) => isListed(process, members));
+}
+
+export function memberKindOf({ learners, witnesses }: DeclaredCluster, process: Named): MemberKind | undefined {
+  return isListed(process, learners) ? 'learner' : isListed(process, witnesses) ? 'witness' : undefined;
+}
+
+export function isListed({ name, entry }: Named, names: readonly string[]): boolean {
+  return names.includes(name) || names.includes(entry);
 }
 
 /** Returns the declared cluster of a process, or null. Fails if its role check is invalid in this environment. */
@@ -86,8 +100,10 @@ export function membershipOf(
     });
   const filled = (pattern: string) => fill(pattern, (value) => value.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&'));
   const { leader, candidate, follower } = patterns;
+  const kind = memberKindOf(declared, process);
   const membership: Membership = {
     cluster,
+    ...(kind && { kind }),
     // The shell fills in the variables of a command.
     question: question?.type === 'http' ? { ...question, url: fill(urlOf(question.url), String) } : question,
     patterns: {

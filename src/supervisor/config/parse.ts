@@ -9,7 +9,7 @@ import { findCycles } from '../dependency-order.ts';
 import type { Spec } from '../plan.ts';
 import { toChecks, toTiming } from '../ready/check-schema.ts';
 import { serviceKeys, toService } from '../services/schema.ts';
-import { clustersWith, type DeclaredCluster } from './clusters.ts';
+import { clustersWith, type DeclaredCluster, isListed, memberKindOf } from './clusters.ts';
 import {
   configSchema,
   type DeclaredFiles,
@@ -49,7 +49,12 @@ export function parseConfig(
   const problems = read.value.problemsOf([
     ...(known === null
       ? []
-      : [...unknownNames(config, known), ...cycles(config, known), ...sharedMembers(config, known)]),
+      : [
+          ...unknownNames(config, known),
+          ...cycles(config, known),
+          ...sharedMembers(config, known),
+          ...wrongMemberKinds(config, known),
+        ]),
     ...wrongKeys(config.dashboard, checkKeys),
   ]);
   return { config: problems.length > 0 ? emptyConfig : config, problems };
@@ -150,11 +155,39 @@ function* unknownNames(config: Config, { entries, specs }: KnownProcesses): Gene
       };
     }
   }
-  for (const { name, members } of config.clusters) {
-    for (const [index, member] of members.entries()) {
-      const message = `clusters.${name}.members: there is no process ${member}`;
-      if (!isKnown(member)) yield { path: ['clusters', name, 'members', index], target: 'value', message, hint };
+  for (const cluster of config.clusters) {
+    for (const key of ['members', 'learners', 'witnesses'] as const) {
+      for (const [index, member] of cluster[key].entries()) {
+        const message = `clusters.${cluster.name}.${key}: there is no process ${member}`;
+        if (!isKnown(member)) yield { path: ['clusters', cluster.name, key, index], target: 'value', message, hint };
+      }
     }
+  }
+}
+
+function* wrongMemberKinds({ clusters }: Config, { specs }: KnownProcesses): Generator<Complaint> {
+  for (const cluster of clusters) {
+    const { name, learners, witnesses } = cluster;
+    const about = (key: string, problem: string, hint: string): Complaint => ({
+      path: ['clusters', name, key],
+      target: 'value',
+      message: `clusters.${name}.${key}: ${problem}`,
+      hint,
+    });
+    const members = specs.filter((spec) => isListed(spec, cluster.members));
+    for (const key of ['learners', 'witnesses'] as const) {
+      const stranger = specs.find((spec) => isListed(spec, cluster[key]) && !members.includes(spec));
+      if (stranger !== undefined) yield about(key, `${stranger.name} is not a member`, 'add it to members too');
+    }
+    const both = members.find((spec) => isListed(spec, learners) && isListed(spec, witnesses));
+    if (both !== undefined)
+      yield about('witnesses', `${both.name} is a learner already`, 'a witness votes, and a learner does not');
+    else if (members.length > 0 && members.every((spec) => memberKindOf(cluster, spec) !== undefined))
+      yield about(
+        witnesses.length > 0 ? 'witnesses' : 'learners',
+        'no member is left that can lead',
+        'name single instances, as in [kv.3]',
+      );
   }
 }
 
@@ -207,7 +240,7 @@ function toConfig(raw: RawConfig): Config {
 }
 
 function toCluster(name: string, raw: RawCluster): DeclaredCluster {
-  const { members, log, path = null, term: termPath = null, commit: commitPath } = raw;
+  const { members, learners = [], witnesses = [], log, path = null, term: termPath = null, commit: commitPath } = raw;
   const { leader = '', follower = null, candidate = null } = log ?? raw;
   const patterns = { leader, follower, candidate };
   const [check] = toChecks(raw);
@@ -217,10 +250,11 @@ function toCluster(name: string, raw: RawCluster): DeclaredCluster {
     hasCommit: commitPath !== undefined,
     isPersistent: raw.persistent ?? true,
   };
-  if (check === undefined || check.type === 'port') return { name, members, patterns, traits, question: null };
+  const cluster = { name, members, learners, witnesses, patterns, traits };
+  if (check === undefined || check.type === 'port') return { ...cluster, question: null };
   // Commands are run less often, because each one is a new process.
   const timing = { intervalMs: check.type === 'exec' ? 500 : 250, timeoutMs: 2_000, ...toTiming(raw) };
-  return { name, members, patterns, traits, question: { ...check, path, termPath, commitPath, ...timing } };
+  return { ...cluster, question: { ...check, path, termPath, commitPath, ...timing } };
 }
 
 function toDashboardConfig({ tui, theme, keys }: Pick<RawConfig, 'tui' | 'theme' | 'keys'>): DashboardConfig {

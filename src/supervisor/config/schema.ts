@@ -63,10 +63,11 @@ const answerKeys = {
 };
 const roleSources = ['exec', 'http', 'log', 'command'] as const;
 
-const members = z
-  .array(words('The name of a process', 'expected the name of a process'), {
-    error: 'expected names of processes, as in [node1, node2, node3]',
-  })
+const processNames = z.array(words('The name of a process', 'expected the name of a process'), {
+  error: 'expected names of processes, as in [node1, node2, node3]',
+});
+
+const members = processNames
   .min(1, { error: 'expected at least one process' })
   .describe('Entries of the Procfile, or instances');
 
@@ -74,6 +75,8 @@ const clusterSchema = z
   .strictObject(
     {
       members,
+      learners: processNames.optional().describe('The members that neither vote nor lead'),
+      witnesses: processNames.optional().describe('The members that vote, but never lead'),
       ...commandKeys('Prints the role of a member; runs in its folder and environment'),
       http: urlSchema.optional().describe('Responds with the role of a member; a path alone is requested at its PORT'),
       log: roleLog.optional(),

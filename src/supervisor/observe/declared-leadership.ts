@@ -21,6 +21,7 @@ interface Leader {
 
 interface Cluster {
   readonly members: readonly string[];
+  readonly voters: readonly string[];
   /** Who leads, or has led last. */
   leader: Leader | null;
   rivals: readonly string[];
@@ -36,10 +37,13 @@ export class DeclaredLeadership {
   readonly #claimedMs = new Map<string, number>();
 
   /** Sets which clusters there are: the names of their members, by their own names. */
-  declare(clusters: ReadonlyMap<string, readonly string[]>): void {
+  declare(clusters: ReadonlyMap<string, readonly string[]>, learners: readonly string[]): void {
     const fresh = { leader: null, rivals: [], rivalsSinceMs: 0 };
     this.#clusters = new Map(
-      [...clusters].map(([name, members]) => [name, { ...(this.#clusters.get(name) ?? fresh), members }]),
+      [...clusters].map(([name, members]) => [
+        name,
+        { ...(this.#clusters.get(name) ?? fresh), members, voters: members.filter((one) => !learners.includes(one)) },
+      ]),
     );
   }
 
@@ -76,11 +80,9 @@ export class DeclaredLeadership {
   }
 
   #decideLeader(id: string, cluster: Cluster, faults: readonly FaultFacts[], atMs: number): RunEvent[] {
-    const { leader: last, members } = cluster;
+    const { leader: last, voters } = cluster;
     const claimants = this.#claims.of(id);
-    const able = claimants.filter(
-      (one) => !isOutnumbered(one.process, members, faults) && !this.#isStale(one, cluster),
-    );
+    const able = claimants.filter((one) => !isOutnumbered(one.process, voters, faults) && !this.#isStale(one, cluster));
     const incumbent = last?.lostMs === null ? able.find(({ process }) => process === last.name) : undefined;
     const hitMs = last === null ? null : hitAt(last, faults);
     const beats = ({ process, term }: Claimant, other: Claimant) =>
@@ -123,11 +125,11 @@ export class DeclaredLeadership {
   }
 }
 
-/** Whether faults that have shown their effect keep a member from more than half of its cluster, all the time. */
-function isOutnumbered(name: string, members: readonly string[], faults: readonly FaultFacts[]): boolean {
+/** Whether faults that have shown their effect keep a member from more than half of the voters, all the time. */
+function isOutnumbered(name: string, voters: readonly string[], faults: readonly FaultFacts[]): boolean {
   const lasting = faults.filter(({ effectiveMs, isFlapping }) => effectiveMs !== null && !isFlapping);
-  const away = members.filter((other) => isCut(lasting, name, other) || isCut(lasting, other, name));
-  return away.length >= quorumOf(members.length);
+  const away = voters.filter((other) => isCut(lasting, name, other) || isCut(lasting, other, name));
+  return away.length >= quorumOf(voters.length);
 }
 
 /** Returns when the last active fault began that can cost a leader its place, or null if none has since it was elected. */

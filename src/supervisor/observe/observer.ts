@@ -325,7 +325,8 @@ export class Observer {
     for (const [name, membership] of wanted)
       if (membership !== undefined)
         clusters.set(membership.cluster, [...(clusters.get(membership.cluster) ?? []), name]);
-    this.#events.declare(clusters);
+    const learners = [...wanted].flatMap(([name, membership]) => (membership?.kind === 'learner' ? name : []));
+    this.#events.declare(clusters, learners);
     for (const { spec, state, member } of added) {
       if (state.type !== 'running') continue;
       member.started(spec);

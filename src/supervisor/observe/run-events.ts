@@ -62,8 +62,8 @@ export class RunEvents {
   }
 
   /** Sets which declared clusters there are: the names of their members, by their own names. */
-  declare(clusters: ReadonlyMap<string, readonly string[]>): void {
-    this.#declared.declare(clusters);
+  declare(clusters: ReadonlyMap<string, readonly string[]>, learners: readonly string[] = []): void {
+    this.#declared.declare(clusters, learners);
   }
 
   /** Takes in what a member of a declared cluster says at `atMs`. */

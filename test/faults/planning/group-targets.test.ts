@@ -4,6 +4,7 @@ import { planFaults } from '../../../src/faults/planning/all-target.ts';
 import { healthyRun } from '../../../src/faults/planning/dry-run.ts';
 import { parseFault } from '../../../src/faults/planning/parse.ts';
 import { isInjection } from '../../../src/faults/table.ts';
+import { membersOf } from '../../chaos/runner/clusters/fake-cluster.ts';
 import { liveMember, liveProcess } from '../../support/participants.ts';
 
 /** The last member of each cluster leads. */
@@ -51,6 +52,25 @@ it.each([
 it('a minority includes the members that are down, so that the quorum stays', () => {
   const wounded = run.map((one) => (one.name === 'etcd1' ? { ...one, state: 'stopped' as const } : one));
   expect(targetsOf('pause minority:etcd', wounded)).toBe('etcd4');
+});
+
+it.each([
+  ['kill leader', 'a'],
+  ['kill follower', 'b'],
+  ['kill minority', 'witness'],
+  ['kill majority', 'a b'],
+  ['kill all', 'learner1 witness a b learner2'],
+  ['elect follower', 'witness a b'],
+  ['elect witness', 'witness is a witness, which never leads: name another member'],
+  ['elect b --voters learner1', 'learner1 is not a voter of this cluster: name another member'],
+])('with learners and a witness, %s: %s', (words, expected) => {
+  const members = membersOf('kv', ['learner1', 'witness', 'a', 'b', 'learner2']);
+  expect(
+    targetsOf(
+      words,
+      healthyRun(members, () => []),
+    ),
+  ).toBe(expected);
 });
 
 it('a process keeps a name such as majority', () => {

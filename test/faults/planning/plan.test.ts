@@ -72,7 +72,7 @@ describe('the target', () => {
     const down = [member('etcd1', { state: 'stopped' }), member('etcd2', { role: 'leader' })];
     expect(plan('kill etcd1', down)).toBe('etcd1 is not running');
     expect(plan('move-leader etcd1', down)).toBe('etcd1 is not running');
-    expect(plan('move-leader', down)).toBe('etcd2 is the only running member: start another one first');
+    expect(plan('move-leader', down)).toBe('etcd2 is the only running voter: start another one first');
     expect(plan('kill leader', [web])).toMatch(/^there is no leader, because the run has no cluster/);
     for (const line of ['kill random', 'rolling-restart']) {
       expect(plan(line, [{ ...web, name: 'task', state: 'stopped' }, web])).toMatchObject({ targets: ['web'] });

@@ -32,6 +32,14 @@ it('fills in the variables of a member, and reads patterns as they are written',
 });
 
 it.each([
+  ['learners', 'learner'],
+  ['witnesses', 'witness'],
+])('tells a member that it is one of the %s', (key, kind) => {
+  expect(membership(`x: { members: [db], ${key}: [db.1], exec: a, leader: a }`)).toMatchObject({ kind });
+  expect(membership(`x: { members: [db], ${key}: [db.2], exec: a, leader: a }`)).not.toHaveProperty('kind');
+});
+
+it.each([
   ['x: { members: [db], leader: a }', 'clusters.x: expected exactly one of exec, http, log'],
   ['x: { members: [db], exec: a }', 'clusters.x: missing key leader'],
   ['x: { members: [db], exec: a, leader: "(" }', 'clusters.x.leader: expected a regular expression'],
@@ -45,6 +53,10 @@ it.each([
     'clusters.x.interval: this key requires exec or http',
   ],
   ['x: { members: [web], exec: a, leader: a }', 'clusters.x.members: there is no process web'],
+  ['x: { members: [db], learners: [web], exec: a, leader: a }', 'clusters.x.learners: there is no process web'],
+  ['x: { members: [db.1], witnesses: [db.2], exec: a, leader: a }', 'clusters.x.witnesses: db.2 is not a member'],
+  ['x: { members: [db], learners: [db.2], witnesses: [db.2], exec: a, leader: a }', 'db.2 is a learner already'],
+  ['x: { members: [db], learners: [db], exec: a, leader: a }', 'clusters.x.learners: no member is left that can lead'],
   ['etcd: { members: [db], exec: a, leader: a }', 'etcd is reserved for the etcd members'],
   [
     'x: { members: [db], exec: a, leader: a }, y: { members: [db.2], exec: a, leader: a }',

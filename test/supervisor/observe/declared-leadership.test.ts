@@ -7,9 +7,9 @@ import { RunEvents } from '../../../src/supervisor/observe/run-events.ts';
 import { cutLinks } from '../../support/fault-links.ts';
 
 /** A cluster in which everything takes 100 ms. */
-function cluster(members = ['a', 'b', 'c']) {
+function cluster(members = ['a', 'b', 'c'], learners: readonly string[] = []) {
   const events = new RunEvents(() => {});
-  events.declare(new Map([['db', members]]));
+  events.declare(new Map([['db', members]]), learners);
   let nowMs = 0;
   const report =
     (leads: boolean) =>
@@ -139,4 +139,14 @@ it('never finds two leaders if the lead has only moved, however late the answers
       }
     }),
   );
+});
+
+it.each([
+  [['b', 'c'], null],
+  [['b', 'd', 'e'], 'a'],
+])('beside the learners d and e, a leader that is cut off from %j leaves the leader %s', (away, leader) => {
+  const db = cluster(['a', 'b', 'c', 'd', 'e'], ['d', 'e']);
+  db.leads('a', 1);
+  db.isolate('a', { links: cutLinks(...away.map((name) => `a>${name}`)) });
+  expect(db.facts()?.leader).toBe(leader);
 });

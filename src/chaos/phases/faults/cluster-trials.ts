@@ -1,6 +1,6 @@
 /** Plans the essential trials of a cluster under test: it loses its leader in three ways, and then all members. Pure. */
 import { listed } from '../../../base/english.ts';
-import { electorateAmong, isEtcd, isRaft } from '../../../supervisor/participant.ts';
+import { canHaveLeader, canLead, isRaft } from '../../../supervisor/participant.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { holdOf } from '../../search/timing.ts';
 import { failoverMsOf, type TestedCluster } from '../../tested-clusters.ts';
@@ -81,8 +81,7 @@ function timesOf(
   // A probe needs time to miss its limit.
   const minMs = explore.holdMs ?? (probes.some(({ type }) => type === 'polled') ? holdMs : 0);
   if (!isOnLeader(candidate)) return { ms: candidate.verb === 'stop' ? holdMs : minMs || shortMs };
-  // The others are not a quorum.
-  const { voters, needed } = electorateAmong(members);
-  if ((members.some(isEtcd) || isRaft(members)) && voters.length <= needed) return { ms: holdMs };
+  const leader = members.find(canLead);
+  if (!canHaveLeader(members, (member) => member !== leader)) return { ms: holdMs };
   return { ms: minMs, failoverMs: explore.holdMs ?? Math.max(minMs, failoverMsOf(expect, name)) };
 }

@@ -1,8 +1,9 @@
 /** Plans the election sequences of a Raft, and says what has become of them. Pure. */
 import { listed } from '../../../base/english.ts';
-import { electorateAmong } from '../../../supervisor/participant.ts';
+import { canLead, electorateAmong, type Participant } from '../../../supervisor/participant.ts';
 import type { StepResult } from '../../result/result.ts';
 import { stepReferences } from '../../scenario/member-references.ts';
+import { type Names, plannedNames, withNames } from '../../scenario/names.ts';
 import { allSteps } from '../../scenario/references.ts';
 import { type Scenario, type Step, sequencePattern } from '../../scenario/scenario.ts';
 import type { WrittenStep } from '../../search/lab.ts';
@@ -137,15 +138,32 @@ function whyUnfit(
   const raft = steerableRaft(participants);
   if (!raft.ok) return raft.error;
   if (raft.value[0]?.cluster !== cluster.name) return 'only the declared cluster is steered';
-  if (electorateAmong(cluster.members).unstarted > 0) return 'not all of its voters are started';
+  const { voters, unstarted } = electorateAmong(cluster.members);
+  if (unstarted > 0) return 'not all of its voters are started';
   if (!cluster.hasPeerLinks) return 'the links between its members bypass the relay';
-  if (file.scenario.cluster.members === largerCluster && cluster.members.length !== largerCluster)
-    return 'it needs five members';
+  if (file.scenario.cluster.members === largerCluster && voters.length !== largerCluster)
+    return `it needs five ${voters.length === cluster.members.length ? 'members' : 'voters'}`;
   const writes = allSteps(file.scenario.steps).filter(
     ({ action }) => action.type === 'names' || action.type === 'writes',
   );
   const [complaint] = stepReferences(writes, participants, load);
-  return complaint?.message.replace(/^writes: this/, 'a step with writes') ?? null;
+  if (complaint !== undefined) return complaint.message.replace(/^writes: this/, 'a step with writes');
+  return needsWitnessToLead(file, voters) ? 'a witness would have to lead' : null;
+}
+
+/** After an election that is meant to be refused, only its voters have a log with which they can lead. */
+function needsWitnessToLead({ scenario }: ElectionSequence, voters: readonly Participant[]): boolean {
+  const isWitness = (name: string) => voters.some((voter) => voter.name === name && !canLead(voter));
+  let names: Names = new Map();
+  return allSteps(scenario.steps).some(({ action }) => {
+    const named = action.type === 'names' ? plannedNames(action.roles, voters) : null;
+    if (named?.ok) names = named.value;
+    if (action.type !== 'fault') return false;
+    const [command] = withNames(action.command, names);
+    if (command?.type !== 'elect') return false;
+    const isRefused = !action.mustElect && !command.holdsVotes;
+    return isWitness(command.target) || (isRefused && command.voters?.every(isWitness) === true);
+  });
 }
 
 function candidateOf({ scenario: { name } }: ElectionSequence, cluster: string): Candidate {

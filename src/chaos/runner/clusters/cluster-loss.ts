@@ -1,6 +1,7 @@
 /** Decides whether faults leave a cluster no way to elect a leader or to accept a write. Pure. */
 import { isSevered } from '../../../supervisor/observe/links.ts';
 import {
+  canLead,
   electorateAmong,
   groupOf,
   isEtcd,
@@ -53,7 +54,7 @@ export function isLost(
         .every((other) => reachedBy(member, peersIn(topology, other)).length > 0 && works(other, [...callers, name]));
     const serves = (member: Participant) =>
       isRunning(member) && reachedBy(member, voters).length >= needed && hasDependencies(member);
-    return voters.some(serves) && (name !== group || nodes.length === 0 || nodes.some(serves));
+    return voters.filter(canLead).some(serves) && (name !== group || nodes.length === 0 || nodes.some(serves));
   }
   return !works(group, []);
 }

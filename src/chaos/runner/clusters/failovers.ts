@@ -2,10 +2,10 @@
 import type { Result } from '../../../base/result.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { takesOneAway } from '../../../faults/planning/plan.ts';
-import { clusterNameOf, clustersOf, followedLeaders } from '../../../supervisor/observe/cluster-progress.ts';
+import { clusterNameOf, clustersOf, followedLeaders, withVotes } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import { type FaultFacts, isEtcd, type Observation, type RunEvent } from '../../../supervisor/observe/model.ts';
-import { canFailOver, declaredClusters, isRaft } from '../../../supervisor/participant.ts';
+import { canHaveLeader, declaredClusters, isRaft } from '../../../supervisor/participant.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { leavesOf } from '../../scenario/references.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
@@ -182,8 +182,8 @@ export class Failovers {
     if (away === undefined || others.length === 0 || !others.every(isBack)) return;
     const { calls = [] } = run.observer.observation();
     const isMember = (name: string) => members.some((member) => member.name === name);
-    const peers = run.participants.filter(({ name }) => isMember(name));
-    if (isRaft(peers) && !canFailOver(peers, away.name)) return;
+    const peers = withVotes(run.participants, run.observer.observation()).filter(({ name }) => isMember(name));
+    if (isRaft(peers) && !canHaveLeader(peers, (peer) => !isAway(peer))) return;
     // If the links between the members bypass the relay, an isolation cuts off only clients.
     const hasPeerLinks = isEtcd(away) || calls.some(({ caller, server }) => isMember(caller) && isMember(server));
     if (injection.type === 'partition' && !hasPeerLinks) return;

@@ -3,7 +3,7 @@ import { counted, listed } from '../../../base/english.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { type Standings, timerMax } from '../../../faults/elections/election.ts';
 import type { Link } from '../../../faults/model/link-backend.ts';
-import { namesOf } from '../../../faults/model/link-resolver.ts';
+import { namesOf, othersThan } from '../../../faults/model/link-resolver.ts';
 import type { FaultCommand } from '../../../faults/table.ts';
 import { withVotes } from '../../../supervisor/observe/cluster-progress.ts';
 import { isMember } from '../../../supervisor/observe/model.ts';
@@ -157,10 +157,18 @@ export class MemberSteps {
   /** Each call starts with another follower, because it may matter which of two members dials the other. */
   async #assign(roles: NamedRoles, withinMs: number): Promise<Result<string, string>> {
     const turn = this.#assignments++;
+    const witnesses = namesOf(this.#context.run.participants.filter(({ memberKind }) => memberKind === 'witness'));
     let names: Names = new Map();
     const reached = await this.until(withinMs, async (standings) => {
       const followers = [...standings].flatMap(([name, { role }]) => (role === 'follower' ? name : []));
-      const rotated = followers.flatMap((_, at) => followers[(at + turn) % followers.length] ?? []);
+      // Or a witness could get the name of a member that has to lead.
+      if (witnesses.length > 0 && [...standings.values()].some(({ role }) => role?.endsWith('candidate')))
+        return { text: 'an election is in progress', isFinal: false };
+      const electable = followers.filter((name) => !witnesses.includes(name));
+      const rotated = [
+        ...electable.flatMap((_, at) => electable[(at + turn) % electable.length] ?? []),
+        ...othersThan(electable, followers),
+      ];
       const assigned = assignNames(roles, standings.size, newestLeader(standings), rotated);
       if (assigned.ok) names = assigned.value;
       return assigned.ok ? null : { text: assigned.error, isFinal: false };

@@ -5,6 +5,7 @@ import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';
 import type { FaultFacts } from '../../../supervisor/observe/model.ts';
 import {
+  canLead,
   electorateAmong,
   groupOf,
   isInCluster,
@@ -130,7 +131,8 @@ function workingOf(
 function hasEnough(topology: Topology, group: string, counts: (peer: Participant) => boolean): boolean {
   const peers = peersIn(topology, group);
   const { voters, needed } = electorateAmong(peers);
-  if (peers.some(isInCluster)) return voters.filter(counts).length >= needed;
+  const available = voters.filter(counts);
+  if (peers.some(isInCluster)) return available.length >= needed && (available.length === 0 || available.some(canLead));
   const started = peers.filter(({ name }) => !topology.tasks.includes(name));
   return (started.length > 0 ? started : peers).some(counts);
 }

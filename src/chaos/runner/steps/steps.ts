@@ -393,7 +393,7 @@ export class StepRunner {
     const failover = this.#failovers?.of(id);
     if (failover === undefined) {
       const reason =
-        'a failover requires that the target is a member, that the others run, that no other fault is active, and that a cut reaches the links between members';
+        'a failover requires that the target is a member, that the others run and can elect a leader, that no other fault is active, and that a cut reaches the links between members';
       return { outcome: 'inconclusive', detail: `${injected.detail}; but ${reason}` };
     }
     const seen = await untilFailover(failover, { minMs, maxMs }, this.#context);

@@ -30,6 +30,7 @@ const etcdOf = (size: number): Topology => ({
   calls: [],
 });
 const raft: Topology = { participants: membersOf('kv', ['a', 'b', 'c']), tasks: [], calls: [call('a', 'b')] };
+const raftOf = (names: string): Topology => ({ ...raft, participants: membersOf('kv', names.split(' ')) });
 const ofThree = sequenceNames.filter((name) => name !== 'second-reign');
 
 async function planned(topology: Topology, text = '', isSpared = false) {
@@ -67,6 +68,17 @@ describe('the election sequences of a search', () => {
       ...stepReferences(allSteps(scenario.steps), etcdOf(5).participants, scenario.load),
     ]);
     expect(complaints).toEqual([]);
+  });
+
+  it.each([
+    ['a b c learner1 learner2', ['second-reign'], 'it needs five voters'],
+    ['a b c d e learner', [], ''],
+    ['witness a b', ['long-tail', 'laggard', 'second-reign'], 'a witness would have to lead'],
+    ['witness1 witness2 a b c', [], ''],
+  ])('on the members %s are all but %j', async (members, leftOut, reason) => {
+    const { names, limits } = await planned(raftOf(members), 'load: { workload: register, client: x }');
+    expect(names).toEqual(sequenceNames.filter((name) => !leftOut.includes(name)));
+    expect(limits().caveats?.join()).toContain(reason);
   });
 
   it('come after the essential trials and before the storm, and are not essential', async () => {

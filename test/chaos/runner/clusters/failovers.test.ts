@@ -48,6 +48,15 @@ function rehearse(text: string, cluster = new FakeCluster(), write: FailoverClie
   return { cluster, clock, context, scenario, steps, requests, play };
 }
 
+it.each([
+  ['a b witness', 'failed'],
+  ['a b learner', 'inconclusive'],
+  ['a witness1 witness2', 'inconclusive'],
+])('of %s, a leader that is not replaced makes expect.failover %s', async (names, outcome) => {
+  const text = 'steps: [{ fault: kill leader, for: 9s, until: failover }]\nexpect: { failover: < 5s }';
+  expect(await rehearse(text, new FakeCluster(names.split(' '))).play()).toMatchObject({ outcome });
+});
+
 describe('until: failover', () => {
   it.each([
     ['', '2000 heal'],

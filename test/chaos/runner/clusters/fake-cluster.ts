@@ -18,13 +18,17 @@ import { ManualClock } from '../../../support/manual-clock.ts';
 import { liveProcess } from '../../../support/participants.ts';
 import { facts, member } from '../../../ui/observations.ts';
 
+/** A member whose name begins with `learner` or `witness` is one. */
 export function membersOf(
   cluster: string,
   names: readonly string[],
   traits: Partial<ClusterTraits> = {},
 ): Participant[] {
   const declared = { mayBeRaft: true, hasCommit: false, isPersistent: true, ...traits };
-  return names.map((name) => liveProcess(name, { cluster, declared }));
+  return names.map((name) => {
+    const memberKind = (['learner', 'witness'] as const).find((kind) => name.startsWith(kind));
+    return liveProcess(name, { cluster, declared, ...(memberKind && { memberKind }) });
+  });
 }
 
 /** Plans a fault as a run would. Returns one fault for each process of a group. */

@@ -35,6 +35,17 @@ it.each<[string, readonly string[]]>([
   expect(['kv', 'db', 'etcd'].filter((cluster) => isLost(cluster, topology, faults))).toEqual(lost);
 });
 
+it.each([
+  ['a b c learner1 learner2', 'kill a; kill b', true],
+  ['a b c learner1 learner2', 'kill a; kill learner1; kill learner2', false],
+  ['a b witness', 'kill a', false],
+  ['a b witness1 witness2 witness3', 'kill a; kill b', true],
+])('of %s, %s loses the cluster: %s', (names, commands, expected) => {
+  const members = membersOf('kv', names.split(' '));
+  const faults = commands.split('; ').flatMap((words) => faultsOf(words, members).map(withHarm));
+  expect(isLost('kv', { participants: members, tasks: [], calls: [] }, faults)).toBe(expected);
+});
+
 function watch(text: string, cluster = new FakeCluster(), load = 'false') {
   const scenario = scenarioOf(`load: ${load}\n${text}`);
   const { run, clock } = cluster;
