@@ -446,7 +446,7 @@ export class RunningCluster implements Cluster {
   async #until(milestone: ClusterMilestone, { within = timeoutMs }: WaitOptions): Promise<Observation> {
     if (this.members.length === 0) throw noEtcd();
     const withinMs = milliseconds(within, 'within');
-    const problemOf = milestoneCheck(milestone);
+    const problemOf = milestoneCheck(milestone, Date.now());
     const poll = async () => {
       const { observation } = await this.#supervisor.ask({ command: 'observation' });
       if (observation === undefined) return err('the supervisor did not report the state of the cluster');

@@ -63,6 +63,7 @@ function memberFields({
   heardMs: __,
   campaignInMs: ___,
   log: ____,
+  indexAskedMs: _____,
   ...facts
 }: MemberFacts): Omit<MemberRecord, 'type' | 'at' | 'name'> {
   const { commitsPerSecond, syncP99Ms } = facts;

@@ -171,6 +171,7 @@ async function clustersMissing(
   goal: Goal,
 ): Promise<Missing> {
   const later = (reason: string | null): Missing => (reason === null ? null : { type: 'later', reason });
+  const askedMs = performance.now();
   const reply = await askSupervisor(address, { command: 'observation' });
   if (reply?.ok !== true || reply.observation === undefined)
     return later(`the supervisor (process ${status.pid}) does not report its members: restart the run`);
@@ -193,7 +194,8 @@ async function clustersMissing(
   // Etcds that are named must follow the leader themselves. Some report nothing but their health.
   const isObserved = names.length === 0 && members.some((member) => isEtcd(member) && member.member.leader !== null);
   const observed = isObserved ? [etcdCluster, ...clusters] : clusters;
-  goal.problemOf ??= milestoneCheck(milestone);
+  // The supervisor may have another clock than this command.
+  goal.problemOf ??= milestoneCheck(milestone, observation.atMs - (performance.now() - askedMs));
   const problem = observed.length === 0 ? null : goal.problemOf(withClusters(observation, observed));
   return later(problem) ?? (isObserved ? null : firstUnhealthy(etcds));
 }

@@ -14,6 +14,8 @@ export interface RoleSample {
   readonly campaigns?: boolean;
   /** Null if the member names none. */
   readonly term: number | null;
+  /** Present if a leader's `term` is only a lower bound of the term that it leads. */
+  readonly isTermUnconfirmed?: true;
   /** The answer was true at some moment from `askedMs` to `heardMs`. */
   readonly askedMs: number;
   readonly heardMs: number;

@@ -30,9 +30,10 @@ const leaderSettlesMs = 3_000;
 
 /**
  * Returns a function that says why the clusters have not reached the milestone, or null once they have. Use each function for one wait:
- * `caught-up` means what was committed when it first saw a leader, because under load there is always more.
+ * `caught-up` means what was committed when it first saw a leader, because under load there is always more. That leader's
+ * index must have been requested at `beganMs` or later, in the Unix time of the observations.
  */
-export function milestoneCheck(milestone: ClusterMilestone): (now: Observation) => string | null {
+export function milestoneCheck(milestone: ClusterMilestone, beganMs = 0): (now: Observation) => string | null {
   let committed: Map<string, number> | null = null;
   const steady = new Map<string, { readonly position: string; readonly sinceMs: number }>();
   /** Returns the commit index of a declared cluster's leader, once that has stopped growing. */
@@ -47,6 +48,11 @@ export function milestoneCheck(milestone: ClusterMilestone): (now: Observation) 
   return (now) => {
     const problem = milestone === 'new-leader' ? newLeaderProblem(now) : leaderProblem(now);
     if (problem !== null || milestone !== 'caught-up') return problem;
+    const outdated = clustersOf(now.processes)
+      .flatMap((members) => followedLeaderOf(members, now) ?? [])
+      .find(({ member }) => (member.indexAskedMs ?? beganMs) < beganMs);
+    if (committed === null && outdated !== undefined)
+      return `${outdated.name} has not reported its commit index since the wait began`;
     committed ??= new Map(committedIndexes(now));
     // A restore begins a new log, and a member's index is that of the old one until it reports again.
     if (now.events.some(isRestore))

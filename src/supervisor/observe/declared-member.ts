@@ -106,14 +106,14 @@ export class DeclaredMember implements MemberSource {
     const environment = { cwd, env: { ...env, ...readyEnv, [processVariable]: this.#name } };
     let failures = 0;
     while (!signal.aborted) {
-      const [askedMs, answered] = [performance.now(), this.#answered];
+      const [askedMs, indexAskedMs, answered] = [performance.now(), Date.now(), this.#answered];
       [this.#wanted, this.#answered] = [new AbortController(), deferred()];
       const answer = await askRole(question, environment, signal);
       if (signal.aborted) return;
       const reading = answer.ok ? read(answer.value) : answer;
       failures = reading.ok ? 0 : failures + 1;
       if (reading.ok) {
-        this.#note(reading.value);
+        this.#note(reading.value, this.#facts.hasCommit && indexAskedMs);
         this.#sample(askedMs, reading.value);
       } else if (failures >= failuresUntilSilent) this.#fallSilent(reading.error);
       answered.resolve();
@@ -135,12 +135,12 @@ export class DeclaredMember implements MemberSource {
     this.#listener.onSilent();
   }
 
-  #note({ role, term, commit: raftIndex = null, problem: clientError }: ReportedRole): void {
+  #note({ role, term, commit: raftIndex = null, problem: clientError }: ReportedRole, indexAskedMs?: number): void {
     const facts = this.#facts;
     const isSame = facts.role === role && facts.term === term && facts.raftIndex === raftIndex;
-    if (isSame && facts.clientError === clientError) return;
+    if (isSame && facts.clientError === clientError && facts.indexAskedMs === indexAskedMs) return;
     const leader = role === 'leader' ? this.#name : null;
-    this.#facts = { ...facts, role, term, raftIndex, leader, clientError, updatedMs: Date.now() };
+    this.#facts = { ...facts, role, term, raftIndex, indexAskedMs, leader, clientError, updatedMs: Date.now() };
     this.#listener.onFacts();
   }
 

@@ -108,6 +108,7 @@ export function withAdmin(record: TrackedMember, status: AdminStatus): TrackedMe
     heardMs: status.election?.heardMs ?? null,
     campaignInMs: status.election?.campaignInMs ?? null,
     raftIndex: status.committed,
+    indexAskedMs: undefined,
     appliedIndex: status.applied,
     alarms: listAfter(record.facts.alarms, status.alarms),
     ...votersAfter(record.facts, status),
@@ -133,6 +134,7 @@ export function withPolled(
   status: MemberStatus,
   role: MemberFacts['role'],
   atMs: number,
+  indexAskedMs = atMs,
 ): TrackedMember {
   const counted = count(record, status.raftIndex, atMs);
   const { isLearner, dbInUseBytes, ...rest } = status;
@@ -142,7 +144,17 @@ export function withPolled(
   const alarms = listAfter(record.facts.alarms, alarmsIn(status.errors));
   return {
     ...counted,
-    facts: { ...counted.facts, ...rest, ...inUse, version, alarms, role, source: 'poll', updatedMs: atMs },
+    facts: {
+      ...counted.facts,
+      ...rest,
+      ...inUse,
+      version,
+      alarms,
+      role,
+      source: 'poll',
+      indexAskedMs,
+      updatedMs: atMs,
+    },
   };
 }
 
@@ -194,7 +206,7 @@ export function withMetrics(
   const counted = reading.committed === null ? known : count(known, reading.committed, atMs);
   const { role, dbBytes, dbInUseBytes, memberId } = reading;
   const version = reading.version ?? counted.facts.version;
-  const indexes = { raftIndex: reading.committed, appliedIndex: reading.applied };
+  const indexes = { raftIndex: reading.committed, appliedIndex: reading.applied, indexAskedMs: atMs };
   const facts = { ...counted.facts, version, role, dbBytes, dbInUseBytes, ...indexes, memberId, updatedMs: atMs };
   return { ...counted, facts };
 }

@@ -26,6 +26,8 @@ export interface MemberFacts {
   readonly leader: string | null;
   /** The committed index, as in `etcdctl endpoint status`. */
   readonly raftIndex: number | null;
+  /** When `raftIndex` was requested. Absent if the member pushes it, or has not been asked. */
+  readonly indexAskedMs?: number | undefined;
   /** Present if a declared cluster has the setting `commit`, from which `raftIndex` then comes. */
   readonly hasCommit?: true;
   readonly appliedIndex: number | null;

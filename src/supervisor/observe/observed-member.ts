@@ -52,6 +52,8 @@ export interface MemberListener extends SourceListener {
 const timeoutMs = 1_000;
 /** The delay before a status is requested again, because it may have been read in the middle of a change. */
 const confirmMs = 100;
+/** The timeout of the read that confirms a leader's term. It takes a round trip on links that may be slow. */
+const confirmTermMs = 5_000;
 /** How long a member that does not answer is left alone. The time doubles after each attempt. */
 const backOffMs = 100;
 const backOffMaxMs = 2_000;
@@ -81,6 +83,9 @@ export class ObservedMember implements MemberSource {
   #identity: { readonly member: string; readonly cluster: string } | null = null;
   /** When the log last mentioned leaders or terms, on the monotonic clock. 0 if the log of this instance never did. */
   #loggedMs = 0;
+  /** The term that it is known to lead. A status alone does not prove that: it has the term of the last applied entry. */
+  #confirmedTerm: number | null = null;
+  #isConfirming = false;
   #pending: RaftLine[] = [];
   #polling = false;
   #lastPolled: MemberStatus | null = null;
@@ -169,6 +174,7 @@ export class ObservedMember implements MemberSource {
     this.#running = false;
     this.#identity = null;
     this.#loggedMs = 0;
+    this.#confirmedTerm = null;
     this.#pending = [];
     this.#lastPolled = null;
     this.#unanswered = 0;
@@ -237,7 +243,7 @@ export class ObservedMember implements MemberSource {
   async poll(probe: Probe): Promise<void> {
     if (this.#polling || !this.#running || this.#hasAdminStatus) return;
     const instance = this.#instance;
-    const sentMs = performance.now();
+    const [sentMs, askedMs] = [performance.now(), Date.now()];
     this.#polling = true;
     const [answer, members] = await Promise.all([
       probe.status(this.#endpoint, timeoutMs),
@@ -252,7 +258,7 @@ export class ObservedMember implements MemberSource {
     this.#statusError = answer.ok ? null : answer.error.text;
     this.#unanswered = answer.ok ? 0 : this.#unanswered + 1;
     this.#dueMs = answer.ok ? 0 : performance.now() + Math.min(backOffMaxMs, backOffMs * 2 ** this.#unanswered);
-    if (answer.ok) this.#polled(answer.value, sentMs, probe);
+    if (answer.ok) this.#polled(answer.value, { sentMs, askedMs }, probe);
     else {
       this.#lastPolled = null;
       this.#updateClientError();
@@ -319,11 +325,13 @@ export class ObservedMember implements MemberSource {
     this.#links = new Map(status.links.map(({ peer, active, rttMs }) => [peer, { up: active, rttMs }]));
     this.#identify(status.memberId, status.clusterId);
     const { term, leader, atMs } = status;
+    this.#confirmedTerm = term;
     this.#claim({ term, leader, role: status.isLearner ? 'learner' : status.role, atMs });
     this.#listener.onFacts();
   }
 
-  #polled(response: MemberStatus, sentMs: number, probe: Probe): void {
+  /** The request was sent at `sentMs` on the monotonic clock, which is `askedMs` in Unix time. */
+  #polled(response: MemberStatus, { sentMs, askedMs }: { sentMs: number; askedMs: number }, probe: Probe): void {
     const status = withLoggedTerm(response, this.facts, this.#loggedMs > 0);
     const before = this.#lastPolled;
     this.#lastPolled = status;
@@ -333,16 +341,43 @@ export class ObservedMember implements MemberSource {
     const isOld = sentMs < this.#loggedMs && facts.term !== null && facts.leader !== null;
     const known = isOld ? { ...status, term: facts.term, leader: facts.leader } : status;
     const role = isOld ? facts.role : this.#roleIn(status);
-    this.#record = withPolled(this.#record, known, role, Date.now());
+    this.#record = withPolled(this.#record, known, role, Date.now(), askedMs);
     // An etcd sets its leader and its term one after the other. So an answer counts only if it is given twice.
     if (before?.term !== status.term || before.leader !== status.leader) {
       if (before !== null || !this.reportsItself) setTimeout(() => void this.poll(probe), confirmMs).unref();
+      // A run may end as soon as a restarted member has responded once.
+      if (before === null && !this.#leads) this.#sample(sentMs);
     } else if (!isOld) {
       const { term, leader, isLearner } = status;
       this.#claim({ term, leader, role: isLearner ? 'learner' : null, atMs: Date.now() });
       this.#sample(sentMs);
+      if (this.#leads && term !== this.#confirmedTerm) void this.#confirmTerm(term, probe);
     }
     this.#updateClientError();
+  }
+
+  /**
+   * A linearizable read returns only when the leader has applied an entry of its own term. So if its status names the same
+   * term before and after such a read, it leads that term.
+   */
+  async #confirmTerm(term: number, probe: Probe): Promise<void> {
+    if (this.#isConfirming) return;
+    const instance = this.#instance;
+    this.#isConfirming = true;
+    const read = await probe.health(this.#endpoint, confirmTermMs);
+    const sentMs = performance.now();
+    const status = read.ok ? await probe.status(this.#endpoint, timeoutMs) : read;
+    this.#isConfirming = false;
+    if (!status.ok || instance !== this.#instance || !this.#leads) return;
+    const { leader, memberId, term: appliedTerm } = status.value;
+    if (leader !== memberId || appliedTerm !== term || this.facts.term !== term) return this.poll(probe);
+    this.#confirmedTerm = term;
+    this.#sample(sentMs);
+  }
+
+  get #leads(): boolean {
+    const { memberId, role, leader } = this.facts;
+    return role === 'leader' && leader === memberId;
   }
 
   #roleIn({ leader, memberId, isLearner, term }: MemberStatus): Role {
@@ -375,6 +410,7 @@ export class ObservedMember implements MemberSource {
       atMs: isNow && line.ts !== null ? Math.floor(line.ts) : nowMs,
     };
     this.#record = withClaim(this.#record, { ...claim, process: this.name, member: line.member, cluster });
+    this.#confirmedTerm = line.term;
     this.#claim(claim);
   }
 
@@ -389,8 +425,9 @@ export class ObservedMember implements MemberSource {
   }
 
   #sample(askedMs: number): void {
-    const { clusterId: cluster, memberId, role, leader, term } = this.facts;
-    const leads = role === 'leader' && leader === memberId;
+    const { clusterId: cluster, role, term } = this.facts;
+    const leads = this.#leads;
+    if (!leads) this.#confirmedTerm = null;
     if (cluster === null) return;
     const heardMs = performance.now();
     this.#listener.onSample({
@@ -399,6 +436,7 @@ export class ObservedMember implements MemberSource {
       leads,
       campaigns: role === 'candidate',
       term,
+      ...(leads && term !== this.#confirmedTerm && { isTermUnconfirmed: true }),
       askedMs,
       heardMs,
     });

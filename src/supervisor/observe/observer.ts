@@ -182,22 +182,26 @@ export class Observer {
     };
   }
 
-  /** Polls all etcds now. Resolves when all have responded or failed, or after `timeoutMs`. */
+  /** Polls all etcds now, and the declared members that report a commit index. Resolves when all have responded or failed, or after `timeoutMs`. */
   async poll(timeoutMs = pollTimeoutMs): Promise<Observation> {
     const isFirst = this.#timer === null;
     this.#renewLease();
     this.#measure();
     const running = this.#runningEtcds();
+    const polls = [...this.#members.values()].flatMap((member) =>
+      member instanceof DeclaredMember && member.facts.hasCommit ? member.askNow() : [],
+    );
     if (running.length > 0) {
       const probe = await this.#openProbe();
-      const polls = running.flatMap((member) => [
-        member.requestStatusIfConnected(),
-        member.poll(probe),
-        member.checkHealth(probe),
-        member.readMetrics(probe),
-      ]);
-      await within(Promise.all(polls), timeoutMs);
+      for (const member of running)
+        polls.push(
+          member.requestStatusIfConnected(),
+          member.poll(probe),
+          member.checkHealth(probe),
+          member.readMetrics(probe),
+        );
     }
+    if (polls.length > 0) await within(Promise.all(polls), timeoutMs);
     if (isFirst) this.#sampleLag();
     return this.observation();
   }

@@ -30,3 +30,16 @@ it('a leader that restarts with a lower commit index sets the goal only once it 
   expect(problemAt(5_900, 4, 9, 2)).toBe('c has committed 2 of 4 entries');
   expect(problemAt(6_000, 4, 9, 4)).toBeNull();
 });
+
+it('does not take its goal from a commit index that was requested before the wait began', () => {
+  const cluster = new FakeCluster();
+  const caughtUp = milestoneCheck('caught-up', 1_000);
+  const problemWith = (indexAskedMs: number, ...indexes: number[]) => {
+    for (const [at, raftIndex] of indexes.entries())
+      cluster.set('abc'.charAt(at), { hasCommit: true, raftIndex, indexAskedMs });
+    return caughtUp(cluster.run.observer.observation());
+  };
+  cluster.elect('a');
+  expect(problemWith(999, 10, 10, 10)).toBe('a has not reported its commit index since the wait began');
+  expect(problemWith(1_000, 20, 20, 10)).toBe('c has committed 10 of 20 entries');
+});

@@ -10,6 +10,7 @@ import { err, ok } from '../../../src/base/result.ts';
 import type { AdminRequest, AdminStatus } from '../../../src/etcd/admin-protocol.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import type { MemberStatus } from '../../../src/etcd/member-status.ts';
+import type { RoleSample } from '../../../src/supervisor/observe/claims.ts';
 import { leadersIn } from '../../../src/supervisor/observe/cluster-progress.ts';
 import type { RunEvent } from '../../../src/supervisor/observe/model.ts';
 import type { ObservedProcess } from '../../../src/supervisor/observe/observation.ts';
@@ -304,6 +305,30 @@ describe('Observer', () => {
     member.readLog(Buffer.concat([identityLine('1'), logLine('1 became leader at term 5')]));
     for (let polls = 0; polls < 3; polls++) await member.poll(probe);
     expect([...terms]).toEqual([5]);
+  });
+
+  it('confirms the term of a polled leader only after a read through it', async () => {
+    const samples: RoleSample[] = [];
+    const listener = { onFacts() {}, onInput() {}, onMessages() {}, onSample: (one: RoleSample) => samples.push(one) };
+    const member = new ObservedMember(spec('a'), listener);
+    member.started(spec('a'));
+    closers.push(() => member.exited());
+    let [term, hasCommitted] = [2, false];
+    const probe: Probe = {
+      status: async () => ok({ ...polled, term }),
+      async health() {
+        if (hasCommitted) term = 3;
+        return hasCommitted ? ok(1) : err('no leader');
+      },
+      alarms: async () => ok([]),
+      page: async () => err('no'),
+      close() {},
+    };
+    for (const _ of [1, 2, 3]) await member.poll(probe);
+    hasCommitted = true;
+    await until(() => member.poll(probe).then(() => samples.some((one) => !one.isTermUnconfirmed)));
+    const claims = samples.map((one) => `${one.term}${one.isTermUnconfirmed ? '?' : ''}`);
+    expect([...new Set(claims)]).toEqual(['2?', '3?', '3']);
   });
 
   it('keeps the term of a candidate, whose status has an earlier one', async () => {

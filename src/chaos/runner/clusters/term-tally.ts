@@ -13,8 +13,8 @@ export class TermTally {
   }
 
   /** A follower may report any term while it starts, so only leaders and candidates count. */
-  onSample({ process, leads, campaigns = false, term, heardMs }: RoleSample): void {
-    if (term === null || !(leads || campaigns)) return;
+  onSample({ process, leads, campaigns = false, term, isTermUnconfirmed, heardMs }: RoleSample): void {
+    if (term === null || isTermUnconfirmed || !(leads || campaigns)) return;
     this.#claims++;
     const led = this.#led.get(process) ?? term;
     if (leads) this.#led.set(process, Math.max(led, term));

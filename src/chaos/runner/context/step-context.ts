@@ -178,10 +178,11 @@ export class StepContext {
     signal = this.interrupted,
   ): Promise<Result<void, string>> {
     const { observer } = this.run;
-    let wake = () => {};
+    /** Null until the first poll has ended: `problemOf` must not see the state before the call. */
+    let wake: (() => void) | null = null;
     // A poll costs every member some requests, so the next one comes early only if the latest state looks promising.
     const leave = observer.subscribe(() => {
-      if (problemOf(observer.observation()) === null) wake();
+      if (wake !== null && problemOf(observer.observation()) === null) wake();
     });
     const poll = async () => {
       const problem = problemOf(await this.poll());

@@ -18,6 +18,10 @@ export class OneLeaderTally {
   readonly #followedTerms = new Map<string, number | null>();
   /** The last term in which each member has campaigned. A sample that repeats a log line does not say so again. */
   readonly #campaignTerms = new Map<string, number | null>();
+  /** The lower bound of the term of each member that claims to lead now, while that term is unconfirmed. */
+  readonly #unconfirmed = new Map<string, number>();
+  /** The same for claims that have ended unconfirmed: the lowest bound of each member. */
+  readonly #neverConfirmed = new Map<string, number>();
   #answers = 0;
   #hasLed = false;
   /** The first findings of each kind. */
@@ -46,7 +50,10 @@ export class OneLeaderTally {
     if (sample.campaigns) this.#campaignTerms.set(process, term);
     if (leads || this.#campaignTerms.get(process) === term) this.#followedTerms.delete(process);
     else this.#followedTerms.set(process, term);
-    if (!leads) return;
+    if (!leads) {
+      this.#endClaim(process);
+      return;
+    }
     this.#hasLed = true;
     const failure = (detail: string): Conclusion => ({
       outcome: 'failed',
@@ -57,7 +64,9 @@ export class OneLeaderTally {
     const rivals = this.#claims.rivalsOf(cluster).map((rival) => `${rival.process}${inTerm(rival.term)}`);
     if (rivals.length > 0) this.#together ??= failure(`${rivals.join(' and ')} claimed to lead at the same time`);
     if (term === null) this.#termless ??= process;
+    else if (sample.isTermUnconfirmed) this.#unconfirmed.set(process, term);
     else {
+      this.#unconfirmed.delete(process);
       const first = this.#leadersByTerm.get(term) ?? process;
       this.#leadersByTerm.set(term, first);
       // An election begins a term. Either the candidacy went unobserved, or the reported term lags, as in etcd's Status.
@@ -75,6 +84,13 @@ export class OneLeaderTally {
     this.#noteSilence(process, atMs);
     this.#heardMs.delete(process);
     this.#claims.forget(process);
+    this.#endClaim(process);
+  }
+
+  #endClaim(process: string): void {
+    const term = this.#unconfirmed.get(process);
+    this.#unconfirmed.delete(process);
+    if (term !== undefined && !this.#neverConfirmed.has(process)) this.#neverConfirmed.set(process, term);
   }
 
   /** Notes that the cluster counts its terms from the beginning, as after a restore. */
@@ -108,7 +124,20 @@ export class OneLeaderTally {
     if (!this.#hasLed) return 'no member ever claimed to lead: check the role query of the cluster in clusterctl.yaml';
     if (rule === 'per-term' && this.#termless !== null)
       return `${this.#termless} claimed to lead without a term: configure term, or use oneLeader: always`;
-    return this.#silence;
+    return (rule === 'per-term' ? this.#termDoubt() : null) ?? this.#silence;
+  }
+
+  /** A claim with an unconfirmed term may be about any later term too. */
+  #termDoubt(): string | null {
+    const bounds = [...this.#neverConfirmed, ...this.#unconfirmed];
+    const mayHide = ([process, bound]: readonly [string, number]) =>
+      this.#leadersByTerm.size === 0 ||
+      bounds.some(([other]) => other !== process) ||
+      [...this.#leadersByTerm].some(([term, leader]) => leader !== process && term >= bound);
+    const [process, bound] = bounds.find(mayHide) ?? [];
+    return process === undefined
+      ? null
+      : `${process} claimed to lead in term ${bound} or later, but was not seen to apply an entry of its term, so a second leader cannot be ruled out: etcd names the term in its log, at --log-level info`;
   }
 
   #noteSilence(process: string, atMs: number): void {

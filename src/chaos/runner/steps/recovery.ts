@@ -115,7 +115,7 @@ async function untilRecovered(
 ): Promise<CheckReport> {
   const { observer } = context.run;
   const goal = goalOf(observer.observation());
-  const clusterProblem = checkOf('caught-up');
+  const clusterProblem = checkOf('caught-up', context.clock.now());
   const problemOf = (now: Observation) => {
     const readiness = readinessNow(applicationProcesses(context));
     return (hasCluster(now) ? clusterProblem(now) : null) ?? (readiness.type === 'ready' ? null : readiness.reason);

@@ -213,7 +213,11 @@ export class StepRunner {
     this.#progress.begin('prepare the sequence', 0);
     await this.#rechecks.beforeFault();
     const absence = await this.#untilApplication();
-    const tools = { ...this.#steering, context: this.#context, caughtUp: () => checkOf('caught-up') };
+    const tools = {
+      ...this.#steering,
+      context: this.#context,
+      caughtUp: () => checkOf('caught-up', this.#clock.now()),
+    };
     const done =
       absence === null
         ? await runSequence(task, { ...tools, carryOut: (steps, number) => this.#tryOnce(steps, number) })
@@ -408,7 +412,7 @@ export class StepRunner {
       const { outcome, detail } = await this.#inject(task);
       if (outcome !== 'passed') return { outcome, detail };
       const startMs = this.#clock.monotonicMs();
-      const caughtUp = checkOf('caught-up');
+      const caughtUp = checkOf('caught-up', this.#clock.now());
       const withinMs = recoveredWithinMs + this.#faultsLeftMs();
       const ready = await this.#context.until(withinMs, (now) => caughtUp(now) ?? readinessProblem(run));
       if (!ready.ok) return this.#late(startMs, `${detail}; not ready within ${withinMs} ms: ${ready.error}`);
@@ -505,7 +509,10 @@ export class StepRunner {
 
   async #wait(until: Milestone, withinMs: number): Promise<Done> {
     const startMs = this.#clock.monotonicMs();
-    const problemOf = until === 'recovered' ? recoveredCheck(this.#context, checkOf('caught-up')) : checkOf(until);
+    const problemOf =
+      until === 'recovered'
+        ? recoveredCheck(this.#context, checkOf('caught-up', this.#clock.now()))
+        : checkOf(until, this.#clock.now());
     let lost: string | undefined;
     const waited = await this.#context.until(withinMs, (now) => {
       // The verdict is known, so the rest of the time would only delay it.
@@ -614,12 +621,12 @@ function withAnswers(done: Verdict, reports: readonly CheckReport[]): Verdict {
 
 /**
  * Returns a function that says why the cluster has not reached this state, or null once it has. Use each function for
- * one wait.
+ * one wait, which begins at `beganMs` in Unix time.
  */
-export function checkOf(until: Exclude<Milestone, 'recovered'>): (now: Observation) => string | null {
+export function checkOf(until: Exclude<Milestone, 'recovered'>, beganMs?: number): (now: Observation) => string | null {
   if (until === 'healed')
     return ({ faults: [fault] }) => (fault === undefined ? null : `a fault is still active: ${fault.text}`);
-  const problemOf = milestoneCheck(until);
+  const problemOf = milestoneCheck(until, beganMs);
   if (until !== 'caught-up') return problemOf;
   return (now) => absentProblem(now) ?? (hasCluster(now) ? problemOf(now) : null);
 }

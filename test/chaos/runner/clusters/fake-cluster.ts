@@ -61,6 +61,7 @@ export class FakeCluster {
   calls = [{ caller: 'a', server: 'b', connections: 1 }];
   #processes: readonly ProcessFacts[];
   #faults: readonly FaultFacts[] = [];
+  #events: readonly RunEvent[] = [];
   #leader: string | null = null;
   #term = 0;
   readonly #followers = new Set<(event: RunEvent) => void>();
@@ -95,7 +96,7 @@ export class FakeCluster {
 
   get #observation(): Observation {
     const clusters = [{ name: 'kv', leader: this.#leader, rivals: [] }];
-    const rest = { atMs: this.clock.now(), startedMs: 0, links: [], events: [], messages: [] };
+    const rest = { atMs: this.clock.now(), startedMs: 0, links: [], events: this.#events, messages: [] };
     return { ...rest, clusters, calls: this.calls, processes: this.#processes, faults: this.#faults };
   }
 
@@ -154,6 +155,7 @@ export class FakeCluster {
   }
 
   emit(event: RunEvent): void {
+    this.#events = [...this.#events, event];
     for (const follower of this.#followers) follower(event);
     for (const subscriber of this.#subscribers) subscriber();
   }

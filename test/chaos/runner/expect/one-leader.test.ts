@@ -2,18 +2,18 @@ import { expect, it } from 'vitest';
 import { OneLeaderTally, silenceMaxMs } from '../../../../src/chaos/runner/expect/one-leader.ts';
 import type { OneLeader } from '../../../../src/chaos/scenario/scenario.ts';
 
-/** Judges answers that come 100 ms apart: `A` claims to lead, `a` does not, `A2` claims term 2, `-a` ends, and a number lets time pass. */
+/** Judges answers that come 100 ms apart: `A` claims to lead, `a` does not, `A2` claims term 2, `A2?` an unconfirmed one, `-a` ends, and a number lets time pass. */
 function judge(rule: OneLeader, answers: string): string {
   const tally = new OneLeaderTally(['a', 'b'], 0);
   let nowMs = 0;
   for (const word of answers.split(' ')) {
     nowMs += Number(word) || 100;
-    const [, ends, name, term] = /^(-?)([a-z])(\d*)$/i.exec(word) ?? [];
+    const [, ends, name, term, doubt] = /^(-?)([a-z])(\d*)(\??)$/i.exec(word) ?? [];
     if (name === undefined) continue;
     const process = name.toLowerCase();
     const sample = { process, cluster: 'db', leads: name !== process, term: term ? Number(term) : null };
     if (ends) tally.asleep(process, nowMs);
-    else tally.onSample({ ...sample, askedMs: nowMs - 10, heardMs: nowMs });
+    else tally.onSample({ ...sample, ...(doubt && { isTermUnconfirmed: true }), askedMs: nowMs - 10, heardMs: nowMs });
   }
   const { outcome, detail } = tally.judge(rule, ['a', 'b'], nowMs);
   return `${outcome}: ${detail}`;
@@ -25,6 +25,18 @@ it.each([
   ['always', 'A -a B B A a', 'passed'],
   ['per-term', 'A1 B2 A1 B2', 'passed'],
   ['per-term', 'A2 a2 b2 B2', 'failed: a and b both claimed to lead in term 2'],
+  ['per-term', 'A2 b2 -a B2? B3? B3 a3', 'passed'],
+  ['per-term', 'A2 b2 B2? B2', 'failed: a and b both claimed to lead in term 2'],
+  [
+    'per-term',
+    'A2 b2 B2? b2 a2',
+    'inconclusive: b claimed to lead in term 2 or later, but was not seen to apply an entry',
+  ],
+  ['per-term', 'A2 b2 B2? -b B4 a4', 'inconclusive: b claimed'],
+  ['per-term', 'A2? b2 a2 B5', 'inconclusive: a claimed'],
+  ['per-term', 'A2 b2 a3 B3? b3', 'passed'],
+  ['per-term', 'A2? b2', 'inconclusive: a claimed'],
+  ['always', 'A2 b2 a2 B2? b2', 'passed'],
   ['per-term', 'A b', 'inconclusive: a claimed to lead without a term: configure term, or use oneLeader: always'],
   [
     'always',
