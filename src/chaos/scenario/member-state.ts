@@ -54,15 +54,20 @@ export interface Unmet {
   readonly isFinal: boolean;
 }
 
-/**
- * Returns why a state is not reached, or null. `membersOf` resolves a name. `isStalled`: the member's term has not
- * risen for longer than any election timer runs, which is how pre-vote looks from outside.
- */
+/** What a wait has seen of campaigns that the members do not report as such. */
+export interface CampaignSigns {
+  /** The term has not risen for longer than any election timer runs, which is how pre-vote looks from outside. */
+  readonly isStalled?: boolean;
+  /** The members whose term has risen, in a cluster whose candidates look like followers. */
+  readonly unseenCandidates?: readonly string[];
+}
+
+/** Returns why a state is not reached, or null. `membersOf` resolves a name. */
 export function unmetState(
   state: Exclude<MemberState, { type: 'hears' }>,
   standings: Standings,
   membersOf: (name: string) => readonly string[],
-  isStalled = false,
+  { isStalled = false, unseenCandidates = [] }: CampaignSigns = {},
 ): Unmet | null {
   const all = state.members.flatMap(membersOf);
   if (state.type === 'role') {
@@ -71,9 +76,10 @@ export function unmetState(
       if (state.role === 'up') return role !== null;
       return role === state.role || (role === 'pre-candidate' && state.role === 'candidate');
     };
+    const newestTerm = standings.get(newestLeader(standings) ?? '')?.term;
     const isMet =
       state.role === 'leader'
-        ? all.includes(newestLeader(standings) ?? '')
+        ? all.some((name) => hasRole(name) && standings.get(name)?.term === newestTerm)
         : state.members.some((name) => membersOf(name).every(hasRole));
     return isMet ? null : { text: standingsText(all, standings), isFinal: false };
   }
@@ -84,7 +90,11 @@ export function unmetState(
     const asks = state.isCampaign && (role === 'pre-candidate' || (role === 'candidate' && isStalled));
     return asks && term === wanted - 1 ? wanted : (term ?? Number.NaN);
   };
-  if (all.every((name) => termOf(name) === wanted)) return null;
+  const hasCampaigned = (name: string) => {
+    const { role, term } = standings.get(name) ?? {};
+    return role === 'candidate' || role === 'leader' || term !== wanted || unseenCandidates.includes(name);
+  };
+  if (all.every((name) => termOf(name) === wanted && (!state.isCampaign || hasCampaigned(name)))) return null;
   return { text: standingsText([...all, other], standings), isFinal: all.some((name) => termOf(name) > wanted) };
 }
 

@@ -216,7 +216,7 @@ function expectationsOf(raw: NonNullable<RawScenario['expect']>): Expectations {
   return {
     promises: new Map(given),
     leaderless: leaderlessOf(raw.leaderless ?? {}),
-    oneLeader: raw.oneLeader ?? null,
+    oneLeader: raw.oneLeader || null,
     writeGapMs: limitOf(raw.writeGap),
     ...(raw.failover && failoverOf(raw.failover)),
     ...(raw.monotonicTerms && { hasMonotonicTerms: true }),

@@ -114,9 +114,11 @@ const finalExpectations = {
     .optional()
     .describe('The longest time without a leader'),
   oneLeader: z
-    .enum(['always', 'per-term'], { error: 'expected always or per-term' })
+    .union([z.enum(['always', 'per-term']), z.literal(false)], { error: 'expected always, per-term or false' })
     .optional()
-    .describe('No two members claim to lead at the same time (always), or in the same term (per-term)'),
+    .describe(
+      'No two members claim to lead at the same time (always), or in the same term (per-term). With false, election sequences do not add it',
+    ),
   failover: z
     .union(
       [

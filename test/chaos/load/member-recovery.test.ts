@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -20,13 +20,11 @@ async function startMember(acceptsPuts: () => boolean): Promise<string> {
   return server.url;
 }
 
-it('reports a member that rejects writes while another one accepts them', async () => {
-  let isBroken = false;
-  const endpoints = [await startMember(() => true), await startMember(() => !isBroken)];
+async function startLoad(endpoints: readonly string[], rates: Parameters<typeof loadPlan>[0]) {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   const history = join(folder, 'history.jsonl');
   const file = new HistoryFile(history);
-  const plan = loadPlan({ puts: 50, clients: 1 });
+  const plan = loadPlan(rates);
   const run = new LoadRun(
     { program: '', target: { endpoints, tls: null, electionTimeoutMs: null }, plan, seed: 1, history },
     { file, originMs: 0, tally: new Tally(), choice: new Choice(plan, 1) },
@@ -37,8 +35,34 @@ it('reports a member that rejects writes while another one accepts them', async 
     rmSync(folder, { recursive: true });
   });
   await run.start();
+  const lines = () => {
+    file.flush();
+    return readFileSync(history, 'utf8')
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+  };
+  return { run, lines };
+}
+
+it('reports a member that rejects writes while another one accepts them', async () => {
+  let isBroken = false;
+  const endpoints = [await startMember(() => true), await startMember(() => !isBroken)];
+  const { run } = await startLoad(endpoints, { puts: 50, clients: 1 });
   isBroken = true;
   expect(await run.untilRecovered(2_000)).toMatch(`no put succeeded on ${endpoints[1]} within 2 s`);
   isBroken = false;
   expect(await run.untilRecovered()).toBeNull();
+});
+
+it('asks the old leader for a key that the new one has acknowledged, as part of the history', async () => {
+  const [writeAt, readAt] = [await startMember(() => true), await startMember(() => false)];
+  const { run, lines } = await startLoad([writeAt], { puts: 1, gets: 1, clients: 1 });
+  await run.readAcross({ writeAt, readAt });
+  const [put, get] = lines().filter(({ client }) => client === 'writer' || client === 'reader');
+  expect([put, get]).toMatchObject([
+    { type: 'put', outcome: 'ok' },
+    { type: 'get', outcome: 'ok', key: put.key, serializable: false },
+  ]);
+  expect(get.call).toBeGreaterThanOrEqual(put.return);
 });

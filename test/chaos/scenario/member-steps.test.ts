@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { formatProblem } from '../../../src/base/files/problem.ts';
 import { stepReferences } from '../../../src/chaos/scenario/member-references.ts';
-import { parseMemberState, unmetState } from '../../../src/chaos/scenario/member-state.ts';
+import { type CampaignSigns, parseMemberState, unmetState } from '../../../src/chaos/scenario/member-state.ts';
 import { assignNames, withNames } from '../../../src/chaos/scenario/names.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import { allSteps } from '../../../src/chaos/scenario/references.ts';
@@ -84,22 +84,26 @@ describe('a state', () => {
   const standings = new Map<string, Standing>([
     ['old', { role: 'leader', term: 2 }],
     ['new', { role: 'leader', term: 4 }],
+    ['twin', { role: 'leader', term: 4 }],
+    ['idle', { role: 'follower', term: 4 }],
     ['asker', { role: 'pre-candidate', term: 3 }],
     ['hidden', { role: 'candidate', term: 3 }],
     ['down', { role: null, term: null }],
   ]);
-  const check = (text: string, isStalled = false) => {
+  const check = (text: string, signs: CampaignSigns = {}) => {
     const state = parseMemberState(text);
     const unmet =
       state?.type === 'hears' || state === null
         ? expect.unreachable()
-        : unmetState(state, standings, (name) => [name], isStalled);
+        : unmetState(state, standings, (name) => [name], signs);
     return unmet === null ? 'met' : unmet.isFinal ? 'missed' : 'open';
   };
 
   it.each([
     ['old is leader', 'open'],
     ['old or new is leader', 'met'],
+    ['twin is leader', 'met'],
+    ['idle campaigns in the term of new', 'open'],
     ['asker is candidate', 'met'],
     ['down is up', 'open'],
     ['asker is one term behind new', 'met'],
@@ -111,6 +115,10 @@ describe('a state', () => {
   ])('%s is %s', (text, outcome) => expect(check(text)).toBe(outcome));
 
   it('takes a candidate whose term has stalled for one that asks for pre-votes', () => {
-    expect(check('hidden campaigns in the term of new', true)).toBe('met');
+    expect(check('hidden campaigns in the term of new', { isStalled: true })).toBe('met');
+  });
+
+  it('takes a rising term for a campaign if candidates look like followers', () => {
+    expect(check('idle campaigns in the term of new', { unseenCandidates: ['idle'] })).toBe('met');
   });
 });

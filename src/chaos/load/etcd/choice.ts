@@ -3,7 +3,7 @@ import type { Random } from '../../../base/ports.ts';
 import { seededRandom } from '../../../base/prng.ts';
 import type { LoadPlan } from './api.ts';
 import { LoadKeys } from './keys.ts';
-import type { Condition, Get, Part, RangeGet } from './parts.ts';
+import type { Condition, Get, Part, Put, RangeGet } from './parts.ts';
 
 /** Reads or changes keys once. */
 export type KeyOperation =
@@ -80,7 +80,7 @@ export class Choice {
   next(kind: OperationKind): Operation {
     switch (kind) {
       case 'put':
-        return { type: 'part', part: { type: 'put', key: this.#key(), value: this.#value() } };
+        return { type: 'part', part: this.put() };
       case 'get':
         return { type: 'part', part: this.#get() };
       case 'delete':
@@ -96,6 +96,10 @@ export class Choice {
       default:
         return { type: 'compaction', kept: this.#random.below(keptMax) };
     }
+  }
+
+  put(): Put {
+    return { type: 'put', key: this.#key(), value: this.#value() };
   }
 
   #get(): Get | RangeGet {

@@ -23,6 +23,7 @@ import { holdLock } from './lock-client.ts';
 import { Pace, type Rate } from './pace.ts';
 import { rangeMessage } from './parts.ts';
 import type { Tally } from './tally.ts';
+import type { ReadAcross } from './thread-protocol.ts';
 import { Values } from './values.ts';
 import { WatchClient } from './watch-client.ts';
 
@@ -137,6 +138,38 @@ export class LoadRun {
       this.#options.target.endpoints.map((endpoint) => this.#untilMemberServes(endpoint, keyKinds, timeoutMs)),
     );
     return regressions.find((regression) => regression !== null) ?? null;
+  }
+
+  /**
+   * Writes a key at one member, and then reads it at another until that responds. The planned clients may be stuck at a
+   * deposed leader, and rarely read a key just after its write. Resolves after the first read.
+   */
+  readAcross({ writeAt, readAt }: ReadAcross): Promise<void> {
+    const { plan, target } = this.#options;
+    if (plan.puts === 0 || plan.gets === 0 || this.#pause.isOver) return Promise.resolve();
+    const [writer, reader] = [
+      this.#client(connect(target, [writeAt]), 'writer'),
+      this.#client(connect(target, [readAt]), 'reader'),
+    ];
+    const close = () => {
+      writer.etcd.close();
+      reader.etcd.close();
+    };
+    const put = this.#choice.put();
+    const read = () => reader.get({ type: 'get', key: put.key, serializable: false });
+    const first = writer.put(put).then(read);
+    const keepReading = async () => {
+      for (let response = await first; response === null && !this.#pause.isOver; response = await read())
+        await this.#pause.take(retryMs);
+    };
+    this.#pause.signal.addEventListener('abort', close);
+    this.#track(
+      keepReading().finally(() => {
+        this.#pause.signal.removeEventListener('abort', close);
+        close();
+      }),
+    );
+    return first.then(() => {});
   }
 
   /** The other clients use all endpoints, so they succeed as long as any member works. */

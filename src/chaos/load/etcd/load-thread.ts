@@ -5,7 +5,7 @@ import { SerialQueue } from '../../../base/serial-queue.ts';
 import { hrtimeOriginMs } from '../../clock.ts';
 import type { LoadedCluster, LoadSpec, LoadTally } from './api.ts';
 import { Tally } from './tally.ts';
-import type { LoadCommand, LoadNews, LoadThreadData, NewEndpoints } from './thread-protocol.ts';
+import type { LoadCommand, LoadNews, LoadThreadData, NewEndpoints, ReadAcross } from './thread-protocol.ts';
 
 export class LoadThread {
   readonly tally: LoadTally;
@@ -38,6 +38,8 @@ export class LoadThread {
     this.tally = tally;
     const data: LoadThreadData = { options, hrtimeOriginMs: hrtimeOriginMs(), tally: tally.memory };
     this.#worker = startThread(options.program, { workerData: data, name: 'load' });
+    // An error after the last news has nobody to tell.
+    this.#worker.on('error', () => {});
     this.#done = this.#news('done');
     // A failure is reported only to the caller that waits for the end.
     this.#done.then(
@@ -57,6 +59,13 @@ export class LoadThread {
       this.#worker.postMessage({ endpoints: members.map(({ endpoint }) => endpoint) } satisfies NewEndpoints);
   }
 
+  /** See `LoadRun.readAcross`. `finish` reports any error of the load. */
+  async readAcross(request: ReadAcross): Promise<void> {
+    if (this.#isDone) return;
+    this.#worker.postMessage(request);
+    await this.#news('read').catch(() => {});
+  }
+
   /** Begins no operation until `signal` aborts. The watches go on. */
   restUntil(signal: AbortSignal): void {
     if (signal.aborted) return;
@@ -71,10 +80,8 @@ export class LoadThread {
   aroundRestore<T>(restore: () => Promise<T>): Promise<T> {
     return this.#queue.run(async () => {
       const hasFaults = await this.#cluster.hasFaults();
-      // The only other message that the thread can send now is that it has finished.
-      const told = new Promise((resolve) => this.#worker.once('message', resolve));
       this.#send(hasFaults ? 'close-part' : 'finish-part');
-      await Promise.race([told, this.#done.catch(() => {})]);
+      await Promise.race([this.#news('suspended'), this.#done]).catch(() => {});
       try {
         return await restore();
       } finally {
@@ -114,13 +121,20 @@ export class LoadThread {
   /** Resolves when the thread sends this message. Rejects if it fails or exits first. */
   #news(expected: LoadNews['type']): Promise<LoadNews> {
     return new Promise((resolve, reject) => {
-      const fail = (reason: string) => reject(new Error(`the load has failed: ${reason}`));
-      this.#worker.on('message', (news: LoadNews) => {
-        if (news.type === expected) resolve(news);
-        else if (news.type === 'failed') fail(news.reason);
-      });
-      this.#worker.once('error', (error) => fail(error.message));
-      this.#worker.once('exit', () => fail('its worker thread exited unexpectedly'));
+      const leave = () => this.#worker.off('message', onNews).off('error', onError).off('exit', onExit);
+      const fail = (reason: string) => {
+        leave();
+        reject(new Error(`the load has failed: ${reason}`));
+      };
+      const onError = (error: Error) => fail(error.message);
+      const onExit = () => fail('its worker thread exited unexpectedly');
+      const onNews = (news: LoadNews) => {
+        if (news.type === 'failed') fail(news.reason);
+        if (news.type !== expected) return;
+        leave();
+        resolve(news);
+      };
+      this.#worker.on('message', onNews).on('error', onError).on('exit', onExit);
     });
   }
 }

@@ -21,8 +21,16 @@ export interface NewEndpoints {
   readonly endpoints: readonly string[];
 }
 
+/** The endpoints of a write, and of the read that must see it. */
+export interface ReadAcross {
+  readonly writeAt: string;
+  readonly readAt: string;
+}
+
 export type LoadNews =
   | { readonly type: 'started' }
+  /** The first read of a `ReadAcross` has ended, or none is made. */
+  | { readonly type: 'read' }
   /** No client is connected any more. */
   | { readonly type: 'suspended' }
   /** The history is complete. The thread then ends. */

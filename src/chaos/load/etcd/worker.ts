@@ -6,7 +6,7 @@ import { HistoryFile } from '../history-file.ts';
 import { Choice } from './choice.ts';
 import { LoadRun } from './load-run.ts';
 import { Tally } from './tally.ts';
-import type { LoadCommand, LoadNews, LoadThreadData, NewEndpoints } from './thread-protocol.ts';
+import type { LoadCommand, LoadNews, LoadThreadData, NewEndpoints, ReadAcross } from './thread-protocol.ts';
 
 async function main(): Promise<void> {
   const port = parentPort;
@@ -57,9 +57,10 @@ async function main(): Promise<void> {
       return run.resume().catch(fail);
     },
   };
-  port.on('message', (command: LoadCommand | NewEndpoints) => {
+  port.on('message', (command: LoadCommand | NewEndpoints | ReadAcross) => {
     if (typeof command === 'string') void commands[command]();
-    else run.setEndpoints(command.endpoints);
+    else if ('endpoints' in command) run.setEndpoints(command.endpoints);
+    else void run.readAcross(command).then(() => tell({ type: 'read' }));
   });
   await run.start().then(() => tell({ type: 'started' }), fail);
 }

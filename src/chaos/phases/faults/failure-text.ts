@@ -19,7 +19,7 @@ export function failureText(failed: Failed, scenario: Scenario): FailureText {
   const { symptom } = failed;
   const trial = injectedIn(failed.ran.result, failed.trial);
   const [sequence] = trial.flatMap((fault) => fault.sequence ?? []);
-  if (sequence !== undefined) return sequenceText(failed, sequence, trial);
+  if (sequence !== undefined) return sequenceText(failed, sequence, trial, scenario);
   return {
     name: symptom.subject,
     title: `${symptom.says} ${trialSentence(trial)}${takesBackData(trial) ? ' (this takes back data on purpose)' : ''}`,
@@ -29,23 +29,34 @@ export function failureText(failed: Failed, scenario: Scenario): FailureText {
       silenceHint(failed) ??
       needsHint(failed, scenario) ??
       slownessHint(failed, scenario) ??
-      persistenceHint(trial, failed),
+      (designHints(trial, failed, scenario).join('; ') || undefined),
     takesBackData: takesBackData(trial),
   };
 }
 
-function sequenceText(failed: Failed, { file }: SequenceTrial, trial: Trial): FailureText {
+function sequenceText(failed: Failed, { file }: SequenceTrial, trial: Trial, scenario: Scenario): FailureText {
   const { symptom, ran } = failed;
   const story = storyOf(ran.result.steps, symptom);
   const rule = file.scenario.steps.flatMap(({ says }) => says ?? []).join(' ');
   return {
     name: file.scenario.name,
     title: `${symptom.says} ${trialSentence(trial)}${story === '' ? '' : `: ${story}`}`,
-    hint: [`the sequence tests this rule: ${rule.replace(/\.$/, '')}`, persistenceHint(trial, failed) ?? []]
-      .flat()
-      .join('; '),
+    hint: [`the sequence tests this rule: ${rule.replace(/\.$/, '')}`, ...designHints(trial, failed, scenario)].join(
+      '; ',
+    ),
     takesBackData: false,
   };
+}
+
+/** Returns the settings for a cluster that behaves so on purpose. */
+function designHints(trial: Trial, failed: Failed, scenario: Scenario): readonly string[] {
+  return [twoLeadersHint(failed, scenario), persistenceHint(trial, failed)].flatMap((hint) => hint ?? []);
+}
+
+function twoLeadersHint({ symptom, ran }: Failed, { expect }: Scenario): string | undefined {
+  const isDeclared = declaredClusters(ran.result.topology?.participants ?? []).length > 0;
+  if (symptom.code !== 'two-leaders' || !isDeclared || expect.oneLeader === 'always') return undefined;
+  return 'if your Raft allows two leaders in one term by design, as openraft does by default, turn this check off: expect: { oneLeader: false }';
 }
 
 /** Ordinary clients fail these two, and operators know it. */

@@ -20,14 +20,16 @@ import { isBack } from './fault-impact.ts';
 export interface FailoverClient {
   /** Resolves to the key of an acknowledged write, or to the error. Null if the load cannot write to this member. */
   writeAt(member: string): Promise<Result<string, string>> | null;
-  /** Reads the key until the member responds. Resolves after the first attempt. */
-  readAt?(member: string, key: string): Promise<void>;
+  /** Reads what `leader` has just written, until the member responds. Resolves after the first attempt. */
+  readAt?(member: string, written: { readonly key: string; readonly leader: string }): Promise<void>;
 }
 
 /** The time in which one member was away, and no other fault was active. Times are on the clock of the run. */
 export interface Failover {
   readonly cluster: string;
   readonly fault: FaultFacts;
+  /** Whether the absent member led when the fault began. */
+  readonly isOfLeader: boolean;
   /** From when progress can be expected. */
   readonly fromMs: number;
   /** Resolves when the others have taken over and the absent member has been asked, or when the watch is over. */
@@ -106,7 +108,11 @@ export class Failovers {
     const progress = complete.every(({ hasWritten }) => hasWritten)
       ? `had a leader and accepted a write within ${longest}`
       : `had a leader within ${longest}; writes are not checked without a load on the members`;
-    const detail = complete.length === 0 ? 'no member was away alone for long enough' : `the majority ${progress}`;
+    const caveat = complete.some(({ isOfLeader }) => isOfLeader)
+      ? ''
+      : '; only followers were away, so no leader was replaced';
+    const detail =
+      complete.length === 0 ? 'no member was away alone for long enough' : `the majority ${progress}${caveat}`;
     const [seen, required] = [complete.length, Number(this.#isRequired)];
     const advice = 'add a step such as { fault: kill leader, for: 30s, until: failover } after wait: caught-up';
     return [
@@ -180,17 +186,21 @@ export class Failovers {
     const members = clustersOf(run.observer.observation().processes).find((cluster) => cluster.some(isAway)) ?? [];
     const [away, others] = [members.find(isAway), members.filter((member) => !isAway(member))];
     if (away === undefined || others.length === 0 || !others.every(isBack)) return;
-    const { calls = [] } = run.observer.observation();
+    const { calls = [], events } = run.observer.observation();
     const isMember = (name: string) => members.some((member) => member.name === name);
     const peers = withVotes(run.participants, run.observer.observation()).filter(({ name }) => isMember(name));
     if (isRaft(peers) && !canHaveLeader(peers, (peer) => !isAway(peer))) return;
     // If the links between the members bypass the relay, an isolation cuts off only clients.
     const hasPeerLinks = isEtcd(away) || calls.some(({ caller, server }) => isMember(caller) && isMember(server));
     if (injection.type === 'partition' && !hasPeerLinks) return;
+    const lastChange = events
+      .filter((event) => event.type === 'leader-changed')
+      .findLast(({ to, atMs }) => isMember(to) && atMs <= fault.injectedMs);
     const { signal } = this.#watch;
     const failover: Failover = {
       cluster: clusterNameOf(away),
       fault,
+      isOfLeader: lastChange?.to === away.name,
       fromMs: Math.max(clock.monotonicMs(), this.#backOffEndMs),
       toMs: null,
       leader: null,
@@ -221,7 +231,8 @@ export class Failovers {
     const key = await this.#untilProgress(failover, others, signal);
     timer?.cancel();
     noteIfLate();
-    const read = key === null ? undefined : this.#client.readAt?.(away, key);
+    const leader = failover.leader?.name;
+    const read = key === null || leader === undefined ? undefined : this.#client.readAt?.(away, { key, leader });
     if (read !== undefined) await Promise.race([read, pause(staleReadMs, signal, clock)]);
   }
 

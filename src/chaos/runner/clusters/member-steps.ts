@@ -33,6 +33,13 @@ export type MemberAction = Extract<Action, { type: 'names' | 'state' | 'writes' 
 type Hears = Extract<MemberState, { type: 'hears' }>;
 type MemberContext = Pick<StepContext, 'run' | 'clock' | 'interrupted'>;
 
+/** What a wait compares with. */
+interface Start {
+  readonly standings: Standings;
+  /** The counters of links, by `keyOf`. */
+  readonly traffic: ReadonlyMap<string, number>;
+}
+
 const pollMs = 10;
 const askTimeoutMs = 300;
 /** How long writes that are not awaited get to reach the member, or to be refused. */
@@ -46,8 +53,8 @@ export class MemberSteps {
   readonly #writer: MemberWriter;
   #names: Names = new Map();
   #assignments = 0;
-  /** The counters of the links of the next `A hears B`, if they were read in advance. */
-  #traffic: readonly number[] | null = null;
+  /** For each wait that has not begun: the start of the step before it. */
+  readonly #before = new WeakMap<MemberState, Start>();
   /** The leaders of each term that a step has reported. */
   readonly #told = new Map<number, Set<string>>();
   #writes = new AbortController();
@@ -79,10 +86,12 @@ export class MemberSteps {
     );
   }
 
-  /** Call this before each step, with the task of the next. `A hears B` counts from the start of the step before it. */
+  /** Call this before each step, with the task of the next. Traffic and campaigns count from the start of the step before a wait. */
   async prepareFor(next: Task | undefined): Promise<void> {
-    if (next?.type === 'state' && next.state.type === 'hears')
-      this.#traffic = await this.#trafficOf(this.#linksOf(next.state));
+    if (next?.type !== 'state') return;
+    const { state } = next;
+    const traffic = await this.#trafficOf(state.type === 'hears' ? this.#linksOf(state) : []);
+    this.#before.set(state, { standings: this.#known, traffic });
   }
 
   /** A state that is not reached makes the step inconclusive, because the steps after it would prove nothing. */
@@ -180,14 +189,21 @@ export class MemberSteps {
 
   async #awaitState(state: MemberState, withinMs: number): Promise<Result<string, string>> {
     const members = state.members.flatMap(this.#membersOf);
-    if (state.type === 'hears') return this.#awaitTraffic(this.#linksOf(state), withinMs, this.#traffic);
+    const before = this.#before.get(state);
+    this.#before.delete(state);
+    if (state.type === 'hears') return this.#awaitTraffic(this.#linksOf(state), withinMs, before?.traffic);
     const { clock } = this.#context;
     const stalledMs = clock.monotonicMs() + timerMax * (this.electionMs ?? Number.POSITIVE_INFINITY);
     const termsOf = (standings: Standings) => members.map((name) => standings.get(name)?.term).join();
     const firstTerms = termsOf(this.#known);
+    const earlier = before?.standings ?? this.#known;
+    const hidden = this.#context.run.supervisor.processes.flatMap(({ spec }) =>
+      spec.membership?.patterns.candidate === null ? spec.name : [],
+    );
     const reached = await this.until(withinMs, async (standings) => {
       const isStalled = clock.monotonicMs() > stalledMs && termsOf(standings) === firstTerms;
-      return unmetState(state, standings, this.#membersOf, isStalled);
+      const unseenCandidates = hidden.filter((name) => standings.get(name)?.term !== earlier.get(name)?.term);
+      return unmetState(state, standings, this.#membersOf, { isStalled, unseenCandidates });
     });
     return reached.ok ? ok(standingsText(members, this.#known)) : reached;
   }
@@ -195,13 +211,13 @@ export class MemberSteps {
   async #awaitTraffic(
     links: readonly Link[],
     withinMs: number,
-    known: readonly number[] | null = null,
+    known: Start['traffic'] = new Map(),
   ): Promise<Result<string, string>> {
-    const before = known ?? (await this.#trafficOf(links));
-    this.#traffic = null;
+    // The step before may have given the names to other members.
+    const before = new Map([...(await this.#trafficOf(links.filter((link) => !known.has(keyOf(link))))), ...known]);
     const reached = await this.until(withinMs, async () => {
       const counts = await this.#trafficOf(links);
-      const silent = links.find((_, at) => (counts[at] ?? 0) <= (before[at] ?? 0));
+      const silent = links.find((link) => (counts.get(keyOf(link)) ?? 0) <= (before.get(keyOf(link)) ?? 0));
       return silent === undefined ? null : { text: `${silent.from} has sent nothing to ${silent.to}`, isFinal: false };
     });
     return reached.ok ? ok(links.map(({ from, to }) => `${from} has sent to ${to}`).join(', ')) : reached;
@@ -211,8 +227,9 @@ export class MemberSteps {
     return members.flatMap(this.#membersOf).flatMap((to) => this.#membersOf(other).map((from) => ({ from, to })));
   }
 
-  #trafficOf(links: readonly Link[]): Promise<readonly number[]> {
-    return Promise.all(links.map((link) => this.#context.run.faults.traffic([link])));
+  async #trafficOf(links: readonly Link[]): Promise<Start['traffic']> {
+    const { faults } = this.#context.run;
+    return new Map(await Promise.all(links.map(async (link) => [keyOf(link), await faults.traffic([link])] as const)));
   }
 
   async #write({ count, to, isAlone, withinMs }: Extract<Action, { type: 'writes' }>): Promise<Result<string, string>> {
@@ -254,4 +271,8 @@ export class MemberSteps {
     await pause(endMs - clock.monotonicMs(), AbortSignal.any([ended.signal, interrupted]), clock);
     return ok(ended.signal.aborted ? await pending : null);
   }
+}
+
+function keyOf({ from, to }: Link): string {
+  return `${from}>${to}`;
 }

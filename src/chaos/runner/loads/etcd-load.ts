@@ -56,6 +56,11 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
       writes.set(member, known);
       return known.attempt(pendingMaxMs).then((written) => (written.ok ? ok(key) : written));
     },
+    // The key of `writeAt` is outside the history, so the load writes one of its own.
+    async readAt(member, { leader }) {
+      const [writeAt, readAt] = [context.members.get(leader)?.url, context.members.get(member)?.url];
+      if (writeAt !== undefined && readAt !== undefined) await thread?.readAcross({ writeAt, readAt });
+    },
     sendWrites(member, count, { isBurst, isAlone, signal }) {
       const endpoint = context.members.get(member);
       if (endpoint === undefined) return null;

@@ -77,9 +77,8 @@ export class ScenarioLoad implements FailoverClient, MemberWriter {
     return this.#load?.writeAt?.(member) ?? null;
   }
 
-  async readAt(member: string, key: string): Promise<void> {
-    await this.#load?.readAt?.(member, key);
-  }
+  readonly readAt: NonNullable<FailoverClient['readAt']> = async (member, written) =>
+    this.#load?.readAt?.(member, written);
 
   /** Finishes the load, and checks its history. All faults must be healed. `waitedMs` is as for `Load.finish`. */
   async check(impact: FaultImpact, waitedMs: number): Promise<readonly CheckReport[]> {

@@ -67,7 +67,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
     sendWrites: (member, count, options) =>
       hasStarted ? (workload?.sendWrites(member, count, options) ?? null) : null,
     writeAt: (member) => (hasStarted ? (workload?.writeAt(member) ?? null) : null),
-    readAt: async (member, key) => workload?.readAt(member, key),
+    readAt: async (member, { key }) => workload?.readAt(member, key),
     async finish(waitedMs) {
       invariant(workload !== undefined, 'a load is started before it is finished');
       const fromMs = context.clock.monotonicMs();

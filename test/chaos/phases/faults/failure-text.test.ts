@@ -29,3 +29,10 @@ it.each<[string, readonly string[], readonly number[], boolean]>([
 ])('the hint about persistent follows only a restart: %s, %j at %j', (verb, codes, span, hasHint) => {
   expect(hintOf(verb, codes, span)?.includes('clusters.kv.persistent') ?? false).toBe(hasHint);
 });
+
+it.each([
+  ['two-leaders', true],
+  ['lost-write', false],
+])('the hint about oneLeader follows %s: %s', (code, hasHint) => {
+  expect(hintOf('pause', [code], [15, 15])?.includes('oneLeader: false') ?? false).toBe(hasHint);
+});

@@ -162,6 +162,15 @@ describe('the election sequences of a search', () => {
     });
   });
 
+  it('do not get the check of one leader if the file turns it off', async () => {
+    const { phase, steered } = await planned(etcdOf(3), 'explore: { only: [laggard] }');
+    const text = 'cluster: { members: 3 }\nexpect: { oneLeader: false }\n';
+    const flags = { etcd: null, members: null, procfile: null, formation: null };
+    const script = { ...phase.scriptOf(steered[0]?.trial ?? []), seed: 1, cwd: '.' };
+    const written = scenarioText({ file: 's.yaml', text, scenario: scenarioOf(text), flags }, script);
+    expect(parseScenario('s.yaml', written)).toMatchObject({ value: { expect: { oneLeader: null } } });
+  });
+
   it('count as reached only with a verdict, and name the step that was missed', async () => {
     const { ledger, steered, limits } = await planned(etcdOf(3));
     const [first = expect.unreachable(), second = expect.unreachable()] = steered;

@@ -36,7 +36,7 @@ function rehearse(text: string, cluster = new FakeCluster(), write: FailoverClie
       note(`write at ${member}`);
       return write(member);
     },
-    readAt: async (member, key) => note(`read ${key} at ${member}`),
+    readAt: async (member, { key }) => note(`read ${key} at ${member}`),
   });
   const steps = new StepRunner(context, progress, undefined, undefined, undefined, failovers);
   cluster.elect('a');
@@ -167,6 +167,16 @@ describe('expect.failover', () => {
   });
 
   it.each([
+    ['kill c', true],
+    ['kill a', false],
+  ])('says whether %s has replaced no leader', async (fault, isSaid) => {
+    const { cluster, clock, play } = rehearse(under(`{ wait: 1s }, { fault: ${fault} }, { wait: 4s }`));
+    clock.after(2_000, () => isSaid || cluster.elect('b'));
+    const { outcome, detail } = (await play()) ?? {};
+    expect([outcome, detail?.includes('no leader was replaced')]).toEqual(['passed', isSaid]);
+  });
+
+  it.each([
     '{ fault: kill a }, { wait: 4s }',
     '{ fault: kill a }, { wait: 1s }, { fault: pause b }, { wait: 9s }',
     '{ fault: partition --isolate a --flap 1s }, { wait: 9s }',
@@ -179,7 +189,11 @@ describe('expect.failover', () => {
     '{ fault: kill b }, { fault: heal --all }, { fault: kill a }, { wait: 9s }',
     '{ fault: partition --isolate c }, { wait: 4s }, { fault: heal --all }, { fault: kill a }, { wait: 8s }',
   ])('judges only the absence of the follower under %s', async (steps) => {
-    expect(await rehearse(under(steps)).play()).toMatchObject({ outcome: 'passed', coverage: [{ seen: 1 }] });
+    expect(await rehearse(under(steps)).play()).toMatchObject({
+      outcome: 'passed',
+      detail: expect.stringContaining('no leader was replaced'),
+      coverage: [{ seen: 1 }],
+    });
   });
 });
 

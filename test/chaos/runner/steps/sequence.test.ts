@@ -5,6 +5,7 @@ import { MemberSteps } from '../../../../src/chaos/runner/clusters/member-steps.
 import type { StepContext } from '../../../../src/chaos/runner/context/step-context.ts';
 import { StepRunner } from '../../../../src/chaos/runner/steps/steps.ts';
 import { scheduleOf } from '../../../../src/chaos/scenario/schedule.ts';
+import type { Link } from '../../../../src/faults/model/link-backend.ts';
 import { formatFault } from '../../../../src/faults/planning/parse.ts';
 import type { FaultCommand } from '../../../../src/faults/table.ts';
 import { scenarioOf } from '../../phases/faults/shop.ts';
@@ -15,13 +16,16 @@ interface Behaviour {
   readonly victories?: readonly boolean[];
   readonly failsOver?: boolean;
   readonly acknowledges?: boolean;
-  readonly sends?: boolean;
+  /** The links, as `from>to`, that carry traffic all the time. The default is all. */
+  readonly busy?: readonly string[];
+  /** What each link has carried before. */
+  readonly sentBefore?: Readonly<Record<string, number>>;
 }
 
 /** `a` leads, and `b` replaces it 400 ms after the first cut. */
 async function play(
   sequence: string,
-  { victories = [], failsOver = true, acknowledges = true, sends = true }: Behaviour = {},
+  { victories = [], failsOver = true, acknowledges = true, busy, sentBefore = {} }: Behaviour = {},
 ) {
   const cluster = new FakeCluster();
   const { clock } = cluster;
@@ -30,7 +34,9 @@ async function play(
   const results = [...victories];
   const recoveryWaits: number[] = [];
   const writes: WriteOptions[] = [];
-  let sent = 0;
+  const sentOn = (link: string) => (sentBefore[link] ?? 0) + (busy?.includes(link) === false ? 0 : clock.now());
+  const traffic = async (links: readonly Link[]) =>
+    links.reduce((sum, { from, to }) => sum + sentOn(`${from}>${to}`), 0);
   const execute = async (command: FaultCommand) => {
     const words = formatFault(command);
     if (log.length === 1 && failsOver)
@@ -53,7 +59,7 @@ async function play(
       ...cluster.run,
       observer,
       everybody: [],
-      faults: { execute, faults: () => [], traffic: async () => (sends ? ++sent : 0) },
+      faults: { execute, faults: () => [], traffic },
     },
     interrupted: new AbortController().signal,
     faults: { healed: async () => {}, periods: [] },
@@ -123,7 +129,13 @@ it.each<[string, Behaviour, string]>([
   ['{ wait: c is leader, within: 1 timeout }', {}, 'c is follower in term 1'],
   ['{ writes: 3, to: b }', { acknowledges: false }, 'b has acknowledged 0 of 3 writes (status 421)'],
   ['{ writes: 3, until: acknowledged, within: 1 timeout }', { acknowledges: false }, 'b has acknowledged 0 of 3'],
-  ['{ wait: b hears c, within: 1 timeout }', { sends: false }, 'c has sent nothing to b'],
+  ['{ wait: b hears c, within: 1 timeout }', { busy: ['b>c', 'a>b'] }, 'c has sent nothing to b'],
+  [
+    '{ wait: b hears c, within: 1 timeout }, { wait: b hears a }',
+    { busy: ['a>b'], sentBefore: { 'c>b': 1e9 } },
+    'c has sent nothing to b',
+  ],
+  ['{ wait: 1ms }, { wait: c campaigns in the term of a, within: 1 timeout }', {}, 'c is follower in term 1'],
 ])('is inconclusive if %s is never reached', async (sequence, behaviour, detail) => {
   const { unpassed } = await play(sequence, behaviour);
   expect(unpassed).toMatchObject([
@@ -149,4 +161,11 @@ it('lets the load rest from writes with alone until the end of the try', async (
     [true, true],
     [false, true],
   ]);
+});
+
+it.each([
+  '{ wait: 100ms }, { wait: b hears c, within: 1 timeout }, { wait: b hears a }',
+  '{ names: { x: leader, y: voters } }, { wait: x hears y }',
+])('compares each link with its own counter in %s', async (sequence) => {
+  expect((await play(sequence, { sentBefore: { 'a>b': 1e9 } })).unpassed).toEqual([]);
 });
