@@ -118,7 +118,7 @@ export function newRunFaults({
     members: admin,
     diskOf,
     leaderOf,
-    async standings(names: readonly string[]) {
+    async reports(names: readonly string[]) {
       const { processes: all } = await observer.refreshRoles(names, viewTimeoutMs);
       return new Map(
         all.filter(isMember).flatMap(({ name, member }) => (names.includes(name) ? [[name, member] as const] : [])),

@@ -1,6 +1,6 @@
 /** The states of single members that a step can wait for, such as `b is leader`. Pure. */
 import { listed } from '../../base/english.ts';
-import type { Standings } from '../../faults/elections/election.ts';
+import type { MemberReports } from '../../faults/elections/election.ts';
 
 /** Each of `members` and `other` is a process, or a name from `names`. */
 export type MemberState =
@@ -43,7 +43,7 @@ export function namesIn(state: MemberState): readonly string[] {
 }
 
 /** Returns the member that claims to lead the highest term. An old leader may not know yet that it is deposed. */
-export function newestLeader(standings: Standings): string | undefined {
+export function newestLeader(standings: MemberReports): string | undefined {
   const leaders = [...standings].filter(([, { role }]) => role === 'leader');
   return leaders.sort(([, a], [, b]) => (b.term ?? 0) - (a.term ?? 0))[0]?.[0];
 }
@@ -65,7 +65,7 @@ export interface CampaignSigns {
 /** Returns why a state is not reached, or null. `membersOf` resolves a name. */
 export function unmetState(
   state: Exclude<MemberState, { type: 'hears' }>,
-  standings: Standings,
+  standings: MemberReports,
   membersOf: (name: string) => readonly string[],
   { isStalled = false, unseenCandidates = [] }: CampaignSigns = {},
 ): Unmet | null {
@@ -98,7 +98,7 @@ export function unmetState(
   return { text: standingsText([...all, other], standings), isFinal: all.some((name) => termOf(name) > wanted) };
 }
 
-export function standingsText(names: readonly string[], standings: Standings): string {
+export function standingsText(names: readonly string[], standings: MemberReports): string {
   const clauses = names.map((name) => {
     const { role = null, term = null } = standings.get(name) ?? {};
     return role === null ? `${name} reports no role` : `${name} is ${role}${term === null ? '' : ` in term ${term}`}`;

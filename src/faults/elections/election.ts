@@ -1,20 +1,30 @@
 /**
  * Gives one member of a Raft the first chance to win an election, with nothing but links and pauses. It knows the members
- * only by their roles and terms. docs/spec/elections.md explains each phase. Pure.
+ * only by their roles and terms. docs/spec/elections.md explains each phase, and `rounds.ts` chooses it.
  */
 import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberFacts } from '../../supervisor/observe/model.ts';
 import type { Link } from '../model/link-backend.ts';
 import { between } from '../model/link-resolver.ts';
+import {
+  type Action,
+  type ActionResult,
+  firstProgress,
+  nextAction,
+  progressAfter,
+  type RoundOutcome,
+  roundsMax,
+  type Situation,
+} from './rounds.ts';
 
 /** A term is null while it is unknown. Without a pattern for candidates, a candidate looks like a follower. */
-export type Standing = Pick<MemberFacts, 'role' | 'term'>;
-export type Standings = ReadonlyMap<string, Standing>;
+export type MemberReport = Pick<MemberFacts, 'role' | 'term'>;
+export type MemberReports = ReadonlyMap<string, MemberReport>;
 
 /** Each method rejects if the election has to end at once. */
 export interface ElectionTools {
   /** Resolves to what the members report now. A paused member keeps what it has reported last. */
-  standings(): Promise<Standings>;
+  reports(): Promise<MemberReports>;
   /** Opens only these links between the members. The others hold their messages, or lose them with `reset`. */
   open(links: readonly Link[], others?: 'hold' | 'reset'): Promise<void>;
   setPaused(names: readonly string[], isPaused: boolean): Promise<void>;
@@ -24,7 +34,7 @@ export interface ElectionTools {
   nowMs(): number;
 }
 
-export interface Ballot {
+export interface ElectionOptions {
   readonly candidate: string;
   readonly voters: readonly string[];
   /** Ends when the voters have heard the request for votes, before their responses arrive. */
@@ -40,15 +50,9 @@ export interface ElectionResult {
   readonly term: number;
 }
 
-/**
- * `split`: the voters campaign in the candidate's term. `outrun`: a voter has begun a term first. `stuck`: the candidate
- * has not begun a term.
- */
-type Round = Exclude<ElectionResult['outcome'], 'leads'> | 'split' | 'outrun' | 'stuck';
-
-/** In election timeouts, which are at least a timer's minimum: how long to wait for a campaign that may not show. */
+/** How many election timeouts to wait if the member may not report its campaign. */
 export const timerMax = 3;
-/** The same for a campaign that will show. */
+/** How many election timeouts to wait for a campaign that the member will report. */
 const campaignMax = 5;
 const responseTime = 0.4;
 const reconnectTime = 0.4;
@@ -58,87 +62,76 @@ const stepMinMs = 15;
 const timeoutDefaultMs = 3_000;
 const measureMaxMs = 10_000;
 const timeoutMinMs = 150;
-const roundsMax = 12;
-/** A refusal shows only in that the candidate gets nowhere, and one lost request or vote would look the same. */
-const refusalsMin = 2;
 
 /** The error says why the candidate has not had its chance. The caller resumes the voters. */
-export function holdElection(ballot: Ballot, tools: ElectionTools): Promise<Result<ElectionResult, string>> {
-  return new Election(ballot, tools).hold();
+export function holdElection(options: ElectionOptions, tools: ElectionTools): Promise<Result<ElectionResult, string>> {
+  return new Election(options, tools).hold();
 }
 
 class Election {
-  readonly #ballot: Ballot;
+  readonly #options: ElectionOptions;
   readonly #tools: ElectionTools;
   readonly #requests: readonly Link[];
   readonly #responses: readonly Link[];
   #timeoutMs: number;
-  #now: Standings = new Map();
-  /** Whether a member has raised its term without hearing another, which pre-vote rules out. */
-  #campaignsAlone = false;
+  #now: MemberReports = new Map();
+  #lacksPreVote = false;
   #showsPreVotes = false;
-  /** A reset has discarded what the voters have sent up to this term. */
   #voidTerm = -1;
-  #refusals = 0;
+  #progress = firstProgress(false);
 
-  constructor(ballot: Ballot, tools: ElectionTools) {
-    const links = between([ballot.candidate], ballot.voters);
-    this.#ballot = ballot;
+  constructor(options: ElectionOptions, tools: ElectionTools) {
+    const links = between([options.candidate], options.voters);
+    this.#options = options;
     this.#tools = tools;
-    this.#requests = links.filter(({ from }) => from === ballot.candidate);
-    this.#responses = links.filter(({ to }) => to === ballot.candidate);
-    this.#timeoutMs = ballot.timeoutMs ?? timeoutDefaultMs;
+    this.#requests = links.filter(({ from }) => from === options.candidate);
+    this.#responses = links.filter(({ to }) => to === options.candidate);
+    this.#timeoutMs = options.timeoutMs ?? timeoutDefaultMs;
   }
 
   async hold(): Promise<Result<ElectionResult, string>> {
-    const { candidate, voters } = this.#ballot;
+    const { candidate, voters } = this.#options;
     await this.#tools.open([]);
     await this.#look();
     const [hasLed, firstTerm] = [this.#leads, this.#votersTerm];
-    if (this.#ballot.timeoutMs === null) await this.#measure();
+    if (this.#options.timeoutMs === null) await this.#measure();
     await this.#awaitVoters((voter) => this.#campaigns(voter));
     // With pre-vote, nobody can depose a leader. It has to notice by itself that it has no majority.
     const isUndeposed = () => this.#leads && this.#term >= this.#votersTerm;
     if (!(await this.#until(() => !isUndeposed(), timerMax * this.#timeoutMs)))
       return ok({ outcome: 'leads', term: this.#term });
-    let round: Round | null = null;
-    let hasSplit = false;
-    for (let number = 0; number < roundsMax; number++) {
-      const isBehind = this.#votersTerm > Math.max(this.#voidTerm, this.#term + (this.#campaignsAlone ? 1 : 0));
-      const isFresh = round === null && !hasLed && !isBehind;
-      if (round === 'outrun' || isBehind || (round === null && hasLed)) round = await this.#catchUp();
-      let isFair = false;
-      if (round === null || round === 'split' || round === 'stuck') {
-        // With pre-vote, a pause decides the race only against timers that count ticks. A fair race is quicker.
-        const isWorthPause = !hasSplit || (this.#showsPreVotes && number % 2 === 1);
-        const hasHeadStart = this.#campaignsAlone || (isWorthPause && this.#term >= this.#votersTerm);
-        const requests = await this.#tools.traffic(this.#requests);
-        if (hasHeadStart) await this.#giveHeadStart(isFresh);
-        const hasRequest = isFresh || (await this.#tools.traffic(this.#requests)) > requests;
-        const responses = await this.#tools.traffic(this.#responses);
-        isFair = hasHeadStart && hasRequest && this.#term >= this.#votersTerm;
-        round = await this.#exchange(timerMax);
-        isFair &&= (await this.#tools.traffic(this.#responses)) > responses;
-      }
-      const usurper = voters.find(
-        (voter) => this.#now.get(voter)?.role === 'leader' && this.#termOf(voter) > firstTerm,
-      );
+    for (this.#progress = firstProgress(hasLed); ; ) {
+      const action = nextAction(this.#progress, this.#situation);
+      if (action.type === 'end')
+        return action.outcome === 'undecided'
+          ? err(
+              `${voters.join(', ')} did not hear a request for votes from ${candidate} first in ${roundsMax} tries: check that the members report their terms, or raise --election-timeout`,
+            )
+          : ok({ outcome: action.outcome, term: this.#term });
+      const result =
+        action.type === 'campaign'
+          ? await this.#campaign(action)
+          : { type: action.type, outcome: await this.#catchUp(), hadResponse: false };
+      this.#progress = progressAfter(this.#progress, result);
+      const usurper = voters.find((voter) => this.#isLeader(voter) && this.#termOf(voter) > firstTerm);
       if (usurper !== undefined)
         return err(`${usurper} has won term ${this.#termOf(usurper)} before ${candidate} could`);
-      if (round === 'won' || round === 'asked') return ok({ outcome: round, term: this.#term });
-      hasSplit ||= round === 'split';
-      if (round === 'refused' || (!hasSplit && isFair)) this.#refusals++;
-      if (this.#refusals >= refusalsMin) return ok({ outcome: 'refused', term: this.#term });
-      if (round === 'refused') round = 'stuck';
     }
-    return err(
-      `${voters.join(', ')} did not hear a request for votes from ${candidate} first in ${roundsMax} tries: check that the members report their terms, or raise --election-timeout`,
-    );
+  }
+
+  async #campaign({ type, hasHeadStart, isFirst }: Extract<Action, { type: 'campaign' }>): Promise<ActionResult> {
+    const requests = await this.#tools.traffic(this.#requests);
+    if (hasHeadStart) await this.#giveHeadStart(isFirst);
+    const hasRequest = isFirst || (await this.#tools.traffic(this.#requests)) > requests;
+    const responses = await this.#tools.traffic(this.#responses);
+    const hasAskedFirst = hasHeadStart && hasRequest && this.#term >= this.#votersTerm;
+    const outcome = await this.#exchange(timerMax);
+    return { type, outcome, hadResponse: hasAskedFirst && (await this.#tools.traffic(this.#responses)) > responses };
   }
 
   async #measure(): Promise<void> {
     const startMs = this.#tools.nowMs();
-    const { candidate, voters } = this.#ballot;
+    const { candidate, voters } = this.#options;
     const before = this.#now;
     const hasBegun = (name: string) =>
       this.#hasRisen(name, before) || (this.#campaigns(name) && before.get(name)?.role !== this.#now.get(name)?.role);
@@ -149,9 +142,8 @@ class Election {
   /** Waits, with all links closed, until the timer of each voter has fired. That ends a leader's lease, and an old campaign. */
   async #awaitVoters(isDone = (_voter: string) => false): Promise<void> {
     const before = this.#now;
-    const { voters } = this.#ballot;
-    const hasFired = (voter: string) =>
-      this.#hasRisen(voter, before) || this.#now.get(voter)?.role === 'leader' || isDone(voter);
+    const { voters } = this.#options;
+    const hasFired = (voter: string) => this.#hasRisen(voter, before) || this.#isLeader(voter) || isDone(voter);
     await this.#untilCampaign(() => voters.every(hasFired));
   }
 
@@ -162,19 +154,19 @@ class Election {
     await this.#until(hasBegun, this.#stepMs);
     const before = this.#now;
     await this.#until(hasBegun, timerMax * this.#timeoutMs);
-    this.#campaignsAlone ||= !this.#showsPreVotes && [...before.keys()].some((name) => this.#hasRisen(name, before));
-    if (this.#campaignsAlone) this.#campaignsAlone = await this.#until(hasBegun, campaignMax * this.#timeoutMs);
+    this.#lacksPreVote ||= !this.#showsPreVotes && [...before.keys()].some((name) => this.#hasRisen(name, before));
+    if (this.#lacksPreVote) this.#lacksPreVote = await this.#until(hasBegun, campaignMax * this.#timeoutMs);
   }
 
   /**
    * Tells the candidate the term of the voters. Makes void any vote that it casts meanwhile, and what it has sent as a
    * leader. Resolves to what has happened while the members connected again.
    */
-  async #catchUp(): Promise<Round> {
+  async #catchUp(): Promise<RoundOutcome> {
     await this.#pass(this.#responses);
     await this.#until(() => this.#term >= this.#votersTerm, responseTime * this.#timeoutMs);
     // A reset may cost a slow reconnect, so it is used only where waiting would not help.
-    if (!this.#campaignsAlone) {
+    if (!this.#lacksPreVote) {
       this.#voidTerm = this.#votersTerm;
       await this.#pass([], 'reset');
       return this.#exchange(reconnectTime);
@@ -185,36 +177,36 @@ class Election {
   }
 
   /**
-   * Pauses the voters until the candidate campaigns. A voter that wakes may begin one term, so it needs two more.
-   * `isFresh`: if the candidate is asking for pre-votes already, its request is still held.
+   * Pauses the voters until the candidate campaigns. A resumed voter may raise its term once, so the candidate must be
+   * two terms ahead.
    */
-  async #giveHeadStart(isFresh: boolean): Promise<void> {
-    const { candidate, voters } = this.#ballot;
+  async #giveHeadStart(isFirst: boolean): Promise<void> {
+    const { candidate, voters } = this.#options;
     await this.#tools.open([]);
     await this.#tools.setPaused(voters, true);
     await this.#look();
     const isPreCandidate = () => this.#now.get(candidate)?.role === 'pre-candidate';
-    const showsRequest = isFresh || !isPreCandidate();
+    const showsRequest = isFirst || !isPreCandidate();
     const hasAsked = () => showsRequest && isPreCandidate();
     while (this.#term < this.#votersTerm + 2 && !hasAsked()) {
       const term = this.#term;
       await this.#untilCampaign(() => this.#term > term || hasAsked());
       if (this.#term <= term) break;
     }
-    if (!this.#campaignsAlone) await this.#tools.open(this.#requests);
+    if (!this.#lacksPreVote) await this.#tools.open(this.#requests);
     await this.#tools.setPaused(voters, false);
     // A refusal does not reset a voter's timer, so one that is overdue should fire before the request.
-    if (this.#campaignsAlone) await this.#tools.sleep(2 * this.#stepMs);
+    if (this.#lacksPreVote) await this.#tools.sleep(2 * this.#stepMs);
   }
 
   /** Opens the two directions in turn, so that no message of a winner gets out, and no vote for a voter. */
-  async #exchange(timeouts: number): Promise<Round> {
+  async #exchange(timeouts: number): Promise<RoundOutcome> {
     const round = await this.#alternate(timeouts);
     // A voter that has granted a pre-vote refuses the vote only as a rival, which its role may not show.
-    return round === 'refused' && !this.#campaignsAlone ? 'split' : round;
+    return round === 'refused' && !this.#lacksPreVote ? 'split' : round;
   }
 
-  async #alternate(timeouts: number): Promise<Round> {
+  async #alternate(timeouts: number): Promise<RoundOutcome> {
     const firstTerm = this.#term;
     let endMs = this.#tools.nowMs() + timeouts * this.#timeoutMs;
     /** The last term in which the candidate is known to have campaigned. */
@@ -223,14 +215,14 @@ class Election {
     while (this.#tools.nowMs() < endMs) {
       await this.#pass(this.#requests);
       if (this.#votersTerm > Math.max(this.#term, this.#voidTerm)) return hasAsked ? 'refused' : 'outrun';
-      const { voters } = this.#ballot;
+      const { voters } = this.#options;
       const isHeard = ownTerm === this.#term && voters.every((voter) => this.#termOf(voter) === ownTerm);
       const isSplit = isHeard && voters.some((voter) => this.#campaigns(voter));
-      if (isHeard && !isSplit && this.#ballot.holdsVotes) return 'asked';
+      if (isHeard && !isSplit && this.#options.holdsVotes) return 'asked';
       const term = this.#term;
       await this.#pass(this.#responses);
       // On a slow link, the votes may take as long as a campaign lasts.
-      const voteTime = this.#refusals > 0 && this.#campaignsAlone ? 1 / 2 : responseTime / 2;
+      const voteTime = this.#progress.refusals > 0 && this.#lacksPreVote ? 1 / 2 : responseTime / 2;
       if (isHeard) await this.#until(() => this.#leads || this.#term > term, voteTime * this.#timeoutMs);
       if (this.#leads) return 'won';
       // A pre-vote tells no term, so the candidate may learn it only from the response to its own request.
@@ -263,8 +255,18 @@ class Election {
   }
 
   async #look(): Promise<void> {
-    this.#now = await this.#tools.standings();
+    this.#now = await this.#tools.reports();
     this.#showsPreVotes ||= [...this.#now.values()].some(({ role }) => role === 'pre-candidate');
+  }
+
+  get #situation(): Situation {
+    return {
+      term: this.#term,
+      votersTerm: this.#votersTerm,
+      voidTerm: this.#voidTerm,
+      lacksPreVote: this.#lacksPreVote,
+      showsPreVotes: this.#showsPreVotes,
+    };
   }
 
   get #stepMs(): number {
@@ -272,19 +274,23 @@ class Election {
   }
 
   get #leads(): boolean {
-    return this.#now.get(this.#ballot.candidate)?.role === 'leader';
+    return this.#isLeader(this.#options.candidate);
   }
 
   get #term(): number {
-    return this.#termOf(this.#ballot.candidate);
+    return this.#termOf(this.#options.candidate);
   }
 
   get #votersTerm(): number {
-    return Math.max(...this.#ballot.voters.map((voter) => this.#termOf(voter)));
+    return Math.max(...this.#options.voters.map((voter) => this.#termOf(voter)));
   }
 
   #termOf(name: string): number {
     return this.#now.get(name)?.term ?? 0;
+  }
+
+  #isLeader(name: string): boolean {
+    return this.#now.get(name)?.role === 'leader';
   }
 
   #campaigns(name: string): boolean {
@@ -293,7 +299,7 @@ class Election {
   }
 
   /** A member that has just started may not have reported a term before. */
-  #hasRisen(name: string, before: Standings): boolean {
+  #hasRisen(name: string, before: MemberReports): boolean {
     return this.#termOf(name) > (before.get(name)?.term ?? Number.POSITIVE_INFINITY);
   }
 }

@@ -199,11 +199,11 @@ function steeringOf(
     if (!outcome.ok) throw new Error(outcome.error);
   };
   return {
-    async standings() {
-      const standings = await tools.standings(needed);
+    async reports() {
+      const reports = await tools.reports(needed);
       const gone = needed.find((name) => (findProcess(name, tools)?.state ?? 'stopped') === 'stopped');
       if (gone !== undefined) throw new Error(`${gone} has exited during the election: see clusterctl logs ${gone}`);
-      return standings;
+      return reports;
     },
     open: async (links, mode = 'hold') => {
       const isBetweenNeeded = ({ from, to }: Link) => needed.includes(from) && needed.includes(to);

@@ -164,7 +164,7 @@ function setUp(undo: (plan: FaultPlan) => Promise<Outcome> = async () => success
   let beginning = async (): Promise<Outcome> => success;
   const tools: FaultTools = {
     ...memberClients,
-    async standings() {
+    async reports() {
       const done = await beginning();
       if (!done.ok) throw new Error(done.error);
       return new Map();

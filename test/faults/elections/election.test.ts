@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
-import { type Ballot, holdElection } from '../../../src/faults/elections/election.ts';
+import { type ElectionOptions, holdElection } from '../../../src/faults/elections/election.ts';
 import { type Traits, timerMinMs, VotingModel } from './voting-model.ts';
 
 const seeds = Array.from({ length: 5 }, (_, at) => at + 1);
@@ -17,16 +17,16 @@ async function elect(
   lengths: Readonly<Record<string, number>>,
   traits: Traits,
   seed: number,
-  ballot: Partial<Ballot> = {},
+  options: Partial<ElectionOptions> = {},
 ) {
   const model = new VotingModel(lengths, traits, seededRandom(seed));
-  const { voters = ['c'] } = ballot;
+  const { voters = ['c'] } = options;
   await model.setPaused(
     Object.keys(lengths).filter((name) => name !== 'b' && !voters.includes(name)),
     true,
   );
   const held = await holdElection(
-    { candidate: 'b', voters, holdsVotes: false, timeoutMs: 1.2 * timerMinMs, ...ballot },
+    { candidate: 'b', voters, holdsVotes: false, timeoutMs: 1.2 * timerMinMs, ...options },
     model,
   );
   return { outcome: held.ok ? held.value.outcome : held.error, winners: model.winners, heard: [...model.heard] };
@@ -42,8 +42,8 @@ describe.each(rafts)('pre-vote $hasPreVote, lease $hasLease, timer by $timer, sh
   });
 
   it('elects one of five, and measures the timeout by itself', async () => {
-    const ballot = { voters: ['c', 'd', 'e'], timeoutMs: null };
-    const results = await forAllSeeds((seed) => elect({ a: 5, b: 5, c: 5, d: 4, e: 5 }, traits, seed, ballot));
+    const options = { voters: ['c', 'd', 'e'], timeoutMs: null };
+    const results = await forAllSeeds((seed) => elect({ a: 5, b: 5, c: 5, d: 4, e: 5 }, traits, seed, options));
     expect(results).toEqual(always(won));
   });
 

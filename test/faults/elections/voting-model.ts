@@ -1,6 +1,6 @@
 /** The elections of a Raft in virtual time, with the traits in which real ones differ. A log is only its length. */
 import type { Random } from '../../../src/base/ports.ts';
-import type { ElectionTools, Standings } from '../../../src/faults/elections/election.ts';
+import type { ElectionTools, MemberReports } from '../../../src/faults/elections/election.ts';
 import type { Link } from '../../../src/faults/model/link-backend.ts';
 import { between, hasLink, without } from '../../../src/faults/model/link-resolver.ts';
 import type { Role } from '../../../src/supervisor/observe/model.ts';
@@ -74,7 +74,7 @@ export class VotingModel implements ElectionTools {
     }));
   }
 
-  async standings(): Promise<Standings> {
+  async reports(): Promise<MemberReports> {
     const { shows } = this.#traits;
     const shown = (role: Role) =>
       shows === 'all' || role === 'leader' || role === 'follower'

@@ -1,7 +1,7 @@
 /** Carries out the steps that are about single members of a Raft: `names`, a wait for a role or term, and `writes`. */
 import { counted, listed } from '../../../base/english.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { type Standings, timerMax } from '../../../faults/elections/election.ts';
+import { type MemberReports, timerMax } from '../../../faults/elections/election.ts';
 import type { Link } from '../../../faults/model/link-backend.ts';
 import { namesOf, othersThan } from '../../../faults/model/link-resolver.ts';
 import type { FaultCommand } from '../../../faults/table.ts';
@@ -35,7 +35,7 @@ type MemberContext = Pick<StepContext, 'run' | 'clock' | 'interrupted'>;
 
 /** What a wait compares with. */
 interface Start {
-  readonly standings: Standings;
+  readonly standings: MemberReports;
   /** The counters of links, by `keyOf`. */
   readonly traffic: ReadonlyMap<string, number>;
 }
@@ -120,7 +120,7 @@ export class MemberSteps {
   /** Polls the roles until `unmetIn` finds nothing missing. Fails with what is missing in the end. */
   async until(
     withinMs: number,
-    unmetIn: (standings: Standings) => Promise<Unmet | null>,
+    unmetIn: (standings: MemberReports) => Promise<Unmet | null>,
   ): Promise<Result<void, string>> {
     const { clock, interrupted } = this.#context;
     for (const endMs = clock.monotonicMs() + withinMs; ; await pause(pollMs, interrupted, clock)) {
@@ -132,7 +132,7 @@ export class MemberSteps {
     }
   }
 
-  async standings(): Promise<Standings> {
+  async standings(): Promise<MemberReports> {
     await this.#context.run.observer.refreshRoles(this.members, askTimeoutMs);
     return this.#known;
   }
@@ -155,7 +155,7 @@ export class MemberSteps {
     await Promise.all(this.#pending);
   }
 
-  get #known(): Standings {
+  get #known(): MemberReports {
     const { members } = this;
     const processes = this.#context.run.observer.observation().processes.filter(isMember);
     return new Map(processes.flatMap(({ name, member }) => (members.includes(name) ? [[name, member] as const] : [])));
@@ -194,7 +194,7 @@ export class MemberSteps {
     if (state.type === 'hears') return this.#awaitTraffic(this.#linksOf(state), withinMs, before?.traffic);
     const { clock } = this.#context;
     const stalledMs = clock.monotonicMs() + timerMax * (this.electionMs ?? Number.POSITIVE_INFINITY);
-    const termsOf = (standings: Standings) => members.map((name) => standings.get(name)?.term).join();
+    const termsOf = (standings: MemberReports) => members.map((name) => standings.get(name)?.term).join();
     const firstTerms = termsOf(this.#known);
     const earlier = before?.standings ?? this.#known;
     const hidden = this.#context.run.supervisor.processes.flatMap(({ spec }) =>
