@@ -20,7 +20,7 @@ export interface SearchRequest extends LabOptions {
   readonly findingsMax?: number | undefined;
   readonly shard?: Shard | undefined;
   /** What a Raft is steered through. */
-  readonly sequences: readonly ElectionSequence[];
+  readonly sequences: readonly SequenceFile[];
   readonly interrupted: AbortSignal;
   readonly listener: SearchListener;
   /** Resolves to whether the actions may go on calling the servers that their first run has called. */
@@ -28,7 +28,7 @@ export interface SearchRequest extends LabOptions {
 }
 
 /** A scenario whose only step is a `sequence`, with its `steps` and `expect` as they are written. */
-export interface ElectionSequence extends ScenarioFile, Required<Pick<Script, 'steps' | 'expect'>> {}
+export interface SequenceFile extends ScenarioFile, Required<Pick<Script, 'steps' | 'expect'>> {}
 
 export interface SearchListener {
   /** From now on, `status` returns the progress. */

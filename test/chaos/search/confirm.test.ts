@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { candidatesOf } from '../../../src/chaos/phases/faults/candidates.ts';
+import { choicesOf } from '../../../src/chaos/phases/faults/choices.ts';
+import { singleFault } from '../../../src/chaos/phases/faults/move.ts';
 import type { ScenarioResult } from '../../../src/chaos/result/result.ts';
 import { confirm } from '../../../src/chaos/search/confirm.ts';
 import type { Ran } from '../../../src/chaos/search/lab.ts';
@@ -8,9 +9,9 @@ import type { Symptom } from '../../../src/chaos/search/symptom.ts';
 import { faultPhaseOf, scenarioOf, shop } from '../phases/faults/shop.ts';
 
 const symptom = { key: 'down' } as Symptom;
-const pair = candidatesOf(shop)
+const pair = choicesOf(shop)
   .slice(0, 2)
-  .map((candidate) => ({ candidate, ms: 1_000, isBehind: false }));
+  .map((choice) => singleFault(choice, 1_000));
 
 function ranOf(hasFailed: boolean): Ran {
   const result = { outcome: hasFailed ? 'failed' : 'passed' } as ScenarioResult;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
-import { candidatesOf } from '../../../src/chaos/phases/faults/candidates.ts';
+import { choicesOf } from '../../../src/chaos/phases/faults/choices.ts';
 import { planOf } from '../../../src/chaos/phases/faults/plan.ts';
 import { trialWords } from '../../../src/chaos/phases/faults/trial.ts';
 import { checkFaultCommand } from '../../../src/faults/planning/check-command.ts';
@@ -76,10 +76,10 @@ describe('a disk fault', () => {
 
 describe('the search', () => {
   const diskTrials = (participants: readonly Participant[]) => {
-    const candidates = candidatesOf({ participants, tasks: [], calls: [] });
+    const choices = choicesOf({ participants, tasks: [], calls: [] });
     const { singles, pairs } = planOf(
       scenarioOf('load: false'),
-      candidates,
+      choices,
       { dependencies: [], etcds: [], probed: [] },
       seededRandom(1),
     );

@@ -1,16 +1,17 @@
 /** Decides which trials run next, and which of them share a stack. Pure. */
 import type { Entry, Queue } from '../../search/phase.ts';
-import type { Candidate } from './candidates.ts';
+import type { FaultChoice } from './choices.ts';
+import { faultsIn, type Move } from './move.ts';
 import type { Plan } from './plan.ts';
-import { expectedMs, isPermanent, isPlain, type TrialFault } from './trial.ts';
+import { expectedMs, isPermanent, isPlain } from './trial.ts';
 
-export type FaultEntry = Entry<TrialFault>;
+export type FaultEntry = Entry<Move>;
 export type Batching = Pick<Plan, 'holdMs' | 'sharesClusters'>;
 
 /** The most trials on one stack. Each leaves traces, which make a later failure harder to repeat. */
 const batchMax = 4;
 
-export function batchOf(queue: Queue<TrialFault>, leftMs: number, plan: Batching): readonly FaultEntry[] {
+export function batchOf(queue: Queue<Move>, leftMs: number, plan: Batching): readonly FaultEntry[] {
   const { running } = queue;
   const unblocked = unblockedIn(queue);
   const fitting = unblocked.filter(({ trial }) => expectedMs(trial) <= leftMs);
@@ -19,7 +20,7 @@ export function batchOf(queue: Queue<TrialFault>, leftMs: number, plan: Batching
     fitting.length > 0 || running.length > 0 || leftMs <= 0
       ? fitting
       : unblocked.filter(({ kind }) => kind === 'single');
-  if (ready[0] !== undefined && isSteered(ready[0])) return [ready[0]];
+  if (ready[0] !== undefined && isElectionSequence(ready[0])) return [ready[0]];
   // Long trials get every third stack, so that they neither delay the short ones nor wait for them.
   const longRuns = running.filter((batch) => batch.some((entry) => isLong(entry, plan))).length;
   const long = 3 * longRuns + 1 < running.length ? ready.find((entry) => isLong(entry, plan)) : undefined;
@@ -39,29 +40,31 @@ export function batchOf(queue: Queue<TrialFault>, leftMs: number, plan: Batching
 
 /** The essential trials of a cluster share a stack, so that the restart of all members follows several terms. */
 function clusterOf(entry: FaultEntry | undefined): string | undefined {
-  return entry?.isRetried ? undefined : entry?.trial[0]?.cluster;
+  return entry?.isRetried ? undefined : faultsIn(entry?.trial ?? [])[0]?.cluster;
 }
 
-export function isSteered({ trial: [fault] }: FaultEntry): boolean {
-  return fault?.sequence !== undefined;
+export function isElectionSequence({ trial: [move] }: FaultEntry): boolean {
+  return move?.type === 'sequence';
 }
 
 export function isLong({ trial }: FaultEntry, { holdMs }: Batching): boolean {
-  return trial.some(({ ms, times, meanwhile }) => ms > holdMs || meanwhile !== undefined || times !== undefined);
+  return faultsIn(trial).some(
+    ({ ms, times, meanwhile }) => ms > holdMs || meanwhile !== undefined || times !== undefined,
+  );
 }
 
 /** The other trials of a fault wait for the outcome of its first, unless a pass requires each of them. */
-function unblockedIn({ entries, offered }: Queue<TrialFault>): readonly FaultEntry[] {
-  const firstTrials = new Map<Candidate, FaultEntry>();
+function unblockedIn({ entries, offered }: Queue<Move>): readonly FaultEntry[] {
+  const firstTrials = new Map<FaultChoice, FaultEntry>();
   for (const entry of entries.filter(({ kind }) => kind === 'single').reverse())
-    for (const { candidate } of entry.trial) firstTrials.set(candidate, entry);
+    for (const { choice } of faultsIn(entry.trial)) firstTrials.set(choice, entry);
   const isRequired = (entry: FaultEntry) =>
     entry.essential !== undefined && entries.find(({ essential }) => essential === entry.essential) === entry;
   return offered.filter(
     (entry) =>
       isRequired(entry) ||
-      entry.trial.every(({ candidate }) => {
-        const first = firstTrials.get(candidate) ?? entry;
+      faultsIn(entry.trial).every(({ choice }) => {
+        const first = firstTrials.get(choice) ?? entry;
         return first === entry || first.state === 'done' || first.state === 'skipped';
       }),
   );
@@ -70,11 +73,11 @@ function unblockedIn({ entries, offered }: Queue<TrialFault>): readonly FaultEnt
 /** The likeliest faults get a fresh stack: an earlier trial may have moved a lock or a connection. */
 function runsAlone({ kind, trial, isRetried }: FaultEntry, { holdMs, sharesClusters }: Batching): boolean {
   if (!sharesClusters || isRetried || kind === 'sequence') return true;
-  return trial.some(
+  return faultsIn(trial).some(
     (fault) =>
       isPermanent(fault) ||
       fault.later !== undefined ||
       fault.cluster !== undefined ||
-      (kind === 'single' && (fault.candidate.rank === 1 || !isPlain(fault) || fault.ms !== holdMs)),
+      (kind === 'single' && (fault.choice.rank === 1 || !isPlain(fault) || fault.ms !== holdMs)),
   );
 }

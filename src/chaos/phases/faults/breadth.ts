@@ -1,10 +1,9 @@
 /** Orders single faults by breadth: each kind once where the probes can notice it, before any further variant. Pure. */
 import type { Proposal } from '../../search/phase.ts';
 import { calledBy, groupsOf, peersIn, type Topology } from '../../topology.ts';
-import type { Candidate } from './candidates.ts';
-import type { TrialFault } from './trial.ts';
-
-export type Tier = 'first-of-kind' | 'on-path' | 'off-path';
+import type { FaultChoice } from './choices.ts';
+import { faultsIn, type Move } from './move.ts';
+import type { Place } from './order.ts';
 
 /** Returns the groups of the probed processes, and all that they call, also indirectly. */
 export function pathOf(probed: readonly string[], topology: Topology): ReadonlySet<string> {
@@ -19,27 +18,27 @@ export class Breadth {
   readonly #verbs = new Set<string>();
   readonly #essentials = new Set<string>();
 
-  /** Notes trials that run before all that `tiersOf` gets. */
-  cover(proposals: readonly Proposal<TrialFault>[]): void {
-    for (const { trial } of proposals) for (const { candidate } of trial) this.#verbs.add(candidate.verb);
+  /** Notes trials that run before all that `placesOf` gets. */
+  cover(proposals: readonly Proposal<Move>[]): void {
+    for (const { trial } of proposals) for (const { choice } of faultsIn(trial)) this.#verbs.add(choice.verb);
   }
 
   /** `singles` come likeliest first. `path` is null if the probes may depend on anything. */
-  tiersOf(singles: readonly Proposal<TrialFault>[], path: ReadonlySet<string> | null): readonly Tier[] {
+  placesOf(singles: readonly Proposal<Move>[], path: ReadonlySet<string> | null): readonly Place[] {
     // The first trial of an essential stands for it, so it must stay the first.
     const required = singles.filter(({ essential }) => essential !== undefined && take(this.#essentials, essential));
     this.cover(required);
     return singles.map((single) => {
-      const candidate = single.trial[0]?.candidate;
-      if (required.includes(single)) return 'first-of-kind';
-      if (candidate === undefined || (path !== null && !isOnPath(candidate, path))) return 'off-path';
-      return take(this.#verbs, candidate.verb) ? 'first-of-kind' : 'on-path';
+      const choice = faultsIn(single.trial)[0]?.choice;
+      if (required.includes(single)) return 'first fault of its kind';
+      if (choice === undefined || (path !== null && !isOnPath(choice, path))) return 'fault off that path';
+      return take(this.#verbs, choice.verb) ? 'first fault of its kind' : 'fault on the path of the probes';
     });
   }
 }
 
 /** A link is on the path only if its caller is. */
-function isOnPath({ aim }: Candidate, path: ReadonlySet<string>): boolean {
+function isOnPath({ aim }: FaultChoice, path: ReadonlySet<string>): boolean {
   if (aim.server !== null) return aim.neighbours.every((group) => path.has(group));
   return [aim.group, ...aim.names].some((group) => path.has(group));
 }

@@ -4,9 +4,9 @@ import { canHaveLeader, canLead, isRaft } from '../../../supervisor/participant.
 import type { Scenario } from '../../scenario/scenario.ts';
 import { holdOf } from '../../search/timing.ts';
 import { failoverMsOf, type TestedCluster } from '../../tested-clusters.ts';
-import { asStop, type Candidate, endangersData, isOnLeader, samples } from './candidates.ts';
+import { asStop, endangersData, type FaultChoice, isOnLeader, samples } from './choices.ts';
+import { type EssentialTrial, type SingleFault, singleFault } from './move.ts';
 import { shortMs } from './singles.ts';
-import type { EssentialTrial } from './trial.ts';
 
 export interface ClusterTrials {
   readonly trials: readonly EssentialTrial[];
@@ -20,31 +20,31 @@ const order: readonly string[] = [samples.kill, samples.pause, samples.isolate, 
 /** Returns the faults of these trials. With `exclusions`, a kill that would endanger data is replaced by a stop. */
 export function clusterFaults(
   { name, members }: TestedCluster,
-  candidates: readonly Candidate[],
-  exclusions: ReadonlyMap<Candidate, string>,
-): readonly Candidate[] {
-  const own = members.length < 2 ? [] : candidates.filter(({ aim }) => aim.group === name);
+  choices: readonly FaultChoice[],
+  exclusions: ReadonlyMap<FaultChoice, string>,
+): readonly FaultChoice[] {
+  const own = members.length < 2 ? [] : choices.filter(({ aim }) => aim.group === name);
   return order
     .flatMap(
       (wanted) => own.find((one) => one.sample === wanted && (wanted === samples.killAll || isOnLeader(one))) ?? [],
     )
-    .map((candidate) => (exclusions.get(candidate) === endangersData ? asStop(candidate) : candidate));
+    .map((choice) => (exclusions.get(choice) === endangersData ? asStop(choice) : choice));
 }
 
 /** `faults` come from `clusterFaults`, and `exclusions` has the reason for each that must not be injected. */
 export function clusterTrials(
   scenario: Scenario,
   cluster: TestedCluster,
-  faults: readonly Candidate[],
-  exclusions: ReadonlyMap<Candidate, string>,
+  faults: readonly FaultChoice[],
+  exclusions: ReadonlyMap<FaultChoice, string>,
 ): ClusterTrials {
   const { name, members, hasPeerLinks } = cluster;
   const bypass =
     'the links between its members bypass the relay: let them connect through CLUSTERCTL_PORT_NAME, or use the tap';
-  const reasonOf = (fault: Candidate) =>
+  const reasonOf = (fault: FaultChoice) =>
     exclusions.get(fault) ?? (fault.sample === samples.isolate && !hasPeerLinks ? bypass : undefined);
   const allowed = faults.filter((fault) => reasonOf(fault) === undefined);
-  const wordsOf = (some: readonly Candidate[]) =>
+  const wordsOf = (some: readonly FaultChoice[]) =>
     listed(
       some.map(({ words }) => `"${words}"`),
       'and',
@@ -52,9 +52,9 @@ export function clusterTrials(
   const stops = allowed.filter(({ verb }) => verb === 'stop');
   const lacksCommit = isRaft(members) && members.some(({ declared }) => declared?.hasCommit === false);
   return {
-    trials: allowed.map((candidate) => ({
-      essential: `${candidate.words} in ${name}`,
-      fault: { candidate, isBehind: false, cluster: name, ...timesOf(candidate, cluster, scenario) },
+    trials: allowed.map((choice) => ({
+      essential: `${choice.words} in ${name}`,
+      fault: singleFault(choice, 0, { cluster: name, ...timesOf(choice, cluster, scenario) }),
     })),
     gaps: [
       ...[...new Set(faults.flatMap((fault) => reasonOf(fault) ?? []))].map(
@@ -72,16 +72,16 @@ export function clusterTrials(
 }
 
 function timesOf(
-  candidate: Candidate,
+  choice: FaultChoice,
   { name, members }: TestedCluster,
   scenario: Scenario,
-): { readonly ms: number; readonly failoverMs?: number } {
+): Pick<SingleFault, 'ms' | 'failoverMaxMs'> {
   const { explore, probes, expect } = scenario;
   const holdMs = holdOf(scenario);
   // A probe needs time to miss its limit.
   const minMs = explore.holdMs ?? (probes.some(({ type }) => type === 'polled') ? holdMs : 0);
-  if (!isOnLeader(candidate)) return { ms: candidate.verb === 'stop' ? holdMs : minMs || shortMs };
+  if (!isOnLeader(choice)) return { ms: choice.verb === 'stop' ? holdMs : minMs || shortMs };
   const leader = members.find(canLead);
   if (!canHaveLeader(members, (member) => member !== leader)) return { ms: holdMs };
-  return { ms: minMs, failoverMs: explore.holdMs ?? Math.max(minMs, failoverMsOf(expect, name)) };
+  return { ms: minMs, failoverMaxMs: explore.holdMs ?? Math.max(minMs, failoverMsOf(expect, name)) };
 }

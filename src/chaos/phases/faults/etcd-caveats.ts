@@ -9,6 +9,7 @@ import type { Scenario } from '../../scenario/scenario.ts';
 import type { Topology } from '../../topology.ts';
 import type { FaultEntry } from './batches.ts';
 import { expiryDelayMs, leaseOutageMs, ttlLimits } from './etcd-trials.ts';
+import { faultsIn } from './move.ts';
 import { trialWords } from './trial.ts';
 
 export function etcdCaveats(
@@ -31,7 +32,7 @@ export function etcdCaveats(
 /** Without a write during the cut, a compaction removes no revision that a watch needs. */
 export function etcdPassBlockers({ load }: Scenario, entries: readonly FaultEntry[]): readonly string[] {
   const lacksKey = entries.some(({ trial }) =>
-    trial.some(({ meanwhile }) => meanwhile?.compacts && meanwhile.key === null),
+    faultsIn(trial).some(({ meanwhile }) => meanwhile?.compacts && meanwhile.key === null),
   );
   if (!lacksKey || load.type === 'plan') return [];
   return [
@@ -52,7 +53,7 @@ function ttlCaveat({ group, ttls, unreadable }: GroupUse, holdMs: number | null)
 function hadNoEvent({ trial, outcome, checks }: FaultEntry): boolean {
   return (
     outcome === 'passed' &&
-    trial.some(({ meanwhile, before }) => meanwhile !== undefined || before?.compacts) &&
+    faultsIn(trial).some(({ meanwhile, before }) => meanwhile !== undefined || before?.compacts) &&
     checks.some(({ coverage }) => coverage.some(({ what, seen }) => what === watchEventsCount && seen === 0))
   );
 }

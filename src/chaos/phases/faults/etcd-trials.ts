@@ -6,9 +6,9 @@ import { type GroupUse, groupUses, mayHoldLease, mayUse } from '../../etcd-uses.
 import type { Scenario } from '../../scenario/scenario.ts';
 import { holdOf } from '../../search/timing.ts';
 import { groupsOf, type Topology } from '../../topology.ts';
-import { type Candidate, isOnLeader, samples } from './candidates.ts';
+import { type FaultChoice, isOnLeader, samples } from './choices.ts';
+import { type EssentialTrial, type SingleFault, singleFault } from './move.ts';
 import { shortMs } from './singles.ts';
-import type { EssentialTrial, TrialFault } from './trial.ts';
 
 /** In seconds. The longest is the default of Go's sessions. */
 export const ttlLimits = { longest: 60, assumed: 10 } as const;
@@ -25,8 +25,8 @@ const turnsMax = 3;
 export function etcdTrials(
   scenario: Scenario,
   topology: Topology,
-  allowed: readonly Candidate[],
-  isolations: readonly Candidate[],
+  allowed: readonly FaultChoice[],
+  isolations: readonly FaultChoice[],
 ): readonly EssentialTrial[] {
   const uses = groupUses(topology);
   if (uses.length === 0) return [];
@@ -83,10 +83,10 @@ export function etcdTrials(
 
 function trialOf(
   essential: string,
-  [candidate, ...later]: readonly Candidate[],
-  variant: Omit<TrialFault, 'candidate' | 'isBehind'>,
+  [choice, ...later]: readonly FaultChoice[],
+  variant: Partial<SingleFault> & Pick<SingleFault, 'ms'>,
 ): readonly EssentialTrial[] {
-  return candidate === undefined ? [] : [{ essential, fault: { candidate, later, isBehind: false, ...variant } }];
+  return choice === undefined ? [] : [{ essential, fault: singleFault(choice, variant.ms, { later, ...variant }) }];
 }
 
 /** Returns the longest TTL that can be waited out. `holdMs` is the user's own limit. */

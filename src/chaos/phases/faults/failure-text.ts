@@ -5,12 +5,13 @@ import type { CheckCode } from '../../result/result.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import type { Failure, FailureText } from '../../search/phase.ts';
 import { calledBy, groupsOf, peersIn } from '../../topology.ts';
-import { samples } from './candidates.ts';
+import { samples } from './choices.ts';
 import { injectedIn } from './injected.ts';
-import { type SequenceTrial, storyOf } from './sequences.ts';
-import { isPermanent, type Trial, type TrialFault, takesBackData, trialSentence } from './trial.ts';
+import { type ElectionSequence, faultsIn, type Move, sequencesIn, type Trial } from './move.ts';
+import { storyOf } from './sequences.ts';
+import { isPermanent, takesBackData, trialSentence } from './trial.ts';
 
-type Failed = Failure<TrialFault>;
+type Failed = Failure<Move>;
 
 /** The cause of these failures precedes their time span. Other failures are complete only at its end. */
 const outageCodes: readonly (CheckCode | null)[] = ['no-failover', 'no-leader', 'write-gap', 'outage', 'too-slow'];
@@ -18,7 +19,7 @@ const outageCodes: readonly (CheckCode | null)[] = ['no-failover', 'no-leader', 
 export function failureText(failed: Failed, scenario: Scenario): FailureText {
   const { symptom } = failed;
   const trial = injectedIn(failed.ran.result, failed.trial);
-  const [sequence] = trial.flatMap((fault) => fault.sequence ?? []);
+  const [sequence] = sequencesIn(trial);
   if (sequence !== undefined) return sequenceText(failed, sequence, trial, scenario);
   return {
     name: symptom.subject,
@@ -34,7 +35,7 @@ export function failureText(failed: Failed, scenario: Scenario): FailureText {
   };
 }
 
-function sequenceText(failed: Failed, { file }: SequenceTrial, trial: Trial, scenario: Scenario): FailureText {
+function sequenceText(failed: Failed, { file }: ElectionSequence, trial: Trial, scenario: Scenario): FailureText {
   const { symptom, ran } = failed;
   const story = storyOf(ran.result.steps, symptom);
   const rule = file.scenario.steps.flatMap(({ says }) => says ?? []).join(' ');
@@ -62,7 +63,9 @@ function twoLeadersHint({ symptom, ran }: Failed, { expect }: Scenario): string 
 /** Ordinary clients fail these two, and operators know it. */
 function disasterHint(trial: Trial): string | undefined {
   const verbs: readonly string[] = [samples.restore, samples.rotation];
-  const verb = trial.map(({ candidate }) => candidate.verb).find((one) => verbs.includes(one));
+  const verb = faultsIn(trial)
+    .map(({ choice }) => choice.verb)
+    .find((one) => verbs.includes(one));
   return (
     verb &&
     `most clients of etcd fail this, and the usual remedy is to restart the application afterwards. If that is your procedure, leave the fault out: explore: { except: [${verb}] }`
@@ -72,7 +75,11 @@ function disasterHint(trial: Trial): string | undefined {
 function persistenceHint(trial: Trial, failed: Failed): string | undefined {
   if (!followsRestart(failed)) return undefined;
   const declared = declaredClusters(failed.ran.result.topology?.participants ?? []);
-  const cluster = trial.flatMap(({ candidate }) => candidate.restarts ?? []).find((name) => declared.includes(name));
+  const cluster = trial
+    .flatMap((move) =>
+      move.type === 'fault' ? (move.choice.restarts ?? []) : move.restartsMembers ? move.cluster : [],
+    )
+    .find((name) => declared.includes(name));
   return (
     cluster &&
     `if the members of ${cluster} keep nothing across restarts by design, set clusters.${cluster}.persistent to false in clusterctl.yaml`
@@ -93,7 +100,9 @@ function followsRestart({ symptom: { code, when }, ran: { result, symptoms } }: 
 /** The search chooses its key by the ranges of earlier runs, and a process may open a wider one later. */
 function scratchHint({ trial, ran }: Failed): string | undefined {
   const covered = ran.result.topology?.etcdUses?.flatMap(({ coveredKeys }) => coveredKeys) ?? [];
-  const key = covered.find((one) => trial.some(({ before, meanwhile }) => (before ?? meanwhile)?.key === one));
+  const key = covered.find((one) =>
+    faultsIn(trial).some(({ before, meanwhile }) => (before ?? meanwhile)?.key === one),
+  );
   return (
     key &&
     `the search's own key ${key} has reached the application. If that is the cause, this is not a bug: let the ready check wait until all watches are open`
@@ -102,16 +111,17 @@ function scratchHint({ trial, ran }: Failed): string | undefined {
 
 /** A silent connection causes no error that a finding could quote. */
 function silenceHint({ trial, symptom }: Failed): string | undefined {
-  if (symptom.type !== 'outage' || !trial.some(isPermanent)) return undefined;
+  if (symptom.type !== 'outage' || !faultsIn(trial).some(isPermanent)) return undefined;
   return 'the old connections stay silent, and only new ones work: give the client a timeout or a heartbeat that makes it reconnect';
 }
 
 /** A limit on `latency` withdraws the excuse for a slow dependency, which its user may not have intended. */
-function slownessHint({ trial: [fault, another], symptom }: Failed, { probes }: Scenario): string | undefined {
+function slownessHint({ trial, symptom }: Failed, { probes }: Scenario): string | undefined {
+  const [fault, another] = faultsIn(trial);
   const probe = probes.find(({ name }) => name === symptom.subject);
   if (probe?.type !== 'polled' || probe.limits.latency === null || probe.needs !== undefined) return undefined;
-  if (fault?.candidate.harm !== 'slows' || another !== undefined || symptom.code !== 'outage') return undefined;
-  const { verb, aim } = fault.candidate;
+  if (fault?.choice.harm !== 'slows' || another !== undefined || symptom.code !== 'outage') return undefined;
+  const { verb, aim } = fault.choice;
   return `latency requires good responses while ${aim.group} is slow. If a timely error is enough, add "${verb} ${aim.group}" to explore.except: cuts still test the timeout`;
 }
 
@@ -131,7 +141,7 @@ function needsHint({ trial, symptom, ran: { result } }: Failed, { probes }: Scen
         !reached.has(participant) &&
         !selectorsOf(participant).some((name) => needs.includes(name)) &&
         peersIn(topology, groupOf(participant)).length === 1 &&
-        trial.some(({ candidate }) => candidate.aim.names.includes(participant.name)),
+        faultsIn(trial).some(({ choice }) => choice.aim.names.includes(participant.name)),
     ),
   );
   if (missing.length === 0) return undefined;

@@ -1,13 +1,15 @@
 /** Finds out how far a run has got in its trial, which ends at the first violation. Pure. */
 import type { ScenarioResult } from '../../result/result.ts';
-import { type Trial, type TrialFault, unrolled } from './trial.ts';
+import { faultsIn, type SingleFault, type Trial } from './move.ts';
+import { unrolled } from './trial.ts';
 
 /**
  * Returns the faults of a trial that its run has injected, with one for each later target. The trial must be the last
  * of the run. Returns all faults if the run shows none of them.
  */
 export function injectedIn({ faults: periods = [] }: Pick<ScenarioResult, 'faults'>, moves: Trial): Trial {
-  const trial = unrolled(moves).map(({ later: _, ...fault }): TrialFault => fault);
+  if (moves.some(({ type }) => type !== 'fault')) return moves;
+  const trial = faultsIn(unrolled(moves)).map(({ later: _, ...fault }): SingleFault => fault);
   const begun = periods.filter(({ partOf }, at) => partOf === undefined || periods[at - 1]?.partOf?.id !== partOf.id);
   const verbs = begun.map(({ type }) => type).join(' ');
   // Earlier trials may have used the stack, so the longest beginning of this trial that ends the run counts.
@@ -27,9 +29,9 @@ export function injectedIn({ faults: periods = [] }: Pick<ScenarioResult, 'fault
 }
 
 /** Returns the verbs of the faults that the steps of a trial inject, in order. */
-function verbsOf(trial: readonly TrialFault[]): string {
+function verbsOf(trial: readonly SingleFault[]): string {
   return trial
-    .flatMap(({ candidate: { verb, goesBackTo }, before, meanwhile, times = 1 }) =>
+    .flatMap(({ choice: { verb, goesBackTo }, before, meanwhile, times = 1 }) =>
       Array.from({ length: times }, () => [
         goesBackTo,
         before?.compacts && 'compact',

@@ -9,8 +9,8 @@ import { triesOnlyCalls } from '../../search/selection.ts';
 import { holdOf } from '../../search/timing.ts';
 import { testedClusters } from '../../tested-clusters.ts';
 import { groupsOf } from '../../topology.ts';
-import { candidatesOf, isolationsOf } from './candidates.ts';
-import { exclusionsOf, patternComplaints } from './choose.ts';
+import { choicesOf, isolationsOf } from './choices.ts';
+import { exclusionsOf, patternComplaints } from './exclusions.ts';
 import { FaultPhase } from './fault-phase.ts';
 import { operationsOf } from './operations.ts';
 import { sequenceParts } from './sequences.ts';
@@ -18,19 +18,15 @@ import { stormParts } from './storm.ts';
 
 export const faultKind: PhaseKind = {
   complaints({ request, baseline, topology }, isOtherwiseValid) {
-    const candidates = candidatesOf(topology);
+    const choices = choicesOf(topology);
     const { scenario } = request.subject;
-    const operations = () => operationsOf(topology, baseline.result.etcd.version, holdOf(scenario)).candidates;
-    const ofEtcd = groupUses(topology).length > 0 ? [...isolationsOf(candidates, topology), ...operations()] : [];
+    const operations = () => operationsOf(topology, baseline.result.etcd.version, holdOf(scenario)).choices;
+    const ofEtcd = groupUses(topology).length > 0 ? [...isolationsOf(choices, topology), ...operations()] : [];
     const ofStorms = testedClusters(topology).flatMap((cluster) => [...stormParts(cluster, topology).values()].flat());
     const ofSequences = testedClusters(topology)
       .filter(({ members }) => isRaft(members))
       .flatMap((cluster) => request.sequences.flatMap((file) => sequenceParts(file, cluster, topology)));
-    return patternComplaints(
-      scenario.explore,
-      [...candidates, ...ofEtcd, ...ofStorms, ...ofSequences],
-      isOtherwiseValid,
-    );
+    return patternComplaints(scenario.explore, [...choices, ...ofEtcd, ...ofStorms, ...ofSequences], isOtherwiseValid);
   },
   phasesOf,
 };
@@ -53,8 +49,8 @@ function phasesOf(
     shard: request.shard,
     sequences: request.sequences,
     random: seededRandom(request.seed),
-    exclusionsOf: (candidates) =>
-      exclusionsOf(lab.subject, selection, candidates, spared, groupsOf(topology.participants.filter(isVolatile))),
+    exclusionsOf: (choices) =>
+      exclusionsOf(lab.subject, selection, choices, spared, groupsOf(topology.participants.filter(isVolatile))),
   });
   return [phase];
 }

@@ -10,11 +10,11 @@ import { declaredClusters, isEtcd } from '../../../supervisor/participant.ts';
 import { operationsPattern } from '../../scenario/scenario.ts';
 import type { Topology } from '../../topology.ts';
 import { healthyRunOf } from './aims.ts';
-import { aimAtAll, type Candidate } from './candidates.ts';
+import { aimAtAll, type FaultChoice } from './choices.ts';
 
 export interface Operations {
   /** In the order of the trial. */
-  readonly candidates: readonly Candidate[];
+  readonly choices: readonly FaultChoice[];
   /** What the members cannot do, each with the reason. */
   readonly leftOut: readonly string[];
 }
@@ -58,7 +58,7 @@ export function operationsOf(topology: Topology, version: string, learnerMs: num
   ];
 
   const healthy = healthyRunOf(topology);
-  const candidates: Candidate[] = [];
+  const choices: FaultChoice[] = [];
   const leftOut = new Map<string, string>(isNewest ? [[upgrade.name, `the members are etcd ${newest} already`]] : []);
   for (const { name, words, says, ms } of operations) {
     const parsed = parseFault(words);
@@ -69,7 +69,7 @@ export function operationsOf(topology: Topology, version: string, learnerMs: num
       continue;
     }
     const text = words.map(shellWord).join(' ');
-    candidates.push({
+    choices.push({
       verb: parsed.value.type,
       words: text,
       sample: text,
@@ -83,7 +83,7 @@ export function operationsOf(topology: Topology, version: string, learnerMs: num
       operation: { ms },
     });
   }
-  return { candidates, leftOut: [...leftOut].map(([name, reason]) => `${name} (${reason})`) };
+  return { choices, leftOut: [...leftOut].map(([name, reason]) => `${name} (${reason})`) };
 }
 
 function replacementOf(member: string, learnerMs: number, hasNewAddress: boolean): Operation {

@@ -7,35 +7,21 @@ import { type Names, plannedNames, withNames } from '../../scenario/names.ts';
 import { allSteps } from '../../scenario/references.ts';
 import { type Scenario, type Step, sequencePattern } from '../../scenario/scenario.ts';
 import type { WrittenStep } from '../../search/lab.ts';
-import type { ElectionSequence } from '../../search/search.ts';
+import type { SequenceFile } from '../../search/search.ts';
 import type { Symptom } from '../../search/symptom.ts';
 import { steerableRaft, type TestedCluster } from '../../tested-clusters.ts';
 import type { Topology } from '../../topology.ts';
 import { rolesIn } from './aims.ts';
-import { aimAtAll, asStop, type Candidate, endangersData, termsOf } from './candidates.ts';
-
-/** A sequence as one trial has it. */
-export interface SequenceTrial {
-  readonly file: ElectionSequence;
-  /** What its kills are: stops if they would endanger data, and power failures where those are possible. */
-  readonly crash: keyof typeof crashes;
-  /** Whether an application may show late harm after it. */
-  readonly isCalled: boolean;
-  /** Present in a repetition, whose timing it varies. */
-  readonly seed?: number;
-  /** Returns how long an election of the cluster takes. */
-  electionMs(): number;
-}
+import { asStop, type ExclusionsOf, endangersData, type FaultChoice, partOf, termsOf } from './choices.ts';
+import type { ElectionSequence } from './move.ts';
 
 export interface PlannedSequences {
-  readonly trials: readonly { readonly candidate: Candidate; readonly sequence: SequenceTrial }[];
+  readonly sequences: readonly ElectionSequence[];
   /** A sentence for each reason for which sequences are left out. */
   readonly gaps: readonly string[];
 }
 
-type ExclusionsOf = (candidates: readonly Candidate[]) => Promise<ReadonlyMap<Candidate, string>>;
-
-/** Guesses, in election times: the measurement and the recovery, and each `elect`. */
+/** Guesses, in failover times: the measurement and the recovery, and each `elect`. */
 const overheadElections = 5;
 const electElections = 4;
 const largerCluster = 5;
@@ -48,42 +34,32 @@ const crashes = {
 
 /** Returns the faults for which a sequence stands in `only` and `except`. It may hit any member. `elect` cuts and pauses. */
 export function sequenceParts(
-  file: ElectionSequence,
+  file: SequenceFile,
   { name: group }: TestedCluster,
   topology: Topology,
-): readonly Candidate[] {
+): readonly FaultChoice[] {
   const hasKill = allSteps(file.scenario.steps).some(
     ({ action }) => action.type === 'fault' && action.command.type === 'kill',
   );
   return rolesIn(group, topology).flatMap((target) =>
     [`partition --isolate ${target} --mode hold`, `pause ${target}`, ...(hasKill ? [`kill ${target}`] : [])].map(
-      (words) => {
-        const [verb = '', names] = [words.split(' ')[0], [target, group]];
-        return {
-          ...candidateOf(file, group),
-          verb,
-          words,
-          aliases: [[sequencePattern, file.scenario.name, 'elect', words, ...names].join(' ')],
-          aim: { ...aimAtAll([group]), names },
-          ...(verb === 'kill' && { restarts: [group] }),
-        };
-      },
+      (words) => partOf([sequencePattern, file.scenario.name, 'elect'], words, target, group),
     ),
   );
 }
 
 /** `cluster` must be a Raft. */
 export async function planSequences(
-  files: readonly ElectionSequence[],
+  files: readonly SequenceFile[],
   {
     cluster,
     topology,
     scenario,
   }: { readonly cluster: TestedCluster; readonly topology: Topology; readonly scenario: Scenario },
   exclusionsOf: ExclusionsOf,
-  electionMs: () => number,
+  failoverMs: () => number,
 ): Promise<PlannedSequences> {
-  const trials: PlannedSequences['trials'][number][] = [];
+  const sequences: ElectionSequence[] = [];
   const leftOut = new Map<string, string[]>();
   for (const file of files) {
     const parts = sequenceParts(file, cluster, topology);
@@ -96,25 +72,32 @@ export async function planSequences(
       leftOut.set(reason, [...(leftOut.get(reason) ?? []), file.scenario.name]);
       continue;
     }
-    const candidate = {
-      ...candidateOf(file, cluster.name),
-      aliases: parts.flatMap(termsOf),
-      ...(parts.some(({ restarts }) => restarts) && { restarts: [cluster.name] }),
-    };
     const crash = stops.length > 0 ? 'stop' : (await losesPower(parts, cluster, exclusionsOf)) ? 'power' : 'kill';
-    trials.push({ candidate, sequence: { file, crash, isCalled: cluster.isCalled, electionMs } });
+    const words = `${sequencePattern} ${file.scenario.name}`;
+    sequences.push({
+      type: 'sequence',
+      cluster: cluster.name,
+      words,
+      says: `the ${words} runs`,
+      terms: [`${words} ${cluster.name}`, ...parts.flatMap(termsOf)],
+      restartsMembers: parts.some(({ restarts }) => restarts),
+      file,
+      crash,
+      isCalled: cluster.isCalled,
+      failoverMs,
+    });
   }
   const gaps = [...leftOut].map(([reason, names]) =>
     names.length === files.length
       ? `${cluster.name} gets no election sequence: ${reason}`
       : `${cluster.name} does not get the election ${names.length === 1 ? 'sequence' : 'sequences'} ${listed(names, 'and')}: ${reason}`,
   );
-  return { trials, gaps };
+  return { sequences, gaps };
 }
 
 /** Only a power failure shows a vote or an entry that is written but not synced. Real etcd is spared the tracer's cost. */
 async function losesPower(
-  parts: readonly Candidate[],
+  parts: readonly FaultChoice[],
   { members }: TestedCluster,
   exclusionsOf: ExclusionsOf,
 ): Promise<boolean> {
@@ -130,7 +113,7 @@ async function losesPower(
 }
 
 function whyUnfit(
-  file: ElectionSequence,
+  file: SequenceFile,
   cluster: TestedCluster,
   { participants }: Topology,
   { load }: Scenario,
@@ -152,7 +135,7 @@ function whyUnfit(
 }
 
 /** After an election that is meant to be refused, only its voters have a log with which they can lead. */
-function needsWitnessToLead({ scenario }: ElectionSequence, voters: readonly Participant[]): boolean {
+function needsWitnessToLead({ scenario }: SequenceFile, voters: readonly Participant[]): boolean {
   const isWitness = (name: string) => voters.some((voter) => voter.name === name && !canLead(voter));
   let names: Names = new Map();
   return allSteps(scenario.steps).some(({ action }) => {
@@ -166,20 +149,7 @@ function needsWitnessToLead({ scenario }: ElectionSequence, voters: readonly Par
   });
 }
 
-function candidateOf({ scenario: { name } }: ElectionSequence, cluster: string): Candidate {
-  const traits = { rank: 1, harm: 'stops', timing: 'instant', goesBackTo: null } as const;
-  const words = `${sequencePattern} ${name}`;
-  return {
-    ...traits,
-    verb: sequencePattern,
-    words,
-    sample: sequencePattern,
-    says: `the ${words} runs`,
-    aim: aimAtAll([cluster]),
-  };
-}
-
-export function sequenceSteps({ file, crash }: SequenceTrial): readonly WrittenStep[] {
+export function sequenceSteps({ file, crash }: ElectionSequence): readonly WrittenStep[] {
   const rewritten = (step: WrittenStep): WrittenStep =>
     Object.fromEntries(
       Object.entries(step).map(([key, value]) => {
@@ -191,16 +161,16 @@ export function sequenceSteps({ file, crash }: SequenceTrial): readonly WrittenS
 }
 
 /** Returns the verbs of the faults that a sequence injects. */
-export function sequenceVerbs({ file, crash }: SequenceTrial): readonly string[] {
+export function sequenceVerbs({ file, crash }: ElectionSequence): readonly string[] {
   const verbs = allSteps(file.scenario.steps).flatMap(({ action }) =>
     action.type === 'fault' ? action.command.type : [],
   );
   return verbs.map((verb) => (verb === 'kill' && crash === 'stop' ? crash : verb));
 }
 
-export function sequenceMs({ file, electionMs }: SequenceTrial): number {
+export function sequenceMs({ file, failoverMs }: ElectionSequence): number {
   const isElect = ({ action }: Step) => action.type === 'fault' && action.command.type === 'elect';
-  return (overheadElections + electElections * allSteps(file.scenario.steps).filter(isElect).length) * electionMs();
+  return (overheadElections + electElections * allSteps(file.scenario.steps).filter(isElect).length) * failoverMs();
 }
 
 /** Returns what the members were seen to do in the try that led to the symptom. Empty if nothing was seen. */

@@ -2,23 +2,23 @@
 
 import type { Shrinking } from '../../search/phase.ts';
 import type { Symptom } from '../../search/symptom.ts';
-import { type Candidate, samples } from './candidates.ts';
+import { type FaultChoice, samples } from './choices.ts';
+import { faultsIn, type Move, type Trial } from './move.ts';
 import { shortMs } from './singles.ts';
-import type { Trial, TrialFault } from './trial.ts';
-import { isPermanent, isPlain, isTimed, takesBackData } from './trial.ts';
+import { groupsHitBy, isPermanent, isPlain, isTimed, takesBackData } from './trial.ts';
 
 /** No shorter time is tried. A fault might not even take effect in it. */
 const timeMinMs = 750;
 
 /** `known` has the faults of the run by their words. */
-export function faultShrinking(known: ReadonlyMap<string, Candidate>): Shrinking<TrialFault> {
+export function faultShrinking(known: ReadonlyMap<string, FaultChoice>): Shrinking<Move> {
   return {
     milder,
 
     /** Whether a lease expires or an event is missed in a restart of etcd depends on how fast the members start. */
     isMarginal: ({ trial, symptom }) =>
       symptom.type === 'promise' &&
-      trial.every(({ candidate, ms }) => candidate.sample === samples.killAll && ms <= shortMs),
+      trial.every((move) => move.type === 'fault' && move.choice.sample === samples.killAll && move.ms <= shortMs),
 
     /** A failure that also occurs without data loss is unrelated to the data that a trial discards. */
     causesOf(symptom: Symptom, trial: Trial): readonly [string, string] {
@@ -26,14 +26,16 @@ export function faultShrinking(known: ReadonlyMap<string, Candidate>): Shrinking
     },
 
     subset(trial: Trial, keeps: (at: number) => boolean): Trial {
-      return trial.flatMap((fault, at) => (keeps(at) ? { ...fault, isBehind: fault.isBehind && keeps(at - 1) } : []));
+      const alone = (move: Move) => (move.type === 'fault' ? { ...move, overlapsPrevious: false } : move);
+      return trial.flatMap((move, at) => (keeps(at) ? (keeps(at - 1) ? move : alone(move)) : []));
     },
 
     /** A power failure is blamed only if a plain kill does not fail alike. */
     plainer(trial: Trial): readonly Trial[] {
       const plain = trial.map((fault) => {
-        const candidate = known.get(fault.candidate.words.replace(/ --lose-unsynced$/, ''));
-        return candidate === undefined || candidate === fault.candidate ? fault : { ...fault, candidate };
+        if (fault.type !== 'fault') return fault;
+        const choice = known.get(fault.choice.words.replace(/ --lose-unsynced$/, ''));
+        return choice === undefined || choice === fault.choice ? fault : { ...fault, choice };
       });
       return plain.some((fault, at) => fault !== trial[at]) ? [plain] : [];
     },
@@ -41,8 +43,8 @@ export function faultShrinking(known: ReadonlyMap<string, Candidate>): Shrinking
 }
 
 /** Halves a time for as long as a quarter would do. A time that is just long enough would fail only now and then. */
-function milder(fault: TrialFault): readonly { readonly move: TrialFault; readonly proof: TrialFault }[] {
-  if (!isTimed(fault) || fault.ms / 4 < timeMinMs) return [];
+function milder(fault: Move): readonly { readonly move: Move; readonly proof: Move }[] {
+  if (fault.type !== 'fault' || !isTimed(fault) || fault.ms / 4 < timeMinMs) return [];
   const move = { ...fault, ms: Math.round(fault.ms / 2) };
   return [{ move, proof: { ...fault, ms: Math.round(fault.ms / 4) } }, ...milder(move)];
 }
@@ -52,8 +54,8 @@ function milder(fault: TrialFault): readonly { readonly move: TrialFault; readon
  * bugs, so its key includes the targets of the faults, and whether one fault was enough.
  */
 function causeOf({ key, type, manner, isLate }: Symptom, trial: Trial, takesBack = takesBackData(trial)): string {
-  const groups = [...new Set(trial.map(({ candidate }) => candidate.aim.group))].sort();
+  const groups = groupsHitBy(trial).toSorted();
   // A missing timeout, a stale connection and a leak each cause outages like those of a missing reconnect.
-  const situation = type === 'outage' && [trial.some(isPermanent), trial.every(isPlain), isLate];
+  const situation = type === 'outage' && [faultsIn(trial).some(isPermanent), faultsIn(trial).every(isPlain), isLate];
   return JSON.stringify([key, manner, takesBack, situation, type !== 'promise' && [groups, trial.length > 1]]);
 }

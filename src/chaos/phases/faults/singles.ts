@@ -5,8 +5,9 @@ import { comebackMs } from '../../runner/probes/probe-tally.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { leakRepetitions, longFactor } from '../../search/timing.ts';
 import { calledBy, groupsOf, peersIn, type Topology } from '../../topology.ts';
-import { type Candidate, isOnLeader, samples } from './candidates.ts';
-import { isPlain, type Trial, type TrialFault } from './trial.ts';
+import { type FaultChoice, isOnLeader, samples } from './choices.ts';
+import { type SingleFault, singleFault } from './move.ts';
+import { isPlain } from './trial.ts';
 
 /** What the run without faults has shown about the groups of processes. */
 export interface Roles {
@@ -20,7 +21,7 @@ export interface Roles {
 
 /** A lower rank is tried earlier. */
 export interface RankedTrial {
-  readonly trial: Trial;
+  readonly trial: readonly SingleFault[];
   readonly rank: number;
 }
 
@@ -30,49 +31,49 @@ const ranks = { first: 0, etcd: 0.1, short: 0.3, idle: 0.6, diskError: 0.7, afte
 
 /** `all` are the faults that the search may inject. */
 export function singlesOf(
-  candidate: Candidate,
-  all: readonly Candidate[],
+  choice: FaultChoice,
+  all: readonly FaultChoice[],
   scenario: Scenario,
   holdMs: number,
   roles: Roles,
 ): readonly RankedTrial[] {
-  const usual = variantsOf(candidate, all, scenario, holdMs, roles);
-  if (!breaksEtcdClients(candidate, roles)) return usual;
-  const { sample } = candidate;
+  const usual = variantsOf(choice, all, scenario, holdMs, roles);
+  if (!breaksEtcdClients(choice, roles)) return usual;
+  const { sample } = choice;
   // A short kill of all members is a restart of the cluster.
   const ms = sample === samples.killAll && scenario.explore.holdMs === null ? shortMs : holdMs;
   // Probes and the load keep requests in flight anyway. An action can be expected to end only if a quorum works soon.
   const hasQuorum = sample === samples.kill || sample === samples.isolate || ms <= shortMs;
   const actions = hasQuorum ? scenario.actions.map(({ name }) => name) : [];
-  const early = { trial: [{ candidate, ms, isBehind: false, actions }], rank: ranks.etcd };
+  const early = { trial: [singleFault(choice, ms, { actions })], rank: ranks.etcd };
   return [early, ...usual.filter(({ trial }) => !trial.some((fault) => fault.ms === ms && isPlain(fault)))];
 }
 
 /** The loss of the leader, of all members and of a member in use, and slow disks on all members. */
-function breaksEtcdClients(candidate: Candidate, { etcds }: Roles): boolean {
-  const { sample, aim } = candidate;
+function breaksEtcdClients(choice: FaultChoice, { etcds }: Roles): boolean {
+  const { sample, aim } = choice;
   if (!etcds.includes(aim.group)) return false;
-  if (sample === samples.kill) return isOnLeader(candidate);
+  if (sample === samples.kill) return isOnLeader(choice);
   return sample === samples.isolate ? aim.isMain : sample === samples.killAll || sample === samples.slowDisks;
 }
 
 function variantsOf(
-  candidate: Candidate,
-  all: readonly Candidate[],
+  choice: FaultChoice,
+  all: readonly FaultChoice[],
   scenario: Scenario,
   holdMs: number,
   roles: Roles,
 ): readonly RankedTrial[] {
-  const { sample, aim, timing, harm } = candidate;
+  const { sample, aim, timing, harm } = choice;
   const isDependency = roles.dependencies.includes(aim.group);
   const isProbed = !isDependency && aim.server === null && roles.probed.includes(aim.group);
-  const single = (rank: number, variant: Partial<TrialFault> = {}) => ({
-    trial: [{ candidate, ms: holdMs, isBehind: false, ...variant }],
+  const single = (rank: number, variant: Partial<SingleFault> = {}) => ({
+    trial: [singleFault(choice, holdMs, variant)],
     rank: rank + (isProbed ? ranks.probed : 0),
   });
-  if (!aim.isMain) return [single(candidate.rank)];
+  if (!aim.isMain) return [single(choice.rank)];
   // Few programs test their handling of disk errors.
-  if (candidate.reopens !== undefined && candidate.rank === 2) return [single(ranks.diskError)];
+  if (choice.reopens !== undefined && choice.rank === 2) return [single(ranks.diskError)];
 
   // A refused link stands for the restart or kill of a server that cannot have one, such as a service.
   const actsAs = (wanted: string) =>
@@ -82,7 +83,7 @@ function variantsOf(
   const [restarts, kills] = [actsAs(samples.restart), actsAs(samples.kill)];
   const hasDefaultHold = scenario.explore.holdMs === null;
   const idleMs = idleMsOf(scenario);
-  const isLikely = candidate.rank === 1;
+  const isLikely = choice.rank === 1;
   // A limit on latency is broken long before a held fault ends.
   const showsEarly =
     isLikely &&
@@ -95,7 +96,7 @@ function variantsOf(
   else if (isLikely && harm === 'resets')
     trials.push(single(ranks.short), single(ranks.long, { times: leakRepetitions }));
   else if (showsEarly) trials.push(single(ranks.first));
-  else trials.push(single(kills && hasDefaultHold ? ranks.afterShort : candidate.rank));
+  else trials.push(single(kills && hasDefaultHold ? ranks.afterShort : choice.rank));
   if (restarts && idleMs !== null) trials.push(single(ranks.idle, { ms: Math.min(shortMs, holdMs), idleMs }));
   if ((isLikely || kills) && timing === 'held' && harm === 'stops' && hasDefaultHold)
     trials.push(single(ranks.long + (kills ? 0 : 1), { ms: longFactor * holdMs }));
@@ -124,7 +125,7 @@ export function rolesOf(probed: readonly string[], topology: Topology): Roles {
 }
 
 /** Returns the dependency that a fault takes away from a caller, with all its replicas, or null. */
-export function lostDependency({ sample, aim }: Candidate, roles: Roles, topology: Topology): string | null {
+export function lostDependency({ sample, aim }: FaultChoice, roles: Roles, topology: Topology): string | null {
   const isAlone = peersIn(topology, aim.group).length === 1;
   const losses: readonly string[] = [
     samples.cut,

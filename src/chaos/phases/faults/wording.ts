@@ -1,19 +1,20 @@
-/** Puts single faults, pairs and sequences into words, and says how many a search has tried. Pure. */
+/** Puts single faults, pairs and the other trials into words, and says how many a search has tried. Pure. */
 import { counted, firstOf, listed } from '../../../base/english.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { inconclusiveClause } from '../../search/ledger.ts';
 import type { Wording } from '../../search/phase.ts';
 import type { TrialResult } from '../../search/result.ts';
 import type { Shard } from '../../search/selection.ts';
-import { type FaultEntry, isSteered } from './batches.ts';
+import type { FaultEntry } from './batches.ts';
+import type { Aim } from './choices.ts';
 import { failureText } from './failure-text.ts';
 import { injectedIn } from './injected.ts';
+import { type Move, sequencesIn, type Trial } from './move.ts';
 import { sequenceVerbs } from './sequences.ts';
-import type { Trial, TrialFault } from './trial.ts';
 import { isOperations, trialSentence, trialWords, unrolled } from './trial.ts';
 
 /** `learned` describes the application as it is known so far. */
-export function faultWording(scenario: Scenario, shard: Shard | undefined, learned: () => string): Wording<TrialFault> {
+export function faultWording(scenario: Scenario, shard: Shard | undefined, learned: () => string): Wording<Move> {
   return {
     name: 'a single fault',
     progress: progressText,
@@ -22,33 +23,51 @@ export function faultWording(scenario: Scenario, shard: Shard | undefined, learn
     explain: (failure) => failureText(failure, scenario),
 
     describe(trial: Trial): Pick<TrialResult, 'faults' | 'target' | 'description'> {
-      const targets = unrolled(trial).map(({ candidate: { aim } }) =>
-        aim.server === null ? aim.process : `${aim.process} → ${aim.server}`,
-      );
+      const targets = unrolled(trial).map((move) => (move.type === 'fault' ? aimText(move.choice.aim) : move.cluster));
       return { faults: trialWords(trial), target: [...new Set(targets)].join(', '), description: trialSentence(trial) };
     },
 
     announce(added: readonly FaultEntry[]): readonly string[] {
-      const singles = added.filter(({ kind }) => kind === 'single').length;
-      const pairs = added.filter(({ kind }) => kind === 'pair').length;
-      const operations = added.some(({ trial }) => isOperations(trial)) ? 'The routine operations, ' : '';
-      const storms = added.filter(({ trial }) => trial.some(({ storm }) => storm !== undefined)).length;
-      const steered = added.filter(isSteered).length;
-      const sequences = `${operations}${steered === 0 ? '' : `${counted(steered, 'election sequence')}, `}${storms === 0 ? '' : `${counted(storms, 'storm')}, `}`;
-      const counts =
-        sequences === '' && singles + pairs === 0
-          ? 'No new faults'
-          : `${sequences}${counted(singles, 'single fault')} and ${counted(pairs, 'pair')}`;
+      const countOf = (noun: Noun) => added.filter((entry) => nounOf(entry) === noun).length;
+      const first = (['election sequence', 'storm'] as const).flatMap((noun) =>
+        countOf(noun) === 0 ? [] : counted(countOf(noun), noun),
+      );
+      const operations = countOf('trial of routine operations') === 0 ? [] : ['The routine operations'];
+      const faults = `${counted(countOf('single fault'), 'single fault')} and ${counted(countOf('pair'), 'pair')}`;
+      const counts = added.length === 0 ? 'No new faults' : [...operations, ...first, faults].join(', ');
       return [`${learned()}.  ${counts} planned${shard ? ` for shard ${shard.index}/${shard.count}` : ''}`];
     },
   };
 }
 
+const nouns = [
+  'single fault',
+  'pair',
+  'trial of routine operations',
+  'election sequence',
+  'storm',
+  'combination',
+] as const;
+type Noun = (typeof nouns)[number];
+
+function nounOf({ kind, trial }: FaultEntry): Noun {
+  if (kind !== 'sequence') return kind === 'single' ? 'single fault' : 'pair';
+  if (isOperations(trial)) return 'trial of routine operations';
+  return trial[0]?.type === 'sequence' ? 'election sequence' : trial[0]?.type === 'storm' ? 'storm' : 'combination';
+}
+
+function aimText({ process, server }: Aim): string {
+  return server === null ? process : `${process} → ${server}`;
+}
+
 function progressText(entries: readonly FaultEntry[]): string {
-  const tried = (kind: FaultEntry['kind']) =>
-    entries.filter((entry) => entry.kind === kind && entry.outcome !== 'not-tried').length;
+  const tried = (noun: Noun) =>
+    entries.filter((entry) => entry.outcome !== 'not-tried' && nounOf(entry) === noun).length;
   const singles = entries.filter(({ kind, exclusion }) => kind === 'single' && exclusion === undefined).length;
-  return `${tried('single')} of ${counted(singles, 'single fault')} tried, ${counted(tried('pair'), 'pair')}, ${counted(tried('sequence'), 'sequence')}`;
+  const others = (['pair', 'election sequence', 'combination'] as const).flatMap((noun) =>
+    noun === 'pair' || tried(noun) > 0 ? counted(tried(noun), noun) : [],
+  );
+  return `${tried('single fault')} of ${counted(singles, 'single fault')} tried, ${others.join(', ')}`;
 }
 
 /** Says how many trials were not tried, and which kinds of faults never. */
@@ -56,16 +75,15 @@ function summarySentences(all: readonly FaultEntry[], namesMax: number): readonl
   const entries = all.filter(({ exclusion }) => exclusion === undefined);
   const leftOut = all.length - entries.length;
   const verbsOf = (some: readonly FaultEntry[]) =>
-    new Set(some.flatMap(({ trial }) => trial.map(({ candidate }) => candidate.verb)));
+    new Set(some.flatMap(({ trial }) => trial.map((move) => (move.type === 'fault' ? move.choice.verb : move.type))));
   const run = entries.filter(({ outcome }) => outcome !== 'not-tried');
-  const sequences = run.flatMap(({ trial }) => trial.flatMap(({ sequence }) => sequence ?? []));
+  const sequences = run.flatMap(({ trial }) => sequencesIn(trial));
   const tried = new Set([...verbsOf(run), ...sequences.flatMap(sequenceVerbs)]);
   const untried = [...verbsOf(all)].filter((verb) => !tried.has(verb)).sort();
-  const shares = (['single', 'pair', 'sequence'] as const).flatMap((kind) => {
-    const planned = entries.filter((entry) => entry.kind === kind);
+  const shares = nouns.flatMap((noun) => {
+    const planned = entries.filter((entry) => nounOf(entry) === noun);
     const count = planned.filter(({ outcome }) => outcome !== 'not-tried').length;
-    const total = counted(planned.length, kind === 'single' ? 'single fault' : kind);
-    return planned.length === 0 ? [] : `${count} of ${total}`;
+    return planned.length === 0 ? [] : `${count} of ${counted(planned.length, noun)}`;
   });
   return [
     `Tried ${shares.length === 0 ? 'no fault' : listed(shares, 'and')}${inconclusiveClause(entries)}.`,

@@ -1,6 +1,7 @@
 /** Carries out a `sequence`: steps that steer a Raft into one state, and start again if that is not reached. */
 import { counted } from '../../../base/english.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
+import { timeoutFromFailover } from '../../../faults/elections/election-time.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { Observation } from '../../../supervisor/observe/model.ts';
 import { fromUnixMs } from '../../clock.ts';
@@ -33,8 +34,6 @@ const recoveryTimeoutMs = 30_000;
 const recoveryMinMs = 5_000;
 const connectTimeoutMs = 6_000;
 const failoverTimeoutMs = 30_000;
-/** A shorter time could not be told from the time that a fault takes. */
-const electionMinMs = 150;
 /** In election timeouts: how long the members get to catch up, if they do not report that. */
 const restTime = 0.5;
 
@@ -84,7 +83,7 @@ async function prepare(tools: SequenceTools, triedMs: number | null): Promise<Re
   }
   const measured = await measureElection(tools);
   if (!measured.ok) return err({ detail: measured.error });
-  members.electionMs = Math.max(electionMinMs, Math.round(measured.value));
+  members.electionMs = timeoutFromFailover(measured.value);
   return prepare(tools, null);
 }
 

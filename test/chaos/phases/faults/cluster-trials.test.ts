@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import type { FaultEntry } from '../../../../src/chaos/phases/faults/batches.ts';
-import { endangersData, leftOutByUser, termsOf } from '../../../../src/chaos/phases/faults/candidates.ts';
+import { endangersData, leftOutByUser, termsOf } from '../../../../src/chaos/phases/faults/choices.ts';
 import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
 import { trialWords } from '../../../../src/chaos/phases/faults/trial.ts';
 import type { Ran } from '../../../../src/chaos/search/lab.ts';
@@ -33,9 +33,9 @@ async function planned(topology: Topology, text = '', isSpared = false) {
     scenario,
     probed: [],
     random: seededRandom(1),
-    exclusionsOf: async (candidates) =>
+    exclusionsOf: async (choices) =>
       new Map(
-        candidates.flatMap((one) => {
+        choices.flatMap((one) => {
           if (!selection.allows(termsOf(one))) return [[one, leftOutByUser]];
           return isSpared && one.verb === 'kill' ? [[one, endangersData]] : [];
         }),
@@ -45,7 +45,7 @@ async function planned(topology: Topology, text = '', isSpared = false) {
   ledger.add(await phase.propose(topology));
   const entries = ledger.entries as readonly FaultEntry[];
   const urgent = ledger.urgent as readonly FaultEntry[];
-  const storm = entries.find(({ trial }) => trial[0]?.storm !== undefined);
+  const storm = entries.find(({ trial }) => trial[0]?.type === 'storm');
   return {
     phase,
     ledger,

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { FaultEntry } from '../../../../src/chaos/phases/faults/batches.ts';
-import { candidatesOf, termsOf } from '../../../../src/chaos/phases/faults/candidates.ts';
+import { choicesOf, termsOf } from '../../../../src/chaos/phases/faults/choices.ts';
 import { slowReconnects } from '../../../../src/chaos/phases/faults/etcd-caveats.ts';
 import { recoveriesOf, stepsOf, trialWords } from '../../../../src/chaos/phases/faults/trial.ts';
 import type { ScenarioResult } from '../../../../src/chaos/result/result.ts';
@@ -87,7 +87,7 @@ it.each([
 
 it('plans the same faults whether or not a connection is still open', () => {
   const closed = { ...shop, calls: shop.calls.map((open) => ({ ...open, connections: 0 })) };
-  expect(candidatesOf(closed)).toEqual(candidatesOf(shop));
+  expect(choicesOf(closed)).toEqual(choicesOf(shop));
 });
 
 it.each([
@@ -95,7 +95,7 @@ it.each([
   ['disk all --slow 1500ms', 'disk all --slow 300ms'],
 ])('selects with the pattern %s the fault %s', (pattern, words) => {
   const selection = new TrialSelection({ only: [pattern], except: [] });
-  expect(candidatesOf(shop).find((candidate) => selection.allows(termsOf(candidate)))?.words).toBe(words);
+  expect(choicesOf(shop).find((choice) => selection.allows(termsOf(choice)))?.words).toBe(words);
 });
 
 it.each([
@@ -106,8 +106,8 @@ it.each([
   [['etcd1', 'etcd2', 'etcd3'], ['kill follower']],
 ])('accepts used-by in a pattern if the process calls %j', (members, words) => {
   const selection = new TrialSelection({ only: ['kill used-by:web'], except: ['--lose-unsynced', '--tear-wal'] });
-  const candidates = candidatesOf({ ...shop, calls: members.map((member) => call('web', member)) });
-  expect(candidates.filter((one) => selection.allows(termsOf(one))).map((one) => one.words)).toEqual(words);
+  const choices = choicesOf({ ...shop, calls: members.map((member) => call('web', member)) });
+  expect(choices.filter((one) => selection.allows(termsOf(one))).map((one) => one.words)).toEqual(words);
 });
 
 it.each([

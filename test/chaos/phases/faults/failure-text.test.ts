@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { failureText } from '../../../../src/chaos/phases/faults/failure-text.ts';
-import type { TrialFault } from '../../../../src/chaos/phases/faults/trial.ts';
+import type { Move } from '../../../../src/chaos/phases/faults/move.ts';
 import type { Failure } from '../../../../src/chaos/search/phase.ts';
 import { membersOf } from '../../runner/clusters/fake-cluster.ts';
 import { scenarioOf } from './shop.ts';
@@ -11,10 +11,10 @@ const topology = { participants: membersOf('kv', ['a', 'b', 'c']), tasks: [], ca
 function hintOf(verb: string, codes: readonly string[], span: readonly number[]): string | undefined {
   const [fromMs, toMs] = span;
   const symptoms = codes.map((code) => ({ code, when: span.length === 0 ? undefined : { fromMs, toMs } }));
-  const candidate = { verb, says: verb, aim: {}, goesBackTo: null, restarts: ['kv'] };
+  const choice = { verb, says: verb, aim: {}, goesBackTo: null, restarts: ['kv'] };
   const result = { topology, faults: [{ type: verb, fromMs: 10, toMs: 20 }] };
-  const failure = { trial: [{ candidate }], symptom: symptoms[0], ran: { result, symptoms } };
-  return failureText(failure as unknown as Failure<TrialFault>, scenarioOf('load: false')).hint;
+  const failure = { trial: [{ type: 'fault', choice }], symptom: symptoms[0], ran: { result, symptoms } };
+  return failureText(failure as unknown as Failure<Move>, scenarioOf('load: false')).hint;
 }
 
 it.each<[string, readonly string[], readonly number[], boolean]>([

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
-import { candidatesOf, termsOf } from '../../../../src/chaos/phases/faults/candidates.ts';
-import { planOf, sequenceOf } from '../../../../src/chaos/phases/faults/plan.ts';
+import { choicesOf, termsOf } from '../../../../src/chaos/phases/faults/choices.ts';
+import { faultsIn } from '../../../../src/chaos/phases/faults/move.ts';
+import { combinationOf, planOf } from '../../../../src/chaos/phases/faults/plan.ts';
 import { stepsOf, trialWords } from '../../../../src/chaos/phases/faults/trial.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { scenarioText } from '../../../../src/chaos/search/subject.ts';
@@ -10,13 +11,13 @@ import { faultKinds } from '../../../../src/faults/table.ts';
 import { liveMember, liveProcess } from '../../../support/participants.ts';
 import { call, ledgerOf, roles, scenarioOf, shop } from './shop.ts';
 
-const candidates = candidatesOf(shop);
-const words = candidates.map((candidate) => candidate.words);
-const plan = (seed: number, text = 'load: false') => planOf(scenarioOf(text), candidates, roles, seededRandom(seed));
+const choices = choicesOf(shop);
+const words = choices.map((choice) => choice.words);
+const plan = (seed: number, text = 'load: false') => planOf(scenarioOf(text), choices, roles, seededRandom(seed));
 
-describe('candidate faults', () => {
+describe('choice faults', () => {
   it('cover every kind in the table, with each of its samples', () => {
-    const five = candidatesOf({
+    const five = choicesOf({
       ...shop,
       participants: [...shop.participants, liveMember('etcd4'), liveMember('etcd5')],
     });
@@ -25,7 +26,7 @@ describe('candidate faults', () => {
     );
     for (const { type, samples = [] } of faultKinds)
       for (const [, sample] of samples)
-        expect(five.map((candidate) => candidate.sample)).toContain(`${type} ${sample}`.trim());
+        expect(five.map((choice) => choice.sample)).toContain(`${type} ${sample}`.trim());
   });
 
   it('target the links and members in use, and never a task', () => {
@@ -37,8 +38,8 @@ describe('candidate faults', () => {
 
   it("name the members of another cluster by their roles, and leave out etcd's faults", () => {
     const participants = [liveProcess('web'), ...['a', 'b', 'c'].map((name) => liveProcess(name, { cluster: 'db' }))];
-    const found = candidatesOf({ participants, tasks: [], calls: [call('a', 'b'), call('web', 'a')] }).map(
-      (candidate) => candidate.words,
+    const found = choicesOf({ participants, tasks: [], calls: [call('a', 'b'), call('web', 'a')] }).map(
+      (choice) => choice.words,
     );
     expect(found).toEqual(
       expect.arrayContaining([
@@ -52,13 +53,8 @@ describe('candidate faults', () => {
 
   it('are narrowed by only and except', () => {
     const { explore } = scenarioOf('explore: { only: [kill, pause redis], except: [etcd, kill web] }');
-    const wanted = candidates.filter((candidate) => new TrialSelection(explore).allows(termsOf(candidate)));
-    expect(wanted.map((candidate) => candidate.words)).toEqual([
-      'kill proxy',
-      'kill redis',
-      'kill mailer',
-      'pause redis',
-    ]);
+    const wanted = choices.filter((choice) => new TrialSelection(explore).allows(termsOf(choice)));
+    expect(wanted.map((choice) => choice.words)).toEqual(['kill proxy', 'kill redis', 'kill mailer', 'pause redis']);
   });
 });
 
@@ -69,10 +65,10 @@ describe('a plan', () => {
   });
 
   it('begins with short faults on dependencies, and ends with the probed process', () => {
-    const { singles } = planOf(scenarioOf('load: false'), candidates, { ...roles, etcds: [] }, seededRandom(1));
+    const { singles } = planOf(scenarioOf('load: false'), choices, { ...roles, etcds: [] }, seededRandom(1));
     for (const trial of singles.slice(0, 6))
       expect(trialWords(trial)).toMatch(/^(?:restart|cut-after|silence|kill .* 1s)/);
-    const isOnProxy = singles.map(([fault]) => fault?.candidate.aim.group === 'proxy');
+    const isOnProxy = singles.map((trial) => faultsIn(trial)[0]?.choice.aim.group === 'proxy');
     expect(isOnProxy.indexOf(true)).toBe(isOnProxy.lastIndexOf(false) + 1);
   });
 
@@ -87,8 +83,8 @@ describe('a plan', () => {
   it('refuses the links to a service in place of its restart', () => {
     const db = { name: 'db', entry: 'db', addresses: [], isService: true } as const;
     const scenario = scenarioOf('probes: { a: { tcp: "localhost:1" } }\nexplore: { only: [restart db] }');
-    const fitting = candidatesOf({ participants: [liveProcess('web'), db], tasks: [], calls: [call('web', 'db')] });
-    const wanted = fitting.filter((candidate) => new TrialSelection(scenario.explore).allows(termsOf(candidate)));
+    const fitting = choicesOf({ participants: [liveProcess('web'), db], tasks: [], calls: [call('web', 'db')] });
+    const wanted = fitting.filter((choice) => new TrialSelection(scenario.explore).allows(termsOf(choice)));
     const { singles } = planOf(scenario, wanted, { dependencies: ['db'], etcds: [], probed: ['web'] }, seededRandom(1));
     expect(singles.map(trialWords)).toEqual(
       ['1s', '1s, while idle', '6s', '24s'].map((time) => `partition --link web=db --mode refuse --for ${time}`),
@@ -158,7 +154,7 @@ describe('a plan', () => {
       scenario: scenarioOf(text),
       flags: { etcd: null, members: null, procfile: null, formation: null },
     };
-    const steps = [...plan(1).singles, sequenceOf(candidates, 6_000, seededRandom(1))].flatMap(stepsOf);
+    const steps = [...plan(1).singles, combinationOf(choices, 6_000, seededRandom(1))].flatMap(stepsOf);
     const written = scenarioOf(scenarioText(subject, { steps, seed: 7, cwd: '..', comment: ['a\nrun: b\rname: c'] }));
     expect(written).toMatchObject({ name: 'shop', app: subject.scenario.app, seed: 7, cwd: '..', isFair: true });
     expect(written.steps).toHaveLength(steps.length);
@@ -168,6 +164,6 @@ describe('a plan', () => {
 it('tries every fault of the relay on the link to a service, and none on the service itself', () => {
   const db = { name: 'db', entry: 'db', addresses: [], isService: true } as const;
   const topology = { participants: [liveProcess('web'), db], tasks: [], calls: [call('web', 'db')] };
-  const verbs = candidatesOf(topology).flatMap(({ verb, words }) => (words.includes('db') ? verb : []));
+  const verbs = choicesOf(topology).flatMap(({ verb, words }) => (words.includes('db') ? verb : []));
   expect(new Set(verbs)).toEqual(new Set(['partition', 'delay', 'rate', 'cut-after', 'silence']));
 });

@@ -2,9 +2,10 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
-import { type FaultEntry, isSteered } from '../../../../src/chaos/phases/faults/batches.ts';
-import { endangersData, leftOutByUser, termsOf } from '../../../../src/chaos/phases/faults/candidates.ts';
+import { type FaultEntry, isElectionSequence } from '../../../../src/chaos/phases/faults/batches.ts';
+import { endangersData, leftOutByUser, termsOf } from '../../../../src/chaos/phases/faults/choices.ts';
 import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
+import { sequencesIn } from '../../../../src/chaos/phases/faults/move.ts';
 import { storyOf } from '../../../../src/chaos/phases/faults/sequences.ts';
 import { expectedMs, trialWords } from '../../../../src/chaos/phases/faults/trial.ts';
 import type { StepResult } from '../../../../src/chaos/result/result.ts';
@@ -41,9 +42,9 @@ async function planned(topology: Topology, text = '', isSpared = false) {
     sequences,
     probed: [],
     random: seededRandom(1),
-    exclusionsOf: async (candidates) =>
+    exclusionsOf: async (choices) =>
       new Map(
-        candidates.flatMap((one) => {
+        choices.flatMap((one) => {
           if (!selection.allows(termsOf(one))) return [[one, leftOutByUser]];
           return isSpared && one.verb === 'kill' ? [[one, endangersData]] : [];
         }),
@@ -52,8 +53,8 @@ async function planned(topology: Topology, text = '', isSpared = false) {
   const ledger = new TrialLedger(phase, selection);
   ledger.add(await phase.propose(topology));
   const entries = () => ledger.entries as readonly FaultEntry[];
-  const steered = entries().filter(isSteered);
-  const names = steered.map(({ trial }) => trial[0]?.sequence?.file.scenario.name);
+  const steered = entries().filter(isElectionSequence);
+  const names = steered.map(({ trial }) => sequencesIn(trial)[0]?.file.scenario.name);
   return { phase, ledger, entries, steered, names, limits: () => phase.limits(entries()) };
 }
 
@@ -131,7 +132,7 @@ describe('the election sequences of a search', () => {
   it('get every stack before a long single fault does', async () => {
     const { phase, ledger, entries, steered } = await planned(etcdOf(3));
     for (const entry of ledger.waiting as readonly FaultEntry[])
-      if (entry.essential !== undefined || !(isSteered(entry) || phase.isLong(entry)))
+      if (entry.essential !== undefined || !(isElectionSequence(entry) || phase.isLong(entry)))
         ledger.settle(entry, { outcome: 'passed', detail: '' });
     const steps = [{ name: '', detail: '', failover: { cluster: 'etcd', electionMs: 1_000 } }];
     phase.observe({ result: { steps } } as unknown as Ran);
@@ -145,7 +146,7 @@ describe('the election sequences of a search', () => {
     const { phase, ledger, entries, steered } = await planned(etcdOf(3), 'explore: { only: [laggard] }');
     for (const entry of steered) ledger.settle(entry, { outcome: 'passed', detail: '' });
     const summary = phase.wording.summary(entries(), 99).join(' ');
-    expect(summary).toContain('Tried 1 of 1 sequence.');
+    expect(summary).toContain('Tried 1 of 1 election sequence.');
     expect(summary).not.toMatch(/\b(kill|pause|partition)\b/);
   });
 
@@ -177,7 +178,7 @@ describe('the election sequences of a search', () => {
     ledger.settle(first, { outcome: 'passed', detail: '' });
     ledger.settle(second, { outcome: 'not-tried', hasMissed: true, detail: 'not reached in 5 tries: line 9' });
     expect(limits().sequences).toEqual({ planned: 6, reached: 1 });
-    expect(limits().caveats).toContain('the sequence second-vote was not reached in 5 tries: line 9');
+    expect(limits().caveats).toContain('the election sequence second-vote was not reached in 5 tries: line 9');
   });
 
   it('are repeated with other seeds in at most half of the time that is left', async () => {
@@ -188,7 +189,7 @@ describe('the election sequences of a search', () => {
       ledger.settle(entry, { outcome: 'passed', detail: '' });
       return entry as FaultEntry;
     });
-    const repetitions = added.filter(isSteered);
+    const repetitions = added.filter(isElectionSequence);
     const timeOf = (some: readonly FaultEntry[]) => expectedMs(some.flatMap(({ trial }) => trial));
     expect(timeOf(repetitions) / timeOf(added)).toSatisfy((share: number) => share > 0.4 && share <= 0.5);
     expect(new Set(repetitions.map(({ trial }) => phase.scriptOf(trial).seed)).size).toBe(repetitions.length);

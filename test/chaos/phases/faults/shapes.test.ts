@@ -1,4 +1,5 @@
 /** The plan for drawn shapes of a stack: declared clusters, replicas, logins, TLS, and one to five members. */
+
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
@@ -6,6 +7,7 @@ import { healthyRunOf } from '../../../../src/chaos/phases/faults/aims.ts';
 import type { FaultEntry } from '../../../../src/chaos/phases/faults/batches.ts';
 import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
 import { injectedIn } from '../../../../src/chaos/phases/faults/injected.ts';
+import { faultsIn } from '../../../../src/chaos/phases/faults/move.ts';
 import { trialSentence, trialWords, unrolled } from '../../../../src/chaos/phases/faults/trial.ts';
 import { TrialLedger } from '../../../../src/chaos/search/ledger.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
@@ -78,10 +80,10 @@ it('every shape of a stack gets the essential trials that the manual lists', () 
       const { topology, urgent } = await planned(shape);
       const etcds = numbered('etcd', shape.members);
       const faults = urgent
-        .flatMap(({ trial }) => unrolled(trial))
+        .flatMap(({ trial }) => faultsIn(unrolled(trial)))
         .map((fault) => {
-          const plans = plansOf(fault.candidate.words, topology);
-          return { ...fault, verb: fault.candidate.verb, plans, targets: plans.flatMap(({ targets }) => targets) };
+          const plans = plansOf(fault.choice.words, topology);
+          return { ...fault, verb: fault.choice.verb, plans, targets: plans.flatMap(({ targets }) => targets) };
         });
       const kills = faults.filter(({ verb }) => verb === 'kill');
       const outages = kills.filter(({ targets }) => targets.join() === etcds.join());
@@ -92,7 +94,7 @@ it('every shape of a stack gets the essential trials that the manual lists', () 
       if (shape.members > 1) {
         expect(kills.map(({ targets }) => targets)).toContainEqual(['etcd1']);
         for (const member of etcds)
-          expect(faults.map(({ candidate }) => candidate.words)).toContain(`partition --isolate ${member}`);
+          expect(faults.map(({ choice }) => choice.words)).toContain(`partition --isolate ${member}`);
       }
       if (shape.lease || shape.tls)
         for (const some of [outages, cuts]) expect(some.some(({ ms }) => ms >= 15_000)).toBe(true);
@@ -131,7 +133,7 @@ it('says which operations the members cannot do', async () => {
 it('each kind of fault comes once on the path of the probes, before any second trial of a kind or a fault elsewhere', async () => {
   const { entries, urgent } = await planned(plain);
   const verbsOf = (some: readonly FaultEntry[]) =>
-    some.flatMap(({ trial }) => trial.map(({ candidate }) => candidate.verb));
+    some.flatMap(({ trial }) => faultsIn(trial).map(({ choice }) => choice.verb));
   const singles = entries.filter((entry) => entry.kind === 'single' && !urgent.includes(entry));
   const tried = new Set(verbsOf([...urgent, ...entries.filter(({ kind }) => kind === 'sequence')]));
   const fresh = new Set(verbsOf(singles).filter((verb) => !tried.has(verb)));

@@ -19,7 +19,7 @@ import { calledBy, groupsOf, peersIn, type Topology } from '../../topology.ts';
 import { healthyRunOf, type LinkAim, linkAims, type ProcessAim, processAims } from './aims.ts';
 
 /** A fault with its aim, but without a time. */
-export interface Candidate {
+export interface FaultChoice {
   readonly verb: string;
   /** As a step has it: `kill leader`. */
   readonly words: string;
@@ -92,12 +92,12 @@ const processWord = /PROCESS|MEMBER/g;
 const linkWord = /CALLER|SERVER/g;
 const rankMax = 3;
 
-export function candidatesOf(topology: Topology): readonly Candidate[] {
+export function choicesOf(topology: Topology): readonly FaultChoice[] {
   const [processes, links, healthy] = [processAims(topology), linkAims(topology), healthyRunOf(topology)];
   const isService = (aim: Aim | null) =>
     topology.participants.some(({ name, isService }) => isService && name === aim?.group);
 
-  function fitting(kind: FaultKind<Injection>, source: Sample, { words, says, aim }: Filled): Candidate[] {
+  function fitting(kind: FaultKind<Injection>, source: Sample, { words, says, aim }: Filled): FaultChoice[] {
     const [rank, sample, , behind] = source;
     const parsed = parseFault([kind.type, ...words]);
     if (!parsed.ok || !isInjection(parsed.value) || (rank === rankMax && aim?.isMain === false)) return [];
@@ -167,11 +167,11 @@ function aliasesOf(terms: string, topology: Topology): readonly string[] {
 }
 
 /** Returns the isolation of each member of etcd by its name. Only the essential trials of etcd's clients use these. */
-export function isolationsOf(candidates: readonly Candidate[], { participants }: Topology): readonly Candidate[] {
+export function isolationsOf(choices: readonly FaultChoice[], { participants }: Topology): readonly FaultChoice[] {
   const members = participants.filter(isEtcd);
   return (members.length < 2 ? [] : members).flatMap((member) => {
     const [{ name }, group] = [member, groupOf(member)];
-    const byRole = candidates.find(({ sample, aim }) => sample === samples.isolate && aim.group === group);
+    const byRole = choices.find(({ sample, aim }) => sample === samples.isolate && aim.group === group);
     if (byRole === undefined) return [];
     const aim = { ...byRole.aim, process: name, names: [name, group] };
     return {
@@ -185,7 +185,7 @@ export function isolationsOf(candidates: readonly Candidate[], { participants }:
 }
 
 /** Returns the stop that replaces a kill which would endanger data. */
-export function asStop(kill: Candidate): Candidate {
+export function asStop(kill: FaultChoice): FaultChoice {
   const stop = (text: string) => text.replace(/^kill/, 'stop');
   const { words, sample, says, aliases = [] } = kill;
   return {
@@ -198,7 +198,7 @@ export function asStop(kill: Candidate): Candidate {
   };
 }
 
-export function isOnLeader({ aim }: Candidate): boolean {
+export function isOnLeader({ aim }: FaultChoice): boolean {
   return aim.names.some((name) => /^leader(?::|$)/.test(name));
 }
 
@@ -256,6 +256,30 @@ export function aimAtAll(groups: readonly string[]): Aim {
 }
 
 /** A pattern can use the words of a fault, and the names of what it is aimed at. */
-export function termsOf({ words, aim, standsFor = '', aliases = [] }: Candidate): Terms {
+export function termsOf({ words, aim, standsFor = '', aliases = [] }: FaultChoice): Terms {
   return [[words, ...aim.names, standsFor].join(' '), ...aliases];
 }
+
+/**
+ * Returns a fault that a storm or an election sequence may inject on a role of a cluster. `only` and `except` must allow it,
+ * and can also name it by the `patterns` of the whole.
+ */
+export function partOf(patterns: readonly string[], words: string, target: string, cluster: string): FaultChoice {
+  const [verb = '', names] = [words.split(' ')[0], [target, cluster]];
+  return {
+    verb,
+    words,
+    sample: '',
+    says: '',
+    rank: 1,
+    harm: 'stops',
+    timing: 'instant',
+    goesBackTo: null,
+    aliases: [[...patterns, words, ...names].join(' ')],
+    aim: { ...aimAtAll([cluster]), names },
+    ...((verb === 'kill' || verb === 'restart') && { restarts: [cluster] }),
+  };
+}
+
+/** Resolves to the reason for each fault that is left out. */
+export type ExclusionsOf = (choices: readonly FaultChoice[]) => Promise<ReadonlyMap<FaultChoice, string>>;

@@ -15,39 +15,40 @@ import { isAddress } from '../../search/reach.ts';
 import { TrialSelection } from '../../search/selection.ts';
 import { type Subject, scenarioText } from '../../search/subject.ts';
 import { holdOf } from '../../search/timing.ts';
-import { type Candidate, endangersData, leftOutByUser, termsOf } from './candidates.ts';
+import { endangersData, type FaultChoice, leftOutByUser, termsOf } from './choices.ts';
+import { singleFault } from './move.ts';
 import { stepsOf } from './trial.ts';
 
 /** Resolves to the reason for each fault that is left out. `spared` are the groups that must not be killed, and `volatile` those that must not be restarted. */
 export async function exclusionsOf(
   subject: Subject,
   selection: TrialSelection,
-  candidates: readonly Candidate[],
+  choices: readonly FaultChoice[],
   spared: readonly string[],
   volatile: readonly string[] = [],
-): Promise<ReadonlyMap<Candidate, string>> {
-  const reasons = new Map<Candidate, string>();
-  for (const candidate of candidates) {
-    const forgetful = candidate.restarts?.find((cluster) => volatile.includes(cluster));
-    if (!selection.allows(termsOf(candidate))) reasons.set(candidate, leftOutByUser);
+): Promise<ReadonlyMap<FaultChoice, string>> {
+  const reasons = new Map<FaultChoice, string>();
+  for (const choice of choices) {
+    const forgetful = choice.restarts?.find((cluster) => volatile.includes(cluster));
+    if (!selection.allows(termsOf(choice))) reasons.set(choice, leftOutByUser);
     else if (forgetful !== undefined)
-      reasons.set(candidate, `clusters.${forgetful}.persistent is false, so no member is restarted`);
-    else if (candidate.verb === 'kill' && candidate.aim.names.some((name) => spared.includes(name)))
-      reasons.set(candidate, endangersData);
+      reasons.set(choice, `clusters.${forgetful}.persistent is false, so no member is restarted`);
+    else if (choice.verb === 'kill' && choice.aim.names.some((name) => spared.includes(name)))
+      reasons.set(choice, endangersData);
   }
-  const allowed = candidates.filter((candidate) => !reasons.has(candidate));
+  const allowed = choices.filter((choice) => !reasons.has(choice));
   return new Map([...reasons, ...(await refusalsOf(subject, allowed))]);
 }
 
 /** Finds the patterns of `only` and `except` that match no fault. `except` may name a verb that the run lacks. */
 export function* patternComplaints(
   explore: ExplorePlan,
-  candidates: readonly Candidate[],
+  choices: readonly FaultChoice[],
   isOtherwiseValid = (_pattern: string) => false,
 ): Generator<Complaint> {
-  const known = new Set([...candidates.map(({ verb }) => verb), ...candidates.flatMap(({ aim }) => aim.names)]);
+  const known = new Set([...choices.map(({ verb }) => verb), ...choices.flatMap(({ aim }) => aim.names)]);
   const selection = new TrialSelection(explore);
-  const allowed = candidates.filter((candidate) => selection.allows(termsOf(candidate)));
+  const allowed = choices.filter((choice) => selection.allows(termsOf(choice)));
   for (const { key, at, pattern } of selection.unmatched()) {
     if (
       isOtherwiseValid(pattern) ||
@@ -71,17 +72,20 @@ export function* patternComplaints(
 }
 
 /** Resolves to the lint error of each fault that cannot work here, such as new certificates without TLS. */
-async function refusalsOf(subject: Subject, candidates: readonly Candidate[]): Promise<ReadonlyMap<Candidate, string>> {
-  if (candidates.length === 0) return new Map();
+async function refusalsOf(
+  subject: Subject,
+  choices: readonly FaultChoice[],
+): Promise<ReadonlyMap<FaultChoice, string>> {
+  if (choices.length === 0) return new Map();
   const { file, flags, scenario } = subject;
-  const steps = stepsOf(candidates.map((candidate) => ({ candidate, ms: holdOf(scenario), isBehind: false })));
+  const steps = stepsOf(choices.map((choice) => singleFault(choice, holdOf(scenario))));
   const parsed = parseScenario(file, scenarioText(subject, { steps, seed: 0, cwd: scenario.cwd }));
   const [problem] = parsed.ok ? await scenarioProblems(parsed.value, file, flags) : parsed.error;
   if (problem === undefined) return new Map();
-  if (candidates.length < 2) return new Map(candidates.map((candidate) => [candidate, problem.message]));
-  const middle = Math.ceil(candidates.length / 2);
+  if (choices.length < 2) return new Map(choices.map((choice) => [choice, problem.message]));
+  const middle = Math.ceil(choices.length / 2);
   return new Map([
-    ...(await refusalsOf(subject, candidates.slice(0, middle))),
-    ...(await refusalsOf(subject, candidates.slice(middle))),
+    ...(await refusalsOf(subject, choices.slice(0, middle))),
+    ...(await refusalsOf(subject, choices.slice(middle))),
   ]);
 }

@@ -1,0 +1,95 @@
+/** What a trial consists of. Pure. */
+import type { SequenceFile } from '../../search/search.ts';
+import type { Terms } from '../../search/selection.ts';
+import type { FaultChoice } from './choices.ts';
+
+export type Trial = readonly Move[];
+export type Move = SingleFault | Storm | ElectionSequence;
+
+export interface SingleFault {
+  readonly type: 'fault';
+  readonly choice: FaultChoice;
+  /** How long the fault is held, or half of the time that it takes back. Other faults ignore this. */
+  readonly ms: number;
+  /** It comes while the fault before it lasts. Otherwise everything has recovered first. */
+  readonly overlapsPrevious: boolean;
+  /** The probes pause until this long after the fault. */
+  readonly idleMs?: number;
+  /** How often the fault is injected, each time after a recovery. Default: once. */
+  readonly times?: number;
+  /** The actions that run as soon as the fault has taken effect. */
+  readonly actions?: readonly string[];
+  /** The same fault on further targets, each after a recovery. Shrinking keeps them: which one matters is chance. */
+  readonly later?: readonly FaultChoice[];
+  /** What happens to etcd's data before the fault, and in the middle of it. */
+  readonly before?: EtcdChange | undefined;
+  readonly meanwhile?: EtcdChange;
+  /** How long the application is watched once the members are back. */
+  readonly afterMs?: number;
+  /** The fault ends with the failover, but at the latest after this time. `ms` is then its minimum. */
+  readonly failoverMaxMs?: number;
+  /** It is an essential trial of this cluster under test. These share a stack. */
+  readonly cluster?: string;
+}
+
+export interface EtcdChange {
+  /** The key that is written and deleted. Null if every key would reach the application. */
+  readonly key: string | null;
+  readonly compacts: boolean;
+}
+
+/** Many faults on the members of one Raft. Such a move has a stack for itself. */
+interface RaftMove {
+  readonly cluster: string;
+  /** Its name in the output: `storm kv`. */
+  readonly words: string;
+  /** A clause for people. */
+  readonly says: string;
+  /** Those of all faults that it may inject, for `only` and `except`. */
+  readonly terms: Terms;
+  readonly restartsMembers: boolean;
+  /** Returns how long the cluster takes to replace its leader. Must not change once the move has begun. */
+  failoverMs(): number;
+}
+
+export interface Storm extends RaftMove {
+  readonly type: 'storm';
+  readonly parts: readonly StormPart[];
+  /** The words that stand for the member that a cut or a restart hits. */
+  readonly targets: readonly string[];
+}
+
+export interface StormPart {
+  readonly verb: string;
+  readonly noun: string;
+  wordsOf(target: string): string;
+}
+
+export interface ElectionSequence extends RaftMove {
+  readonly type: 'sequence';
+  readonly file: SequenceFile;
+  /** What its kills are: stops if they would endanger data, and power failures where those are possible. */
+  readonly crash: 'kill' | 'stop' | 'power';
+  /** Whether an application may show late harm after it. */
+  readonly isCalled: boolean;
+  /** Present in a repetition, whose timing it varies. */
+  readonly seed?: number;
+}
+
+export interface EssentialTrial {
+  /** What a pass requires. */
+  readonly essential: string;
+  readonly fault: SingleFault;
+}
+
+export function singleFault(choice: FaultChoice, ms: number, variant: Partial<SingleFault> = {}): SingleFault {
+  return { type: 'fault', choice, ms, overlapsPrevious: false, ...variant };
+}
+
+export function faultsIn(trial: Trial): readonly SingleFault[] {
+  return trial.filter((move) => move.type === 'fault');
+}
+
+export function sequencesIn(trial: Trial): readonly ElectionSequence[] {
+  return trial.filter((move) => move.type === 'sequence');
+}

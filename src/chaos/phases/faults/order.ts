@@ -1,0 +1,39 @@
+/** The order in which a search tries its trials. Pure. */
+
+const order = [
+  // Essential trials
+  'essential for clients of etcd',
+  'essential for a cluster',
+  // What operators do to etcd
+  'routine operations',
+  'restore',
+  'rotation of certificates',
+  // A Raft that no application calls
+  'election sequence',
+  'storm',
+  // Single faults: each kind once, which includes the loss of each dependency
+  'first fault of its kind',
+  // A cluster that an application calls
+  'essential for a called cluster',
+  'election sequence on a called cluster',
+  'storm on a called cluster',
+  // The other single faults
+  'fault on the path of the probes',
+  'fault off that path',
+  'pair',
+  // Combinations, and election sequences with other timing, until the time is up
+  'improvised',
+  'excluded',
+] as const;
+
+export type Place = (typeof order)[number];
+
+/** Each newly seen link begins a `round` of proposals, whose trials come first within their place. */
+export function rankOf(place: Place, round = 0): number {
+  return order.indexOf(place) + 1 / (round + 2);
+}
+
+/** Undefined for a trial that the engine has moved to the front. */
+export function placeOf({ rank }: { readonly rank: number }): Place | undefined {
+  return order[Math.floor(rank)];
+}
