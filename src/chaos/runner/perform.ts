@@ -24,26 +24,24 @@ import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { Actions } from './actions/actions.ts';
+import type { Check } from './check.ts';
+import { checksOf } from './checks.ts';
 import { Failovers } from './clusters/failovers.ts';
-import { FaultImpact } from './clusters/fault-impact.ts';
 import { MemberSteps } from './clusters/member-steps.ts';
-import { checkTerms, type TermCheck } from './clusters/term-check.ts';
 import { StepContext } from './context/step-context.ts';
-import { Crashes, type Stability } from './crashes/crashes.ts';
-import { checkAnswers } from './expect/answers.ts';
-import { LeaderChecks } from './expect/leader-checks.ts';
+import { Crashes } from './crashes/crashes.ts';
+import { FaultWatch } from './faults/fault-watch.ts';
+import { topologyOf } from './faults/observed-run.ts';
 import { inconclusive, judge } from './judge.ts';
 import { ScenarioLoad } from './loads/scenario-load.ts';
 import type { LogFiles } from './logs/log-files.ts';
 import { unbuffering } from './logs/unbuffered.ts';
 import { folderOf } from './options/run-options.ts';
-import { topologyOf } from './probes/excuses.ts';
 import { Probes } from './probes/probes.ts';
 import type { ProgressListener } from './request.ts';
 import { flagWords, programOf, type ScenarioRequest } from './request.ts';
 import { callWaiter } from './startup/await-calls.ts';
 import { Startup } from './startup/startup.ts';
-import { checkRecovery, untilStable, type Watchers } from './steps/recovery.ts';
 import { StepRunner } from './steps/steps.ts';
 import { containerDataOf, excusedByLoss } from './usage/container-data.ts';
 import { Disks, unusedFolderWarnings } from './usage/disks.ts';
@@ -52,10 +50,6 @@ import { findIdleCuts } from './usage/idle-cuts.ts';
 import { openFilesOf } from './usage/open-files.ts';
 import { pause } from './waits.ts';
 
-/** The timeout for the application to respond as expected at the end of the run. */
-const answerMs = 10_000;
-/** The timeout for a final check command. It may compare a lot of data, but a hang must not block CI. */
-const commandMs = 10 * 60_000;
 /** How many lines of how many processes a result quotes. The logs have the rest. */
 const outputLines = 30;
 const outputsMax = 3;
@@ -109,11 +103,8 @@ class ScenarioRun {
   readonly #crashes: Crashes;
   readonly #disks: Disks;
   readonly #probes: Probes;
+  readonly #checkList: readonly Check[];
   readonly #checks: CheckResult[] = [];
-  readonly #impact: FaultImpact;
-  readonly #failovers: Failovers;
-  #terms: TermCheck | null = null;
-  readonly #leaders: LeaderChecks;
   readonly #startup: Startup;
   readonly #stateDir: string;
   readonly #untilStarted: () => Promise<void>;
@@ -128,11 +119,13 @@ class ScenarioRun {
     this.#request = request;
     this.#logs = logs;
     this.#startMs = startMs;
-    this.#crashes = new Crashes(run, logs, clock, (process) => this.#startup.restartWithTls(process));
+    const faults = new FaultWatch(run.observer, clock);
+    this.#crashes = new Crashes(run, logs, clock, faults.timeline, (process) => this.#startup.restartWithTls(process));
     this.#disks = new Disks(run, request.scenario.listsFileCalls === true);
     this.#context = new StepContext({
       run,
       clock,
+      faults,
       stateDir,
       cwd: folderOf(request.scenario, request.file),
       logs: join(request.folder, 'logs'),
@@ -145,19 +138,14 @@ class ScenarioRun {
     this.#untilStarted = callWaiter(request.scenario.awaitCalls, this.#context);
     this.#stateDir = stateDir;
     this.#actions = new Actions(request.scenario, this.#context, () => logs.sizes(), request.drive !== undefined);
-    this.#failovers = new Failovers(request.scenario, this.#context, this.#load);
-    this.#steps = new StepRunner(
-      this.#context,
-      request.progress,
-      this.#load.aroundFault,
-      () => this.#beforeFault(),
-      this.#actions,
-      this.#failovers,
-      {
-        members: new MemberSteps(this.#context, this.#load),
-        around: this.#load.aroundSequence,
-      },
-    );
+    const failovers = new Failovers(request.scenario, this.#context, this.#load);
+    this.#steps = new StepRunner(this.#context, request.progress, {
+      aroundFault: this.#load.aroundFault,
+      untilStarted: () => this.#beforeFault(),
+      actions: this.#actions,
+      failovers,
+      steering: { members: new MemberSteps(this.#context, this.#load), around: this.#load.aroundSequence },
+    });
     this.#startup = new Startup(request, this.#context, {
       run: (steps) => this.#carryOut(steps),
       awaitAimedKills: () => this.#steps.awaitAimedKills(),
@@ -169,8 +157,17 @@ class ScenarioRun {
       ...(endpoint === null && this.#probes.reads(name) && unbuffered?.(env)),
       ...this.#context.assertions.open(name),
     });
-    this.#impact = new FaultImpact(run, request.scenario, clock);
-    this.#leaders = new LeaderChecks(run.observer, request.scenario.expect, clock, this.#impact);
+    this.#checkList = checksOf({
+      request,
+      context: this.#context,
+      steps: this.#steps,
+      actions: this.#actions,
+      crashes: this.#crashes,
+      probes: this.#probes,
+      load: this.#load,
+      failovers,
+      etcdWaits: () => this.#etcdWaits,
+    });
   }
 
   async perform(): Promise<void> {
@@ -242,7 +239,7 @@ class ScenarioRun {
     if (this.#followsEtcd) await this.#run.relay?.calls.followEtcdClients([...this.#context.members.keys()]);
     if (!(await this.#start())) return;
     this.#etcdWaits = new EtcdWaits(this.#request.scenario.awaitEtcd, this.#context, () => this.#etcdUses());
-    const idleCuts = await findIdleCuts(this.#run, () => this.#runSteps());
+    const idleCuts = await findIdleCuts(this.#context, () => this.#runSteps());
     if (this.#request.interrupted.aborted) return;
     // A fault may have been effective before a connection escaped it.
     const missed = this.#run.relay?.missedAmong(this.#run.participants.map(({ name }) => name)) ?? null;
@@ -256,11 +253,7 @@ class ScenarioRun {
 
   async #runSteps(): Promise<void> {
     const { scenario, progress, interrupted } = this.#request;
-    if (scenario.probes.length > 0) progress.begin('run the probes for the first time', 0);
-    await this.#probes.start(this.#request.lingerMs);
-    this.#leaders.start();
-    if (scenario.expect.hasMonotonicTerms) this.#terms = checkTerms(this.#context);
-    this.#crashes.start();
+    for (const check of this.#checkList) await check.start?.();
     await this.#disks.enter('steps');
     // A process may make its first call only for an action.
     if (scenario.steps[0]?.action.type !== 'action') await this.#untilStarted();
@@ -274,10 +267,7 @@ class ScenarioRun {
     if (this.#run.ending.aborted)
       return this.#check(inconclusive('cluster', 'the cluster was stopped from outside the scenario'));
     if (!healed.ok) this.#check(inconclusive('heal', healed.error));
-    const watchers = { crashes: this.#crashes, probes: this.#probes, steps: this.#steps };
-    await this.#judge(watchers);
-    // This comes last, because a process may also crash while the cluster recovers, when clients connect again.
-    await this.#checkCrashes(await untilStable(this.#request, this.#context, watchers));
+    await this.#judge();
   }
 
   async #holdLastFault(): Promise<void> {
@@ -305,7 +295,7 @@ class ScenarioRun {
         detail: failure.detail,
         when: { fromMs: this.#startMs, toMs: this.#context.clock.monotonicMs() },
       });
-    if (failure.kind !== 'start') await this.#checkCrashes();
+    if (failure.kind !== 'start') for (const crash of await this.#crashes.checks()) this.#check(crash);
     // A crash of the application already explains why it is not ready.
     if (!this.#checks.some(({ kind }) => kind === failure.kind)) this.#check(failure);
     return false;
@@ -316,10 +306,6 @@ class ScenarioRun {
     const { processes: members } = withClusters(now);
     const names = (members.length > 0 ? members : now.processes).map(({ name }) => name);
     return this.#steps.carryOut(scheduleOf({ steps }, this.#request.seed, names));
-  }
-
-  async #checkCrashes(stability: readonly Stability[] = []): Promise<void> {
-    for (const check of await this.#crashes.checks(stability)) this.#check(check);
   }
 
   get #outcome(): Outcome {
@@ -393,12 +379,8 @@ class ScenarioRun {
 
   /** Stops the clients, the commands and the application, which may need the cluster for a clean shutdown. */
   async close(): Promise<void> {
-    this.#leaders.close();
-    this.#impact.close();
-    this.#terms?.close();
     await this.#steps.close();
-    await this.#probes.close();
-    await Promise.all([this.#failovers.close(), this.#load.close()]);
+    await Promise.all(this.#checkList.map((check) => check.close?.()));
     const names = this.#run.application === undefined ? [] : [this.#run.application.spec.name];
     await Promise.all([this.#context.close(), this.#run.supervisor.execute({ command: 'stop', names })]);
   }
@@ -418,43 +400,14 @@ class ScenarioRun {
     return loss && fromUnixMs(loss.atMs, this.#context.clock) <= atMs ? loss.text : null;
   }
 
-  #judgeRaft(): readonly CheckReport[] {
-    this.#terms?.close();
-    return [...this.#failovers.judge(), ...(this.#terms === null ? [] : [this.#terms.judge()])];
-  }
-
-  async #judge(watchers: Watchers): Promise<void> {
-    const { scenario, progress } = this.#request;
-    const { expect } = scenario;
-    const { violation } = this.#actions;
-    if (violation !== null) this.#check(violation);
-    if (this.#request.failsFast && this.#actions.hasEnded) {
-      for (const check of await this.#probes.judgeAnswers()) this.#check(check);
-      // What has ended the run early must be among its checks.
-      for (const check of this.#judgeRaft()) if (check.outcome === 'failed') this.#check(check);
-      return;
-    }
-    // No check could show late damage, so the wait for it would be in vain.
-    const isBlind = scenario.probes.length === 0 && this.#actions.checksNoData;
-    const recovery = isBlind ? { ...this.#request, scenario: { ...scenario, settleMs: 0 } } : this.#request;
-    const recovered = await checkRecovery(recovery, this.#context, watchers);
-    const { when } = recovered;
-    const waitedInVainMs = recovered.outcome === 'failed' && when !== undefined ? when.toMs - when.fromMs : 0;
-    this.#check(recovered);
-    if (!this.#actions.hasEnded) {
-      const nowMs = this.#context.clock.monotonicMs();
-      const answers = await checkAnswers(expect, this.#context, nowMs + answerMs, nowMs + commandMs);
-      for (const answer of answers) this.#check(answer);
-      for (const check of await this.#actions.checkAtomicity()) this.#check(check);
-      if (answers.every(({ outcome }) => outcome === 'passed'))
-        for (const check of await this.#actions.checkRecovery()) this.#check(check);
-    }
-    if (this.#outcome !== 'failed') for (const check of (await this.#etcdWaits?.check()) ?? []) this.#check(check);
-    // Probes end before the history is checked, because that keeps this thread busy and would look like an outage.
-    if (scenario.probes.length > 0) progress.begin('run the probes once more', 0);
-    for (const check of await this.#probes.judgeAnswers()) this.#check(check);
-    for (const check of this.#judgeRaft()) this.#check(check);
-    for (const check of this.#leaders.judge(this.#context.stalls)) this.#check(check);
-    for (const check of await this.#load.check(this.#impact, waitedInVainMs)) this.#check(check);
+  async #judge(): Promise<void> {
+    const hasViolation = this.#request.failsFast === true && this.#actions.hasEnded;
+    const reports: CheckReport[] = [];
+    for (const check of this.#checkList.filter(({ afterViolation }) => !hasViolation || afterViolation !== undefined))
+      for await (const report of await check.judge({ reports, hasFailed: this.#outcome === 'failed' })) {
+        if (hasViolation && check.afterViolation === 'failures' && report.outcome !== 'failed') continue;
+        reports.push(report);
+        this.#check(report);
+      }
   }
 }

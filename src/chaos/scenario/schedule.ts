@@ -46,9 +46,9 @@ export type Task =
     }
   | { readonly type: 'pause'; readonly ms: number }
   | Extract<Action, { readonly type: 'wait' | 'run' | 'etcdctl' | 'action' | 'names' | 'state' | 'writes' }>
-  /** The step `sequence`. Each call of `stepsAt` makes new random choices. */
-  | { readonly type: 'tries'; readonly tries: number; stepsAt(electionMs: number): readonly PlannedStep[] }
-  | { readonly type: 'sequence'; readonly steps: readonly PlannedStep[] }
+  /** Each call of `stepsAt` makes new random choices. */
+  | { readonly type: 'sequence'; readonly tries: number; stepsAt(electionMs: number): readonly PlannedStep[] }
+  | { readonly type: 'list'; readonly steps: readonly PlannedStep[] }
   | { readonly type: 'parallel'; readonly steps: readonly PlannedStep[] };
 
 /** Returns the steps as they are to be carried out. `members` are the names among which the target `random` chooses. */
@@ -113,21 +113,21 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
       const own = seededRandom(random.below(2 ** 30));
       const stepsAt = (electionMs: number) =>
         action.stepsAt(electionMs).map((child) => plan(child, own, members, isChoice));
-      return planned('sequence', { type: 'tries', tries: action.tries, stepsAt });
+      return planned('sequence', { type: 'sequence', tries: action.tries, stepsAt });
     }
     case 'repeat': {
       const rounds = Array.from({ length: action.times }, (_, at) => {
-        const round = planned(`round ${at + 1} of ${action.times}`, { type: 'sequence', steps: planAll(action.steps) });
+        const round = planned(`round ${at + 1} of ${action.times}`, { type: 'list', steps: planAll(action.steps) });
         // Only the whole group waits for its time, and only after it the expectations are checked.
         const { says: _says, ...silent } = round;
         return { ...silent, atMs: null, expect: nothingExpected };
       });
-      return planned(`repeat ${action.times}`, { type: 'sequence', steps: rounds });
+      return planned(`repeat ${action.times}`, { type: 'list', steps: rounds });
     }
     case 'random': {
       const chosen = action.steps[random.below(action.steps.length)];
       return planned('random', {
-        type: 'sequence',
+        type: 'list',
         steps: chosen === undefined ? [] : [plan(chosen, random, members, true)],
       });
     }

@@ -55,7 +55,7 @@ describe('steps on single members', () => {
       'steps: [{ sequence: [{ wait: 0.5 timeouts }, { fault: kill e1, for: 2 timeouts }, { wait: e1 is up }] }]';
     const parsed = parseScenario('s.yaml', text);
     const [{ task } = expect.unreachable()] = parsed.ok ? scheduleOf(parsed.value, 1, []) : [];
-    expect(task.type === 'tries' && task.stepsAt(400)).toMatchObject([
+    expect(task.type === 'sequence' && task.stepsAt(400)).toMatchObject([
       { text: 'wait 200ms', name: 'wait 0.5 timeouts' },
       { task: { command: { forMs: 800 } } },
       { task: { withinMs: 4_800 } },

@@ -64,7 +64,7 @@ describe('a schedule', () => {
 
   it('checks what a group expects once, after its last round', () => {
     const [group] = scheduled('steps: [{ repeat: 2, do: [{ wait: 1s }], expect: { command: ./audit.sh } }]', 1);
-    const rounds = group?.task.type === 'sequence' ? group.task.steps : [];
+    const rounds = group?.task.type === 'list' ? group.task.steps : [];
     expect([group, ...rounds].map((step) => step?.expect.checks)).toEqual([
       [{ type: 'exec', command: './audit.sh' }],
       [],

@@ -4,7 +4,7 @@ import type { ActionContext } from '../../../src/chaos/runner/actions/action.ts'
 import type { Program } from '../../../src/chaos/runner/context/program.ts';
 import type { StepContextOptions } from '../../../src/chaos/runner/context/step-context.ts';
 import { StepContext } from '../../../src/chaos/runner/context/step-context.ts';
-import type { ObservedRun } from '../../../src/chaos/runner/probes/excuses.ts';
+import type { ObservedRun } from '../../../src/chaos/runner/faults/observed-run.ts';
 import type { Run } from '../../../src/run/run.ts';
 
 /** The parts of a run that steps, probes and actions use. */

@@ -186,7 +186,7 @@ class SimulatedLab implements Lab {
     const shop = new SimulatedShop(this.#draw, scenario, clock, signal, damaged);
     const { context } = shop;
     const actions = new Actions(scenario, context, undefined, drive !== undefined);
-    const runner = new StepRunner(context, { begin() {}, end() {}, check() {} }, undefined, undefined, actions);
+    const runner = new StepRunner(context, { begin() {}, end() {}, check() {} }, { actions });
     const probes = new Probes(script.isQuiet ? [] : scenario.probes, context, clock.monotonicMs());
     const observe = (reports: readonly CheckReport[]) => ({
       steps: runner.results,

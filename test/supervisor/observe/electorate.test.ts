@@ -1,6 +1,6 @@
 /** Everything that counts voters follows etcd's membership, and not the processes of the run. */
 import { expect, it } from 'vitest';
-import { checkOf } from '../../../src/chaos/runner/steps/steps.ts';
+import { checkOf } from '../../../src/chaos/runner/steps/wait-step.ts';
 import { sidesOf } from '../../../src/chaos/scenario/sides.ts';
 import { etcdLines } from '../../../src/cli/commands/status.ts';
 import { TargetResolver } from '../../../src/faults/model/target-resolver.ts';

@@ -3,7 +3,7 @@ import type { Timer } from '../../../base/ports.ts';
 import { clusterNameOf } from '../../../supervisor/observe/cluster-progress.ts';
 import { isMember } from '../../../supervisor/observe/model.ts';
 import type { StepContext } from '../context/step-context.ts';
-import type { ObservedRun } from '../probes/excuses.ts';
+import type { ObservedRun } from '../faults/observed-run.ts';
 
 /** A leader may be observed before it has committed its first entry. */
 const aftermathMs = 300;

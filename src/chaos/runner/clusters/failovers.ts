@@ -4,17 +4,18 @@ import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { takesOneAway } from '../../../faults/planning/plan.ts';
 import { clusterNameOf, clustersOf, followedLeaders, withVotes } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
-import { type FaultFacts, isEtcd, type Observation, type RunEvent } from '../../../supervisor/observe/model.ts';
+import { type FaultFacts, isEtcd, type Observation } from '../../../supervisor/observe/model.ts';
 import { canHaveLeader, declaredClusters, isRaft } from '../../../supervisor/participant.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { leavesOf } from '../../scenario/references.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { mainRafts } from '../../tested-clusters.ts';
+import type { Check } from '../check.ts';
 import type { StepContext } from '../context/step-context.ts';
-import type { ObservedRun } from '../probes/excuses.ts';
-import { backOffMs } from '../probes/fairness.ts';
+import { isBack } from '../faults/downtime.ts';
+import type { FaultListener } from '../faults/fault-watch.ts';
+import type { ObservedRun } from '../faults/observed-run.ts';
 import { pause } from '../waits.ts';
-import { isBack } from './fault-impact.ts';
 
 /** The requests that a load makes for a failover. They are part of its history, as far as that covers them. */
 export interface FailoverClient {
@@ -43,7 +44,7 @@ export interface Failover {
   hasWritten: boolean;
 }
 
-type FailoverContext = Pick<StepContext, 'clock' | 'stalls' | 'until' | 'noteViolation'> & {
+type FailoverContext = Pick<StepContext, 'clock' | 'faults' | 'stalls' | 'until' | 'noteViolation'> & {
   readonly run: ObservedRun;
 };
 
@@ -52,17 +53,15 @@ const restMinMs = 5_000;
 /** A deposed leader that serves stale reads responds at once. A correct one may wait until the heal. */
 const staleReadMs = 300;
 
-export class Failovers {
+export class Failovers implements Check {
+  readonly afterViolation = 'failures';
   readonly #context: FailoverContext;
   readonly #client: FailoverClient;
   readonly #limitMs: number | undefined;
   readonly #isRequired: boolean;
   readonly #all: Failover[] = [];
-  readonly #faults = new Map<string, FaultFacts>();
   /** Aborts when the faults change. */
   #watch = new AbortController();
-  /** Until then, TCP may hold back the messages on a link that has been cut. */
-  #backOffEndMs = 0;
   readonly #leave: () => void;
 
   constructor({ steps, expect }: Pick<Scenario, 'steps' | 'expect'>, context: FailoverContext, client: FailoverClient) {
@@ -74,7 +73,17 @@ export class Failovers {
       ({ action }) => action.type === 'fault' && action.untilFailover !== undefined,
     );
     const isWanted = isAwaited || this.#limitMs !== undefined;
-    this.#leave = isWanted ? context.run.observer.follow((event) => this.#onEvent(event)) : () => {};
+    const listener: FaultListener = {
+      onInjected: ({ fault }) => {
+        this.#endWatch();
+        if (fault.effectiveMs !== null) this.#begin(fault);
+      },
+      onEffective: ({ fault, heal }) => {
+        if (heal === null) this.#begin(fault);
+      },
+      onHealed: () => this.#endWatch(),
+    };
+    this.#leave = context.faults.follow(isWanted ? listener : {});
   }
 
   /** Returns the failover under an effective fault. Undefined if another fault was active, or another member was away. */
@@ -151,26 +160,6 @@ export class Failovers {
     );
   }
 
-  #onEvent(event: RunEvent): void {
-    const { clock } = this.#context;
-    if (event.type === 'fault-injected') {
-      this.#faults.set(event.fault.id, event.fault);
-      this.#endWatch();
-      if (event.fault.effectiveMs !== null) this.#begin(event.fault);
-    }
-    const fault =
-      event.type === 'fault-effective' || event.type === 'fault-healed' ? this.#faults.get(event.id) : undefined;
-    if (fault === undefined) return;
-    if (event.type === 'fault-effective') {
-      this.#begin(fault);
-      return;
-    }
-    this.#faults.delete(fault.id);
-    this.#endWatch();
-    const silentMs = backOffMs(fault, clock.now() - fault.injectedMs);
-    this.#backOffEndMs = Math.max(this.#backOffEndMs, clock.monotonicMs() + silentMs);
-  }
-
   #endWatch(): void {
     for (const failover of this.#all) failover.toMs ??= this.#context.clock.monotonicMs();
     this.#watch.abort();
@@ -178,9 +167,14 @@ export class Failovers {
   }
 
   #begin(fault: FaultFacts): void {
-    const { run, clock } = this.#context;
+    const { run, clock, faults } = this.#context;
     const injection = injectionOf(fault);
-    if (this.#faults.size > 1 || this.of(fault.id) !== undefined || injection === null || !takesOneAway(injection))
+    if (
+      faults.timeline.active.length > 1 ||
+      this.of(fault.id) !== undefined ||
+      injection === null ||
+      !takesOneAway(injection)
+    )
       return;
     const isAway = ({ name }: { readonly name: string }) => fault.targets.includes(name);
     const members = clustersOf(run.observer.observation().processes).find((cluster) => cluster.some(isAway)) ?? [];
@@ -201,7 +195,10 @@ export class Failovers {
       cluster: clusterNameOf(away),
       fault,
       isOfLeader: lastChange?.to === away.name,
-      fromMs: Math.max(clock.monotonicMs(), this.#backOffEndMs),
+      fromMs: faults.timeline.records.reduce(
+        (ms, { heal }) => Math.max(ms, heal?.backOffEndMs ?? 0),
+        clock.monotonicMs(),
+      ),
       toMs: null,
       leader: null,
       problem: 'no other member leads',

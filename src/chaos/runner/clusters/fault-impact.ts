@@ -1,14 +1,15 @@
 /** Records the times for which a fair scenario must not blame a cluster, because its own faults were the cause. */
 import type { Clock } from '../../../base/ports.ts';
-import { type FaultFacts, isEtcd, type ProcessFacts, type RunEvent } from '../../../supervisor/observe/model.ts';
+import type { ProcessFacts } from '../../../supervisor/observe/model.ts';
 import { groupOf, selectorsOf } from '../../../supervisor/participant.ts';
-import { fromUnixMs } from '../../clock.ts';
 import type { Span } from '../../result/result.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { groupsOf, peersIn } from '../../topology.ts';
-import { type ObservedRun, restartMaxMs, topologyOf } from '../probes/excuses.ts';
-import { backOffMs, type Fault, hits, withHarm } from '../probes/fairness.ts';
-import { isLost } from './cluster-loss.ts';
+import type { StepContext } from '../context/step-context.ts';
+import { Downtime, untilBack } from '../faults/downtime.ts';
+import { type ObservedRun, topologyOf } from '../faults/observed-run.ts';
+import { isLost } from '../faults/outages.ts';
+import { type Heal, hits } from '../faults/timeline.ts';
 
 /** All methods take and return times on the clock of the run, and return 0 unless the scenario is fair. */
 export class FaultImpact {
@@ -16,8 +17,7 @@ export class FaultImpact {
   readonly #clock: Clock;
   /** The selectors in `load.nodes`. Empty if the load has none. */
   readonly #nodes: readonly string[];
-  readonly #faults = new Map<string, FaultFacts>();
-  readonly #healedMs = new Map<string, number>();
+  readonly #downtime: Downtime;
   /** By group: faults leave it no way to work. */
   readonly #lost = new Periods();
   /** By group: faults leave the load no way to write to it. */
@@ -28,16 +28,20 @@ export class FaultImpact {
   readonly #targeted = new Periods();
   readonly #leave: (() => void)[] = [];
 
-  constructor(run: ObservedRun, { isFair, expect, load }: Pick<Scenario, 'isFair' | 'expect' | 'load'>, clock: Clock) {
+  constructor(
+    { isFair, expect, load }: Pick<Scenario, 'isFair' | 'expect' | 'load'>,
+    { run, clock, faults }: Pick<StepContext, 'clock' | 'faults'> & { readonly run: ObservedRun },
+  ) {
+    this.#downtime = new Downtime(faults.timeline, untilBack);
     this.#run = run;
     this.#clock = clock;
     this.#nodes = (load.type === 'workload' && load.plan.nodes) || [];
     const hasLimits = expect.leaderless.length > 0 || expect.writeGapMs !== null;
     if (!isFair || (!hasLimits && expect.oneLeader === null)) return;
     this.#leave.push(
-      run.observer.follow((event) => this.#onEvent(event)),
+      faults.follow({ onInjected: ({ fromMs }) => this.#update(fromMs), onHealed: (_, heal) => this.#onHealed(heal) }),
       run.observer.subscribe(() => {
-        if (this.#faults.size > 0) this.#update(clock.monotonicMs());
+        if (this.#downtime.isOpen) this.#update(clock.monotonicMs());
       }),
     );
   }
@@ -61,24 +65,15 @@ export class FaultImpact {
     for (const leave of this.#leave) leave();
   }
 
-  #onEvent(event: RunEvent): void {
-    const nowMs = this.#clock.monotonicMs();
-    if (event.type === 'fault-injected') {
-      this.#faults.set(event.fault.id, event.fault);
-      this.#update(fromUnixMs(event.fault.injectedMs, this.#clock));
-    }
-    const healed = event.type === 'fault-healed' ? this.#faults.get(event.id) : undefined;
-    if (healed === undefined) return;
-    this.#healedMs.set(healed.id, nowMs);
-    const backOff = { fromMs: nowMs, toMs: nowMs + backOffMs(healed, this.#clock.now() - healed.injectedMs) };
-    for (const periods of [this.#lost, this.#unwritable]) periods.extend(backOff);
-    this.#update(nowMs);
+  #onHealed({ atMs, backOffEndMs }: Heal): void {
+    for (const periods of [this.#lost, this.#unwritable]) periods.extend({ fromMs: atMs, toMs: backOffEndMs });
+    this.#update(atMs);
   }
 
   #update(atMs: number): void {
     const { processes } = this.#run.observer.observation();
     const topology = topologyOf(this.#run);
-    const faults = [...this.#faults.values()].flatMap((fault) => this.#remainsOf(fault, processes) ?? []);
+    const faults = this.#downtime.faultsAt(this.#clock.monotonicMs(), processes);
     const isHidden = ({ name, state, member }: ProcessFacts) =>
       state === 'running' && member?.role === null && faults.some((one) => one.harm === 'slows' && hits(one, name));
     const hidden = processes.filter(isHidden).map(({ name }) => name);
@@ -99,26 +94,6 @@ export class FaultImpact {
       atMs,
     );
   }
-
-  /** A healed fault still counts for the processes that are not back yet. Forgets a fault that no longer counts. */
-  #remainsOf(fault: FaultFacts, processes: readonly ProcessFacts[]): Fault | null {
-    const healedMs = this.#healedMs.get(fault.id);
-    if (healedMs === undefined) return withHarm(fault);
-    const away = processes.filter((process) => fault.targets.includes(process.name) && !isBack(process));
-    if (away.length > 0 && fault.links.length === 0 && this.#clock.monotonicMs() < healedMs + restartMaxMs)
-      return withHarm({ ...fault, targets: away.map(({ name }) => name) });
-    this.#faults.delete(fault.id);
-    this.#healedMs.delete(fault.id);
-    return null;
-  }
-}
-
-/** The ready check of a member may require a leader, and would then excuse the election. So its first response counts. */
-export function isBack(process: ProcessFacts): boolean {
-  const { state, member, ready } = process;
-  if (state !== 'running') return false;
-  if (member === null || member.source === 'log') return ready;
-  return isEtcd(process) ? ready || member.appliedIndex !== null : member.role !== null;
 }
 
 /** The times in which a condition held, for each name. */

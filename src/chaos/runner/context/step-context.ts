@@ -14,8 +14,8 @@ import type { Observation } from '../../../supervisor/observe/model.ts';
 import { etcdHealth } from '../../../supervisor/ready/attempt.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { AssertionFiles } from '../assertions/assertion-files.ts';
+import { FaultWatch } from '../faults/fault-watch.ts';
 import { pause, pollUntil } from '../waits.ts';
-import { FaultWatch } from './fault-watch.ts';
 import { IdleGate } from './idle-gate.ts';
 import { ListeningPorts } from './listening-ports.ts';
 import { Program } from './program.ts';
@@ -42,6 +42,8 @@ export interface StepContextOptions {
   /** Aborted when the steps should stop. */
   readonly interrupted: AbortSignal;
   readonly scenario: Scenario;
+  /** The context closes it. The default is a new one. */
+  readonly faults?: FaultWatch;
   /** Whether the first violation aborts `interrupted`. */
   readonly failsFast?: boolean;
   /** Shows a warning at once. */
@@ -90,7 +92,7 @@ export class StepContext {
     );
     this.isFair = options.scenario.isFair;
     this.awaitsEtcd = options.scenario.awaitEtcd !== undefined;
-    this.faults = new FaultWatch(options.run.observer, this.clock);
+    this.faults = options.faults ?? new FaultWatch(options.run.observer, this.clock);
     this.assertions = new AssertionFiles(options.logs, this.clock, () => this.noteViolation());
     this.#options = options;
     this.stalls.start();

@@ -7,12 +7,12 @@ import type { Clock } from '../../../base/ports.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';
 import type { Run } from '../../../run/run.ts';
-import type { RunEvent } from '../../../supervisor/observe/model.ts';
 import { describeExit, type Exit } from '../../../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
 import { isDone } from '../../../supervisor/process/process-status.ts';
 import { fromUnixMs } from '../../clock.ts';
 import { type CheckReport, moment, type Span } from '../../result/result.ts';
+import type { FaultRecord, FaultTimeline } from '../faults/timeline.ts';
 import { watcherReportingCrash } from '../logs/crash-error.ts';
 import type { LogFiles } from '../logs/log-files.ts';
 import { crashGraceMs, isCrashLoop, lastHealMs, requiredUptimeMs } from './crash-loop.ts';
@@ -64,11 +64,19 @@ export class Crashes {
   #services: readonly SupervisedProcess[] = [];
   readonly #judged = new AbortController();
   readonly #clock: Clock;
+  readonly #timeline: FaultTimeline;
   readonly #startMs: number;
   /** When `stability` was first called. */
   #stepsEndMs: number | undefined;
 
-  constructor(run: WatchedRun, logs: Pick<LogFiles, 'lastWords'>, clock: Clock, excuse?: ExcuseFirstExit) {
+  constructor(
+    run: WatchedRun,
+    logs: Pick<LogFiles, 'lastWords'>,
+    clock: Clock,
+    timeline: FaultTimeline,
+    excuse?: ExcuseFirstExit,
+  ) {
+    this.#timeline = timeline;
     this.#excuse = excuse;
     this.#clock = clock;
     this.#startMs = clock.monotonicMs();
@@ -159,8 +167,8 @@ export class Crashes {
 
   async #unexplained(): Promise<readonly Crash[]> {
     const crashes = await Promise.all(this.#crashes);
-    const { events } = this.#run.observer.observation();
-    return crashes.filter((crash) => crash !== null).filter((crash) => !isCausedByFault(crash, events));
+    const { records } = this.#timeline;
+    return crashes.filter((crash) => crash !== null).filter((crash) => !isCausedByFault(crash, records));
   }
 
   async #crashOf(process: SupervisedProcess, exit: Exit): Promise<Crash | null> {
@@ -187,8 +195,7 @@ export class Crashes {
   }
 
   #abortIfFatal(crash: Crash): Crash {
-    if (!crash.restarts && !crash.isMember && !isCausedByFault(crash, this.#run.observer.observation().events))
-      this.#fatal.abort();
+    if (!crash.restarts && !crash.isMember && !isCausedByFault(crash, this.#timeline.records)) this.#fatal.abort();
     return crash;
   }
 }
@@ -202,17 +209,11 @@ export function upSinceMs({ state, settled, startedAt }: SupervisedProcess, cloc
 }
 
 /** Whether a fault explains the crash. */
-export function isCausedByFault({ name, isMember, atMs }: Crash, events: readonly RunEvent[]): boolean {
-  const healedBefore = events.flatMap((event) =>
-    event.type === 'fault-healed' && event.atMs < atMs ? [event.id] : [],
-  );
-  return events.some((event) => {
-    if (event.type !== 'fault-injected') return false;
-    const { id, targets, injectedMs } = event.fault;
-    if (!targets.includes(name) || injectedMs > atMs) return false;
-    const injection = injectionOf(event.fault);
-    if (injection === null) return false;
-    return kindOf(injection).explainsExit?.({ isMember, isHealed: healedBefore.includes(id) }, injection) === true;
+export function isCausedByFault({ name, isMember, atMs }: Crash, records: readonly FaultRecord[]): boolean {
+  return records.some(({ fault, heal }) => {
+    const injection = fault.targets.includes(name) && fault.injectedMs <= atMs ? injectionOf(fault) : null;
+    const isHealed = heal !== null && heal.unixMs < atMs;
+    return injection !== null && kindOf(injection).explainsExit?.({ isMember, isHealed }, injection) === true;
   });
 }
 

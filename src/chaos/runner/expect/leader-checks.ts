@@ -8,12 +8,17 @@ import type { Observer } from '../../../supervisor/observe/observer.ts';
 import { fromUnixMs, fromUptimeMs } from '../../clock.ts';
 import { type CheckReport, moment, type Span } from '../../result/result.ts';
 import type { Expectations, LeaderlessLimit } from '../../scenario/scenario.ts';
+import type { Check } from '../check.ts';
 import type { FaultImpact } from '../clusters/fault-impact.ts';
 import type { Stalls } from '../context/stalls.ts';
+import type { StepContext } from '../context/step-context.ts';
 import { inconclusive } from '../judge.ts';
 import { OneLeaderTally } from './one-leader.ts';
 
-export class LeaderChecks {
+type LeaderContext = Pick<StepContext, 'clock' | 'stalls'> & { readonly run: { readonly observer: Observer } };
+
+export class LeaderChecks implements Check {
+  readonly #stalls: Stalls;
   readonly #observer: Observer;
   readonly #expect: Pick<Expectations, 'leaderless' | 'oneLeader'>;
   readonly #timeline = new LeaderTimeline();
@@ -25,11 +30,11 @@ export class LeaderChecks {
 
   /** Create it before the processes start. */
   constructor(
-    observer: Observer,
     expect: Pick<Expectations, 'leaderless' | 'oneLeader'>,
-    clock: Clock,
+    { run: { observer }, clock, stalls }: LeaderContext,
     impact: FaultImpact,
   ) {
+    this.#stalls = stalls;
     this.#impact = impact;
     this.#clock = clock;
     this.#observer = observer;
@@ -64,7 +69,7 @@ export class LeaderChecks {
     );
   }
 
-  judge(stalls: Stalls): readonly CheckReport[] {
+  judge(): readonly CheckReport[] {
     const { leaderless, oneLeader } = this.#expect;
     const ofClusters = this.#tallies.flatMap(({ names, tally }) => {
       if (oneLeader === null) return [];
@@ -72,7 +77,7 @@ export class LeaderChecks {
       return { kind: 'one-leader' as const, ...conclusion, when: when && moment(when.fromMs) };
     });
     return [
-      ...leaderless.map((limit) => ({ ...this.#leaderless(limit, stalls), subject: limit.cluster ?? undefined })),
+      ...leaderless.map((limit) => ({ ...this.#leaderless(limit), subject: limit.cluster ?? undefined })),
       ...ofClusters,
     ];
   }
@@ -81,7 +86,8 @@ export class LeaderChecks {
     for (const leave of this.#leave) leave();
   }
 
-  #leaderless({ cluster, limitMs }: LeaderlessLimit, stalls: Stalls): CheckReport {
+  #leaderless({ cluster, limitMs }: LeaderlessLimit): CheckReport {
+    const stalls = this.#stalls;
     const ids = this.#members(cluster).flatMap(({ member }) => member.clusterId ?? []);
     const hasLed = (id: string) => this.#timeline.periods.some((period) => period.cluster === id);
     if (ids.length === 0 || !ids.every(hasLed))

@@ -23,10 +23,12 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
   /** The writes during the current fault. A slow one still counts for a later attempt. */
   const writes = new Map<string, MemberWrites>();
   const pending = new AbortController();
-  const unsubscribe = run.observer.follow(({ type }) => {
-    if (type === 'fault-injected') writes.clear();
-    if (type === 'member-started') thread?.updateEndpoints();
-  });
+  const leaves = [
+    context.faults.follow({ onInjected: () => writes.clear() }),
+    run.observer.follow(({ type }) => {
+      if (type === 'member-started') thread?.updateEndpoints();
+    }),
+  ];
   return {
     groups: [etcdCluster],
     async start() {
@@ -106,7 +108,7 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
     },
     check: (expect, counts) => [...reports, ...historyChecks(history, expect, counts)],
     async close() {
-      unsubscribe();
+      for (const leave of leaves) leave();
       pending.abort();
       await thread?.close();
     },

@@ -3,7 +3,6 @@
 import { join } from 'node:path';
 import type { Result } from '../../../base/result.ts';
 import { messageOf } from '../../../base/thrown.ts';
-import { isRestore } from '../../../supervisor/observe/cluster-progress.ts';
 import { clusterNames } from '../../../supervisor/participant.ts';
 import { runClock } from '../../clock.ts';
 import type { WriteOptions, Written } from '../../load/chosen-writes.ts';
@@ -38,18 +37,14 @@ function createLoad<Type extends keyof Choices>(choice: Choices[Type] & { type: 
 export class ScenarioLoad implements FailoverClient, MemberWriter {
   readonly #request: ScenarioRequest;
   readonly #context: StepContext;
-  readonly #unsubscribe: () => void;
   #load: Load | null = null;
-  /** The restores that did not come from a fault step. A history cannot be checked across them. */
-  #foreignRestores = 0;
+  /** The restores before the load, and those of fault steps. A history cannot be checked across others. */
+  #knownRestores = 0;
   #startMs = 0;
 
   constructor(request: ScenarioRequest, context: StepContext) {
     this.#request = request;
     this.#context = context;
-    this.#unsubscribe = context.run.observer.follow((event) => {
-      if (this.#load !== null && isRestore(event)) this.#foreignRestores++;
-    });
   }
 
   /** Resolves to null, or to the reason why the load cannot start. */
@@ -58,12 +53,17 @@ export class ScenarioLoad implements FailoverClient, MemberWriter {
     this.#load = createLoad(scenario.load, { context: this.#context, seed, history: join(folder, 'history.jsonl') });
     if (this.#load === null) return null;
     this.#startMs = this.#context.clock.monotonicMs();
+    this.#knownRestores = this.#restores;
     progress.begin('start the load, without faults', 0);
     return this.#load.start().then(() => null, reportError);
   }
 
+  get #restores(): number {
+    return this.#context.faults.timeline.records.filter(({ fault }) => fault.type === 'restore').length;
+  }
+
   readonly aroundFault: AroundFault = (command, execute) => {
-    if (this.#load !== null && command.type === 'restore') this.#foreignRestores--;
+    if (this.#load !== null && command.type === 'restore') this.#knownRestores++;
     return this.#load?.aroundFault?.(command, execute) ?? execute();
   };
 
@@ -84,7 +84,7 @@ export class ScenarioLoad implements FailoverClient, MemberWriter {
   async check(impact: FaultImpact, waitedMs: number): Promise<readonly CheckReport[]> {
     const { scenario, progress } = this.#request;
     if (this.#load === null) return [];
-    if (this.#foreignRestores > 0)
+    if (this.#restores > this.#knownRestores)
       return [
         inconclusive(
           'load',
@@ -113,7 +113,6 @@ export class ScenarioLoad implements FailoverClient, MemberWriter {
   }
 
   async close(): Promise<void> {
-    this.#unsubscribe();
     await this.#load?.close();
   }
 }

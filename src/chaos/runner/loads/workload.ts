@@ -35,10 +35,12 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
   let workload: WorkloadRun | undefined;
   let recovery: readonly CheckReport[] = [];
   let hasStarted = false;
-  const unsubscribe = context.run.observer.follow((event) => {
-    // A kill at the first write belongs to the setup: no write can be required before it.
-    if (event.type === 'fault-injected' && hasStarted) workload?.faultInjected(event.fault.id, event.fault.command);
-    if (event.type === 'fault-healed') workload?.faultHealed(event.id);
+  const unsubscribe = context.faults.follow({
+    onInjected({ fault }) {
+      // A kill at the first write belongs to the setup: no write can be required before it.
+      if (hasStarted) workload?.faultInjected(fault.id, fault.command);
+    },
+    onHealed: ({ fault }) => workload?.faultHealed(fault.id),
   });
   const groups = groupsOf(nodeSpecs(plan, context).map(({ participant }) => participant));
   const leaveElections = plan.readsInElections

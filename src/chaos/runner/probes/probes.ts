@@ -5,9 +5,10 @@ import type { Run } from '../../../run/run.ts';
 import type { CheckReport, ProbeResult } from '../../result/result.ts';
 import { isInstanceOf, type Probe } from '../../scenario/scenario.ts';
 import type { StepContext } from '../context/step-context.ts';
+import type { ObservedRun } from '../faults/observed-run.ts';
 import { pause } from '../waits.ts';
 import { type BoundProbe, bindProbe, type ProbeContext } from './bound-probe.ts';
-import { followFaults, type ObservedRun } from './excuses.ts';
+import { followFaults } from './excuses.ts';
 import { LogWatch } from './log-probe.ts';
 import { type ProbeReport, pollProbe } from './polled-probe.ts';
 

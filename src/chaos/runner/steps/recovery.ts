@@ -14,7 +14,8 @@ import { type Crashes, type Stability, upSinceMs, type WatchedRun } from '../cra
 import { inconclusive } from '../judge.ts';
 import type { Probes } from '../probes/probes.ts';
 import type { ScenarioRequest } from '../request.ts';
-import { checkOf, hasCluster, type StepRunner } from './steps.ts';
+import type { StepRunner } from './steps.ts';
+import { checkOf, hasCluster } from './wait-step.ts';
 
 const recoveryTimeoutMs = 30_000;
 /** Enough for three crashes, each after the longest uptime that is required. */

@@ -39,7 +39,7 @@ const restTime = 0.5;
 
 /** Leaves no fault active. A failed step ends it with a pass, because that step has a result of its own. */
 export function runSequence(
-  task: Extract<Task, { type: 'tries' }>,
+  task: Extract<Task, { type: 'sequence' }>,
   tools: SequenceTools,
 ): Promise<Pick<StepResult, 'outcome'> & Miss> {
   return tools.around(async () => {
@@ -48,7 +48,7 @@ export function runSequence(
   });
 }
 
-async function tryAll(task: Extract<Task, { type: 'tries' }>, tools: SequenceTools): Promise<Result<string, Miss>> {
+async function tryAll(task: Extract<Task, { type: 'sequence' }>, tools: SequenceTools): Promise<Result<string, Miss>> {
   const { context, members } = tools;
   let problem = '';
   let triedMs: number | null = null;

@@ -1,73 +1,32 @@
 /** Executes the steps of a scenario, and records the result of each. */
 
-import { join } from 'node:path';
 import { invariant, unreachable } from '../../../base/assert.ts';
 import { deferred } from '../../../base/deferred.ts';
-import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import type { Clock } from '../../../base/ports.ts';
 import { ok, type Result } from '../../../base/result.ts';
-import { shellWord } from '../../../base/shell-word.ts';
-import { groupIn, roleIn } from '../../../faults/model/target-resolver.ts';
-import { ledClustersOf, retarget, targetsOf } from '../../../faults/planning/plan.ts';
-import { type FaultCommand, isInjection, verbOf } from '../../../faults/table.ts';
-import { bundledFolders } from '../../../run/bundled-folders.ts';
-import { etcdCluster } from '../../../supervisor/config/clusters.ts';
-import { endpointsValue, endpointsVariable } from '../../../supervisor/etcd/endpoint.ts';
-import {
-  followedLeaders,
-  leaderProblem,
-  milestoneCheck,
-  removedMembers,
-  withClusters,
-} from '../../../supervisor/observe/cluster-progress.ts';
-import { durationText, inTerm } from '../../../supervisor/observe/event-text.ts';
-import { type FaultFacts, isMember, type Observation } from '../../../supervisor/observe/model.ts';
-import { describeExit } from '../../../supervisor/process/machine.ts';
-import { fromUnixMs } from '../../clock.ts';
+import { groupIn } from '../../../faults/model/target-resolver.ts';
+import { targetsOf } from '../../../faults/planning/plan.ts';
+import { isInjection, verbOf } from '../../../faults/table.ts';
 import type { CheckReport, StepResult } from '../../result/result.ts';
-import { addresseesOf } from '../../scenario/addressees.ts';
-import { recoveredWithinMs } from '../../scenario/parse-steps.ts';
-import type { Addressee, Milestone } from '../../scenario/scenario.ts';
 import type { PlannedStep, Task } from '../../scenario/schedule.ts';
-import { sidesOf } from '../../scenario/sides.ts';
 import type { Actions } from '../actions/actions.ts';
-import type { Failovers } from '../clusters/failovers.ts';
 import type { MemberSteps } from '../clusters/member-steps.ts';
-import { lastWords } from '../context/program.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { lastHealMs } from '../crashes/crash-loop.ts';
 import { checkAnswers, expectWithinMs } from '../expect/answers.ts';
 import { Rechecks } from '../expect/rechecks.ts';
-import { judge } from '../judge.ts';
-import type { AroundFault, AroundSequence } from '../loads/load.ts';
+import type { AroundSequence } from '../loads/load.ts';
 import type { ProgressListener } from '../request.ts';
 import { pause } from '../waits.ts';
 import { untilFired } from './aimed-kills.ts';
+import { runCommandStep } from './command-step.ts';
+import { type Done, withAnswers } from './done.ts';
+import { FaultSteps, type FaultStepTools } from './fault-step.ts';
 import { type FaultStep, Overlaps } from './overlaps.ts';
-import { readinessProblem, recoveredCheck } from './recovered.ts';
 import { runSequence } from './sequence.ts';
-import { untilFailover } from './until-failover.ts';
+import { checkOf, faultsLeftMs, waitFor } from './wait-step.ts';
 
-const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
-const userFlag = /(?:^|[\s'"])--user(?:$|[\s=])/;
-/** How long a fault that depends on the leader waits for an election. */
-const leaderWithinMs = 10_000;
-/** How long it may take until the effect of a fault is seen. A fault without an observed effect proves nothing. */
-const effectWithinMs = 30_000;
-
-type Verdict = Pick<StepResult, 'outcome' | 'detail' | 'when' | 'failover' | 'observed'>;
-
-/** The result of a step. */
-interface Done extends Verdict {
-  /** The ids of the faults that stay active after the step, if any. */
-  readonly faults?: readonly string[];
-  /** When these heal by themselves, or a little earlier. */
-  readonly healsMs?: number;
-  /** When the last of them was injected. */
-  readonly injectedMs?: number;
-}
-
-type Single = Exclude<Task, { type: 'sequence' | 'parallel' | 'tries' }>;
+type Single = Exclude<Task, { type: 'list' | 'parallel' | 'sequence' }>;
 
 /** What the steps on single members of a Raft need. */
 interface Steering {
@@ -75,48 +34,45 @@ interface Steering {
   readonly around: AroundSequence;
 }
 
+interface StepTools extends Partial<Pick<FaultStepTools, 'aroundFault' | 'failovers'>> {
+  /** Resolves to why a fault would not meet the application, or to null. */
+  readonly untilStarted?: () => Promise<string | null>;
+  readonly actions?: Actions;
+  readonly steering?: Steering;
+}
+
 export class StepRunner {
   readonly #context: StepContext;
   readonly #progress: ProgressListener;
-  readonly #aroundFault: AroundFault;
-  /** Resolves to why a fault would not meet the application, or to null. */
+  readonly #faults: FaultSteps;
   readonly #untilStarted: () => Promise<string | null>;
   readonly #actions: Actions | undefined;
-  readonly #failovers: Pick<Failovers, 'of' | 'restMs'> | undefined;
   readonly #rechecks: Rechecks;
   readonly #overlaps = new Overlaps();
   readonly #results: StepResult[] = [];
   /** Resolve when the faults that last longer than their step are healed. */
   readonly #lasting = new Set<Promise<void>>();
-  /**
-   * The members that `random` stands for in faults that have not taken effect yet. Parallel faults choose others if
-   * they can.
-   */
-  readonly #chosen = new Set<string>();
   /** The kills that wait for a file call, by id, each with the index of its result. */
   readonly #aimed = new Map<string, number>();
-  readonly #warnings = new Set<string>();
   readonly #steering: Steering | undefined;
   /** The try of the running sequence. Null outside one. */
   #try: number | null = null;
   #hasStopped = false;
   readonly #clock: Clock;
 
-  constructor(
-    context: StepContext,
-    progress: ProgressListener,
-    aroundFault: AroundFault = (_command, execute) => execute(),
-    untilStarted = async (): Promise<string | null> => null,
-    actions?: Actions,
-    failovers?: Pick<Failovers, 'of' | 'restMs'>,
-    steering?: Steering,
-  ) {
+  constructor(context: StepContext, progress: ProgressListener, tools: StepTools = {}) {
+    const {
+      aroundFault = (_command, execute) => execute(),
+      untilStarted = async () => null,
+      failovers,
+      steering,
+    } = tools;
+    const isInSequence = () => this.#try !== null;
+    this.#faults = new FaultSteps(context, { aroundFault, failovers, members: steering?.members, isInSequence });
     this.#steering = steering;
-    this.#failovers = failovers;
     this.#clock = context.clock;
     this.#untilStarted = untilStarted;
-    this.#actions = actions;
-    this.#aroundFault = aroundFault;
+    this.#actions = tools.actions;
     this.#context = context;
     this.#progress = progress;
     this.#rechecks = new Rechecks(context);
@@ -152,9 +108,9 @@ export class StepRunner {
       const { task } = step;
       await this.#steering?.members.prepareFor(steps[at + 1]?.task);
       if (step.says !== undefined) this.#progress.say?.(this.#steering?.members.withMembers(step.says) ?? step.says);
-      if ('steps' in task || task.type === 'tries') this.#rechecks.replace(step.expect);
-      if (task.type === 'tries') await this.#sequence(step, task);
-      else if (task.type === 'sequence') await this.carryOut(task.steps);
+      if ('steps' in task || task.type === 'sequence') this.#rechecks.replace(step.expect);
+      if (task.type === 'sequence') await this.#sequence(step, task);
+      else if (task.type === 'list') await this.carryOut(task.steps);
       else if (task.type === 'parallel') await Promise.all(task.steps.map((branch) => this.carryOut([branch])));
       else {
         await this.#single(step, task, step.atMs === null ? null : startMs + step.atMs);
@@ -207,7 +163,7 @@ export class StepRunner {
     await Promise.all([this.#rechecks.close(), this.#steering?.members.endWrites()]);
   }
 
-  async #sequence({ text, name, line }: PlannedStep, task: Extract<Task, { type: 'tries' }>): Promise<void> {
+  async #sequence({ text, name, line }: PlannedStep, task: Extract<Task, { type: 'sequence' }>): Promise<void> {
     invariant(this.#steering !== undefined, 'a scenario with a sequence passes its steering to its steps');
     const startMs = this.#clock.monotonicMs();
     this.#progress.begin('prepare the sequence', 0);
@@ -347,9 +303,7 @@ export class StepRunner {
     switch (task.type) {
       case 'fault': {
         const absence = this.#try === null ? await this.#untilApplication() : null;
-        if (absence !== null) return { outcome: 'inconclusive', detail: absence };
-        const commands = this.#steering?.members.commandsOf(task.command) ?? [task.command];
-        return together(await Promise.all(commands.map((command) => this.#fault({ ...task, command }))));
+        return absence === null ? this.#faults.carryOut(task) : { outcome: 'inconclusive', detail: absence };
       }
       case 'names':
       case 'state':
@@ -368,301 +322,21 @@ export class StepRunner {
           if (this.#hasStopped)
             return { outcome: 'inconclusive', detail: 'skipped, because an earlier step has not passed' };
         }
-        return this.#wait(task.until, task.withinMs + (task.afterFaults ? this.#faultsLeftMs() : 0));
+        return waitFor(
+          task.until,
+          task.withinMs + (task.afterFaults ? faultsLeftMs(this.#context) : 0),
+          this.#context,
+          this.#try !== null,
+        );
       case 'run':
-        return this.#commandOn(task);
+        return runCommandStep(task, this.#context);
       case 'etcdctl': {
         // A write that prepares a fault must follow the application's login and watches.
         const absence = this.#context.awaitsEtcd ? await this.#untilStarted() : null;
-        return absence === null ? this.#commandOn(task) : { outcome: 'inconclusive', detail: absence };
+        return absence === null ? runCommandStep(task, this.#context) : { outcome: 'inconclusive', detail: absence };
       }
       default:
         return unreachable(task);
     }
   }
-
-  #fault(task: Extract<Task, { type: 'fault' }>): Promise<Done> {
-    if (task.untilFailover !== undefined) return this.#injectUntilFailover(task, task.untilFailover.minMs);
-    return task.idleMs === undefined ? this.#inject(task) : this.#injectWhileIdle(task, task.idleMs);
-  }
-
-  async #injectUntilFailover(task: Extract<Task, { type: 'fault' }>, minMs: number): Promise<Done> {
-    const { forMs: maxMs = minMs, ...command } = task.command;
-    const { isFair, interrupted } = this.#context;
-    if (isFair) await pause(this.#failovers?.restMs() ?? 0, interrupted, this.#clock);
-    if (interrupted.aborted) return { outcome: 'inconclusive', detail: 'the run ended early' };
-    const injected = await this.#inject({ ...task, command });
-    const [id] = injected.faults ?? [];
-    if (injected.outcome !== 'passed' || id === undefined) return injected;
-    const failover = this.#failovers?.of(id);
-    if (failover === undefined) {
-      const reason =
-        'a failover requires that the target is a member, that the others run and can elect a leader, that no other fault is active, and that a cut reaches the links between members';
-      return { outcome: 'inconclusive', detail: `${injected.detail}; but ${reason}` };
-    }
-    const seen = await untilFailover(failover, { minMs, maxMs }, this.#context);
-    const healed = await this.#context.run.faults.execute({ type: 'heal', ids: [id] });
-    if (!healed.ok) return { outcome: 'inconclusive', detail: healed.error };
-    return { ...seen, outcome: 'passed', detail: `${injected.detail}; ${seen.detail}` };
-  }
-
-  #injectWhileIdle(task: Extract<Task, { type: 'fault' }>, idleMs: number): Promise<Done> {
-    const { idleGate, run, interrupted } = this.#context;
-    return idleGate.idle(async () => {
-      const { outcome, detail } = await this.#inject(task);
-      if (outcome !== 'passed') return { outcome, detail };
-      const startMs = this.#clock.monotonicMs();
-      const caughtUp = checkOf('caught-up', this.#clock.now());
-      const withinMs = recoveredWithinMs + this.#faultsLeftMs();
-      const ready = await this.#context.until(withinMs, (now) => caughtUp(now) ?? readinessProblem(run));
-      if (!ready.ok) return this.#late(startMs, `${detail}; not ready within ${withinMs} ms: ${ready.error}`);
-      await pause(idleMs, interrupted, this.#clock);
-      return { outcome, detail: `${detail}; then idle for ${durationText(idleMs)}` };
-    });
-  }
-
-  async #inject({ command, order, mustElect }: Extract<Task, { type: 'fault' }>): Promise<Done> {
-    for (const cluster of ledClustersOf(command)) {
-      const problemOf = (now: Observation) =>
-        leaderProblem(withClusters(now, cluster === null ? undefined : [cluster]));
-      const led = await this.#context.untilRoles(leaderWithinMs, problemOf);
-      if (!led.ok)
-        return { outcome: 'inconclusive', detail: `this fault requires a leader, but none was elected: ${led.error}` };
-    }
-    // Without a follower in the end, the fault says what is wrong.
-    for (const target of targetsOf(command).flatMap((one) => roleIn(one) ?? []))
-      if (target.role === 'follower')
-        await this.#context.untilRoles(leaderWithinMs, (now) =>
-          electionProblem(withClusters(now, target.cluster === null ? undefined : [target.cluster])),
-        );
-    const { run } = this.#context;
-    const running = run.everybody
-      .map((process) => process.status(new Date(this.#clock.now())))
-      .filter(({ state, paused }) => state === 'running' && !paused);
-    const able = order.filter((name) => running.some((process) => process.name === name));
-    const names = [...able.filter((name) => !this.#chosen.has(name)), ...able.filter((name) => this.#chosen.has(name))];
-    const healsMs =
-      command.forMs === undefined || verbOf(command).defers
-        ? {}
-        : { healsMs: this.#clock.monotonicMs() + command.forMs };
-    const chosen = names.slice(0, targetsOf(command).filter((target) => target === 'random').length);
-    for (const name of chosen) this.#chosen.add(name);
-    // If too few members run, `random` stays, and the fault says what is wrong.
-    const aimed = retarget(command, (target) => (target === 'random' ? (names.shift() ?? target) : target));
-    const execute = () => run.faults.execute(aimed);
-    // The load must know of a restore even in a sequence.
-    const done = await (this.#try === null || aimed.type === 'restore' ? this.#aroundFault(aimed, execute) : execute());
-    for (const name of chosen) this.#chosen.delete(name);
-    if (!done.ok) return { outcome: 'inconclusive', detail: done.error };
-    const { faults, text, hint, doubt, election, isElected } = done.value;
-    if (mustElect && !isElected) return { outcome: 'inconclusive', detail: `not reached: ${election}` };
-    if ('env' in command && command.env !== undefined)
-      await this.#warnOfUnreached(faults.flatMap(({ targets }) => targets));
-    if (doubt !== undefined) return { outcome: 'inconclusive', detail: doubt };
-    if (faults.length === 0 || !isInjection(command)) return { outcome: 'passed', detail: text.replaceAll('\n', '; ') };
-    if (verbOf(command).isArmed)
-      return { outcome: 'passed', detail: text, faults: faults.map(({ id }) => id), ...healsMs };
-    // The election's own clause already names its winner.
-    if (election !== undefined) this.#steering?.members.newLeaders();
-    const crashed = command.type === 'kill' || command.type === 'stop';
-    const observed = election ?? (crashed && this.#try !== null ? endText(command, faults) : undefined);
-    const effects = await Promise.all(faults.map((fault) => this.#effectOf(fault)));
-    const unseen = faults[effects.indexOf(null)];
-    if (unseen !== undefined)
-      return {
-        outcome: 'inconclusive',
-        detail: `${unseen.text}: no effect was observed${hint === undefined ? '' : `: ${hint}`}`,
-      };
-    const detail = faults.map((fault, at) => `${fault.text} (after ${Math.round(effects[at] ?? 0)} ms)`).join('; ');
-    const injectedMs = fromUnixMs(Math.max(...faults.map((fault) => fault.injectedMs)), this.#clock);
-    return {
-      outcome: 'passed',
-      detail,
-      faults: faults.map(({ id }) => id),
-      ...healsMs,
-      injectedMs,
-      ...(observed && { observed }),
-    };
-  }
-
-  async #warnOfUnreached(processes: readonly string[]): Promise<void> {
-    for (const text of await this.#context.run.unreachedVariables(processes)) {
-      if (!this.#warnings.has(text)) this.#context.warn(text);
-      this.#warnings.add(text);
-    }
-  }
-
-  /**
-   * Resolves to the milliseconds that a fault took to show its effect, or to null if it shows none. Some show only with
-   * the next write.
-   */
-  async #effectOf({ id, injectedMs, effectiveMs }: FaultFacts): Promise<number | null> {
-    if (effectiveMs !== null) return effectiveMs - injectedMs;
-    const late = pause(effectWithinMs, this.#context.interrupted, this.#clock).then(() => null);
-    return Promise.race([this.#context.faults.effect(id), late]);
-  }
-
-  /** Returns how long it takes until the last fault with a time is due to heal. */
-  #faultsLeftMs(): number {
-    return Math.max(0, ...this.#context.run.faults.faults().map(({ healsMs }) => (healsMs ?? 0) - this.#clock.now()));
-  }
-
-  async #wait(until: Milestone, withinMs: number): Promise<Done> {
-    const startMs = this.#clock.monotonicMs();
-    const problemOf =
-      until === 'recovered'
-        ? recoveredCheck(this.#context, checkOf('caught-up', this.#clock.now()))
-        : checkOf(until, this.#clock.now());
-    let lost: string | undefined;
-    const waited = await this.#context.until(withinMs, (now) => {
-      // The verdict is known, so the rest of the time would only delay it.
-      if (until === 'recovered' && now.faults.length === 0) [lost] = this.#context.lostProbes;
-      return lost === undefined ? problemOf(now) : null;
-    });
-    const tookMs = Math.round(this.#clock.monotonicMs() - startMs);
-    if (lost !== undefined)
-      return this.#late(startMs, `not after ${tookMs} ms: the probe ${lost} has missed its limit, and is still down`);
-    if (!waited.ok && this.#try !== null)
-      return { outcome: 'inconclusive', detail: `not reached: after ${withinMs} ms, ${waited.error}` };
-    if (!waited.ok)
-      return this.#late(startMs, `not within ${withinMs} ms: ${waited.error}${await this.#context.memberTrouble()}`);
-    return {
-      outcome: 'passed',
-      detail: `after ${tookMs} ms${reached(until, this.#context.run.observer.observation())}`,
-    };
-  }
-
-  /** Returns the result of a step that has run out of time. */
-  #late(startMs: number, detail: string): Done {
-    return this.#context.stalls.excuse<Done>({
-      outcome: 'failed',
-      detail,
-      when: { fromMs: startMs, toMs: this.#clock.monotonicMs() },
-    });
-  }
-
-  /** Runs a command with the endpoints of the members that it is meant for. */
-  async #commandOn(task: Extract<Task, { type: 'run' | 'etcdctl' }>): Promise<Done> {
-    const { members } = this.#context;
-    const names = task.on === undefined ? ok([...members.keys()]) : await this.#addressees(task.on);
-    if (!names.ok) return { outcome: 'inconclusive', detail: names.error };
-    const endpoints = endpointsValue(names.value.flatMap((name) => members.get(name)?.url ?? []));
-    const env = task.on === undefined ? {} : { [endpointsVariable]: endpoints };
-    if (task.type === 'run') return this.#command(task.command, task.withinMs, env);
-    const bundled = bundledFolders();
-    if (!bundled.ok) return { outcome: 'inconclusive', detail: bundled.error };
-    const etcdctl = join(bundled.value.last, 'etcdctl');
-    const done = await this.#command(`exec ${shellWord(etcdctl)} ${task.line}`, task.withinMs, {
-      ...env,
-      // etcdctl refuses a flag if its variable is set as well.
-      ETCDCTL_ENDPOINTS: endpointsFlag.test(task.line) ? undefined : endpoints,
-      ...(userFlag.test(task.line) && { ETCDCTL_USER: undefined }),
-    });
-    if (done.outcome === 'passed' || task.on !== undefined || endpointsFlag.test(task.line)) return done;
-    const { minority } = sidesOf(await this.#context.poll());
-    const advice = `it may have asked ${minority.join(' or ')}, which is cut off: add on: majority to the step`;
-    return minority.length === 0 ? done : { ...done, detail: `${done.detail} (${advice})` };
-  }
-
-  async #addressees(on: Addressee): Promise<Result<readonly string[], string>> {
-    let names: Result<readonly string[], string> = ok([]);
-    await this.#context.until(on === 'minority' ? 0 : leaderWithinMs, (now) => {
-      names = addresseesOf(on, withClusters(now, [etcdCluster]));
-      return names.ok ? null : names.error;
-    });
-    return names;
-  }
-
-  async #command(command: string, withinMs: number, env: EnvironmentVariables): Promise<Done> {
-    const startMs = this.#clock.monotonicMs();
-    const program = this.#context.start(command, 'commands', env);
-    const exit = await program.endedWithin(withinMs, this.#context.interrupted);
-    await this.#context.end(program);
-    if (exit === null) return this.#late(startMs, `not done within ${withinMs} ms (within sets the timeout)`);
-    const output = lastWords(program);
-    return { outcome: exit.code === 0 ? 'passed' : 'failed', detail: output === '' ? describeExit(exit) : output };
-  }
-}
-
-/** Joins the results of one fault on each member of a name. */
-function together([first, ...others]: readonly Done[]): Done {
-  invariant(first !== undefined, 'a name stands for a member at least');
-  if (others.length === 0) return first;
-  const all = [first, ...others];
-  const observed = all.flatMap((done) => done.observed ?? []).join(', ');
-  return {
-    ...(all.find(({ outcome }) => outcome !== 'passed') ?? first),
-    detail: all.map(({ detail }) => detail).join('; '),
-    faults: all.flatMap(({ faults = [] }) => faults),
-    ...(observed !== '' && { observed }),
-  };
-}
-
-function endText({ type, forMs }: FaultCommand, faults: readonly FaultFacts[]): string {
-  const what = forMs !== undefined ? 'restarted' : type === 'kill' ? 'was killed' : 'was stopped';
-  return `${faults.flatMap(({ targets }) => targets).join(', ')} ${what}`;
-}
-
-/** Returns the verdict on a step together with its expectations. */
-function withAnswers(done: Verdict, reports: readonly CheckReport[]): Verdict {
-  const answers = reports.map(judge);
-  const bad =
-    answers.find(({ outcome }) => outcome === 'failed') ?? answers.find(({ outcome }) => outcome !== 'passed');
-  const output = bad === undefined ? answers.map(({ detail }) => detail) : [`expected ${bad.name}: ${bad.detail}`];
-  const { outcome, when } = bad ?? done;
-  return {
-    outcome,
-    detail: [done.detail, ...output].filter((text) => text !== '').join('; '),
-    when,
-    ...(done.failover && { failover: done.failover }),
-    ...(done.observed !== undefined && { observed: done.observed }),
-  };
-}
-
-/**
- * Returns a function that says why the cluster has not reached this state, or null once it has. Use each function for
- * one wait, which begins at `beganMs` in Unix time.
- */
-export function checkOf(until: Exclude<Milestone, 'recovered'>, beganMs?: number): (now: Observation) => string | null {
-  if (until === 'healed')
-    return ({ faults: [fault] }) => (fault === undefined ? null : `a fault is still active: ${fault.text}`);
-  const problemOf = milestoneCheck(until, beganMs);
-  if (until !== 'caught-up') return problemOf;
-  return (now) => absentProblem(now) ?? (hasCluster(now) ? problemOf(now) : null);
-}
-
-/** Returns why no member follows yet, or null. A cluster without a quorum has no leader, but may well have a follower. */
-function electionProblem({ processes }: Observation): string | null {
-  const awake = processes.filter(({ state }) => state === 'running');
-  return awake.length === 0 || awake.some(({ member }) => member?.role === 'follower') ? null : 'no member follows';
-}
-
-export function hasCluster({ processes }: Observation): boolean {
-  return processes.some(isMember);
-}
-
-/**
- * Returns which member is not running and ready yet, or null. Without a cluster, all processes count that have not
- * finished. Removed members, and those that a fault keeps down for good, are not waited for.
- */
-function absentProblem(now: Observation): string | null {
-  const { processes, faults } = now;
-  const timed = faults.find(({ healsMs }) => healsMs !== null);
-  if (timed !== undefined) return `a fault is still active: ${timed.text}`;
-  const removed = removedMembers(now);
-  const awaited = processes.filter(({ name, member, state, exit }) =>
-    hasCluster(now)
-      ? member !== null && !removed.includes(name)
-      : state !== 'stopped' || (exit !== null && exit.code !== 0),
-  );
-  const away = awaited.find(
-    ({ name, state, ready }) =>
-      !(state === 'running' && ready) && !faults.some(({ targets }) => targets.includes(name)),
-  );
-  return away === undefined ? null : `${away.name} is not running and ready yet`;
-}
-
-function reached(until: Milestone, now: Observation): string {
-  const leaders = followedLeaders(now).map(({ name, term }) => `${name} leads${inTerm(term)}`);
-  return leaders.length === 0 || until === 'healed' ? '' : `: ${leaders.join(', ')}`;
 }

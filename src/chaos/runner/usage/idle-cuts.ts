@@ -6,24 +6,23 @@
 import { listed } from '../../../base/english.ts';
 import type { Link } from '../../../faults/model/link-backend.ts';
 import { endsOf, namesOf } from '../../../faults/model/link-resolver.ts';
-import type { Run } from '../../../run/run.ts';
-import type { FaultFacts } from '../../../supervisor/observe/model.ts';
 import { isEtcd } from '../../../supervisor/participant.ts';
+import type { StepContext } from '../context/step-context.ts';
 
 /** Runs `steps`, and resolves to a warning for each cut in the relay whose links have carried no data meanwhile. */
 export async function findIdleCuts(
-  { relay, observer, participants }: Run,
+  { run: { relay, participants }, faults }: Pick<StepContext, 'run' | 'faults'>,
   steps: () => Promise<void>,
 ): Promise<readonly string[]> {
-  const cuts: FaultFacts[] = [];
   const before = (await relay?.traffic()) ?? [];
-  const leave = observer.follow((event) => {
-    if (event.type === 'fault-injected' && ['partition', 'silence'].includes(event.fault.type)) cuts.push(event.fault);
-  });
-  await steps().finally(leave);
+  const first = faults.timeline.records.length;
+  await steps();
+  const cuts = faults.timeline.records
+    .slice(first)
+    .filter(({ fault }) => ['partition', 'silence'].includes(fault.type));
   const after = (await relay?.traffic()) ?? [];
   const members = namesOf(participants.filter(isEtcd));
-  const warnings = cuts.flatMap(({ links }) => {
+  const warnings = cuts.flatMap(({ fault: { links } }) => {
     const isCut = ({ from, to }: Link) =>
       links.some((link) => (link.from === from && link.to === to) || (link.from === to && link.to === from));
     const passedIn = (traffic: typeof before) => traffic.filter(isCut).reduce((sum, { passed }) => sum + passed, 0);

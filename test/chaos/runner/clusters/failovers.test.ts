@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { err, ok } from '../../../../src/base/result.ts';
 import { type FailoverClient, Failovers } from '../../../../src/chaos/runner/clusters/failovers.ts';
-import { checkTerms } from '../../../../src/chaos/runner/clusters/term-check.ts';
+import { termCheck } from '../../../../src/chaos/runner/clusters/term-check.ts';
 import { judge } from '../../../../src/chaos/runner/judge.ts';
 import { checkRecovery, type Watchers } from '../../../../src/chaos/runner/steps/recovery.ts';
 import { StepRunner } from '../../../../src/chaos/runner/steps/steps.ts';
@@ -38,7 +38,7 @@ function rehearse(text: string, cluster = new FakeCluster(), write: FailoverClie
     },
     readAt: async (member, { key }) => note(`read ${key} at ${member}`),
   });
-  const steps = new StepRunner(context, progress, undefined, undefined, undefined, failovers);
+  const steps = new StepRunner(context, progress, { failovers });
   cluster.elect('a');
   const play = async () => {
     await clock.run(steps.carryOut(scheduleOf(scenario, 1, [])));
@@ -215,7 +215,8 @@ describe('expect.monotonicTerms', () => {
     ['leader', 2, 'power failure', 'passed'],
   ] as const)('judges a %s in term %i that has led term 5 %s', (role, term, cause, expected) => {
     const { cluster, context } = rehearse('', new FakeCluster(undefined, { isPersistent: cause !== 'volatile' }));
-    const check = checkTerms(context);
+    const check = termCheck(context);
+    check.start();
     cluster.set('a', { role: 'leader', term: 5 });
     cluster.inject('kill a');
     const [fault] = cluster.run.faults.faults();
@@ -228,12 +229,12 @@ describe('expect.monotonicTerms', () => {
     cluster.emit({ type: 'member-exited', atMs: 0, name: 'a', code: null, signal: 'SIGKILL' });
     cluster.heal();
     cluster.set('a', { role, term });
-    const { outcome, detail } = judge(check.judge());
+    const { outcome, detail } = judge(...check.judge());
     expect(`${outcome}: ${detail}`).toContain(expected);
   });
 
   it('is inconclusive if no leader has reported a term', () => {
-    expect(judge(checkTerms(rehearse('').context).judge()).outcome).toBe('inconclusive');
+    expect(judge(...termCheck(rehearse('').context).judge()).outcome).toBe('inconclusive');
   });
 });
 

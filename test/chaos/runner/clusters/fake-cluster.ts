@@ -1,5 +1,5 @@
 /** A declared cluster without processes. A test sets its faults and roles, and advances its clock. */
-import type { ObservedRun } from '../../../../src/chaos/runner/probes/excuses.ts';
+import type { ObservedRun } from '../../../../src/chaos/runner/faults/observed-run.ts';
 import { planFaults } from '../../../../src/faults/planning/all-target.ts';
 import { healthyRun } from '../../../../src/faults/planning/dry-run.ts';
 import { isInjection } from '../../../../src/faults/table.ts';

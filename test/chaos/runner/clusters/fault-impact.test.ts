@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { checkWriteGap } from '../../../../src/chaos/history/write-gap.ts';
-import { isLost } from '../../../../src/chaos/runner/clusters/cluster-loss.ts';
 import { FaultImpact } from '../../../../src/chaos/runner/clusters/fault-impact.ts';
 import { Stalls } from '../../../../src/chaos/runner/context/stalls.ts';
 import { LeaderChecks } from '../../../../src/chaos/runner/expect/leader-checks.ts';
-import { withHarm } from '../../../../src/chaos/runner/probes/fairness.ts';
+import { FaultWatch } from '../../../../src/chaos/runner/faults/fault-watch.ts';
+import { isLost } from '../../../../src/chaos/runner/faults/outages.ts';
+import { withHarm } from '../../../../src/chaos/runner/faults/timeline.ts';
 import { liveMember } from '../../../support/participants.ts';
 import { call, scenarioOf } from '../../phases/faults/shop.ts';
 import { FakeCluster, faultsOf, membersOf } from './fake-cluster.ts';
@@ -49,11 +50,12 @@ it.each([
 function watch(text: string, cluster = new FakeCluster(), load = 'false') {
   const scenario = scenarioOf(`load: ${load}\n${text}`);
   const { run, clock } = cluster;
-  const impact = new FaultImpact(run, scenario, clock);
-  const checks = new LeaderChecks(run.observer, scenario.expect, clock, impact);
+  const context = { run, clock, faults: new FaultWatch(run.observer, clock), stalls: new Stalls(clock) };
+  const impact = new FaultImpact(scenario, context);
+  const checks = new LeaderChecks(scenario.expect, context, impact);
   checks.start();
   cluster.elect('a');
-  const verdict = () => checks.judge(new Stalls(clock)).map(({ outcome, detail }) => `${outcome}: ${detail}`)[0];
+  const verdict = () => checks.judge().map(({ outcome, detail }) => `${outcome}: ${detail}`)[0];
   return { cluster, clock, impact, verdict };
 }
 

@@ -4,10 +4,10 @@ import { describe, expect, it } from 'vitest';
 import { historyClock } from '../../../../src/chaos/clock.ts';
 import { isCrashLoop, requiredUptimeMs } from '../../../../src/chaos/runner/crashes/crash-loop.ts';
 import { type Crash, Crashes, crashChecks, isCausedByFault } from '../../../../src/chaos/runner/crashes/crashes.ts';
+import { type FaultRecord, FaultTimeline } from '../../../../src/chaos/runner/faults/timeline.ts';
 import { judge } from '../../../../src/chaos/runner/judge.ts';
 import { parseFault } from '../../../../src/faults/planning/parse.ts';
 import type { Run } from '../../../../src/run/run.ts';
-import type { RunEvent } from '../../../../src/supervisor/observe/model.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 const exit = { code: 1, signal: null };
@@ -22,16 +22,16 @@ const crash: Crash = {
 };
 const restarted = { ...crash, restarts: true };
 
-function fault(words: string, target: string, injectedMs: number, healedMs: number): readonly RunEvent[] {
+function fault(words: string, target: string, injectedMs: number, healedMs: number): readonly FaultRecord[] {
   const [type = '', ...flags] = words.split(' ');
   const command = [type, target, ...flags].join(' ');
   const parsed = parseFault(command.split(' '));
   const injection = parsed.ok ? parsed.value : expect.unreachable();
   const facts = { id: 'f1', injection, type, command, text: '', delayMs: null, targets: [target], links: [] };
-  return [
-    { type: 'fault-injected', atMs: injectedMs, fault: { ...facts, injectedMs, effectiveMs: null, healsMs: null } },
-    { type: 'fault-healed', atMs: healedMs, id: 'f1', command },
-  ];
+  const timeline = new FaultTimeline();
+  timeline.inject({ ...facts, injectedMs, effectiveMs: null, healsMs: null }, injectedMs);
+  timeline.heal('f1', healedMs, healedMs);
+  return timeline.records;
 }
 
 describe('a process that exits unexpectedly', () => {
@@ -122,7 +122,7 @@ it('does not count the time since the previous start as uptime while a restart i
     onExit: (listener: (...args: unknown[]) => void) => listener(worker, exit),
   };
   const clock = new ManualClock();
-  const crashes = new Crashes(run as unknown as Run, { lastWords: () => '' }, clock);
+  const crashes = new Crashes(run as unknown as Run, { lastWords: () => '' }, clock, new FaultTimeline());
   await clock.advance(60_000);
   expect(await crashes.stability([])).toMatchObject([{ uptimeMs: 0 }]);
 });

@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
+import { FaultWatch } from '../../../../src/chaos/runner/faults/fault-watch.ts';
+import type { ObservedRun } from '../../../../src/chaos/runner/faults/observed-run.ts';
 import type { BoundProbe } from '../../../../src/chaos/runner/probes/bound-probe.ts';
-import { followFaults, type ObservedRun } from '../../../../src/chaos/runner/probes/excuses.ts';
+import { followFaults } from '../../../../src/chaos/runner/probes/excuses.ts';
 import { lateAnswer } from '../../../../src/chaos/runner/probes/probe-tally.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { liveMember } from '../../../support/participants.ts';
@@ -36,7 +38,11 @@ it.each([
       supervisor: { processes: [] },
       faults: { faults: () => [] },
     } as unknown as ObservedRun;
-    const { excuse } = followFaults(probe, { run, isFair: true, awaitsEtcd, clock }, new AbortController().signal);
+    const { excuse } = followFaults(
+      probe,
+      { run, isFair: true, awaitsEtcd, clock, faults: new FaultWatch(run.observer, clock) },
+      new AbortController().signal,
+    );
     emit({
       type: 'fault-injected',
       fault: { id: 'f1', injection, targets: ['etcd1'], links: [], injectedMs: clock.now() },

@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { healthyRunOf } from '../../../../src/chaos/phases/faults/aims.ts';
-import { backOffMs, Excuse, errorLatency, isExcused, withHarm } from '../../../../src/chaos/runner/probes/fairness.ts';
+import { errorLatency, isExcused } from '../../../../src/chaos/runner/faults/outages.ts';
+import { backOffMs, withHarm } from '../../../../src/chaos/runner/faults/timeline.ts';
+import { Excuse } from '../../../../src/chaos/runner/probes/fairness.ts';
 import { ProbeTally } from '../../../../src/chaos/runner/probes/probe-tally.ts';
 import { parseFault } from '../../../../src/faults/planning/parse.ts';
 import { planFault } from '../../../../src/faults/planning/plan.ts';

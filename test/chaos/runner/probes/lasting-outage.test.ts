@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { FaultWatch } from '../../../../src/chaos/runner/faults/fault-watch.ts';
 import type { BoundProbe } from '../../../../src/chaos/runner/probes/bound-probe.ts';
 import { followFaults } from '../../../../src/chaos/runner/probes/excuses.ts';
 import { ProbeTally } from '../../../../src/chaos/runner/probes/probe-tally.ts';
@@ -25,7 +26,11 @@ it('excuses a slow start after a kill that heals before the new instance is spaw
   const cluster = new FakeCluster(['web']);
   const { run, clock } = cluster;
   const probe = { check: { type: 'http' }, process: 'web', ports: [], limits } as unknown as BoundProbe;
-  const { excuse } = followFaults(probe, { run, isFair: true, clock }, new AbortController().signal);
+  const { excuse } = followFaults(
+    probe,
+    { run, isFair: true, clock, faults: new FaultWatch(run.observer, clock) },
+    new AbortController().signal,
+  );
   await clock.advance(1_000);
   cluster.inject('kill web');
   await clock.advance(1_000);

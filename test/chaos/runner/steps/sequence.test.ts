@@ -86,7 +86,7 @@ async function play(
   const progress = { begin() {}, end() {}, check() {}, say: (sentence: string) => void said.push(sentence) };
   const aroundFault = <T>(_: FaultCommand, run: () => Promise<T>) => waiting('wait for the workload')(run);
   const steering = { members, around: waiting('wait for the workload') };
-  const steps = new StepRunner(context, progress, aroundFault, undefined, undefined, undefined, steering);
+  const steps = new StepRunner(context, progress, { aroundFault, steering });
   let isDone = false;
   const done = steps.carryOut(scheduleOf(scenarioOf(`steps: [{ sequence: [${sequence}] }]`), 1, [])).finally(() => {
     isDone = true;

@@ -1,0 +1,114 @@
+/** The checks of a scenario, in the order in which they are judged. */
+import type { Actions } from './actions/actions.ts';
+import type { Check, Verdicts } from './check.ts';
+import type { Failovers } from './clusters/failovers.ts';
+import { FaultImpact } from './clusters/fault-impact.ts';
+import { termCheck } from './clusters/term-check.ts';
+import type { StepContext } from './context/step-context.ts';
+import { checkAnswers } from './expect/answers.ts';
+import { LeaderChecks } from './expect/leader-checks.ts';
+import type { ScenarioLoad } from './loads/scenario-load.ts';
+import type { Probes } from './probes/probes.ts';
+import type { ScenarioRequest } from './request.ts';
+import { checkRecovery, untilStable, type Watchers } from './steps/recovery.ts';
+import type { EtcdWaits } from './usage/etcd-waits.ts';
+
+/** The timeout for the application to respond as expected at the end of the run. */
+const answerMs = 10_000;
+/** The timeout for a final check command. It may compare a lot of data, but a hang must not block CI. */
+const commandMs = 10 * 60_000;
+/** The parts of a run that its steps and its checks share. */
+export interface Performance extends Watchers {
+  readonly request: ScenarioRequest;
+  readonly context: StepContext;
+  readonly actions: Actions;
+  readonly probes: Probes;
+  readonly failovers: Failovers;
+  readonly load: ScenarioLoad;
+  /** Returns null until the processes have started. */
+  etcdWaits(): EtcdWaits | null;
+}
+
+/** Call this before the processes start. */
+export function checksOf(performance: Performance): readonly Check[] {
+  const { request, context, actions, failovers } = performance;
+  const { scenario } = request;
+  const impact = new FaultImpact(scenario, context);
+  return [
+    { afterViolation: 'all', judge: () => (actions.violation === null ? [] : [actions.violation]) },
+    recoveryCheck(performance),
+    answersCheck(performance),
+    { judge: async ({ hasFailed }) => (hasFailed ? [] : ((await performance.etcdWaits()?.check()) ?? [])) },
+    // Probes end before the history is checked, because that keeps this thread busy and would look like an outage.
+    probesCheck(performance),
+    failovers,
+    ...(scenario.expect.hasMonotonicTerms ? [termCheck(context)] : []),
+    new LeaderChecks(scenario.expect, context, impact),
+    historyCheck(performance, impact),
+    // A process may also crash while the cluster recovers, when clients connect again.
+    crashCheck(performance),
+    { judge: () => [], close: () => impact.close() },
+  ];
+}
+
+function recoveryCheck(performance: Performance): Check {
+  const { request, context, actions } = performance;
+  return {
+    async judge() {
+      const { scenario } = request;
+      // No check could show late damage, so the wait for it would be in vain.
+      const isBlind = scenario.probes.length === 0 && actions.checksNoData;
+      const settled = isBlind ? { ...request, scenario: { ...scenario, settleMs: 0 } } : request;
+      return [await checkRecovery(settled, context, performance)];
+    },
+  };
+}
+
+/** The final `expect` of the scenario, and the data and the recovery of its actions. */
+function answersCheck({ request, context, actions }: Performance): Check {
+  return {
+    async *judge() {
+      if (actions.hasEnded) return;
+      const nowMs = context.clock.monotonicMs();
+      const answers = await checkAnswers(request.scenario.expect, context, nowMs + answerMs, nowMs + commandMs);
+      yield* answers;
+      yield* await actions.checkAtomicity();
+      if (answers.every(({ outcome }) => outcome === 'passed')) yield* await actions.checkRecovery();
+    },
+  };
+}
+
+function probesCheck({ request: { scenario, progress, lingerMs }, probes }: Performance): Check {
+  const begin = (text: string) => scenario.probes.length > 0 && progress.begin(text, 0);
+  return {
+    afterViolation: 'all',
+    start() {
+      begin('run the probes for the first time');
+      return probes.start(lingerMs);
+    },
+    judge() {
+      begin('run the probes once more');
+      return probes.judgeAnswers();
+    },
+    close: () => probes.close(),
+  };
+}
+
+function historyCheck({ load }: Performance, impact: FaultImpact): Check {
+  return {
+    judge({ reports }: Verdicts) {
+      const { when } = reports.find(({ kind, outcome }) => kind === 'recovery' && outcome === 'failed') ?? {};
+      return load.check(impact, when === undefined ? 0 : when.toMs - when.fromMs);
+    },
+    close: () => load.close(),
+  };
+}
+
+function crashCheck(performance: Performance): Check {
+  const { request, context, crashes } = performance;
+  return {
+    afterViolation: 'all',
+    start: () => crashes.start(),
+    judge: async () => crashes.checks(await untilStable(request, context, performance)),
+  };
+}

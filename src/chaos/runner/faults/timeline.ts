@@ -1,0 +1,87 @@
+/** The record of a run's faults: which were active at which time. All times are on the clock of the run. Pure. */
+import type { Harm } from '../../../faults/model/kind.ts';
+import { injectionOf } from '../../../faults/planning/check-command.ts';
+import { kindOf } from '../../../faults/table.ts';
+import type { FaultFacts } from '../../../supervisor/observe/model.ts';
+import type { FaultPeriod } from '../../result/result.ts';
+
+/** The longest retransmission timeout of Linux. */
+export const backOffMaxMs = 120_000;
+
+export type Fault = Pick<FaultFacts, 'targets' | 'links' | 'healsMs'> & { readonly harm: Harm };
+
+export interface FaultRecord extends Pick<FaultPeriod, 'fromMs' | 'partOf'> {
+  readonly fault: FaultFacts & Fault;
+  /** Null while the fault is active. */
+  readonly heal: Heal | null;
+}
+
+export interface Heal {
+  readonly atMs: number;
+  /** The same moment in Unix time, which the exits of processes have. */
+  readonly unixMs: number;
+  /** Until then, TCP may hold back the messages on the links that were cut. */
+  readonly backOffEndMs: number;
+}
+
+export class FaultTimeline {
+  readonly #records = new Map<string, FaultRecord>();
+  readonly #active = new Set<string>();
+
+  /** All faults so far, also those that commands have injected, in the order of their announcement. */
+  get records(): readonly FaultRecord[] {
+    return [...this.#records.values()];
+  }
+
+  get active(): readonly FaultRecord[] {
+    return [...this.#active].flatMap((id) => this.#records.get(id) ?? []);
+  }
+
+  of(id: string): FaultRecord | undefined {
+    return this.#records.get(id);
+  }
+
+  inject(fault: FaultFacts, fromMs: number, partOf?: FaultPeriod['partOf']): void {
+    this.#records.set(fault.id, { fault: withHarm(fault), fromMs, ...(partOf && { partOf }), heal: null });
+    this.#active.add(fault.id);
+  }
+
+  /** Ignores a fault that was never announced. */
+  heal(id: string, atMs: number, unixMs: number): void {
+    const record = this.#records.get(id);
+    if (record === undefined) return;
+    const backOffEndMs = atMs + backOffMs(record.fault, atMs - record.fromMs);
+    this.#records.set(id, { ...record, heal: { atMs, unixMs, backOffEndMs } });
+    this.#active.delete(id);
+  }
+
+  /** Active faults last until `nowMs`. */
+  periods(nowMs: number): readonly FaultPeriod[] {
+    return this.records.map(({ fault: { type, command, text }, heal, ...start }) => ({
+      type,
+      command,
+      text,
+      ...start,
+      toMs: heal?.atMs ?? nowMs,
+    }));
+  }
+}
+
+/** Whether a fault is on the process itself, and not on its links. */
+export function hits({ links, targets }: Fault, name: string): boolean {
+  return links.length === 0 && targets.includes(name);
+}
+
+export function withHarm<Facts extends Pick<FaultFacts, 'injection'>>(fault: Facts): Facts & Pick<Fault, 'harm'> {
+  const injection = injectionOf(fault);
+  return { ...fault, harm: injection === null ? 'none' : (kindOf(injection).harm?.(injection) ?? 'stops') };
+}
+
+/**
+ * TCP doubles its retransmission timeout, so a connection can stay silent after a cut for as long as the cut lasted.
+ */
+export function backOffMs(fault: Pick<FaultFacts, 'injection'>, lastedMs: number): number {
+  const injection = injectionOf(fault);
+  const dropsPackets = injection?.type === 'partition' && (injection.mode ?? 'drop') === 'drop';
+  return dropsPackets ? Math.min(lastedMs, backOffMaxMs) : 0;
+}

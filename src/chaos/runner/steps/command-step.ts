@@ -1,0 +1,71 @@
+/** The steps `run` and `etcdctl`. */
+import { join } from 'node:path';
+import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import { ok, type Result } from '../../../base/result.ts';
+import { shellWord } from '../../../base/shell-word.ts';
+import { bundledFolders } from '../../../run/bundled-folders.ts';
+import { etcdCluster } from '../../../supervisor/config/clusters.ts';
+import { endpointsValue, endpointsVariable } from '../../../supervisor/etcd/endpoint.ts';
+import { withClusters } from '../../../supervisor/observe/cluster-progress.ts';
+import { describeExit } from '../../../supervisor/process/machine.ts';
+import { addresseesOf } from '../../scenario/addressees.ts';
+import type { Addressee } from '../../scenario/scenario.ts';
+import type { Task } from '../../scenario/schedule.ts';
+import { sidesOf } from '../../scenario/sides.ts';
+import { lastWords } from '../context/program.ts';
+import type { StepContext } from '../context/step-context.ts';
+import { type Done, late } from './done.ts';
+import { leaderWithinMs } from './fault-step.ts';
+
+const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
+const userFlag = /(?:^|[\s'"])--user(?:$|[\s=])/;
+
+/** Runs a command with the endpoints of the members that it is meant for. */
+export async function runCommandStep(
+  task: Extract<Task, { type: 'run' | 'etcdctl' }>,
+  context: StepContext,
+): Promise<Done> {
+  const { members } = context;
+  const names = task.on === undefined ? ok([...members.keys()]) : await addressees(context, task.on);
+  if (!names.ok) return { outcome: 'inconclusive', detail: names.error };
+  const endpoints = endpointsValue(names.value.flatMap((name) => members.get(name)?.url ?? []));
+  const env = task.on === undefined ? {} : { [endpointsVariable]: endpoints };
+  if (task.type === 'run') return runCommand(context, task.command, task.withinMs, env);
+  const bundled = bundledFolders();
+  if (!bundled.ok) return { outcome: 'inconclusive', detail: bundled.error };
+  const etcdctl = join(bundled.value.last, 'etcdctl');
+  const done = await runCommand(context, `exec ${shellWord(etcdctl)} ${task.line}`, task.withinMs, {
+    ...env,
+    // etcdctl refuses a flag if its variable is set as well.
+    ETCDCTL_ENDPOINTS: endpointsFlag.test(task.line) ? undefined : endpoints,
+    ...(userFlag.test(task.line) && { ETCDCTL_USER: undefined }),
+  });
+  if (done.outcome === 'passed' || task.on !== undefined || endpointsFlag.test(task.line)) return done;
+  const { minority } = sidesOf(await context.poll());
+  const advice = `it may have asked ${minority.join(' or ')}, which is cut off: add on: majority to the step`;
+  return minority.length === 0 ? done : { ...done, detail: `${done.detail} (${advice})` };
+}
+
+async function addressees(context: StepContext, on: Addressee): Promise<Result<readonly string[], string>> {
+  let names: Result<readonly string[], string> = ok([]);
+  await context.until(on === 'minority' ? 0 : leaderWithinMs, (now) => {
+    names = addresseesOf(on, withClusters(now, [etcdCluster]));
+    return names.ok ? null : names.error;
+  });
+  return names;
+}
+
+async function runCommand(
+  context: StepContext,
+  command: string,
+  withinMs: number,
+  env: EnvironmentVariables,
+): Promise<Done> {
+  const startMs = context.clock.monotonicMs();
+  const program = context.start(command, 'commands', env);
+  const exit = await program.endedWithin(withinMs, context.interrupted);
+  await context.end(program);
+  if (exit === null) return late(context, startMs, `not done within ${withinMs} ms (within sets the timeout)`);
+  const output = lastWords(program);
+  return { outcome: exit.code === 0 ? 'passed' : 'failed', detail: output === '' ? describeExit(exit) : output };
+}

@@ -1,0 +1,52 @@
+/** The result of one step, before it has its place among the results of the scenario. */
+import { invariant } from '../../../base/assert.ts';
+import type { CheckReport, StepResult } from '../../result/result.ts';
+import type { StepContext } from '../context/step-context.ts';
+import { judge } from '../judge.ts';
+
+export type Verdict = Pick<StepResult, 'outcome' | 'detail' | 'when' | 'failover' | 'observed'>;
+
+/** The result of a step. */
+export interface Done extends Verdict {
+  /** The ids of the faults that stay active after the step, if any. */
+  readonly faults?: readonly string[];
+  /** When these heal by themselves, or a little earlier. */
+  readonly healsMs?: number;
+  /** When the last of them was injected. */
+  readonly injectedMs?: number;
+}
+
+/** Returns the result of a step that has run out of time. */
+export function late({ stalls, clock }: StepContext, startMs: number, detail: string): Done {
+  return stalls.excuse<Done>({ outcome: 'failed', detail, when: { fromMs: startMs, toMs: clock.monotonicMs() } });
+}
+
+/** Joins the results of one fault on each member of a name. */
+export function together([first, ...others]: readonly Done[]): Done {
+  invariant(first !== undefined, 'a name stands for a member at least');
+  if (others.length === 0) return first;
+  const all = [first, ...others];
+  const observed = all.flatMap((done) => done.observed ?? []).join(', ');
+  return {
+    ...(all.find(({ outcome }) => outcome !== 'passed') ?? first),
+    detail: all.map(({ detail }) => detail).join('; '),
+    faults: all.flatMap(({ faults = [] }) => faults),
+    ...(observed !== '' && { observed }),
+  };
+}
+
+/** Returns the verdict on a step together with its expectations. */
+export function withAnswers(done: Verdict, reports: readonly CheckReport[]): Verdict {
+  const answers = reports.map(judge);
+  const bad =
+    answers.find(({ outcome }) => outcome === 'failed') ?? answers.find(({ outcome }) => outcome !== 'passed');
+  const output = bad === undefined ? answers.map(({ detail }) => detail) : [`expected ${bad.name}: ${bad.detail}`];
+  const { outcome, when } = bad ?? done;
+  return {
+    outcome,
+    detail: [done.detail, ...output].filter((text) => text !== '').join('; '),
+    when,
+    ...(done.failover && { failover: done.failover }),
+    ...(done.observed !== undefined && { observed: done.observed }),
+  };
+}

@@ -1,0 +1,86 @@
+/** The step `wait` for a state of the whole run, such as `caught-up`. */
+import { followedLeaders, milestoneCheck, removedMembers } from '../../../supervisor/observe/cluster-progress.ts';
+import { inTerm } from '../../../supervisor/observe/event-text.ts';
+import { isMember, type Observation } from '../../../supervisor/observe/model.ts';
+import type { Milestone } from '../../scenario/scenario.ts';
+import type { StepContext } from '../context/step-context.ts';
+import { type Done, late } from './done.ts';
+import { recoveredCheck } from './recovered.ts';
+
+/** In a sequence, a timeout is a missed state, and not a failure. */
+export async function waitFor(
+  until: Milestone,
+  withinMs: number,
+  context: StepContext,
+  isInSequence: boolean,
+): Promise<Done> {
+  const startMs = context.clock.monotonicMs();
+  const problemOf =
+    until === 'recovered'
+      ? recoveredCheck(context, checkOf('caught-up', context.clock.now()))
+      : checkOf(until, context.clock.now());
+  let lost: string | undefined;
+  const waited = await context.until(withinMs, (now) => {
+    // The verdict is known, so the rest of the time would only delay it.
+    if (until === 'recovered' && now.faults.length === 0) [lost] = context.lostProbes;
+    return lost === undefined ? problemOf(now) : null;
+  });
+  const tookMs = Math.round(context.clock.monotonicMs() - startMs);
+  if (lost !== undefined)
+    return late(context, startMs, `not after ${tookMs} ms: the probe ${lost} has missed its limit, and is still down`);
+  if (!waited.ok && isInSequence)
+    return { outcome: 'inconclusive', detail: `not reached: after ${withinMs} ms, ${waited.error}` };
+  if (!waited.ok)
+    return late(context, startMs, `not within ${withinMs} ms: ${waited.error}${await context.memberTrouble()}`);
+  return {
+    outcome: 'passed',
+    detail: `after ${tookMs} ms${reached(until, context.run.observer.observation())}`,
+  };
+}
+
+/** Returns how long it takes until the last fault with a time is due to heal. */
+export function faultsLeftMs({ run, clock }: StepContext): number {
+  return Math.max(0, ...run.faults.faults().map(({ healsMs }) => (healsMs ?? 0) - clock.now()));
+}
+
+/**
+ * Returns a function that says why the cluster has not reached this state, or null once it has. Use each function for
+ * one wait, which begins at `beganMs` in Unix time.
+ */
+export function checkOf(until: Exclude<Milestone, 'recovered'>, beganMs?: number): (now: Observation) => string | null {
+  if (until === 'healed')
+    return ({ faults: [fault] }) => (fault === undefined ? null : `a fault is still active: ${fault.text}`);
+  const problemOf = milestoneCheck(until, beganMs);
+  if (until !== 'caught-up') return problemOf;
+  return (now) => absentProblem(now) ?? (hasCluster(now) ? problemOf(now) : null);
+}
+
+export function hasCluster({ processes }: Observation): boolean {
+  return processes.some(isMember);
+}
+
+/**
+ * Returns which member is not running and ready yet, or null. Without a cluster, all processes count that have not
+ * finished. Removed members, and those that a fault keeps down for good, are not waited for.
+ */
+function absentProblem(now: Observation): string | null {
+  const { processes, faults } = now;
+  const timed = faults.find(({ healsMs }) => healsMs !== null);
+  if (timed !== undefined) return `a fault is still active: ${timed.text}`;
+  const removed = removedMembers(now);
+  const awaited = processes.filter(({ name, member, state, exit }) =>
+    hasCluster(now)
+      ? member !== null && !removed.includes(name)
+      : state !== 'stopped' || (exit !== null && exit.code !== 0),
+  );
+  const away = awaited.find(
+    ({ name, state, ready }) =>
+      !(state === 'running' && ready) && !faults.some(({ targets }) => targets.includes(name)),
+  );
+  return away === undefined ? null : `${away.name} is not running and ready yet`;
+}
+
+function reached(until: Milestone, now: Observation): string {
+  const leaders = followedLeaders(now).map(({ name, term }) => `${name} leads${inTerm(term)}`);
+  return leaders.length === 0 || until === 'healed' ? '' : `: ${leaders.join(', ')}`;
+}
