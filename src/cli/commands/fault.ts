@@ -1,24 +1,29 @@
 /** `clusterctl fault VERB …` breaks the processes of a running supervisor, and heals them. */
 
+import { once } from 'node:events';
+import { setTimeout } from 'node:timers/promises';
 import { exactTimeOfDay } from '../../base/time-of-day.ts';
 import { bareShareWarning } from '../../faults/planning/bare-share.ts';
 import { flagsOf, parseFault } from '../../faults/planning/parse.ts';
-import { faultVerbs, verbCalled } from '../../faults/table.ts';
+import { type FaultCommand, faultVerbs, verbCalled } from '../../faults/table.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';
 import { defineCommand } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
 import { wantedOfFault } from '../completion/fault-words.ts';
 import { oneOf } from '../completion/wanted.ts';
-import { askTarget, findSupervisor, versionMismatch } from '../control-target.ts';
+import { askTarget, type ControlTarget, findSupervisor, versionMismatch } from '../control-target.ts';
 import { faultSections, verbHelp } from '../fault-help.ts';
 import type { Values } from '../flags.ts';
 import { printResult } from '../output.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
+import { abortOnSignal } from '../signals.ts';
 import { tableLines } from '../table.ts';
 
 const details = `NAME is a process, or leader, follower, random, all or used-by:PROCESS.
 clusterctl help fault VERB shows the flags of a fault.`;
+
+const pollMs = 50;
 
 const ownFlags = { ...targetFlags, ...outputFlags };
 type OwnValues = Values<typeof ownFlags>;
@@ -49,12 +54,34 @@ async function fault(words: readonly string[], flags: OwnValues): Promise<number
   if (warning !== null) complain(warning);
   const target = await findSupervisor(flags);
   if (!target.ok) return failed(target.error);
-  const reply = await askTarget(target.value, { command: 'fault', fault: parsed.value, words });
+  const asked = askTarget(target.value, { command: 'fault', fault: parsed.value, words });
+  const interruptedCode = parsed.value.type === 'elect' ? await healOnSignal(target.value, asked) : null;
+  if (interruptedCode !== null) return interruptedCode;
+  const reply = await asked;
   if (!reply.ok) return failed(`fault ${parsed.value.type}: ${reply.error}`);
   if (reply.fault === undefined) return failed(versionMismatch(target.value));
   const code = printResult(flags, reply.fault, linesOf(reply.fault, parsed.value.type === 'list'));
   if (reply.fault.note !== undefined && !flags.json) complain(reply.fault.note);
   return code;
+}
+
+/** Waits for the response to `elect`. A signal heals the election, which would go on in the supervisor, and gives the exit code. */
+async function healOnSignal(target: ControlTarget, asked: Promise<unknown>): Promise<number | null> {
+  const ended = new AbortController();
+  const interruptedCode = abortOnSignal(ended);
+  let isPending = true;
+  await Promise.race([asked.then(() => (isPending = false)), once(ended.signal, 'abort')]);
+  if (!isPending) return null;
+  const ask = (fault: FaultCommand) => askTarget(target, { command: 'fault', fault, words: [fault.type] });
+  // The election may not have begun yet.
+  while (isPending) {
+    const listed = await ask({ type: 'list' });
+    const election = listed.ok ? listed.fault?.faults.find(({ type }) => type === 'elect') : undefined;
+    if (election !== undefined) await ask({ type: 'heal', ids: [election.id] });
+    await Promise.race([asked, setTimeout(pollMs)]);
+  }
+  complain('interrupted; the election has ended');
+  return interruptedCode();
 }
 
 function linesOf({ text, faults }: FaultReply, isList: boolean): readonly string[] {

@@ -100,7 +100,7 @@ export class FaultController {
   readonly #active: ActiveFaults;
   readonly #firings = new Map<string, Promise<Result<string, string>>>();
   /** The instantaneous faults on links that are in progress. All but the first are about to be refused. */
-  readonly #steerers = new Set<FaultPlan>();
+  readonly #steerers = new Set<ActiveFault>();
   #closing: Promise<void> | null = null;
   /** Aborted when the run is ending. */
   readonly #lifetime = new AbortController();
@@ -155,9 +155,9 @@ export class FaultController {
   /** See `FaultTools.steerLinks`. */
   steerLinks(links: SteeredLinks | null): Promise<Outcome> {
     return this.#queue.run(async () => {
-      const [plan] = this.#steerers;
-      if (this.#closing !== null || plan === undefined) return err('the run is stopping');
-      this.#active.steered = links && { ...links, plan };
+      const [steerer] = this.#steerers;
+      if (this.#closing !== null || steerer === undefined) return err('the run is stopping');
+      this.#active.steered = links && { ...links, plan: steerer.plan };
       return this.#options.links.setLinks(composeLinks(this.#active.plans));
     });
   }
@@ -240,12 +240,8 @@ export class FaultController {
   }
 
   #list(): FaultReply {
-    const faults = this.faults();
-    const { steered } = this.#active;
-    const lines = [
-      ...faults.map(({ id, text }) => `${id}: ${text}`),
-      ...(steered === null ? [] : [`in progress: ${steered.plan.text}`]),
-    ];
+    const faults = [...this.#active.all, ...this.#steerers].map(({ facts }) => facts);
+    const lines = faults.map(({ id, text }) => `${id}: ${text}`);
     return { text: lines.length === 0 ? 'no fault is active' : lines.join('\n'), faults };
   }
 
@@ -434,9 +430,9 @@ export class FaultController {
   /** Executes a fault that ends as soon as its steps are done. */
   async #finish(active: ActiveFault): Promise<Applied> {
     const { procedures } = this.#options;
-    if (active.plan.links !== undefined) this.#steerers.add(active.plan);
+    if (active.plan.links !== undefined) this.#steerers.add(active);
     const done = await procedures.begin(active.plan);
-    this.#steerers.delete(active.plan);
+    this.#steerers.delete(active);
     if (done.ok && done.value?.summary !== undefined) this.#active.explain(active, done.value.summary);
     if (done.ok) this.#active.markEffective(active);
     this.#active.end(active);
@@ -538,18 +534,22 @@ export class FaultController {
     const lifted = await this.#queue.run(() => this.#liftChosen(ids));
     if (!lifted.ok) return lifted;
     const { known, chosen } = lifted.value;
+    // A steerer needs the queue to put its links back.
+    const steerers = [...this.#steerers].filter(({ facts }) => ids === 'all' || ids.includes(facts.id));
+    await Promise.all(steerers.map(({ plan }) => this.#options.procedures.end(plan)));
     // The cluster may have no quorum until another fault is healed, so this must not block other requests.
     const undone = await this.#undo(chosen.filter(({ kind }) => kind.needsQuorum));
     if (chosen.some(({ kind }) => kind.bringsNewMember)) await this.#queue.run(() => this.#setLinks());
     const outcome = firstFailure([lifted.value.outcome, undone]);
     if (!outcome.ok) return outcome;
-    const gone = known.filter((id) => !chosen.some(({ facts }) => facts.id === id));
+    const faults = [...chosen, ...steerers].map(({ facts }) => facts);
+    const gone = known.filter((id) => !faults.some((fault) => fault.id === id));
     const lines = [
-      ...chosen.map(({ facts }) => `${facts.id} healed: \`${facts.command}\` is undone`),
+      ...faults.map(({ id, command }) => `${id} healed: \`${command}\` is undone`),
       ...gone.map((id) => `${id} was healed already`),
     ];
     const text = lines.length === 0 ? 'no fault is active' : lines.join('\n');
-    return ok({ text, faults: chosen.map(({ facts }) => facts) });
+    return ok({ text, faults });
   }
 
   /** Undoes the chosen faults as far as that needs no cluster, and starts what they have ended. */

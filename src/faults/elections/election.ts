@@ -78,6 +78,8 @@ class Election {
   #lacksPreVote = false;
   #showsPreVotes = false;
   #voidTerm = -1;
+  /** The term that the candidate led at the start, for as long as it does. */
+  #oldTerm: number | null = null;
   #progress = firstProgress(false);
 
   constructor(options: ElectionOptions, tools: ElectionTools) {
@@ -93,14 +95,16 @@ class Election {
     const { candidate, voters } = this.#options;
     await this.#tools.open([]);
     await this.#look();
-    const [hasLed, firstTerm] = [this.#leads, this.#votersTerm];
+    const [first, firstTerm, hasLed, oldLeader] = [this.#now, this.#votersTerm, this.#leads, this.#leadingVoter];
+    if (hasLed) this.#oldTerm = this.#term;
     if (this.#options.timeoutMs === null) await this.#measure();
-    await this.#awaitVoters((voter) => this.#campaigns(voter));
+    await this.#awaitVoters((voter) => this.#campaigns(voter) || voter === oldLeader);
+    const hasHeldHeartbeats = oldLeader !== undefined && (await this.#awaitStepDown(oldLeader, first));
     // With pre-vote, nobody can depose a leader. It has to notice by itself that it has no majority.
     const isUndeposed = () => this.#leads && this.#term >= this.#votersTerm;
     if (!(await this.#until(() => !isUndeposed(), timerMax * this.#timeoutMs)))
       return ok({ outcome: 'leads', term: this.#term });
-    for (this.#progress = firstProgress(hasLed); ; ) {
+    for (this.#progress = firstProgress(hasLed || hasHeldHeartbeats); ; ) {
       const action = nextAction(this.#progress, this.#situation);
       if (action.type === 'end')
         return action.outcome === 'undecided'
@@ -147,6 +151,16 @@ class Election {
     await this.#untilCampaign(() => voters.every(hasFired));
   }
 
+  /**
+   * A leader ignores requests for pre-votes until it steps down, which a pause would put off. Resolves to false if the
+   * candidate needs no pre-vote, and so can depose it.
+   */
+  async #awaitStepDown(leader: string, before: MemberReports): Promise<boolean> {
+    const hasRisen = () => this.#hasRisen(this.#options.candidate, before);
+    await this.#until(() => !this.#isLeader(leader) || hasRisen(), timerMax * this.#timeoutMs);
+    return !hasRisen();
+  }
+
   /** All links must be closed. */
   async #untilCampaign(hasBegun: () => boolean): Promise<void> {
     if (hasBegun()) return;
@@ -159,8 +173,8 @@ class Election {
   }
 
   /**
-   * Tells the candidate the term of the voters. Makes void any vote that it casts meanwhile, and what it has sent as a
-   * leader. Resolves to what has happened while the members connected again.
+   * Tells the candidate the term of the voters. Makes void any vote that it casts meanwhile, and what an old leader
+   * has sent. Resolves to what has happened while the members connected again.
    */
   async #catchUp(): Promise<RoundOutcome> {
     await this.#pass(this.#responses);
@@ -212,9 +226,10 @@ class Election {
     /** The last term in which the candidate is known to have campaigned. */
     let ownTerm = this.#term > this.#votersTerm ? this.#term : null;
     let hasAsked = false;
-    while (this.#tools.nowMs() < endMs) {
+    for (let turn = 0; this.#tools.nowMs() < endMs; turn++) {
       await this.#pass(this.#requests);
-      if (this.#votersTerm > Math.max(this.#term, this.#voidTerm)) return hasAsked ? 'refused' : 'outrun';
+      if (this.#votersTerm > Math.max(this.#term, this.#voidTerm))
+        return hasAsked ? 'refused' : turn === 0 ? 'preempted' : 'outrun';
       const { voters } = this.#options;
       const isHeard = ownTerm === this.#term && voters.every((voter) => this.#termOf(voter) === ownTerm);
       const isSplit = isHeard && voters.some((voter) => this.#campaigns(voter));
@@ -223,8 +238,8 @@ class Election {
       await this.#pass(this.#responses);
       // On a slow link, the votes may take as long as a campaign lasts.
       const voteTime = this.#progress.refusals > 0 && this.#lacksPreVote ? 1 / 2 : responseTime / 2;
-      if (isHeard) await this.#until(() => this.#leads || this.#term > term, voteTime * this.#timeoutMs);
-      if (this.#leads) return 'won';
+      if (isHeard) await this.#until(() => this.#hasWon || this.#term > term, voteTime * this.#timeoutMs);
+      if (this.#hasWon) return 'won';
       // A pre-vote tells no term, so the candidate may learn it only from the response to its own request.
       if (this.#term > term && this.#votersTerm === this.#voidTerm && this.#term <= this.#voidTerm) return 'stuck';
       if (this.#term > term && this.#term <= this.#votersTerm) return isHeard && !isSplit ? 'refused' : 'outrun';
@@ -256,6 +271,7 @@ class Election {
 
   async #look(): Promise<void> {
     this.#now = await this.#tools.reports();
+    if (!this.#leads || this.#term !== this.#oldTerm) this.#oldTerm = null;
     this.#showsPreVotes ||= [...this.#now.values()].some(({ role }) => role === 'pre-candidate');
   }
 
@@ -275,6 +291,14 @@ class Election {
 
   get #leads(): boolean {
     return this.#isLeader(this.#options.candidate);
+  }
+
+  get #hasWon(): boolean {
+    return this.#leads && this.#oldTerm === null;
+  }
+
+  get #leadingVoter(): string | undefined {
+    return this.#options.voters.find((voter) => this.#isLeader(voter));
   }
 
   get #term(): number {

@@ -2,9 +2,10 @@
 
 /**
  * `asked`: the voters have heard the request, and their responses are held. `split`: the voters campaign in the
- * candidate's term. `outrun`: a voter has begun a term first. `stuck`: the candidate has not begun a term.
+ * candidate's term. `outrun`: a voter has begun a term first. `preempted`: it has done so before the
+ * candidate could get a response, with a pre-vote from an earlier round. `stuck`: the candidate has not begun a term.
  */
-export type RoundOutcome = 'won' | 'asked' | 'refused' | 'split' | 'outrun' | 'stuck';
+export type RoundOutcome = 'won' | 'asked' | 'refused' | 'split' | 'outrun' | 'preempted' | 'stuck';
 
 /** A round is a catch-up, a campaign, or both in this order. */
 export type Action =
@@ -37,7 +38,7 @@ export interface Progress {
   readonly rounds: number;
   readonly refusals: number;
   readonly hasSplit: boolean;
-  /** `caught-up` in the middle of a round. Before the first one, `led` if the candidate was the leader, and else `new`. */
+  /** `caught-up` in the middle of a round. Before the first one, `led` if the candidate or a voter was the leader, whose messages are held, and else `new`. */
   readonly last: RoundOutcome | 'caught-up' | 'led' | 'new';
 }
 
@@ -55,7 +56,8 @@ export function nextAction({ rounds, refusals, hasSplit, last }: Progress, situa
   if (refusals >= refusalsMin) return { type: 'end', outcome: 'refused' };
   if (rounds >= roundsMax) return { type: 'end', outcome: 'undecided' };
   const isBehind = votersTerm > Math.max(voidTerm, lacksPreVote ? term + 1 : term);
-  if (last === 'outrun' || last === 'led' || (isBehind && last !== 'caught-up')) return { type: 'catch-up' };
+  if (last === 'outrun' || last === 'preempted' || last === 'led' || (isBehind && last !== 'caught-up'))
+    return { type: 'catch-up' };
   // With pre-vote, a pause decides the race only against timers that count ticks. A fair race is quicker.
   const isWorthPause = !hasSplit || (showsPreVotes && rounds % 2 === 1);
   const hasHeadStart = lacksPreVote || (isWorthPause && term >= votersTerm);
@@ -66,6 +68,6 @@ export function progressAfter(progress: Progress, { type, outcome, hadResponse }
   if (type === 'catch-up' && (outcome === 'split' || outcome === 'stuck')) return { ...progress, last: 'caught-up' };
   const hasSplit = progress.hasSplit || outcome === 'split';
   // After a split vote, a response that elects nobody may come from a rival.
-  const isRefusal = outcome === 'refused' || (hadResponse && !hasSplit);
+  const isRefusal = outcome === 'refused' || (hadResponse && !hasSplit && outcome !== 'preempted');
   return { rounds: progress.rounds + 1, refusals: progress.refusals + Number(isRefusal), hasSplit, last: outcome };
 }

@@ -179,9 +179,12 @@ async function run(
     await steering.setPaused(bystanders, true);
     const held = await holdElection({ candidate, voters, holdsVotes, timeoutMs: electionTimeoutMs }, steering);
     if (!held.ok) return held;
-    const areAllNeeded = voters.length === Math.floor(targets.length / 2);
-    const summary = summaryOf(held.value, candidate, listed(voters, 'and'), areAllNeeded);
-    return ok({ summary, isElected: ['won', 'leads'].includes(held.value.outcome) });
+    const { outcome } = held.value;
+    const summary =
+      outcome === 'refused'
+        ? refusalText(candidate, voters, await tools.reports([candidate, ...voters]))
+        : summaryOf(held.value, candidate, listed(voters, 'and'), voters.length === Math.floor(targets.length / 2));
+    return ok({ summary, isElected: outcome === 'won' });
   } finally {
     await tools.steerLinks(null);
     await steering.setPaused([...paused], false);
@@ -219,7 +222,10 @@ function steeringOf(
       for (const name of names) orThrow(await (findProcess(name, tools)?.containers?.settled() ?? success));
     },
     traffic: async (links) => (await trafficOn(links, tools.links)).sent,
-    sleep: (ms) => pause(ms, signal),
+    async sleep(ms) {
+      await pause(ms, signal);
+      if (signal.aborted) throw new Error('it was healed before the election was decided');
+    },
     nowMs: () => performance.now(),
   };
 }
@@ -233,7 +239,23 @@ function summaryOf(
 ): string {
   if (outcome === 'asked')
     return `${voters} heard ${candidate}'s request for votes in term ${term}, and the response is held`;
-  if (outcome === 'leads') return `${candidate} still leads term ${term}`;
-  if (outcome === 'refused') return `${voters} did not elect ${candidate}, whose log is probably behind`;
+  if (outcome === 'leads') return `nobody has voted, because ${candidate} has not stepped down in term ${term}`;
   return areAllNeeded ? `${voters} voted for ${candidate} in term ${term}` : `${candidate} won term ${term}`;
+}
+
+/** The voters' reason is not observed, so this adds only what they report. */
+export function refusalText(
+  candidate: string,
+  voters: readonly string[],
+  reports: Awaited<ReturnType<FaultTools['reports']>>,
+): string {
+  const refusal = `${listed(voters, 'and')} did not elect ${candidate}`;
+  const committed = reports.get(candidate)?.raftIndex ?? Number.POSITIVE_INFINITY;
+  for (const voter of voters) {
+    const { role, raftIndex = null } = reports.get(voter) ?? {};
+    if (role === 'leader') return `${refusal}, and ${voter} has not stepped down`;
+    if (raftIndex !== null && raftIndex > committed)
+      return `${refusal}, whose commit index is ${committed}, while that of ${voter} is ${raftIndex}`;
+  }
+  return refusal;
 }

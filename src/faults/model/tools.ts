@@ -88,7 +88,7 @@ export interface FaultTools extends ProcessTools, LinkTools {
   /** Returns who leads the cluster of these members, or null. */
   leaderOf(names: readonly string[]): Promise<string | null>;
   /** Asks these members for their roles and terms now. A paused member keeps what it has reported last. */
-  reports(names: readonly string[]): Promise<ReadonlyMap<string, Pick<MemberFacts, 'role' | 'term'>>>;
+  reports(names: readonly string[]): Promise<ReadonlyMap<string, Pick<MemberFacts, 'role' | 'term' | 'raftIndex'>>>;
   /** Takes over links until it is called with null. Fails once the run is closing. */
   steerLinks(links: SteeredLinks | null): Promise<Outcome>;
   /** Whether a `partition --only` is active and effective. */

@@ -97,7 +97,7 @@ export interface FaultReply {
   readonly gaps?: readonly string[];
   /** What a power failure has discarded. `file` is null for a bundled member, which reports only a total. */
   readonly lostWrites?: readonly { readonly process: string; readonly file: string | null; readonly bytes: number }[];
-  /** After `elect`: whether the member leads. */
+  /** After `elect`: whether the member was elected, or led already. */
   readonly isElected?: boolean | undefined;
   /** After `elect`: what was observed of the election. `text` includes this clause. */
   readonly election?: string;

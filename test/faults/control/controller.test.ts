@@ -1,6 +1,8 @@
 import { describe, expect, it, vi } from 'vitest';
+import { deferred } from '../../../src/base/deferred.ts';
 import { err, ok } from '../../../src/base/result.ts';
 import { FaultController } from '../../../src/faults/control/controller.ts';
+import { Procedures } from '../../../src/faults/control/procedures.ts';
 import { memberDisk } from '../../../src/faults/disk/disk.ts';
 import { memberClients } from '../../../src/faults/etcd/member-clients.ts';
 import type { LinkBackend, LinkObservation, LinkRule } from '../../../src/faults/model/link-backend.ts';
@@ -196,18 +198,12 @@ function setUp(undo: (plan: FaultPlan) => Promise<Outcome> = async () => success
     moveLeader: async () => moved,
   };
   // The steps of the faults that last need a real cluster.
-  const beginSteps = (plan: FaultPlan) => {
-    const kind = kindOf(plan.command);
-    return 'steps' in kind && !kind.lasts
-      ? kind
-          .steps(plan, tools)
-          .begin(new AbortController().signal)
-          .catch(({ message }: Error) => err(message))
-      : beginning();
-  };
+  const real = new Procedures(tools);
+  const beginSteps = (plan: FaultPlan) => (kindOf(plan.command).lasts ? beginning() : real.begin(plan));
+  const endSteps = (plan: FaultPlan) => (kindOf(plan.command).lasts ? undo(plan) : real.end(plan));
   const faults = new FaultController({
     ...tools,
-    procedures: { begin: beginSteps, end: undo, close: () => {} },
+    procedures: { begin: beginSteps, end: endSteps, close: () => {} },
     participants: async () =>
       processes.all().map(({ name, state, paused }) => {
         const etcd = { ...bundledEtcd, isGenerated: processes.areGenerated };
@@ -291,7 +287,7 @@ describe('a fault', () => {
     });
     expect(await text(faults, 'elect all')).toBe('refused: elect does not accept the target all: name one member');
     expect(await text(faults, 'elect b')).toBe('refused: enough');
-    expect(listed).toContain('\nin progress: b gets the first chance to be elected by c');
+    expect(listed).toContain('\nf2: b gets the first chance to be elected by c');
     expect(processes.all().filter(({ paused }) => paused)).toEqual([]);
     expect([seen, cuts()]).toEqual([['ab,ac,ba,ca,cb', 'a'], 'ab,ac,ba,bc,ca,cb']);
     links.hits = true;
@@ -299,6 +295,21 @@ describe('a fault', () => {
     expect(await text(faults, 'elect b')).toBe(
       'refused: another fault cuts the link from c to b: heal it, or choose --voters',
     );
+  });
+
+  it.each(['heal --all', 'heal f1'])('ends an election on %s, and leaves no cut and no pause', async (words) => {
+    const { faults, links, begin, processes } = setUp();
+    const begun = deferred();
+    begin(async () => {
+      begun.resolve();
+      return success;
+    });
+    const elected = text(faults, 'elect b --election-timeout 1m');
+    await begun.promise;
+    expect(await text(faults, words)).toMatch(/^f1 healed: `elect b/);
+    expect([links.rules, processes.all().filter(({ paused }) => paused)]).toEqual([[], []]);
+    expect(await elected).toBe('refused: it was healed before the election was decided');
+    expect(await text(faults, 'list')).toBe('no fault is active');
   });
 
   it('cuts the power of a paused member', async () => {

@@ -125,3 +125,20 @@ it.each([
   });
   expect(outcomes).toEqual(always('won'));
 });
+
+it.each(rafts)('is elected by the old leader while the third member is down, in Raft %#', async (traits) => {
+  // With the first seeds, held heartbeats and held pre-votes looked like two refusals.
+  const results = [14, 26, 55, 62, ...seeds].map((seed) =>
+    elect({ c: 5, b: 5, a: 5 }, traits, seed, { timeoutMs: null }),
+  );
+  for (const result of await Promise.all(results)) expect(result).toEqual(won);
+});
+
+it('does not call a leader elected that has never heard of the later term of its voters', async () => {
+  const traits = { hasPreVote: true, hasLease: false, timer: 'ticks', shows: 'all' } as const;
+  const model = new VotingModel({ b: 5, a: 5, c: 5 }, traits, seededRandom(1));
+  Object.assign(model.members[2] ?? {}, { term: 3 });
+  Object.assign(model, { open: async () => {} });
+  const held = await holdElection({ candidate: 'b', voters: ['c'], holdsVotes: false, timeoutMs: timerMinMs }, model);
+  expect(held).not.toMatchObject({ value: { outcome: 'won' } });
+});

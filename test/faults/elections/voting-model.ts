@@ -32,6 +32,8 @@ interface Member {
   votes: Set<string>;
   hasLeader: boolean;
   timerMs: number;
+  /** The time that its timer has counted. */
+  ranMs: number;
   isPaused: boolean;
 }
 
@@ -70,6 +72,7 @@ export class VotingModel implements ElectionTools {
       votes: new Set(),
       hasLeader: true,
       timerMs: this.#timeout(),
+      ranMs: 0,
       isPaused: false,
     }));
   }
@@ -115,9 +118,12 @@ export class VotingModel implements ElectionTools {
   }
 
   #tick(member: Member): void {
-    if (!member.isPaused || this.#traits.timer === 'clock') member.timerMs -= tickMs;
+    if (!member.isPaused || this.#traits.timer === 'clock') {
+      member.timerMs -= tickMs;
+      member.ranMs += tickMs;
+    }
     if (member.isPaused || member.timerMs > 0) return;
-    if (member.role === 'leader' && this.#traits.hasLease && member.term === 1 && this.#nowMs > timerMinMs)
+    if (member.role === 'leader' && this.#traits.hasLease && member.term === 1 && member.ranMs > timerMinMs)
       Object.assign(member, { role: 'follower', hasLeader: false, timerMs: this.#timeout() });
     else if (member.role === 'leader') this.#lead(member);
     else this.#campaign(member, this.#traits.hasPreVote);
