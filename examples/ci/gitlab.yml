@@ -2,6 +2,9 @@
 chaos:
   image: node:22
   timeout: 20 minutes
+  variables:
+    # A job that reaches its own timeout uploads no artifacts.
+    RUNNER_SCRIPT_TIMEOUT: 15m
   script:
     - npm ci
     # Add the folder `found` once you have committed a finding of `chaos explore`.

@@ -18,6 +18,7 @@ import { quietPlan, redactorOf } from '../chaos/runner/options/secrets.ts';
 import { flagWords, programOf, type ScenarioRequest } from '../chaos/runner/request.ts';
 import { runScenario } from '../chaos/runner/run-scenario.ts';
 import type { ScenarioFile } from '../chaos/scenario-file.ts';
+import { isSlowToStop } from '../chaos/slow-stop.ts';
 import type { ChaosScreen } from './chaos-screen.ts';
 import { complain } from './complain.ts';
 
@@ -34,6 +35,8 @@ export interface PlayOptions {
   readonly screen: ChaosScreen;
   readonly audience?: Audience;
   readonly interrupted: AbortSignal;
+  /** Gets the result so far if the processes are slow to stop after an interruption. */
+  readonly onInterimResult?: (result: Redacted<ScenarioResult>) => void;
 }
 
 /** Shows the run itself. */
@@ -53,7 +56,8 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
   const reasons: string[] = [];
   const warnings: string[] = [];
   const redactor = redactorOf(file, await quietPlan(file, options.flags));
-  const noVerdict = () => redactor.redact(withoutVerdict(file, options, startMs, reasons));
+  const noVerdict = (...more: string[]) =>
+    redactor.redact(withoutVerdict(file, options, startMs, [...reasons, ...more]));
   const report = (notice: Notice) => {
     if (isWarning(notice)) warnings.push(atPlace(notice.place, notice.text));
     reasons.push(noticeText(notice));
@@ -71,7 +75,8 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
     screen.open(file.file, options.seed);
     const { seed, flags, failsFast, lingerMs, discardsData } = options;
     const request = { scenario: file.scenario, file: file.file, seed, flags, folder, isTemporary: keptIn === null };
-    const run = await runScenario({
+    let known: Redacted<ScenarioResult> | undefined;
+    const running = runScenario({
       ...request,
       failsFast,
       lingerMs,
@@ -80,6 +85,9 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
       interrupted,
       redactor,
       viewer: options.audience,
+      onResult(result) {
+        known = result;
+      },
       progress: {
         say: (sentence) => (options.audience ?? screen).say(redactor.redact(sentence)),
         begin: (text) => screen.begin(redactor.redact(text)),
@@ -88,6 +96,12 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
       },
       report,
     });
+    if (await isSlowToStop(running, interrupted)) {
+      const interim = known ?? noVerdict('interrupted');
+      options.onInterimResult?.(interim);
+      if (keptIn !== null) await writeEvidence(interim, folder).catch(evidenceIsMissing);
+    }
+    const run = await running;
     if (!run.ok && run.error === 'interrupted') reasons.push('interrupted');
     const result = run.ok
       ? { ...run.value, ...(warnings.length > 0 && { warnings: redactor.redact(warnings) }) }

@@ -36,6 +36,8 @@ export interface ScenarioRequest {
   readonly viewer?:
     | { open(run: Run): Promise<void>; close(result: Redacted<ScenarioResult> | null): Promise<void> }
     | undefined;
+  /** Gets the result before the processes stop. */
+  readonly onResult?: (result: Redacted<ScenarioResult>) => void;
   readonly progress: ProgressListener;
   readonly report: Report;
 }

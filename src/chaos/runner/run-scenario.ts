@@ -41,6 +41,7 @@ async function runHeadless(request: ScenarioRequest): Promise<Ran> {
       let performed: Redacted<ScenarioResult> | null = null;
       try {
         performed = await perform(run, stateDir, logs, request, historyClock);
+        if (performed !== null) request.onResult?.(performed);
         return performed;
       } finally {
         await request.viewer?.close(performed);

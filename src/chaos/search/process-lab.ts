@@ -29,6 +29,7 @@ import { flagWords } from '../runner/request.ts';
 import { runScenario } from '../runner/run-scenario.ts';
 import { parseScenario } from '../scenario/parse.ts';
 import type { Scenario } from '../scenario/scenario.ts';
+import { isSlowToStop } from '../slow-stop.ts';
 import type { Deadline } from './deadline.ts';
 import type { Drive, Lab, Purpose, Ran, Script } from './lab.ts';
 import { Slots } from './slots.ts';
@@ -46,6 +47,7 @@ export interface LabOptions {
   readonly folder: string;
   /** Whether the evidence of a run that has passed is kept, too. */
   readonly keepsAll: boolean;
+  readonly interrupted: AbortSignal;
   /** Gets each different warning of the runs once. */
   readonly warn: (text: string) => void;
 }
@@ -86,8 +88,10 @@ export class ProcessLab implements Lab {
     return this.slots.hasRoom(mostlyWaits);
   }
 
-  run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
-    return this.slots.use(purpose === 'repetition', () => this.#run(script, purpose, drive));
+  /** After an interruption, a run may go on stopping while the search writes its report. It keeps this process alive. */
+  async run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
+    const running = this.slots.use(purpose === 'repetition', () => this.#run(script, purpose, drive));
+    return (await isSlowToStop(running, this.#options.interrupted)) ? null : running;
   }
 
   async #run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {

@@ -21,7 +21,6 @@ export interface SearchRequest extends LabOptions {
   readonly shard?: Shard | undefined;
   /** What a Raft is steered through. */
   readonly sequences: readonly SequenceFile[];
-  readonly interrupted: AbortSignal;
   readonly listener: SearchListener;
   /** Resolves to whether the actions may go on calling the servers that their first run has called. */
   mayCall(topology: ReportedTopology): Promise<boolean>;

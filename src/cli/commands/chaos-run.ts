@@ -99,6 +99,9 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
         keptIn,
         screen,
         interrupted: interrupted.signal,
+        onInterimResult(interim) {
+          if (junit !== null) writeJunit(junit, [...played.map(({ result }) => result), interim]);
+        },
       });
       played.push(last);
       if (interrupted.signal.aborted) break;

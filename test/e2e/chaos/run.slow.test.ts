@@ -330,6 +330,20 @@ steps: [{ run: until test -e loading; do sleep 0.1; done }]`,
     expect(xml.match(/<testsuite .*? errors="\d"/g)?.map((suite) => suite.slice(-2, -1))).toEqual(['0', '1']);
   });
 
+  it('is written with the report while a cancelled run still waits for a process to stop', async () => {
+    mkdirSync(join(folder, 'stubborn'));
+    write('stubborn/Procfile', `web: trap '' TERM INT; touch up; exec sleep 1000`);
+    write('stubborn/clusterctl.yaml', 'processes: { web: { grace: 1h, ready: { exec: test -e up } } }');
+    const file = write('stubborn/s.yaml', 'cluster: { procfile: Procfile }\nsteps: [{ run: "true" }, { wait: 1h }]');
+    const run = chaos('run', file, '--report', 'cancelled', '--junit', 'cancelled.xml');
+    await run.seen(/run true/);
+    run.child.kill('SIGINT');
+    await expect.poll(() => existsSync(join(folder, 'cancelled/report.html')), { timeout: 20_000 }).toBe(true);
+    expect(readFileSync(join(folder, 'cancelled.xml'), 'utf8')).toContain('interrupted');
+    expect((await run.endBy('SIGTERM')).code).toBe(130);
+    await expect.poll(() => [...run.survivors(), ...readdirSync(temporary)], { timeout: 20_000 }).toEqual([]);
+  });
+
   it('deletes nothing in a folder that somebody else uses', async () => {
     mkdirSync(join(folder, 'project/data'), { recursive: true });
     writeFileSync(join(folder, 'project/data/mine'), '');
