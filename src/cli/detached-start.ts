@@ -175,7 +175,7 @@ class DetachedTask implements RunTask {
     const became = run.hasControl ? await becomeReady(run, this.#timeoutMs, only) : err(exitCode.failed);
     clearInterval(progress);
     process.off('disconnect', left);
-    const specs = unblocked().map(({ spec }) => spec);
+    const specs = unblocked().flatMap(({ spec, ready }) => (spec.generated === null || ready ? spec : []));
     const endpoints = run.remote?.address.endpoints ?? specs.flatMap(({ endpoint }) => endpoint?.url ?? []);
     const ready: Ready = { processes: specs.length, endpoints, certificates: madeCertificatesEnv(specs) };
     if (became.ok && process.connected) {

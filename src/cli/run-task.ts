@@ -20,7 +20,7 @@ export interface RunTask {
 
 const statusTimeoutMs = 1_000;
 
-/** Resolves when the processes are ready, by default all, and warns of alarms. On failure, prints the reason and the output, and returns the exit code. */
+/** Resolves when the processes are ready, by default all, and warns of alarms and removed members. On failure, prints the reason and the output, and returns the exit code. */
 export async function becomeReady(
   run: Run,
   timeoutMs: number,
@@ -31,7 +31,19 @@ export async function becomeReady(
     for (const text of alarmWarnings(await run.observer.pollRoles(statusTimeoutMs))) complain(warning(text));
     return ready;
   }
-  const { type, reason, words } = ready.error;
+  const { type, reason, words, removed } = ready.error;
+  if (removed !== undefined) {
+    const others = (only ?? run.supervisor.processes).filter((process) => process !== removed);
+    const { name, entry } = removed.spec;
+    const dependent = others.find(({ spec, dormant }) => !dormant && spec.dependsOn.includes(name));
+    if (dependent === undefined) {
+      complain(warning(reason));
+      return becomeReady(run, timeoutMs, others);
+    }
+    complain(
+      `${dependent.spec.name} needs ${name}: start only ${entry} first, as in clusterctl start --detach ${entry}`,
+    );
+  }
   complain(reason);
   quoteOutput(words);
   return err(type === 'late' ? exitCode.timedOut : exitCode.failed);

@@ -13,6 +13,7 @@ import { type RunReadiness, readinessOf } from '../supervisor/ready/run-readines
 import { describeDependencies, describeService, isUnset } from '../supervisor/services/service.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import { excerptFor } from './member-excerpt.ts';
+import { removalOf } from './removed-members.ts';
 
 /** The part of a `Run` that waiting for its processes needs. */
 export interface WatchedRun {
@@ -27,6 +28,8 @@ export interface NotReady {
   readonly reason: string;
   /** The first and the last lines of the process that has failed. Empty if none has. */
   readonly words: string;
+  /** Present if the process that has failed is a member that has been removed from its cluster. */
+  readonly removed?: SupervisedProcess;
 }
 
 /** The default time limit. Building and migrating may take that long. */
@@ -49,12 +52,20 @@ export async function untilReady(
     outputs.get(name)?.add(block);
   };
   run.listen(onOutput, listening.signal);
+  const examined = new Set<SupervisedProcess>();
   /** Succeeds with the outcome once there is one. */
   const poll = async (): Promise<Result<Result<void, NotReady>, string>> => {
     const { processes, stopping, downServices } = run.supervisor;
     const readiness = readinessNow(only ?? processes);
     if (readiness.type === 'ready') return ok(ok(undefined));
     if (stopping) return ok(err({ type: 'failed', reason: 'ended before everything was ready', words: '' }));
+    // With a restart policy, a removed member exits again and again.
+    const exited = (only ?? processes).find((one) => one.exit !== null && !one.wasReady && !examined.has(one));
+    if (exited !== undefined) {
+      examined.add(exited);
+      const removal = await removalOf(exited, run.supervisor);
+      return removal === null ? poll() : ok(err({ type: 'failed', reason: removal, words: '', removed: exited }));
+    }
     if (readiness.type !== 'failed') {
       const stuck = blockedByUnset(run.supervisor).filter((process) => (only ?? processes).includes(process));
       const waits = stuck.map((process) => describeWait(process, run.supervisor));

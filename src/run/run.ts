@@ -56,6 +56,7 @@ import { settingsEnv } from './process-settings.ts';
 import { type Prepared, prepare, warningsOf } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
+import { explainRemovals } from './removed-members.ts';
 import { type Refusal, type Report, reportAll } from './report.ts';
 import { type OpenResources, openResources } from './resources.ts';
 import { unreachedVariables } from './unreached-variables.ts';
@@ -333,6 +334,7 @@ export class Run {
     await this.faults.prepare();
     this.supervisor.run(processes);
     void this.faults.settle();
+    explainRemovals(this);
     launch().warmedUp();
   }
 

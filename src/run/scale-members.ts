@@ -1,120 +1,190 @@
 /**
- * Changes the size of a generated cluster that runs, one member at a time. A new member joins as a learner, so that it does not count for the
- * quorum before it has caught up. While a member comes or goes, its note says that it was removed: if the run is killed, the next one puts a
- * new member in its place, and has a whole cluster again.
+ * Makes the voters of a running generated cluster the wanted ones, one member at a time. A new member joins as a learner, so that it does
+ * not count for the quorum before it has caught up. Each change is noted before it begins, so that the next run can finish or undo it.
  */
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
+import { isAboutRights } from '../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../etcd/client/etcd-client.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
-import { callOptions, insist } from '../faults/etcd/cluster-calls.ts';
-import { memberClients } from '../faults/etcd/member-clients.ts';
-import { addMember } from '../faults/kinds/replace.ts';
-import { waitForHealth } from '../supervisor/etcd/cluster-health.ts';
-import { dropLastMember, memberDataDir, withNewMember } from '../supervisor/etcd/cluster-state.ts';
-import { dropFaultNote, writeFaultNote } from '../supervisor/etcd/fault-notes.ts';
+import { explained, insist } from '../faults/etcd/cluster-calls.ts';
+import { addMember, memberAt, readMembership, removeMember, tryPromotion } from '../faults/etcd/membership-calls.ts';
+import type { FaultTools } from '../faults/model/tools.ts';
+import type { EtcdProcess } from '../supervisor/etcd/cluster-health.ts';
+import { dropLastMember, memberDataDir, type PortOptions, withNewMember } from '../supervisor/etcd/cluster-state.ts';
+import { dropFaultNote, replaceData, writeFaultNote } from '../supervisor/etcd/fault-notes.ts';
+import { type Difference, membershipDifferences } from '../supervisor/etcd/membership-differences.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
-import type { Supervisor } from '../supervisor/supervisor.ts';
-import { type RunOptions, stateDirOf } from './options.ts';
-import { portOptions } from './planned-specs.ts';
+import { wantedMembers } from './removed-members.ts';
 
-export interface ResizedRun {
-  readonly supervisor: Supervisor;
-  readonly options: RunOptions;
+export type MemberProcess = Pick<
+  SupervisedProcess,
+  'spec' | 'state' | 'isDown' | 'ready' | 'dormant' | 'start' | 'stop' | 'until' | 'note'
+>;
+
+export interface ResizedRun extends Pick<FaultTools, 'connect'> {
+  readonly stateDir: string;
+  readonly ports: PortOptions;
   readonly ending: AbortSignal;
+  /** Returns the processes of the cluster. */
+  members(): readonly MemberProcess[];
   /** Starts or stops processes until the cluster has this many. */
   runWith(size: number): Promise<Result<unknown, string>>;
+  /** Starts a dormant process. */
+  start(name: string): Promise<Result<unknown, string>>;
+  waitForHealth(members: () => readonly EtcdProcess[]): Promise<Result<void, string>>;
+  /** Does nothing unless the member at `from` leads. */
+  moveLeader(from: MemberEndpoint, to: bigint): Promise<unknown>;
+  /** Finishes the changes that notes record. */
+  settle(): Promise<void>;
+  /** Returns why the membership must not change now, or null. */
+  changeProblem(): string | null;
 }
-
-/** How long the cluster may take to be healthy, before and after each step. */
-const healthMs = 30_000;
 
 export class GeneratedMembers {
   readonly #cluster: string;
   readonly #run: ResizedRun;
-  readonly #stateDir: string;
 
   constructor(cluster: string, run: ResizedRun) {
     this.#cluster = cluster;
     this.#run = run;
-    this.#stateDir = stateDirOf(run.options);
   }
 
-  get #members(): readonly SupervisedProcess[] {
-    return this.#run.supervisor.processes.filter(({ spec }) => spec.entry === this.#cluster);
+  get #members(): readonly MemberProcess[] {
+    return this.#run.members();
   }
 
-  /** Resolves when the cluster has this many members and is healthy. The error says where it has stopped. */
+  /** Resolves when the cluster has exactly this many voters. Call `settle` first. The error says where it has stopped. */
   async resize(size: number): Promise<Result<null, string>> {
     try {
+      const removed = await this.#repair(size);
+      const isMember = ({ spec }: MemberProcess) => !removed.includes(spec.name);
+      const isResized = this.#members.length !== size;
       for (let members = this.#members; members.length !== size; members = this.#members) {
-        const [staying, last] = [members.slice(0, -1), members.at(-1)];
+        this.#requireNoFault();
+        const [staying, last] = [members.slice(0, -1).filter(isMember), members.at(-1)];
         if (members.length < size) await this.#withClient(members, (client) => this.#grow(members, client));
         else if (last !== undefined) await this.#withClient(staying, (client) => this.#shrink(last, client));
         await this.#untilHealthy(this.#members.slice(0, size));
       }
+      if (isResized) refuse(await this.#differences());
       return ok(null);
     } catch (error) {
-      return err(
-        `${this.#cluster} has ${this.#members.length} members, and is not scaled to ${size}: ${messageOf(error)}`,
-      );
+      return err(`${this.#cluster} is not scaled to ${size}: ${messageOf(error)}`);
     }
   }
 
-  async #withClient(members: readonly SupervisedProcess[], use: (client: EtcdClient) => Promise<void>): Promise<void> {
+  /** Puts new members in the place of the removed ones among the first `size`. Resolves to the other removed ones. */
+  async #repair(size: number): Promise<readonly (string | null)[]> {
+    const staying = this.#members.slice(0, size);
+    const stays = ({ name }: Difference) => name === null || staying.some(({ spec }) => spec.name === name);
+    let differences = await this.#differences();
+    refuse(differences.filter((one) => one.type !== 'removed' && (stays(one) || one.type === 'moved')));
+    const removed = staying.filter(({ spec }) => differences.some(({ name }) => name === spec.name));
+    if (removed.length > 0) {
+      this.#requireNoFault();
+      for (const process of removed) {
+        await stop(process);
+        writeFaultNote(memberDataDir(this.#run.stateDir, process.spec.name), { type: 'removed', keepsData: true });
+      }
+      await this.#run.settle();
+      differences = await this.#differences();
+      const left = differences.find(stays);
+      if (left?.type === 'removed') throw new Error(`${left.name} is not replaced: see clusterctl logs ${left.name}`);
+      refuse(differences.filter(stays));
+      await this.#untilHealthy(removed);
+    }
+    return differences.map(({ name }) => name);
+  }
+
+  async #differences(): Promise<readonly Difference[]> {
+    const attempt = async (): Promise<Result<readonly Difference[], { readonly message: string }>> => {
+      const members = this.#members;
+      const running = members.filter(({ state }) => state.type === 'running');
+      if (running.length === 0) throw new Error(`no member is running: run clusterctl run start ${this.#cluster}`);
+      const read = await readMembership(endpointsOf(running), this.#run);
+      if (!read.ok && isAboutRights(read.error)) {
+        // Only voters are healthy.
+        await this.#untilHealthy(members).catch((error: unknown) => {
+          throw new Error(`${messageOf(error)}, and the membership is unknown: ${explained(read.error)}`);
+        });
+        return ok([]);
+      }
+      if (!read.ok) return read;
+      const { members: listed, isCurrent } = read.value;
+      const wanted = wantedMembers(members);
+      const differences = membershipDifferences(this.#cluster, wanted, listed);
+      // An outdated list may lack a member. But a voter that has not started can be the reason why there is no quorum.
+      const isUnlisted = ({ type, name }: Difference) =>
+        type === 'removed' &&
+        !wanted.some((one) => one.name === name && listed.some(({ peerUrls }) => peerUrls.includes(one.peerUrl)));
+      return isCurrent || !differences.some(isUnlisted)
+        ? ok(differences)
+        : err({ message: `the cluster has no quorum: run clusterctl run start ${this.#cluster}` });
+    };
+    return insist(attempt, this.#run.ending);
+  }
+
+  #requireNoFault(): void {
+    const problem = this.#run.changeProblem();
+    if (problem !== null) throw new Error(problem);
+  }
+
+  async #withClient(members: readonly MemberProcess[], use: (client: EtcdClient) => Promise<void>): Promise<void> {
     await this.#untilHealthy(members);
-    const client = await memberClients.connect(endpointsOf(members));
+    const client = await this.#run.connect(endpointsOf(members));
     await use(client).finally(() => client.close());
   }
 
-  async #untilHealthy(members: readonly SupervisedProcess[]): Promise<void> {
+  async #untilHealthy(members: readonly MemberProcess[]): Promise<void> {
     const now = () =>
       members.flatMap(({ spec: { name, endpoint }, isDown, state }) =>
         endpoint === null
           ? []
           : ({ name, endpoint, state: isDown ? 'over' : state.type === 'running' ? 'running' : 'coming' } as const),
       );
-    orThrow(await waitForHealth(now, healthMs));
+    orThrow(await this.#run.waitForHealth(now));
   }
 
-  async #grow(others: readonly SupervisedProcess[], client: EtcdClient): Promise<void> {
-    const { options, ending, runWith } = this.#run;
+  async #grow(others: readonly MemberProcess[], client: EtcdClient): Promise<void> {
+    const { stateDir, ports, ending, runWith } = this.#run;
     const name = `${this.#cluster}${others.length + 1}`;
-    const dataDir = memberDataDir(this.#stateDir, name);
-    const peerUrl = orThrow(await withNewMember(this.#stateDir, this.#cluster, name, portOptions(options)));
+    const dataDir = memberDataDir(stateDir, name);
+    const peerUrl = orThrow(await withNewMember(stateDir, this.#cluster, name, ports));
+    let mayVote = false;
     try {
       const id = await addMember(client, peerUrl, true, ending);
       // A real etcd asks only one member who belongs to the cluster, so all must know.
       for (const endpoint of endpointsOf(others)) {
-        const memberClient = await memberClients.connect([endpoint]);
+        const memberClient = await this.#run.connect([endpoint]);
         await memberAt(memberClient, peerUrl).finally(() => memberClient.close());
       }
-      writeFaultNote(dataDir, { type: 'joining' });
+      await replaceData(dataDir, id);
       orThrow(await runWith(others.length + 1));
-      writeFaultNote(dataDir, { type: 'removed' });
       const learner = this.#members.at(-1);
-      if (learner?.dormant) orThrow(await this.#run.supervisor.execute({ command: 'start', names: [name] }));
+      if (learner?.dormant) orThrow(await this.#run.start(name));
       learner?.note('joining as a learner');
-      await insist(async () => {
+      await insist(() => {
         if (learner?.isDown !== false) throw new Error(`${name} has exited: see clusterctl logs ${name}`);
-        const known = await memberAt(client, peerUrl);
-        // The answer to an earlier try may have been lost.
-        if (!known.ok || known.value?.isLearner === false) return known.ok ? ok(null) : known;
-        const promoted = await client.call('/etcdserverpb.Cluster/MemberPromote', { id }, callOptions);
-        return promoted.ok ? ok(null) : promoted;
+        mayVote = true;
+        return tryPromotion(client, id);
       }, ending);
       dropFaultNote(dataDir);
       learner?.note('promoted: it has caught up, and votes now');
     } catch (error) {
       if (ending.aborted) throw error;
-      // A learner that cannot be removed does not count for the quorum, and the next try takes its place.
-      await this.#remove(peerUrl, client).catch(() => {});
-      await this.#forget(others.length);
+      writeFaultNote(dataDir, { type: 'removed' });
+      const isRemoved = await this.#remove(peerUrl, client).then(
+        () => true,
+        () => false,
+      );
+      // The others may have no quorum without a voter, so it keeps its data and its note.
+      if (isRemoved || !mayVote) await this.#forget(others.length);
       throw error;
     }
   }
 
-  async #shrink(process: SupervisedProcess, client: EtcdClient): Promise<void> {
+  async #shrink(process: MemberProcess, client: EtcdClient): Promise<void> {
     const { name, endpoint, generated } = process.spec;
     if (endpoint === null || generated === null)
       throw new Error(`${name} is not a generated member: only clusters started with -m or --members can be scaled`);
@@ -122,10 +192,8 @@ export class GeneratedMembers {
       () => memberAt(client, this.#members[0]?.spec.generated?.peerUrl ?? ''),
       this.#run.ending,
     );
-    // This fails unless it leads. A leader that is removed would leave the others without one until their election.
-    const { moveLeader } = await import('../etcd/client/move-leader.ts');
-    if (successor !== undefined && process.ready)
-      await moveLeader(endpoint, successor.id.toString(16), callOptions.timeoutMs);
+    // A leader that is removed would leave the others without one until their election.
+    if (successor !== undefined && process.ready) await this.#run.moveLeader(endpoint, successor.id);
     const wasRunning = process.state.type === 'running';
     writeFaultNote(generated.dataDir, { type: 'removed' });
     const removed = this.#remove(generated.peerUrl, client);
@@ -142,32 +210,30 @@ export class GeneratedMembers {
     await this.#forget(this.#members.length - 1);
   }
 
-  async #remove(peerUrl: string, client: EtcdClient): Promise<void> {
-    await insist(async () => {
-      const known = await memberAt(client, peerUrl);
-      if (!known.ok || known.value === undefined) return known.ok ? ok(null) : known;
-      const removed = await client.call('/etcdserverpb.Cluster/MemberRemove', { id: known.value.id }, callOptions);
-      return removed.ok ? ok(null) : removed;
-    }, this.#run.ending);
+  #remove(peerUrl: string, client: EtcdClient): Promise<void> {
+    return removeMember(client, peerUrl, this.#run.ending, { keepsUnstartedVoter: false });
   }
 
   /** Ends the member after the first `size`, and deletes its data, with which it could never come back. */
   async #forget(size: number): Promise<void> {
     const last = this.#members[size];
-    last?.stop('SIGTERM');
-    await last?.until(() => last.isDown);
-    orThrow(await dropLastMember(this.#stateDir, this.#cluster));
+    if (last !== undefined) await stop(last);
+    orThrow(await dropLastMember(this.#run.stateDir, this.#cluster));
     orThrow(await this.#run.runWith(size));
   }
 }
 
-function endpointsOf(members: readonly SupervisedProcess[]): readonly MemberEndpoint[] {
+function endpointsOf(members: readonly MemberProcess[]): readonly MemberEndpoint[] {
   return members.flatMap(({ spec }) => spec.endpoint ?? []);
 }
 
-async function memberAt(client: EtcdClient, peerUrl: string) {
-  const list = await client.call('/etcdserverpb.Cluster/MemberList', { linearizable: true }, callOptions);
-  return list.ok ? ok(list.value.members.find(({ peerUrls }) => peerUrls.includes(peerUrl))) : list;
+async function stop(process: MemberProcess): Promise<void> {
+  process.stop('SIGTERM');
+  await process.until(() => process.isDown);
+}
+
+function refuse(differences: readonly Difference[]): void {
+  if (differences.length > 0) throw new Error(differences.map(({ text }) => text).join('; '));
 }
 
 function orThrow<T>(result: Result<T, string>): T {

@@ -2,24 +2,31 @@
 
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/control/controller.ts';
+import { callOptions } from '../faults/etcd/cluster-calls.ts';
+import { memberClients } from '../faults/etcd/member-clients.ts';
 import type { Change } from '../supervisor/commands.ts';
+import { waitForHealth } from '../supervisor/etcd/cluster-health.ts';
 import { membersMax } from '../supervisor/formation.ts';
 import type { Scaled } from '../supervisor/plan.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import type { SourceFiles } from './files.ts';
-import type { RunOptions } from './options.ts';
+import { type RunOptions, stateDirOf } from './options.ts';
+import { portOptions } from './planned-specs.ts';
 import type { Report } from './report.ts';
-import { GeneratedMembers } from './scale-members.ts';
+import { GeneratedMembers, type ResizedRun } from './scale-members.ts';
 
 export interface ScaledRun {
   readonly supervisor: Supervisor;
-  readonly faults: Pick<FaultController, 'faults'>;
+  readonly faults: Pick<FaultController, 'faults' | 'settle'>;
   /** Aborted when the run begins to shut down. */
   readonly ending: AbortSignal;
   readonly files: SourceFiles;
   readonly options: RunOptions;
   readonly report: Report;
 }
+
+/** How long a cluster may take to be healthy, before and after each step. */
+const healthMs = 30_000;
 
 /** Resolves when the new instances have been started, and nothing of those that go is alive. */
 export function scale(wanted: Readonly<Record<string, number>>, run: ScaledRun): Promise<Result<null, string>> {
@@ -28,6 +35,8 @@ export function scale(wanted: Readonly<Record<string, number>>, run: ScaledRun):
     const counts = Object.entries(wanted);
     const entries = await files.entries();
     if (!entries.ok) return entries;
+    // What the last run has left may still be under way, as a fault.
+    if (hasMembers) await run.faults.settle();
     const problem = counts
       .map(([entry, count]) => problemOf(entry, count, entries.value, run))
       .find((found) => found !== null);
@@ -49,7 +58,10 @@ export function scale(wanted: Readonly<Record<string, number>>, run: ScaledRun):
     const scaled = others.length === 0 ? ok(null) : await runWith(new Map(others));
     if (!scaled.ok) return scaled;
     for (const [entry, count] of clusters) {
-      const members = new GeneratedMembers(entry, { ...run, runWith: (size) => runWith(new Map([[entry, size]])) });
+      const members = new GeneratedMembers(entry, {
+        ...resizedRun(entry, run),
+        runWith: (size) => runWith(new Map([[entry, size]])),
+      });
       const resized = await members.resize(count);
       if (!resized.ok) return resized;
     }
@@ -69,7 +81,30 @@ function problemOf(entry: string, count: number, entries: readonly string[], run
   if (count < 1 || count > membersMax) return `a cluster has 1 to ${membersMax} members: ${entry} cannot have ${count}`;
   const missing = first.clusterMembers.filter((name) => !members.some((member) => member.name === name));
   if (missing.length > 0) return `start all members of ${entry} first: clusterctl run start ${missing.join(' ')}`;
-  const [fault] = count === members.length ? [] : run.faults.faults();
+  return count === members.length ? null : changeProblem(run);
+}
+
+function resizedRun(entry: string, run: ScaledRun): Omit<ResizedRun, 'runWith'> {
+  const { supervisor, faults, options, ending } = run;
+  return {
+    stateDir: stateDirOf(options),
+    ports: portOptions(options),
+    ending,
+    members: () => supervisor.processes.filter(({ spec }) => spec.entry === entry),
+    start: (name) => supervisor.execute({ command: 'start', names: [name] }),
+    connect: memberClients.connect,
+    waitForHealth: (members) => waitForHealth(members, healthMs),
+    async moveLeader(from, to) {
+      const { moveLeader } = await import('../etcd/client/move-leader.ts');
+      return moveLeader(from, to.toString(16), callOptions.timeoutMs);
+    },
+    settle: () => faults.settle(),
+    changeProblem: () => changeProblem(run),
+  };
+}
+
+function changeProblem({ faults }: ScaledRun): string | null {
+  const [fault] = faults.faults();
   return fault === undefined
     ? null
     : `cannot add or remove members during a fault: heal ${fault.id} first (${fault.text})`;

@@ -2,9 +2,11 @@
 import { shellWord } from '../../base/shell-word.ts';
 import { madeCertificatesEnv } from '../../run/certificates.ts';
 import { endpointsValue, endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
+import { clustersOf, electorateOf } from '../../supervisor/observe/cluster-progress.ts';
+import { isEtcd, type Member, type Observation } from '../../supervisor/observe/model.ts';
 import { defineCommand } from '../command.ts';
 import { failed } from '../complain.ts';
-import { findSupervisorToShow } from '../control-target.ts';
+import { askTarget, findSupervisorToShow } from '../control-target.ts';
 import { switchFlag } from '../flags.ts';
 import { printResult, wantsJson } from '../output.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
@@ -18,7 +20,12 @@ export const command = defineCommand({
     const target = await findSupervisorToShow(flags);
     if (!target.ok) return failed(target.error);
     const { pid, processes } = target.value.status;
-    const etcds = processes.flatMap(({ name, clientUrl }) => (clientUrl === null ? [] : [{ name, clientUrl }]));
+    const isAnyDown = processes.some(({ clientUrl, ready }) => clientUrl !== null && !ready);
+    const reply = isAnyDown ? await askTarget(target.value, { command: 'observation' }) : null;
+    const removed = reply?.ok === true && reply.observation !== undefined ? unlistedMembers(reply.observation) : [];
+    const etcds = processes.flatMap(({ name, clientUrl }) =>
+      clientUrl === null || removed.includes(name) ? [] : [{ name, clientUrl }],
+    );
     if (etcds.length === 0)
       return failed(`the run (process ${pid}) has no etcd member: start a cluster with clusterctl start --members 3`);
     const urls = etcds.map(({ clientUrl }) => clientUrl);
@@ -27,3 +34,14 @@ export const command = defineCommand({
     return printResult(flags, etcds, flags.shell ? [`export ${exports.join(' ')}`] : urls);
   },
 });
+
+/** Returns the etcds that have exited, and that their cluster no longer lists. A member that is only down stays an endpoint. */
+export function unlistedMembers({ processes, faults }: Observation): readonly string[] {
+  return clustersOf(processes.filter(isEtcd)).flatMap((members) => {
+    const { voters } = electorateOf(members, faults);
+    // An etcd that has never run may belong to another cluster.
+    const isGone = ({ state, exit, member }: Member) =>
+      (state === 'stopped' || state === 'waiting') && exit !== null && member.role !== 'learner';
+    return members.filter((one) => isGone(one) && !voters.includes(one)).map(({ name }) => name);
+  });
+}

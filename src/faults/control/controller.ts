@@ -102,6 +102,7 @@ export class FaultController {
   /** The instantaneous faults on links that are in progress. All but the first are about to be refused. */
   readonly #steerers = new Set<ActiveFault>();
   #closing: Promise<void> | null = null;
+  #settling: Promise<void> | null = null;
   /** Aborted when the run is ending. */
   readonly #lifetime = new AbortController();
 
@@ -215,11 +216,15 @@ export class FaultController {
     return this.#options.standIns?.admit(name) ?? success;
   }
 
-  /** Completes the faults that a killed run has left. Call this after starting the processes. */
+  /** Completes what notes record and no active fault owns. Call this after starting the processes. Concurrent calls share the work. */
   async settle(): Promise<void> {
-    const replace = (target: string) =>
-      this.execute({ type: 'replace', target, isLearnerFirst: false, isForced: true });
-    await settleLeftovers(this.#options, replace, this.#lifetime.signal);
+    if (this.#settling === null && this.faults().length > 0) return;
+    const replace = (target: string, isLearnerFirst: boolean) =>
+      this.execute({ type: 'replace', target, isLearnerFirst, isForced: true });
+    this.#settling ??= settleLeftovers(this.#options, replace, this.#lifetime.signal).finally(() => {
+      this.#settling = null;
+    });
+    await this.#settling;
   }
 
   /** Heals everything except processes that are down, and accepts no more commands. */

@@ -1,17 +1,14 @@
-/** Undoes the faults that a killed run has left: removed members, and alarms. */
+/** Undoes the faults that a killed run has left: changes of membership, and alarms. */
 import { pollUntil } from '../../base/poll-until.ts';
-import { hasToBeReplaced, readAlarmNote, removeAlarmNote } from '../../supervisor/etcd/fault-notes.ts';
+import { readAlarmNote, removeAlarmNote } from '../../supervisor/etcd/fault-notes.ts';
+import { finishChanges, type Replace } from '../etcd/unfinished-changes.ts';
 import { disarmAll } from '../kinds/alarm.ts';
 import type { FaultTools } from '../model/tools.ts';
 
 const timeoutMs = 60_000;
 
 /** Never rejects. Failures go to the member's log. */
-export async function settleLeftovers(
-  tools: FaultTools,
-  replace: (name: string) => Promise<{ readonly ok: boolean }>,
-  signal: AbortSignal,
-): Promise<void> {
+export async function settleLeftovers(tools: FaultTools, replace: Replace, signal: AbortSignal): Promise<void> {
   const { processes } = tools;
   const members = processes
     .all()
@@ -29,13 +26,5 @@ export async function settleLeftovers(
     if (await pollUntil(isDisarmed, { timeoutMs, signal })) removeAlarmNote(dataDir);
     else processes.note(name, 'the alarm cannot be disarmed: use etcdctl alarm disarm');
   }
-  for (const { name, dataDir } of members) {
-    if (!hasToBeReplaced(dataDir)) continue;
-    const hasOther = () =>
-      processes.all().some((other) => other.endpoint !== null && other.ready && other.name !== name);
-    if (!(await pollUntil(hasOther, { timeoutMs, signal }))) return;
-    processes.note(name, 'the last run has ended while this member was removed: replacing it');
-    const replaced = await replace(name);
-    if (!replaced.ok) processes.note(name, `${name} could not be replaced: use clusterctl fault replace ${name}`);
-  }
+  await finishChanges(tools, replace, signal);
 }

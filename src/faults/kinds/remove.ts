@@ -2,16 +2,15 @@
  * Removes a member from its cluster, which goes on as a smaller one. Undoing it adds a new member at the same address:
  * etcd never takes one back that it has removed.
  */
-import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
 import { flag } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
-import { hasToBeReplaced, hasToJoin, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
+import { hasToBeReplaced, hasToJoin, replaceData, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
 import { clientWithout, requireRoot } from '../etcd/cluster-calls.ts';
+import { addMember, removeMember } from '../etcd/membership-calls.ts';
 import { type CommandOn, defineEtcdFault, type Plan, planOn } from '../model/kind.ts';
 import { type Closing, type FaultTools, type Outcome, ownMember, processCalled, success } from '../model/tools.ts';
 import { flagWords, targetField, whichMember, withTarget } from '../model/words.ts';
-import { addMember, forceFlag, membershipOf, notReplaced, removeMember, startReplacement } from './replace.ts';
+import { forceFlag, membershipOf, notReplaced, startReplacement } from './replace.ts';
 
 export const remove = defineEtcdFault<CommandOn<'remove'> & { readonly isForced: boolean }>({
   type: 'remove',
@@ -89,8 +88,7 @@ async function putBack(name: string, tools: FaultTools, { begun, deadline }: Clo
     } finally {
       client.close();
     }
-    await rm(join(dataDir, 'member'), { recursive: true, force: true });
-    writeFaultNote(dataDir, { type: 'joining' });
+    await replaceData(dataDir, null);
   } else if (!hasToJoin(dataDir) || processCalled(name, tools).state === 'running') {
     return success; // another fault has put a new member in its place
   }

@@ -3,16 +3,14 @@
  * address or at another, and it starts with an empty folder. Observed when the new member runs, and votes.
  */
 
-import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
 import { flag, numberFrom, orElse } from '../../base/json-check.ts';
 import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
-import { dropFaultNote, hasToBeReplaced, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
-import { callOptions, clientWithout, endpointsWithout, insist, requireRoot } from '../etcd/cluster-calls.ts';
+import { dropFaultNote, hasToBeReplaced, replaceData, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
+import { clientWithout, endpointsWithout, insist, requireRoot } from '../etcd/cluster-calls.ts';
+import { addMember, memberAt, removeMember, tryPromotion } from '../etcd/membership-calls.ts';
 import { type CommandOn, defineEtcdFault, planOn } from '../model/kind.ts';
 import { type FaultTools, type Outcome, ownMember, processCalled, success } from '../model/tools.ts';
 import {
@@ -136,13 +134,11 @@ async function replaceMember(
     if (!moved.ok) return notReplaced(target, moved.error);
     const id = await addMember(client, ownMember(target, tools).peerUrl, isLearnerFirst, signal);
     // The old data are useless from here on, because their member no longer exists.
-    await rm(join(dataDir, 'member'), { recursive: true, force: true });
-    writeFaultNote(dataDir, { type: 'joining' });
+    await replaceData(dataDir, isLearnerFirst ? id : null);
     const started = await startNewMember(target, tools, signal);
     if (!started.ok) return started;
     await pause(learnerMs, signal);
-    if (isLearnerFirst)
-      await insist(() => client.call('/etcdserverpb.Cluster/MemberPromote', { id }, callOptions), signal);
+    if (isLearnerFirst) await insist(() => tryPromotion(client, id), signal);
     return await becomesReady(target, tools, signal);
   } catch (error) {
     return notReplaced(target, error);
@@ -189,39 +185,4 @@ async function becomesReady(name: string, tools: FaultTools, signal: AbortSignal
     return err(`the new ${name} is not ready after ${startTimeoutMs / 1000} s: see clusterctl logs ${name}`);
   dropFaultNote(ownMember(name, tools).dataDir);
   return success;
-}
-
-/** Removes the member at this address, if it has ever started. */
-export async function removeMember(client: EtcdClient, peerUrl: string, signal: AbortSignal): Promise<void> {
-  await insist(async () => {
-    const known = await memberAt(client, peerUrl);
-    if (!known.ok || known.value === undefined || known.value.name === '') return known;
-    const removed = await client.call('/etcdserverpb.Cluster/MemberRemove', { id: known.value.id }, callOptions);
-    return removed.ok ? { ok: true, value: undefined } : removed;
-  }, signal);
-}
-
-/** Adds a member at this address, unless one is there that has not started yet. Resolves to its id. */
-export function addMember(
-  client: EtcdClient,
-  peerUrl: string,
-  isLearner: boolean,
-  signal: AbortSignal,
-): Promise<bigint> {
-  return insist(async () => {
-    const known = await memberAt(client, peerUrl);
-    if (!known.ok) return known;
-    // Members before 3.5 may still list the one that was removed.
-    if (known.value?.name === '') return { ok: true, value: known.value.id };
-    const peerUrls = [peerUrl];
-    const added = await client.call('/etcdserverpb.Cluster/MemberAdd', { peerUrls, isLearner }, callOptions);
-    if (!added.ok) return added;
-    return { ok: true, value: added.value.member?.id ?? 0n };
-  }, signal);
-}
-
-async function memberAt(client: EtcdClient, peerUrl: string, linearizable = true) {
-  const list = await client.call('/etcdserverpb.Cluster/MemberList', { linearizable }, callOptions);
-  if (!list.ok) return list;
-  return { ok: true, value: list.value.members.find(({ peerUrls }) => peerUrls.includes(peerUrl)) } as const;
 }

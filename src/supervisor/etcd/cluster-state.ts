@@ -62,7 +62,8 @@ export async function loadOrCreateCluster(
     if (keptNames.some((name) => existsSync(memberDataDir(stateDir, name)))) {
       return err(
         `the cluster in ${stateDir} has the members ${keptNames.join(', ')}, not ${memberNames.join(', ')}: ` +
-          'start it with the same number, choose another --state-dir, or begin with empty data (--fresh)',
+          `start it with ${keptNames.length}, and then run clusterctl scale ${cluster}=${memberNames.length}; or ` +
+          'choose another --state-dir, or begin with empty data (--fresh)',
       );
     }
   }

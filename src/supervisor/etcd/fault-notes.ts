@@ -1,8 +1,10 @@
 /**
- * What a fault has done to the data of a generated member, noted beside them until it is undone. If a run is killed in the middle of a
- * fault, the next one finds the note and puts everything in order.
+ * What a fault or `scale` does to a generated member, noted beside its data until it is finished or undone. If a run ends in the middle
+ * of that, the next one finds the note and puts everything in order.
  */
-import { closeSync, existsSync, openSync, renameSync, rmSync, writeFileSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync, writeSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { tryOr } from '../../base/try-or.ts';
 import { namesIn, readIfThere, removeIfThere } from '../small-files.ts';
 
@@ -10,9 +12,17 @@ export type FaultNote =
   /** These changes have to be undone before the member runs without the fault. */
   | { readonly type: 'damaged'; readonly changes: readonly Change[] }
   /** The member has been removed from its cluster, or soon will be. A new one has to take its place. */
-  | { readonly type: 'removed' }
-  /** The member is new in a running cluster, and has not started yet. */
-  | { readonly type: 'joining' };
+  | {
+      readonly type: 'removed';
+      /** It was removed from outside, so nobody has agreed to lose its data. */
+      readonly keepsData?: true;
+    }
+  /** The member is new in a running cluster, and has not started yet, or does not vote yet. */
+  | {
+      readonly type: 'joining';
+      /** The hexadecimal id of the learner that is to be promoted. */
+      readonly learnerId?: string;
+    };
 
 export type Change =
   /** The bytes at this position of a file were others, which are given in base64. */
@@ -56,6 +66,24 @@ export function dropFaultNote(dataDir: string): void {
 /** Whether the member has been removed from its cluster, and nobody has taken its place. */
 export function hasToBeReplaced(dataDir: string): boolean {
   return readFaultNote(dataDir)?.type === 'removed';
+}
+
+/** Moves the data of a member aside if its note says to keep it. The member must be down. Returns the new folder, or null. */
+export function keepOldData(dataDir: string): string | null {
+  const note = readFaultNote(dataDir);
+  if (note?.type !== 'removed' || note.keepsData !== true || !existsSync(join(dataDir, 'member'))) return null;
+  let count = 1;
+  while (existsSync(join(`${dataDir}.removed-${count}`, 'member'))) count++;
+  const folder = `${dataDir}.removed-${count}`;
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  renameSync(join(dataDir, 'member'), join(folder, 'member'));
+  return folder;
+}
+
+/** Deletes the data of a removed member, and notes that a new one joins in its place, as this learner or as a voter. */
+export async function replaceData(dataDir: string, learnerId: bigint | null): Promise<void> {
+  await rm(join(dataDir, 'member'), { recursive: true, force: true });
+  writeFaultNote(dataDir, { type: 'joining', ...(learnerId !== null && { learnerId: learnerId.toString(16) }) });
 }
 
 /** An alarm is noted in a file of its own, because the data of the member may be damaged at the same time. */

@@ -1,0 +1,97 @@
+/** Reads and changes the membership of a cluster. Each change is safe to repeat, because a response may get lost. */
+import { err, ok, type Result } from '../../base/result.ts';
+import type { CallFailure } from '../../etcd/client/call-failure.ts';
+import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
+import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
+import { type ListedMember, listedAt } from '../../supervisor/etcd/membership-differences.ts';
+import type { FaultTools } from '../model/tools.ts';
+import { callOptions, insist } from './cluster-calls.ts';
+
+export interface Membership {
+  readonly members: readonly ListedMember[];
+  /** False if no quorum has confirmed the list, so that it may be outdated. */
+  readonly isCurrent: boolean;
+}
+
+const listOptions = { timeoutMs: 1_000 } as const;
+
+/** Asks all these members at once, because some may be removed or cut off. Fails if none responds with a list. */
+export async function readMembership(
+  endpoints: readonly MemberEndpoint[],
+  { connect }: Pick<FaultTools, 'connect'>,
+): Promise<Result<Membership, Pick<CallFailure, 'message'>>> {
+  const clients = await Promise.all(endpoints.map((endpoint) => connect([endpoint])));
+  let failure = { message: 'no member is running' };
+  try {
+    for (const linearizable of [true, false]) {
+      const requests = clients.map(async (client) => {
+        const list = await client.call('/etcdserverpb.Cluster/MemberList', { linearizable }, listOptions);
+        if (list.ok) return list.value.members;
+        // The reason of a server says more than a timeout.
+        if (list.error.origin === 'server' || client === clients[0]) failure = list.error;
+        throw new Error(list.error.message);
+      });
+      const members = await Promise.any(requests).catch(() => null);
+      if (members !== null) return ok({ members, isCurrent: linearizable });
+    }
+    return err(failure);
+  } finally {
+    for (const client of clients) client.close();
+  }
+}
+
+/**
+ * Removes the member at this address. With `keepsUnstartedVoter`, a voter that has never started stays for `addMember`,
+ * because there may be no quorum without it.
+ */
+export async function removeMember(
+  client: EtcdClient,
+  peerUrl: string,
+  signal: AbortSignal,
+  { keepsUnstartedVoter = true } = {},
+): Promise<void> {
+  await insist(async () => {
+    const known = await memberAt(client, peerUrl);
+    if (!known.ok || known.value === undefined) return known;
+    const { id, name, isLearner } = known.value;
+    if (keepsUnstartedVoter && name === '' && !isLearner) return known;
+    const removed = await client.call('/etcdserverpb.Cluster/MemberRemove', { id }, callOptions);
+    return removed.ok ? ok(undefined) : removed;
+  }, signal);
+}
+
+/** Adds a member at this address, unless one is there that has not started yet. Call `removeMember` first. Resolves to its id. */
+export function addMember(
+  client: EtcdClient,
+  peerUrl: string,
+  isLearner: boolean,
+  signal: AbortSignal,
+): Promise<bigint> {
+  return insist(async () => {
+    const known = await memberAt(client, peerUrl);
+    if (!known.ok) return known;
+    // Members before 3.5 may still list the one that was removed.
+    if (known.value?.name === '') return ok(known.value.id);
+    const peerUrls = [peerUrl];
+    const added = await client.call('/etcdserverpb.Cluster/MemberAdd', { peerUrls, isLearner }, callOptions);
+    return added.ok ? ok(added.value.member?.id ?? 0n) : added;
+  }, signal);
+}
+
+/** Makes one attempt to promote this learner, which etcd refuses until it has caught up. Throws if the member has been removed. */
+export async function tryPromotion(client: EtcdClient, id: bigint): Promise<Result<unknown, CallFailure>> {
+  const list = await client.call('/etcdserverpb.Cluster/MemberList', { linearizable: true }, callOptions);
+  if (!list.ok) return list;
+  const member = list.value.members.find((one) => one.id === id);
+  if (member === undefined) throw new Error('the new member has been removed from the cluster');
+  return member.isLearner ? client.call('/etcdserverpb.Cluster/MemberPromote', { id }, callOptions) : list;
+}
+
+export async function memberAt(
+  client: EtcdClient,
+  peerUrl: string,
+  linearizable = true,
+): Promise<Result<ListedMember | undefined, CallFailure>> {
+  const list = await client.call('/etcdserverpb.Cluster/MemberList', { linearizable }, callOptions);
+  return list.ok ? ok(listedAt(list.value.members, peerUrl)) : list;
+}

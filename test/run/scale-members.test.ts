@@ -1,0 +1,166 @@
+/** Interrupted changes of membership, and changes from outside, on a model of etcd. */
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { hasToJoin, writeFaultNote } from '../../src/supervisor/etcd/fault-notes.ts';
+import { sweep } from '../support/sweep.ts';
+import { ModelledCluster, ModelledRun } from './modelled-cluster.ts';
+
+let folder = '';
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'clusterctl-members-'));
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+});
+afterEach(() => {
+  vi.useRealTimers();
+  rmSync(folder, { recursive: true });
+});
+
+const clusterOf = (size: number) => new ModelledCluster(mkdtempSync(join(folder, 'state-')), size);
+
+/** Lets virtual time pass, in large steps, until the work is done. */
+async function finished<T>(work: Promise<T>): Promise<T> {
+  let isDone = false;
+  const result = work.finally(() => {
+    isDone = true;
+  });
+  while (!isDone) {
+    await new Promise(setImmediate);
+    if (vi.getTimerCount() > 0) vi.advanceTimersByTime(4_000);
+  }
+  return result;
+}
+
+type Change =
+  | { readonly type: 'scale'; readonly size: number }
+  | { readonly type: 'replace'; readonly member: number; readonly isLearnerFirst: boolean };
+
+/** One run: it finishes what the last has left, and makes a change. Steps count from its start. */
+interface Life {
+  readonly change: Change;
+  readonly endsAt: number;
+  readonly removal?: { readonly at: number; readonly member: number } | undefined;
+}
+
+/** Resolves to whether the run has been interrupted. `lost` gets the members that `member remove` takes, by id. */
+async function live(cluster: ModelledCluster, { change, endsAt, removal }: Life, lost: Map<bigint, string>) {
+  const run = new ModelledRun(cluster);
+  let steps = 0;
+  run.onStep = () => {
+    const victim = steps === removal?.at ? cluster.entries[removal.member % cluster.entries.length] : undefined;
+    const isChanging = victim !== undefined && (victim.name === '' || hasToJoin(join(cluster.stateDir, victim.name)));
+    if (victim !== undefined && run.remove(victim.id) && !isChanging) lost.set(victim.id, victim.name);
+    if (steps++ === endsAt) run.end();
+  };
+  const target = change.type === 'replace' ? `etcd${1 + (change.member % cluster.saved.length)}` : '';
+  const work = async () => {
+    await run.settle();
+    await (change.type === 'scale' ? run.scale(change.size) : run.replace(target, change.isLearnerFirst));
+  };
+  await finished(Promise.race([work(), run.ended]));
+  // The user has agreed to lose the data of these members.
+  for (const [id, name] of lost)
+    if (change.type === 'scale' ? Number(name.slice(4)) > change.size : name === target) lost.delete(id);
+  return steps > endsAt;
+}
+
+function expectWhole(cluster: ModelledCluster, size: number): void {
+  const names = Array.from({ length: size }, (_, at) => `etcd${at + 1}`);
+  const entries = cluster.entries.toSorted((a, b) => a.name.localeCompare(b.name));
+  expect(cluster.violations).toEqual([]);
+  expect(entries).toMatchObject(names.map((name) => ({ name, id: cluster.idIn(name), isLearner: false })));
+  expect(cluster.saved.map(({ name }) => name)).toEqual(names);
+  expect(readdirSync(cluster.stateDir).filter((name) => name.endsWith('.fault'))).toEqual([]);
+}
+
+it.each<[number, Change]>([
+  [1, { type: 'scale', size: 2 }],
+  [3, { type: 'scale', size: 4 }],
+  [2, { type: 'scale', size: 1 }],
+  [4, { type: 'scale', size: 2 }],
+  [3, { type: 'replace', member: 1, isLearnerFirst: false }],
+  [3, { type: 'replace', member: 0, isLearnerFirst: true }],
+  [2, { type: 'replace', member: 1, isLearnerFirst: false }],
+])('the next start has only voters, wherever a run of %i members ends during %j', async (size, change) => {
+  let endsAt = 0;
+  for (let isInterrupted = true; isInterrupted; endsAt++) {
+    const cluster = clusterOf(size);
+    isInterrupted = await live(cluster, { change, endsAt }, new Map());
+    await finished(new ModelledRun(cluster).settle());
+    expectWhole(cluster, cluster.saved.length);
+  }
+  expect(endsAt).toBeGreaterThan(10);
+});
+
+it('scale ends with the wanted voters and all data after any interruptions and removals from outside', async () => {
+  const [size, member] = [fc.integer({ min: 1, max: 4 }), fc.nat(4)];
+  const change = fc.oneof(
+    fc.record({ type: fc.constant('scale'), size }),
+    fc.record({ type: fc.constant('replace'), member, isLearnerFirst: fc.boolean() }),
+  );
+  const removal = fc.option(fc.record({ at: fc.nat(40), member }), { nil: undefined, freq: 3 });
+  const lives = fc.array(fc.record({ change, endsAt: fc.nat(80), removal }), { minLength: 1, maxLength: 4 });
+  const property = fc.asyncProperty(size, lives, size, async (first, all, wanted) => {
+    const cluster = clusterOf(first);
+    const lost = new Map<bigint, string>();
+    for (const life of all) await live(cluster, life, lost);
+    const run = new ModelledRun(cluster);
+    expect(await finished(run.scale(wanted)), run.log.join('\n')).toMatchObject({ ok: true });
+    expectWhole(cluster, wanted);
+    const kept = readdirSync(cluster.stateDir).map((name) => cluster.idIn(name));
+    expect([...lost].filter(([id, name]) => Number(name.slice(4)) <= wanted && !kept.includes(id))).toEqual([]);
+  });
+  await fc.assert(property, { numRuns: sweep(240) });
+}, 120_000);
+
+it('a learner from outside is never promoted, and the remedy of scale works', async () => {
+  const cluster = clusterOf(3);
+  const first = new ModelledRun(cluster);
+  first.remove(cluster.idIn('etcd2') ?? 0n);
+  rmSync(join(cluster.stateDir, 'etcd2'), { recursive: true });
+  const learner = cluster.add(cluster.saved[1]?.url ?? '', true);
+  writeFaultNote(join(cluster.stateDir, 'etcd2'), { type: 'joining', learnerId: 'a2' });
+  const run = new ModelledRun(cluster);
+  expect(await finished(run.scale(3))).toMatchObject({
+    error: expect.stringMatching(/etcd2 is a learner that clusterctl has not added: .* member remove a4, and then run/),
+  });
+  expect(learner.isLearner).toBe(true);
+  run.remove(learner.id);
+  expect(await finished(run.scale(3))).toMatchObject({ ok: true });
+  expectWhole(cluster, 3);
+});
+
+it('scale names a member that the run does not know, and one whose peer URL has changed, and changes nothing', async () => {
+  const cluster = clusterOf(3);
+  cluster.add('http://elsewhere:1', true);
+  cluster.entries = cluster.entries.map((one) => (one.name === 'etcd2' ? { ...one, peerUrls: ['http://new:1'] } : one));
+  const before = structuredClone(cluster.entries);
+  expect(await finished(new ModelledRun(cluster).scale(3))).toMatchObject({
+    error: expect.stringMatching(
+      /member update a2 --peer-urls=http:\/\/127.0.0.1:4; .*elsewhere:1 .* member remove a4$/,
+    ),
+  });
+  expect(cluster.entries).toEqual(before);
+});
+
+it.each([2, 3])('scale fills a voter that was removed and added again from outside, among %i members', async (size) => {
+  const cluster = clusterOf(size);
+  const run = new ModelledRun(cluster);
+  run.remove(0xa2n);
+  cluster.add(cluster.saved[1]?.url ?? '', false);
+  expect(await finished(run.scale(size))).toMatchObject({ ok: true });
+  expectWhole(cluster, size);
+  expect(cluster.idIn('etcd2.removed-1')).toBe(0xa2n);
+});
+
+it('the notes of earlier releases are finished: one for a learner that never started, and one that was never dropped', async () => {
+  const cluster = clusterOf(4);
+  new ModelledRun(cluster).remove(0xa4n);
+  cluster.add(cluster.saved[3]?.url ?? '', true, true);
+  writeFaultNote(join(cluster.stateDir, 'etcd4'), { type: 'removed' });
+  writeFaultNote(join(cluster.stateDir, 'etcd1'), { type: 'joining' });
+  await finished(new ModelledRun(cluster).settle());
+  expectWhole(cluster, 4);
+});
