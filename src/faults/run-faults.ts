@@ -7,7 +7,8 @@ import { recoveryVariable } from '../etcd/recovery.ts';
 import { isAlive } from '../supervisor/containers/container.ts';
 import { containerAddresses } from '../supervisor/containers/container-addresses.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
-import { clusterHintOf, joiningEnv } from '../supervisor/etcd/members.ts';
+import { joiningEnvOf } from '../supervisor/etcd/fault-notes.ts';
+import { clusterHintOf } from '../supervisor/etcd/members.ts';
 import { leadersIn, withVotes } from '../supervisor/observe/cluster-progress.ts';
 import { isEtcd, isMember, type MemberFacts, type Observation, type RunEvent } from '../supervisor/observe/model.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
@@ -296,7 +297,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
     if (process === undefined) return err(`${name} was removed from the run: clusterctl status lists the processes`);
     const dependsOn = process.spec.dependsOn.filter((other) => other !== name);
     const spec = { ...process.spec, dependsOn };
-    const joining = { ...spec, env: { ...spec.env, ...joiningEnv } };
+    const joining = { ...spec, env: { ...spec.env, ...joiningEnvOf(spec.generated?.dataDir ?? '') } };
     process.adopt(joining);
     const started = await this.control('start', name);
     // A reload may have brought another one.

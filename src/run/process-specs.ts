@@ -14,8 +14,8 @@ import { filledIn, type Templates, textOf } from '../supervisor/env-file/templat
 import type { AdminFolder } from '../supervisor/etcd/admin-folder.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
 import { endpointsVariable, neighbourEnv } from '../supervisor/etcd/endpoint.ts';
-import { hasToBeReplaced, hasToJoin, undoDamage } from '../supervisor/etcd/fault-notes.ts';
-import { type GeneratedCluster, joiningEnv } from '../supervisor/etcd/members.ts';
+import { hasToBeReplaced, hasToJoin, joiningEnvOf, undoDamage } from '../supervisor/etcd/fault-notes.ts';
+import type { GeneratedCluster } from '../supervisor/etcd/members.ts';
 import { type Participant, withAddresses } from '../supervisor/participant.ts';
 import { programOf, programWord, type Spec } from '../supervisor/plan.ts';
 import { loadTerminals } from '../supervisor/process/on-terminal.ts';
@@ -239,7 +239,7 @@ async function processSpec(
     ...told,
     // With a config file, etcd would ignore these settings, and might open another member's data.
     ...(member !== undefined && { ETCD_CONFIG_FILE: undefined }),
-    ...(hasToJoin(dataDir) && joiningEnv),
+    ...(hasToJoin(dataDir) && joiningEnvOf(dataDir)),
     ...fabric.envOf(spec.name),
     ...etcds.releaseEnv(spec.name),
     ...(adminSocket !== null && { [adminSocketVariable]: adminSocket }),

@@ -129,6 +129,8 @@ export function describeWait(process: SupervisedProcess, { processes, downServic
   if (state.type !== 'waiting' && spec.ready.type === 'finished') return `${spec.name} has not finished yet`;
   if (state.type !== 'waiting') return `${spec.name} is waiting for ${describeCheck(spec.ready)}${hintOf(process)}`;
   if (state.for === 'delay' && exit !== null) return `${spec.name} ${describeExit(exit)}, and is waiting to restart`;
+  if (spec.dependsOn.includes(spec.name))
+    return `${spec.name} is waiting to be replaced by a new member: see clusterctl logs ${spec.name}`;
   const awaited = processes.filter((other) => !other.ready && outcomeOf(other) !== 'done');
   const unready = [...awaited.map((other) => other.spec), ...downServices];
   const pending = spec.dependsOn.filter((name) => unready.some((other) => other.name === name));

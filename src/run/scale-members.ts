@@ -7,7 +7,7 @@ import { messageOf } from '../base/thrown.ts';
 import { isAboutRights } from '../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../etcd/client/etcd-client.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
-import { explained, insist } from '../faults/etcd/cluster-calls.ts';
+import { explained, insist, requireRootAt } from '../faults/etcd/cluster-calls.ts';
 import { addMember, memberAt, readMembership, removeMember, tryPromotion } from '../faults/etcd/membership-calls.ts';
 import type { FaultTools } from '../faults/model/tools.ts';
 import type { EtcdProcess } from '../supervisor/etcd/cluster-health.ts';
@@ -54,6 +54,10 @@ export class GeneratedMembers {
     return this.#run.members();
   }
 
+  get #running(): readonly MemberProcess[] {
+    return this.#members.filter(({ state }) => state.type === 'running');
+  }
+
   /** Resolves when the cluster has exactly this many voters. Call `settle` first. The error says where it has stopped. */
   async resize(size: number): Promise<Result<null, string>> {
     try {
@@ -61,7 +65,7 @@ export class GeneratedMembers {
       const isMember = ({ spec }: MemberProcess) => !removed.includes(spec.name);
       const isResized = this.#members.length !== size;
       for (let members = this.#members; members.length !== size; members = this.#members) {
-        this.#requireNoFault();
+        await this.#requirePermission();
         const [staying, last] = [members.slice(0, -1).filter(isMember), members.at(-1)];
         if (members.length < size) await this.#withClient(members, (client) => this.#grow(members, client));
         else if (last !== undefined) await this.#withClient(staying, (client) => this.#shrink(last, client));
@@ -82,7 +86,7 @@ export class GeneratedMembers {
     refuse(differences.filter((one) => one.type !== 'removed' && (stays(one) || one.type === 'moved')));
     const removed = staying.filter(({ spec }) => differences.some(({ name }) => name === spec.name));
     if (removed.length > 0) {
-      this.#requireNoFault();
+      await this.#requirePermission();
       for (const process of removed) {
         await stop(process);
         writeFaultNote(memberDataDir(this.#run.stateDir, process.spec.name), { type: 'removed', keepsData: true });
@@ -99,8 +103,7 @@ export class GeneratedMembers {
 
   async #differences(): Promise<readonly Difference[]> {
     const attempt = async (): Promise<Result<readonly Difference[], { readonly message: string }>> => {
-      const members = this.#members;
-      const running = members.filter(({ state }) => state.type === 'running');
+      const [members, running] = [this.#members, this.#running];
       if (running.length === 0) throw new Error(`no member is running: run clusterctl run start ${this.#cluster}`);
       const read = await readMembership(endpointsOf(running), this.#run);
       if (!read.ok && isAboutRights(read.error)) {
@@ -125,9 +128,11 @@ export class GeneratedMembers {
     return insist(attempt, this.#run.ending);
   }
 
-  #requireNoFault(): void {
+  /** Call this before a note is written. */
+  async #requirePermission(): Promise<void> {
     const problem = this.#run.changeProblem();
     if (problem !== null) throw new Error(problem);
+    await requireRootAt(await this.#run.connect(endpointsOf(this.#running)));
   }
 
   async #withClient(members: readonly MemberProcess[], use: (client: EtcdClient) => Promise<void>): Promise<void> {
@@ -153,13 +158,13 @@ export class GeneratedMembers {
     const peerUrl = orThrow(await withNewMember(stateDir, this.#cluster, name, ports));
     let mayVote = false;
     try {
-      const id = await addMember(client, peerUrl, true, ending);
+      const addition = await addMember(client, peerUrl, true, ending);
       // A real etcd asks only one member who belongs to the cluster, so all must know.
       for (const endpoint of endpointsOf(others)) {
         const memberClient = await this.#run.connect([endpoint]);
         await memberAt(memberClient, peerUrl).finally(() => memberClient.close());
       }
-      await replaceData(dataDir, id);
+      await replaceData(dataDir, addition);
       orThrow(await runWith(others.length + 1));
       const learner = this.#members.at(-1);
       if (learner?.dormant) orThrow(await this.#run.start(name));
@@ -167,7 +172,7 @@ export class GeneratedMembers {
       await insist(() => {
         if (learner?.isDown !== false) throw new Error(`${name} has exited: see clusterctl logs ${name}`);
         mayVote = true;
-        return tryPromotion(client, id);
+        return tryPromotion(client, addition.added.id);
       }, ending);
       dropFaultNote(dataDir);
       learner?.note('promoted: it has caught up, and votes now');

@@ -6,12 +6,13 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { err, ok, type Result } from '../../src/base/result.ts';
 import type { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
+import { rpcErrors } from '../../src/etcd/grpc/status.ts';
 import { type MemberEndpoint, plainEndpoint } from '../../src/etcd/member-endpoint.ts';
 import { finishChanges } from '../../src/faults/etcd/unfinished-changes.ts';
 import type { FaultTools } from '../../src/faults/model/tools.ts';
 import { GeneratedMembers, type MemberProcess } from '../../src/run/scale-members.ts';
 import { readClusters, writeClusters } from '../../src/supervisor/etcd/clusters-file.ts';
-import { hasToBeReplaced, hasToJoin } from '../../src/supervisor/etcd/fault-notes.ts';
+import { hasToBeReplaced, hasToJoin, joiningEnvOf } from '../../src/supervisor/etcd/fault-notes.ts';
 import { clusterHintOf, peerUrl } from '../../src/supervisor/etcd/members.ts';
 import { stepsOf } from '../faults/kinds/steps-of.ts';
 
@@ -33,6 +34,7 @@ interface Request {
 export class ModelledCluster {
   readonly stateDir: string;
   entries: Entry[] = [];
+  hasAuth = false;
   /** What must never happen. */
   readonly violations: string[] = [];
   readonly #addedByRun = new Set<bigint>();
@@ -163,7 +165,8 @@ export class ModelledRun {
     if (cluster.idIn(name) === null) {
       if (!joins) cluster.violations.push(`${name} has founded a second cluster`);
       const entry = cluster.entries.find(({ peerUrls }) => peerUrls.includes(this.#urlOf(name)));
-      if (entry !== undefined) cluster.join(name, entry);
+      const told = joiningEnvOf(this.#dataDir(name))['ETCD_INITIAL_CLUSTER']?.split(',') ?? cluster.saved;
+      if (entry !== undefined && told.length === cluster.entries.length) cluster.join(name, entry);
     }
     this.#states.set(name, cluster.entries.some(({ id }) => id === cluster.idIn(name)) ? 'running' : 'down');
   }
@@ -193,14 +196,14 @@ export class ModelledRun {
     const refused = (message: string) => err({ message, origin: 'server' });
     const isVoter = (name: string) => cluster.entries.some((one) => one.id === cluster.idIn(name) && !one.isLearner);
     if (!names.some((name) => this.#states.get(name) === 'running' && isVoter(name))) return refused('unavailable');
-    if (method === 'UserList') return ok({});
+    if (method === 'UserList') return cluster.hasAuth ? refused(rpcErrors.userEmpty.message) : ok({});
     if (!this.hasQuorum() && request.linearizable !== false) return refused('no leader');
     if (method === 'MemberList') return ok({ members: structuredClone(cluster.entries) });
     if (method === 'MemberAdd') {
       const [url = ''] = request.peerUrls;
       if (cluster.entries.some(({ peerUrls }) => peerUrls.includes(url))) return refused('peer URLs already exist');
       if (request.isLearner && cluster.entries.some(({ isLearner }) => isLearner)) return refused('too many learners');
-      return ok({ member: cluster.add(url, request.isLearner, true) });
+      return ok({ member: cluster.add(url, request.isLearner, true), members: structuredClone(cluster.entries) });
     }
     if (method === 'MemberRemove') return this.remove(request.id) ? ok({}) : refused('not removed');
     const learner = cluster.entries.find(({ id, isLearner }) => id === request.id && isLearner);

@@ -164,3 +164,15 @@ it('the notes of earlier releases are finished: one for a learner that never sta
   await finished(new ModelledRun(cluster).settle());
   expectWhole(cluster, 4);
 });
+
+it('scale replaces several removed members, but only as root', async () => {
+  const cluster = clusterOf(3);
+  const run = new ModelledRun(cluster);
+  for (const id of [0xa1n, 0xa3n]) run.remove(id);
+  cluster.hasAuth = true;
+  expect(await finished(run.scale(3))).toMatchObject({ error: expect.stringContaining('ETCDCTL_USER=root') });
+  expect(readdirSync(cluster.stateDir).sort()).toEqual(['clusters.json', 'etcd1', 'etcd2', 'etcd3']);
+  cluster.hasAuth = false;
+  expect(await finished(run.scale(3))).toMatchObject({ ok: true });
+  expectWhole(cluster, 3);
+});

@@ -61,7 +61,11 @@ function endpointsOf(members: readonly ProcessHandle[]): readonly MemberEndpoint
  * anything is done to a member that only such a change can undo.
  */
 export async function requireRoot(name: string, tools: FaultTools): Promise<void> {
-  const client = await clientWithout(name, tools);
+  await requireRootAt(await clientWithout(name, tools));
+}
+
+/** Does the same with this client, and closes it. */
+export async function requireRootAt(client: EtcdClient): Promise<void> {
   // Only root may make this request. Without a response, the change itself waits for a leader.
   const users = await client.call('/etcdserverpb.Auth/UserList', {}, callOptions);
   client.close();

@@ -3,7 +3,8 @@ import { err, ok, type Result } from '../../base/result.ts';
 import type { CallFailure } from '../../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
-import { type ListedMember, listedAt } from '../../supervisor/etcd/membership-differences.ts';
+import type { Addition, ListedMember } from '../../supervisor/etcd/members.ts';
+import { listedAt } from '../../supervisor/etcd/membership-differences.ts';
 import type { FaultTools } from '../model/tools.ts';
 import { callOptions, insist } from './cluster-calls.ts';
 
@@ -60,21 +61,24 @@ export async function removeMember(
   }, signal);
 }
 
-/** Adds a member at this address, unless one is there that has not started yet. Call `removeMember` first. Resolves to its id. */
+/** Adds a member at this address, unless one is there that has not started yet. Call `removeMember` first. */
 export function addMember(
   client: EtcdClient,
   peerUrl: string,
   isLearner: boolean,
   signal: AbortSignal,
-): Promise<bigint> {
+): Promise<Addition> {
   return insist(async () => {
-    const known = await memberAt(client, peerUrl);
-    if (!known.ok) return known;
+    const list = await client.call('/etcdserverpb.Cluster/MemberList', { linearizable: true }, callOptions);
+    if (!list.ok) return list;
+    const known = listedAt(list.value.members, peerUrl);
     // Members before 3.5 may still list the one that was removed.
-    if (known.value?.name === '') return ok(known.value.id);
+    if (known?.name === '') return ok({ added: known, listed: list.value.members });
     const peerUrls = [peerUrl];
-    const added = await client.call('/etcdserverpb.Cluster/MemberAdd', { peerUrls, isLearner }, callOptions);
-    return added.ok ? ok(added.value.member?.id ?? 0n) : added;
+    const response = await client.call('/etcdserverpb.Cluster/MemberAdd', { peerUrls, isLearner }, callOptions);
+    if (!response.ok) return response;
+    const { member, members: listed } = response.value;
+    return ok({ added: { id: member?.id ?? 0n, name: '', peerUrls, isLearner }, listed });
   }, signal);
 }
 

@@ -18,7 +18,8 @@ import {
   readFaultNote,
   replaceData,
 } from '../../supervisor/etcd/fault-notes.ts';
-import { isRecordedLearner, type ListedMember, listedAt } from '../../supervisor/etcd/membership-differences.ts';
+import type { ListedMember } from '../../supervisor/etcd/members.ts';
+import { isRecordedLearner, listedAt } from '../../supervisor/etcd/membership-differences.ts';
 import { type FaultTools, findProcess, ownMember, processCalled } from '../model/tools.ts';
 import { clientWithout, clusterOf, endpointsWithout, explained, othersOf } from './cluster-calls.ts';
 import { type Membership, readMembership, tryPromotion } from './membership-calls.ts';
@@ -112,7 +113,7 @@ async function finishRemoval(name: string, { members, isCurrent }: Membership, f
   const kept = keepOldData(dataDir);
   if (kept !== null) note(`the data of the removed member is kept in ${kept}: delete it if you do not need it`);
   if (isNeeded) {
-    await replaceData(dataDir, null);
+    await replaceData(dataDir, { added: listed, listed: members });
     await start(name, tools);
     return noQuorum;
   }

@@ -82,13 +82,12 @@ async function putBack(name: string, tools: FaultTools, { begun, deadline }: Clo
     const client = await clientWithout(name, tools);
     try {
       await removeMember(client, peerUrl, deadline);
-      await addMember(client, peerUrl, false, deadline);
+      await replaceData(dataDir, await addMember(client, peerUrl, false, deadline));
     } catch (error) {
       return notReplaced(name, error);
     } finally {
       client.close();
     }
-    await replaceData(dataDir, null);
   } else if (!hasToJoin(dataDir) || processCalled(name, tools).state === 'running') {
     return success; // another fault has put a new member in its place
   }

@@ -132,13 +132,13 @@ async function replaceMember(
     await removeMember(client, peerUrl, signal);
     const moved = hasNewAddress ? await tools.giveNewAddress(target) : success;
     if (!moved.ok) return notReplaced(target, moved.error);
-    const id = await addMember(client, ownMember(target, tools).peerUrl, isLearnerFirst, signal);
+    const addition = await addMember(client, ownMember(target, tools).peerUrl, isLearnerFirst, signal);
     // The old data are useless from here on, because their member no longer exists.
-    await replaceData(dataDir, isLearnerFirst ? id : null);
+    await replaceData(dataDir, addition);
     const started = await startNewMember(target, tools, signal);
     if (!started.ok) return started;
     await pause(learnerMs, signal);
-    if (isLearnerFirst) await insist(() => tryPromotion(client, id), signal);
+    if (isLearnerFirst) await insist(() => tryPromotion(client, addition.added.id), signal);
     return await becomesReady(target, tools, signal);
   } catch (error) {
     return notReplaced(target, error);

@@ -4,9 +4,10 @@
  */
 import { closeSync, existsSync, mkdirSync, openSync, renameSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { tryOr } from '../../base/try-or.ts';
 import { namesIn, readIfThere, removeIfThere } from '../small-files.ts';
+import { type Addition, joiningEnv, type ListedMember } from './members.ts';
 
 export type FaultNote =
   /** These changes have to be undone before the member runs without the fault. */
@@ -22,6 +23,8 @@ export type FaultNote =
       readonly type: 'joining';
       /** The hexadecimal id of the learner that is to be promoted. */
       readonly learnerId?: string;
+      /** The members when it was added, in the format of `--initial-cluster`. A new member exits unless it is told exactly those. */
+      readonly initialCluster?: string;
     };
 
 export type Change =
@@ -80,10 +83,23 @@ export function keepOldData(dataDir: string): string | null {
   return folder;
 }
 
-/** Deletes the data of a removed member, and notes that a new one joins in its place, as this learner or as a voter. */
-export async function replaceData(dataDir: string, learnerId: bigint | null): Promise<void> {
+/** Deletes the data of a removed member, and notes that a new one joins in its place. `listed` includes `added`. */
+export async function replaceData(dataDir: string, { added, listed }: Addition): Promise<void> {
+  const nameOf = ({ id, name }: ListedMember) => (id === added.id ? basename(dataDir) : name || id.toString(16));
+  const initialCluster = listed.flatMap((member) => member.peerUrls.map((url) => `${nameOf(member)}=${url}`)).join(',');
   await rm(join(dataDir, 'member'), { recursive: true, force: true });
-  writeFaultNote(dataDir, { type: 'joining', ...(learnerId !== null && { learnerId: learnerId.toString(16) }) });
+  writeFaultNote(dataDir, {
+    type: 'joining',
+    initialCluster,
+    ...(added.isLearner && { learnerId: added.id.toString(16) }),
+  });
+}
+
+/** Returns the variables that make this member join its cluster. */
+export function joiningEnvOf(dataDir: string): Readonly<Record<string, string>> {
+  const note = readFaultNote(dataDir);
+  const initialCluster = note?.type === 'joining' ? note.initialCluster : undefined;
+  return { ...joiningEnv, ...(initialCluster !== undefined && { ETCD_INITIAL_CLUSTER: initialCluster }) };
 }
 
 /** An alarm is noted in a file of its own, because the data of the member may be damaged at the same time. */

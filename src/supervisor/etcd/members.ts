@@ -24,6 +24,21 @@ export interface GeneratedCluster {
   readonly peers: PeerLinks;
 }
 
+/** An entry of etcd's member list. */
+export interface ListedMember {
+  readonly id: bigint;
+  /** Empty if the member was added to a running cluster, and has not started yet. */
+  readonly name: string;
+  readonly peerUrls: readonly string[];
+  readonly isLearner: boolean;
+}
+
+/** A member that has been added to a cluster, and all members afterwards. */
+export interface Addition {
+  readonly added: ListedMember;
+  readonly listed: readonly ListedMember[];
+}
+
 /** TEST-NET-1, where nothing that is sent ever arrives. */
 export const fabricHostPrefix = '192.0.2.';
 

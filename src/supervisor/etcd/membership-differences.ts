@@ -1,14 +1,6 @@
 /** Compares the wanted members of a generated cluster with the membership that etcd reports. Pure. */
 import type { FaultNote } from './fault-notes.ts';
-
-/** An entry of etcd's member list. */
-export interface ListedMember {
-  readonly id: bigint;
-  /** Empty if the member was added to a running cluster, and has not started yet. */
-  readonly name: string;
-  readonly peerUrls: readonly string[];
-  readonly isLearner: boolean;
-}
+import type { ListedMember } from './members.ts';
 
 export interface WantedMember {
   readonly name: string;
@@ -62,9 +54,11 @@ function differenceOf(wanted: WantedMember, listed: ListedMember | undefined, sc
     const update = `${etcdctl('update', listed)} --peer-urls=${peerUrl}`;
     return { type: 'moved', name, text: `the peer URL of ${name} has been changed: restore it with ${update}` };
   }
-  // The member with the data is gone, and another has been added at its address.
-  if (listed.name === '' && !isRunning && note?.type !== 'joining' && (!listed.isLearner || note?.type === 'removed'))
-    return removed;
+  // A learner can always be added again. A voter that clusterctl has added may have voted before it has told its name.
+  const isVacant = listed.isLearner
+    ? isRecordedLearner(listed, note) || note?.type === 'removed'
+    : note?.type !== 'joining';
+  if (listed.name === '' && !isRunning && isVacant) return removed;
   if (!listed.isLearner) return null;
   const text = isRecordedLearner(listed, note)
     ? `${name} is still a learner: ${isRunning ? 'run' : `run clusterctl run start ${name}, and then`} ${scale}`

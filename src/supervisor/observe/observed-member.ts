@@ -91,6 +91,8 @@ export class ObservedMember implements MemberSource {
   #lastPolled: MemberStatus | null = null;
   /** Why the last Status request was not answered. */
   #statusError: string | null = null;
+  /** Some releases list the members for clients to whom they refuse the status. */
+  #tellsMembers = false;
   #healthError: string | null = null;
   /** How many requests in a row have not been answered. */
   #unanswered = 0;
@@ -248,13 +250,14 @@ export class ObservedMember implements MemberSource {
     const [answer, members] = await Promise.all([
       probe.status(this.#endpoint, timeoutMs),
       // An etcd logs each request that it refuses.
-      this.#statusError === null ? probe.members?.(this.#endpoint, timeoutMs) : undefined,
+      this.#statusError === null || this.#tellsMembers ? probe.members?.(this.#endpoint, timeoutMs) : undefined,
     ]);
     this.#polling = false;
     if (instance !== this.#instance || !this.#running || this.#hasAdminStatus) return;
     // A list that the member does not tell any more, as once it requires a user, may be outdated.
     if (members?.ok === true) this.#record = withVoters(this.#record, voterIds(members.value));
     else if (answer.ok ? members !== undefined : needsRoot(answer.error)) this.#record = withVoters(this.#record, {});
+    this.#tellsMembers = members?.ok === true;
     this.#statusError = answer.ok ? null : answer.error.text;
     this.#unanswered = answer.ok ? 0 : this.#unanswered + 1;
     this.#dueMs = answer.ok ? 0 : performance.now() + Math.min(backOffMaxMs, backOffMs * 2 ** this.#unanswered);

@@ -61,6 +61,8 @@ function abilityOfEtcds(members: readonly Member[], observation: Observation): S
   if (alarm !== null) return { text: `${alarm}, ${share}: writes fail`, style: 'bad' };
   if (led === undefined) {
     if (followsOutsider(members)) return { text: `${share}: the leader is outside this run`, style: 'dim' };
+    if (count < needed && isMembershipUnknown(members))
+      return { text: `Membership unknown, ${share}: writes may work`, style: 'warn' };
     if (count < needed) return { text: `No quorum, ${share}: writes wait`, style: 'bad' };
     if (voters.every(({ member }) => member.role === null))
       return { text: 'No member has reported its role', style: 'warn' };
@@ -74,6 +76,13 @@ function abilityOfEtcds(members: readonly Member[], observation: Observation): S
   if (reached.length - ids.length < quorum) return { text: `${share}: ${ids[0]} may hold up writes`, style: 'warn' };
   if (hasFailedCheck(leader)) return { text: `${share}: the leader's last check failed`, style: 'warn' };
   return { text: `${share}: writes work`, style: count === voters.length ? 'dim' : 'warn' };
+}
+
+/** With authentication, etcd may refuse to list its members. Those that are down may then have been removed. */
+function isMembershipUnknown(members: readonly Member[]): boolean {
+  const running = members.filter(({ state }) => state === 'running').map(({ member }) => member);
+  const isRefusing = ({ clientError, leader }: Member['member']) => clientError !== null && (leader ?? '0') !== '0';
+  return running.every(({ voters = [] }) => voters.length === 0) && running.some(isRefusing);
 }
 
 /** A check from before the election does not count. A replay does not have the term of a check. */

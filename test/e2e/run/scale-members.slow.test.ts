@@ -1,10 +1,12 @@
 /** `run scale` on a generated cluster. */
-import { existsSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { startCluster } from 'clusterctl';
 import { execa } from 'execa';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
+import { freeClientPort } from '../../support/ports.ts';
 
 const file = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
 
@@ -36,3 +38,47 @@ it('grows a cluster by learners and shrinks it again, leader included, without l
   expect(JSON.parse((await clusterctl('status', '--json')).stdout).processes).toMatchObject([{ restarts: 0 }]);
   expect((await clusterctl('run', 'scale', 'etcd=0')).stderr).toContain('a cluster has 1 to 9 members');
 }, 120_000);
+
+it('a start goes on without members that etcdctl has removed, scale replaces them, and the next start promotes its learner', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'clusterctl-members-'));
+  const options = {
+    cwd: folder,
+    env: { XDG_RUNTIME_DIR: folder, XDG_STATE_HOME: folder },
+    reject: false,
+    all: true,
+  } as const;
+  const clusterctl = (...args: string[]) => execa(file('bin/clusterctl'), args, options);
+  onTestFinished(async () => {
+    await clusterctl('stop');
+    rmSync(folder, { recursive: true });
+  });
+  const port = await freeClientPort(3);
+  const start = () => clusterctl('start', '--members', '3', '--client-port', `${port}`, '--detach');
+  const members = async () => (await clusterctl('etcdctl', 'member', 'list')).stdout.split('\n');
+  const learners = async () => (await members()).map((line) => line.split(', ').at(-1)).sort();
+  const patience = { timeout: 30_000, interval: 200 };
+  await start();
+  await clusterctl('etcdctl', 'put', 'key', 'kept');
+  for (const name of ['etcd2', 'etcd3']) {
+    const [id = ''] = (await members()).find((line) => line.includes(name))?.split(',') ?? [];
+    const remove = async () => (await clusterctl('etcdctl', 'member', 'remove', id)).all;
+    await expect.poll(remove, patience).toMatch(/removed from|member not found/);
+  }
+  await expect.poll(async () => (await clusterctl('endpoints')).stdout, patience).toBe(`http://127.0.0.1:${port}`);
+  await clusterctl('stop');
+
+  expect(await start()).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('etcd2 has been removed from its cluster: clusterctl scale etcd=3'),
+  });
+  expect(await clusterctl('scale', 'etcd=3')).toMatchObject({ exitCode: 0 });
+  expect(await learners()).toEqual(['false', 'false', 'false']);
+  expect(existsSync(join(folder, '.clusterctl/etcd2.removed-1/member'))).toBe(true);
+
+  const replacing = clusterctl('fault', 'replace', 'etcd3', '--learner', '--promote-after', '50m');
+  await expect.poll(members, patience).toContainEqual(expect.stringMatching(/started, etcd3, .*true$/));
+  await Promise.all([clusterctl('stop'), replacing]);
+  expect(await start()).toMatchObject({ exitCode: 0 });
+  await expect.poll(learners, patience).toEqual(['false', 'false', 'false']);
+  expect((await clusterctl('etcdctl', 'get', 'key')).stdout).toBe('key\nkept');
+}, 180_000);

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { checkOf } from '../../../src/chaos/runner/steps/wait-step.ts';
 import { sidesOf } from '../../../src/chaos/scenario/sides.ts';
+import { unlistedMembers } from '../../../src/cli/commands/endpoints.ts';
 import { etcdLines } from '../../../src/cli/commands/status.ts';
 import { TargetResolver } from '../../../src/faults/model/target-resolver.ts';
 import { leaderProblem, newLeaderProblem, withVotes } from '../../../src/supervisor/observe/cluster-progress.ts';
@@ -72,6 +73,20 @@ it.each([
     one.state === 'stopped' ? { ...one, exit: { code: 0, signal: null } } : one,
   );
   expect(etcdLines({ ...observation, processes }).includes('etcd3 has been removed from its cluster')).toBe(isRemoved);
+});
+
+it('an unknown membership is not "No quorum" while a member that refuses its status knows a leader', () => {
+  const refusing = { clientError: 'etcdserver: user name is empty' };
+  expect(abilityOf(cluster([], [1, 2], refusing))?.text).toBe('Membership unknown, 1 of 3 connected: writes may work');
+  expect(abilityOf(cluster([], [1, 2], { ...refusing, role: 'candidate', leader: '0' }))?.text).toMatch(/^No quorum/);
+});
+
+it('endpoints leaves out a removed member, and keeps one that is only down', () => {
+  const observation = cluster([one, two], [1, 2]);
+  const processes = observation.processes.map((process) =>
+    process.state === 'stopped' ? { ...process, exit: { code: 1, signal: null } } : process,
+  );
+  expect(unlistedMembers({ ...observation, processes })).toEqual(['etcd3']);
 });
 
 it('takes no leader outside the run for a new one while its term is the old one', () => {
