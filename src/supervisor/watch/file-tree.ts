@@ -5,10 +5,14 @@
  */
 import { type FSWatcher, lstatSync, readdirSync, type Stats, statSync, watch } from 'node:fs';
 import { tryOr } from '../../base/try-or.ts';
+import { Overflows } from './overflows.ts';
 import { isFolder, type WatchedPaths } from './watched-paths.ts';
 
 export interface TreeOptions {
-  readonly paths: Pick<WatchedPaths, 'counts' | 'enters' | 'leadsToBase' | 'listed' | 'namedIn'>;
+  readonly paths: Pick<
+    WatchedPaths,
+    'appeared' | 'counts' | 'enters' | 'isPassage' | 'leadsToBase' | 'listed' | 'namedIn'
+  >;
   /** `folders`: a watcher for each. `tree`: one for all, as macOS needs. A number is the interval of polls, in milliseconds. */
   readonly method: 'folders' | 'tree' | number;
   /** A file that the first scan finds has changed if it is newer than this Unix time. */
@@ -25,20 +29,29 @@ interface Folder {
   /** The version of each file, by name. */
   readonly files: Map<string, string>;
   readonly folders: Map<string, Folder>;
-  /** The root, or a symbolic link. A watcher of a tree does not follow links. */
+  /** No watcher of a tree covers it from above: the root, a symbolic link, or a folder in a passage. */
   readonly isTop: boolean;
+  readonly isLink: boolean;
   watcher: FSWatcher | null;
+  isDropped: boolean;
 }
 
-/** `first` belongs to the first scan. `anew` also renews the watchers, because a folder may have been replaced. */
+/**
+ * `first` belongs to the first scan with these rules, in which an old file is no change. Like `anew`, it includes the
+ * subfolders, and renews the watchers, because a folder may have been replaced.
+ */
 type Scan = 'first' | 'anew' | 'poll';
 
 /** The interval for folders that cannot be watched. */
 export const fallbackPollMs = 5_000;
-/** No event tells that the root, or the target of a link, has been created or replaced. It is checked at this interval. */
-const topsPollMs = 1_000;
+/** The interval for what no event tells: changes of the root, of the targets of links, and in passages, and lost events. */
+export const unreportedPollMs = 1_000;
+/** More links than this take turns. */
+const linksPerPollMax = 500;
 /** A scan yields to the event loop after this time. */
 const sliceMs = 10;
+
+const overflows = new Overflows();
 
 export class FileTree {
   /** The number of files. */
@@ -49,28 +62,55 @@ export class FileTree {
   readonly #polled = new Set<Folder>();
   /** The identity of the folder to which each top leads. */
   readonly #tops = new Map<Folder, string>();
-  readonly #topsPoll = setInterval(() => this.#renewTops(), topsPollMs).unref();
+  /** The folder of each symbolic link that counts as a file, or may come to. The next to be polled is first. */
+  readonly #links = new Map<string, Folder>();
+  readonly #passages = new Set<Folder>();
+  readonly #unreportedPoll = setInterval(() => this.#pollUnreported(), unreportedPollMs).unref();
+  #overflows = overflows.count;
+  #sinceMs: number;
   #poll: NodeJS.Timeout | undefined;
   #slice: NodeJS.Immediate | undefined;
   #isScanned = false;
 
   constructor(root: string, options: TreeOptions) {
     this.#options = options;
-    this.#root = this.#newFolder(root, true, 'first');
+    this.#sinceMs = options.sinceMs;
+    this.#root = this.#newFolder(root, { isTop: true, isLink: false }, 'first');
+  }
+
+  /** Call this when other files count. One that is new to the mirror has changed if it is newer than this Unix time. */
+  rescan(sinceMs: number): void {
+    if (this.#isScanned && this.#due.size === 0) this.#sinceMs = sinceMs;
+    this.#schedule(this.#root, 'first');
+  }
+
+  /** Reports the links whose targets have changed. */
+  pollLinks(): void {
+    for (const [path, folder] of [...this.#links].slice(0, linksPerPollMax))
+      if (folder.isDropped) this.#links.delete(path);
+      else this.#update(folder, path.slice(path.lastIndexOf('/') + 1), statsOf(path), 'poll');
   }
 
   close(): void {
     clearInterval(this.#poll);
-    clearInterval(this.#topsPoll);
+    clearInterval(this.#unreportedPoll);
     clearImmediate(this.#slice);
     this.#drop(this.#root, () => {});
   }
 
-  #newFolder(path: string, isTop: boolean, scan: Scan): Folder {
-    const folder = { path, files: new Map(), folders: new Map(), isTop, watcher: null };
+  #newFolder(path: string, { isTop, isLink }: Pick<Folder, 'isTop' | 'isLink'>, scan: Scan): Folder {
+    const folder = { path, files: new Map(), folders: new Map(), isTop, isLink, watcher: null, isDropped: false };
     if (isTop) this.#tops.set(folder, identityOf(path));
     this.#schedule(folder, scan === 'poll' ? 'anew' : scan);
     return folder;
+  }
+
+  #pollUnreported(): void {
+    this.#renewTops();
+    this.pollLinks();
+    for (const passage of this.#passages) this.#schedule(passage, 'poll');
+    if (this.#overflows !== overflows.count) this.#schedule(this.#root, 'anew');
+    this.#overflows = overflows.count;
   }
 
   #renewTops(): void {
@@ -121,8 +161,13 @@ export class FileTree {
   }
 
   #watch(folder: Folder): void {
-    const { method, onUnwatched } = this.#options;
+    const { method, paths, onUnwatched } = this.#options;
     if (method === 'tree' && (!folder.isTop || folder.watcher !== null)) return;
+    // On macOS, even a watcher of one folder receives the events of its whole tree.
+    if (method === 'tree' && paths.isPassage(folder.path)) {
+      this.#passages.add(folder);
+      return;
+    }
     // The old watcher is closed first, because both would share the kernel's watch.
     folder.watcher?.close();
     folder.watcher = null;
@@ -151,6 +196,7 @@ export class FileTree {
   }
 
   #onEvent(top: Folder, event: string, below: string | null): void {
+    overflows.noteEvent();
     if (below === null) {
       this.#schedule(top, 'anew');
       return;
@@ -183,26 +229,27 @@ export class FileTree {
   ): void {
     const { paths, onChanged } = this.#options;
     const path = childOf(folder, name);
-    // Only a link that the user has named is followed. Its target may come later.
-    const isLink = entry?.isSymbolicLink() === true && paths.leadsToBase(path) && isFolder(path) !== false;
+    if (scan !== 'first' && entry !== undefined) paths.appeared(path);
+    const isSymlink = entry?.isSymbolicLink() === true;
+    // A link to a folder is followed only if the user has named it.
+    const isNamedLink = isSymlink && paths.leadsToBase(path);
+    const isLink = isNamedLink && isFolder(path) === true;
     const hasFolder = isLink || entry?.isDirectory() === true;
+    const isFile = entry !== undefined && !hasFolder && paths.counts(path);
+    if (this.#links.size > 0) this.#links.delete(path);
+    if (isNamedLink || (isSymlink && isFile)) this.#links.set(path, folder);
     const known = folder.folders.get(name);
-    if (known !== undefined && hasFolder && known.isTop === isLink) {
-      if (scan === 'anew') this.#schedule(known, scan);
+    if (known !== undefined && hasFolder && known.isLink === isLink && (scan !== 'first' || paths.enters(path))) {
+      if (scan !== 'poll') this.#schedule(known, scan);
       return;
     }
     if (known !== undefined && folder.folders.delete(name)) this.#drop(known, onChanged);
-    if (hasFolder && paths.enters(path)) folder.folders.set(name, this.#newFolder(path, isLink, scan));
-    this.#updateFile(
-      folder,
-      name,
-      entry !== undefined && !hasFolder && paths.counts(path) ? statsOf(path) : undefined,
-      scan,
-    );
+    if (hasFolder && paths.enters(path))
+      folder.folders.set(name, this.#newFolder(path, { isTop: isLink || this.#passages.has(folder), isLink }, scan));
+    this.#updateFile(folder, name, !isFile ? undefined : isSymlink ? targetOf(path) : statsOf(path), scan);
   }
 
   #updateFile(folder: Folder, name: string, stats: Stats | undefined, scan: Scan): void {
-    const { sinceMs, onChanged } = this.#options;
     const before = folder.files.get(name);
     const version = stats && `${stats.mtimeMs} ${stats.size} ${stats.ino}`;
     if (version === before) return;
@@ -210,8 +257,11 @@ export class FileTree {
     else folder.files.set(name, version);
     this.size += Number(before === undefined) - Number(version === undefined);
     const isOld =
-      scan === 'first' && stats !== undefined && !(stats.mtimeMs > sinceMs && stats.mtimeMs <= Date.now() + 1);
-    if (!isOld) onChanged(childOf(folder, name));
+      scan === 'first' &&
+      before === undefined &&
+      stats !== undefined &&
+      !(stats.mtimeMs > this.#sinceMs && stats.mtimeMs <= Date.now() + 1);
+    if (!isOld) this.#options.onChanged(childOf(folder, name));
   }
 
   #drop(folder: Folder, onRemoved: (file: string) => void): void {
@@ -219,8 +269,10 @@ export class FileTree {
     this.#due.delete(folder);
     this.#polled.delete(folder);
     this.#tops.delete(folder);
+    this.#passages.delete(folder);
     this.size -= folder.files.size;
     for (const name of folder.files.keys()) onRemoved(childOf(folder, name));
+    folder.isDropped = true;
     for (const child of folder.folders.values()) this.#drop(child, onRemoved);
   }
 }
@@ -233,6 +285,12 @@ function childOf({ path }: Folder, name: string): string {
 function identityOf(path: string): string {
   const stats = tryOr(() => statSync(path), null);
   return stats === null ? '' : `${stats.dev} ${stats.ino} ${stats.birthtimeMs}`;
+}
+
+/** Returns the stats of the file to which a link leads, or else those of the link. */
+function targetOf(link: string): Stats | undefined {
+  const target = tryOr(() => statSync(link, { throwIfNoEntry: false }), undefined);
+  return target?.isFile() === true ? target : statsOf(link);
 }
 
 function statsOf(path: string): Stats | undefined {

@@ -5,9 +5,9 @@ import { errnoCode } from '../../base/go/errno.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { reasonOf } from '../../base/thrown.ts';
 import { Bursts, Loops } from './bursts.ts';
-import { FileTree, fallbackPollMs, type TreeOptions } from './file-tree.ts';
+import { FileTree, fallbackPollMs, type TreeOptions, unreportedPollMs } from './file-tree.ts';
 import type { WatchSettings } from './settings.ts';
-import { WatchedPaths } from './watched-paths.ts';
+import { type Unmatched, WatchedPaths } from './watched-paths.ts';
 
 const progressMs = 5_000;
 const inotifyLimits: Readonly<Record<string, string>> = {
@@ -40,6 +40,8 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
     }, delayMs);
   };
   const report = () => {
+    // A link to a file of this burst would cause a second restart.
+    for (const tree of trees) tree.pollLinks();
     const burst = bursts.take(performance.now());
     schedule();
     if (burst === null) return;
@@ -76,8 +78,8 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
     onScanned() {
       if (--scanning > 0) return;
       clearInterval(progress);
-      const none = `: nothing matches ${settings.paths.join(', ')} yet; what git ignores counts only if you name its path`;
-      events.onNote(`watching ${count()} file${count() === 1 ? '' : 's'}${count() === 0 ? none : ''}`);
+      events.onNote(`watching ${count()} file${count() === 1 ? '' : 's'}`);
+      for (const unmatched of paths.unmatched) events.onNote(unmatchedWarning(unmatched));
     },
     onUnwatched(error) {
       if (!hasFailed)
@@ -86,7 +88,14 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
     },
   };
   const trees = roots.map((root) => new FileTree(root, options));
+  let refreshedMs = sinceMs;
+  const refreshing = setInterval(() => {
+    const nowMs = Date.now();
+    if (paths.refresh()) for (const tree of trees) tree.rescan(refreshedMs);
+    refreshedMs = nowMs;
+  }, unreportedPollMs).unref();
   return () => {
+    clearInterval(refreshing);
     clearTimeout(timer);
     clearInterval(progress);
     for (const tree of trees) tree.close();
@@ -100,9 +109,20 @@ function methodOf(polling = ''): TreeOptions['method'] {
   return process.platform === 'darwin' ? 'tree' : 'folders';
 }
 
+function unmatchedWarning({ pattern, matchesFolder }: Unmatched): string {
+  const text = plainText(pattern).replaceAll('\n', ' ');
+  return matchesFolder
+    ? `warning: the watch pattern ${text} matches only folders: write ${text}/** for the files in them`
+    : `warning: the watch pattern ${text} matches no file yet; what git ignores counts only if you name its path`;
+}
+
 function remedyFor(error: unknown): string {
-  const limit = inotifyLimits[errnoCode(error) ?? ''];
+  const code = errnoCode(error) ?? '';
+  // libuv reports any failure to start an event stream with this code.
+  if (process.platform === 'darwin' && code === 'EMFILE')
+    return 'FSEvents did not start, as happens in a sandbox: allow it there, or set WATCHPACK_POLLING=1000 to poll every second';
+  const limit = inotifyLimits[code];
   if (limit === undefined) return reasonOf(error);
-  const raise = process.platform === 'linux' ? `sudo sysctl fs.inotify.${limit}` : 'ulimit -n 4096';
-  return `the system's limit on watches is reached: narrow the patterns, or run ${raise}`;
+  const raise = process.platform === 'linux' ? `, or run sudo sysctl fs.inotify.${limit}` : '';
+  return `the system's limit on watches is reached: narrow the patterns${raise}`;
 }

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -9,7 +10,7 @@ import { watchFiles } from '../../../src/supervisor/watch/file-watch.ts';
 import { WatchedPaths } from '../../../src/supervisor/watch/watched-paths.ts';
 
 /** Files share their modules, so vi.mock() would reach other tests. */
-function spyOn(name: 'lstatSync' | 'readdirSync' | 'watch') {
+function spyOn(name: 'existsSync' | 'lstatSync' | 'readdirSync' | 'watch') {
   const spy: MockInstance = vi.spyOn(fs, name);
   syncBuiltinESMExports();
   onTestFinished(() => {
@@ -31,11 +32,11 @@ function project(...files: readonly string[]) {
   return { folder, at, write };
 }
 
-async function mirror(folder: string, patterns: readonly string[], method: TreeOptions['method']) {
+async function mirror(folder: string, patterns: readonly string[], method: TreeOptions['method'], project = folder) {
   const changed = new Set<string>();
   const scanned = deferred();
   const tree = new FileTree(folder, {
-    paths: new WatchedPaths({ folder, paths: patterns, ignore: [], debounceMs: 0 }),
+    paths: new WatchedPaths({ folder: project, paths: patterns, ignore: [], debounceMs: 0 }),
     method,
     sinceMs: Number.POSITIVE_INFINITY,
     onChanged: (file) => changed.add(relative(folder, file)),
@@ -92,6 +93,20 @@ describe.each([process.platform === 'darwin' ? 'tree' : 'folders', 5] as const)(
     await expectChanged('src/b.ts');
   });
 
+  it('follows a link to a file, whose target is edited, saved atomically, removed, or comes late', async () => {
+    const { folder, at, write } = project('shared/env');
+    fs.symlinkSync(at('shared/env'), at('.env'));
+    fs.symlinkSync(at('shared/late'), at('app.conf'));
+    const { expectChanged } = await mirror(folder, ['.env', '*.conf'], method);
+    write('shared/env', 'edited');
+    write('shared/late');
+    await expectChanged('.env', 'app.conf');
+    write('shared/new', 'saved');
+    fs.renameSync(at('shared/new'), at('shared/env'));
+    fs.rmSync(at('shared/late'));
+    await expectChanged('.env', 'app.conf');
+  });
+
   it('passes through a folder that it may not list', async () => {
     const { folder, write } = project('a/b/c.ts');
     spyOn('readdirSync').mockImplementationOnce(() => {
@@ -120,7 +135,8 @@ it('stats each matching file once, and lists no folder in which nothing can matc
   await mirror(folder, ['packages/*/src/*.ts'], 3_600_000);
   const pathsOf = (spy: MockInstance) => spy.mock.calls.map(([path]) => relative(folder, String(path)));
   expect(pathsOf(lstat)).toEqual(['packages/a/src/a.ts']);
-  expect(pathsOf(readdir)).toEqual(['', 'packages', 'packages/a', 'packages/a/src']);
+  // The first listing finds the stored spelling of `packages`.
+  expect(pathsOf(readdir)).toEqual(['', '', 'packages', 'packages/a', 'packages/a/src']);
 });
 
 it("says how to raise the system's limit on watches", async () => {
@@ -131,5 +147,114 @@ it("says how to raise the system's limit on watches", async () => {
   const notes: string[] = [];
   const settings = { folder, paths: ['.'], ignore: [], debounceMs: 0 };
   onTestFinished(watchFiles(settings, Date.now(), { onNote: (text) => notes.push(text), onChanged() {} }));
-  await expect.poll(() => notes.join()).toMatch(/limit on watches is reached.*(?:max_user_watches|ulimit)/);
+  await expect
+    .poll(() => notes.join())
+    .toMatch(
+      process.platform === 'linux' ? /limit on watches is reached.*max_user_watches/ : /limit on watches is reached/,
+    );
+});
+
+/** Resolves after the first scan. */
+async function watching(folder: string, ...paths: readonly string[]) {
+  const [notes, changed]: [string[], string[]] = [[], []];
+  const events = {
+    onNote: (text: string) => notes.push(text),
+    onChanged: (files: readonly string[]) => changed.push(...files),
+  };
+  onTestFinished(watchFiles({ folder, paths, ignore: [], debounceMs: 0 }, Date.now() + 1, events));
+  await expect.poll(() => notes.join(), { interval: 5 }).toContain('watching');
+  const expectChanged = (file: string) => expect.poll(() => changed, { interval: 5, timeout: 20_000 }).toContain(file);
+  return { notes, changed, expectChanged };
+}
+
+it('does not blame ulimit if FSEvents does not start', async () => {
+  const platform = Object.getOwnPropertyDescriptor(process, 'platform') ?? {};
+  Object.defineProperty(process, 'platform', { value: 'darwin', configurable: true });
+  onTestFinished(() => void Object.defineProperty(process, 'platform', platform));
+  spyOn('watch').mockImplementationOnce(() => {
+    throw Object.assign(new Error('too many open files'), { code: 'EMFILE' });
+  });
+  const { notes } = await watching(project().folder, '.');
+  expect(notes[0]).toMatch(/FSEvents did not start.*WATCHPACK_POLLING/);
+});
+
+it('puts no watcher of a tree on the parent of the project, and still sees the changes there', async () => {
+  const { folder, at, write } = project('app/a.ts', 'lib/deep/b.ts', 'other/c.ts', '.env');
+  const watch = spyOn('watch');
+  const patterns = ['a.ts', '../lib/**', '../.env', '../later'];
+  const { expectChanged } = await mirror(folder, patterns, 'tree', at('app'));
+  const trees = watch.mock.calls.filter(([, options]) => options?.recursive).map(([path]) => relative(folder, path));
+  expect(trees.sort()).toEqual(['app', 'lib']);
+  for (const file of ['.env', 'app/a.ts', 'later/d.ts', 'lib/deep/b.ts']) write(file, 'changed');
+  await expectChanged('.env', 'app/a.ts', 'later/d.ts', 'lib/deep/b.ts');
+});
+
+it('finds a folder by any spelling that opens it, also if it is created later', async () => {
+  const { folder, write } = project('donne\u0301es/a.js', 'src/b.js');
+  for (const name of ['existsSync', 'lstatSync', 'readdirSync'] as const) {
+    const real: (path: string, ...rest: never[]) => unknown = fs[name];
+    const stored = (path: string) => folder + path.slice(folder.length).normalize('NFD').toLowerCase();
+    spyOn(name).mockImplementation((path, ...rest: never[]) =>
+      real(path.startsWith(folder) ? stored(path) : path, ...rest),
+    );
+  }
+  const { notes, expectChanged } = await watching(folder, 'donn\u00e9es', 'Src/*.js', 'LATER');
+  expect(notes[0]).toBe('watching 2 files');
+  for (const file of ['donne\u0301es/a.js', 'src/b.js', 'later/c.js']) {
+    write(file, 'changed');
+    await expectChanged(file);
+  }
+});
+
+it('looks again after so many events that the kernel may have dropped some', async () => {
+  const { folder, write } = project('a');
+  const watch = spyOn('watch').mockImplementation(() => ({ on() {}, close() {} }));
+  const { expectChanged } = await watching(folder, '.');
+  write('feature/page.js');
+  for (let count = 0; count < 1_000; count++) watch.mock.calls[0]?.[2]('change', 'a');
+  await expectChanged('feature/page.js');
+});
+
+it.each(['app/.gitignore', '.gitignore', '.git/info/exclude'])('looks again when %s changes', async (rules) => {
+  const { at, write } = project('.git/HEAD', 'app/lib/a.js', 'app/lib/old.js');
+  fs.utimesSync(at('app/lib/old.js'), 1, 1);
+  write(rules, 'lib/');
+  const { changed, expectChanged } = await watching(at('app'), '**/*.js');
+  write(rules, '# nothing');
+  await expect
+    .poll(
+      () => {
+        write('app/lib/a.js', String(performance.now()));
+        return changed;
+      },
+      { interval: 100, timeout: 20_000 },
+    )
+    .toContain('lib/a.js');
+  write('app/lib/new.js');
+  await expectChanged('lib/new.js');
+  expect(changed).not.toContain('lib/old.js');
+});
+
+it.each(['config/git/ignore', 'chosen'])(
+  "leaves out what the user's %s ignores, unless a pattern names it",
+  async (rules) => {
+    const { at, write } = project('app/.idea/a.xml', 'app/a.js', 'app/.env', 'app/b/.envrc', 'gitconfig');
+    write(rules, '.idea/\n.env*');
+    vi.stubEnv('XDG_CONFIG_HOME', at('config'));
+    vi.stubEnv('GIT_CONFIG_GLOBAL', at('gitconfig'));
+    onTestFinished(() => void vi.unstubAllEnvs());
+    if (rules === 'chosen') execFileSync('git', ['config', '--global', 'core.excludesFile', at(rules)]);
+    expect((await watching(at('app'), '**')).notes).toEqual(['watching 1 file']);
+    expect((await watching(at('app'), '.env', '**/{.envrc,.envx}')).notes).toEqual(['watching 2 files']);
+  },
+);
+
+it('warns of each pattern that matches no file', async () => {
+  const { folder } = project('server/main.js', 'packages/lib/src/index.js');
+  const { notes } = await watching(folder, 'server', '**/main.js', 'packages/*/src', 'sever');
+  expect(notes).toEqual([
+    'watching 1 file',
+    'warning: the watch pattern packages/*/src matches only folders: write packages/*/src/** for the files in them',
+    expect.stringMatching(/^warning: the watch pattern sever matches no file yet/),
+  ]);
 });
