@@ -172,7 +172,7 @@ export class GeneratedMembers {
       await insist(() => {
         if (learner?.isDown !== false) throw new Error(`${name} has exited: see clusterctl logs ${name}`);
         mayVote = true;
-        return tryPromotion(client, addition.added.id);
+        return tryPromotion(addition.added.id, endpointsOf(others), this.#run);
       }, ending);
       dropFaultNote(dataDir);
       learner?.note('promoted: it has caught up, and votes now');

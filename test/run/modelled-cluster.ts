@@ -198,6 +198,11 @@ export class ModelledRun {
     if (!names.some((name) => this.#states.get(name) === 'running' && isVoter(name))) return refused('unavailable');
     if (method === 'UserList') return cluster.hasAuth ? refused(rpcErrors.userEmpty.message) : ok({});
     if (!this.hasQuorum() && request.linearizable !== false) return refused('no leader');
+    // The last running voter leads, so that the first endpoint is a follower.
+    const leader = cluster.entries.findLast((entry) => !entry.isLearner && this.#isUp(entry))?.id;
+    const memberId = cluster.idIn(names[0] ?? '');
+    if (method === 'Status') return ok({ leader, header: { memberId } });
+    if (method === 'MemberPromote' && memberId !== leader) return refused('context deadline exceeded');
     if (method === 'MemberList') return ok({ members: structuredClone(cluster.entries) });
     if (method === 'MemberAdd') {
       const [url = ''] = request.peerUrls;

@@ -82,13 +82,34 @@ export function addMember(
   }, signal);
 }
 
-/** Makes one attempt to promote this learner, which etcd refuses until it has caught up. Throws if the member has been removed. */
-export async function tryPromotion(client: EtcdClient, id: bigint): Promise<Result<unknown, CallFailure>> {
-  const list = await client.call('/etcdserverpb.Cluster/MemberList', { linearizable: true }, callOptions);
-  if (!list.ok) return list;
-  const member = list.value.members.find((one) => one.id === id);
-  if (member === undefined) throw new Error('the new member has been removed from the cluster');
-  return member.isLearner ? client.call('/etcdserverpb.Cluster/MemberPromote', { id }, callOptions) : list;
+/**
+ * Makes one attempt to promote this learner, which etcd refuses until it has caught up. `voters` are the endpoints of the
+ * running others. Throws if the member has been removed.
+ */
+export async function tryPromotion(
+  id: bigint,
+  voters: readonly MemberEndpoint[],
+  { connect }: Pick<FaultTools, 'connect'>,
+): Promise<Result<unknown, Pick<CallFailure, 'message'>>> {
+  const clients = await Promise.all(voters.map((endpoint) => connect([endpoint])));
+  try {
+    // A follower of etcd 3.6.5 forwards the request without its user, which a leader with authentication refuses.
+    const client = await Promise.any(clients.map(ifLeader)).catch(() => clients[0]);
+    if (client === undefined) return err({ message: 'no other member is running' });
+    const list = await client.call('/etcdserverpb.Cluster/MemberList', { linearizable: true }, callOptions);
+    if (!list.ok) return list;
+    const member = list.value.members.find((one) => one.id === id);
+    if (member === undefined) throw new Error('the new member has been removed from the cluster');
+    return member.isLearner ? await client.call('/etcdserverpb.Cluster/MemberPromote', { id }, callOptions) : list;
+  } finally {
+    for (const client of clients) client.close();
+  }
+}
+
+async function ifLeader(client: EtcdClient): Promise<EtcdClient> {
+  const status = await client.call('/etcdserverpb.Maintenance/Status', {}, listOptions);
+  if (!status.ok || status.value.leader !== status.value.header?.memberId) throw new Error('not the leader');
+  return client;
 }
 
 export async function memberAt(

@@ -21,7 +21,7 @@ import {
 import type { ListedMember } from '../../supervisor/etcd/members.ts';
 import { isRecordedLearner, listedAt } from '../../supervisor/etcd/membership-differences.ts';
 import { type FaultTools, findProcess, ownMember, processCalled } from '../model/tools.ts';
-import { clientWithout, clusterOf, endpointsWithout, explained, othersOf } from './cluster-calls.ts';
+import { clusterOf, endpointsWithout, explained, othersOf } from './cluster-calls.ts';
 import { type Membership, readMembership, tryPromotion } from './membership-calls.ts';
 
 /** Carries out the fault `replace`. */
@@ -132,8 +132,7 @@ async function finishJoining(name: string, { members, isCurrent }: Membership, t
   if (processCalled(name, tools).state === 'stopped') return done;
   if (!isCurrent || listed === undefined) return noQuorum;
   if (listed.isLearner) {
-    const client = await clientWithout(name, tools);
-    const promoted = await tryPromotion(client, listed.id).finally(() => client.close());
+    const promoted = await tryPromotion(listed.id, endpointsWithout(name, tools), tools);
     if (!promoted.ok && isAboutRights(promoted.error)) throw new Error(explained(promoted.error));
     if (!promoted.ok) return err(promoted.error.message);
     tools.processes.note(name, 'promoted: it has caught up, and votes now');

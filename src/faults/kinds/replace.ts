@@ -138,7 +138,8 @@ async function replaceMember(
     const started = await startNewMember(target, tools, signal);
     if (!started.ok) return started;
     await pause(learnerMs, signal);
-    if (isLearnerFirst) await insist(() => tryPromotion(client, addition.added.id), signal);
+    if (isLearnerFirst)
+      await insist(() => tryPromotion(addition.added.id, endpointsWithout(target, tools), tools), signal);
     return await becomesReady(target, tools, signal);
   } catch (error) {
     return notReplaced(target, error);
