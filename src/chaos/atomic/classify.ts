@@ -4,7 +4,7 @@ import { type Answers, mapAnswers } from '../scenario/answers.ts';
 import { isIncidental, type Role, type RoleOf } from './default-answers.ts';
 import type { Exemption, WriteFacts } from './model.ts';
 import { type Rule, rulingOn } from './rules/rule.ts';
-import type { CommittedWrite } from './writes.ts';
+import { type CommittedWrite, isSameStatement } from './writes.ts';
 
 /** Returns the facts that one write shows by itself. The others are those of ordinary data. */
 export function factsOf(write: CommittedWrite, role: Role | null): WriteFacts {
@@ -47,10 +47,21 @@ export function deferredFilter(
   executions: readonly (readonly CommittedWrite[])[],
   roleOf: RoleOf,
 ): (write: CommittedWrite) => boolean {
-  const handlers = new Set(
-    executions.map((writes) => writes.find((write) => !write.expires && !isIncidental(roleOf(write, false)))?.caller),
-  );
+  const isData = (write: CommittedWrite): boolean => !write.expires && !isIncidental(roleOf(write, false));
+  const handlers = new Set(executions.map((writes) => withoutLeadingPolls(writes.filter(isData))[0]?.caller));
   return ({ caller, isLate }) => isLate || !handlers.has(caller);
+}
+
+/**
+ * A worker's poll, or the end of its last job, can precede the action's first write. Such writes have no id, and the
+ * worker makes each of them again after another process has written the id.
+ */
+function withoutLeadingPolls(writes: readonly CommittedWrite[]): readonly CommittedWrite[] {
+  const at = writes.findIndex(({ caller }) => caller !== writes[0]?.caller);
+  const later = writes.slice(at);
+  const recurs = (write: CommittedWrite): boolean =>
+    !write.hasId && later.some((other) => isSameStatement(other, write));
+  return at > 0 && later[0]?.hasId === true && writes.slice(0, at).every(recurs) ? later : writes;
 }
 
 /** Replaces a name such as `POST /` with those of the operations that are sent to that URL, such as `POST / PutItem`. */

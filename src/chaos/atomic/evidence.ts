@@ -130,6 +130,14 @@ export function mayBeUndone(write: ExpectedWrite, { writes, novel, hasSucceeded 
   });
 }
 
+/** Whether `comesLater` names the write. The states of a job come with its work, so it is enough to name all of that. */
+export function mayComeLater(write: ExpectedWrite, { plan, queues }: BaselineFacts): boolean {
+  const isNamed = ({ target }: CommittedWrite): boolean => plan.comesLater.includes(target);
+  const isStateOfNamedWork = ({ states, work }: Queue): boolean =>
+    states.some(({ kind }) => kind === write.kind) && work.length > 0 && work.every(isNamed);
+  return isNamed(write) || (!plan.require.includes(write.target) && queues.some(isStateOfNamedWork));
+}
+
 /** Returns an unfinished entry from which the application can still make the missing write. */
 export function storedJobFor(
   missing: ExpectedWrite,

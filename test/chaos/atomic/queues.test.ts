@@ -144,10 +144,33 @@ describe.each<[string, Library, readonly string[]]>([
     expect(judged(clean, [...claimed, hit('lose-request', invoice), complete], { comesLater })).toBe('not-done');
   });
 
+  it('comes later with the work of a job that stays locked, unless it is required', () => {
+    const locked = [order, ...enqueue, hit('lose-response', claim)];
+    expect(judged(clean, locked, answered)).toBe('pass');
+    expect(judged(clean, locked, { ...answered, require: ['jobs'] })).toBe('not-done');
+    expect(judged(clean, [...claimed, hit('lose-request', invoice), complete], answered)).toBe('not-done');
+  });
+
   it('is told from a retry', () => {
     expect(judged(clean, [order, ...enqueue, hit('lose-response', claim)])).toEqual({ comesLater });
     expect(judged(clean, [...claimed, hit('lose-request', invoice), retry], { comesLater })).toBe('pass');
   });
+});
+
+it('a quick worker stays a worker if its poll comes first in an execution without faults', () => {
+  const poll = unread({
+    caller: 'worker',
+    label: 'with',
+    unchecked: [{ reason: 'statement', what: 'a write to queues in a with clause', table: 'queues', statement: 'get' }],
+  });
+  const queued = [order, unread()];
+  const worked = [...queued, claim, poll, invoice, unjob];
+  const records = [worked, [poll, ...worked, poll], [...worked, poll]].map((calls, at) => recordOf(calls, at + 1));
+  const baseline = baselineOf(records, [], { ...noLists, isStrict: true, ...answered }, { isSearch: true });
+  const judge = (calls: readonly Call[]) =>
+    compare(baseline, { ...recordOf([...queued, ...calls], 9), hasSucceeded: true, isFaulted: true });
+  expect(judge([hit('lose-response', claim), poll])).toBeNull();
+  expect(judge([claim, poll, hit('lose-request', invoice), unjob])).toMatchObject({ code: 'not-done', question: null });
 });
 
 it('a readable claim may be repeated if a function has queued the job', () => {

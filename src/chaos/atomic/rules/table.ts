@@ -17,6 +17,7 @@ import {
   isRepeatedAmbiguously,
   isWorkDoneOnce,
   mayBeUndone,
+  mayComeLater,
   storedJobFor,
   unfinishedJobFor,
   unreadCallIn,
@@ -317,7 +318,7 @@ export const ruleTable = [
     id: 'comes-later',
     when: ({ write, answer, baseline, execution }) =>
       answer === 'mayLose' &&
-      baseline.plan.comesLater.includes(write.target) &&
+      mayComeLater(write, baseline) &&
       (storedJobFor(write, baseline, execution) ?? unfinishedJobFor(write, baseline, execution)) !== undefined,
     effect: 'allow',
     lenient: 'same',
