@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { readTextFile } from '../base/files/text-file.ts';
 import { errnoCode } from '../base/go/errno.ts';
-import { warning } from '../base/notice.ts';
+import { type Warning, warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { mergeEnvFiles, type Variable } from '../supervisor/env-file/merge.ts';
@@ -61,6 +61,19 @@ export function readEnvFiles(
   // Many warnings must not push the errors off the screen.
   reportProblems([...errors, ...problems.filter((problem) => problem.severity === 'warning')], report);
   return errors.length > 0 ? err('usage') : ok(mergeEnvFiles(files, environment, rules));
+}
+
+/**
+ * Returns a warning if the environment overrides the PATH of an env file. Overriding other variables is a choice of the
+ * user, but every environment has a PATH.
+ */
+export function unusedPathWarnings(variables: readonly Variable[], path = process.env['PATH']): readonly Warning[] {
+  const assignments = variables.filter(({ key }) => key === 'PATH');
+  const last = assignments.at(-1);
+  if (last === undefined || assignments.some(({ shadowedBy, value }) => shadowedBy === null || value === path))
+    return [];
+  const remedy = 'move it to defaults.env in clusterctl.yaml, as in PATH: ./bin:$PATH';
+  return [warning(`${last.file}:${last.line}: PATH is not used, because the environment has one: ${remedy}`)];
 }
 
 /** Yields the files to read. By overmind's rules a file may choose later ones, so `known` has to get its variables before the next is taken. */

@@ -55,6 +55,7 @@ import { deleteClusterData, portOptions } from './planned-specs.ts';
 import { settingsEnv } from './process-settings.ts';
 import { type Prepared, prepare, warningsOf } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
+import { unusedPathWarnings } from './read-env.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
 import { explainRemovals } from './removed-members.ts';
 import { type Refusal, type Report, reportAll } from './report.ts';
@@ -98,7 +99,7 @@ export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run,
     const prepared = await prepare(plan, [], resources.value);
     if (!prepared.ok) return failed(prepared.error);
     const taken = plan.options.isIsolated ? await takenFixedPorts(plan.config, plan.planned.specs) : [];
-    reportAll([...warningsOf(prepared.value), ...taken], report);
+    reportAll([...unusedPathWarnings(plan.fileVariables), ...warningsOf(prepared.value), ...taken], report);
     if (taken.length > 0 || !(await portsAreFree(prepared.value, report))) return err('failed');
     run = new Run(plan, prepared.value, resources.value, host);
     return ok(run);

@@ -16,6 +16,9 @@ const searchedBytes = 4 * 1024;
 const noTerminalError = /no such device|device not configured|ENXIO/i;
 /** The errors of `docker run -it`, before and since Docker 29. */
 const dockerTerminalErrors = ['the input device is not a TTY', 'cannot attach stdin to a TTY-enabled container'];
+/** How dash and BusyBox, as the shell of an entry, refuse the builtins and the syntax of bash. */
+const bashOnlyError =
+  /^\/bin\/sh: (?:\d+: )?(?:(source|\[\[|pushd|shopt|declare): not found|Bad substitution|set: Illegal option -o pipefail|Syntax error: (?:"\("|redirection) unexpected)/m;
 
 export interface HintedInstance {
   readonly group: ProcessGroup;
@@ -47,6 +50,7 @@ export class Hints {
     if (instance.spec().endpoint !== null) return;
     const { signal } = this.#watching;
     if (instance.group.terminal === null) void this.#watchOutput(instance.spec(), signal);
+    this.#log.listen((block) => this.#noteShellError(block.subarray(-searchedBytes)), signal);
     void this.#watchPorts(instance, signal);
   }
 
@@ -68,6 +72,13 @@ export class Hints {
       this.#give(
         'Python buffers its standard output in a pipe: if lines are missing, set PYTHONUNBUFFERED=1 or tty: true',
       );
+  }
+
+  #noteShellError(output: Buffer): void {
+    const match = output.includes('/bin/sh: ') ? bashOnlyError.exec(output.toString()) : null;
+    if (match === null) return;
+    const dot = match[1] === 'source' ? 'write `. ./FILE` instead of `source FILE`, or ' : '';
+    this.#give(`entries run in /bin/sh, which is not bash: ${dot}use bash -c '…'`);
   }
 
   async #watchPorts({ group, spec, isStarting }: HintedInstance, signal: AbortSignal): Promise<void> {

@@ -6,18 +6,21 @@ import { project } from '../supervisor-project.ts';
 
 const { write, run, command, processes } = project();
 
-it('the log has hints for a missing terminal, a wrong port and buffered Python, and for nothing else', async () => {
+it('the log has hints for a missing terminal, a wrong port, buffered Python, bash syntax and an unused PATH, and for nothing else', async () => {
   write({
     'quiet.py': 'echo started >&2; exec sleep 100',
     'loud.py': 'echo /dev/tty is fine; exec sleep 100',
-    Procfile: `loud: sh loud.py\nquiet: sh quiet.py\nask: read x < /dev/tty\nweb: node -e "net.createServer().listen(0, '127.0.0.1')"`,
+    '.env': 'PATH=./bin:$PATH',
+    Procfile: `venv: echo '/bin/sh: 1: source: not found' >&2\nloud: sh loud.py\nquiet: sh quiet.py\nask: read x < /dev/tty\nweb: node -e "net.createServer().listen(0, '127.0.0.1')"`,
     'clusterctl.yaml': 'processes: { web: { ready: port } }',
   });
   const started = run('start', '-b', 'auto');
   await started.seen(/ask \| hint: the program needs a terminal: set tty: true/);
   await started.seen(/quiet \| hint: Python buffers .* PYTHONUNBUFFERED=1/);
   await started.seen(/web \| hint: the process listens on port (\d+), but .* set port: \1 /);
-  expect(started.lines.filter((line) => line.includes('hint:'))).toHaveLength(3);
+  await started.seen(/venv \| hint: entries run in \/bin\/sh, which is not bash: write `\. \.\/FILE`/);
+  await started.seen(/warning: \.env:1: PATH is not used/);
+  expect(started.lines.filter((line) => line.includes('hint:'))).toHaveLength(4);
 });
 
 it('start --detach gives the hint of the process that has failed', async () => {
