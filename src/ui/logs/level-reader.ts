@@ -40,6 +40,8 @@ export class LevelReader {
   /** Whether the line before was part of a trace. In one of Python, the first line that is not indented is the exception. */
   #trace: 'none' | 'python' | 'other' = 'none';
   #sourceLinesLeft = 0;
+  /** The indentation of a line that has reported an error in words. Only lines that are indented further continue it. */
+  #wordedIndent = 0;
   /** The readers of the lines behind each prefix, because the traces of several sources may interleave. */
   readonly #sources = new Map<string, LevelReader>();
 
@@ -74,6 +76,7 @@ export class LevelReader {
       if (!isIndented && head !== '' && !head.startsWith('> ')) this.#trace = 'other';
       return this.#level;
     }
+    if (this.#wordedIndent > 0 && indentOf(head) <= this.#wordedIndent) this.#begin('none', 'none');
     const isSerious = this.#level === 'warn' || this.#level === 'error';
     if (isIndented && (isSerious || this.#trace !== 'none')) return this.#level;
     if (deniesError(head)) return isIndented ? this.#level : this.#begin('none', 'none');
@@ -94,13 +97,21 @@ export class LevelReader {
     if (this.#level === 'none' && frame.test(head)) return this.#begin('error', 'other');
     const continues = isIndented || ((isSerious || this.#trace !== 'none') && unindentedPart.test(head));
     if (continues && this.#level !== 'none') return this.#level;
-    return this.#begin(reportsError(head) ? 'error' : 'none', 'none');
+    if (!reportsError(head)) return this.#begin('none', 'none');
+    this.#begin('error', 'none');
+    this.#wordedIndent = indentOf(head);
+    return 'error';
   }
 
   #begin(level: Level, trace: 'none' | 'python' | 'other'): Level {
     this.#level = level;
     this.#trace = trace;
     this.#sourceLinesLeft = 0;
+    this.#wordedIndent = 0;
     return level;
   }
+}
+
+function indentOf(line: string): number {
+  return line.length - line.trimStart().length;
 }

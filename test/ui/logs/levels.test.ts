@@ -70,6 +70,68 @@ it.each<[string, Level]>([
   expect(levelsOf([line])).toEqual([level]);
 });
 
+it.each([
+  'Error reading the file config.yml',
+  'Error response from daemon: no such image',
+  '12:00:01 # Error condition on socket for SYNC: Connection refused',
+  'error Command failed with exit code 1.',
+  'webpack 5 compiled with 2 errors in 300 ms',
+  'Found 1 error. Watching for file changes.',
+  'Completed 500 Internal Server Error in 12ms',
+  'Unhandled exception in worker 3',
+  'An error occurred while saving',
+  'There was an error while loading "a.rb"',
+  'Failed to compile.',
+  'The sync failed unexpectedly',
+  'Connection to "db" failed, retrying',
+  'job 7 state=failed',
+  'ts=1 msg="upload failed" id=7',
+  'ts=1 msg=done err="no route"',
+  '{"id":7,"error":"no route"}',
+  "make: Target 'all' not remade because of errors.",
+  'make: *** [all] Error 1',
+  'BUILD FAILURE',
+  'Tests: 1 failed, 4 passed',
+  "thread 'main' panicked at src/main.rs:1:44:",
+  '✖ adds (45ms)',
+])('%j reports an error in words', (line) => {
+  expect(levelsOf([line])).toEqual(['error']);
+});
+
+it.each([
+  '  Task Load (0.2ms)  SELECT "id", "error" FROM "tasks"',
+  '  Error Load (0.2ms)  SELECT `error` FROM `errors`',
+  "SELECT id, error FROM tasks WHERE state = 'failed' ORDER BY error",
+  'CREATE TABLE errors(id, error text, failed int);',
+  '\tfailed BOOLEAN,',
+  '  Parameters: {"error"=>"the build failed"}',
+  'GET /tasks?state=failed 200',
+  'GET /tasks?a=1&q=error 200',
+  '::1 - - [01/Jan/2027] "GET / HTTP/1.1" 200 0 "-" "error monitor"',
+  'Error reporting is enabled',
+  'Error handler registered',
+  'Registered the error handler',
+  'Requeued 3 failed jobs',
+  'Failed jobs: 0',
+  'LOG_LEVEL=error',
+  'UPDATE tasks SET error = $1, failed = $2',
+  'Listening on queues default, failed',
+  'The policy is to retry on failure',
+  '▶ error handling',
+  '  ✓ the upload failed',
+  '# Subtest: returns an error when the card is declined',
+  'test error::failed ... ok',
+  '    + Create model Failure',
+  'unused variable ‘error’',
+])('%j only mentions an error', (line) => {
+  expect(levelsOf([line])).toEqual(['none']);
+});
+
+it('only lines that are indented further continue an error in words', () => {
+  const lines = ['  upload failed', '    no route', '  Owner Load (0.1ms)', '    ↳ app/a.rb:3'];
+  expect(levelsOf(lines)).toEqual(['error', 'error', 'none', 'none']);
+});
+
 const traceback = ['Traceback (most recent call last):', '  File "a.py", line 3, in retry', 'shop.Declined: no'];
 
 it.each<[string, number, Level]>([
@@ -96,7 +158,9 @@ it('a level never depends on the bytes around the line', () => {
 });
 
 it('no line makes a pattern run away', () => {
-  const lines = ['a.', 'a/b.', 'a="" ', '[', 'a:1', '(', '1 ', 'A'].map((unit) => `${unit.repeat(5_000)}!`);
+  const lines = ['a.', 'a/b.', 'a="" ', '[', 'a:1', '(', '1 ', 'A', 'error "', "error '", 'error?'].map(
+    (unit) => `${unit.repeat(5_000)}!`,
+  );
   expect(cpuMsOf(() => void levelsOf(lines.flatMap((line) => ['ERROR: x', line])))).toBeLessThan(1_000);
 });
 
