@@ -19,7 +19,7 @@ it('the log has hints for a missing terminal, a wrong port, buffered Python, bas
   await started.seen(/quiet \| hint: Python buffers .* PYTHONUNBUFFERED=1/);
   await started.seen(/web \| hint: the process listens on port (\d+), but .* set port: \1 /);
   await started.seen(/venv \| hint: entries run in \/bin\/sh, which is not bash: write `\. \.\/FILE`/);
-  await started.seen(/warning: \.env:1: PATH is not used/);
+  expect(started.stderr).toContain('warning: .env:1: PATH is not used');
   expect(started.lines.filter((line) => line.includes('hint:'))).toHaveLength(4);
 });
 
