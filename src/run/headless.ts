@@ -7,12 +7,13 @@ import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { removeContainerFiles } from './container-files.ts';
 import { checkTrust } from './file-trust.ts';
 import { type IsolatedRun, isolatedRun } from './isolated.ts';
+import { openRun } from './open-run.ts';
 import { defaultOptions, type RunOptions } from './options.ts';
 import { planRun } from './plan.ts';
 import { configFile } from './read-config.ts';
 import { readEnvFiles } from './read-env.ts';
 import type { Refusal, Report } from './report.ts';
-import { openRun, type Run } from './run.ts';
+import type { Run } from './run.ts';
 
 /** Opens a run and passes it to `use`, which starts it. Afterwards the run is closed and its folders are removed, however `use` ends. */
 export async function withHeadlessRun<T>(

@@ -1,14 +1,11 @@
 /**
- * A run: supervised processes with their log, remote control and faults. The caller that opens a run also starts and
- * closes it. A run does not use the terminal, and only forwards signals to its processes.
+ * A run: supervised processes with their log, remote control and faults. A run does not use the terminal, and only forwards signals to its processes.
  */
 
-import { setMaxListeners } from 'node:events';
 import { Activity } from '../base/activity.ts';
 import { displayWidth } from '../base/display-width.ts';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { launch } from '../base/launch/handover.ts';
-import { warning } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Platform } from '../base/system/platform.ts';
@@ -25,13 +22,10 @@ import type { UndeclaredAddress } from '../supervisor/observe/model.ts';
 import { Observer } from '../supervisor/observe/observer.ts';
 import type { RemoteMember } from '../supervisor/observe/remote-member.ts';
 import type { OutputStyle } from '../supervisor/output/line-format.ts';
-import { type LogChannel, LogMux, type UnfinishedLine } from '../supervisor/output/log-mux.ts';
+import { LogMux, type UnfinishedLine } from '../supervisor/output/log-mux.ts';
 import { runEventRecord } from '../supervisor/output/ndjson-format.ts';
 import type { Output } from '../supervisor/output/output.ts';
 import { observedCaller, type Participant, remoteParticipant } from '../supervisor/participant.ts';
-import { programWord } from '../supervisor/plan.ts';
-import { portConflicts } from '../supervisor/ports/preflight.ts';
-import { isAlive } from '../supervisor/process/alive.ts';
 import type { Exit, Signal } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
@@ -39,27 +33,25 @@ import { serviceParticipant } from '../supervisor/services/service.ts';
 import { undeclaredAddresses } from '../supervisor/services/undeclared.ts';
 import { type RunResult, Supervisor } from '../supervisor/supervisor.ts';
 import { renewedCertificates } from './certificates.ts';
+import { chooseEtcd } from './choose-etcd.ts';
 import { openControl, type RunControl } from './control.ts';
 import { DataFolders } from './data-folders.ts';
 import { platformWith, terminals } from './features.ts';
 import { SourceFiles } from './files.ts';
-import { openHistory, type RunHistory } from './history.ts';
-import { needsProcess } from './in-process.ts';
-import { takenFixedPorts } from './isolated.ts';
+import { openHistory } from './history.ts';
 import { giveNewAddress } from './move-member.ts';
 import { type RunOptions, sourceOf, stateDirOf } from './options.ts';
 import { openOutsideCalls } from './outside-calls.ts';
 import { clientEndpoints } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
-import { deleteClusterData, portOptions } from './planned-specs.ts';
 import { settingsEnv } from './process-settings.ts';
-import { type Prepared, prepare, warningsOf } from './process-specs.ts';
+import type { Prepared } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
-import { unusedPathWarnings } from './read-env.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
 import { explainRemovals } from './removed-members.ts';
-import { type Refusal, type Report, reportAll } from './report.ts';
-import { type OpenResources, openResources } from './resources.ts';
+import type { Report } from './report.ts';
+import type { OpenResources } from './resources.ts';
+import { RunLogs } from './run-logs.ts';
 import { unreachedVariables } from './unreached-variables.ts';
 
 /** How often a run checks whether others can still reach it. */
@@ -76,50 +68,6 @@ export interface RunHost extends Reader {
   readonly style: Omit<OutputStyle, 'nameWidth'> | 'ndjson';
 }
 
-/** Gets everything ready for the processes of the plan, and starts none. */
-export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run, Refusal>> {
-  const { report } = host;
-  const failed = (message: string): Result<never, Refusal> => {
-    report(message);
-    return err('failed');
-  };
-  // Node can wait only for children that it has started itself.
-  if (process.pid === 1)
-    report(warning('as process 1, clusterctl cannot reap orphans, which stay as zombies: use `docker run --init`'));
-  const resources = await openResources(plan, report);
-  if (!resources.ok) return failed(resources.error);
-  let run: Run | null = null;
-  try {
-    if (plan.options.fresh) {
-      const { options, planned } = plan;
-      const links = { route: resources.value.fabric.route, tls: options.tls };
-      const renewed = await deleteClusterData(planned.specs, stateDirOf(options), links, portOptions(options), report);
-      if (!renewed.ok) return failed(renewed.error);
-    }
-    const prepared = await prepare(plan, [], resources.value);
-    if (!prepared.ok) return failed(prepared.error);
-    const taken = plan.options.isIsolated ? await takenFixedPorts(plan.config, plan.planned.specs) : [];
-    reportAll([...unusedPathWarnings(plan.fileVariables), ...warningsOf(prepared.value), ...taken], report);
-    if (taken.length > 0 || !(await portsAreFree(prepared.value, report))) return err('failed');
-    run = new Run(plan, prepared.value, resources.value, host);
-    return ok(run);
-  } finally {
-    if (run === null) await resources.value.close();
-  }
-}
-
-/** Reports port conflicts, and returns false if one is fatal. Generated clusters have been checked already. */
-async function portsAreFree(prepared: readonly Prepared[], report: Report): Promise<boolean> {
-  const others = prepared.filter(
-    ({ spec, process }) => process.isManual !== true && (spec.cluster === null || process.port !== null),
-  );
-  if (others.length === 0) return true;
-  const { refused, warnings } = await portConflicts(others.map(({ process }) => process));
-  for (const text of warnings) report(warning(text));
-  for (const [name, reasons] of refused) for (const reason of reasons) report(`${name}: ${reason}`);
-  return refused.size === 0;
-}
-
 export class Run {
   /** The identifier by which other commands find the run. */
   readonly source: Source;
@@ -134,13 +82,7 @@ export class Run {
   readonly #report: Report;
   readonly #resources: OpenResources;
   readonly #files: SourceFiles;
-  readonly #mux: LogMux;
-  #history: RunHistory;
-  readonly #channels = new Map<string, LogChannel>();
-  /** Each of these subscribes a caller of `listen` to the channel of a process that is added later. */
-  readonly #listeners = new Set<(channel: LogChannel, name: string) => void>();
-  /** Aborted when nobody observes the run any more. */
-  readonly #observing = new AbortController();
+  readonly #logs: RunLogs;
   readonly #ending = new AbortController();
   /** Functions that the next change calls. */
   readonly #waiting = new Set<() => void>();
@@ -174,8 +116,13 @@ export class Run {
     const nameWidth = Math.max(
       ...[...specs, ...this.#remoteSpecs(), ...resources.services.facts].map((spec) => displayWidth(spec.name)),
     );
-    this.#mux = new LogMux(output, style === 'ndjson' ? style : { ...style, nameWidth }, report);
-    this.#history = openHistory(this.source, options.history, report);
+    this.#logs = new RunLogs(new LogMux(output, style === 'ndjson' ? style : { ...style, nameWidth }, report), {
+      openHistory: () => openHistory(this.source, options.history, report),
+      colourIndexOf: (name) => this.#colourIndexOf(name),
+      readerOf: (name) => this.observer.logReader(name),
+      isDeclared: (name) => this.supervisor.processes.some(({ spec }) => spec.name === name && spec.membership),
+      report,
+    });
     this.observer = new Observer({
       watchesPorts: !options.isIsolated,
       colourIndexOf: (name) => this.#colourIndexOf(name),
@@ -184,13 +131,12 @@ export class Run {
         void resources.services.refresh(serviceRefreshMs);
         return resources.services.facts;
       },
-      historyError: () => this.#history.error(),
+      historyError: () => this.#logs.history.error(),
       openProbe: async () => remote?.probe ?? new (await import('../etcd/client/member-probe.ts')).MemberProbe(),
     });
-    setMaxListeners(0, this.#observing.signal); // one for each process
     this.supervisor = new Supervisor(
       prepared.map(({ process }) => process),
-      (spec) => this.#channelOf(spec),
+      (spec) => this.#logs.channelOf(spec.name),
       {
         exitOnError: options.exitOnError,
         exitOnAny: options.exitOnAny,
@@ -218,7 +164,7 @@ export class Run {
       tracers: resources.tracers,
       relay: resources.relay,
       remote,
-      note: (name, text) => this.#channels.get(name)?.note(text),
+      note: (name, text) => this.#logs.note(name, text),
       isTest: options.isIsolated,
       onEvent: (event) => this.observer.record(event),
       ofRun: {
@@ -308,7 +254,7 @@ export class Run {
 
   /** The folder of the logs, or null if none is kept. */
   get history(): string | null {
-    return this.#history.folder;
+    return this.#logs.history.folder;
   }
 
   /** Aborted when the run begins to shut down, for any reason. */
@@ -329,7 +275,7 @@ export class Run {
   /** Opens the remote control, and starts these processes and their dependencies. Does nothing while closing. */
   async start(processes = this.supervisor.processes): Promise<void> {
     if (this.#closing !== null) return;
-    this.#opening = openControl(this, this.#mux, this.#plan.options.control, this.#report);
+    this.#opening = openControl(this, this.#logs.mux, this.#plan.options.control, this.#report);
     this.#control = await this.#opening;
     this.#reconciling = setInterval(() => this.#reconcile(), pollMs).unref();
     await this.faults.prepare();
@@ -388,22 +334,8 @@ export class Run {
   }
 
   /** Lets a process find another etcd from its next start on: `bundled`, `system` or an absolute path. */
-  async chooseEtcd(name: string, etcd: string): Promise<Result<null, string>> {
-    const process = this.supervisor.processes.find(({ spec }) => spec.name === name);
-    if (process === undefined) return err(`there is no process ${name}`);
-    if (process.spec.inProcess !== undefined && etcd !== 'bundled') return err(needsProcess('another etcd'));
-    // The TCP token must not allow a client to start arbitrary programs.
-    if (this.#plan.options.control.tcp !== null) return err('cannot change the etcd binary while --control-tcp is on');
-    if (programWord(process.spec.command) !== 'etcd')
-      return err(`the command of ${name} names etcd by a path: replace the path with etcd`);
-    const { etcds } = this.#resources;
-    const chosen = etcds.choose(name, etcd);
-    if (!chosen.ok) return err(`${name}: ${chosen.error}`);
-    const again = await this.#files.again(name);
-    const next = again.ok ? this.#checkChange(process.spec, again.value) : again;
-    if (next.ok) process.adopt(next.value);
-    else chosen.value();
-    return next.ok ? ok(null) : next;
+  chooseEtcd(name: string, etcd: string): Promise<Result<null, string>> {
+    return chooseEtcd(name, etcd, this, this.#resources.etcds, this.#files);
   }
 
   /** The machine, with the features that this run uses. */
@@ -423,25 +355,9 @@ export class Run {
     return clientEndpoints(name, specs, this.#resources.relay);
   }
 
-  /** Returns `next`, or why the process cannot go on with the etcd that has been chosen for it. */
-  #checkChange({ name, adminSocket }: ProcessSpec, next: ProcessSpec): Result<ProcessSpec, string> {
-    if (next.env['PATH']?.includes(this.#resources.etcds.of(name).path) !== true)
-      return err(`the settings of ${name} have a PATH, which decides which etcd it runs: remove it there`);
-    const isOtherKind = (next.adminSocket === null) !== (adminSocket === null);
-    const fault = isOtherKind ? this.faults.faultTiedTo(name) : null;
-    if (fault === null) return ok(next);
-    return err(
-      `${name} cannot change between bundled and real etcd under a fault: heal ${fault.id} first (${fault.text})`,
-    );
-  }
-
   /** Passes what the processes print to `onOutput`, in blocks of whole lines, until `signal` aborts. */
   listen(onOutput: (name: string, block: Buffer) => void, signal: AbortSignal): void {
-    if (signal.aborted) return;
-    const subscribe = (channel: LogChannel, name: string) => channel.listen((block) => onOutput(name, block), signal);
-    this.#channels.forEach(subscribe);
-    this.#listeners.add(subscribe);
-    signal.addEventListener('abort', () => this.#listeners.delete(subscribe));
+    this.#logs.listen(onOutput, signal);
   }
 
   /** Returns the environment that all processes share, with these variables, for a command beside them. */
@@ -463,12 +379,12 @@ export class Run {
 
   /** Returns everything that processes have printed after their last newline. */
   allUnfinished(): readonly UnfinishedLine[] {
-    return this.#mux.allUnfinished();
+    return this.#logs.mux.allUnfinished();
   }
 
   /** Returns the ends of those that are worth showing, because nothing has followed them for a moment. */
   unfinished(): readonly UnfinishedLine[] {
-    return this.#mux.unfinished();
+    return this.#logs.mux.unfinished();
   }
 
   /** Resolves when the state of a process may have changed, at the latest after `timeoutMs`. */
@@ -493,9 +409,9 @@ export class Run {
     for (const fault of this.remote?.faults.unhealed ?? []) this.#report(fault);
     clearInterval(this.#reconciling);
     await (await this.#opening)?.close();
-    this.#observing.abort();
+    this.#logs.endObserving();
     this.observer.close();
-    await this.#history.close();
+    await this.#logs.history.close();
     await this.#resources.close();
     process.off('exit', this.#killNow);
     for (const signal of forwardedSignals) process.off(signal, this.#forward);
@@ -505,7 +421,7 @@ export class Run {
   #follow({ members }: RemoteCluster): void {
     for (const member of members) {
       const { spec } = member;
-      const log = this.#channelOf(spec);
+      const log = this.#logs.channelOf(spec.name);
       member.onChanged = (silence) => {
         log.note(silence === null ? 'answers again' : `does not answer: ${plainText(silence)}`);
         this.#changed();
@@ -514,8 +430,8 @@ export class Run {
     }
     this.observer.watchRemote(members);
     this.observer.follow((event) => {
-      if (event.type === 'leader-changed') this.#channels.get(event.to)?.note(eventText(event));
-      if (event.type === 'leader-lost') this.#channels.get(event.from)?.note(eventText(event));
+      if (event.type === 'leader-changed') this.#logs.note(event.to, eventText(event));
+      if (event.type === 'leader-lost') this.#logs.note(event.from, eventText(event));
     });
   }
 
@@ -525,7 +441,7 @@ export class Run {
     for (const { name, address, isUp, error } of facts) {
       const wasUp = !this.supervisor.downServices.some((service) => service.name === name);
       if (isUp !== wasUp)
-        this.#channelOf({ name }).note(isUp ? `service is up at ${address}` : `service is down: ${error}`);
+        this.#logs.channelOf(name).note(isUp ? `service is up at ${address}` : `service is down: ${error}`);
     }
     this.supervisor.servicesChanged(facts);
   }
@@ -563,18 +479,7 @@ export class Run {
     this.#control?.reconcile();
     if (this.#resources.admin?.restore() === true) this.faults.rewriteOrders();
     this.#dataFolders.check(this.supervisor.processes);
-    this.#history.reconcile();
-    const { takenBy } = this.#history;
-    if (takenBy === null || isAlive(takenBy)) return;
-    this.#history = openHistory(this.source, this.#plan.options.history, this.#report);
-    for (const [name, channel] of this.#channels) this.#keep(name, channel);
-    if (this.history !== null)
-      this.#report(`process ${takenBy} has ended: \`clusterctl logs -f\` shows the output from now on`);
-  }
-
-  #keep(name: string, channel: LogChannel): void {
-    const writer = this.#history.writerOf(name);
-    if (writer !== null) channel.keepIn(writer);
+    this.#logs.reconcile();
   }
 
   #signalFor(received: Signal): Signal {
@@ -589,20 +494,5 @@ export class Run {
     const own = specs.find((spec) => spec.name === name)?.colourIndex;
     const at = this.#remoteSpecs().findIndex((spec) => spec.name === name);
     return own ?? (at < 0 ? 0 : specs.length + at);
-  }
-
-  #channelOf({ name }: Pick<ProcessSpec, 'name'>): LogChannel {
-    const known = this.#channels.get(name);
-    if (known !== undefined) return known;
-    const channel = this.#mux.channel(name, this.#colourIndexOf(name));
-    this.#keep(name, channel);
-    const observe = this.observer.logReader(name);
-    const isDeclared = () => this.supervisor.processes.some(({ spec }) => spec.name === name && spec.membership);
-    channel.listen(observe, this.#observing.signal);
-    // The user's patterns for roles see unfinished lines too. An etcd ends all of its lines.
-    channel.listenToUnfinished((block) => isDeclared() && observe(block), this.#observing.signal);
-    this.#channels.set(name, channel);
-    for (const subscribe of this.#listeners) subscribe(channel, name);
-    return channel;
   }
 }

@@ -1,10 +1,10 @@
-/** The active faults of a run. Reports their changes as events and log lines; the controller decides on them. */
-import type { SerialQueue } from '../../base/serial-queue.ts';
-import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
+/** The active faults of a run. Reports their changes as events and log lines; others decide on them. */
+import { SerialQueue } from '../../base/serial-queue.ts';
+import type { FaultFacts } from '../../supervisor/observe/model.ts';
 import { effectiveAt } from '../../supervisor/observe/upgrade.ts';
+import { composeLinks } from '../links/compose.ts';
 import type { FaultKind } from '../model/kind.ts';
 import { without } from '../model/link-resolver.ts';
-import type { FaultProcesses } from '../model/processes.ts';
 import { groupIn } from '../model/target-resolver.ts';
 import { findProcess, type Outcome, type SteeredLinks } from '../model/tools.ts';
 import { formatFault } from '../planning/parse.ts';
@@ -13,6 +13,7 @@ import { carrierOf, type Injection } from '../table.ts';
 import { Flapping } from './flapping.ts';
 import { HealTimer } from './heal-timer.ts';
 import { bringsBack, type Injected } from './lifting.ts';
+import type { FaultOptions } from './options.ts';
 
 export interface ActiveFault extends Injected {
   facts: FaultFacts;
@@ -36,30 +37,24 @@ export interface ActiveFault extends Injected {
   successor?: string;
 }
 
-export interface ActiveFaultsOptions {
-  readonly processes: FaultProcesses;
-  /** Returns the Unix time in milliseconds. */
-  now(): number;
-  readonly onEvent: (event: RunEvent) => void;
-  /** The changes of faults. */
-  readonly queue: SerialQueue;
-  /** Aborted when the run is ending. */
-  readonly signal: AbortSignal;
-  /** Heals an expired fault. */
-  heal(id: string): Promise<Outcome>;
-  /** Called whenever a fault comes or goes for a while. */
-  flap(): Promise<void>;
-}
-
 export class ActiveFaults {
   /** The links of an instantaneous fault that changes them while it runs. */
   steered: (SteeredLinks & { readonly plan: FaultPlan }) | null = null;
-  readonly #options: ActiveFaultsOptions;
+  /** The instantaneous faults on links that are in progress. All but the first are about to be refused. */
+  readonly steerers = new Set<ActiveFault>();
+  /** The changes of faults. */
+  readonly queue = new SerialQueue();
+  readonly #options: FaultOptions;
+  readonly #ending: AbortSignal;
+  readonly #heal: (id: string) => Promise<Outcome>;
   readonly #byId = new Map<string, ActiveFault>();
   #lastId = 0;
 
-  constructor(options: ActiveFaultsOptions) {
+  /** `ending` aborts when the run is ending, and `heal` heals an expired fault. */
+  constructor(options: FaultOptions, ending: AbortSignal, heal: (id: string) => Promise<Outcome>) {
     this.#options = options;
+    this.#ending = ending;
+    this.#heal = heal;
   }
 
   /** All of them, oldest first. */
@@ -76,6 +71,13 @@ export class ActiveFaults {
       return kind.keepsOnlyLinks && steered ? { ...plan, links: without(steered.open, plan.links ?? []) } : plan;
     });
     return steered === null ? plans : [...plans, { ...steered.plan, links: steered.cut }];
+  }
+
+  /** Applies the rules of `plans` to the links, as a change of its own. */
+  setLinks(): Promise<void> {
+    return this.queue.run(async () => {
+      if (!this.#ending.aborted) await this.#options.links.setLinks(composeLinks(this.plans));
+    });
   }
 
   get(id: string): ActiveFault | null {
@@ -117,22 +119,22 @@ export class ActiveFaults {
       process !== undefined &&
       (process.state === 'running' || isRestarting || this.all.some((fault) => bringsBack(fault, process)));
     const timer = forMs === undefined ? null : this.#timerOf(facts, forMs);
-    const flapping = flapMs === undefined ? null : new Flapping(flapMs, () => this.#options.flap());
+    const flapping = flapMs === undefined ? null : new Flapping(flapMs, () => this.setLinks());
     const lifetime = new AbortController();
     const active = { facts, request, plan, kind, starts: process?.starts ?? 0, wasRunning, lifetime, timer, flapping };
     if (targetsOf(request).some((target) => groupIn(target) !== null)) {
       // All processes may be down, but a heal is expected.
       const release = this.#options.processes.hold();
-      lifetime.signal.addEventListener('abort', () => void this.#options.queue.done.then(release));
+      lifetime.signal.addEventListener('abort', () => void this.queue.done.then(release));
     }
     if (kind.lasts) this.#byId.set(facts.id, active);
     return active;
   }
 
   #timerOf(facts: FaultFacts, forMs: number): HealTimer {
-    const { heal, signal, processes } = this.#options;
     const onDelayed = (problem: string) => this.#note(facts, `healing is incomplete: ${problem}`);
-    return new HealTimer(forMs, { heal: () => heal(facts.id), onDelayed, signal }, processes);
+    const options = { heal: () => this.#heal(facts.id), onDelayed, signal: this.#ending };
+    return new HealTimer(forMs, options, this.#options.processes);
   }
 
   /** Removes a fault that could not be applied. It has not been announced yet. */
@@ -140,7 +142,7 @@ export class ActiveFaults {
     this.#byId.delete(facts.id);
     if (facts.id === `f${this.#lastId}`) this.#lastId--;
     lifetime.abort();
-    timer?.end(this.#options.queue.done);
+    timer?.end(this.queue.done);
     flapping?.end();
   }
 
@@ -179,7 +181,7 @@ export class ActiveFaults {
     active.lifetime.abort();
     active.flapping?.end();
     // This turn may still start what the fault has ended.
-    active.timer?.end(this.#options.queue.done);
+    active.timer?.end(this.queue.done);
     if (active.kind.lasts) this.#note(active.facts, 'healed');
     this.#options.onEvent({ type: 'fault-healed', atMs: this.#options.now(), id, command });
   }

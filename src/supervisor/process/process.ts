@@ -15,40 +15,19 @@ import { checkedAddresses } from '../ready/checked-addresses.ts';
 import { reusesContainer } from '../ready/container-command.ts';
 import { findPriorListeners, type PriorListener, type PriorServers } from '../ready/prior-listeners.ts';
 import { Readiness } from '../ready/readiness.ts';
-import { Daemon } from './daemon.ts';
-import { GracePeriod } from './grace-period.ts';
-import { type ProcessGroup, type Streams, startGroup, taggedEnvironment } from './group.ts';
+import type { GracePeriod } from './grace-period.ts';
+import type { ProcessGroup, Streams } from './group.ts';
 import { Hints } from './hints.ts';
-import { InProcessGroup } from './in-process-group.ts';
+import { Instance, type ProcessEvents } from './instance.ts';
 import { describeExit, type Effect, type Exit, type Input, idle, type Signal, type State, step } from './machine.ts';
 import { needsPipes, type PipePool } from './pipes.ts';
 import { statusOf } from './process-status.ts';
 import { ProcessTerminal } from './process-terminal.ts';
 import { Restarts } from './restarts.ts';
 import type { ProcessScan } from './scan.ts';
-import { hasDaemon, type ProcessSpec } from './spec.ts';
+import type { ProcessSpec } from './spec.ts';
 import { Waiters } from './waiters.ts';
 import type { Wish } from './wish.ts';
-
-export interface ProcessEvents {
-  /** An instance is about to start. Returns the variables that it gets in addition to those of its spec. */
-  onStarting(): EnvironmentVariables;
-  /** The process has started as the leader of this group. `outputs` are as `outputsOf` returns them. */
-  onStarted(groupId: number, outputs: readonly string[]): void;
-  /** The main process has exited. Other processes of its group may still be alive. */
-  onExited(exit: Exit): void;
-  /** The process has left a daemon with this id behind. */
-  onDaemon(pid: number): void;
-  /** No process of the group, or no daemon with this id, is alive any more. */
-  onGone(groupId: number): void;
-  /**
-   * All processes of the instance have exited, and their output has been read. `wanted`: the stop was requested.
-   * `again`: it will restart automatically.
-   */
-  onEnded(exit: Exit, wanted: boolean, again: boolean): void;
-  /** Its state, or whether it is ready, may have changed. */
-  onChanged(): void;
-}
 
 /** The interval for polling leftovers after they were signalled. */
 const surveyIntervalMs = 20;
@@ -63,28 +42,18 @@ export class SupervisedProcess {
   /** What faults have set for its later starts. These override the spec, and outlast a reload. */
   variables: EnvironmentVariables = {};
   #spec: ProcessSpec;
-  readonly #tag: string;
   readonly #log: LogChannel;
-  readonly #scan: ProcessScan;
   readonly #pipes: PipePool;
   readonly #events: ProcessEvents;
   readonly #readiness: Readiness;
   readonly #hints: Hints;
   #state: State = idle;
-  /** The group of the newest instance. Null if it could not be started, and before the first start. */
-  #group: ProcessGroup | null = null;
-  /** The same group, until the exit of its leader is known. */
-  #led: ProcessGroup | null = null;
-  /** Null unless the newest instance has a stop command or a pid file. */
-  #daemon: Daemon | null = null;
-  readonly #grace: GracePeriod;
+  readonly #instance: Instance;
   readonly #inputs: Input[] = [];
   #stepping = false;
   #draining = 0;
   /** A stop of this instance has been requested. */
   #told = false;
-  /** Some of its processes have survived SIGKILL. */
-  #leftBehind = false;
   /** The next instance starts once all output of the last one has been read, and there are pipes for it. */
   #spawnWaits = false;
   /** The servers that had the checked ports before the newest instance. It does not start until they are known. */
@@ -112,16 +81,21 @@ export class SupervisedProcess {
     events: ProcessEvents,
   ) {
     this.#spec = spec;
-    this.#tag = tag;
     this.#log = log;
-    this.#scan = scan;
     this.#pipes = pipes;
     this.#events = events;
     this.#readiness = new Readiness(log, () => this.#changed());
     this.#hints = new Hints(log);
-    this.#grace = new GracePeriod(log);
     this.#restarts = new Restarts(log);
     this.containers = new ProcessContainers(shims, tag, () => this.#changed());
+    this.#instance = new Instance(this, {
+      tag,
+      log,
+      scan,
+      events: { ...events, onChanged: () => this.#changed() },
+      feed: (input) => this.#feed(input),
+      onLeaderOver: () => this.#readiness.end(),
+    });
   }
 
   get spec(): ProcessSpec {
@@ -145,10 +119,11 @@ export class SupervisedProcess {
    */
   get ready(): boolean {
     const { type } = this.#spec.ready;
+    const { daemon } = this.#instance;
     const isRunning = this.#state.type === 'running';
-    if (type === 'finished' && this.#daemon !== null) return isRunning && this.#daemon.hasLaunched;
+    if (type === 'finished' && daemon !== null) return isRunning && daemon.hasLaunched;
     if (type === 'finished') return this.isDown && this.#exit?.code === 0;
-    return isRunning && this.#readiness.isReady && (type !== 'started' || this.#daemon?.lacksPid !== true);
+    return isRunning && this.#readiness.isReady && (type !== 'started' || daemon?.lacksPid !== true);
   }
 
   /** Names the server that had the port of its ready check first, and still has it. Otherwise null. */
@@ -162,7 +137,7 @@ export class SupervisedProcess {
   }
 
   get grace(): Pick<GracePeriod, 'trouble' | 'remainingMs'> {
-    return this.#grace;
+    return this.#instance.grace;
   }
 
   /** The stop timeout of a container, which extends the default grace period. Null if there is none to wait for. */
@@ -172,7 +147,7 @@ export class SupervisedProcess {
 
   /** True if it runs and has been ready, but its check fails now. */
   get ailing(): boolean {
-    return this.#state.type === 'running' && this.#group !== null && this.#lastReady === this.#starts && !this.ready;
+    return this.#state.type === 'running' && this.group !== null && this.#lastReady === this.#starts && !this.ready;
   }
 
   /** True if any of its instances has been ready. */
@@ -201,37 +176,37 @@ export class SupervisedProcess {
 
   /** False while it is stopping, and while its state is `running` but it has not been spawned yet. */
   get settled(): boolean {
-    return this.#state.type === 'running' ? this.#group !== null : this.#state.type === 'waiting' || this.isDown;
+    return this.#state.type === 'running' ? this.group !== null : this.#state.type === 'waiting' || this.isDown;
   }
 
   /** True while the process is suspended: it exists but does nothing. */
   get paused(): boolean {
-    return this.#group?.paused ?? false;
+    return this.group?.paused ?? false;
   }
 
   /** Suspends the whole process group and its containers until it is resumed or stopped. Does nothing unless the process runs. */
   pause(): void {
-    if (this.#state.type !== 'running' || this.#group === null || this.#group.paused) return;
-    this.#group.pause();
+    if (this.#state.type !== 'running' || this.group === null || this.group.paused) return;
+    this.group.pause();
     this.containers.owned?.setPaused(true);
     this.#changed();
   }
 
   resume(): void {
     if (!this.paused) return;
-    this.#group?.resume();
+    this.group?.resume();
     this.containers.owned?.setPaused(false);
     this.#changed();
   }
 
   /** The pid of the leader (also the group id), or of its daemon. 0 before the first start. */
   get pid(): number {
-    return this.#group?.pid ?? 0;
+    return this.group?.pid ?? 0;
   }
 
   /** The operating system's processes of the newest instance. Null if it has not been started. */
   get group(): ProcessGroup | null {
-    return this.#group;
+    return this.#instance.group;
   }
 
   start(): void {
@@ -267,19 +242,19 @@ export class SupervisedProcess {
 
   #end(type: 'stop' | 'restart', signal: Signal, turn: Promise<unknown> | undefined): void {
     const starts = this.#starts;
-    const isQueued = turn !== undefined && this.#state.type === 'running' && this.#group !== null;
+    const isQueued = turn !== undefined && this.#state.type === 'running' && this.group !== null;
     this.#feed({ type, signal: this.#spec.stopSignal ?? signal, isQueued });
     if (isQueued) void turn.then(() => this.#starts === starts && this.#feed({ type: 'turn' }));
   }
 
   /** Sends a signal to the program, or to its daemon, but not to their children. */
   forward(signal: Signal): void {
-    if (this.#led !== null) this.#group?.signalFirst(signal);
+    this.#instance.forward(signal);
   }
 
   kill(): void {
     this.wish = null;
-    this.#grace.cutShort();
+    this.#instance.grace.cutShort();
     this.#feed({ type: 'kill' });
   }
 
@@ -289,8 +264,8 @@ export class SupervisedProcess {
   killNow(): void {
     if (this.#state.type === 'idle') return;
     this.#readiness.end();
-    this.#group?.signal('SIGKILL');
-    this.#group?.signalStrays('SIGKILL');
+    this.group?.signal('SIGKILL');
+    this.group?.signalStrays('SIGKILL');
   }
 
   /** How often it has been started. */
@@ -344,33 +319,29 @@ export class SupervisedProcess {
   #carryOut(effect: Effect): void {
     switch (effect.type) {
       case 'spawn':
-        this.#group = null;
+        this.#instance.group = null;
         this.#spawnWaits = true;
         this.#findPriorListeners();
         this.#trySpawn();
         return;
       case 'signal':
-        this.#signalContainers(effect);
-        if (this.#spawnWaits) {
-          this.#spawnWaits = false;
-          this.#feed({ type: 'exited', exit: { code: null, signal: effect.signal } });
-        } else if (effect.target === 'strays') this.#group?.signalStrays(effect.signal);
-        else if (this.#led === null) this.#group?.signal(effect.signal);
-        else if (this.#daemon === null) this.#led.stop(effect.signal, this.#spec);
-        else this.#daemon.end(effect.signal);
+        this.#instance.signal(effect);
+        if (!this.#spawnWaits) return;
+        this.#spawnWaits = false;
+        this.#feed({ type: 'exited', exit: { code: null, signal: effect.signal } });
         return;
       case 'armGrace':
-        this.#grace.begin(
+        this.#instance.grace.begin(
           this.#spec.graceMs,
-          () => this.#graceElapsed(),
+          () => this.#instance.graceElapsed(),
           () => this.stopTimeout !== null,
         );
         return;
       case 'armLast':
-        this.#grace.begin(this.#lastMs, () => this.#feed({ type: 'graceElapsed' }));
+        this.#instance.grace.begin(this.#lastMs, () => this.#feed({ type: 'graceElapsed' }));
         return;
       case 'disarmGrace':
-        this.#grace.cancel();
+        this.#instance.grace.cancel();
         return;
       case 'armDelay':
         this.#delay = setTimeout(() => this.#feed({ type: 'delayElapsed' }), effect.delayMs);
@@ -380,39 +351,21 @@ export class SupervisedProcess {
         this.#delay = null;
         return;
       case 'survey':
-        if (effect.delayed) setTimeout(() => this.#survey(), surveyIntervalMs);
-        else this.#survey();
+        if (effect.delayed) setTimeout(() => this.#instance.survey(), surveyIntervalMs);
+        else this.#instance.survey();
         return;
       case 'ended':
         this.#ended(effect.exit);
         return;
       case 'abandoned':
-        this.#abandoned();
+        this.#instance.abandon();
         return;
       case 'disown':
         this.wish = null;
-        this.#leaderOver({ code: null, signal: 'SIGKILL' });
+        this.#instance.leaderOver({ code: null, signal: 'SIGKILL' });
         return;
       default:
         unreachable(effect);
-    }
-  }
-
-  /** A client passes the stop signal on to its containers. Those that outlive it are stopped like strays. */
-  #signalContainers({ signal, target }: Extract<Effect, { type: 'signal' }>): void {
-    const { owned } = this.containers;
-    const { graceMs, isGraceChosen = false, stopSignal } = this.#spec;
-    const grace = { graceMs, isGraceChosen };
-    if (signal === 'SIGKILL') owned?.kill();
-    else if (target === 'strays') owned?.stop(grace);
-    else {
-      if (this.paused) owned?.setPaused(false);
-      owned?.expectStop({
-        ...grace,
-        signal,
-        isSignalChosen: stopSignal !== null,
-        note: (text) => this.#log.note(text),
-      });
     }
   }
 
@@ -442,7 +395,7 @@ export class SupervisedProcess {
     const isOwnContainer = () =>
       containerAddresses(this.containers.running, this.#spec).some(isPrior) ||
       reusesContainer(this.#spec.command) ||
-      (this.#group?.findParts() ?? []).some(isClient);
+      (this.group?.findParts() ?? []).some(isClient);
     return { listeners, isOwnContainer };
   }
 
@@ -468,121 +421,30 @@ export class SupervisedProcess {
   #spawn(streams: Streams): void {
     this.#starts++;
     this.#told = false;
-    this.#leftBehind = false;
-    this.#grace.forget();
     this.#startedAt = new Date();
-    const { greeting, cwd, ready, inProcess, adminSocket, observeContainers = true } = this.#spec;
+    const { greeting, cwd, ready } = this.#spec;
     for (const line of greeting) this.#log.note(line, { type: 'starting' });
-    const env = taggedEnvironment({ ...this.#spec.env, ...this.variables, ...this.#events.onStarting() }, this.#tag);
-    const stalePidFile = Daemon.stampOf(this.#spec);
-    this.#daemon = null;
-    const group =
-      inProcess !== undefined
-        ? new InProcessGroup(inProcess, this.#spec.command, env)
-        : startGroup(
-            this.#spec,
-            this.containers.begin(env, observeContainers && adminSocket === null),
-            streams,
-            (exit) => this.#feed({ type: 'exited', exit }),
-          );
-    if (group === null) return;
-    this.#group = group;
-    this.#led = group;
-    group.stopEvents = {
-      onTurn: () => this.#led === group && this.#grace.restart(),
-      onFallback: (program, fallback) => this.#grace.noteFallback(program, fallback),
-      onEndedByFallback: (program, fallback) => this.#grace.noteEndedByFallback(program, fallback),
-      onOverdue: (pids) => this.#noteOverdue(pids),
-      onStuck: () => this.#led === group && this.#feed({ type: 'graceElapsed' }),
-    };
-    this.terminal.replace(group.terminal);
-    this.#events.onStarted(group.id, group.outputs);
-    const { stdout, stderr } = group.leader;
-    if (stdout !== null) this.#log.attach(stdout, 'stdout', group.id);
-    if (stderr !== null) this.#log.attach(stderr, 'stderr', group.id);
-    const isStarting = () => this.#state.type === 'running' && this.#lastReady < this.#starts;
-    this.#hints.begin({ group, spec: () => this.#spec, isStarting });
-    const onOver = (exit: Exit) => {
-      if (this.#led !== group) return; // it was given up long ago
-      this.#leaderOver(exit);
-      this.#feed({ type: 'exited', exit });
-    };
-    if (!hasDaemon(this.#spec)) group.onExit(onOver);
-    else {
-      const instance = { spec: this.#spec, env, group, log: this.#log, stalePidFile };
-      this.#daemon = new Daemon(instance, {
-        ...this.#events,
-        onOver,
-        onChanged: () => this.#changed(),
-      });
-    }
-    this.#readiness.begin(
-      ready,
-      { cwd, env: { ...env, ...this.#spec.readyEnv } },
-      this.#priorServers(this.#priorListeners),
-    );
-  }
-
-  #leaderOver(exit: Exit): void {
-    this.#daemon?.close();
-    this.#led = null;
-    this.#readiness.end();
-    // Processes that the leader leaves behind must not stay suspended, or they would miss the stop signal.
-    if (this.paused) this.containers.owned?.setPaused(false);
-    this.containers.owned?.release();
-    this.#group?.resume();
-    this.#events.onExited(exit);
-  }
-
-  #survey(): void {
-    const found = this.#group?.survey(this.#scan, this.#tag) ?? Promise.resolve({ group: false, strays: [] });
-    void found.then(async ({ group, strays }) => {
-      const { owned } = this.containers;
-      const hasContainers = owned !== null && (await owned.survivors()).length > 0;
-      const state = this.#state;
-      const isFirstAfterSuccess = state.type === 'sweeping' && !state.told && !state.graced && state.exit.code === 0;
-      if (isFirstAfterSuccess && (group || strays.length > 0) && this.#daemon === null)
-        this.#log.note(
-          'terminating its remaining child processes; to keep a daemon, set pidFile or stop in clusterctl.yaml',
-        );
-      this.#feed({ type: 'surveyed', group, strays: strays.length > 0 || hasContainers });
+    const env = this.#instance.start(this.variables, streams, (group) => {
+      const isStarting = () => this.#state.type === 'running' && this.#lastReady < this.#starts;
+      this.#hints.begin({ group, spec: () => this.#spec, isStarting });
     });
-  }
-
-  #graceElapsed(): void {
-    if (this.#led?.expireGrace()) return;
-    this.#noteOverdue(this.#group?.survivors() ?? []);
-    this.#feed({ type: 'graceElapsed' });
-  }
-
-  #noteOverdue(pids: readonly number[]): void {
-    this.#grace.noteKill(this.#describe(), pids);
-  }
-
-  #describe(): string {
-    return [this.#group?.describe() ?? 'it', ...this.containers.running.map(({ name }) => `container ${name}`)].join(
-      ' and ',
-    );
-  }
-
-  #abandoned(): void {
-    const reason = this.#group?.isForeign() === true ? ': it belongs to another user' : '';
-    this.#log.note(`left behind: ${this.#describe()} survives SIGKILL${reason}`);
-    this.#leftBehind = true;
+    if (env === null) return;
+    const priors = this.#priorServers(this.#priorListeners);
+    this.#readiness.begin(ready, { cwd, env: { ...env, ...this.#spec.readyEnv } }, priors);
   }
 
   #ended(exit: Exit): void {
     this.terminal.replace(null);
-    this.#events.onGone(this.#group?.id ?? 0);
+    this.#events.onGone(this.group?.id ?? 0);
     this.#draining++;
     const wanted = this.#told;
-    const leftBehind = this.#leftBehind;
-    void Promise.all([this.#log.drain(), this.#daemon?.closed, this.containers.end()]).then(() => {
+    const { isLeftBehind } = this.#instance;
+    void Promise.all([this.#log.drain(), this.#instance.daemon?.closed, this.containers.end()]).then(() => {
       this.#draining--;
       this.#hints.end();
       this.#exit = exit;
       if (wanted && isFailureNote(describeExit(exit))) this.#log.noteInHistory?.(requestedExitNote);
-      if (!leftBehind) this.#log.note(describeExit(exit), { type: 'exited', ...exit });
+      if (!isLeftBehind) this.#log.note(describeExit(exit), { type: 'exited', ...exit });
       this.#trySpawn();
       const again = this.#restartByPolicy(exit);
       this.#events.onEnded(exit, wanted, again);

@@ -1,0 +1,57 @@
+/** Turns a plan into a run. Whoever opens a run also starts and closes it. */
+import { warning } from '../base/notice.ts';
+import { err, ok, type Result } from '../base/result.ts';
+import { portConflicts } from '../supervisor/ports/preflight.ts';
+import { takenFixedPorts } from './isolated.ts';
+import { stateDirOf } from './options.ts';
+import type { RunPlan } from './plan.ts';
+import { deleteClusterData, portOptions } from './planned-specs.ts';
+import { type Prepared, prepare, warningsOf } from './process-specs.ts';
+import { unusedPathWarnings } from './read-env.ts';
+import { type Refusal, type Report, reportAll } from './report.ts';
+import { openResources } from './resources.ts';
+import { Run, type RunHost } from './run.ts';
+
+/** Gets everything ready for the processes of the plan, and starts none. */
+export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run, Refusal>> {
+  const { report } = host;
+  const failed = (message: string): Result<never, Refusal> => {
+    report(message);
+    return err('failed');
+  };
+  // Node can wait only for children that it has started itself.
+  if (process.pid === 1)
+    report(warning('as process 1, clusterctl cannot reap orphans, which stay as zombies: use `docker run --init`'));
+  const resources = await openResources(plan, report);
+  if (!resources.ok) return failed(resources.error);
+  let run: Run | null = null;
+  try {
+    if (plan.options.fresh) {
+      const { options, planned } = plan;
+      const links = { route: resources.value.fabric.route, tls: options.tls };
+      const renewed = await deleteClusterData(planned.specs, stateDirOf(options), links, portOptions(options), report);
+      if (!renewed.ok) return failed(renewed.error);
+    }
+    const prepared = await prepare(plan, [], resources.value);
+    if (!prepared.ok) return failed(prepared.error);
+    const taken = plan.options.isIsolated ? await takenFixedPorts(plan.config, plan.planned.specs) : [];
+    reportAll([...unusedPathWarnings(plan.fileVariables), ...warningsOf(prepared.value), ...taken], report);
+    if (taken.length > 0 || !(await portsAreFree(prepared.value, report))) return err('failed');
+    run = new Run(plan, prepared.value, resources.value, host);
+    return ok(run);
+  } finally {
+    if (run === null) await resources.value.close();
+  }
+}
+
+/** Reports port conflicts, and returns false if one is fatal. Generated clusters have been checked already. */
+async function portsAreFree(prepared: readonly Prepared[], report: Report): Promise<boolean> {
+  const others = prepared.filter(
+    ({ spec, process }) => process.isManual !== true && (spec.cluster === null || process.port !== null),
+  );
+  if (others.length === 0) return true;
+  const { refused, warnings } = await portConflicts(others.map(({ process }) => process));
+  for (const text of warnings) report(warning(text));
+  for (const [name, reasons] of refused) for (const reason of reasons) report(`${name}: ${reason}`);
+  return refused.size === 0;
+}
