@@ -68,13 +68,14 @@ async function diskOf(content: typeof files): Promise<SimDisk> {
   return disk;
 }
 
-/** Flips one bit and starts the member. Returns 'sound', 'other content', or the error. */
-async function startWith(path: string, at: number, bit: number): Promise<string> {
+/** Flips one bit and starts the member. Returns 'sound', 'other content', or the error. `snapshots` gets the index that it starts from. */
+async function startWith(path: string, at: number, bit: number, snapshots = new Set<number>()): Promise<string> {
   const disk = await diskOf(files);
   disk.flipBit(path, at, bit);
   const opened = await openSim(disk, world.config);
   if (!opened.ok) return opened.error;
   const { state, wal, snapshot, entries } = opened.value;
+  snapshots.add(snapshot?.metadata.index ?? 0);
   try {
     // This waits until the whole file has been checked.
     await state.backend.commit();
@@ -125,16 +126,12 @@ describe('a flipped bit', () => {
     expect(named).toBeGreaterThan(60);
   });
 
-  it('in a .snap file makes the start go on from an older one, or is named', async () => {
-    const newest = pathsOf('.snap').at(-1) ?? '';
-    const outcomes = new Set<string>();
-    for (const { at, bit } of samples(sizeOf(newest), 40, 4)) {
-      const what = await startWith(newest, at, bit);
-      if (what !== 'sound') expect(what, `bit ${bit} of byte ${at}`).toMatch(/WAL|snapshot/);
-      outcomes.add(what);
-    }
-    expect(outcomes.size).toBeGreaterThan(0);
-    expect(outcomes).not.toContain('other content');
+  it('in a .snap file makes the start go on from an older one', async () => {
+    const [older = '', newest = ''] = pathsOf('.snap').slice(-2);
+    const snapshots = new Set<number>();
+    for (const { at, bit } of samples(sizeOf(newest), 40, 4))
+      expect(await startWith(newest, at, bit, snapshots), `bit ${bit} of byte ${at}`).toBe('sound');
+    expect([...snapshots]).toEqual([Number.parseInt(older.split('-').at(-1) ?? '', 16)]);
   });
 
   it('in the database is named, with the page', async () => {

@@ -29,6 +29,7 @@ describe('the health of a cluster', () => {
     let asked = 0;
     const members = () => [member('etcd1', 'running'), member('etcd2', ++asked < 3 ? 'coming' : 'running')];
     expect(await waitForHealth(members, 10_000)).toEqual({ ok: true });
+    expect(asked).toBe(3);
   });
 
   it('is given up at once when a member is down, and when the time is over', async () => {
