@@ -2,6 +2,7 @@
 import { mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { AdminMessage, AdminStatus } from '../../../src/etcd/admin-protocol.ts';
 import { AdminClient } from '../../../src/supervisor/etcd/admin-client.ts';
@@ -10,6 +11,7 @@ import { FaultRun } from '../../support/fault-run.ts';
 import { stateOf } from '../../support/processes.ts';
 import { writeProcfile } from '../../support/procfile.ts';
 
+const program = join(import.meta.dirname, '../../../bin/clusterctl');
 const scratch = mkdtempSync(join(tmpdir(), 'clusterctl-faults-'));
 let run: FaultRun;
 beforeAll(async () => {
@@ -157,6 +159,21 @@ describe('move-leader', () => {
     await run.until('another leads', async () => ![null, heir].includes(await run.leader()));
     expect(await run.refusal('move-leader', (await run.leader()) ?? '')).toMatch(/is already the leader/);
     expect((await run.status()).faults).toEqual([]);
+  });
+});
+
+describe('elect', () => {
+  it('is listed while it runs, and ends at Ctrl-C with nobody left paused', async () => {
+    const words = ['fault', 'elect', 'follower', '--election-timeout', '1m'];
+    const child = execa(program, words, { env: run.variables, reject: false });
+    await run.until('it is listed', async () => (await run.do('list')).faults.some(({ type }) => type === 'elect'));
+    child.kill('SIGINT');
+    expect(await child).toMatchObject({ exitCode: 130, stderr: 'clusterctl: interrupted; the election has ended' });
+    expect((await run.do('list')).faults).toEqual([]);
+    expect((await run.status()).processes.filter(({ paused }) => paused)).toEqual([]);
+    await run.until('all accept writes', async () =>
+      (await Promise.all(run.names.map((name) => put(name, 'after-elect', 1_000)))).every(Boolean),
+    );
   });
 });
 

@@ -4,6 +4,7 @@ import { err, ok } from '../../../src/base/result.ts';
 import { FaultController } from '../../../src/faults/control/controller.ts';
 import { Procedures } from '../../../src/faults/control/procedures.ts';
 import { memberDisk } from '../../../src/faults/disk/disk.ts';
+import type { MemberReport } from '../../../src/faults/elections/election.ts';
 import { memberClients } from '../../../src/faults/etcd/member-clients.ts';
 import type { LinkBackend, LinkObservation, LinkRule } from '../../../src/faults/model/link-backend.ts';
 import type { FaultProcesses, ProcessHandle } from '../../../src/faults/model/processes.ts';
@@ -164,12 +165,13 @@ function setUp(undo: (plan: FaultPlan) => Promise<Outcome> = async () => success
   const power: { lostBytes: number | null } = { lostBytes: 7 };
   let moved: Outcome = success;
   let beginning = async (): Promise<Outcome> => success;
+  const reports = new Map<string, MemberReport & { raftIndex: null }>();
   const tools: FaultTools = {
     ...memberClients,
     async reports() {
       const done = await beginning();
       if (!done.ok) throw new Error(done.error);
-      return new Map();
+      return reports;
     },
     steerLinks: (steered): Promise<Outcome> => faults.steerLinks(steered),
     hasOnlyLinks: (): boolean => faults.hasOnlyLinks,
@@ -224,7 +226,7 @@ function setUp(undo: (plan: FaultPlan) => Promise<Outcome> = async () => success
   const begin = (steps: typeof beginning) => {
     beginning = steps;
   };
-  return { power, processes, links, disks, faults, told, events, refuse, begin };
+  return { power, processes, links, disks, faults, told, events, refuse, begin, reports };
 }
 
 async function text(faults: FaultController, line: string): Promise<string> {
@@ -295,6 +297,16 @@ describe('a fault', () => {
     expect(await text(faults, 'elect b')).toBe(
       'refused: another fault cuts the link from c to b: heal it, or choose --voters',
     );
+  });
+
+  it('does not call a leader elected that has only stayed in its term', async () => {
+    const { faults, reports } = setUp();
+    reports.set('a', { role: 'leader', term: 2, raftIndex: null });
+    reports.set('c', { role: 'pre-candidate', term: 2, raftIndex: null });
+    await text(faults, 'partition --only none');
+    expect(await faults.execute({ type: 'elect', target: 'a', voters: ['c'], electionTimeoutMs: 10 })).toMatchObject({
+      value: { isElected: false, election: 'nobody has voted, because a has not stepped down in term 2' },
+    });
   });
 
   it.each(['heal --all', 'heal f1'])('ends an election on %s, and leaves no cut and no pause', async (words) => {
