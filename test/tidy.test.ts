@@ -425,6 +425,7 @@ const pureFolders = [
     'time-scale',
   ].map((file) => `src/chaos/evidence/${file}.ts`),
   'src/chaos/runner/probes/probe-tally.ts',
+  'src/chaos/runner/clusters/no-leader.ts',
   ...expandBraces('src/chaos/runner/faults/{timeline,downtime,outages}.ts'),
   ...['changes', 'replay'].map((file) => `src/chaos/recording/${file}.ts`),
   ...['api', 'choice', 'keys', 'outcome', 'pace', 'parts', 'plan', 'values'].map(

@@ -16,7 +16,7 @@ import { comparisonLines } from './result/write-comparison.ts';
 import { Deadline } from './search/deadline.ts';
 import { type EngineListener, SearchEngine } from './search/engine.ts';
 import type { Lab, Ran } from './search/lab.ts';
-import { checkSideBySide, learn, protectData, runInTurn } from './search/learn.ts';
+import { breaksGuarantee, checkSideBySide, learn, protectData, runInTurn } from './search/learn.ts';
 import type { Failure, Phase } from './search/phase.ts';
 import { ProcessLab } from './search/process-lab.ts';
 import { gapsOf, reachOf, reachPassBlockers, sharedServers, unusedServices } from './search/reach.ts';
@@ -47,7 +47,9 @@ export async function runSearch(request: SearchRequest): Promise<Result<Redacted
     listener.watch(() => 'a run without faults');
     const baseline = await learn(subject, lab);
     const topology = baseline?.result.topology;
-    if (baseline?.result.outcome !== 'passed' || topology === undefined)
+    const isFinding =
+      baseline !== null && request.forMs > 0 && !triesOnlyCalls(scenario) && breaksGuarantee(baseline, lab.subject);
+    if (baseline === null || topology === undefined || (baseline.result.outcome !== 'passed' && !isFinding))
       return ok(redactor.redact(startOf(baseline, request)));
 
     // An action's own command shows its calls only in the sweep.
@@ -92,7 +94,9 @@ async function runEngine(search: Search): Promise<Exploration> {
     listener: listenerOf(search, saved),
   });
   request.listener.watch(() => engine.status());
-  await (request.forMs === 0 ? engine.plan() : engine.search());
+  await (request.forMs === 0
+    ? engine.plan()
+    : engine.search(baseline.result.outcome === 'passed' ? undefined : baseline));
 
   const { topology } = engine;
   const start = startOf(baseline, request);
@@ -156,6 +160,10 @@ function listenerOf(
     learned(topology) {
       lab.subject = { ...lab.subject, awaitEtcd: awaitedEtcdOf(first, topology) };
       if (lab.slots.jobs !== 1) runInTurn(sharedServers(topology, scenario.explore), lab, note);
+    },
+    weakened(consistency) {
+      lab.subject = { ...lab.subject, consistency };
+      note(`the store has served stale reads, so the search goes on with consistency: ${consistency}`);
     },
     sighted(failure, phase) {
       if (phase.type === 'batch') {

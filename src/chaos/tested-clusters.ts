@@ -58,6 +58,23 @@ export function failoverMsOf({ failoverMs, leaderless }: Expectations, name: str
   return failoverMs ?? leaderless.find(({ cluster }) => (cluster ?? name) === name)?.limitMs ?? failoverDefaultMs;
 }
 
+/** Whether the terms of its leaders are only inferred, which can steer a sequence but proves nothing. */
+export function infersTerms(members: readonly Participant[]): boolean {
+  return members.some(({ declared }) => declared?.infersTerms);
+}
+
+/** Returns a sentence for each declared cluster that gets less than a Raft with terms does. */
+export function termGaps(topology: Topology): readonly string[] {
+  return testedClusters(topology).flatMap(({ name, members }) => {
+    if (name === etcdCluster || members.length < 3) return [];
+    if (!isRaft(members))
+      return `${name} does not count as a Raft, so it gets no election sequence and no storm, and neither its failover nor its terms are checked. If it is one, let its members report terms: set clusters.${name}.term, or add the group (?<term>\\d+) to a pattern`;
+    return infersTerms(members)
+      ? `the leader's log line of ${name} has no term, so oneLeader and monotonicTerms are not checked: print the term there, and add the group (?<term>\\d+) to the pattern leader`
+      : [];
+  });
+}
+
 /** Returns the limit for `expect.failover` that a search adds. Undefined if no Raft is under test. */
 export function raftLimitMs(expect: Expectations, topology: Topology): number | undefined {
   const rafts = testedClusters(topology).filter(({ name }) => mainRafts(topology.participants).includes(name));

@@ -2,6 +2,7 @@
 
 import { type Notice, warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { tryOr } from '../base/try-or.ts';
 import { adminSocketVariable } from '../etcd/admin-protocol.ts';
 import type { DiskTracers } from '../faults/disk/tracers.ts';
 import type { ClusterFabric } from '../faults/links/cluster-fabric.ts';
@@ -16,6 +17,7 @@ import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
 import { endpointsVariable, neighbourEnv } from '../supervisor/etcd/endpoint.ts';
 import { hasToBeReplaced, hasToJoin, joiningEnvOf, undoDamage } from '../supervisor/etcd/fault-notes.ts';
 import type { GeneratedCluster } from '../supervisor/etcd/members.ts';
+import { makeFolder } from '../supervisor/make-folder.ts';
 import { type Participant, withAddresses } from '../supervisor/participant.ts';
 import { programOf, programWord, type Spec } from '../supervisor/plan.ts';
 import { loadTerminals } from '../supervisor/process/on-terminal.ts';
@@ -87,6 +89,8 @@ export async function prepare(
   const stateDir = stateDirOf(options);
   const clusters = await clustersFor(options, specs, starting, resources);
   if (!clusters.ok) return clusters;
+  // A project in a read-only folder must still run, as long as it keeps no data there.
+  if (starting.length > 0) tryOr(() => makeFolder(stateDir), undefined);
   const relay = resources.relay?.tap === null ? resources.relay : null;
   const elsewhere = resources.remote?.members.map(({ spec }) => spec) ?? [];
   const prepared: Prepared[] = [];

@@ -41,6 +41,7 @@ class Handler(BaseHTTPRequestHandler):
         except SyncObjException as error:
             status, body = 503, f"no agreement: {error.errorCode}"
         self.send_response_only(status)
+        self.send_header("Content-Length", len(body.encode()))  # or a kill after the head would read as "no value"
         with suppress(ConnectionError):  # the client may have given up
             self.end_headers()
             self.wfile.write(body.encode())

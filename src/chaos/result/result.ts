@@ -4,6 +4,7 @@ import type { Platform } from '../../base/system/platform.ts';
 import type { AttemptFailure } from '../../supervisor/ready/check.ts';
 import { type Count, type Coverage, countsText } from '../history/coverage.ts';
 import type { FailureCode, WitnessEntry } from '../history/verdict.ts';
+import type { Consistency } from '../history/workloads/history.ts';
 import type { Milestone } from '../scenario/scenario.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { CallSequence } from './call-sequence.ts';
@@ -57,6 +58,8 @@ export interface ScenarioResult {
   readonly flags?: readonly string[];
   /** The calls of the last action that ran `under` faults. */
   readonly calls?: CallSequence;
+  /** If it has failed: the members that reported a lower term after a restart than before. Absent if there are none. */
+  readonly forgetfulMembers?: readonly string[];
   /** The warnings of the run. Absent if there were none. */
   readonly warnings?: readonly string[];
   /** Who has called whom. Only a scenario with `fair: true` has it. */
@@ -157,6 +160,7 @@ export type CheckKind =
   | 'assertions'
   | 'history'
   | 'etcd-use'
+  | 'election'
   // The keys of `expect`.
   | 'http'
   | 'port'
@@ -198,6 +202,8 @@ interface CheckDetails {
   readonly detail: string;
   /** The few operations that contradict each other, in their order. */
   readonly witness?: readonly WitnessEntry[];
+  /** If a workload's history has stale reads, but no worse: the strongest consistency that it has. */
+  readonly stillHolds?: Consistency | undefined;
   /** The attempt that has made a probe or an expectation fail. */
   readonly failure?: AttemptFailure | undefined;
   /** What an atomic action has written and left out. */

@@ -3,6 +3,7 @@ import type { Actions } from './actions/actions.ts';
 import type { Check, Verdicts } from './check.ts';
 import type { Failovers } from './clusters/failovers.ts';
 import { FaultImpact } from './clusters/fault-impact.ts';
+import { rivalsCheck } from './clusters/rivals-check.ts';
 import { termCheck } from './clusters/term-check.ts';
 import type { StepContext } from './context/step-context.ts';
 import { checkAnswers } from './expect/answers.ts';
@@ -44,6 +45,7 @@ export function checksOf(performance: Performance): readonly Check[] {
     failovers,
     ...(scenario.expect.hasMonotonicTerms ? [termCheck(context)] : []),
     new LeaderChecks(scenario.expect, context, impact),
+    ...(scenario.isFair ? [rivalsCheck(context.run)] : []),
     historyCheck(performance, impact),
     // A process may also crash while the cluster recovers, when clients connect again.
     crashCheck(performance),

@@ -8,6 +8,7 @@ import type { EtcdUse } from '../../faults/model/etcd-use.ts';
 import type { Run } from '../../run/run.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
+import { declaredClusters } from '../../supervisor/participant.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { fromUnixMs } from '../clock.ts';
 import { openRecording } from '../recording/recorder.ts';
@@ -27,6 +28,7 @@ import { Actions } from './actions/actions.ts';
 import type { Check } from './check.ts';
 import { checksOf } from './checks.ts';
 import { Failovers } from './clusters/failovers.ts';
+import { ForgetfulMembers } from './clusters/forgetful-members.ts';
 import { MemberSteps } from './clusters/member-steps.ts';
 import { StepContext } from './context/step-context.ts';
 import { Crashes } from './crashes/crashes.ts';
@@ -42,6 +44,7 @@ import type { ProgressListener } from './request.ts';
 import { flagWords, programOf, type ScenarioRequest } from './request.ts';
 import { callWaiter } from './startup/await-calls.ts';
 import { Startup } from './startup/startup.ts';
+import { judgeUnledStart } from './startup/unled-start.ts';
 import { StepRunner } from './steps/steps.ts';
 import { containerDataOf, excusedByLoss } from './usage/container-data.ts';
 import { Disks, unusedFolderWarnings } from './usage/disks.ts';
@@ -53,6 +56,8 @@ import { pause } from './waits.ts';
 /** How many lines of how many processes a result quotes. The logs have the rest. */
 const outputLines = 30;
 const outputsMax = 3;
+/** The same for each member of a cluster without a leader. */
+const memberLines = 8;
 
 /** Resolves to the result, or to null if the user has interrupted it. */
 export async function perform(
@@ -105,6 +110,7 @@ class ScenarioRun {
   readonly #probes: Probes;
   readonly #checkList: readonly Check[];
   readonly #checks: CheckResult[] = [];
+  readonly #forgetful: ForgetfulMembers | null;
   readonly #startup: Startup;
   readonly #stateDir: string;
   readonly #untilStarted: () => Promise<void>;
@@ -157,6 +163,10 @@ class ScenarioRun {
       ...(endpoint === null && this.#probes.reads(name) && unbuffered?.(env)),
       ...this.#context.assertions.open(name),
     });
+    this.#forgetful =
+      request.scenario.isFair && declaredClusters(run.participants).length > 0
+        ? new ForgetfulMembers(run.observer)
+        : null;
     this.#checkList = checksOf({
       request,
       context: this.#context,
@@ -287,6 +297,9 @@ class ScenarioRun {
     if (failure === null && !interrupted.aborted && !this.#steps.hasStopped) failure = await this.#load.start();
     if (interrupted.aborted) return false;
     if (failure === null) return !this.#steps.hasStopped;
+    const { unled } = this.#startup;
+    if (unled !== undefined && this.#request.scenario.isFair && !this.#startup.wasInterrupted)
+      failure = await judgeUnledStart(failure, unled, this.#run.faults, this.#load);
     if (this.#startup.wasInterrupted)
       failure = this.#context.stalls.excuse<CheckReport>({
         kind: 'recovery',
@@ -325,6 +338,7 @@ class ScenarioRun {
       return loss === null ? step : excusedByLoss(step, loss);
     });
     const { results: disks } = this.#disks;
+    const forgetfulMembers = this.#forgetful?.names ?? [];
     const { processes } = this.#run.observer.observation();
     const version = processes.find(({ member }) => member?.version != null)?.member?.version ?? 'unknown';
     const outcome = severest([...steps, ...checks].map((result) => result.outcome));
@@ -347,6 +361,7 @@ class ScenarioRun {
       ...(disks.length > 0 && { disks }),
       output: outcome === 'passed' ? [] : this.#output(),
       ...(outcome === 'failed' && { logSizes: this.#logs.sizes() }),
+      ...(outcome === 'failed' && forgetfulMembers.length > 0 && { forgetfulMembers }),
       flags: flagWords(flags),
       ...(shownTrial && { calls: shownTrial.calls }),
       ...(shownTrial && outcome === 'failed' && { logStarts: shownTrial.logStarts }),
@@ -361,7 +376,11 @@ class ScenarioRun {
   #output(): readonly ProcessOutput[] {
     const { supervisor, application } = this.#run;
     const specs = supervisor.processes.map(({ spec }) => spec);
-    const { failedProcess } = this.#startup;
+    const { failedProcess, unled } = this.#startup;
+    if (unled !== undefined)
+      return unled.members
+        .map((name) => ({ name, lines: this.#logs.lastLines(name, memberLines) }))
+        .filter(({ lines }) => lines.length > 0);
     const blamed = this.#checks.filter(({ kind, outcome }) => kind === 'process' && outcome !== 'passed');
     const names = new Set([
       ...(failedProcess === undefined ? [] : [failedProcess.spec.name]),
@@ -379,6 +398,7 @@ class ScenarioRun {
 
   /** Stops the clients, the commands and the application, which may need the cluster for a clean shutdown. */
   async close(): Promise<void> {
+    this.#forgetful?.close();
     await this.#steps.close();
     await Promise.all(this.#checkList.map((check) => check.close?.()));
     const names = this.#run.application === undefined ? [] : [this.#run.application.spec.name];

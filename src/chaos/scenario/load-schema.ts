@@ -45,8 +45,34 @@ const commandLoadSchema = z.strictObject({
 const operation = oneOf([...new Set(Object.values(operationsOf).flat())]);
 const requestError = 'expected a method and a URL, as in GET http://localhost:$NODE_PORT/kv/$KEY';
 const requestLine = z.string({ error: requestError }).regex(/^[A-Z]+ +https?:\/\/[^/\s]+\S*$/, { error: requestError });
-const statusError = { error: 'expected statuses from 300 to 599, as in [421]' };
 const nodesError = 'expected the name of a cluster, or a list of processes';
+
+const statusError = { error: 'expected a status from 200 to 599' };
+const responseRule = z
+  .strictObject({
+    status: z.int(statusError).min(200, statusError).max(599, statusError).optional().describe('Its status'),
+    contains: text('expected text').optional().describe('Text in its body'),
+    path: text('expected keys with dots between them, as in error.code')
+      .optional()
+      .describe('A field of its JSON body, which must have a value'),
+    equals: z
+      .string({ error: 'expected text, a number, true, false or null' })
+      .optional()
+      .describe('With path: the value of that field'),
+  })
+  .refine((rule) => Object.keys(rule).length > 0, { error: 'expected status, contains or path' })
+  .refine(({ path, equals }) => equals === undefined || path !== undefined, { error: 'equals requires path' });
+
+/** A bare status below `statusMin` would match each success. */
+function responseRules(statusMin: number, description: string) {
+  const error = {
+    error: `expected statuses from ${statusMin} to 599, as in [421], or rules, as in [{ status: 200, contains: not leader }]`,
+  };
+  return z
+    .array(z.union([z.int(error).min(statusMin, error).max(599, error), responseRule], error), error)
+    .optional()
+    .describe(`${description}. Each is a status, or has status, contains, path and equals`);
+}
 
 export const requestSchema = z.strictObject({
   request: requestLine.describe('The method and the URL'),
@@ -62,10 +88,15 @@ export const requestSchema = z.strictObject({
     .describe(
       'The result in a JSON response, as in node.value; missing means null or false. For a write: a field that confirms it',
     ),
-  failed: z
-    .array(z.int(statusError).min(300, statusError).max(599, statusError), statusError)
-    .optional()
-    .describe('Statuses that mean the operation certainly had no effect, such as the rejection by a follower'),
+  failed: responseRules(
+    300,
+    'Responses that mean the operation certainly had no effect, such as the rejection by a follower',
+  ),
+  empty: responseRules(200, 'For a read or a dequeue: further responses that mean no value'),
+  done: responseRules(
+    200,
+    'The only responses that mean success; any other is unknown, unless it means failed or no value',
+  ),
 });
 
 const workloadSchema = z.strictObject({

@@ -71,6 +71,7 @@ const companions = {
   idle: ['fault'],
   until: ['fault', 'writes'],
   atLeast: ['fault'],
+  heal: ['fault'],
   within: ['wait', 'run', 'etcdctl', 'names', 'writes'],
   to: ['writes'],
   alone: ['writes'],
@@ -153,7 +154,7 @@ class StepParser {
       return { type: 'writes', count, to, isAlone, withinMs: raw.until ? stateWithinMs : null };
     }
     if (raw.fault !== undefined) {
-      const fault = this.#fault(raw.fault, raw.for, [...path, 'fault']);
+      const fault = this.#withHeal(this.#fault(raw.fault, raw.for, [...path, 'fault']), raw, path);
       if (fault?.type === 'fault' && raw.until === 'elected')
         return fault.command.type === 'elect' && !fault.command.holdsVotes && (raw.atLeast ?? raw.idle) === undefined
           ? { ...fault, mustElect: true }
@@ -206,6 +207,16 @@ class StepParser {
     if (timeouts !== null) return { minMs: msOf(timeouts[0]), maxMs: msOf(timeouts[1]), text };
     const [from = '', to = from] = text.split('..');
     return { minMs: durationMs(from), maxMs: durationMs(to) };
+  }
+
+  #withHeal(fault: Action | null, raw: RawStep, path: YamlPath): Action | null {
+    if (fault?.type !== 'fault' || raw.heal === undefined) return fault;
+    const { command, time } = fault;
+    if ((command.type !== 'kill' && command.type !== 'stop') || verbOf(command).defers)
+      return this.#complain([...path, 'heal'], 'heal: false requires a plain kill or stop', 'remove it');
+    return time === null || raw.until === 'failover'
+      ? { ...fault, staysDown: true }
+      : this.#complain([...path, 'heal'], 'heal: false contradicts for', 'remove one of them');
   }
 
   #untilFailover(fault: Extract<Action, { type: 'fault' }>, raw: RawStep, path: YamlPath): Action | null {

@@ -105,6 +105,10 @@ function* requestComplaints(load: RawWorkload): Generator<Complaint> {
       ...(isQuery(type) || workload === 'counter' || workload === 'lock' ? [] : ['VALUE']),
       ...(type === 'cas' ? ['EXPECTED'] : []),
     ];
+    if (template.empty !== undefined && !isQuery(type))
+      yield keyComplaint([...path, 'empty'], 'only a read or a dequeue can find no value', 'use failed or done');
+    if (template.done?.length === 0)
+      yield keyComplaint([...path, 'done'], 'no response would be a success', 'add a status or a rule');
     for (const name of needed.filter((name) => !variablesOf(template).includes(name)))
       yield keyComplaint(path, `the request does not send $${name}`, 'put it into the URL, the body or a header');
   }
@@ -115,13 +119,21 @@ function requestsOf({ workload, http = {} }: RawWorkload): ReadonlyMap<Operation
   for (const type of operationsOf[workload]) {
     const raw = http[type];
     if (raw === undefined) continue;
-    const { request, body = '', headers, path = null, failed = [] } = typeof raw === 'string' ? { request: raw } : raw;
+    const {
+      request,
+      body = '',
+      headers,
+      path = null,
+      failed = [],
+      empty,
+      done,
+    } = typeof raw === 'string' ? { request: raw } : raw;
     const [method = '', url = ''] = request.split(/ +/);
     const content =
       typeof body === 'string'
         ? { body, headers: { ...headers } }
         : { body: JSON.stringify(body), headers: { 'Content-Type': 'application/json', ...headers } };
-    requests.set(type, { method, url, ...content, path, failed });
+    requests.set(type, { method, url, ...content, path, failed, ...(empty && { empty }), ...(done && { done }) });
   }
   return requests;
 }

@@ -55,6 +55,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
   return ok({
     name: data.name ?? nameOfFile(file),
     seed: data.seed ?? null,
+    ...(data.rounds !== undefined && { rounds: data.rounds }),
     cwd: data.cwd ?? '.',
     isFair: data.fair ?? false,
     awaitCalls: data.awaitCalls ?? [],
@@ -85,13 +86,15 @@ function nameOfFile(file: string): string {
 
 /** Reads variables, passwords and required texts as they are in the file: VERSION: 1.10 must not become 1.1. */
 const readScalar: ReadScalar = ({ value, source }, path) =>
-  /^(?:run\.env\.|cluster\.auth\.|(?:actions|probes)\..+\.(?:headers\.|contains$))|\b(?:expect|ready)\.(?:headers\.|contains$)/.test(
-    path.join('.'),
-  ) &&
-  path[2] !== 'json' &&
-  value !== null
-    ? (source ?? value)
-    : value;
+  /^load\.http\.\w+\.(?:failed|empty|done)\.\d+\.(?:contains|equals)$/.test(path.join('.'))
+    ? (source ?? String(value))
+    : /^(?:run\.env\.|cluster\.auth\.|(?:actions|probes)\..+\.(?:headers\.|contains$))|\b(?:expect|ready)\.(?:headers\.|contains$)/.test(
+          path.join('.'),
+        ) &&
+        path[2] !== 'json' &&
+        value !== null
+      ? (source ?? value)
+      : value;
 
 function keysAt(path: YamlPath): readonly string[] {
   const last = path.at(-1);
@@ -100,6 +103,7 @@ function keysAt(path: YamlPath): readonly string[] {
   if (path.length === 2 && path[0] === 'probes') return knownKeys.probe;
   if (path.length === 2 && path[0] === 'actions') return knownKeys.action;
   if (path.length === 3 && path[0] === 'actions' && last === 'atomic') return knownKeys.atomic;
+  if (path.length === 5 && path[0] === 'load') return ['status', 'contains', 'path', 'equals'];
   if (path.length === 3 && path[0] === 'load') return knownKeys.request;
   if (path.join('.') === 'run.ready') return knownKeys.ready;
   if (path.join('.') === 'cluster.auth') return knownKeys.auth;

@@ -20,6 +20,8 @@ export interface Scenario {
   readonly name: string;
   /** Decides everything that is left to chance. Null if the file does not name one. */
   readonly seed: number | null;
+  /** How often `chaos run` runs it, unless it fails earlier. The default is once. */
+  readonly rounds?: number;
   /** The folder of its commands and paths, relative to the file. */
   readonly cwd: string;
   /** Whether probes are excused while faults take away what they need. */
@@ -239,6 +241,7 @@ export type Action =
       /** The fault ends when the other members have taken over, but not before `minMs`. `time` is then its limit. */
       readonly untilFailover?: { readonly minMs: number };
       /** The fault is `elect`, and the next steps require its victory. */
+      readonly staysDown?: true;
       readonly mustElect?: true;
     }
   | { readonly type: 'pause'; readonly time: TimeSpan }

@@ -41,6 +41,7 @@ export type Task =
       /** All members, in the order in which `random` picks the running ones. Empty if no target is random. */
       readonly order: readonly string[];
       readonly idleMs?: number | undefined;
+      readonly staysDown?: true | undefined;
       readonly mustElect?: true;
       readonly untilFailover?: { readonly minMs: number } | undefined;
     }
@@ -76,16 +77,16 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
   });
   switch (action.type) {
     case 'fault': {
-      const { command, time, idleMs, untilFailover } = action;
+      const { command, time, idleMs, untilFailover, staysDown } = action;
       const forMs = time === null ? null : drawTime(time, random);
       const order = targetsOf(command).includes('random') ? shuffled(members, random) : [];
       const text = `fault ${action.text}`;
       if (action.mustElect)
         return planned(`${text}, until elected`, { type: 'fault', command, order, mustElect: true });
-      const end = untilFailover === undefined ? '' : ', until a failover';
+      const end = `${untilFailover === undefined ? '' : ', until a failover'}${staysDown ? ', never healed' : ''}`;
       if (forMs === null || time === null || command.forMs !== undefined)
-        return planned(`${text}${end}`, { type: 'fault', command, order, idleMs, untilFailover });
-      const task = { type: 'fault', command: { ...command, forMs }, order, idleMs, untilFailover } as const;
+        return planned(`${text}${end}`, { type: 'fault', command, order, idleMs, untilFailover, staysDown });
+      const task = { type: 'fault', command: { ...command, forMs }, order, idleMs, untilFailover, staysDown } as const;
       return planned(`${text} --for ${formatMs(forMs)}${end}`, task, `${text} --for ${spanText(time)}${end}`);
     }
     case 'pause': {

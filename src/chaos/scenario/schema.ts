@@ -157,6 +157,12 @@ const stepKeys = {
     .describe(
       'With fault and for, failover: heals as soon as another member leads and has acknowledged a write. With elect, elected: a refusal is inconclusive. With writes, acknowledged: waits for them',
     ),
+  heal: z
+    .literal(false, { error: 'expected false' })
+    .optional()
+    .describe(
+      'With a kill or a stop, false: the process stays down to the end, and is left out of the recovery and the final reads',
+    ),
   atLeast: duration('With until: the minimum duration of the fault').optional(),
   idle: duration('With fault: probes pause until this long after it, and their next attempt is not excused').optional(),
   wait: z
@@ -460,6 +466,11 @@ export const scenarioSchema = z
         'The name in reports and evidence folders (default: the name of the file)',
         'expected a name',
       ).optional(),
+      rounds: whole(1, 1_000)
+        .optional()
+        .describe(
+          'Runs the scenario until it fails, at most this often, with the same seed; --repeat and --until-fail win',
+        ),
       seed: whole(0, Number.MAX_SAFE_INTEGER).optional().describe('The seed for all random choices; --seed wins'),
       cwd: words('The folder of commands and paths (default: that of this file)', 'expected a folder').optional(),
       passwordsFrom: words(

@@ -2,9 +2,11 @@
 import type { ReportedTopology } from '../topology.ts';
 import { causeText, type Driver, type DriverOptions, type Tier, type Turn } from './driver.ts';
 import { Findings } from './findings.ts';
-import { hadNoFault, lacksEvidence, type Ran } from './lab.ts';
+import { lacksEvidence, precedesFaults, type Ran } from './lab.ts';
 import { TrialLedger } from './ledger.ts';
 import type { BatchPhase, Entry, Proposal } from './phase.ts';
+import { RepetitionBudget } from './repetition-budget.ts';
+import { decidedMs, type Symptom } from './symptom.ts';
 import { passedCounts } from './totals.ts';
 
 /** A guess at how long a stack takes after its last trial. */
@@ -24,13 +26,26 @@ export class BatchDriver implements Driver {
   /** The repetitions of failures before any fault. No trial starts meanwhile, because its start may cause such a failure. */
   readonly #startChecks = new Set<Promise<unknown>>();
   readonly #errors: unknown[] = [];
+  readonly #budget: RepetitionBudget;
+  /** False while no trial can start, so that a repetition would wait for one in vain. */
+  #startsTrials = true;
 
   constructor(phase: BatchPhase, options: DriverOptions) {
     const { lab, deadline, selection, listener } = options;
     this.phase = phase;
     this.#options = options;
     this.ledger = new TrialLedger(phase, selection);
-    const repeat = (trial: readonly unknown[]) => lab.run(phase.scriptOf(trial), 'repetition');
+    this.#budget = new RepetitionBudget(
+      () => deadline.leftMs(),
+      () => this.#startsTrials && this.#startChecks.size === 0 && this.ledger.urgent.length + this.important.length > 0,
+    );
+    const repeat = (trial: readonly unknown[], { consistency, result }: Ran) =>
+      this.#budget.spend(
+        // A failure may take long to show, as when a recovery is awaited in vain.
+        Math.max(this.#stackMs(trial), result.durationMs),
+        () => lab.run({ ...phase.scriptOf(trial), consistency }, 'repetition'),
+        (ran) => ran?.result.durationMs ?? 0,
+      );
     this.#findings = new Findings(
       { phase, repeat, hasTime: () => deadline.leftForStepsMs() > 0 },
       this.ledger,
@@ -59,7 +74,7 @@ export class BatchDriver implements Driver {
   hasWork(tier: Tier): boolean {
     const { ledger } = this;
     if (tier === 'improvised' && ledger.entries.some(({ outcome }) => outcome === 'passed')) return true;
-    return (tier === 'essential' ? ledger.urgent : ledger.waiting).length > 0;
+    return this.#tasks.size > 0 || (tier === 'essential' ? ledger.urgent : ledger.waiting).length > 0;
   }
 
   async work(turn: Turn): Promise<void> {
@@ -67,14 +82,25 @@ export class BatchDriver implements Driver {
     while (!turn.isOver() && deadline.leftForStepsMs() > 0 && this.#errors.length === 0 && this.problem === null) {
       if (!(await lab.hasRoom(this.#nextMostlyWaits(turn.tier)))) continue;
       if (this.#startChecks.size > 0) {
+        this.#budget.review();
         await Promise.all(this.#startChecks);
         continue;
       }
       const batch = this.#nextBatch(turn.tier);
       if (batch.length > 0) this.#start(this.#try(batch));
-      else if (this.#tasks.size > 0) await Promise.race(this.#tasks);
-      else break;
+      this.#startsTrials = this.#running.size > 0;
+      this.#budget.review();
+      if (batch.length > 0) continue;
+      if (this.#tasks.size === 0) break;
+      await Promise.race(this.#tasks);
     }
+    await this.finish();
+  }
+
+  /** Resolves when no stack of the phase runs, and each failure is reported. */
+  async finish(): Promise<void> {
+    this.#startsTrials = false;
+    this.#budget.review();
     while (this.#tasks.size > 0) await Promise.all(this.#tasks);
     if (this.#errors.length > 0) throw this.#errors[0];
   }
@@ -83,9 +109,23 @@ export class BatchDriver implements Driver {
     return [];
   }
 
-  neededMs(): number {
-    const stackMs = this.#options.deadline.startupMs + closingMs;
-    return this.ledger.urgent.reduce((sum, { trial }) => sum + stackMs + this.phase.expectedMs(trial), 0);
+  neededMs(entries = this.ledger.urgent): number {
+    return entries.reduce((sum, { trial }) => sum + this.#stackMs(trial), 0);
+  }
+
+  get important(): readonly Entry[] {
+    return this.ledger.waiting.filter((entry) => this.phase.isImportant?.(entry));
+  }
+
+  #stackMs(trial: readonly unknown[]): number {
+    return this.#options.deadline.startupMs + closingMs + this.phase.expectedMs(trial);
+  }
+
+  /** Follows up a failure that no fault has caused. `finish` awaits that. */
+  followUpStart(ran: Ran, symptom: Symptom): void {
+    const sighting = { trial: [], history: [], symptom, ran, isDelayed: false };
+    // The trials go on by a weaker guarantee, so they need not wait.
+    this.#start(this.#findings.followUp(sighting), symptom.stillHolds === undefined);
   }
 
   status(): string {
@@ -146,19 +186,23 @@ export class BatchDriver implements Driver {
     const { phase, ledger } = this;
     const { result, evidence } = ran;
     const [symptom] = ran.symptoms;
-    if (symptom !== undefined && hadNoFault(ran)) {
+    if (symptom !== undefined && precedesFaults(ran, symptom)) {
       for (const entry of batch)
         ledger.retry(entry, { outcome: 'inconclusive', detail: `before any fault: ${symptom.detail}` });
-      this.#start(this.#findings.followUp({ trial: [], history: [], symptom, ran, isDelayed: false }), true);
+      this.followUpStart(ran, symptom);
       return;
     }
-    const done = phase.completedIn(ran, batch);
+    const completed = phase.completedIn(ran, batch);
+    // A history is checked in the end, when later trials have run too.
+    const done = phase.completedIn(ran, batch, decidedMs(symptom));
     const begun = batch.slice(0, done + 1);
     const last = begun.at(-1);
     ledger.putBack(batch.slice(begun.length));
     // A check that is undecided, or that fails only in the end, may be about any trial.
     const isClear =
-      symptom === undefined ? result.checks.every(({ outcome }) => outcome === 'passed') : done < batch.length;
+      symptom === undefined
+        ? result.checks.every(({ outcome }) => outcome === 'passed')
+        : done < batch.length && (done === completed || ran.symptoms.length === 1);
     const seen = { evidence, checks: passedCounts(result), detail: causeText(ran) };
     const miss = result.steps.find(
       ({ action, outcome }) => (action === 'fault' || action === 'sequence') && outcome === 'inconclusive',

@@ -4,8 +4,9 @@ import { abridged } from '../../base/shortened.ts';
 import { maskPasswords } from '../../base/shown-url.ts';
 import { isEtcd } from '../../supervisor/participant.ts';
 import { responseText } from '../evidence/causes.ts';
+import { timeAxis } from '../history/time-axis.ts';
 import { cutLines } from '../result/disk-result.ts';
-import type { ProcessOutput } from '../result/result.ts';
+import { type ProcessOutput, sinceStart } from '../result/result.ts';
 import { crashErrorOf } from '../runner/logs/crash-error.ts';
 import type { Ran } from './lab.ts';
 import type { Symptom } from './symptom.ts';
@@ -15,6 +16,8 @@ export interface Explanation {
   readonly response?: string | undefined;
   /** Lines about the last power failure of each process: its file calls, the cut, and what the files lost. */
   readonly disk?: readonly string[];
+  /** The operations that contradict each other, on a time axis. They replace `log`. */
+  readonly diagram?: readonly string[];
   /** The new log lines of each process, the likeliest cause first. */
   readonly log?: readonly ProcessOutput[];
 }
@@ -35,10 +38,14 @@ const traceLine =
 
 export function explain(failed: Failed, baseline: Ran): Explanation {
   const disk = cutLines(failed.ran.result.disks);
+  const { witness, failure, process } = failed.symptom;
+  // A run without faults that has failed shows the cause itself.
+  const usual = baseline.result.outcome === 'passed' ? baseline.logs : [];
   return {
     ...(disk.length > 0 && { disk }),
-    response: responseText(failed.symptom.failure),
-    log: newLines(baseline.logs, logsByRelevance(failed), failed.symptom.process),
+    response: responseText(failure),
+    ...(witness !== undefined && { diagram: timeAxis(sinceStart(witness, failed.ran.result)) }),
+    log: witness === undefined ? newLines(usual, logsByRelevance(failed), process) : [],
   };
 }
 

@@ -1,13 +1,13 @@
 /** Repeats a failure on fresh stacks, finds the moves that cause it, and measures its failure rate. Pure. */
 
 import { SerialQueue } from '../../base/serial-queue.ts';
-import { hadNoFault, type Ran } from './lab.ts';
+import { precedesFaults, type Ran } from './lab.ts';
 import type { Failure, Phase, Sighting } from './phase.ts';
 
 export interface Repeater {
   readonly phase: Phase;
-  /** Runs a trial on a fresh stack. Resolves to null if there is no verdict. */
-  repeat(trial: Trial): Promise<Ran | null>;
+  /** Runs a trial on a fresh stack, judged as `like` was. Resolves to null if there is no verdict. */
+  repeat(trial: Trial, like: Ran): Promise<Ran | null>;
   hasTime(): boolean;
   /** Gets the runs that fail in another way. */
   onOther(sighting: Sighting): void;
@@ -27,6 +27,7 @@ export function unconfirmed({ symptom, ran, isDelayed }: Sighting, trial: Trial)
 export async function confirm(sighting: Sighting, repeater: Repeater): Promise<Failure> {
   const variants = new Variants(sighting, repeater);
   const failure = await narrowed(sighting, variants, repeater.phase);
+  if (!failure.isRepeated && variants.hasFailed([])) return variants.measured([]);
   if (failure.failures === failure.runs || !repeater.hasTime()) return failure;
   const whole = await variants.measured(sighting.history);
   return isAsReliable(failure, whole) || !whole.isRepeated ? failure : whole;
@@ -72,6 +73,10 @@ class Variants {
   /** Runs the trial unless its result is known. */
   async fails(trial: Trial): Promise<boolean> {
     if (this.#recordOf(trial).runs === 0) await this.#run(trial);
+    return this.hasFailed(trial);
+  }
+
+  hasFailed(trial: Trial): boolean {
     return this.#recordOf(trial).isRepeated;
   }
 
@@ -133,11 +138,11 @@ class Variants {
   }
 
   async #run(trial: Trial, isRestart = false): Promise<void> {
-    const ran = await this.#repeater.repeat(trial);
+    const ran = await this.#repeater.repeat(trial, this.#sighting.ran);
     if (ran === null || ran.result.outcome === 'inconclusive') return;
     const same = ran.symptoms.find(({ key }) => key === this.#sighting.symptom.key);
     const [other] = ran.symptoms;
-    const met = hadNoFault(ran) ? [] : trial;
+    const met = other !== undefined && precedesFaults(ran, same ?? other) ? [] : trial;
     const isDelayed =
       this.#repeater.phase.type === 'live' && ran.result.steps.every(({ outcome }) => outcome === 'passed');
     if (same === undefined && other !== undefined) {
@@ -145,9 +150,10 @@ class Variants {
       // A run that has ended before its first fault says nothing about the trial.
       if (met.length < trial.length) return isRestart ? undefined : this.#restarts.run(() => this.#run(trial, true));
     }
-    const record = this.#recordOf(trial);
+    // A failure before the fault counts for the trial without faults.
+    const record = this.#recordOf(met);
     const failure = same && { symptom: same, ran, isDelayed, failures: record.failures + 1, isRepeated: true };
-    this.#records.set(this.#keyOf(trial), { ...record, runs: record.runs + 1, ...failure });
+    this.#records.set(this.#keyOf(met), { ...record, runs: record.runs + 1, ...failure });
   }
 
   #subset(trial: Trial, keeps: (at: number) => boolean): Trial {

@@ -4,7 +4,7 @@ import type { Deadline } from './deadline.ts';
 import type { FindingListener } from './findings.ts';
 import type { Lab, Ran, Script } from './lab.ts';
 import type { TrialLedger } from './ledger.ts';
-import type { Phase } from './phase.ts';
+import type { Entry, Phase } from './phase.ts';
 import type { TrialSelection } from './selection.ts';
 
 /** Each tier includes those before it. */
@@ -41,8 +41,10 @@ export interface Driver {
   work(turn: Turn): Promise<void>;
   /** Names the essential work that is left, apart from trials. */
   unfinished(): readonly string[];
-  /** Estimates the time for all essential work that is left. */
-  neededMs(): number;
+  /** Estimates the time for these trials. The default is all essential work that is left. */
+  neededMs(entries?: readonly Entry[]): number;
+  /** The waiting trials that are not essential, but that a search should not leave out: the election sequences. */
+  readonly important?: readonly Entry[];
   status(): string;
 }
 

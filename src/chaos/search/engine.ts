@@ -1,5 +1,7 @@
 /** Shares the time of a search among its phases, and collects what all their runs show. Pure: the `Lab` runs the stacks. */
+
 import { messageOf } from '../../base/thrown.ts';
+import { type Consistency, consistencies } from '../history/workloads/history.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { BatchDriver } from './batch-driver.ts';
 import { type Driver, type DriverOptions, type Tier, tiers } from './driver.ts';
@@ -28,6 +30,8 @@ export interface EngineListener extends FindingListener {
   planned(): void;
   /** A run has shown another link or server. */
   learned(topology: ReportedTopology): void;
+  /** A workload's store has served stale reads. Each further trial is to be judged by this consistency. */
+  weakened?(consistency: Consistency): void;
 }
 
 export class SearchEngine {
@@ -39,6 +43,7 @@ export class SearchEngine {
   #totals = noTotals;
   #active: Driver | undefined;
   #isPlanned = false;
+  #consistency: Consistency = 'linearizable';
 
   constructor(options: EngineOptions) {
     const { phases, topology, lab, listener } = options;
@@ -82,16 +87,26 @@ export class SearchEngine {
     for (const driver of this.#drivers) await driver.plan(this.topology);
   }
 
-  /** Resolves when the time is up or nothing is left to try. What was found before an error is still reported. */
-  async search(): Promise<void> {
+  /**
+   * Resolves when the time is up or nothing is left to try. What was found before an error is still reported. `failed` is
+   * the run without faults if it has broken a guarantee. Faults are then tried only if a weaker one holds.
+   */
+  async search(failed?: Ran): Promise<void> {
     try {
-      await this.#planBatches();
-      for (const tier of tiers) {
+      const [symptom] = failed?.symptoms ?? [];
+      const driver = this.#drivers.findLast((one) => one instanceof BatchDriver);
+      const isHopeless = failed?.symptoms.some(({ stillHolds }) => stillHolds === undefined) === true;
+      if (failed !== undefined) this.#weaken(failed);
+      if (isHopeless) this.#errors.push('no fault was tried, because the run without faults has failed');
+      else await this.#planBatches();
+      if (failed !== undefined && symptom !== undefined) driver?.followUpStart(failed, symptom);
+      for (const tier of isHopeless ? [] : tiers) {
         await this.#round(tier, true);
         // A later phase may have left some of its share.
         await this.#round(tier, false);
       }
       for (const driver of this.#drivers) if (driver instanceof LiveDriver) driver.reportUnconfirmed();
+      await driver?.finish();
     } catch (error) {
       this.#errors.push(messageOf(error));
     }
@@ -144,10 +159,18 @@ export class SearchEngine {
     listener.planned();
   }
 
+  #weaken({ symptoms }: Ran): void {
+    const [weaker] = symptoms.flatMap(({ stillHolds }) => stillHolds ?? []);
+    if (weaker === undefined || consistencies.indexOf(weaker) <= consistencies.indexOf(this.#consistency)) return;
+    this.#consistency = weaker;
+    this.#options.listener.weakened?.(weaker);
+  }
+
   async #run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
     const ran = await this.#options.lab.run(script, purpose, drive);
     if (ran === null) return null;
     for (const phase of this.#options.phases) phase.observe?.(ran);
+    this.#weaken(ran);
     this.#totals = addRun(this.#totals, ran.result);
     const known = this.topology;
     this.topology = withLaterRun(known, ran.result.topology ?? known);

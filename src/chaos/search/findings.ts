@@ -125,7 +125,7 @@ export class Findings {
       : this.#listener.sighted(unconfirmed(sighting, sighting.trial), phase);
     const failure = await this.#mostReliable(sighting, cause, others);
     const control = phase.shrinking.control?.(failure) ?? null;
-    const controlled = control && (await this.#repeater.repeat(control.trial));
+    const controlled = control && (await this.#repeater.repeat(control.trial, failure.ran));
     end?.();
     const failedStep = controlled?.result.steps.find(({ outcome }) => outcome === 'failed');
     if (control !== null && failedStep !== undefined) return err(control.problem(failedStep.detail));

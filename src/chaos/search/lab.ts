@@ -1,7 +1,8 @@
 /** The I/O that the engine depends on: something that runs steps on a fresh stack. Pure. */
+import type { Consistency } from '../history/workloads/history.ts';
 import type { CheckReport, ProcessOutput, ScenarioResult } from '../result/result.ts';
 import type { Actions } from '../runner/actions/actions.ts';
-import type { Symptom } from './symptom.ts';
+import { decidedMs, type Symptom } from './symptom.ts';
 
 /**
  * Why steps are run. A `trial` ends as soon as it has recovered, and a `long-trial` also waits for late harm. A
@@ -29,6 +30,8 @@ export interface Script {
   readonly demandsNoProgress?: boolean;
   /** Each key is used unless the `expect` of the file has it. */
   readonly expect?: Readonly<Record<string, string>>;
+  /** Replaces the consistency that a workload is judged by. */
+  readonly consistency?: Consistency | undefined;
   /** Replaces the seed of the search. */
   readonly seed?: number;
   /** Used unless the file has `settle`. */
@@ -59,6 +62,8 @@ export interface Lab {
 export interface Ran {
   readonly result: ScenarioResult;
   readonly symptoms: readonly Symptom[];
+  /** The consistency that its workload was judged by, if it has one. */
+  readonly consistency?: Consistency | undefined;
   /** The end of each process's output. Empty for a trial that has not failed. */
   readonly logs: readonly ProcessOutput[];
   /** The folder with its evidence, or null if that is not kept. */
@@ -70,6 +75,7 @@ export function lacksEvidence({ result: { outcome, checks } }: Ran): boolean {
   return outcome === 'inconclusive' && checks.some(({ code }) => code === 'too-little-evidence');
 }
 
-export function hadNoFault({ result }: Ran): boolean {
-  return result.faults?.length === 0 && result.calls === undefined;
+/** Whether the violation was complete before the run's first fault, or the run had none. */
+export function precedesFaults({ result: { faults, calls } }: Ran, symptom?: Symptom): boolean {
+  return calls === undefined && faults?.every(({ fromMs }) => fromMs > decidedMs(symptom)) === true;
 }

@@ -6,7 +6,7 @@ import { listed } from '../../base/english.ts';
 import { awaitedEtcdOf } from '../etcd-uses.ts';
 import { folderOf, runOptionsOf } from '../runner/options/run-options.ts';
 import type { Scenario } from '../scenario/scenario.ts';
-import { raftLimitMs, testedClusters } from '../tested-clusters.ts';
+import { infersTerms, raftLimitMs, testedClusters } from '../tested-clusters.ts';
 import { groupsOf, type ReportedTopology } from '../topology.ts';
 import { sharedContainerData } from './containers.ts';
 import { type DataFile, dataFilesOf, dataNames } from './data-files.ts';
@@ -15,18 +15,16 @@ import type { ProcessLab } from './process-lab.ts';
 import { sharedServers } from './reach.ts';
 import { triesOnlyCalls } from './selection.ts';
 import type { Subject } from './subject.ts';
-import { holdOf, judgesInTheEnd } from './timing.ts';
+import { idleRunMs, judgesInTheEnd } from './timing.ts';
 
 type Note = (text: string) => void;
 
 const namesMax = 4;
-/** A load or an assertion needs some time to collect its evidence. */
-const evidenceMs = { min: 2_000, max: 12_000 };
 
 /** Runs the subject alone and without faults. Resolves to null if the user interrupts. */
 export async function learn(subject: Subject, lab: ProcessLab): Promise<Ran | null> {
   lab.subject = { ...subject, awaitCalls: true, awaitEtcd: triesOnlyCalls(subject.scenario) ? undefined : true };
-  const ms = Math.max(evidenceMs.min, Math.min(holdOf(subject.scenario), evidenceMs.max));
+  const ms = idleRunMs(subject.scenario);
   const short = needsLongFirstRun(subject.scenario) ? null : await lab.run({ steps: [recovered] }, 'baseline');
   const isEnough = short !== null && !lacksEvidence(short);
   const first = isEnough ? short : await lab.run({ steps: [{ wait: `${ms}ms` }, recovered] }, 'baseline');
@@ -41,9 +39,17 @@ export async function learn(subject: Subject, lab: ProcessLab): Promise<Ran | nu
     awaitCalls,
     awaitEtcd: topology && awaitedEtcdOf(topology),
     raftLimitMs: topology && raftLimitMs(subject.scenario.expect, topology),
+    infersTerms: infersTerms(topology?.participants ?? []),
     testsCluster: topology !== undefined && testedClusters(topology).length > 0,
   };
   return first;
+}
+
+/** Whether the run without faults shows a bug of a store or a cluster under test, and not a mistake of the set-up. */
+export function breaksGuarantee({ symptoms: [first] }: Ran, { scenario, testsCluster }: Subject): boolean {
+  if (first?.kind === 'history')
+    return first.code !== 'write-gap' && (scenario.load.type === 'workload' || testsCluster === true);
+  return first?.kind === 'one-leader' || first?.kind === 'terms' || first?.kind === 'election';
 }
 
 /** With actions, `expect` judges their executions, and the sweep runs those without faults first. */

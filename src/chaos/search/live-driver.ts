@@ -6,11 +6,10 @@ import { invariant } from '../../base/assert.ts';
 import { groupBy } from '../../base/group-by.ts';
 import { SerialQueue } from '../../base/serial-queue.ts';
 import type { Span } from '../result/result.ts';
-import type { Repeater } from './confirm.ts';
 import { runsWanted } from './confirm.ts';
 import { causeText, type Driver, type DriverOptions, type Tier, type Turn } from './driver.ts';
 import { Findings } from './findings.ts';
-import { hadNoFault, type LiveStack, type Purpose, type Ran, type Snapshot } from './lab.ts';
+import { type LiveStack, type Purpose, precedesFaults, type Ran, type Snapshot } from './lab.ts';
 import { isTried, TrialLedger } from './ledger.ts';
 import { nextStep, type SearchState } from './live-scheduler.ts';
 import type { Entry, LivePhase, Performed } from './phase.ts';
@@ -43,6 +42,8 @@ interface Attempt extends Span, Performed<unknown> {
   readonly failed: Ran | null;
 }
 
+type RepeatInPlace = (trial: readonly unknown[]) => Promise<Ran | null>;
+
 export class LiveDriver implements Driver {
   readonly phase: LivePhase;
   readonly ledger: TrialLedger;
@@ -61,7 +62,7 @@ export class LiveDriver implements Driver {
   #openingMs = 0;
   #activity = '';
   /** Is set while a failure is repeated on the stack that has shown it. */
-  #repeatInPlace: Repeater['repeat'] | null = null;
+  #repeatInPlace: RepeatInPlace | null = null;
 
   constructor(phase: LivePhase, options: DriverOptions) {
     const { lab, deadline, selection, listener } = options;
@@ -291,7 +292,7 @@ export class LiveDriver implements Driver {
     return performed === null || performed.hasMissed || stack.hasEnded ? null : snapshot(performed.violation ?? null);
   }
 
-  async #record(attempt: Attempt, journal: Journal, repeat: Repeater['repeat']): Promise<void> {
+  async #record(attempt: Attempt, journal: Journal, repeat: RepeatInPlace): Promise<void> {
     const { ledger } = this;
     const { entry, failed, followUps, hasMissed, detail } = attempt;
     this.#unconfirmed.delete(entry);
@@ -306,7 +307,7 @@ export class LiveDriver implements Driver {
     else ledger.retry(entry, { outcome: entry.isRetried ? 'inconclusive' : 'not-tried', detail, hasMissed });
   }
 
-  async #confirmInPlace(entry: Entry, ran: Ran, repeat: Repeater['repeat']): Promise<void> {
+  async #confirmInPlace(entry: Entry, ran: Ran, repeat: RepeatInPlace): Promise<void> {
     const [symptom] = ran.symptoms;
     invariant(symptom !== undefined, 'a violation is a failed check');
     this.#begin('repeating a failure');
@@ -345,7 +346,7 @@ export class LiveDriver implements Driver {
 
   /** Returns false if the stack has not passed although it has had no fault. Twice in a row, that ends the phase. */
   #hasStarted(ran: Ran): boolean {
-    const hasStarted = ran.result.outcome === 'passed' || !hadNoFault(ran);
+    const hasStarted = ran.result.outcome === 'passed' || !precedesFaults(ran);
     this.#failedStarts = hasStarted ? 0 : this.#failedStarts + 1;
     if (this.#failedStarts < failedStartsMax && (hasStarted || ran.result.outcome !== 'failed')) return hasStarted;
     this.isStackBroken = this.ledger.entries.some(isTried);

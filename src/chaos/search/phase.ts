@@ -157,8 +157,10 @@ export interface BatchPhase<Move = unknown> extends CommonPhase<Move> {
   isLong(entry: Entry<Move>): boolean;
   /** Whether it may end before the probes have noticed it. */
   isShort(entry: Entry<Move>): boolean;
-  /** Returns from how many of these trials the run has recovered. */
-  completedIn(ran: Ran, batch: readonly Entry<Move>[]): number;
+  /** Returns from how many of these trials the run has recovered, by this time or at all. */
+  completedIn(ran: Ran, batch: readonly Entry<Move>[], byMs?: number): number;
+  /** Whether repetitions must leave time for it, as for an essential trial. */
+  isImportant?(entry: Entry<Move>): boolean;
   /** Narrows the moves that may have caused the failure of a run. Null if it is the last trial that has begun. */
   suspectsIn?(ran: Ran, batch: readonly Entry<Move>[]): Suspects<Move> | null;
   /** Whether it may start without idle CPU time although it is not essential. */

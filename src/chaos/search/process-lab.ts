@@ -33,7 +33,7 @@ import { isSlowToStop } from '../slow-stop.ts';
 import type { Deadline } from './deadline.ts';
 import type { Drive, Lab, Purpose, Ran, Script } from './lab.ts';
 import { Slots } from './slots.ts';
-import { type Subject, scenarioText } from './subject.ts';
+import { consistencyOf, type Subject, scenarioText } from './subject.ts';
 import { symptomsOf } from './symptom.ts';
 import { judgesInTheEnd } from './timing.ts';
 
@@ -118,7 +118,8 @@ export class ProcessLab implements Lab {
     const logs = purpose === 'baseline' || result.outcome === 'failed' ? redactor.redact(logsIn(folder, result)) : [];
     const isKept = keepsAll || result.outcome !== 'passed' || stack.failures.length > 0;
     if (!isKept) rmSync(folder, { recursive: true });
-    return { result, symptoms: symptomsOf(result), logs, evidence: isKept ? folder : null };
+    const consistency = script.consistency ?? subject.consistency ?? consistencyOf(subject.scenario);
+    return { result, symptoms: symptomsOf(result), consistency, logs, evidence: isKept ? folder : null };
   }
 
   async #runHere(

@@ -7,6 +7,7 @@ import { isLocalhost } from '../../supervisor/services/connection-string.ts';
 import { undeclaredLines } from '../../supervisor/services/undeclared.ts';
 import { newUses } from '../etcd-uses.ts';
 import type { ExplorePlan, Scenario } from '../scenario/scenario.ts';
+import { termGaps } from '../tested-clusters.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { containerGaps } from './containers.ts';
 import { triesOnlyCalls } from './selection.ts';
@@ -81,7 +82,7 @@ export function sharedServers(
 /** Returns a paragraph for each thing that limits what the search can find. */
 export function gapsOf(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
   const { processes, calls, undeclared = [] } = topology;
-  const gaps = [...containerGaps(topology)];
+  const gaps = [...containerGaps(topology), ...termGaps(topology)];
   const hasOnlyStores = topology.participants.length > 0 && topology.participants.every(({ process }) => process?.data);
   if (!hasOnlyStores && calls.length + undeclared.length === 0 && processes.some(({ type }) => type === 'service'))
     gaps.push(

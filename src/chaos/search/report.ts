@@ -113,6 +113,7 @@ ${alike.length === 0 ? null : html`<p class="note">Also seen with: ${alike.join(
 function causeLines({
   detail,
   response,
+  diagram = [],
   disk = [],
   log = [],
   hint,
@@ -128,6 +129,7 @@ function causeLines({
     ...(writes === undefined ? [] : comparisonLines(writes)),
     ...(accept === undefined || writes?.isOwnData ? [] : [`if that is intended: ${accept}`]),
     ...(response === undefined || detail.endsWith(`: ${response}`) ? [] : [`response: ${response}`]),
+    ...diagram,
     ...disk,
     ...log.flatMap(({ name, lines }) => lines.map((line) => `${name.padEnd(width)} | ${line}`)),
     ...(hint === undefined ? [] : [`hint: ${hint}`]),
@@ -162,8 +164,9 @@ export function explorationMarkdown(result: Exploration): string {
   return `### chaos explore: ${outcome}\n\n${text.replace(/^/gm, '    ')}\n`;
 }
 
-/** Returns the last lines of the processes if the run without faults has not passed. */
-export function baselineLines({ scenarios: [baseline] }: Exploration): readonly string[] {
+/** Returns the last lines of the processes if the run without faults has not passed, and no finding explains that. */
+export function baselineLines({ scenarios: [baseline], findings }: Exploration): readonly string[] {
+  if (findings.length > 0) return [];
   return (baseline?.output ?? []).flatMap((log) => [`${outputTitle(log)}:`, ...log.lines.map((line) => `    ${line}`)]);
 }
 

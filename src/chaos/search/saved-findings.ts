@@ -20,7 +20,7 @@ interface Saved extends ScenarioFile {
 }
 
 /** The keys that may differ between two searches of the same file. */
-const incidentalKeys = ['seed', 'cwd', 'awaitCalls', 'awaitEtcd', 'passwordsFrom'];
+const incidentalKeys = ['seed', 'rounds', 'cwd', 'awaitCalls', 'awaitEtcd', 'passwordsFrom'];
 
 export class SavedFindings {
   readonly #subject: Subject;
@@ -61,6 +61,7 @@ export class SavedFindings {
         steps: saved.contents.steps?.slice(actions.length) ?? [],
         setup: saved.contents.setup?.slice(setup.length) ?? [],
         settleMs: saved.scenario.settleMs ?? undefined,
+        consistency: failure.ran.consistency,
       };
       if (this.fileOf(failure, phase) !== undefined || !this.#having(script).includes(saved)) continue;
       // The project may have changed since, as when a process has become a service.
@@ -77,8 +78,8 @@ export class SavedFindings {
   }
 }
 
-export function findingScript({ trial, symptom }: Failure, phase: Phase): FindingScript {
-  return { ...phase.scriptOf(trial), mayRemain: symptom.writes?.preliminary ?? [] };
+export function findingScript({ trial, symptom, ran }: Failure, phase: Phase): FindingScript {
+  return { ...phase.scriptOf(trial), consistency: ran.consistency, mayRemain: symptom.writes?.preliminary ?? [] };
 }
 
 export function checkLine({ check }: { readonly check: string }): string {

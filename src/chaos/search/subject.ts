@@ -34,6 +34,10 @@ export interface Subject extends ScenarioFile {
   readonly raftLimitMs?: number | undefined;
   /** A cluster is under test, so a workload gets `electionReads` unless the file has that key. */
   readonly testsCluster?: boolean;
+  /** The terms of its leaders are unconfirmed, so the checks of terms are not added. */
+  readonly infersTerms?: boolean;
+  /** Present once the store has broken the consistency of the file: the one that still holds. */
+  readonly consistency?: Script['consistency'];
 }
 
 /** What a scenario has beside the subject. */
@@ -44,6 +48,7 @@ export interface Additions extends Script {
   /** Is added to the answers of atomic actions, so that a found scenario is about its own finding. */
   readonly mayRemain?: readonly string[];
   readonly comment?: readonly string[];
+  readonly rounds?: number | undefined;
 }
 
 /** The limit of a probe that is made from a ready check. It leaves time for an election and a few retries. */
@@ -103,7 +108,7 @@ function readyProbes(scenario: Scenario, plan: RunPlan): ReadonlyMap<string, obj
 
 /** Returns an ordinary scenario. */
 export function scenarioText(
-  { text, scenario, awaitCalls = [], awaitEtcd, raftLimitMs, testsCluster }: Subject,
+  { text, scenario, awaitCalls = [], awaitEtcd, raftLimitMs, testsCluster, infersTerms, consistency: current }: Subject,
   {
     steps,
     setup = [],
@@ -117,6 +122,8 @@ export function scenarioText(
     comment = [],
     mayRemain = [],
     expect = {},
+    consistency = current,
+    rounds,
   }: Additions,
 ): string {
   const document = documentOf(text);
@@ -136,7 +143,13 @@ export function scenarioText(
   if (setup.length > 0 && !document.has('setup')) document.set('setup', document.createNode([]));
   for (const step of setup) document.addIn(['setup'], document.createNode(step, { flow: true }));
   if (listsFileCalls) document.set('fileCalls', 'true');
+  if (consistency !== undefined && consistency !== consistencyOf(scenario)) {
+    document.setIn(['expect', 'consistency'], consistency);
+    document.deleteIn(['expect', 'linearizable']);
+  }
   if (isQuiet) removeTraffic(document, scenario);
+  for (const key of infersTerms && !isQuiet ? ['oneLeader', 'monotonicTerms'] : [])
+    if (!document.hasIn(['expect', key])) document.setIn(['expect', key], 'false');
   addRaftChecks(document, scenario, isQuiet ? undefined : raftLimitMs);
   const hasReads = scenario.load.type === 'workload' && scenario.load.plan.operations.includes('read');
   if (testsCluster && hasReads && !isQuiet && !document.hasIn(['load', 'electionReads']))
@@ -156,13 +169,23 @@ export function scenarioText(
     document.set('awaitCalls', document.createNode(awaitCalls === true ? 'true' : awaitCalls, { flow: true }));
   if (!isQuiet && awaitEtcd !== undefined && !document.has('awaitEtcd'))
     document.set('awaitEtcd', document.createNode(writtenAwaitEtcd(awaitEtcd), { flow: true }));
-  for (const key of ['name', 'explore', 'steps', 'passwordsFrom']) document.delete(key);
+  for (const key of ['name', 'explore', 'steps', 'passwordsFrom', 'rounds']) document.delete(key);
   if (hasRaces) document.setIn(['explore', 'races'], 'true');
-  const added = { cwd, seed: String(seed), fair: 'true', steps: nodes };
+  const added = {
+    cwd,
+    seed: String(seed),
+    ...(rounds !== undefined && { rounds: String(rounds) }),
+    fair: 'true',
+    steps: nodes,
+  };
   for (const [key, value] of Object.entries(added)) document.set(key, document.createNode(value));
   const heading = comment.flatMap((line) => plainText(line).split('\n')).map((line) => `# ${line}\n`);
   // The first comment is about the user's file.
   return heading.join('') + document.toString(layout).replace(/^(?:#.*\n|\n)+/, '');
+}
+
+export function consistencyOf({ load }: Scenario): Script['consistency'] {
+  return load.type === 'workload' ? load.plan.guarantees.consistency : undefined;
 }
 
 /** Most trials cause no failover, so none requires one. The search as a whole does, through its essential trials. */

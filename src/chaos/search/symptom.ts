@@ -1,7 +1,7 @@
 /** Says in which ways a run has failed, so that the failures of two runs can be compared. Pure. */
 
 import { raceTitles } from '../result/race.ts';
-import type { CheckResult, ScenarioResult } from '../result/result.ts';
+import { type CheckResult, type ScenarioResult, spanOf } from '../result/result.ts';
 import { comparisonKey } from '../result/write-comparison.ts';
 
 /** In the order in which one tends to cause the next. */
@@ -9,7 +9,10 @@ const types = ['crash', 'promise', 'outage', 'recovery'] as const;
 /** How many leading words identify a forbidden line. Later words tend to be data. */
 const lineWords = 5;
 
-export interface Symptom extends Pick<CheckResult, 'kind' | 'code' | 'failure' | 'when' | 'writes' | 'race'> {
+export interface Symptom
+  extends Pick<CheckResult, 'kind' | 'code' | 'failure' | 'when' | 'writes' | 'race' | 'stillHolds'> {
+  /** The operations that contradict each other. */
+  readonly witness?: CheckResult['witness'];
   readonly type: (typeof types)[number];
   /** The name of the check that has failed. */
   readonly check: string;
@@ -41,8 +44,23 @@ export function symptomsOf({ checks, steps, topology }: ScenarioResult): readonl
     .sort((a, b) => types.indexOf(a.type) - types.indexOf(b.type));
 }
 
-function symptomOf(result: Omit<CheckResult, 'coverage' | 'witness'>, processes: ReadonlySet<string>): Symptom {
-  const { name: check, kind, code, detail, failure, when, writes, race, line = '' } = result;
+function symptomOf(
+  result: Omit<CheckResult, 'coverage' | 'witness'> & Pick<Symptom, 'witness'>,
+  processes: ReadonlySet<string>,
+): Symptom {
+  const {
+    name: check,
+    kind,
+    code,
+    detail,
+    failure,
+    witness = [],
+    when = spanOf(witness),
+    writes,
+    race,
+    stillHolds,
+    line = '',
+  } = result;
   const name = result.subject ?? 'app';
   const symptom = (type: Symptom['type'], subject: string, says: string, key = says) => ({
     type,
@@ -55,6 +73,8 @@ function symptomOf(result: Omit<CheckResult, 'coverage' | 'witness'>, processes:
     code,
     when,
     failure,
+    ...(witness.length > 0 && { witness }),
+    ...(stillHolds && { stillHolds }),
     manner: '',
   });
   if (kind === 'process' || kind === 'application') {
@@ -88,4 +108,9 @@ function symptomOf(result: Omit<CheckResult, 'coverage' | 'witness'>, processes:
 /** Describes a failure that has not been repeated yet. */
 export function sightingText({ type, subject, detail }: Symptom, faults: string): string {
   return `${faults || 'before any fault'}: ${type === 'crash' ? '' : `${subject}: `}${detail}`;
+}
+
+/** Returns when a broken promise was complete, as with the read that was stale. Infinity if that is unknown. */
+export function decidedMs(symptom: Pick<Symptom, 'type' | 'when'> | undefined): number {
+  return (symptom?.type === 'promise' ? symptom.when?.toMs : undefined) ?? Number.POSITIVE_INFINITY;
 }

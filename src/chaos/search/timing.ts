@@ -29,3 +29,8 @@ export function judgesInTheEnd({ probes, load, expect }: Scenario): boolean {
   const { checks, leaderless, oneLeader, writeGapMs } = expect;
   return hasShare || hasOwnLoad || checks.length + leaderless.length > 0 || (oneLeader ?? writeGapMs) !== null;
 }
+
+/** Returns how long a run without faults waits, so that a load or an assertion can collect its evidence. */
+export function idleRunMs(scenario: Scenario): number {
+  return Math.max(2_000, Math.min(holdOf(scenario), 12_000));
+}

@@ -70,6 +70,10 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, pass
   ];
   const futile = findings.length > 0 ? [] : untried.filter((essential) => !isWaiting(essential)).map(futileText);
   const advice = enoughMs === undefined ? [] : [adviceText(enoughMs)];
+  const late = drivers.flatMap((driver) => driver.important ?? []);
+  const lateText = () =>
+    `${counted(late.length, 'election sequence')} did not run for lack of time: --for ${forText(enoughMsOf(drivers, deadline, true))} should run each once`;
+  const lateLines = late.length > 0 && problems.length === 0 ? [lateText()] : [];
   const unreachedText = [`essential, but without a verdict: ${firstOf(unreached, namesMax)}`, ...advice].join(': ');
   const objections = [...blockers, ...(unreached.length === 0 ? [] : [unreachedText]), ...futile];
   const sentences = (listedMax: number): readonly string[] => [
@@ -91,6 +95,7 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, pass
     summary: [
       ...sentences(Number.POSITIVE_INFINITY),
       ...(sequences ? [`${sequencesText(sequences)}.`] : []),
+      ...lateLines.map((text) => `${text}.`),
       ...(objections.length === 0 ? [] : [`Incomplete: ${objections.join('; ')}.`]),
     ].join(' '),
     summaryLines: [
@@ -98,7 +103,7 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, pass
       ...[...blockers, ...futile, ...lacking.map((name) => `no verdict on ${name}`)].map(
         (text) => `Incomplete: ${text}.`,
       ),
-      ...advice.map((text) => `${text}.`),
+      ...[...advice, ...lateLines].map((text) => `${text}.`),
     ],
     extent: {
       planned: entries.length,
@@ -125,15 +130,23 @@ function isWaiting({ entries }: Essential): boolean {
   return entries.some(({ state }) => state === 'waiting' || state === 'running');
 }
 
-function enoughMsOf(drivers: readonly Driver[], deadline: Deadline): number {
-  const neededMs = drivers.reduce((sum, driver) => sum + driver.neededMs(), 0);
+function enoughMsOf(drivers: readonly Driver[], deadline: Deadline, withImportant = false): number {
+  const neededMs = drivers.reduce(
+    (sum, driver) =>
+      sum + driver.neededMs() + (withImportant && driver.important ? driver.neededMs(driver.important) : 0),
+    0,
+  );
   const ms = Math.max(deadline.elapsedMs(), deadline.forMs) + safetyFactor * neededMs;
   const unitMs = ms > 60_000 ? 60_000 : 10_000;
   return Math.ceil(ms / unitMs) * unitMs;
 }
 
 function adviceText(enoughMs: number): string {
-  return `--for ${enoughMs < 60_000 ? `${enoughMs / 1_000}s` : `${enoughMs / 60_000}m`} should be enough`;
+  return `--for ${forText(enoughMs)} should be enough`;
+}
+
+function forText(ms: number): string {
+  return ms < 60_000 ? `${ms / 1_000}s` : `${ms / 60_000}m`;
 }
 
 function futileText({ name, entries }: Essential): string {

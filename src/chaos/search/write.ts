@@ -47,10 +47,16 @@ export function writeFinding(
   const additions = {
     ...findingScript(failure, phase),
     seed: failure.ran.result.seed,
+    rounds: roundsFor(failure),
     ...headingOf(finding, subject, causeLine(failure, phase)),
   };
   writeDerivedScenario(finding.file, scenarioText(subject, additions), subject);
   return finding;
+}
+
+/** Returns how often a scenario that fails only sometimes must pass, so that luck explains that in under 5% of the cases. */
+function roundsFor({ runs, failures }: Failure): number | undefined {
+  return failures < runs ? Math.ceil(Math.log(0.05) / Math.log(1 - failures / runs)) : undefined;
 }
 
 /** Creates the folder. The path has the first number that is free, so no scenario of an earlier search is lost. */

@@ -152,10 +152,11 @@ async function search(
   const seed = flags.seed ?? scenario.seed ?? randomInt(seedMax);
   const screen = new ExploreScreen(flags.color, wantsJson(flags), redactor);
   const probes = scenario.probes.map(({ name }) => name).join(', ');
-  if (!subject.isFromFlags)
-    screen.note(
-      `${file} with seed ${seed}; ${probes === '' ? 'no probes, so an outage goes unnoticed (add probes; without a load, ready checks do too)' : `probes: ${probes}`}`,
-    );
+  const noProbes =
+    scenario.load.type === 'workload'
+      ? ''
+      : '; no probes, so an outage goes unnoticed (add probes; without a load, ready checks do too)';
+  if (!subject.isFromFlags) screen.note(`${file} with seed ${seed}${probes === '' ? noProbes : `; probes: ${probes}`}`);
   const consent = new HostConsent(plan?.config.testHosts ?? [], screen, interrupted.signal);
   if (scenario.actions.length > 0 && plan !== null && !(await consent.allows(await configuredHosts(plan)))) {
     if (flags.report === null) rmSync(folder, { recursive: true });

@@ -73,8 +73,10 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
     complain(`${file} has no steps: add some, or let clusterctl chaos explore find them`);
   if (stepless.length > 0) return exitCode.usage;
   const { junit, report } = flags;
-  const rounds = flags.repeat ?? (flags['until-fail'] ? Number.POSITIVE_INFINITY : 1);
-  const isSingle = read.value.length === 1 && rounds === 1;
+  /** Null if each scenario has its own `rounds`. */
+  const repeats = flags.repeat ?? (flags['until-fail'] ? Number.POSITIVE_INFINITY : null);
+  const rounds = repeats ?? Math.max(...read.value.map(({ scenario }) => scenario.rounds ?? 1));
+  const isSingle = read.value.length === 1 && (repeats ?? 1) === 1;
   if (!makeFolders(junit, report, isSingle)) return exitCode.usage;
   const interrupted = new AbortController();
   const interruptedCode = abortOnSignal(interrupted);
@@ -87,7 +89,7 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
   for (let round = 0; round < rounds && plays.size > 0 && !interrupted.signal.aborted; round++) {
     for (const entry of plays) {
       const { file, firstSeed } = entry;
-      const seed = firstSeed + round;
+      const seed = firstSeed + (repeats === null ? 0 : round);
       const keptIn =
         report === null || isSingle ? report : newFolder(join(report, folderName(file.scenario.name, seed)), folders);
       const last = await play(file, {
@@ -106,6 +108,8 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
       played.push(last);
       if (interrupted.signal.aborted) break;
       if (last.type !== 'begun') plays.delete(entry); // it could not begin the next time either
+      if (repeats === null && (last.result.outcome === 'failed' || round + 1 === (file.scenario.rounds ?? 1)))
+        plays.delete(entry);
       entry.misses = last.result.outcome === 'inconclusive' ? entry.misses + 1 : 0;
       if (flags.repeat === null && entry.misses === missesMax) {
         complain(

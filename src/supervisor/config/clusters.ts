@@ -6,11 +6,11 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { shownUrl } from '../../base/shown-url.ts';
 import type { Check, Timing } from '../ready/check.ts';
 
-/** Regular expressions that tell the roles apart. A group called `term` is the member's term. */
+/** Regular expressions that tell the roles apart. The groups `term` and `commit` are the member's term and commit index. */
 export interface RolePatterns {
   readonly leader: string;
   readonly candidate: string | null;
-  /** Null if every other response means a follower. */
+  /** Null if every other response means a follower, or if a log does not say when a member steps down. */
   readonly follower: string | null;
 }
 
@@ -32,6 +32,10 @@ export interface ClusterTraits {
   readonly mayBeRaft: boolean;
   /** Its members report their commit index. */
   readonly hasCommit: boolean;
+  /** A leader's log line has no term, so it gets the unconfirmed one of its candidacy. */
+  readonly infersTerms?: true;
+  /** No log line says that a member steps down, so a later leader ends its claim. */
+  readonly infersStepDowns?: true;
   /** Its members keep their data across restarts. */
   readonly isPersistent: boolean;
 }
@@ -66,6 +70,14 @@ export const etcdCluster = 'etcd';
 interface Named {
   readonly name: string;
   readonly entry: string;
+}
+
+export function captures(pattern: string | null, group: 'term' | 'commit'): boolean {
+  return pattern?.includes(`(?<${group}>`) === true;
+}
+
+export function reportsCommit(commitPath: string | undefined, patterns: RolePatterns): boolean {
+  return commitPath !== undefined || Object.values(patterns).some((pattern) => captures(pattern, 'commit'));
 }
 
 /** Returns the clusters that list the process. */

@@ -9,7 +9,15 @@ import { findCycles } from '../dependency-order.ts';
 import type { Spec } from '../plan.ts';
 import { toChecks, toTiming } from '../ready/check-schema.ts';
 import { serviceKeys, toService } from '../services/schema.ts';
-import { clustersWith, type DeclaredCluster, isListed, memberKindOf } from './clusters.ts';
+import {
+  type ClusterTraits,
+  captures,
+  clustersWith,
+  type DeclaredCluster,
+  isListed,
+  memberKindOf,
+  reportsCommit,
+} from './clusters.ts';
 import {
   configSchema,
   type DeclaredFiles,
@@ -244,10 +252,13 @@ function toCluster(name: string, raw: RawCluster): DeclaredCluster {
   const { leader = '', follower = null, candidate = null } = log ?? raw;
   const patterns = { leader, follower, candidate };
   const [check] = toChecks(raw);
-  const hasTerms = termPath !== null || leader.includes('(?<term>');
-  const traits = {
-    mayBeRaft: hasTerms && raw.raft !== false,
-    hasCommit: commitPath !== undefined,
+  const hasTerms = termPath !== null || captures(leader, 'term');
+  const infersTerms = !hasTerms && log !== undefined && captures(candidate, 'term');
+  const traits: ClusterTraits = {
+    mayBeRaft: (hasTerms || infersTerms) && raw.raft !== false,
+    hasCommit: reportsCommit(commitPath, patterns),
+    ...(infersTerms && { infersTerms }),
+    ...(log !== undefined && follower === null && { infersStepDowns: true }),
     isPersistent: raw.persistent ?? true,
   };
   const cluster = { name, members, learners, witnesses, patterns, traits };

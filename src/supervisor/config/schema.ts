@@ -44,8 +44,12 @@ function jsonPath(description: string) {
 const roleLog = z
   .strictObject(
     {
-      leader: rolePattern('Matches the log line of a new leader; a group (?<term>\\d+) is its term'),
-      follower: rolePattern('Matches the log line of a new follower'),
+      leader: rolePattern(
+        'Matches the log line of a new leader; the groups (?<term>\\d+) and (?<commit>\\d+) are its term and commit index',
+      ),
+      follower: rolePattern(
+        'Matches the log line of a new follower; without it, a later leader ends a claim',
+      ).optional(),
       candidate: rolePattern('Matches the log line of a new candidate').optional(),
     },
     { error: 'expected patterns, as in { leader: became leader, follower: became follower }' },
@@ -105,7 +109,7 @@ const clusterSchema = z
     else if (cluster.term !== undefined && cluster.path === undefined)
       complain('term requires path; for a plain-text response, use a group: (?<term>\\d+)', 'term');
     else if (cluster.commit !== undefined && cluster.path === undefined)
-      complain('commit requires a JSON response: set path to the field that has the role', 'commit');
+      complain('commit requires path; for a plain-text response, use a group: (?<commit>\\d+)', 'commit');
   })
   .meta({ oneOf: roleSources.map((source) => ({ required: [source] })) });
 

@@ -1,7 +1,7 @@
 /** Watches one member of a cluster that `clusterctl.yaml` declares: asks it for its role again and again, or reads that from its log. */
 import { deferred } from '../../base/deferred.ts';
 import { pause } from '../../base/pause.ts';
-import { type Membership, processVariable, type RoleQuery } from '../config/clusters.ts';
+import { type Membership, processVariable, type RoleQuery, reportsCommit } from '../config/clusters.ts';
 import type { ProcessSpec } from '../process/spec.ts';
 import { unknownMember } from './member-facts.ts';
 import type { MemberSource, SourceListener } from './member-source.ts';
@@ -29,6 +29,8 @@ export class DeclaredMember implements MemberSource {
   readonly #listener: DeclaredListener;
   readonly #readLines: ReturnType<typeof lineReader> | null;
   #facts: MemberFacts;
+  /** Whether it leads with the term of its candidacy, because its log line had none. */
+  #isTermUnconfirmed = false;
   /** Null while the process does not run. */
   #spec: ProcessSpec | null = null;
   /** Aborted when the process ends or is suspended. */
@@ -48,7 +50,7 @@ export class DeclaredMember implements MemberSource {
       memberId: name,
       clusterId: cluster,
       source: question?.type ?? 'log',
-      ...(question?.commitPath !== undefined && { hasCommit: true }),
+      ...(reportsCommit(question?.commitPath, patterns) && { hasCommit: true }),
     };
   }
 
@@ -92,11 +94,30 @@ export class DeclaredMember implements MemberSource {
         this.#fallSilent(reading.error);
         continue;
       }
-      const { role, term } = reading.value;
-      // A line without a term leaves a follower in the one that it had.
-      this.#note({ ...reading.value, term: role === 'leader' ? term : (term ?? this.#facts.term) });
+      const { role, term, commit = this.#facts.raftIndex } = reading.value;
+      // A line without a term leaves a member in the one that it had, which for a leader must be that of its candidacy.
+      const keepsTerm = role !== 'leader' || this.#facts.role === 'candidate' || this.#facts.role === 'leader';
+      this.#isTermUnconfirmed = role === 'leader' && term === null && keepsTerm && this.#facts.term !== null;
+      this.#note({ ...reading.value, commit, term: term ?? (keepsTerm ? this.#facts.term : null) });
       if (!this.#awake.signal.aborted) this.#sample(Number.NEGATIVE_INFINITY, reading.value);
     }
+  }
+
+  /**
+   * Ends its claim or candidacy if no log line would, and if another member has since come to lead: in a later term, or
+   * without terms at a later time.
+   */
+  yieldTo(leader: MemberFacts): void {
+    const { role, term, raftIndex: commit, updatedMs } = this.#facts;
+    if (this.#readLines === null || this.membership.patterns.follower !== null || leader === this.#facts) return;
+    if (role !== 'leader' && role !== 'candidate') return;
+    const isLater =
+      term === null || leader.term === null
+        ? leader.updatedMs > updatedMs
+        : leader.term > term || (leader.term === term && role === 'candidate');
+    if (!isLater) return;
+    this.#note({ ...unknownRole, role: 'follower', term, commit });
+    if (!this.#awake.signal.aborted) this.#sample(Number.NEGATIVE_INFINITY);
   }
 
   async #keepAsking(question: RoleQuery, { cwd, env, readyEnv }: ProcessSpec, signal: AbortSignal): Promise<void> {
@@ -156,6 +177,7 @@ export class DeclaredMember implements MemberSource {
       leads: role === 'leader',
       campaigns,
       term,
+      ...(role === 'leader' && this.#isTermUnconfirmed && { isTermUnconfirmed: true }),
       askedMs,
       heardMs,
     });

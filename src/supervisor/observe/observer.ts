@@ -371,11 +371,14 @@ export class Observer {
   }
 
   #addDeclared(name: string, membership: Membership): DeclaredMember {
-    const member = new DeclaredMember(name, membership, {
+    const member: DeclaredMember = new DeclaredMember(name, membership, {
       onFacts: () => this.changed(),
       onSample: (sample) => {
         this.#events.addSample(sample, Date.now());
         this.#sampled(sample);
+        for (const other of sample.leads ? this.#members.values() : [])
+          if (other instanceof DeclaredMember && other.membership.cluster === membership.cluster)
+            other.yieldTo(member.facts);
       },
       onSilent: () => this.#events.forget(name, Date.now()),
     });

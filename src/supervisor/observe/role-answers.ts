@@ -3,7 +3,7 @@
 import { parseJson, valueAt } from '../../base/json-value.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { quoted } from '../../base/shortened.ts';
-import type { RolePatterns, RoleQuery } from '../config/clusters.ts';
+import { captures, type RolePatterns, type RoleQuery } from '../config/clusters.ts';
 import { visibleText } from '../output/line-format.ts';
 import { LinePattern } from '../output/line-pattern.ts';
 import { withTimeLimit } from '../output/time-limit.ts';
@@ -13,7 +13,7 @@ export interface ReportedRole {
   /** Null if the response names none. Such a member does not lead. */
   readonly role: Role | null;
   readonly term: number | null;
-  /** Absent unless the cluster has the setting `commit`. */
+  /** Absent unless the cluster has the setting `commit`, or the pattern has that group. */
   readonly commit?: number | null;
   /** What is missing from the response, or null. */
   readonly problem: string | null;
@@ -21,7 +21,7 @@ export interface ReportedRole {
 
 const roles = ['leader', 'candidate', 'follower'] as const;
 
-/** The time limit for finding the term in a line that has matched. */
+/** The time limit for finding the groups in a line that has matched. */
 const termMs = 200;
 /** A time limit starts a thread, which delays the report of a role on a busy machine. So few lines go without one. */
 const fewLines = 4;
@@ -74,7 +74,15 @@ function matcher(patterns: RolePatterns, wrap: (pattern: string) => string): (li
     const source = patterns[role];
     if (source === null) return [];
     const regex = new RegExp(wrap(source), 'u');
-    return [{ role, regex, pattern: new LinePattern(regex), hasTerm: source.includes('(?<term>') }];
+    return [
+      {
+        role,
+        regex,
+        pattern: new LinePattern(regex),
+        hasTerm: captures(source, 'term'),
+        hasCommit: captures(source, 'commit'),
+      },
+    ];
   });
   return (lines) => {
     const results = all.map(({ pattern }) =>
@@ -86,9 +94,11 @@ function matcher(patterns: RolePatterns, wrap: (pattern: string) => string): (li
       if (found === undefined) return [];
       if (results[index]?.[at] === 'undecided') return [err(found.pattern.tooSlowOn(line))];
       const match = () => found.regex.exec(visibleText(line)) ?? found.regex.exec(line);
-      const termOf = () => match()?.groups?.['term'] ?? null;
-      const term = !found.hasTerm ? null : found.pattern.isQuickOn(line) ? termOf() : withTimeLimit(termMs, termOf);
-      return [ok({ role: found.role, term: countOf(term), problem: null })];
+      const groupsOf = () => match()?.groups ?? null;
+      const hasGroups = found.hasTerm || found.hasCommit;
+      const groups = !hasGroups ? null : found.pattern.isQuickOn(line) ? groupsOf() : withTimeLimit(termMs, groupsOf);
+      const commit = found.hasCommit && { commit: countOf(groups?.['commit'] ?? null) };
+      return [ok({ role: found.role, term: countOf(groups?.['term'] ?? null), ...commit, problem: null })];
     });
   };
 }

@@ -73,6 +73,8 @@ describe.concurrent('a workload', () => {
   const oneKey = correct();
   it.for<[string, Program]>([
     ['not "connected": write other output to stderr', () => 'connected\n'],
+    ['set load.operations: [read, write]', except(({ op }) => op === 'cas' && '{}\n')],
+    ['respond with {"failed": "…"} instead of error', except((_, node) => node === 'n2' && '{"error":"not leader"}\n')],
     ['unknown response field "result"', () => '{"result":null}\n'],
     ['expected a value, or null for none (answer with', () => '{}\n'],
     ['write one line for each operation', () => '{"value":null}\n{}\n'],
@@ -85,7 +87,7 @@ describe.concurrent('a workload', () => {
     ],
     ['a wrong expected value must fail', except(({ op }) => op === 'cas' && '{"value":true}\n')],
     ['the current value must succeed', except(({ op }) => op === 'cas' && '{"value":false}\n')],
-    ['set operations: [read, write]', except(({ op }) => op === 'cas' && '{"error":""}\n')],
+    ['for a client without cas', except(({ op }) => op === 'cas' && '{"error":""}\n')],
   ])('reports a client error: %s', async ([text, program]) => {
     await expect(perform(program)).rejects.toThrow(text);
   });

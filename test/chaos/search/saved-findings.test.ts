@@ -8,7 +8,7 @@ import { causeLine, SavedFindings } from '../../../src/chaos/search/saved-findin
 import { scenarioText } from '../../../src/chaos/search/subject.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
 
-const failure = { symptom: { key: 'down', check: 'page' } } as Failure;
+const failure = { ran: {}, symptom: { key: 'down', check: 'page' } } as Failure;
 const phase = {
   type: 'batch',
   scriptOf: () => ({ steps: [{ fault: 'kill app' }] }),

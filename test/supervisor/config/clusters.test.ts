@@ -44,10 +44,10 @@ it.each([
   ['x: { members: [db], exec: a }', 'clusters.x: missing key leader'],
   ['x: { members: [db], exec: a, leader: "(" }', 'clusters.x.leader: expected a regular expression'],
   ['x: { members: [db], exec: a, leader: a, term: t }', 'clusters.x.term: term requires path'],
-  ['x: { members: [db], exec: a, leader: a, commit: c }', 'clusters.x.commit: commit requires a JSON response'],
+  ['x: { members: [db], exec: a, leader: a, commit: c }', 'clusters.x.commit: commit requires path'],
   ['x: { members: [db], exec: a, leader: a, raft: true }', 'clusters.x.raft: expected false'],
   ['x: { members: [db], exec: a, leader: a, path: $.role }', 'clusters.x.path: expected keys with dots'],
-  ['x: { members: [db], log: { leader: a } }', 'clusters.x.log.follower: expected'],
+  ['x: { members: [db], log: { follower: a } }', 'clusters.x.log.leader: expected'],
   [
     'x: { members: [db], log: { leader: a, follower: b }, interval: 1s }',
     'clusters.x.interval: this key requires exec or http',

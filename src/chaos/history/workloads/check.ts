@@ -9,6 +9,9 @@ import { checkCounter } from './counter.ts';
 import { andMore, entryOf, passed, undecided } from './describe.ts';
 import { finalState } from './final-state.ts';
 import {
+  type Consistency,
+  consistencies,
+  guaranteesProblem,
   hasChanged,
   isWrite,
   type KeyHistory,
@@ -40,6 +43,17 @@ export function checkWorkload(history: WorkloadHistory, limits: CheckLimits): re
     ...checkKeys(history),
     'write gap': writeGapOf(history, limits),
   });
+}
+
+/** Returns the strongest consistency below the history's own that the history does not break. Null if there is none. */
+export function weakerConsistency(history: WorkloadHistory): Consistency | null {
+  const { workload, guarantees } = history;
+  const holds = (consistency: Consistency) =>
+    guaranteesProblem(workload, { ...guarantees, consistency }) === null &&
+    Object.values(checkKeys({ ...history, guarantees: { ...guarantees, consistency } })).every(
+      (verdict) => verdict?.type !== 'failed',
+    );
+  return consistencies.slice(consistencies.indexOf(guarantees.consistency) + 1).find(holds) ?? null;
 }
 
 /** Gives each check its worst verdict on any key. */

@@ -4,6 +4,9 @@ import { shown } from '../fields.ts';
 import type { Failed, FailureCode, Verdict, WitnessEntry } from '../verdict.ts';
 import type { Operation, Request } from './history.ts';
 
+/** The `answer` of a witness for an empty key or queue. */
+export const noValue = 'no value';
+
 export function passed(text: string): Verdict {
   return { type: 'passed', text };
 }
@@ -59,7 +62,7 @@ export function entryOf(operation: Operation, element?: string): WitnessEntry {
 function answerText({ type, outcome, answer }: Operation, element: string | undefined): string {
   if (outcome !== 'ok') return outcome === 'failed' ? 'failed' : 'outcome unknown';
   if (typeof answer === 'boolean') return answer ? 'ok' : 'refused';
-  if (answer === null) return type === 'read' || type === 'dequeue' ? 'no value' : 'ok';
+  if (answer === null) return type === 'read' || type === 'dequeue' ? noValue : 'ok';
   if (typeof answer !== 'object') return type === 'acquire' ? `token ${answer}` : shown(answer);
   const size = counted(answer.length, 'element');
   return element === undefined ? size : `${size}, ${answer.includes(element) ? 'with' : 'without'} ${shown(element)}`;

@@ -7,6 +7,7 @@ import { answerOf } from '../../history/workloads/answer.ts';
 import { requestText } from '../../history/workloads/describe.ts';
 import type { Phase, Request } from '../../history/workloads/history.ts';
 import type { Attempt, Connection, Reply, StoreNode, WorkloadPlan } from './plan.ts';
+import type { ResponseForms } from './response-forms.ts';
 
 export interface ClientContext {
   readonly plan: WorkloadPlan;
@@ -18,18 +19,21 @@ export interface ClientContext {
   record(attempt: Attempt): void;
   /** Returns a number that no other client has had. */
   newNumber(): number;
+  readonly forms: ResponseForms;
 }
+
+const retired: Reply = { type: 'refused', reason: 'the node stays down' };
 
 export class Client {
   readonly node: StoreNode;
+  /** Its node stays down, so no request is sent. */
+  isRetired = false;
   readonly #side: 'outside' | 'inside';
   readonly #context: ClientContext;
   /** Each connection has its own name, because a store's session guarantees do not span connections. */
   #session: { readonly name: string; readonly connection: Connection } | null = null;
   /** The latency of the first response, including program startup. */
   #startMs: number | null = null;
-  /** How many keys of `path` the first read has lacked, which finds the store empty. */
-  #keysMissingWhenEmpty: number | null = null;
 
   constructor(node: StoreNode, side: 'outside' | 'inside', context: ClientContext) {
     this.node = node;
@@ -43,18 +47,21 @@ export class Client {
 
   /** Rejects if the load is closed, or if the history cannot be written. */
   async ask(request: Request, phase: Phase, minTimeoutMs = 0): Promise<Attempt> {
-    const { signal, begin, record, newNumber } = this.#context;
+    const { signal, forms, begin, record, newNumber } = this.#context;
     if (signal.aborted) throw new Error('the run has ended before the final reads');
     const timeoutMs = Math.max(this.#timeoutMs(), minTimeoutMs);
     this.#session ??= { name: `c${newNumber()}`, connection: this.node.connect(this.#side) };
     const { name, connection } = this.#session;
     begin(request, this.node.name);
     const call = now();
-    const replied = await withDeadline(timeoutMs, signal, async () => ok(await connection.ask(request)));
+    const replied = await withDeadline(timeoutMs, signal, async () =>
+      ok(this.isRetired ? retired : await connection.ask(request)),
+    );
     const times = { call, return: now() };
+    const given: Reply = replied.ok ? replied.value : { type: 'timeout', reason: replied.error };
     const { reply, ...result } = this.#interpret(
       request,
-      replied.ok ? replied.value : { type: 'timeout', reason: replied.error },
+      forms.weigh(request.type, given, this.node.name, phase === 'first'),
     );
     // A node may refuse requests, as a follower does, but must be reachable for the first pass and the final reads.
     const isFailed = reply === 'refused' || (reply === 'unsent' && phase !== 'first' && phase !== 'final');
@@ -68,6 +75,7 @@ export class Client {
       outcome,
       ...result,
       reply,
+      ...(given.exchange && { exchange: given.exchange }),
     };
     record(attempt);
     if (reply === 'timeout' || reply === 'exited' || reply === 'malformed') await this.close();
@@ -89,12 +97,6 @@ export class Client {
 
   #interpret({ type }: Request, reply: Reply): Pick<Attempt, 'reply' | 'answer' | 'error'> {
     if (reply.type !== 'ok') return { reply: reply.type, answer: null, error: reply.reason };
-    if (type === 'read') {
-      this.#keysMissingWhenEmpty ??= reply.missing?.keys ?? 0;
-      // A response without the field is an error, unless the response for an empty key lacks it too.
-      if (reply.missing !== undefined && reply.missing.keys > this.#keysMissingWhenEmpty)
-        return { reply: 'error', answer: null, error: reply.missing.reason };
-    }
     const { workload, client } = this.#context.plan;
     const answer = answerOf(workload, type, reply.value);
     if (answer.ok) return { reply: 'ok', answer: answer.value, error: '' };

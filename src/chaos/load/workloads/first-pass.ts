@@ -2,6 +2,7 @@
  * Tries each operation before the first fault. An error here is most likely a mistake in the client, which would
  * otherwise look like a bug of the store. Reads may lag, so each is repeated until it shows the write before it.
  */
+
 import { pause } from '../../../base/pause.ts';
 import { fingerprint } from '../../history/workloads/answer.ts';
 import { requestText } from '../../history/workloads/describe.ts';
@@ -9,6 +10,7 @@ import type { Answer, OperationType, Request } from '../../history/workloads/his
 import { attemptText, type Client, type ClientContext } from './client.ts';
 import type { Attempt } from './plan.ts';
 import { keyAt, type Requests, releaseAfter } from './requests.ts';
+import { responseAdvice } from './response-advice.ts';
 
 const retryMs = 200;
 /** After this many errors in a row, a program counts as broken, or a node as a follower. */
@@ -75,7 +77,11 @@ export class FirstPass {
     );
     this.#isServed ||= done.outcome === 'ok';
     if (!isLock && done.outcome === 'ok' && !this.#isEmpty(done.answer))
-      throw firstPassError(done, 'nothing was written yet: answer null or 404, and keep data in $CLUSTERCTL_STATE_DIR');
+      throw firstPassError(
+        done,
+        'nothing was written yet: answer null or 404, and keep data in $CLUSTERCTL_STATE_DIR',
+        responseAdvice(done, ['empty', 'failed']),
+      );
     return done;
   }
 
@@ -88,17 +94,34 @@ export class FirstPass {
       typeof answer === 'number'
         ? answer > 0 && answer <= possible.length
         : [answer].flat().every((value) => possible.includes(value));
-    if (!isNew(answer) || !fits) throw firstPassError(read, `expected the effect of ${requestText(written)}`);
+    if (!isNew(answer) || !fits)
+      throw firstPassError(
+        read,
+        `expected the effect of ${requestText(written)}`,
+        responseAdvice(written, ['failed']),
+        responseAdvice(read, []),
+      );
+    this.#context.forms.confirm(written);
   }
 
   async #swap(current: string): Promise<void> {
     const wrong = await this.#change('cas', { expected: '0' });
     if (wrong.answer === true)
-      throw firstPassError(wrong, 'a cas with a wrong expected value must fail: respond with false, 409 or 412');
+      throw firstPassError(
+        wrong,
+        'a cas with a wrong expected value must fail: respond with false, 409 or 412',
+        this.#withoutCas,
+        responseAdvice(wrong, ['failed']),
+      );
     const right = await this.#change('cas', { expected: current });
     if (right.answer === true) await this.#expectShown(right, current);
     else if (this.#uncertainValues.length === 0)
-      throw firstPassError(right, 'a cas with the current value must succeed: respond with true or 200');
+      throw firstPassError(
+        right,
+        'a cas with the current value must succeed: respond with true or 200',
+        this.#withoutCas,
+        responseAdvice(right, []),
+      );
   }
 
   async #remove(): Promise<void> {
@@ -144,7 +167,12 @@ export class FirstPass {
       const request = await next();
       const client = clients[this.#turn % clients.length] as Client; // there is at least one
       const done = await client.ask(request, 'first');
-      if (done.reply === 'malformed') throw firstPassError(done, '');
+      if (done.reply === 'malformed')
+        throw firstPassError(
+          done,
+          done.type === 'cas' ? this.#withoutCas : '',
+          responseAdvice(done, ['failed', 'empty']),
+        );
       if (plan.client.type === 'program' && !client.isConnected && ++exits === errorsMax + clients.length - 1)
         return done;
       if (done.outcome === 'unknown' && done.value !== undefined) this.#uncertainValues.push(done.value);
@@ -164,16 +192,31 @@ export class FirstPass {
     return fingerprint(answer) === fingerprint(emptyAnswers[this.#context.plan.workload]);
   }
 
-  #hintOn({ type, reply }: Attempt): string {
+  #hintOn(done: Attempt): string {
+    const { type, reply } = done;
     const { client, settleWithinMs } = this.#context.plan;
     const tried = `tried for ${settleWithinMs / 1_000} s, which load.settleWithin sets`;
     if (client.type === 'http')
-      return reply === 'error' ? `${tried}; if this status is a rejection, list it under failed` : tried;
+      return joined([tried, responseAdvice(done, reply === 'error' ? ['failed', 'empty', 'done'] : [])]);
     if (reply === 'timeout') return `end each answer with a line feed, and flush it; ${tried}`;
-    return type === 'cas' ? 'for a store without cas, set operations: [read, write]' : '';
+    if (type === 'cas') return this.#withoutCas;
+    return reply === 'error'
+      ? 'if that means that nothing was done, as from a follower, respond with {"failed": "…"} instead of error'
+      : '';
+  }
+
+  get #withoutCas(): string {
+    return this.#context.plan.client.type === 'http'
+      ? ''
+      : 'for a client without cas, set load.operations: [read, write]';
   }
 }
 
-function firstPassError(done: Attempt, hint: string): Error {
+function firstPassError(done: Attempt, ...hints: readonly string[]): Error {
+  const hint = joined(hints);
   return new Error(`before any fault, ${attemptText(done)}${hint === '' ? '' : ` (${hint})`}`);
+}
+
+function joined(hints: readonly string[]): string {
+  return hints.filter((hint) => hint !== '').join('; ');
 }

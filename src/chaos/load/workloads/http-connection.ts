@@ -12,6 +12,7 @@ import {
   type HttpResponse,
   isAmbiguousRedirect,
   redirected,
+  replyAfter,
   replyOf,
 } from './http-messages.ts';
 import { answerBytesMax, type Connection, type HttpPlan, type Reply } from './plan.ts';
@@ -43,6 +44,7 @@ export class HttpConnection implements Connection {
     const first = filled(requests, operation, variables);
     if (!first.ok) return { type: 'malformed', reason: first.error };
     let request = first.value;
+    let redirectStatus: number | undefined;
     for (let hops = 0; hops <= redirectsMax; hops++) {
       const { url } = request;
       if (url.hostname !== first.value.url.hostname && !loopback.test(url.hostname))
@@ -55,7 +57,13 @@ export class HttpConnection implements Connection {
       try {
         const response = await this.#send(request, port.value);
         const next = redirected(request, response);
-        if (next === null) return replyOf(workload, operation.type, request, response);
+        if (next === null) {
+          const redirect = redirectStatus !== undefined && { redirect: { status: redirectStatus, url } };
+          const exchange = { method: first.value.method, url: first.value.url, ...redirect, ...response };
+          const reply = replyOf(workload, operation.type, request, response);
+          return { ...replyAfter(reply, first.value, request, exchange), exchange };
+        }
+        redirectStatus ??= response.status;
         if (isAmbiguousRedirect(request, response, next)) {
           const reason = `status ${response.status} turns the POST into a GET at ${next.url.host}: respond with 307`;
           return { type: 'error', reason };

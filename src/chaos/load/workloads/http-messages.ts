@@ -15,7 +15,15 @@ import {
   type Request,
   type Workload,
 } from '../../history/workloads/history.ts';
-import { type HttpPlan, type HttpTemplate, keyVariable, type Reply, templateSyntax } from './plan.ts';
+import {
+  type Exchange,
+  type HttpPlan,
+  type HttpTemplate,
+  keyVariable,
+  type Reply,
+  type ResponseRule,
+  templateSyntax,
+} from './plan.ts';
 
 export interface HttpRequest extends Omit<HttpTemplate, 'url'> {
   readonly url: URL;
@@ -37,7 +45,9 @@ const denials: Readonly<Partial<Record<OperationType, readonly number[]>>> = {
 };
 
 const redirectStatuses = [301, 302, 303, 307, 308];
+const accepted = 202;
 const seeOther = 303;
+const missingPage = 404;
 const bodyHeader = /^content-(?:encoding|language|location|type)$/i;
 const originHeader = /^(?:authorization|proxy-authorization|cookie|host)$/i;
 
@@ -74,16 +84,46 @@ export function filled(
   return ok({ ...template, url: new URL(url), body, path, headers: Object.fromEntries(headers) });
 }
 
+/** The user's rules come first. Without one that matches, the status and the body decide. */
 export function replyOf(
   workload: Workload,
   type: OperationType,
-  { path, failed }: Pick<HttpTemplate, 'path' | 'failed'>,
-  { status, body }: HttpResponse,
+  template: Pick<HttpTemplate, 'path' | 'failed' | 'empty' | 'done'>,
+  response: HttpResponse,
 ): Reply {
+  const { path, failed, empty = [], done } = template;
+  const reason = responseText(response);
+  if (matchesAny(failed, response)) return { type: 'refused', reason };
+  if (matchesAny(empty, response)) return { type: 'ok', value: null };
+  if (done !== undefined && matchesAny(done, response)) return resultIn(workload, type, path, response.body.trim());
+  const reply = defaultReply(workload, type, path, response);
+  if (reply.type !== 'ok' || denials[type]?.includes(response.status)) return reply;
+  if (done !== undefined) return { type: 'error', reason };
+  // A serialized `Result` of Rust has this field, and so have the replies of many Go programs, even on success.
+  const error = valueAt(parseJson(response.body), 'Err');
+  if (!isEmpty(error) && (path === null || isEmpty(reply.value)))
+    return { ...reply, doubt: { form: `Err ${typeof error === 'object' ? Object.keys(error ?? {}) : error}`, reason } };
+  return response.status === accepted ? { ...reply, doubt: { form: 'accepted', reason } } : reply;
+}
+
+export function responseText({ status, body }: Pick<HttpResponse, 'status' | 'body'>): string {
   const text = body.trim();
-  const reason = `status ${status}${text === '' ? '' : `, ${abridged(text.replace(/\s+/g, ' '), reasonLengthMax)}`}`;
+  return `status ${status}${text === '' ? '' : `, ${abridged(text.replace(/\s+/g, ' '), reasonLengthMax)}`}`;
+}
+
+function matchesAny(rules: readonly ResponseRule[], { status, body }: HttpResponse): boolean {
+  return rules.some((rule) => {
+    if (typeof rule === 'number') return rule === status;
+    if ((rule.status ?? status) !== status || !body.includes(rule.contains ?? '')) return false;
+    if (rule.path === undefined) return true;
+    const field = valueAt(parseJson(body), rule.path);
+    return rule.equals === undefined ? !isEmpty(field) : field !== undefined && String(field) === rule.equals;
+  });
+}
+
+function defaultReply(workload: Workload, type: OperationType, path: string | null, response: HttpResponse): Reply {
+  const [{ status }, text, reason] = [response, response.body.trim(), responseText(response)];
   const answer = (value: unknown): Reply => ({ type: 'ok', value });
-  if (failed.includes(status)) return { type: 'refused', reason };
   if (denials[type]?.includes(status)) return answer(type === 'cas' ? false : null);
   if (status < 200 || status > 299) return { type: 'error', reason };
   const json = parseJson(text);
@@ -101,14 +141,26 @@ export function replyOf(
         : isQuery(type) && notFound.test(JSON.stringify(error));
     return isDenial ? answer(type === 'cas' ? false : null) : { type: 'error', reason };
   }
-  if (path !== null) {
-    // Many servers omit fields that are empty or false.
-    const keys = path
-      .split('.')
-      .filter((_, at, all) => valueAt(json, all.slice(0, at + 1).join('.')) === undefined).length;
-    const missing = keys > 0 && !isEmpty(json) && { missing: { keys, reason } };
-    return { type: 'ok', value: value ?? (type === 'cas' ? false : null), ...missing };
-  }
+  const result = resultIn(workload, type, path, text, json);
+  if (path === null || result.type !== 'ok' || isEmpty(json)) return result;
+  // Many servers omit fields that are empty or false.
+  const keys = path
+    .split('.')
+    .filter((_, at, all) => valueAt(json, all.slice(0, at + 1).join('.')) === undefined).length;
+  return keys > 0 ? { ...result, missing: { keys, reason } } : result;
+}
+
+/** Returns the result in the body of a success. */
+function resultIn(
+  workload: Workload,
+  type: OperationType,
+  path: string | null,
+  text: string,
+  json = parseJson(text),
+): Reply {
+  const answer = (value: unknown): Reply => ({ type: 'ok', value });
+  if (path !== null && !hasResult(type)) return answer(null);
+  if (path !== null) return answer(valueAt(json, path) ?? (type === 'cas' ? false : null));
   if (type === 'cas') return answer(json !== false);
   if (text === '') return answer(type === 'acquire' ? true : null);
   // A number stays as it was written, so that 007 is not taken for 7.
@@ -133,8 +185,15 @@ function isEmpty(field: unknown): boolean {
 }
 
 /** Returns the request that follows a redirect by the rules of fetch, or null if the response is not a redirect. */
-export function redirected(request: HttpRequest, { status, location }: HttpResponse): HttpRequest | null {
-  if (location === undefined || !redirectStatuses.includes(status) || request.failed.includes(status)) return null;
+export function redirected(request: HttpRequest, response: HttpResponse): HttpRequest | null {
+  const { status, location } = response;
+  const { failed, empty = [], done = [] } = request;
+  if (
+    location === undefined ||
+    !redirectStatuses.includes(status) ||
+    matchesAny([...failed, ...empty, ...done], response)
+  )
+    return null;
   const url = new URL(location, request.url);
   const becomesGet =
     status === seeOther ? !/^(?:GET|HEAD)$/.test(request.method) : status < seeOther && request.method === 'POST';
@@ -146,8 +205,24 @@ export function redirected(request: HttpRequest, { status, location }: HttpRespo
 }
 
 /**
- * Whether a 301 or 302 may come from a follower that points to its leader. A GET there would not acknowledge a POST.
+ * Returns the reply at the end of redirects. A follower that points to its leader with a GET has not carried out a write,
+ * and one that points to another path may have left out the key.
  */
+export function replyAfter(reply: Reply, first: HttpRequest, last: HttpRequest, exchange: Exchange): Reply {
+  const { redirect, status } = exchange;
+  if (reply.type !== 'ok' || redirect === undefined) return reply;
+  const isSamePath = last.url.pathname === first.url.pathname;
+  if (isSamePath && last.method !== first.method && last.url.host !== first.url.host) {
+    const reason = `status ${redirect.status} turns the ${first.method} into a GET at ${last.url.host}: respond with 307`;
+    return { ...reply, doubt: { form: 'redirect to a GET', reason } };
+  }
+  const reason = `status ${redirect.status} redirects to ${shownUrl(last.url.href)}, which has status ${status}`;
+  return !isSamePath && status === missingPage
+    ? { ...reply, doubt: { form: 'redirect to a missing page', reason } }
+    : reply;
+}
+
+/** Whether a 301 or 302 comes from a follower that points to its leader. A GET there would not acknowledge a POST. */
 export function isAmbiguousRedirect(request: HttpRequest, { status }: HttpResponse, next: HttpRequest): boolean {
   return (
     status !== seeOther &&

@@ -39,20 +39,47 @@ export interface HttpTemplate {
   readonly body: string;
   /** The dotted path of the result in a JSON response. Null for the whole body. */
   readonly path: string | null;
-  /** The statuses that guarantee that the operation had no effect. */
-  readonly failed: readonly number[];
+  /** The responses that guarantee that the operation had no effect. */
+  readonly failed: readonly ResponseRule[];
+  /** The responses that mean that there is no value. */
+  readonly empty?: readonly ResponseRule[] | undefined;
+  /** If present, only these responses are a success. */
+  readonly done?: readonly ResponseRule[] | undefined;
+}
+
+/** A status, or conditions that a response must all meet. Without `equals`, the field at `path` must have a value. */
+export type ResponseRule =
+  | number
+  | {
+      readonly status?: number | undefined;
+      readonly contains?: string | undefined;
+      readonly path?: string | undefined;
+      readonly equals?: string | undefined;
+    };
+
+/** An HTTP request, and the response at the end of its redirects. */
+export interface Exchange {
+  readonly method: string;
+  readonly url: URL;
+  /** The first redirect, and where the last one has led. */
+  readonly redirect?: { readonly status: number; readonly url: URL };
+  readonly status: number;
+  readonly body: string;
 }
 
 export const templateSyntax: ExpandOptions = { escape: 'dollar', upperCaseOnly: true };
 
-export type Reply =
+export type Reply = { readonly exchange?: Exchange } & (
   | {
       readonly type: 'ok';
       readonly value: unknown;
       /** Present if a JSON response has other fields than `path`: how many keys of `path` it lacks, and its text. */
       readonly missing?: { readonly keys: number; readonly reason: string };
+      /** Present if such a response may also be a failure. Equal responses have an equal `form`. */
+      readonly doubt?: { readonly form: string; readonly reason: string };
     }
-  | { readonly type: Failure; readonly reason: string };
+  | { readonly type: Failure; readonly reason: string }
+);
 
 type Failure =
   // The operation has not taken effect.
@@ -73,6 +100,7 @@ export interface Attempt
   readonly call: number;
   readonly return: number;
   readonly reply: Reply['type'];
+  readonly exchange?: Exchange | undefined;
 }
 
 /** The way of one client to the store. It carries one operation at a time. */

@@ -118,7 +118,7 @@ export class Survey {
   #lacking(ability: Ability): readonly Client[] {
     const able = this.clientsWith(ability);
     return able.length === 0 || this.#universal.includes(ability)
-      ? this.#clients.filter((client) => !able.includes(client))
+      ? this.#clients.filter((client) => !client.isRetired && !able.includes(client))
       : [];
   }
 

@@ -2,10 +2,12 @@
  * Runs a workload: the first pass, the clients during the steps, the recovery, and the final reads. It needs no thread:
  * a delay in this one only makes an operation look longer, which cannot fail a correct store.
  */
+
 import { pause } from '../../../base/pause.ts';
 import { pollUntil } from '../../../base/poll-until.ts';
 import type { Result } from '../../../base/result.ts';
 import type { Coverage } from '../../history/coverage.ts';
+import type { WitnessEntry } from '../../history/verdict.ts';
 import { hasChanged, isWrite, type Workload } from '../../history/workloads/history.ts';
 import type { WriteOptions, Written } from '../chosen-writes.ts';
 import { Pause } from '../pause.ts';
@@ -18,6 +20,8 @@ import { type Placement, placeClients } from './placement.ts';
 import type { StoreNode, WorkloadPlan } from './plan.ts';
 import { Recorder } from './recorder.ts';
 import { firstKey, Requests } from './requests.ts';
+import { unusualAdvice } from './response-advice.ts';
+import { ResponseForms } from './response-forms.ts';
 import { type Regression, Survey } from './survey.ts';
 import { LockTraffic } from './traffic/lock.ts';
 import { QueueTraffic } from './traffic/queue.ts';
@@ -31,7 +35,7 @@ export interface WorkloadSpec extends Partial<Pick<ClientContext, 'runningMs'>> 
   readonly seed: number;
   /** The path of the history file. */
   readonly history: string;
-  /** Once a stale read has decided the verdict, the store does not get `settleWithin` to recover. */
+  /** Once a stale read has decided the verdict, the store gets only `cutShortMs` to recover. */
   readonly failsFast?: boolean;
 }
 
@@ -47,6 +51,8 @@ const trafficKinds: Readonly<Record<Workload, new (context: TrafficContext) => T
 const restartMs = 500;
 /** How long after a heal the store still counts as disturbed. */
 const aftermathMs = 5_000;
+/** Enough to tell a lagging copy from a lost write. */
+const cutShortMs = 5_000;
 const sequenceFault = 'sequence';
 
 export class WorkloadRun {
@@ -85,7 +91,7 @@ export class WorkloadRun {
     this.#ledger = new WriteLedger(plan);
     this.#exposure = new Exposure(plan, names);
     this.#recorder = new Recorder(history, plan, this.#ledger);
-    this.#context = this.#clientContext(runningMs);
+    this.#context = this.#clientContext(runningMs, new ResponseForms(nodes.length));
     this.#clients = new Map(placements.map((place) => [new Client(place.node, place.side, this.#context), place]));
     this.#finalReaders = nodes.flatMap((node) => this.#clientsAt(node).slice(0, 1));
     this.#traffic = new trafficKinds[plan.workload]({
@@ -170,16 +176,22 @@ export class WorkloadRun {
     this.#wake();
   }
 
+  /** Ends a fault that keeps these nodes down for good. Their clients fail each further request, and need not recover. */
+  retire(id: string, nodes: readonly string[]): void {
+    for (const client of this.#clients.keys()) client.isRetired ||= nodes.includes(client.node.name);
+    this.faultHealed(id);
+  }
+
   /**
    * Resolves to what has not recovered, or to null, when the history is complete. All faults must be healed. `waitedMs`
    * is the part of `settleWithin` that the caller has already waited in vain.
    */
   async finish(waitedMs = 0): Promise<Regression | null> {
     const { workload, timeoutMs } = this.#plan;
-    const isDecided = () => this.#failsFast && this.#ledger.hasStaleRead;
-    const isCutShort = isDecided();
+    const isStale = () => this.#failsFast && this.#ledger.hasStaleRead;
+    const isCutShort = isStale();
     const settleWithinMs = Math.max(
-      isCutShort ? 0 : this.#plan.settleWithinMs - waitedMs,
+      Math.min(isCutShort ? cutShortMs : Infinity, this.#plan.settleWithinMs - waitedMs),
       Math.min(timeoutMs, this.#plan.settleWithinMs),
     );
     const context = { ...this.#context, plan: { ...this.#plan, settleWithinMs } };
@@ -196,12 +208,20 @@ export class WorkloadRun {
     const others = [...this.#clients.keys()].filter((client) => !this.#finalReaders.includes(client));
     await Promise.all(others.map((client) => client.close()));
     const regression = await this.#survey.untilRecovered(isWritable ? settleWithinMs : timeoutMs);
+    const decidedMs = now() + cutShortMs;
+    const isDecided = () => isStale() && now() >= decidedMs;
     if (workload === 'queue') await drain(this.#survey.clientsWith('definite'), this.#ledger, context);
     else if (workload !== 'lock') await readUntilSettled(this.#finalReaders, this.#ledger, context, isDecided);
     await this.close();
     return regression && isCutShort
       ? { ...regression, doubt: 'the wait was cut short after a stale read' }
       : regression;
+  }
+
+  /** Returns how the response to one of these operations was read, if it may have been a rejection. */
+  adviceOn(witness: readonly Pick<WitnessEntry, 'callMs'>[]): string | null {
+    const [unusual] = witness.flatMap(({ callMs }) => this.#context.forms.unusualAt(callMs) ?? []);
+    return unusual === undefined ? null : unusualAdvice(unusual);
   }
 
   coverage(): Coverage {
@@ -231,7 +251,9 @@ export class WorkloadRun {
   /** The nodes that have served no operation in the end. They may be followers, or misconfigured. */
   get idleNodes(): readonly string[] {
     const serving = this.#plan.operations.flatMap((type) => this.#survey.clientsWith(type));
-    return this.#finalReaders.filter((client) => !serving.includes(client)).map(({ node }) => node.name);
+    return this.#finalReaders
+      .filter((client) => !client.isRetired && !serving.includes(client))
+      .map(({ node }) => node.name);
   }
 
   /** Ends all waits, so that `start` and `finish` reject. */
@@ -278,12 +300,13 @@ export class WorkloadRun {
     return [...this.#clients.keys()].filter((client) => client.node === node);
   }
 
-  #clientContext(runningMs: () => number): ClientContext {
+  #clientContext(runningMs: () => number, forms: ResponseForms): ClientContext {
     let sessions = 0;
     return {
       plan: this.#plan,
       signal: this.#life.signal,
       runningMs,
+      forms,
       newNumber: () => ++sessions,
       begin: (request, node) => {
         this.#ledger.begin(request);
@@ -293,6 +316,7 @@ export class WorkloadRun {
         this.#ledger.record(attempt);
         this.#exposure.record(attempt);
         this.#recorder.record(attempt);
+        forms.record(attempt);
         if (hasChanged(attempt)) this.#writtenKey = attempt.key;
         if (hasChanged(attempt) || (attempt.type === 'acquire' && attempt.outcome === 'ok'))
           this.#writtenMs = Math.max(this.#writtenMs, attempt.call);

@@ -34,6 +34,7 @@ export function batchOf(queue: Queue<Move>, leftMs: number, plan: Batching): rea
     if (batch.length > 0 && (!fits || (cluster === undefined && larger.some((member) => runsAlone(member, plan)))))
       break;
     batch.push(entry);
+    if (faultsIn(entry.trial).some(({ choice }) => choice.staysDown)) break;
   }
   return batch;
 }

@@ -42,6 +42,8 @@ export interface FaultChoice {
   readonly reopens?: readonly string[];
   /** The clusters whose members it restarts. */
   readonly restarts?: readonly string[];
+  /** It is never healed, so no trial can follow it on its stack. */
+  readonly staysDown?: true;
   readonly aim: Aim;
   /** It is a step of the trial of routine operations. `ms` is a guess at its duration. */
   readonly operation?: { readonly ms: number };

@@ -1,6 +1,6 @@
 /** Plans the essential trials of a cluster under test: it loses its leader in three ways, and then all members. Pure. */
 import { listed } from '../../../base/english.ts';
-import { canHaveLeader, canLead, isRaft } from '../../../supervisor/participant.ts';
+import { canHaveLeader, canLead, isRaft, isVolatile, type Participant } from '../../../supervisor/participant.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { holdOf } from '../../search/timing.ts';
 import { failoverMsOf, type TestedCluster } from '../../tested-clusters.ts';
@@ -17,18 +17,24 @@ export interface ClusterTrials {
 /** An isolation leaves connections in TCP's back-off, which the restart after it ends. */
 const order: readonly string[] = [samples.kill, samples.pause, samples.isolate, samples.killAll];
 
-/** Returns the faults of these trials. With `exclusions`, a kill that would endanger data is replaced by a stop. */
+/**
+ * Returns the faults of these trials. With `exclusions`, a kill that would endanger data is replaced by a stop.
+ * A leader that would come back empty is killed last, and stays down.
+ */
 export function clusterFaults(
   { name, members }: TestedCluster,
   choices: readonly FaultChoice[],
   exclusions: ReadonlyMap<FaultChoice, string>,
 ): readonly FaultChoice[] {
   const own = members.length < 2 ? [] : choices.filter(({ aim }) => aim.group === name);
-  return order
+  const faults = order
     .flatMap(
       (wanted) => own.find((one) => one.sample === wanted && (wanted === samples.killAll || isOnLeader(one))) ?? [],
     )
     .map((choice) => (exclusions.get(choice) === endangersData ? asStop(choice) : choice));
+  const [kill] = faults;
+  if (kill?.sample !== samples.kill || !members.some(isVolatile) || !survivesLeader(members)) return faults;
+  return [...faults.slice(1), { ...kill, restarts: [], staysDown: true }];
 }
 
 /** `faults` come from `clusterFaults`, and `exclusions` has the reason for each that must not be injected. */
@@ -64,11 +70,16 @@ export function clusterTrials(
       ...(stops.length === 0 ? [] : [`${name} gets ${wordsOf(stops)} in place of a kill: ${endangersData}`]),
       ...(lacksCommit
         ? [
-            `a member of ${name} that stops replicating goes unnoticed: set clusters.${name}.commit to the path of the commit index in its JSON status`,
+            `a member of ${name} that stops replicating goes unnoticed: set clusters.${name}.commit to the path of the commit index in its JSON status, or add the group (?<commit>\\d+) to its patterns`,
           ]
         : []),
     ],
   };
+}
+
+function survivesLeader(members: readonly Participant[]): boolean {
+  const leader = members.find(canLead);
+  return canHaveLeader(members, (member) => member !== leader);
 }
 
 function timesOf(
@@ -81,7 +92,6 @@ function timesOf(
   // A probe needs time to miss its limit.
   const minMs = explore.holdMs ?? (probes.some(({ type }) => type === 'polled') ? holdMs : 0);
   if (!isOnLeader(choice)) return { ms: choice.verb === 'stop' ? holdMs : minMs || shortMs };
-  const leader = members.find(canLead);
-  if (!canHaveLeader(members, (member) => member !== leader)) return { ms: holdMs };
+  if (!survivesLeader(members)) return { ms: holdMs };
   return { ms: minMs, failoverMaxMs: explore.holdMs ?? Math.max(minMs, failoverMsOf(expect, name)) };
 }

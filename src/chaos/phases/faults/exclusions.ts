@@ -33,7 +33,7 @@ export async function exclusionsOf(
     if (!selection.allows(termsOf(choice))) reasons.set(choice, leftOutByUser);
     else if (forgetful !== undefined)
       reasons.set(choice, `clusters.${forgetful}.persistent is false, so no member is restarted`);
-    else if (choice.verb === 'kill' && choice.aim.names.some((name) => spared.includes(name)))
+    else if (choice.verb === 'kill' && !choice.staysDown && choice.aim.names.some((name) => spared.includes(name)))
       reasons.set(choice, endangersData);
   }
   const allowed = choices.filter((choice) => !reasons.has(choice));

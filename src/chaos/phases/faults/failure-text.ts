@@ -1,6 +1,8 @@
 /** Names the failures under faults on processes and links, and says what to change. Pure. */
+import { listed } from '../../../base/english.ts';
 import { faultKinds } from '../../../faults/table.ts';
-import { declaredClusters, groupOf, selectorsOf } from '../../../supervisor/participant.ts';
+import { declaredClusters, groupOf, isRaft, selectorsOf } from '../../../supervisor/participant.ts';
+import { noValue } from '../../history/workloads/describe.ts';
 import type { CheckCode } from '../../result/result.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import type { Failure, FailureText } from '../../search/phase.ts';
@@ -18,7 +20,7 @@ const outageCodes: readonly (CheckCode | null)[] = ['no-failover', 'no-leader', 
 
 export function failureText(failed: Failed, scenario: Scenario): FailureText {
   const { symptom } = failed;
-  const trial = injectedIn(failed.ran.result, failed.trial);
+  const trial = injectedIn(failed);
   const [sequence] = sequencesIn(trial);
   if (sequence !== undefined) return sequenceText(failed, sequence, trial, scenario);
   return {
@@ -42,21 +44,25 @@ function sequenceText(failed: Failed, { file }: ElectionSequence, trial: Trial, 
   return {
     name: file.scenario.name,
     title: `${symptom.says} ${trialSentence(trial)}${story === '' ? '' : `: ${story}`}`,
-    hint: [`the sequence tests this rule: ${rule.replace(/\.$/, '')}`, ...designHints(trial, failed, scenario)].join(
-      '; ',
-    ),
+    hint: [
+      `the sequence aims at this rule, but also finds other bugs: ${rule.replace(/\.$/, '')}`,
+      ...designHints(trial, failed, scenario),
+    ].join('; '),
     takesBackData: false,
   };
 }
 
 /** Returns the settings for a cluster that behaves so on purpose. */
 function designHints(trial: Trial, failed: Failed, scenario: Scenario): readonly string[] {
-  return [twoLeadersHint(failed, scenario), persistenceHint(trial, failed)].flatMap((hint) => hint ?? []);
+  return [consistencyHint(failed), twoLeadersHint(failed, scenario), persistenceHint(trial, failed)].flatMap(
+    (hint) => hint ?? [],
+  );
 }
 
 function twoLeadersHint({ symptom, ran }: Failed, { expect }: Scenario): string | undefined {
   const isDeclared = declaredClusters(ran.result.topology?.participants ?? []).length > 0;
-  if (symptom.code !== 'two-leaders' || !isDeclared || expect.oneLeader === 'always') return undefined;
+  if (symptom.code !== 'two-leaders' || symptom.kind === 'election' || !isDeclared || expect.oneLeader === 'always')
+    return undefined;
   return 'if your Raft allows two leaders in one term by design, as openraft does by default, turn this check off: expect: { oneLeader: false }';
 }
 
@@ -72,18 +78,26 @@ function disasterHint(trial: Trial): string | undefined {
   );
 }
 
+function consistencyHint({ symptom: { stillHolds } }: Failed): string | undefined {
+  return stillHolds && `if the store serves stale reads on purpose, say so: expect: { consistency: ${stillHolds} }`;
+}
+
 function persistenceHint(trial: Trial, failed: Failed): string | undefined {
-  if (!followsRestart(failed)) return undefined;
-  const declared = declaredClusters(failed.ran.result.topology?.participants ?? []);
+  const { symptom, ran } = failed;
+  const { topology, forgetfulMembers = [] } = ran.result;
+  if (topology === undefined || !followsRestart(failed)) return undefined;
   const cluster = trial
     .flatMap((move) =>
       move.type === 'fault' ? (move.choice.restarts ?? []) : move.restartsMembers ? move.cluster : [],
     )
-    .find((name) => declared.includes(name));
-  return (
-    cluster &&
-    `if the members of ${cluster} keep nothing across restarts by design, set clusters.${cluster}.persistent to false in clusterctl.yaml`
-  );
+    .find((name) => declaredClusters(topology.participants).includes(name));
+  if (cluster === undefined) return undefined;
+  const remedy = `This may be the bug. If the members of ${cluster} keep nothing across restarts by design, set clusters.${cluster}.persistent to false in clusterctl.yaml`;
+  if (forgetfulMembers.length > 0)
+    return `${listed(forgetfulMembers, 'and')} came back from a restart with a lower term. ${remedy}`;
+  // Without terms, only the data shows that.
+  const isEmpty = symptom.stillHolds === undefined && symptom.witness?.some(({ answer }) => answer === noValue);
+  return isEmpty && !isRaft(peersIn(topology, cluster)) ? `a key was empty after a restart. ${remedy}` : undefined;
 }
 
 /** Whether a fault had started a process again when the check failed, or when the run failed to recover. */

@@ -1,5 +1,6 @@
 import { listed } from '../../../base/english.ts';
 import type { Random } from '../../../base/ports.ts';
+import { formatMs } from '../../../faults/model/words.ts';
 import { groupUses } from '../../etcd-uses.ts';
 import { operationsPattern, type Scenario } from '../../scenario/scenario.ts';
 import type { Ran, Script } from '../../search/lab.ts';
@@ -7,7 +8,7 @@ import type { BatchPhase, Limits, Proposal, Queue, Shrinking, Suspects, Wording 
 import { learnedText } from '../../search/result.ts';
 import type { SequenceFile } from '../../search/search.ts';
 import type { Shard, Terms } from '../../search/selection.ts';
-import { holdOf, judgesInTheEnd } from '../../search/timing.ts';
+import { holdOf, idleRunMs, judgesInTheEnd } from '../../search/timing.ts';
 import type { Topology } from '../../topology.ts';
 import { type Batching, batchOf, type FaultEntry, isElectionSequence, isLong } from './batches.ts';
 import { Breadth, pathOf } from './breadth.ts';
@@ -234,7 +235,11 @@ export class FaultPhase implements BatchPhase<Move> {
     const survived = entries
       .flatMap(({ kind, outcome, trial }) => (kind === 'single' && outcome === 'passed' ? faultsIn(trial) : []))
       .filter(
-        (fault) => fault.ms === holdMs && isPlain(fault) && !failed.some((done) => this.supersedes(done, [fault])),
+        (fault) =>
+          fault.ms === holdMs &&
+          isPlain(fault) &&
+          !fault.choice.staysDown &&
+          !failed.some((done) => this.supersedes(done, [fault])),
       )
       .map(({ choice }) => choice);
     for (let draws = 0; draws < drawsMax && survived.length > 0; draws++) {
@@ -277,8 +282,10 @@ export class FaultPhase implements BatchPhase<Move> {
     return trial.some((move) => move.type !== 'fault' || move.ms < this.#batching.holdMs);
   }
 
-  completedIn({ result }: Ran, batch: readonly FaultEntry[]): number {
-    let waits = result.steps.filter(({ until, outcome }) => until === 'recovered' && outcome === 'passed').length;
+  completedIn({ result }: Ran, batch: readonly FaultEntry[], byMs = Number.POSITIVE_INFINITY): number {
+    let waits = result.steps.filter(
+      ({ until, outcome, endMs }) => until === 'recovered' && outcome === 'passed' && endMs <= byMs,
+    ).length;
     for (const [at, { trial }] of batch.entries()) {
       waits -= recoveriesOf(trial);
       if (waits < 0) return at;
@@ -286,11 +293,18 @@ export class FaultPhase implements BatchPhase<Move> {
     return batch.length;
   }
 
+  isImportant(entry: FaultEntry): boolean {
+    return isElectionSequence(entry) && placeOf(entry) !== 'improvised' && entry.outcome === 'not-tried';
+  }
+
   /** An operation is tried alone first, because the earlier ones have passed. */
-  suspectsIn({ result }: Ran, batch: readonly FaultEntry[]): Suspects<Move> | null {
+  suspectsIn(ran: Ran, batch: readonly FaultEntry[]): Suspects<Move> | null {
     const [entry] = batch;
     if (entry === undefined || !isOperations(entry.trial)) return null;
-    const history = entry.trial.slice(0, Math.max(1, injectedIn(result, entry.trial).length));
+    const history = entry.trial.slice(
+      0,
+      Math.max(1, injectedIn({ ran, trial: entry.trial, symptom: ran.symptoms[0] }).length),
+    );
     return { trial: history.slice(-1), history };
   }
 
@@ -300,12 +314,14 @@ export class FaultPhase implements BatchPhase<Move> {
   }
 
   /** A fault gets no more trials if it has failed by itself, or has had no effect. */
-  supersedes({ kind, outcome, detail, hasMissed, trial: [fault] }: FaultEntry, trial: Trial): string | null {
+  supersedes({ kind, outcome, detail, hasMissed, symptom, trial: [fault] }: FaultEntry, trial: Trial): string | null {
     const { holdMs } = this.#batching;
     if (kind !== 'single' || fault?.type !== 'fault' || fault.ms > holdMs) return null;
     if (!faultsIn(trial).some(({ choice }) => choice === fault.choice)) return null;
     // A stale connection says nothing about the longer trials of a held fault.
     if (fault.idleMs !== undefined && fault.choice.timing === 'held') return null;
+    // The further trials are judged by a weaker consistency.
+    if (symptom?.stillHolds !== undefined) return null;
     if (outcome === 'failed') return `another trial of ${fault.choice.words} has failed`;
     // A short fault may have ended before any traffic met it.
     return hasMissed && fault.ms === holdMs && isPlain(fault) ? detail : null;
@@ -316,9 +332,11 @@ export class FaultPhase implements BatchPhase<Move> {
   }
 
   scriptOf(trial: Trial): Script {
+    const { scenario } = this.#options;
     const [sequence] = sequencesIn(trial);
+    const isIdle = trial.length === 0 && scenario.load.type === 'workload';
     return {
-      steps: stepsOf(trial),
+      steps: [...(isIdle ? [{ wait: formatMs(idleRunMs(scenario)) }] : []), ...stepsOf(trial)],
       ...(trial.some(({ type }) => type !== 'fault') && { demandsNoProgress: true }),
       ...(sequence && { expect: sequence.file.expect }),
       ...(sequence?.isCalled === false && { settleMs: 0 }),

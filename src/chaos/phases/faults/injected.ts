@@ -1,13 +1,19 @@
 /** Finds out how far a run has got in its trial, which ends at the first violation. Pure. */
-import type { ScenarioResult } from '../../result/result.ts';
-import { faultsIn, type SingleFault, type Trial } from './move.ts';
+import type { Failure } from '../../search/phase.ts';
+import { decidedMs, type Symptom } from '../../search/symptom.ts';
+import { faultsIn, type Move, type SingleFault, type Trial } from './move.ts';
 import { unrolled } from './trial.ts';
 
 /**
- * Returns the faults of a trial that its run has injected, with one for each later target. The trial must be the last
- * of the run. Returns all faults if the run shows none of them.
+ * Returns the faults of a trial that its run had injected at the violation, with one for each later target. The trial
+ * must be the last that had begun by then. Returns all faults if the run shows none of them.
  */
-export function injectedIn({ faults: periods = [] }: Pick<ScenarioResult, 'faults'>, moves: Trial): Trial {
+export function injectedIn({
+  ran,
+  trial: moves,
+  symptom,
+}: Pick<Failure<Move>, 'ran' | 'trial'> & { readonly symptom: Symptom | undefined }): Trial {
+  const periods = ran.result.faults?.filter(({ fromMs }) => fromMs <= decidedMs(symptom)) ?? [];
   if (moves.some(({ type }) => type !== 'fault')) return moves;
   const trial = faultsIn(unrolled(moves)).map(({ later: _, ...fault }): SingleFault => fault);
   const begun = periods.filter(({ partOf }, at) => partOf === undefined || periods[at - 1]?.partOf?.id !== partOf.id);

@@ -28,7 +28,7 @@ export function stepsOf(moves: Trial): readonly WrittenStep[] {
 
 function faultSteps(fault: SingleFault, trial: Trial, at: number): readonly WrittenStep[] {
   const { ms, idleMs, times, actions = [], before, meanwhile, afterMs, failoverMaxMs } = fault;
-  const { words, timing, goesBackTo } = fault.choice;
+  const { words, timing, goesBackTo, staysDown } = fault.choice;
   const half = { wait: formatMs(Math.round(ms / 2)) };
   const restarts = reopenedAfter(trial, at).map((name) => ({ fault: `restart ${shellWord(name)}` }));
   const steps: WrittenStep[] = [
@@ -37,9 +37,12 @@ function faultSteps(fault: SingleFault, trial: Trial, at: number): readonly Writ
     {
       fault: words,
       // On a busy machine, a timed fault could end before the change.
-      ...(timing === 'held' && meanwhile === undefined && { for: formatMs(failoverMaxMs ?? ms) }),
+      ...(timing === 'held' &&
+        meanwhile === undefined &&
+        (failoverMaxMs !== undefined || !staysDown) && { for: formatMs(failoverMaxMs ?? ms) }),
       ...(failoverMaxMs !== undefined && { until: 'failover', ...(ms > 0 && { atLeast: formatMs(ms) }) }),
       ...(idleMs !== undefined && { idle: formatMs(idleMs) }),
+      ...(staysDown && { heal: 'false' }),
     },
     ...actions.map((action) => ({ action })),
     ...(meanwhile === undefined ? [] : [half, ...changeSteps(meanwhile), half]),
@@ -102,7 +105,11 @@ export function trialWords(moves: Trial): string {
   return joined(
     trial,
     'words',
-    ({ choice: { words, timing }, ms, idleMs, times, before, meanwhile, afterMs, failoverMaxMs = ms }, at) => {
+    (
+      { choice: { words, timing, staysDown }, ms, idleMs, times, before, meanwhile, afterMs, failoverMaxMs = ms },
+      at,
+    ) => {
+      if (staysDown) return `${words}, for good`;
       if (failoverMaxMs > ms) return `${words}, until a failover${ms > 0 ? ` and for at least ${formatMs(ms)}` : ''}`;
       const restarts = reopenedAfter(trial, at).map((name) => `, then restart ${shellWord(name)}`);
       const command = [

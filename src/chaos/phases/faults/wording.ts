@@ -19,7 +19,7 @@ export function faultWording(scenario: Scenario, shard: Shard | undefined, learn
     name: 'a single fault',
     progress: progressText,
     summary: summarySentences,
-    faultsOf: ({ ran, trial }) => trialWords(injectedIn(ran.result, trial)),
+    faultsOf: (failure) => trialWords(injectedIn(failure)),
     explain: (failure) => failureText(failure, scenario),
 
     describe(trial: Trial): Pick<TrialResult, 'faults' | 'target' | 'description'> {

@@ -7,6 +7,7 @@ import { err, type Result } from '../../../base/result.ts';
 import { type AnyHistory, AnyHistoryParser, checkAnyHistory, outcomesOf } from '../../history/any-history.ts';
 import type { Coverage } from '../../history/coverage.ts';
 import type { CheckLimits, Finding } from '../../history/verdict.ts';
+import { weakerConsistency } from '../../history/workloads/check.ts';
 import type { Workload } from '../../history/workloads/history.ts';
 import type { CheckReport } from '../../result/result.ts';
 import type { Expectations, PromiseName } from '../../scenario/scenario.ts';
@@ -73,6 +74,8 @@ export function historyChecks(
   const missing = [...promises].flatMap(([name, wanted]) =>
     wanted && !findings.some(({ check }) => checkersOf[name].includes(check)) ? [name] : [],
   );
+  const isBroken = findings.some(({ check, verdict }) => verdict.type === 'failed' && check !== 'write gap');
+  const stillHolds = isBroken && 'workload' in history.value ? weakerConsistency(history.value) : null;
   const { ok: seen } = outcomesOf(history.value);
   const coverage: Coverage = [
     { what: 'successful operations', phase: 'run', required: 1, seen, advice: 'add operations to the load' },
@@ -80,7 +83,12 @@ export function historyChecks(
   return [
     ...findings
       .filter(({ check }) => !unwanted.includes(check))
-      .map((finding) => reportOf(finding, source?.coverage(finding.check) ?? coverage, limits)),
+      .map((finding) => reportOf(finding, source?.coverage(finding.check) ?? coverage, limits))
+      .map((report) =>
+        stillHolds !== null && report.outcome === 'failed' && report.code !== 'write-gap'
+          ? { ...report, stillHolds }
+          : report,
+      ),
     ...missing.map((subject) => ({
       ...inconclusive('history', 'the load had no operations that test this: add them, or remove it from expect'),
       subject,

@@ -5,6 +5,7 @@ import { clusterNameOf, clustersOf, isRestore, withClusters } from '../../../sup
 import { LeaderTimeline } from '../../../supervisor/observe/leader-timeline.ts';
 import type { Member } from '../../../supervisor/observe/model.ts';
 import type { Observer } from '../../../supervisor/observe/observer.ts';
+import type { Participant } from '../../../supervisor/participant.ts';
 import { fromUnixMs, fromUptimeMs } from '../../clock.ts';
 import { type CheckReport, moment, type Span } from '../../result/result.ts';
 import type { Expectations, LeaderlessLimit } from '../../scenario/scenario.ts';
@@ -15,10 +16,13 @@ import type { StepContext } from '../context/step-context.ts';
 import { inconclusive } from '../judge.ts';
 import { OneLeaderTally } from './one-leader.ts';
 
-type LeaderContext = Pick<StepContext, 'clock' | 'stalls'> & { readonly run: { readonly observer: Observer } };
+type LeaderContext = Pick<StepContext, 'clock' | 'stalls'> & {
+  readonly run: { readonly observer: Observer; readonly participants: readonly Participant[] };
+};
 
 export class LeaderChecks implements Check {
   readonly #stalls: Stalls;
+  readonly #participants: readonly Participant[];
   readonly #observer: Observer;
   readonly #expect: Pick<Expectations, 'leaderless' | 'oneLeader'>;
   readonly #timeline = new LeaderTimeline();
@@ -31,10 +35,11 @@ export class LeaderChecks implements Check {
   /** Create it before the processes start. */
   constructor(
     expect: Pick<Expectations, 'leaderless' | 'oneLeader'>,
-    { run: { observer }, clock, stalls }: LeaderContext,
+    { run: { observer, participants }, clock, stalls }: LeaderContext,
     impact: FaultImpact,
   ) {
     this.#stalls = stalls;
+    this.#participants = participants;
     this.#impact = impact;
     this.#clock = clock;
     this.#observer = observer;
@@ -74,6 +79,20 @@ export class LeaderChecks implements Check {
     const ofClusters = this.#tallies.flatMap(({ names, tally }) => {
       if (oneLeader === null) return [];
       const { when, ...conclusion } = tally.judge(oneLeader, this.#awake(names), this.#clock.monotonicMs());
+      const isBlind = this.#participants.some(
+        ({ name, declared }) => names.includes(name) && declared?.infersStepDowns,
+      );
+      if (
+        isBlind &&
+        oneLeader === 'always' &&
+        conclusion.outcome !== 'inconclusive' &&
+        tally.leaders > 1 &&
+        !tally.hasTwoInOneTerm
+      )
+        return inconclusive(
+          'one-leader',
+          'the leader has changed, and no log line says when the old one stepped down: add the pattern follower',
+        );
       return { kind: 'one-leader' as const, ...conclusion, when: when && moment(when.fromMs) };
     });
     return [

@@ -23,7 +23,7 @@ export class OneLeaderTally {
   /** The same for claims that have ended unconfirmed: the lowest bound of each member. */
   readonly #neverConfirmed = new Map<string, number>();
   #answers = 0;
-  #hasLed = false;
+  readonly #leaders = new Set<string>();
   /** The first findings of each kind. */
   #together: Conclusion | null = null;
   #sameTerm: Conclusion | null = null;
@@ -37,6 +37,15 @@ export class OneLeaderTally {
   constructor(awake: readonly string[], startMs: number, excusedMs = (_process: string, _silence: Span) => 0) {
     this.#excusedMs = excusedMs;
     this.#heardMs = new Map(awake.map((name) => [name, startMs]));
+  }
+
+  /** How many members have claimed to lead. */
+  get leaders(): number {
+    return this.#leaders.size;
+  }
+
+  get hasTwoInOneTerm(): boolean {
+    return this.#sameTerm !== null;
   }
 
   onSample(sample: RoleSample): void {
@@ -54,7 +63,7 @@ export class OneLeaderTally {
       this.#endClaim(process);
       return;
     }
-    this.#hasLed = true;
+    this.#leaders.add(process);
     const failure = (detail: string): Conclusion => ({
       outcome: 'failed',
       code: 'two-leaders',
@@ -121,9 +130,10 @@ export class OneLeaderTally {
   #doubt(rule: OneLeader, awake: readonly string[]): string | null {
     const unheard = awake.find((name) => !this.#heardMs.has(name) || !this.#heard.has(name));
     if (unheard !== undefined) return `${unheard} has not reported its role, so a second leader cannot be ruled out`;
-    if (!this.#hasLed) return 'no member ever claimed to lead: check the role query of the cluster in clusterctl.yaml';
+    if (this.#leaders.size === 0)
+      return 'no member ever claimed to lead: check the role query of the cluster in clusterctl.yaml';
     if (rule === 'per-term' && this.#termless !== null)
-      return `${this.#termless} claimed to lead without a term: configure term, or use oneLeader: always`;
+      return `${this.#termless} claimed to lead without a term: set term, or add the group (?<term>\\d+) to the pattern leader`;
     return (rule === 'per-term' ? this.#termDoubt() : null) ?? this.#silence;
   }
 
@@ -137,7 +147,7 @@ export class OneLeaderTally {
     const [process, bound] = bounds.find(mayHide) ?? [];
     return process === undefined
       ? null
-      : `${process} claimed to lead in term ${bound} or later, but was not seen to apply an entry of its term, so a second leader cannot be ruled out: etcd names the term in its log, at --log-level info`;
+      : `${process} claimed to lead in term ${bound} or later, but did not confirm that term, so a second leader cannot be ruled out: let the leader's log line name its term (etcd does at --log-level info)`;
   }
 
   #noteSilence(process: string, atMs: number): void {

@@ -1,5 +1,6 @@
 /** What the runner needs of any kind of load. */
 
+import type { Result } from '../../../base/result.ts';
 import type { FaultCommand } from '../../../faults/table.ts';
 import type { CheckReport } from '../../result/result.ts';
 import type { FailoverClient } from '../clusters/failovers.ts';
@@ -12,6 +13,8 @@ export interface Load extends Partial<FailoverClient & MemberWriter> {
   readonly groups?: readonly string[];
   /** Resolves when the first fault may be injected. Rejects with a message for the user. */
   start(): Promise<void>;
+  /** Replaces `start`. Resolves to a member that has acknowledged a write, or to an error. Null if it cannot write to all. */
+  tryWrites?(members: readonly string[]): Promise<Result<string, string> | null>;
   /** Wraps the execution of each fault step, for a load that has to prepare for it. */
   aroundFault?: AroundFault;
   /** Wraps a sequence, whose faults must not wait. */

@@ -49,13 +49,24 @@ export class ScenarioLoad implements FailoverClient, MemberWriter {
 
   /** Resolves to null, or to the reason why the load cannot start. */
   async start(): Promise<CheckReport | null> {
-    const { scenario, seed, folder, progress } = this.#request;
-    this.#load = createLoad(scenario.load, { context: this.#context, seed, history: join(folder, 'history.jsonl') });
+    const { progress } = this.#request;
+    this.#load = this.#create();
     if (this.#load === null) return null;
     this.#startMs = this.#context.clock.monotonicMs();
     this.#knownRestores = this.#restores;
     progress.begin('start the load, without faults', 0);
     return this.#load.start().then(() => null, reportError);
+  }
+
+  /** See `Load.tryWrites`. */
+  async tryWrites(members: readonly string[]): Promise<Result<string, string> | null> {
+    this.#load = this.#create();
+    return (await this.#load?.tryWrites?.(members).catch(() => null)) ?? null;
+  }
+
+  #create(): Load | null {
+    const { scenario, seed, folder } = this.#request;
+    return createLoad(scenario.load, { context: this.#context, seed, history: join(folder, 'history.jsonl') });
   }
 
   get #restores(): number {

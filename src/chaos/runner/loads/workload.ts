@@ -46,22 +46,28 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
   const leaveElections = plan.readsInElections
     ? followElections(context, groups, (signal) => hasStarted && workload?.keepReading(signal))
     : null;
+  async function create(): Promise<WorkloadRun> {
+    const runningMs = () => context.stalls.runningMs();
+    const nodes = await storeNodes(plan, context);
+    workload = new WorkloadRun({ plan, runningMs, seed, history, failsFast: context.failsFast, nodes });
+    if (context.interrupted.aborted) workload.cancel();
+    context.interrupted.addEventListener('abort', () => workload?.cancel());
+    return workload;
+  }
   return {
     groups,
     async start() {
-      const runningMs = () => context.stalls.runningMs();
-      workload = new WorkloadRun({
-        plan,
-        runningMs,
-        seed,
-        history,
-        failsFast: context.failsFast,
-        nodes: await storeNodes(plan, context),
-      });
-      if (context.interrupted.aborted) workload.cancel();
-      context.interrupted.addEventListener('abort', () => workload?.cancel());
-      await workload.start();
+      await (await create()).start();
       hasStarted = true;
+    },
+    async tryWrites(members) {
+      const created = await create();
+      let last: Result<string, string> | null = null;
+      for (const member of members) {
+        last = await created.writeAt(member);
+        if (last?.ok !== false) return last && ok(member);
+      }
+      return last;
     },
     aroundFault: (command, execute) =>
       workload && isInjection(command) ? workload.aroundInjection(execute) : execute(),
@@ -72,6 +78,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
     readAt: async (member, { key }) => workload?.readAt(member, key),
     async finish(waitedMs) {
       invariant(workload !== undefined, 'a load is started before it is finished');
+      for (const { fault } of context.faults.timeline.active) workload.retire(fault.id, fault.targets);
       const fromMs = context.clock.monotonicMs();
       const regression = await workload.finish(waitedMs);
       const report = { ...recoveryReport(regression, workload), when: { fromMs, toMs: context.clock.monotonicMs() } };
@@ -79,7 +86,11 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
     },
     check(expect) {
       // `linearizable` and `lostWrites` are part of the plan's guarantees.
-      return [...historyChecks(history, { ...expect, promises: new Map() }, workload), ...recovery];
+      const reports = historyChecks(history, { ...expect, promises: new Map() }, workload).map((report) => {
+        const advice = workload?.adviceOn(report.witness ?? []);
+        return advice ? { ...report, detail: `${report.detail}; ${advice}` } : report;
+      });
+      return [...reports, ...recovery];
     },
     async close() {
       unsubscribe();

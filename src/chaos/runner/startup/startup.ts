@@ -6,10 +6,11 @@ import { firstCluster } from '../../../run/first-cluster.ts';
 import { readinessNow, untilReady } from '../../../run/ready.ts';
 import type { Run } from '../../../run/run.ts';
 import { leaderProblem, withClusters } from '../../../supervisor/observe/cluster-progress.ts';
-import { leaderless, type Observation } from '../../../supervisor/observe/model.ts';
+import { isMember, leaderless, type Observation } from '../../../supervisor/observe/model.ts';
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
 import type { CheckReport } from '../../result/result.ts';
 import type { Step } from '../../scenario/scenario.ts';
+import { CampaignLog } from '../clusters/no-leader.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { inconclusive } from '../judge.ts';
 import { runOptionsOf } from '../options/run-options.ts';
@@ -26,6 +27,8 @@ interface Setup {
 export class Startup {
   /** The process that failed before it was ready, if any. */
   failedProcess: SupervisedProcess | undefined;
+  /** The declared cluster that has got no leader, if any. */
+  unled: CampaignLog | undefined;
   #wasInterrupted = false;
   readonly #killsInFirstPass: string[] = [];
   readonly #run: Run;
@@ -195,12 +198,20 @@ export class Startup {
     const { observer, remote } = this.#run;
     if (observer.observation().clusters === undefined && remote === null) return ok(undefined);
     const { readyWithinMs } = this.#request.scenario.cluster;
+    const campaigns = new Map<string, CampaignLog>();
     const problemOf = (now: Observation) => {
+      for (const { name } of now.clusters ?? []) {
+        const log = campaigns.get(name) ?? new CampaignLog();
+        campaigns.set(name, log);
+        log.note(withClusters(now, [name]).processes.filter(isMember));
+      }
       const away = now.processes.find((candidate) => candidate.remote !== undefined && !candidate.ready);
       if (away === undefined) return leaderProblem(withClusters(now));
       return `${away.name} is not ready at ${away.member?.clientUrl}: ${away.member?.clientError ?? leaderless}`;
     };
     const led = await this.#context.until(readyWithinMs, problemOf);
+    if (!led.ok)
+      this.unled = campaigns.get(observer.observation().clusters?.find(({ leader }) => leader === null)?.name ?? '');
     return led.ok ? led : err(`${led.error} (cluster.readyWithin sets the limit)`);
   }
 

@@ -34,6 +34,8 @@ export interface FaultStepTools {
 }
 
 export class FaultSteps {
+  /** The ids of the faults with `heal: false`. */
+  readonly unhealed = new Set<string>();
   readonly #context: StepContext;
   readonly #clock: Clock;
   readonly #tools: FaultStepTools;
@@ -75,8 +77,8 @@ export class FaultSteps {
       return { outcome: 'inconclusive', detail: `${injected.detail}; but ${reason}` };
     }
     const seen = await untilFailover(failover, { minMs, maxMs }, this.#context);
-    const healed = await this.#context.run.faults.execute({ type: 'heal', ids: [id] });
-    if (!healed.ok) return { outcome: 'inconclusive', detail: healed.error };
+    const healed = task.staysDown ? null : await this.#context.run.faults.execute({ type: 'heal', ids: [id] });
+    if (healed?.ok === false) return { outcome: 'inconclusive', detail: healed.error };
     return { ...seen, outcome: 'passed', detail: `${injected.detail}; ${seen.detail}` };
   }
 
@@ -95,7 +97,7 @@ export class FaultSteps {
     });
   }
 
-  async #inject({ command, order, mustElect }: FaultTask): Promise<Done> {
+  async #inject({ command, order, mustElect, staysDown }: FaultTask): Promise<Done> {
     for (const cluster of ledClustersOf(command)) {
       const problemOf = (now: Observation) =>
         leaderProblem(withClusters(now, cluster === null ? undefined : [cluster]));
@@ -131,6 +133,7 @@ export class FaultSteps {
     for (const name of chosen) this.#chosen.delete(name);
     if (!done.ok) return { outcome: 'inconclusive', detail: done.error };
     const { faults, text, hint, doubt, election, isElected } = done.value;
+    if (staysDown) for (const { id } of faults) this.unhealed.add(id);
     if (mustElect && !isElected) return { outcome: 'inconclusive', detail: `not reached: ${election}` };
     if ('env' in command && command.env !== undefined)
       await this.#warnOfUnreached(faults.flatMap(({ targets }) => targets));

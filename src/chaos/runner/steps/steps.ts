@@ -137,7 +137,12 @@ export class StepRunner {
     if (stopped.aborted) return ok(undefined);
     const { promise: calledOff, resolve: stop } = deferred();
     stopped.addEventListener('abort', stop);
-    const healed = await Promise.race([run.faults.execute({ type: 'heal', ids: 'all' }), calledOff]);
+    const others = run.faults.faults().flatMap(({ id }) => (this.#faults.unhealed.has(id) ? [] : id));
+    const ids = this.#faults.unhealed.size === 0 ? 'all' : others;
+    const healed = await Promise.race([
+      ids.length === 0 ? ok(undefined) : run.faults.execute({ type: 'heal', ids }),
+      calledOff,
+    ]);
     stopped.removeEventListener('abort', stop);
     if (healed?.ok === false) return healed;
     // A fault that could not be healed would never end.
@@ -238,7 +243,7 @@ export class StepRunner {
     if (task.type === 'fault' && injectedMs !== undefined)
       this.#checkOverlaps({ text, startMs: dueMs ?? startMs, injectedMs, forMs: task.command.forMs }, faults);
     const { isArmed, defers } = task.type === 'fault' ? verbOf(task.command) : {};
-    for (const id of faults) {
+    for (const id of faults.filter((one) => !this.#faults.unhealed.has(one))) {
       this.#follow(at, id, isArmed && !defers);
       if (defers) this.#aimed.set(id, at);
     }

@@ -8,7 +8,7 @@ import type { Ran } from '../../../../src/chaos/search/lab.ts';
 import { TrialLedger } from '../../../../src/chaos/search/ledger.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { scenarioText } from '../../../../src/chaos/search/subject.ts';
-import { raftLimitMs } from '../../../../src/chaos/tested-clusters.ts';
+import { raftLimitMs, termGaps } from '../../../../src/chaos/tested-clusters.ts';
 import type { Topology } from '../../../../src/chaos/topology.ts';
 import { liveMember, liveProcess } from '../../../support/participants.ts';
 import { membersOf } from '../../runner/clusters/fake-cluster.ts';
@@ -164,6 +164,21 @@ describe('the essential trials of a cluster', () => {
     expect(limits().passBlockers).toEqual(passBlockers);
   });
 
+  it('kill a leader that would come back empty last, and for good', async () => {
+    const { phase, urgent, next } = await planned({
+      ...raft,
+      participants: membersOf('kv', ['a', 'b', 'c'], { isPersistent: false }),
+    });
+    const last = urgent.at(-1);
+    expect(phase.scriptOf(last?.trial ?? []).steps[0]).toEqual({
+      fault: 'kill leader',
+      for: '30s',
+      until: 'failover',
+      heal: 'false',
+    });
+    expect(next(urgent.toReversed())).toEqual([last]);
+  });
+
   it('say if nobody took over', async () => {
     const { phase, limits } = await planned(notRaft);
     phase.observe(ranWith(null));
@@ -233,6 +248,21 @@ describe('the scenarios of a search', () => {
     ['expect: { failover: < 8s }', shop, 8_000],
   ])('require no failover of a trial: %j', (text, topology, failoverMs) => {
     expect(written(`load: false\n${text}`, topology).expect).toMatchObject({ failoverMs, requiresFailover: false });
+  });
+
+  it('check no terms that are only inferred, and say so', () => {
+    const topology = { ...raft, participants: membersOf('kv', ['a', 'b', 'c'], { infersTerms: true }) };
+    const [text, flags] = ['load: false', { etcd: null, members: null, procfile: null, formation: null }];
+    const subject = { file: 's.yaml', text, scenario: scenarioOf(text), flags, raftLimitMs: 1_000, infersTerms: true };
+    const { expect: checks } = scenarioOf(
+      scenarioText(subject, { steps: [{ wait: '1s' }], seed: 1, cwd: '.', expect: { oneLeader: 'per-term' } }),
+    );
+    expect([checks.oneLeader, checks.hasMonotonicTerms, checks.failoverMs]).toEqual([null, undefined, 1_000]);
+    expect([raft, topology, notRaft].map(termGaps)).toEqual([
+      [],
+      [expect.stringContaining('oneLeader and monotonicTerms are not checked')],
+      [expect.stringContaining('gets no election sequence')],
+    ]);
   });
 
   it('demand no progress in a storm', () => {

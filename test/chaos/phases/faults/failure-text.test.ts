@@ -8,11 +8,16 @@ import { scenarioOf } from './shop.ts';
 const topology = { participants: membersOf('kv', ['a', 'b', 'c']), tasks: [], calls: [] };
 
 /** The fault lasts from 10 to 20 ms. `codes` are those of the run's symptoms, and `span` is the time of the first. */
-function hintOf(verb: string, codes: readonly string[], span: readonly number[]): string | undefined {
+function hintOf(
+  verb: string,
+  codes: readonly string[],
+  span: readonly number[],
+  forgetfulMembers = ['b'],
+): string | undefined {
   const [fromMs, toMs] = span;
   const symptoms = codes.map((code) => ({ code, when: span.length === 0 ? undefined : { fromMs, toMs } }));
   const choice = { verb, says: verb, aim: {}, goesBackTo: null, restarts: ['kv'] };
-  const result = { topology, faults: [{ type: verb, fromMs: 10, toMs: 20 }] };
+  const result = { topology, forgetfulMembers, faults: [{ type: verb, fromMs: 10, toMs: 20 }] };
   const failure = { trial: [{ type: 'fault', choice }], symptom: symptoms[0], ran: { result, symptoms } };
   return failureText(failure as unknown as Failure<Move>, scenarioOf('load: false')).hint;
 }
@@ -35,4 +40,11 @@ it.each([
   ['lost-write', false],
 ])('the hint about oneLeader follows %s: %s', (code, hasHint) => {
   expect(hintOf('pause', [code], [15, 15])?.includes('oneLeader: false') ?? false).toBe(hasHint);
+});
+
+it('the hint about persistent follows only a member that came back empty, and calls that a possible bug', () => {
+  expect(hintOf('kill', ['crashed'], [25, 25], [])).toBeUndefined();
+  expect(hintOf('kill', ['crashed'], [25, 25])).toMatch(
+    /^b came back from a restart with a lower term. This may be the bug/,
+  );
 });

@@ -9,6 +9,7 @@ import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
 import { injectedIn } from '../../../../src/chaos/phases/faults/injected.ts';
 import { faultsIn } from '../../../../src/chaos/phases/faults/move.ts';
 import { trialSentence, trialWords, unrolled } from '../../../../src/chaos/phases/faults/trial.ts';
+import type { Ran } from '../../../../src/chaos/search/lab.ts';
 import { TrialLedger } from '../../../../src/chaos/search/ledger.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import type { Topology } from '../../../../src/chaos/topology.ts';
@@ -147,7 +148,7 @@ it('a title names only the faults that were injected', async () => {
   const titleAfter = (words: string, ...types: readonly string[]) => {
     const trial = urgent.find((entry) => trialWords(entry.trial).includes(words))?.trial ?? [];
     const faults = types.map((type) => ({ type, command: type, text: '', fromMs: 0, toMs: 1 }));
-    return trialSentence(injectedIn({ faults }, trial));
+    return trialSentence(injectedIn({ ran: { result: { faults } } as unknown as Ran, trial, symptom: undefined }));
   };
   expect(titleAfter('--isolate', 'compact', 'partition')).toBe('etcd1 is cut off');
   expect(titleAfter('--isolate', 'compact', 'partition', 'partition')).toBe('etcd1 is cut off, then etcd2 is cut off');

@@ -97,6 +97,15 @@ describe('until: failover', () => {
     },
   );
 
+  it('leaves the member down with heal: false, also in the end', async () => {
+    const { cluster, clock, scenario, steps, requests } = rehearse(
+      'steps: [{ fault: kill a, for: 30s, until: failover, heal: false }]',
+    );
+    clock.after(2_000, () => cluster.elect('b'));
+    await clock.run(steps.carryOut(scheduleOf(scenario, 1, [])).then(() => steps.heal(interrupted)));
+    expect([requests.filter((request) => request.endsWith('heal')), steps.hasStopped]).toEqual([[], false]);
+  });
+
   it('is inconclusive beside another fault', async () => {
     const { steps, play } = rehearse('steps: [{ fault: pause b }, { fault: kill a, for: 30s, until: failover }]');
     await play();
@@ -108,6 +117,8 @@ describe('until: failover', () => {
 
   it.each([
     ['fault: kill a, until: failover', 'until requires a limit'],
+    ['fault: pause a, heal: false', 'requires a plain kill or stop'],
+    ['fault: kill a, for: 1s, heal: false', 'contradicts for'],
     ['fault: kill all, for: 1s, until: failover', 'takes one member away'],
     ['fault: delay 1s, for: 1s, until: failover', 'takes one member away'],
     ['fault: kill a, for: 1s, atLeast: 1s', 'atLeast requires until'],

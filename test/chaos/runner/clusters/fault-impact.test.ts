@@ -59,6 +59,16 @@ function watch(text: string, cluster = new FakeCluster(), load = 'false') {
   return { cluster, clock, impact, verdict };
 }
 
+it.each([
+  [{}, 'passed'],
+  [{ infersStepDowns: true }, 'inconclusive: the leader has changed'],
+] as const)('oneLeader: always needs a step-down that was seen: %j', (traits, expected) => {
+  const { cluster, verdict } = watch('expect: { oneLeader: always }', new FakeCluster(undefined, traits));
+  for (const name of ['a', 'c']) cluster.set(name, { role: 'follower' });
+  cluster.elect('b');
+  expect(verdict()).toContain(expected);
+});
+
 describe('leaderless', () => {
   const limit = 'expect: { leaderless: < 3s }';
 

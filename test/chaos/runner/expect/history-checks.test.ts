@@ -54,3 +54,20 @@ it('a history that lacks the lease grants of its locks is inconclusive, unless t
   expect(outcomesOf(lines, { promises: { locks: true } })).toEqual([['locks', 'inconclusive']]);
   expect(outcomesOf(lines, { promises: { locks: false } })).toEqual([]);
 });
+
+it.each([
+  ['a lagging reader', ['c2', '1'], '2', 'sequential'],
+  ['a writer that misses its own write', ['c1', '1'], '2', 'eventual'],
+  ['a lost write', ['c2', '1'], '1', undefined],
+] as const)('a stale read names the strongest consistency that holds: %s', (_, [reader, read], final, stillHolds) => {
+  const operations = [
+    { client: 'c1', type: 'write', value: '1' },
+    { client: 'c1', type: 'write', value: '2' },
+    { client: reader, type: 'read', answer: read },
+    { client: 'c3', type: 'read', answer: final, phase: 'final' },
+  ].map((operation, at) => ({ ...operation, key: 'k', outcome: 'ok', call: 2 * at, return: 2 * at + 1 }));
+  const failed = resultsOf([{ version: 1, workload: 'register' }, ...operations]).filter(
+    ({ outcome }) => outcome === 'failed',
+  );
+  expect(failed.map((check) => [check.name, check.stillHolds])).toEqual([['linearizability', stillHolds]]);
+});

@@ -1,0 +1,170 @@
+/** How the responses of HTTP stores are read. The stores run in this process. */
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { ok } from '../../../src/base/result.ts';
+import { checkWorkload } from '../../../src/chaos/history/workloads/check.ts';
+import { HttpConnection } from '../../../src/chaos/load/workloads/http-connection.ts';
+import { WorkloadRun } from '../../../src/chaos/load/workloads/workload-run.ts';
+import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
+import { parsed } from '../history/workloads/histories.ts';
+import { scenarioOf } from '../phases/faults/shop.ts';
+
+type Response = readonly [status: number, body?: string, location?: string];
+interface Call {
+  readonly isWrite: boolean;
+  /** What a read finds. */
+  readonly value: string | undefined;
+  /** Whether the first pass is over. */
+  readonly isLate: boolean;
+  /** The URL of this request at the leader. */
+  readonly atLeader: string;
+}
+type Respond = (call: Call) => Response;
+
+const plain: Respond = ({ isWrite, value }) => (isWrite ? [200] : value === undefined ? [404] : [200, value]);
+
+/** Only the leader carries out writes. Resolves to the error of the first pass, the advice on a failure, or `passed`. */
+async function perform(leader: Respond, follower: Respond | null, { read = '', write = '' } = {}): Promise<string> {
+  const values = new Map<string, string>();
+  const ports: number[] = [];
+  let isLate = false;
+  for (const respond of follower === null ? [leader] : [leader, follower]) {
+    const server = createServer(({ method, url = '' }, response) => {
+      const [, key = '', value = ''] = url.split('/');
+      const isWrite = method !== 'GET';
+      if (isWrite && respond === leader) values.set(key, value);
+      const [status, body, location] = respond({
+        isWrite,
+        value: values.get(key),
+        isLate,
+        atLeader: `http://127.0.0.1:${ports[0]}${url}`,
+      });
+      response.writeHead(status, location === undefined ? {} : { location }).end(body);
+    }).listen(0, '127.0.0.1');
+    onTestFinished(() => void server.close());
+    await once(server, 'listening');
+    ports.push((server.address() as AddressInfo).port);
+  }
+  const { load } = scenarioOf(`load:
+  workload: register
+  settleWithin: 1500ms
+  http:
+    read: { request: GET http://127.0.0.1:$NODE_PORT/$KEY, ${read} }
+    write: { request: POST http://127.0.0.1:$NODE_PORT/$KEY/$VALUE, ${write} }`);
+  if (load.type !== 'workload' || load.plan.client.type !== 'http') return expect.unreachable();
+  const target = { ...load.plan.client, workload: load.plan.workload, route: ok };
+  const nodes = ports.map((port, at) => ({
+    name: `n${at + 1}`,
+    connect: () => new HttpConnection({ ...target, variables: { NODE_PORT: String(port) } }),
+  }));
+  const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const history = join(folder, 'history.jsonl');
+  const run = new WorkloadRun({ plan: load.plan, nodes, seed: 1, history });
+  try {
+    await run.start();
+    isLate = true;
+    const key = await run.writeAt(nodes.at(-1)?.name ?? '');
+    if (key?.ok) await run.readAt('n1', key.value);
+    await run.writeAt('n1');
+  } catch (error) {
+    return String(error);
+  } finally {
+    await run.close();
+  }
+  const [failed] = checkWorkload(parsed(readFileSync(history, 'utf8')), { writeGapMs: null }).flatMap(({ verdict }) =>
+    verdict.type === 'failed' ? verdict : [],
+  );
+  return failed === undefined ? 'passed' : `failed: ${run.adviceOn(failed.witness)}`;
+}
+
+const rejecting =
+  (rejection: Respond): Respond =>
+  (call) =>
+    call.isWrite ? rejection(call) : plain(call);
+
+it.each<[string, Respond]>([
+  ['202', () => [202]],
+  ['Err', () => [200, '{"Err":{"NotLeader":1}}']],
+  ['a redirect that becomes a GET', ({ atLeader }) => [303, '', atLeader]],
+])('a write that a follower answers with %s is unknown', async (_, rejection) => {
+  const leader: Respond = (call) => (call.isWrite || call.value !== undefined ? plain(call) : [200]);
+  expect(await perform(leader, rejecting(rejection))).toBe('passed');
+});
+
+it.each<[Response]>([[[202]], [[200, '{"Err":"OK"}']]])(
+  '%j is a success if the store has no other',
+  async (success) => {
+    expect(
+      await perform(
+        rejecting(() => success),
+        rejecting(() => [503]),
+      ),
+    ).toBe('passed');
+  },
+);
+
+it.each<[string, Respond, string, string]>([
+  [
+    'a redirect to a missing page',
+    ({ atLeader }) => [307, '', new URL('/', atLeader).href],
+    'status 307 redirects to',
+    'failed: [307]',
+  ],
+  [
+    'an error',
+    () => [500, 'not leader, try 2'],
+    'got status 500, not leader',
+    "failed: [{ status: 500, contains: 'not leader, try ' }]",
+  ],
+  [
+    'Err',
+    () => [200, '{"Err":"leader"}'],
+    'GET http://127.0.0.1',
+    `failed: [{ status: 200, contains: '{"Err":"leader"}' }]`,
+  ],
+])('a follower that answers reads with %s gets the line that lets it pass', async (_, follower, shown, line) => {
+  const leader: Respond = ({ isWrite, value }) =>
+    isWrite ? [200] : value === undefined ? [404] : [200, `{"v":"${value}"}`];
+  const error = await perform(leader, follower, { read: 'path: v' });
+  expect([error, error]).toEqual([
+    expect.stringContaining(shown),
+    expect.stringContaining(`add ${line} to load.http.read`),
+  ]);
+  expect(await perform(leader, follower, { read: `path: v, ${line}`, write: line })).toBe('passed');
+});
+
+it('a finding shows an acknowledgement that is unlike those of the first pass, and done rules it out', async () => {
+  const leader = rejecting(() => [200, '{"code":"success"}']);
+  const follower = rejecting(({ isLate }) => (isLate ? [200, '{"code":"fail"}'] : [503]));
+  expect(await perform(leader, follower)).toMatch(
+    /^failed: write .* at n2 counts as acknowledged.*"fail".*add failed: \[/,
+  );
+  expect(await perform(leader, follower, { write: 'done: [{ path: code, equals: success }]' })).toBe('passed');
+});
+
+it.each<[Response, string]>([
+  [[400], 'empty: [400]'],
+  [[200, '{"v":""}'], 'empty: [{ path: v, equals: "" }]'],
+  [[500, 'key not found'], 'empty: [{ contains: not found }]'],
+])('%j is no value with %s', async (empty, line) => {
+  const leader: Respond = ({ isWrite, value }) =>
+    isWrite ? [200] : value === undefined ? empty : [200, `{"v":"${value}"}`];
+  expect(await perform(leader, null, { read: 'path: v' })).toContain('add empty: [');
+  expect(await perform(leader, null, { read: `path: v, ${line}` })).toBe('passed');
+});
+
+it.each([
+  ['failed: [200]', 'statuses from 300'],
+  ['failed: [{}]', 'expected status, contains or path'],
+  ['done: [{ equals: 1 }]', 'equals requires path'],
+  ['empty: [404]', 'only a read or a dequeue'],
+])('refuses a write with %s', (rule, message) => {
+  const text = `load: { workload: register, http: { read: GET http://a/, write: { request: PUT http://a/$VALUE, ${rule} } } }`;
+  expect(JSON.stringify(parseScenario('s.yaml', text))).toContain(message);
+});

@@ -1,0 +1,90 @@
+import { describe, expect, it } from 'vitest';
+import { type CheckReport, moment } from '../../../src/chaos/result/result.ts';
+import { type Defect, simulateRaftSearch } from './simulated-raft-search.ts';
+
+const failed = { kind: 'history', outcome: 'failed', detail: '' } as const;
+const staleRead = (atMs: number): CheckReport => ({
+  ...failed,
+  subject: 'linearizability',
+  code: 'not-linearizable',
+  stillHolds: 'eventual',
+  when: moment(atMs),
+});
+const lostWrite: CheckReport = { ...failed, subject: 'lost writes', code: 'write-lost' };
+const during =
+  (words: string): Defect =>
+  (faults, { consistency }) =>
+    faults
+      .flatMap(({ command, fromMs }) =>
+        command.includes(words) && consistency === 'linearizable' ? staleRead(fromMs + 1) : [],
+      )
+      .slice(0, 1);
+
+describe('a bug without a fault', () => {
+  it('is a finding, after which no fault is tried', async () => {
+    const { outcome, findings, runs, summary } = await simulateRaftSearch(() => [lostWrite], { startsBroken: true });
+    expect([outcome, findings]).toMatchObject([
+      'failed',
+      [{ title: expect.stringContaining('before any fault'), failures: 3 }],
+    ]);
+    expect([runs.map(({ faults }) => faults), summary]).toEqual([
+      ['', '', ''],
+      expect.stringContaining('no fault was tried'),
+    ]);
+  });
+
+  it('does not hide the next one if it is a stale read, and each scenario has the guarantee that it broke', async () => {
+    const defect: Defect = (faults, { consistency, startMs }) =>
+      consistency === 'linearizable'
+        ? [staleRead(startMs)]
+        : faults.some(({ command }) => command === 'kill all')
+          ? [lostWrite]
+          : [];
+    const { findings, scripts } = await simulateRaftSearch(defect, { startsBroken: true });
+    expect(findings).toMatchObject([
+      { check: 'linearizability', faults: '', failures: 3, hint: expect.stringContaining('consistency: eventual') },
+      { check: 'lost writes', faults: 'kill all --for 1s' },
+    ]);
+    expect(scripts.map(({ consistency }) => consistency)).toEqual(['linearizable', 'eventual']);
+  });
+});
+
+describe('a stale read under a fault', () => {
+  it('is blamed on the fault during which it happened, and the trials before that have passed', async () => {
+    const { sightings, findings, trials, runs } = await simulateRaftSearch(during('--isolate'));
+    expect([sightings, findings]).toMatchObject([['partition --isolate leader, until a failover'], [{ failures: 3 }]]);
+    expect(trials.slice(0, 4).map(({ outcome }) => outcome)).toEqual(['passed', 'passed', 'failed', 'passed']);
+    expect(runs.filter(({ faults }) => faults.startsWith('kill leader,pause'))).toHaveLength(1);
+  });
+
+  it('is not confirmed by repetitions that fail before the fault', async () => {
+    const { findings } = await simulateRaftSearch((faults, run) =>
+      run.number === 1
+        ? during('pause')(faults, run)
+        : run.consistency === 'linearizable'
+          ? [staleRead(run.startMs)]
+          : [],
+    );
+    expect(findings).toMatchObject([{ faults: '', title: expect.stringContaining('before any fault') }]);
+  });
+});
+
+describe('the time of a search', () => {
+  const isSequence = ({ faults }: { readonly faults: string }) => faults === 'sequence';
+
+  it('goes to the election sequences before slow repetitions, which follow them', async () => {
+    const defect: Defect = (faults) => (faults.some(({ command }) => command === 'pause leader') ? [lostWrite] : []);
+    const { runs, extent, findings } = await simulateRaftSearch(defect, { forMs: 330_000, failedRunMs: 80_000 });
+    const lastSequence = runs.findLastIndex(isSequence);
+    expect(extent.sequences).toEqual({ planned: 6, reached: 6 });
+    expect(runs.slice(0, lastSequence).filter(({ purpose }) => purpose === 'repetition').length).toBeLessThan(3);
+    expect(findings).toMatchObject([{ outcome: 'failed' }]);
+  });
+
+  it('is named if it was too short for the election sequences, and is then enough', async () => {
+    const { summaryLines } = await simulateRaftSearch(() => [], { forMs: 40_000 });
+    const [, minutes] = /election sequences did not run for lack of time: --for (\d+)m/.exec(summaryLines.join()) ?? [];
+    const { extent } = await simulateRaftSearch(() => [], { forMs: Number(minutes) * 60_000 });
+    expect(extent.sequences).toEqual({ planned: 6, reached: 6 });
+  });
+});
