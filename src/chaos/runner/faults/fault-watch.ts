@@ -12,6 +12,8 @@ export interface FaultListener {
   onInjected?(record: FaultRecord): void;
   onEffective?(record: FaultRecord): void;
   onHealed?(record: FaultRecord, heal: Heal): void;
+  /** The fault is never healed: its targets stay down. */
+  onKept?(record: FaultRecord): void;
 }
 
 interface Watched {
@@ -60,6 +62,13 @@ export class FaultWatch {
   #tell(id: string, call: (listener: FaultListener, record: FaultRecord) => unknown): void {
     const record = this.timeline.of(id);
     if (record !== undefined) for (const listener of this.#listeners) call(listener, record);
+  }
+
+  /** Ends the period of a fault that is never healed, so that the recovery of the others counts from now. */
+  keep(id: string): void {
+    if (this.timeline.of(id)?.heal !== null) return;
+    this.timeline.heal(id, this.#clock.monotonicMs(), Number.POSITIVE_INFINITY);
+    this.#tell(id, (listener, record) => listener.onKept?.(record));
   }
 
   /** Marks the faults that `inject` causes as parts of one command, such as `kill all`. */

@@ -18,7 +18,7 @@ export interface FaultRecord extends Pick<FaultPeriod, 'fromMs' | 'partOf'> {
 
 export interface Heal {
   readonly atMs: number;
-  /** The same moment in Unix time, which the exits of processes have. */
+  /** The same moment in Unix time, which the exits of processes have. Infinity if its targets stay down. */
   readonly unixMs: number;
   /** Until then, TCP may hold back the messages on the links that were cut. */
   readonly backOffEndMs: number;

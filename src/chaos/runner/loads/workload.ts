@@ -41,6 +41,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
       if (hasStarted) workload?.faultInjected(fault.id, fault.command);
     },
     onHealed: ({ fault }) => workload?.faultHealed(fault.id),
+    onKept: ({ fault }) => workload?.retire(fault.id, fault.targets),
   });
   const groups = groupsOf(nodeSpecs(plan, context).map(({ participant }) => participant));
   const leaveElections = plan.readsInElections
@@ -78,7 +79,6 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
     readAt: async (member, { key }) => workload?.readAt(member, key),
     async finish(waitedMs) {
       invariant(workload !== undefined, 'a load is started before it is finished');
-      for (const { fault } of context.faults.timeline.active) workload.retire(fault.id, fault.targets);
       const fromMs = context.clock.monotonicMs();
       const regression = await workload.finish(waitedMs);
       const report = { ...recoveryReport(regression, workload), when: { fromMs, toMs: context.clock.monotonicMs() } };

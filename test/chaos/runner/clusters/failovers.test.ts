@@ -98,12 +98,14 @@ describe('until: failover', () => {
   );
 
   it('leaves the member down with heal: false, also in the end', async () => {
-    const { cluster, clock, scenario, steps, requests } = rehearse(
+    const { cluster, clock, context, scenario, steps, requests } = rehearse(
       'steps: [{ fault: kill a, for: 30s, until: failover, heal: false }]',
     );
     clock.after(2_000, () => cluster.elect('b'));
     await clock.run(steps.carryOut(scheduleOf(scenario, 1, [])).then(() => steps.heal(interrupted)));
     expect([requests.filter((request) => request.endsWith('heal')), steps.hasStopped]).toEqual([[], false]);
+    await clock.advance(5_000);
+    expect(context.faults.periods).toMatchObject([{ toMs: 2_000 }]);
   });
 
   it('is inconclusive beside another fault', async () => {
