@@ -176,3 +176,15 @@ it('scale replaces several removed members, but only as root', async () => {
   expect(await finished(run.scale(3))).toMatchObject({ ok: true });
   expectWhole(cluster, 3);
 });
+
+it.each([true, false])(
+  'replace does not take over a learner from outside that never started (--learner: %s)',
+  async (isLearnerFirst) => {
+    const cluster = clusterOf(3);
+    const run = new ModelledRun(cluster);
+    run.remove(0xa2n);
+    cluster.add(cluster.saved[1]?.url ?? '', true);
+    expect(await finished(run.replace('etcd2', isLearnerFirst))).toMatchObject({ ok: true });
+    expectWhole(cluster, 3);
+  },
+);
