@@ -15,7 +15,8 @@ export function seenBy(caller: string, specs: readonly ProcessSpec[], ports: Rel
   return Promise.all(
     specs.map(async (spec) => {
       const { name: server, port, endpoint } = spec;
-      if (server === caller) return spec;
+      // A relay listens on 127.0.0.1 alone.
+      if (server === caller || spec.host !== undefined) return spec;
       const relayed = (real: number) => ports.portFor({ caller, server }, { host: 'localhost', port: real });
       const named = Object.entries(spec.ports ?? {}).map(async ([key, real]) => [key, await relayed(real)] as const);
       return {

@@ -35,7 +35,9 @@ export async function readyCheckOf(
     return ok({ endpoint, ready: { type: 'etcd', endpoint, ...alarms, ...defaultTiming } });
   }
   const ready =
-    all.ready === null ? ok({ type: 'started' } as const) : resolveReady(all.ready, port, { ...env, ...all.env });
+    all.ready === null
+      ? ok({ type: 'started' } as const)
+      : resolveReady(all.ready, port, { ...env, ...all.env }, all.host);
   if (!ready.ok) return ready;
   // Tests and scenarios judge by readiness, so they keep asking.
   const isQuiet = all.ready?.type === 'http' && all.ready.intervalMs === undefined && !options.isIsolated;

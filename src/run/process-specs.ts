@@ -251,7 +251,7 @@ async function processSpec(
   const checked = await readyCheckOf(spec.command, env, ofProcess, options);
   if (!checked.ok) return checked;
   const { endpoint, ready } = checked.value;
-  const membership = membershipOf(config.clusters, { ...spec, env, isEtcd: endpoint !== null });
+  const membership = membershipOf(config.clusters, { ...spec, env, host: settings.host, isEtcd: endpoint !== null });
   if (!membership.ok) return membership;
   const etcdName = endpoint === null ? null : (await etcdOptionOf({ command: spec.command, env, cwd }))('name');
   if (settings.tty === true) {

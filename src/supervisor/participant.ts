@@ -152,13 +152,13 @@ export function clusterNames(participants: readonly Participant[]): readonly str
 export function withAddresses(
   planned: Participant,
   ports: readonly number[],
-  { endpoint, etcdName, generated }: EtcdAddress,
+  { endpoint, etcdName, generated, host = 'localhost' }: EtcdAddress & { readonly host?: string },
 ): Participant {
   // A saved cluster keeps its TLS without the option.
   const tls = { hasTls: endpoint?.cert != null, hasPeerTls: generated?.peerUrl.startsWith('https:') === true };
   return {
     ...planned,
-    addresses: [...ports.map((port) => ({ host: 'localhost', port })), ...addressesOf(endpoint ?? null)],
+    addresses: [...ports.map((port) => ({ host, port })), ...addressesOf(endpoint ?? null)],
     ...(planned.etcd && { etcd: { ...planned.etcd, name: etcdName ?? null, ...tls } }),
   };
 }

@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { listed } from '../../base/english.ts';
 import { duration } from '../../supervisor/config/value-schemas.ts';
-import { commandError, headersSchema } from '../../supervisor/ready/check-schema.ts';
+import { commandError, headersSchema, jsonSchema } from '../../supervisor/ready/check-schema.ts';
 import { anomalies, consistencies, operationsOf, workloads } from '../history/workloads/history.ts';
 import { text, whole, words } from './value-schemas.ts';
 
@@ -55,13 +55,9 @@ const responseRule = z
     path: text('expected keys with dots between them, as in error.code')
       .optional()
       .describe('A field of its JSON body, which must have a value'),
-    equals: z
-      .string({ error: 'expected text, a number, true, false or null' })
-      .optional()
-      .describe('With path: the value of that field'),
+    json: jsonSchema.optional().describe('Values in its JSON body, by their paths, as in { code: success }'),
   })
-  .refine((rule) => Object.keys(rule).length > 0, { error: 'expected status, contains or path' })
-  .refine(({ path, equals }) => equals === undefined || path !== undefined, { error: 'equals requires path' });
+  .refine((rule) => Object.keys(rule).length > 0, { error: 'expected status, contains, path or json' });
 
 /** A bare status below `statusMin` would match each success. */
 function responseRules(statusMin: number, description: string) {
@@ -71,7 +67,7 @@ function responseRules(statusMin: number, description: string) {
   return z
     .array(z.union([z.int(error).min(statusMin, error).max(599, error), responseRule], error), error)
     .optional()
-    .describe(`${description}. Each is a status, or has status, contains, path and equals`);
+    .describe(`${description}. Each is a status, or has status, contains, path and json`);
 }
 
 export const requestSchema = z.strictObject({

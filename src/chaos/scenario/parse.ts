@@ -86,7 +86,7 @@ function nameOfFile(file: string): string {
 
 /** Reads variables, passwords and required texts as they are in the file: VERSION: 1.10 must not become 1.1. */
 const readScalar: ReadScalar = ({ value, source }, path) =>
-  /^load\.http\.\w+\.(?:failed|empty|done)\.\d+\.(?:contains|equals)$/.test(path.join('.'))
+  /^load\.http\.\w+\.(?:failed|empty|done)\.\d+\.contains$/.test(path.join('.'))
     ? (source ?? String(value))
     : /^(?:run\.env\.|cluster\.auth\.|(?:actions|probes)\..+\.(?:headers\.|contains$))|\b(?:expect|ready)\.(?:headers\.|contains$)/.test(
           path.join('.'),
@@ -103,7 +103,7 @@ function keysAt(path: YamlPath): readonly string[] {
   if (path.length === 2 && path[0] === 'probes') return knownKeys.probe;
   if (path.length === 2 && path[0] === 'actions') return knownKeys.action;
   if (path.length === 3 && path[0] === 'actions' && last === 'atomic') return knownKeys.atomic;
-  if (path.length === 5 && path[0] === 'load') return ['status', 'contains', 'path', 'equals'];
+  if (path.length === 5 && path[0] === 'load') return ['status', 'contains', 'path', 'json'];
   if (path.length === 3 && path[0] === 'load') return knownKeys.request;
   if (path.join('.') === 'run.ready') return knownKeys.ready;
   if (path.join('.') === 'cluster.auth') return knownKeys.auth;

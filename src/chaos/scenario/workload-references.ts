@@ -17,7 +17,7 @@ export function* workloadReferences(
     yield { path: ['load', 'nodes'], target: 'value', message: `there is no cluster or process ${name}`, hint };
   for (const [type, template] of client.type === 'http' ? client.requests : []) {
     const given = [
-      ...['NODE', 'NODE_PORT', 'KEY'],
+      ...['NODE', 'NODE_HOST', 'NODE_PORT', 'KEY'],
       ...(type === 'read' || type === 'dequeue' ? [] : ['VALUE']),
       ...(type === 'cas' ? ['EXPECTED'] : []),
       ...(type === 'release' ? ['TOKEN'] : []),

@@ -5,6 +5,7 @@ import { expand } from '../../base/expand.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { shownUrl } from '../../base/shown-url.ts';
 import type { Check, Timing } from '../ready/check.ts';
+import { defaultHost } from '../ready/setting.ts';
 
 /** Regular expressions that tell the roles apart. The groups `term` and `commit` are the member's term and commit index. */
 export interface RolePatterns {
@@ -96,7 +97,7 @@ export function isListed({ name, entry }: Named, names: readonly string[]): bool
 /** Returns the declared cluster of a process, or null. Fails if its role check is invalid in this environment. */
 export function membershipOf(
   clusters: readonly DeclaredCluster[],
-  process: Named & { readonly env: EnvironmentVariables; readonly isEtcd: boolean },
+  process: Named & { readonly env: EnvironmentVariables; readonly isEtcd: boolean; readonly host?: string | null },
 ): Result<Membership | null, string> {
   const [declared] = clustersWith(clusters, process);
   if (declared === undefined) return ok(null);
@@ -117,7 +118,10 @@ export function membershipOf(
     cluster,
     ...(kind && { kind }),
     // The shell fills in the variables of a command.
-    question: question?.type === 'http' ? { ...question, url: fill(urlOf(question.url), String) } : question,
+    question:
+      question?.type === 'http'
+        ? { ...question, url: fill(urlOf(question.url, process.host ?? defaultHost), String) }
+        : question,
     patterns: {
       leader: filled(leader),
       candidate: candidate && filled(candidate),
@@ -137,8 +141,8 @@ function expandEscaped(text: string, scope: (name: string) => string): string {
   return expand(text, scope, { escape: 'regexp' });
 }
 
-function urlOf(text: string): string {
-  return text.startsWith('/') ? `http://127.0.0.1:$PORT${text}` : text;
+function urlOf(text: string, host: string): string {
+  return text.startsWith('/') ? `http://${host}:$PORT${text}` : text;
 }
 
 /** Whether a string is a valid regular expression for any values of its variables. */

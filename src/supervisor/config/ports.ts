@@ -3,6 +3,7 @@
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { Spec } from '../plan.ts';
 import { portMax } from '../plan.ts';
+import { defaultHost } from '../ready/setting.ts';
 import { mergeSettings } from './setting-table.ts';
 import { type Config, ownSettings } from './settings.ts';
 
@@ -57,22 +58,23 @@ export function declaredPorts(config: Config, spec: Instance): Readonly<Record<s
 /** Yields a sentence for each port of `port` and `ports` that these instances cannot have. */
 export function* portProblems(config: Config, specs: readonly Instance[]): Generator<string> {
   const owners = new Map<string, string>();
+  const advice = 'give one of them another number, or another host';
+  const addressOf = (spec: Instance, port: unknown) => `${ownSettings(config, spec).host ?? defaultHost}:${port}`;
   for (const spec of specs) {
     const { ports } = portsOf(config, spec);
     const lacking = Object.keys(ownSettings(config, spec).ports).find((name) => !Object.hasOwn(ports, name));
     if (lacking !== undefined)
       yield `${spec.name}.ports: cannot derive a port, because PORT is not set: give ${lacking} a number`;
     for (const [variable, port] of Object.entries(declaredPorts(config, spec))) {
-      const [owner, other] = [`${variable} of ${spec.name}`, owners.get(port)];
+      const [owner, other] = [`${variable} of ${spec.name}`, owners.get(addressOf(spec, port))];
       if (Number(port) > portMax) yield `${owner} would be ${port}: choose a smaller port`;
-      if (other !== undefined) yield `${other} and ${owner} would both be ${port}: give one of them another number`;
-      owners.set(port, owner);
+      if (other !== undefined) yield `${other} and ${owner} would both be ${port}: ${advice}`;
+      owners.set(addressOf(spec, port), owner);
     }
   }
   for (const spec of specs.filter((instance) => ownSettings(config, instance).port === null)) {
     const { port } = portsOf(config, spec);
-    const other = owners.get(String(port));
-    if (other !== undefined)
-      yield `${other} and PORT of ${spec.name} would both be ${port}: give one of them another number`;
+    const other = owners.get(addressOf(spec, port));
+    if (other !== undefined) yield `${other} and PORT of ${spec.name} would both be ${port}: ${advice}`;
   }
 }

@@ -139,6 +139,11 @@ export const envFiles = oneOrMore(envFile, envFileError)
 const namedPortsMax = 9;
 const fixedPort = wholeNumber(65_535, 'expected a port from 1 to 65535');
 export const port = fixedPort.describe('Its PORT; each further instance gets the next one');
+const hostError = { error: 'expected a loopback address such as 127.0.0.2' };
+export const host = z
+  .ipv4(hostError)
+  .startsWith('127.', hostError)
+  .describe('The loopback address at which it listens, if that is not 127.0.0.1');
 const portNameError = 'expected a name of lower-case letters, digits and _, such as peer';
 const portName = z.string({ error: portNameError }).regex(/^[a-z][a-z0-9_]{0,39}$/, { error: portNameError });
 /** Null leaves the number to the supervisor. */

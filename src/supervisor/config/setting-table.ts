@@ -80,6 +80,7 @@ const settingTable = {
   },
   dependsOn: { schema: (from) => from.dependsOn, default: [], merge: union, isPerProcess: true, reload: 'derived' },
   replicas: { schema: (from) => from.replicas, isPerProcess: true, reload: 'derived' },
+  host: { schema: (from) => from.host, isPerProcess: true, reload: 'restart' },
   port: { schema: (from) => from.port, isPerProcess: true, reload: 'derived' },
   ports: { schema: (from) => from.namedPorts, default: {}, merge: mergeKeys, reload: 'derived' },
 } as const satisfies Record<string, SettingRow>;

@@ -39,6 +39,7 @@ const isLost: Readonly<Record<Key, (settings: Settings, target: Target) => boole
     inEtcdImage && fromEnvFiles.some((name) => !name.startsWith('ETCD_')),
   cwd: ({ cwd }, { inEtcdImage }) => inEtcdImage && cwd !== null,
   tty: ({ tty }, { inEtcdImage }) => inEtcdImage && tty === true,
+  host: ({ host }, { format }) => host !== null && isEngine(format),
   port: ({ port }, { inEtcdImage }) => inEtcdImage && port !== null,
   ports: ({ ports }, { inEtcdImage }) => inEtcdImage && Object.keys(ports).length > 0,
   stopSignal: (_, { inEtcdImage, unit }) => inEtcdImage && unit.stopSignal !== 'SIGTERM',

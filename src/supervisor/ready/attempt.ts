@@ -75,7 +75,7 @@ async function request(
 ): Promise<AttemptResult> {
   if (check.type === 'http') return getEither(check, context, limit);
   if (check.type === 'etcd') return checkEtcd(check, context.timeoutMs, limit);
-  const result = await connects(check.port, limit);
+  const result = await connects(check, limit);
   return result.ok ? { type: 'passed', body: '' } : noResponse(result.error);
 }
 
@@ -149,9 +149,12 @@ async function accepts(url: URL, signal: AbortSignal): Promise<Result<void, stri
   }
 }
 
-function connects(port: number, signal: AbortSignal): Promise<Result<void, string>> {
+function connects(
+  { port, host }: Extract<Check, { type: 'port' }>,
+  signal: AbortSignal,
+): Promise<Result<void, string>> {
   return new Promise((resolve) => {
-    const socket = createConnection({ ...onLoopback(port), signal });
+    const socket = createConnection({ ...(host === undefined ? onLoopback(port) : { host, port }), signal });
     socket.once('connect', () => {
       resolve(ok(undefined));
       socket.destroy();

@@ -29,6 +29,11 @@ export const headersSchema = z.record(
   z.string({ error: headersError }).regex(/^[ -~]*$/, { error: headersError }),
   { error: headersError },
 );
+export const jsonSchema = z
+  .record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()], { error: jsonError }), {
+    error: jsonError,
+  })
+  .refine((values) => Object.keys(values).length > 0, { error: jsonError });
 export const commandSchema = z.string({ error: commandError }).trim().min(1, { error: commandError });
 
 /** Returns the schema keys of a check. `portVariables` is a pattern for the variables allowed as a port. */
@@ -39,7 +44,6 @@ export function checkKeys(portVariables: string) {
     .regex(new RegExp(String.raw`^(?:localhost:)?(?:[1-9]\d{0,4}|\$\{?(?:${portVariables})\}?)$`), { error })
     .refine((text) => !(Number(portOf(text)) > portMax), { error });
   const port = z.union([wholeNumber(portMax, error), portText], { error }).optional();
-  const jsonValue = z.union([z.string(), z.number(), z.boolean(), z.null()], { error: jsonError });
   return {
     http: urlSchema.optional().describe('A URL that must respond; a path alone is requested at $PORT'),
     headers: headersSchema.optional().describe('With http: request headers, as in { Authorization: Bearer $TOKEN }'),
@@ -49,9 +53,7 @@ export function checkKeys(portVariables: string) {
       .min(1, { error: containsError })
       .optional()
       .describe('With http: a string that the body must contain'),
-    json: z
-      .record(z.string(), jsonValue, { error: jsonError })
-      .refine((values) => Object.keys(values).length > 0, { error: jsonError })
+    json: jsonSchema
       .optional()
       .describe('With http: values that the body must have, by their paths, as in { db.connected: true }'),
     port: port.describe('A port of this machine that must accept connections, as in $PORT or localhost:8080'),

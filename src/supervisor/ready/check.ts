@@ -6,8 +6,8 @@ import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 
 /** As it is written in a file, `Port` is a string, and the port and the URL may contain variables. */
 export type Check<Port = number> =
-  /** The port accepts TCP connections on localhost. */
-  | { readonly type: 'port'; readonly port: Port }
+  /** The port accepts TCP connections at `host`, or else on localhost. */
+  | { readonly type: 'port'; readonly port: Port; readonly host?: string }
   | HttpCheck
   /** The command exits with 0. */
   | { readonly type: 'exec'; readonly command: string };

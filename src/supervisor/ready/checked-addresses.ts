@@ -6,14 +6,14 @@ import type { Address } from '../participant.ts';
 import type { ProcessSpec } from '../process/spec.ts';
 import { isEventCheck } from './check.ts';
 
-export type CheckedSpec = Pick<ProcessSpec, 'ready' | 'command' | 'env' | 'readyEnv' | 'port' | 'ports'>;
+export type CheckedSpec = Pick<ProcessSpec, 'ready' | 'command' | 'env' | 'readyEnv' | 'host' | 'port' | 'ports'>;
 
 const loopbackHosts = ['127.0.0.1', '::1'];
 
 /** Hosts are IP addresses. The ports of an etcd are left out, because it does not start while they are in use. */
 export function checkedAddresses(spec: CheckedSpec): readonly Address[] {
   const { ready, command } = spec;
-  const onLoopback = (port: number) => loopbackHosts.map((host) => ({ host, port }));
+  const onLoopback = (port: number) => ownAddresses(spec, port);
   if (isEventCheck(ready) || ready.type === 'etcd') return [];
   const env = { ...spec.env, ...spec.readyEnv };
   const own = assignedPorts(spec);
@@ -42,9 +42,13 @@ export function serverAddresses(
   const { port, isPortDeclared, endpoint } = spec;
   return [
     ...checkedAddresses(spec),
-    ...(isPortDeclared && port !== null ? loopbackHosts.map((host) => ({ host, port })) : []),
+    ...(isPortDeclared && port !== null ? ownAddresses(spec, port) : []),
     ...(endpoint === null ? [] : localAddressesOf(endpoint.url)),
   ];
+}
+
+function ownAddresses(spec: Pick<ProcessSpec, 'host'>, port: number): readonly Address[] {
+  return (spec.host === undefined ? loopbackHosts : [spec.host]).map((host) => ({ host, port }));
 }
 
 /** Returns PORT and the named ports. */

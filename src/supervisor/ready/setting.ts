@@ -18,18 +18,21 @@ import {
 export type ReadySetting = EventCheck | (Check<string> & Partial<Timing>);
 
 export const portMax = 65_535;
+/** Where a process without the setting `host` listens. */
+export const defaultHost = '127.0.0.1';
 
 /** Fills in the ports of an instance. `env` has the named ports. Fails if a port is missing or invalid. */
 export function resolveReady(
   setting: ReadySetting,
   port: number | null,
   env: EnvironmentVariables = {},
+  host: string | null = null,
 ): Result<ReadyCheck, string> {
   if (isEventCheck(setting)) return ok(setting);
   // The shell expands the variables of a command.
   if (setting.type === 'exec') return ok({ ...defaultExecTiming, ...setting });
   const isPath = targetOf(setting).startsWith('/');
-  const written = `${isPath ? 'http://127.0.0.1:$PORT' : ''}${targetOf(setting)}`;
+  const written = `${isPath ? `http://${host ?? defaultHost}:$PORT` : ''}${targetOf(setting)}`;
   const ports: EnvironmentVariables = { ...env, PORT: port?.toString() };
   const missing = referencedVariables(written).find((name) => isPortVariable(name) && ports[name] === undefined);
   if (missing === 'PORT') return err('ready: PORT is not set: write a port number, or set port for this process');
@@ -38,11 +41,11 @@ export function resolveReady(
   if (setting.type === 'port') {
     const number = Number(target);
     if (!(number >= 1 && number <= portMax)) return err(`ready: the PORT is ${target}, expected 1 to ${portMax}`);
-    return ok({ ...defaultTiming, ...setting, port: number });
+    return ok({ ...defaultTiming, ...setting, port: number, ...(host !== null && { host }) });
   }
   if (!URL.canParse(target)) return err(`ready: ${shownUrl(target)} is not a valid URL`);
   // `localhost` may be ::1 alone. That address comes second, because another program may have the same port there.
-  const other = isPath && { otherUrl: target.replace('127.0.0.1', '[::1]') };
+  const other = isPath && host === null && { otherUrl: target.replace(defaultHost, '[::1]') };
   return ok({ ...defaultTiming, ...setting, url: target, ...other });
 }
 

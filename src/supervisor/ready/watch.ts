@@ -184,7 +184,7 @@ export class ReadyWatch {
 
 /** Returns null if each repetition of the check must reach the server. */
 function quietCheckOf(check: PolledCheck): QuietCheck | null {
-  if (check.type === 'port') return new QuietCheck({ host: 'localhost', port: check.port }, 'port');
+  if (check.type === 'port') return new QuietCheck({ host: check.host ?? 'localhost', port: check.port }, 'port');
   const url = check.type === 'http' && check.isQuiet ? tryOr(() => new URL(check.url), null) : null;
   if (url === null || url.port === '' || !isLocalhost(url.hostname)) return null;
   return new QuietCheck({ host: 'localhost', port: Number(url.port) }, 'port');

@@ -145,12 +145,12 @@ it('a finding shows an acknowledgement that is unlike those of the first pass, a
   expect(await perform(leader, follower)).toMatch(
     /^failed: write .* at n2 counts as acknowledged.*"fail".*add failed: \[/,
   );
-  expect(await perform(leader, follower, { write: 'done: [{ path: code, equals: success }]' })).toBe('passed');
+  expect(await perform(leader, follower, { write: 'done: [{ json: { code: success } }]' })).toBe('passed');
 });
 
 it.each<[Response, string]>([
   [[400], 'empty: [400]'],
-  [[200, '{"v":""}'], 'empty: [{ path: v, equals: "" }]'],
+  [[200, '{"v":""}'], 'empty: [{ json: { v: "" } }]'],
   [[500, 'key not found'], 'empty: [{ contains: not found }]'],
 ])('%j is no value with %s', async (empty, line) => {
   const leader: Respond = ({ isWrite, value }) =>
@@ -161,8 +161,7 @@ it.each<[Response, string]>([
 
 it.each([
   ['failed: [200]', 'statuses from 300'],
-  ['failed: [{}]', 'expected status, contains or path'],
-  ['done: [{ equals: 1 }]', 'equals requires path'],
+  ['failed: [{}]', 'expected status, contains, path or json'],
   ['empty: [404]', 'only a read or a dequeue'],
 ])('refuses a write with %s', (rule, message) => {
   const text = `load: { workload: register, http: { read: GET http://a/, write: { request: PUT http://a/$VALUE, ${rule} } } }`;

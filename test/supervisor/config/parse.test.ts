@@ -67,6 +67,7 @@ processes:
       stopSignal: 'SIGINT',
       signalChildren: null,
       graceMs: null,
+      host: null,
       env: { LOG: 'debug', LEVEL: '3', ON: 'true' },
       replicas: null,
       port: null,
@@ -154,7 +155,7 @@ processes:
     ['processes:\n  web: {ready: {prot: 80}}', '2:17: web.ready: unknown key prot'],
     [
       'processes:\n  web:\n    retsart: always',
-      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, signalChildren, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, observeContainers, tty, etcd, dependsOn, replicas, port, ports)',
+      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, signalChildren, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, observeContainers, tty, etcd, dependsOn, replicas, host, port, ports)',
     ],
     [
       'proceses: {}',
@@ -264,6 +265,7 @@ processes:
       'envFile',
       'etcd',
       'grace',
+      'host',
       'notData',
       'observeContainers',
       'pidFile',

@@ -41,6 +41,12 @@ async function errorOf(what: PolledCheck, signal = new AbortController().signal)
 }
 
 describe('an attempt', () => {
+  it.runIf(process.platform === 'linux')('connects to the host of a port check', async () => {
+    const port = await listen(createServer(), '127.0.0.2');
+    expect(await errorOf({ type: 'port', port, host: '127.0.0.2', ...timing })).toBeNull();
+    expect(await errorOf({ type: 'port', port, host: '127.0.0.3', ...timing })).not.toBeNull();
+  });
+
   it.each([
     [200, 'wrong', 'content'],
     [404, 'wrong', 'status'],

@@ -115,9 +115,9 @@ function matchesAny(rules: readonly ResponseRule[], { status, body }: HttpRespon
   return rules.some((rule) => {
     if (typeof rule === 'number') return rule === status;
     if ((rule.status ?? status) !== status || !body.includes(rule.contains ?? '')) return false;
-    if (rule.path === undefined) return true;
-    const field = valueAt(parseJson(body), rule.path);
-    return rule.equals === undefined ? !isEmpty(field) : field !== undefined && String(field) === rule.equals;
+    const fieldAt = (path: string) => valueAt(parseJson(body), path);
+    if (rule.path !== undefined && isEmpty(fieldAt(rule.path))) return false;
+    return Object.entries(rule.json ?? {}).every(([path, value]) => fieldAt(path) === value);
   });
 }
 

@@ -47,14 +47,14 @@ export interface HttpTemplate {
   readonly done?: readonly ResponseRule[] | undefined;
 }
 
-/** A status, or conditions that a response must all meet. Without `equals`, the field at `path` must have a value. */
+/** A status, or conditions that a response must all meet. The field at `path` must not be empty. */
 export type ResponseRule =
   | number
   | {
       readonly status?: number | undefined;
       readonly contains?: string | undefined;
       readonly path?: string | undefined;
-      readonly equals?: string | undefined;
+      readonly json?: Readonly<Record<string, unknown>> | undefined;
     };
 
 /** An HTTP request, and the response at the end of its redirects. */

@@ -16,6 +16,8 @@ import { endStrays } from '../../../supervisor/process/end-strays.ts';
 import { taggedEnvironment } from '../../../supervisor/process/group.ts';
 import { describeExit } from '../../../supervisor/process/machine.ts';
 import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
+import { assignedPorts } from '../../../supervisor/ready/checked-addresses.ts';
+import { defaultHost } from '../../../supervisor/ready/setting.ts';
 import { HttpConnection } from '../../load/workloads/http-connection.ts';
 import { type ClientProgram, LineConnection } from '../../load/workloads/line-connection.ts';
 import type { StoreNode, WorkloadPlan } from '../../load/workloads/plan.ts';
@@ -147,6 +149,11 @@ async function storeNode(node: ProcessSpec, plan: WorkloadPlan, context: StepCon
   const nameOf = (port: number) =>
     Object.keys(real).find((variable) => views.some((view) => view[variable] === String(port)));
   const route = (port: number, isRelayed: boolean): Result<number, string> => {
+    const hosted = isRelayed ? specs.find((spec) => spec.host && assignedPorts(spec).includes(port)) : undefined;
+    if (hosted !== undefined)
+      return err(
+        `an HTTP request cannot reach the host of ${hosted.name} from inside: use a client program, or from: outside`,
+      );
     const variable = nameOf(port);
     if (variable !== undefined) return ok(Number((isRelayed ? inside : real)[variable]));
     return isRelayed
@@ -167,12 +174,13 @@ async function storeNode(node: ProcessSpec, plan: WorkloadPlan, context: StepCon
   };
 }
 
-/** Returns NODE, NODE_PORT, and NODE_PORT_NAME for each named port. The port of an etcd is that of its clients. */
+/** Returns NODE, NODE_HOST, NODE_PORT, and NODE_PORT_NAME for each named port. The port of an etcd is that of its clients. */
 function nodeVariables(node: ProcessSpec): Variables {
   const ports = Object.entries(portVariables([{ ...node, name: 'node', entry: 'node' }]));
   const [, etcdPort] = /:(\d+)\/?$/.exec(node.endpoint?.url ?? '') ?? [];
   return {
     NODE: node.name,
+    NODE_HOST: node.host ?? defaultHost,
     ...Object.fromEntries(ports.map(([name, port]) => [name.replace('CLUSTERCTL_PORT_NODE', 'NODE_PORT'), port])),
     ...(etcdPort !== undefined && { NODE_PORT: etcdPort }),
   };
