@@ -14,6 +14,8 @@ tools() {
   }
   # The tests of `clusterctl export` verify and run units with systemd, supervisor and libplist-utils.
   apt etcd-server etcd-client curl tmux systemd supervisor libplist-utils python3 redis-server gcc libc6-dev || return
+  # The store of the guide to your own Raft is built on this.
+  apt python3-pysyncobj || return
   # These count syncs, imitate macOS and slim images, and try the completion.
   apt strace procps lsof iproute2 busybox-static zsh fish || return
   # `clusterctl init` is compared with this.

@@ -1,6 +1,8 @@
-/** The guides to tests in Go and Java. The guide to Python needs the wheel, so test/long/without-node.deep.test.ts runs it. */
+/** The guides that need other packages. The guide to Python needs the wheel, so test/long/without-node.deep.test.ts runs it. */
+import { execa } from 'execa';
 import { expect, it } from 'vitest';
 import { runPage } from '../manual/run-page.ts';
+import { whyNoTap } from '../support/tap.ts';
 import { clientPrograms, install } from './clients/programs.ts';
 
 it.for([
@@ -19,3 +21,14 @@ it.for([
     await runPage(`docs/guides/${page}.md`, env, copies);
   },
 );
+
+it('the guide to your own Raft does what it shows', { timeout: 600_000 }, async ({ skip }) => {
+  if (whyNoTap !== null) skip(whyNoTap);
+  // Debian's Python comes first, because it has the module.
+  const python = '/usr/bin/python3';
+  if ((await execa(python, ['-c', 'import pysyncobj'], { reject: false })).failed) skip('needs python3-pysyncobj');
+  await runPage('docs/guides/own-raft.md', {
+    PAGE_SET_UP: `mkdir bin; ln -s ${python} bin; PATH=$PWD/bin:$PATH`,
+    CLUSTERCTL_TAP: 'on',
+  });
+});

@@ -29,7 +29,7 @@ assert(steps.length > 0, 'the page has no console block');
 
 // The shell exits at the first surprise, so that no command runs without the cluster that it was meant for.
 const script = steps.map(({ command, shown }) => {
-  const code = /^(?:Error:|clusterctl:| +failed |failed; )/m.test(shown) ? 1 : 0;
+  const code = /^(?:Error:|clusterctl:| +failed |failed[;:] )/m.test(shown) ? 1 : 0;
   return `{ ${command}\n} 2>&1; code=$?; [ $code = ${code} ] || { echo "exit code $code"; exit; }; printf '\\0'`;
 });
 const setUp = `set -u; unset CLUSTERCTL_RUN CLUSTERCTL_ENDPOINTS; trap 'clusterctl stop > /dev/null' EXIT`;

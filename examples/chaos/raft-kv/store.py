@@ -1,5 +1,6 @@
 # A key-value store in memory, on the Raft library PySyncObj, with a stale read.
-import json, os
+# Usage: store.py HTTP_PORT RAFT_PORT RAFT_PORT_OF_EACH_MEMBER...
+import json, sys
 from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pysyncobj import SyncObj, SyncObjException, replicated_sync
@@ -47,9 +48,7 @@ class Handler(BaseHTTPRequestHandler):
             self.wfile.write(body.encode())
 
 
-def address(variable):
-    return f"127.0.0.1:{os.environ[variable]}"
-
-
-store = Store(address("PORT_RAFT"), [address(f"CLUSTERCTL_PORT_KV_{number}_RAFT") for number in (1, 2, 3)])
-ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Handler).serve_forever()
+port, *raft_ports = sys.argv[1:]
+own, *everybody = [f"127.0.0.1:{number}" for number in raft_ports]
+store = Store(own, everybody)
+ThreadingHTTPServer(("127.0.0.1", int(port)), Handler).serve_forever()
