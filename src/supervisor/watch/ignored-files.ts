@@ -1,30 +1,49 @@
 /** Knows which files of a project are not its sources: those that git ignores, and virtual environments. Paths are absolute. */
 import { type Dirent, existsSync, statSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import ignore, { type Ignore } from 'ignore';
 import { readTextFile } from '../../base/files/text-file.ts';
 import { tryOr } from '../../base/try-or.ts';
-import { globalIgnoreFile } from './global-ignore.ts';
+import { globalIgnoreFile, indexFile, trackedDespiteRules } from './repository.ts';
 
 /** A folder with one of these in it is an environment of Python or conda, whatever its name is. */
 const environmentMarks = ['pyvenv.cfg', 'conda-meta'];
 
 const rulesName = '.gitignore';
+const options = { ignoreCase: false, allowRelativePaths: true };
 
 export type Entry = Pick<Dirent, 'name'>;
 
 interface Rules {
   readonly folder: string;
   readonly patterns: Ignore;
+  /** The results of `patternsAt`, by depth. */
+  readonly byDepth: Ignore[];
+}
+
+interface Repository {
+  readonly globalFile: string;
+  readonly indexFile: string;
+  indexVersion: string;
+  /** See `trackedDespiteRules`. */
+  tracked: ReadonlySet<string> | null;
+}
+
+/** What applies in a folder. */
+interface Scope {
+  /** The nearest first. */
+  readonly rules: readonly Rules[];
+  readonly repository: Repository | null;
 }
 
 export class IgnoredFiles {
   readonly #top: string;
-  readonly #globalFile: string;
+  /** By their roots. */
+  readonly #repositories = new Map<string, Repository>();
   /** The version of each file with rules at the last `haveRulesChanged`, or at its first use. Empty if it was missing. */
   readonly #versions = new Map<string, string>();
-  /** The rules that apply in each folder, the nearest first. */
-  readonly #rules = new Map<string, readonly Rules[]>();
+  readonly #scopes = new Map<string, Scope>();
   #listing: { readonly folder: string; readonly entries: readonly Entry[] } | null = null;
 
   /** The `.gitignore` files above `project` count up to the root of its repository. */
@@ -32,19 +51,26 @@ export class IgnoredFiles {
     let top = project;
     while (!this.#exists(top, '.git') && top !== dirname(top)) top = dirname(top);
     this.#top = this.#exists(top, '.git') ? top : project;
-    this.#globalFile = globalIgnoreFile(this.#top);
     // No event tells that one of these is created.
     for (let folder = project; folder !== this.#top; folder = dirname(folder))
       this.#track(join(dirname(folder), rulesName));
   }
 
-  /** Whether a file with rules has been changed, created or removed since the last call. */
+  /** Whether a file with rules has been changed, created or removed since the last call, or other ignored files are tracked. */
   haveRulesChanged(): boolean {
     let isChanged = false;
     for (const [file, before] of this.#versions) {
       const version = versionOf(file);
       isChanged ||= version !== before;
       this.#versions.set(file, version);
+    }
+    for (const [top, repository] of this.#repositories) {
+      const indexVersion = versionOf(repository.indexFile);
+      if (!isChanged && indexVersion === repository.indexVersion) continue;
+      const tracked = trackedDespiteRules(top);
+      isChanged ||= !isDeepStrictEqual(tracked, repository.tracked);
+      repository.indexVersion = indexVersion;
+      repository.tracked = tracked;
     }
     return isChanged;
   }
@@ -54,11 +80,25 @@ export class IgnoredFiles {
     if (file.endsWith(`/${rulesName}`) && !this.#versions.has(file)) this.#versions.set(file, '');
   }
 
-  /** Whether the path is ignored below `base`. Rules that ignore `base` itself do not count, because the user has named it. */
+  /**
+   * Whether the path is ignored below `base`. Ask about its folders first. Rules that ignore `base` itself do not count,
+   * because the user has named it.
+   */
   has(path: string, isFolder: boolean, base: string): boolean {
-    for (const { folder, patterns } of this.#rulesIn(dirname(path))) {
+    if (!this.#isExcluded(path, isFolder, base)) return false;
+    return this.#scopeOf(dirname(path)).repository?.tracked?.has(path.normalize()) !== true;
+  }
+
+  #isExcluded(path: string, isFolder: boolean, base: string): boolean {
+    const parent = dirname(path);
+    const { rules, repository } = this.#scopeOf(parent);
+    // An ignored folder is entered only for its tracked files.
+    const hasTracked = parent.length > base.length && repository?.tracked?.has(parent.normalize()) === true;
+    if (hasTracked && this.#isExcluded(parent, true, base)) return true;
+    for (const one of rules) {
+      const { folder, patterns } = one;
       const below = path.slice(folder.endsWith('/') ? folder.length : folder.length + 1);
-      const { ignored, unignored } = patterns.test(isFolder ? `${below}/` : below);
+      const { ignored, unignored } = patternsAt(one, below.split('/').length - 1).test(isFolder ? `${below}/` : below);
       if (unignored) return false;
       // A rule such as `dist/*` ignores the folder in all but name.
       if (ignored && !(base.length > folder.length && patterns.ignores(join(relative(folder, base), '\0'))))
@@ -69,7 +109,7 @@ export class IgnoredFiles {
 
   /** Lets the next questions look at the disk again. */
   forget(): void {
-    this.#rules.clear();
+    this.#scopes.clear();
     this.#listing = null;
   }
 
@@ -89,25 +129,44 @@ export class IgnoredFiles {
       : existsSync(join(folder, name));
   }
 
-  #rulesIn(folder: string): readonly Rules[] {
-    const known = this.#rules.get(folder);
+  #scopeOf(folder: string): Scope {
+    const known = this.#scopes.get(folder);
     if (known !== undefined) return known;
     const isTop = join(this.#top, '/').startsWith(join(folder, '/')) || this.#exists(folder, '.git');
-    const rules = [
-      ...(this.#exists(folder, rulesName) ? this.#rulesOf(folder, join(folder, rulesName)) : []),
-      ...(isTop
-        ? [join(folder, '.git/info/exclude'), this.#globalFile].flatMap((file) => this.#rulesOf(folder, file))
-        : this.#rulesIn(dirname(folder))),
-    ];
-    this.#rules.set(folder, rules);
-    return rules;
+    const { rules, repository } = isTop ? this.#scopeAbove(folder) : this.#scopeOf(dirname(folder));
+    const own = this.#exists(folder, rulesName) ? this.#rulesOf(folder, join(folder, rulesName)) : [];
+    const scope = { rules: [...own, ...rules], repository };
+    this.#scopes.set(folder, scope);
+    return scope;
+  }
+
+  #scopeAbove(top: string): Scope {
+    // Outside a repository git is never run: on a Mac without the developer tools, that opens a dialog.
+    const repository = this.#exists(top, '.git') ? this.#repositoryAt(top) : null;
+    // Without an answer from git, the global file could hide tracked files.
+    const files = [join(top, '.git/info/exclude'), ...(repository?.tracked ? [repository.globalFile] : [])];
+    return { rules: files.flatMap((file) => this.#rulesOf(top, file)), repository };
+  }
+
+  #repositoryAt(top: string): Repository {
+    const known = this.#repositories.get(top);
+    if (known !== undefined) return known;
+    const index = indexFile(top);
+    const repository = {
+      globalFile: globalIgnoreFile(top),
+      indexFile: index,
+      indexVersion: versionOf(index),
+      tracked: trackedDespiteRules(top),
+    };
+    this.#repositories.set(top, repository);
+    return repository;
   }
 
   #rulesOf(folder: string, file: string): readonly Rules[] {
     this.#track(file);
     try {
       const { text } = readTextFile(file);
-      return [{ folder, patterns: ignore({ ignoreCase: false, allowRelativePaths: true }).add(text) }];
+      return [{ folder, patterns: ignore(options).add(text), byDepth: [] }];
     } catch {
       return []; // git also goes on without a file that it cannot read
     }
@@ -116,6 +175,14 @@ export class IgnoredFiles {
   #track(file: string): void {
     if (!this.#versions.has(file)) this.#versions.set(file, versionOf(file));
   }
+}
+
+/** Returns patterns that judge a path below `depth` folders, but not those folders, which another file may have included again. */
+function patternsAt({ patterns, byDepth }: Rules, depth: number): Ignore {
+  byDepth[depth] ??= ignore(options)
+    .add(patterns)
+    .add(Array.from({ length: depth }, (_, at) => `!/${'*/'.repeat(at + 1)}`));
+  return byDepth[depth];
 }
 
 function versionOf(file: string): string {

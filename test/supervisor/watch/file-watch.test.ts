@@ -243,6 +243,7 @@ it.each(['config/git/ignore', 'chosen'])(
     vi.stubEnv('XDG_CONFIG_HOME', at('config'));
     vi.stubEnv('GIT_CONFIG_GLOBAL', at('gitconfig'));
     onTestFinished(() => void vi.unstubAllEnvs());
+    execFileSync('git', ['init', '-q', at('app')]);
     if (rules === 'chosen') execFileSync('git', ['config', '--global', 'core.excludesFile', at(rules)]);
     expect((await watching(at('app'), '**')).notes).toEqual(['watching 1 file']);
     expect((await watching(at('app'), '.env', '**/{.envrc,.envx}')).notes).toEqual(['watching 2 files']);

@@ -1,0 +1,46 @@
+/** Asks git for what the ignore files of a repository do not tell. Paths are absolute, and `top` is the repository's root. */
+import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
+import { tryOr } from '../../base/try-or.ts';
+
+const timeoutMs = 2_000;
+const outputBytesMax = 64 * 1024 * 1024;
+
+/** Returns the file with the ignore rules that git applies in all repositories of the user. It need not exist. */
+export function globalIgnoreFile(top: string): string {
+  // git exits with 1 if the setting is absent.
+  const configured = askGit(top, 'config', '--null', '--path', '--get', 'core.excludesFile');
+  if (configured !== null) return resolve(top, configured.slice(0, -1));
+  return join(process.env['XDG_CONFIG_HOME'] || join(tryOr(homedir, '/'), '.config'), 'git/ignore');
+}
+
+/** Returns the file that lists the tracked files. In a worktree or a submodule, it is outside of `top`. */
+export function indexFile(top: string): string {
+  const usual = join(top, '.git/index');
+  return existsSync(usual) ? usual : resolve(top, askGit(top, 'rev-parse', '--git-path', 'index')?.trimEnd() ?? usual);
+}
+
+/** Returns the tracked files that an ignore rule matches, and their folders below `top`, in NFC. Null if git cannot be asked. */
+export function trackedDespiteRules(top: string): ReadonlySet<string> | null {
+  const output = askGit(top, 'ls-files', '-z', '--cached', '--ignored', '--exclude-standard');
+  if (output === null) return null;
+  const paths = new Set<string>();
+  for (const file of output.split('\0').slice(0, -1))
+    for (let path = file; path !== dirname(path); path = dirname(path)) paths.add(join(top, path).normalize());
+  return paths;
+}
+
+function askGit(top: string, ...args: readonly string[]): string | null {
+  // Reading the index would otherwise run the program that the repository names as its monitor.
+  const ask = () =>
+    execFileSync('git', ['-c', 'core.fsmonitor=', ...args], {
+      cwd: top,
+      encoding: 'utf8',
+      stdio: ['ignore', 'pipe', 'ignore'],
+      timeout: timeoutMs,
+      maxBuffer: outputBytesMax,
+    });
+  return tryOr(ask, null);
+}
