@@ -28,6 +28,8 @@ const passed = /^\s*(?:\xe2\x9c[\x93\x94]|\xe2\x88\x9a|ok\b|(?:--- )?PASS\b)|(?:
 
 /** A line that begins with a cross, or with TAP's verdict, needs no word. */
 const crossed = /^\s*(?:\xe2\x9c[\x96-\x98]|\xe2\xa8\xaf|\xc3\x97|not ok) /;
+/** A tally overrules the cross, as in `3 problems (0 errors, 3 warnings)`. */
+const zeroTally = /[(,] ?0 errors(?:[,)]|$)/;
 
 /** This many characters before a word decide its place. */
 const contextMax = 60;
@@ -49,6 +51,9 @@ const before = {
   preposition: /\b(?:on|upon|for|of|by|as|to|if|when|where|unless|per|into|from|and|or) (?:an? |the )?$/i,
 };
 
+/** A participle before a noun, as in `shared library`, is no predicate. */
+const predicate = String.raw`(?:is|are)\b|(?:on|off)$|[a-z]+ed(?:$|[.,;!]| [^a-zA-Z]| (?:to|with|in|on|at|for|from|by|via|[a-z]+ly)\b)`;
+
 /** What follows the word. */
 const after = {
   assignment: /^(?:=| = )/,
@@ -57,12 +62,16 @@ const after = {
   phraseEnd:
     /^(?:\s*$|[.,;)\]]|\s+(?:[^a-zA-Z\s]|[A-Z]+\d|E[A-Z]{3,}\b)| (?:to|with|in|on|at|for|from|after|while|when|during|because|due|near|and|but|was|has|again|[a-z]+(?:ed|ly))\b)/,
   /** The sentence goes on, as in `Error reading a file`, but is not about something else, as `Error reporting is enabled` is. */
-  sentence: /^ [a-z]+ (?!(?:is|are|[a-z]+ed)\b|(?:on|off)$)[^\s\d(]/,
+  sentence: new RegExp(String.raw`^ [a-z]+ (?!${predicate})[^\s\d(]`),
+  /** What was being done, as in `an error parsing the body`. */
+  activity: new RegExp(String.raw`^ [a-z]+ing(?:: | (?!${predicate})[^\s(])`),
+  /** The word begins a label of several words, as in `Error message: timeout`. */
+  longLabel: new RegExp(`^(?: [a-z]+){1,2}(?!${nothing}):(?: |$)`, 'i'),
 };
 
 /** `line` has no colours, and one character for each byte. */
 export function reportsError(line: string): boolean {
-  if (crossed.test(line)) return true;
+  if (crossed.test(line) && !zeroTally.test(line)) return true;
   if (!anyErrorWord.test(line) || passed.test(line)) return false;
   if (errorField.test(line)) return true;
   const text = (messageField.exec(line)?.[1] ?? line).replace(data, '"_"');
@@ -90,7 +99,8 @@ function isReport(word: string, left: string, right: string): boolean {
   if (name === 'fail' || name.endsWith('s')) return (isFirst || name === 'fail') && /^ [1-9]/.test(right);
   // A capital in the middle of a sentence makes it a name, as in `Create model Failure`.
   if (word !== name && right === '' && /\b[a-z]+ $/.test(left)) return false;
-  return endsPhrase || before.program.test(left) || (isFirst && after.sentence.test(right));
+  if (endsPhrase || before.program.test(left) || after.activity.test(right)) return true;
+  return isFirst && (after.sentence.test(right) || after.longLabel.test(right));
 }
 
 /** Whether the line is a field such as `error: null`, which looks like a level. */

@@ -94,6 +94,16 @@ it.each([
   'Tests: 1 failed, 4 passed',
   "thread 'main' panicked at src/main.rs:1:44:",
   '✖ adds (45ms)',
+  '✖ reports 0 errors (45ms)',
+  '✖ 3 problems (1 error, 2 warnings)',
+  'Error loading shared library libssl.so.1.1: No such file or directory',
+  "Error code: 429 - {'detail': 'Rate limit'}",
+  'Error message: connection refused',
+  'Error details: timeout',
+  'Error reading 3 files',
+  'Got an error reading communication packets',
+  'There was an error parsing the body',
+  'Unexpected error connecting: timeout',
 ])('%j reports an error in words', (line) => {
   expect(levelsOf([line])).toEqual(['error']);
 });
@@ -110,6 +120,10 @@ it.each([
   '::1 - - [01/Jan/2027] "GET / HTTP/1.1" 200 0 "-" "error monitor"',
   'Error reporting is enabled',
   'Error handler registered',
+  'Error tracking enabled for production',
+  'Error count: 0',
+  'The error reporting is enabled',
+  '✖ 3 problems (0 errors, 3 warnings)',
   'Registered the error handler',
   'Requeued 3 failed jobs',
   'Failed jobs: 0',
