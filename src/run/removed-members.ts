@@ -5,7 +5,8 @@ import type { FaultController } from '../faults/control/controller.ts';
 import { memberClients } from '../faults/etcd/member-clients.ts';
 import { readMembership } from '../faults/etcd/membership-calls.ts';
 import { hasToBeReplaced, readFaultNote } from '../supervisor/etcd/fault-notes.ts';
-import { membershipDifferences, type WantedMember } from '../supervisor/etcd/membership-differences.ts';
+import type { ListedMember } from '../supervisor/etcd/members.ts';
+import { listedAt, membershipDifferences, type WantedMember } from '../supervisor/etcd/membership-differences.ts';
 import type { Exit } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
@@ -45,12 +46,24 @@ export async function removalOf(
     );
     if (!read.ok && isAboutRights(read.error)) break;
     if (!read.ok) continue;
-    const wanted = wantedMembers(members).map((one) => (one.name === name ? { ...one, isRunning: false } : one));
-    const difference = membershipDifferences(entry, wanted, read.value.members).find((one) => one.name === name);
-    if (difference?.type !== 'removed') break;
-    if (read.value.isCurrent) return difference.text;
+    const removal = removalIn({ name, entry }, wantedMembers(members), read.value.members);
+    if (removal === null) break;
+    if (read.value.isCurrent) return removal;
   }
   return null;
+}
+
+/** Returns a sentence with the remedy if the membership no longer has the member that has exited, else null. */
+export function removalIn(
+  { name, entry }: { readonly name: string; readonly entry: string },
+  members: readonly WantedMember[],
+  listed: readonly ListedMember[],
+): string | null {
+  const wanted = members.map((one) => (one.name === name ? { ...one, isRunning: false } : one));
+  const difference = membershipDifferences(entry, wanted, listed).find((one) => one.name === name);
+  // A learner that has never told its name is not the member that has run, but has been added in its place.
+  const isDisplaced = wanted.some((one) => one.name === name && listedAt(listed, one.peerUrl)?.name === '');
+  return difference?.type === 'removed' || (difference?.type === 'learner' && isDisplaced) ? difference.text : null;
 }
 
 export function wantedMembers(members: readonly Pick<SupervisedProcess, 'spec' | 'state'>[]): readonly WantedMember[] {

@@ -57,7 +57,7 @@ function differenceOf(wanted: WantedMember, listed: ListedMember | undefined, sc
   // A learner can always be added again. A voter that clusterctl has added may have voted before it has told its name.
   const isVacant = listed.isLearner
     ? isRecordedLearner(listed, note) || note?.type === 'removed'
-    : note?.type !== 'joining';
+    : note?.type !== 'joining' || (note.learnerId !== undefined && note.learnerId !== listed.id.toString(16));
   if (listed.name === '' && !isRunning && isVacant) return removed;
   if (!listed.isLearner) return null;
   const text = isRecordedLearner(listed, note)
