@@ -6,7 +6,9 @@ import { takenFixedPorts } from './isolated.ts';
 import { stateDirOf } from './options.ts';
 import type { RunPlan } from './plan.ts';
 import { deleteClusterData, portOptions } from './planned-specs.ts';
+import { processSettings } from './process-settings.ts';
 import { type Prepared, prepare, warningsOf } from './process-specs.ts';
+import { ownEnvFiles } from './read-config.ts';
 import { unusedPathWarnings } from './read-env.ts';
 import { type Refusal, type Report, reportAll } from './report.ts';
 import { openResources } from './resources.ts';
@@ -35,7 +37,10 @@ export async function openRun(plan: RunPlan, host: RunHost): Promise<Result<Run,
     const prepared = await prepare(plan, [], resources.value);
     if (!prepared.ok) return failed(prepared.error);
     const taken = plan.options.isIsolated ? await takenFixedPorts(plan.config, plan.planned.specs) : [];
-    reportAll([...unusedPathWarnings(plan.fileVariables), ...warningsOf(prepared.value), ...taken], report);
+    const ownFiles = plan.planned.specs.flatMap((spec) =>
+      ownEnvFiles(processSettings(spec, plan.config, plan.options).all, plan.options),
+    );
+    reportAll([...unusedPathWarnings(plan.fileVariables, ownFiles), ...warningsOf(prepared.value), ...taken], report);
     if (taken.length > 0 || !(await portsAreFree(prepared.value, report))) return err('failed');
     run = new Run(plan, prepared.value, resources.value, host);
     return ok(run);

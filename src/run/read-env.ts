@@ -65,13 +65,18 @@ export function readEnvFiles(
 
 /**
  * Returns a warning if the environment overrides the PATH of an env file. Overriding other variables is a choice of the
- * user, but every environment has a PATH.
+ * user, but every environment has a PATH. `ownFiles` are the `envFile`s of processes, which override the environment.
  */
-export function unusedPathWarnings(variables: readonly Variable[], path = process.env['PATH']): readonly Warning[] {
+export function unusedPathWarnings(
+  variables: readonly Variable[],
+  ownFiles: readonly string[],
+  path = process.env['PATH'],
+): readonly Warning[] {
   const assignments = variables.filter(({ key }) => key === 'PATH');
   const last = assignments.at(-1);
-  if (last === undefined || assignments.some(({ shadowedBy, value }) => shadowedBy === null || value === path))
-    return [];
+  const isUsed = ({ shadowedBy, value, file }: Variable) =>
+    shadowedBy === null || value === path || ownFiles.some((own) => resolve(own) === resolve(file));
+  if (last === undefined || assignments.some(isUsed)) return [];
   const remedy = 'move it to defaults.env in clusterctl.yaml, as in PATH: ./bin:$PATH';
   return [warning(`${last.file}:${last.line}: PATH is not used, because the environment has one: ${remedy}`)];
 }

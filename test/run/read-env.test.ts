@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
 import { unusedPathWarnings } from '../../src/run/read-env.ts';
 import { mergeEnvFiles } from '../../src/supervisor/env-file/merge.ts';
@@ -11,5 +12,14 @@ it.each<[string, EnvRules, number]>([
 ])('%s by the rules of %s gets %i warnings', (text, rules, count) => {
   const environment = { PATH: '/usr/bin', HOME: '/home' };
   const variables = mergeEnvFiles([parseEnvFile('.env', text, rules, environment)], environment, rules);
-  expect(unusedPathWarnings(variables, environment.PATH)).toHaveLength(count);
+  expect(unusedPathWarnings(variables, [], environment.PATH)).toHaveLength(count);
+});
+
+it.each([
+  [resolve('.env'), 0],
+  ['other.env', 1],
+])('a PATH in .env, with %s as the envFile of a process, gets %i warnings', (ownFile, count) => {
+  const environment = { PATH: '/usr/bin' };
+  const variables = mergeEnvFiles([parseEnvFile('.env', 'PATH=/opt', 'goreman', environment)], environment, 'goreman');
+  expect(unusedPathWarnings(variables, [ownFile], environment.PATH)).toHaveLength(count);
 });

@@ -16,9 +16,9 @@ const searchedBytes = 4 * 1024;
 const noTerminalError = /no such device|device not configured|ENXIO/i;
 /** The errors of `docker run -it`, before and since Docker 29. */
 const dockerTerminalErrors = ['the input device is not a TTY', 'cannot attach stdin to a TTY-enabled container'];
-/** How dash and BusyBox, as the shell of an entry, refuse the builtins and the syntax of bash. */
+/** How dash and BusyBox, as the shell of an entry, refuse the builtins and the syntax of bash. A folder of PATH that cannot be searched turns "not found" into "Permission denied". */
 const bashOnlyError =
-  /^\/bin\/sh: (?:\d+: )?(?:(source|\[\[|pushd|shopt|declare): not found|Bad substitution|set: Illegal option -o pipefail|Syntax error: (?:"\("|redirection) unexpected)/m;
+  /^\/bin\/sh: (?:\d+: )?(?:(source|\[\[|pushd|shopt|declare): (?:not found|Permission denied)|Bad substitution|set: Illegal option -o pipefail|Syntax error: (?:"\("|redirection) unexpected)/m;
 
 export interface HintedInstance {
   readonly group: ProcessGroup;
@@ -75,10 +75,8 @@ export class Hints {
   }
 
   #noteShellError(output: Buffer): void {
-    const match = output.includes('/bin/sh: ') ? bashOnlyError.exec(output.toString()) : null;
-    if (match === null) return;
-    const dot = match[1] === 'source' ? 'write `. ./FILE` instead of `source FILE`, or ' : '';
-    this.#give(`entries run in /bin/sh, which is not bash: ${dot}use bash -c '…'`);
+    const hint = shellHint(output);
+    if (hint !== null) this.#give(hint);
   }
 
   async #watchPorts({ group, spec, isStarting }: HintedInstance, signal: AbortSignal): Promise<void> {
@@ -112,4 +110,12 @@ function lacksTerminal(output: Buffer): boolean {
 /** Resolves to true after this time, or to false when `signal` aborts. */
 function elapses(ms: number, signal: AbortSignal): Promise<boolean> {
   return sleep(ms, true, { signal, ref: false }).catch(() => false);
+}
+
+/** Returns a hint if the output shows that an entry was written for bash, else null. */
+export function shellHint(output: Buffer): string | null {
+  const match = output.includes('/bin/sh: ') ? bashOnlyError.exec(output.toString()) : null;
+  if (match === null) return null;
+  const dot = match[1] === 'source' ? 'write `. ./FILE` instead of `source FILE`, or ' : '';
+  return `entries run in /bin/sh, which is not bash: ${dot}use bash -c '…'`;
 }
