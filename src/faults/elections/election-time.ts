@@ -18,3 +18,11 @@ export function timeoutFromFailover(failoverMs: number): number {
 export function typicalFailoverMs(failoversMs: readonly number[] = []): number {
   return failoversMs.toSorted((a, b) => a - b)[Math.floor(failoversMs.length / 2)] ?? 1_000;
 }
+
+/** `elect` cuts all links, and waits for the first campaign. That comes from the shortest of several random timers. */
+export function timeoutFromCampaign(firstCampaignMs: number): number {
+  return Math.max(timeoutMinMs, 1.5 * firstCampaignMs);
+}
+
+/** The default of `elect` if no campaign shows, as with pre-vote and without a pattern for candidates. */
+export const timeoutWithoutCampaignMs = 3_000;

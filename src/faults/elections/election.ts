@@ -2,10 +2,12 @@
  * Gives one member of a Raft the first chance to win an election, with nothing but links and pauses. It knows the members
  * only by their roles and terms. docs/spec/elections.md explains each phase, and `rounds.ts` chooses it.
  */
+
 import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberFacts } from '../../supervisor/observe/model.ts';
 import type { Link } from '../model/link-backend.ts';
 import { between } from '../model/link-resolver.ts';
+import { timeoutFromCampaign, timeoutWithoutCampaignMs } from './election-time.ts';
 import {
   type Action,
   type ActionResult,
@@ -58,10 +60,7 @@ const responseTime = 0.4;
 const reconnectTime = 0.4;
 const stepTime = 0.04;
 const stepMinMs = 15;
-/** Applies if no campaign shows within `measureMaxMs`, as with pre-vote and without a pattern for candidates. */
-const timeoutDefaultMs = 3_000;
 const measureMaxMs = 10_000;
-const timeoutMinMs = 150;
 
 /** The error says why the candidate has not had its chance. The caller resumes the voters. */
 export function holdElection(options: ElectionOptions, tools: ElectionTools): Promise<Result<ElectionResult, string>> {
@@ -88,7 +87,7 @@ class Election {
     this.#tools = tools;
     this.#requests = links.filter(({ from }) => from === options.candidate);
     this.#responses = links.filter(({ to }) => to === options.candidate);
-    this.#timeoutMs = options.timeoutMs ?? timeoutDefaultMs;
+    this.#timeoutMs = options.timeoutMs ?? timeoutWithoutCampaignMs;
   }
 
   async hold(): Promise<Result<ElectionResult, string>> {
@@ -140,7 +139,7 @@ class Election {
     const hasBegun = (name: string) =>
       this.#hasRisen(name, before) || (this.#campaigns(name) && before.get(name)?.role !== this.#now.get(name)?.role);
     if (await this.#until(() => [candidate, ...voters].some(hasBegun), measureMaxMs, stepMinMs))
-      this.#timeoutMs = Math.max(timeoutMinMs, 1.5 * (this.#tools.nowMs() - startMs));
+      this.#timeoutMs = timeoutFromCampaign(this.#tools.nowMs() - startMs);
   }
 
   /** Waits, with all links closed, until the timer of each voter has fired. That ends a leader's lease, and an old campaign. */
