@@ -10,7 +10,7 @@ import { withDependencies } from '../supervisor/dependency-order.ts';
 import { joiningEnvOf } from '../supervisor/etcd/fault-notes.ts';
 import { clusterHintOf } from '../supervisor/etcd/members.ts';
 import { leadersIn, withVotes } from '../supervisor/observe/cluster-progress.ts';
-import { isEtcd, isMember, type MemberFacts, type Observation, type RunEvent } from '../supervisor/observe/model.ts';
+import { isEtcd, type MemberFacts, type Observation, type RunEvent } from '../supervisor/observe/model.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
 import type { Participant } from '../supervisor/participant.ts';
 import { sharedTable } from '../supervisor/process/parts.ts';
@@ -50,7 +50,7 @@ export interface RunFaultsOptions {
   readonly supervisor: Supervisor;
   readonly inventory: () => readonly Participant[];
   /** Knows who leads, and the ids of etcds that are not bundled. */
-  readonly observer: Pick<Observer, 'poll' | 'pollRoles' | 'refreshRoles' | 'observation'>;
+  readonly observer: Pick<Observer, 'poll' | 'pollRoles' | 'reportsOf' | 'observation'>;
   readonly proxy: ProxyThread;
   readonly fabric: ClusterFabric;
   readonly tracers: DiskTracers;
@@ -119,12 +119,7 @@ export function newRunFaults({
     members: admin,
     diskOf,
     leaderOf,
-    async reports(names: readonly string[]) {
-      const { processes: all } = await observer.refreshRoles(names, viewTimeoutMs);
-      return new Map(
-        all.filter(isMember).flatMap(({ name, member }) => (names.includes(name) ? [[name, member] as const] : [])),
-      );
-    },
+    reports: (names: readonly string[]) => observer.reportsOf(names, viewTimeoutMs),
     steerLinks: (links: SteeredLinks | null): Promise<Outcome> => controller.steerLinks(links),
     hasOnlyLinks: (): boolean => controller.hasOnlyLinks,
     moveLeader,

@@ -24,6 +24,7 @@ import type { LinkView, MemberSource, SourceListener } from './member-source.ts'
 import { meanRtt, readMetrics } from './metrics-text.ts';
 import { leaderless, type MemberFacts, type Role } from './model.ts';
 import { identityLine, type RaftLine, raftLines } from './raft-lines.ts';
+import { type RaftStatus, raftStatusIn, raftStatusPath } from './raft-status.ts';
 
 /** Asks an etcd from outside. Nothing rejects; the errors say why there is no answer. */
 export interface Probe {
@@ -83,6 +84,7 @@ export class ObservedMember implements MemberSource {
   #identity: { readonly member: string; readonly cluster: string } | null = null;
   /** When the log last mentioned leaders or terms, on the monotonic clock. 0 if the log of this instance never did. */
   #loggedMs = 0;
+  #raftStatus: RaftStatus | null = null;
   /** The term that it is known to lead. A status alone does not prove that: it has the term of the last applied entry. */
   #confirmedTerm: number | null = null;
   #isConfirming = false;
@@ -176,6 +178,7 @@ export class ObservedMember implements MemberSource {
     this.#running = false;
     this.#identity = null;
     this.#loggedMs = 0;
+    this.#raftStatus = null;
     this.#confirmedTerm = null;
     this.#pending = [];
     this.#lastPolled = null;
@@ -239,6 +242,18 @@ export class ObservedMember implements MemberSource {
     if (this.#identity === null) this.#pending = [...this.#pending, ...lines].slice(-pendingLinesMax);
     else for (const line of lines) this.#read(line, this.#identity.cluster);
     this.#listener.onFacts();
+  }
+
+  /** The result of the last `askRaftStatus`, unless the member reports its campaigns by itself. */
+  get raftStatus(): RaftStatus | null {
+    return this.reportsItself || !this.#running ? null : this.#raftStatus;
+  }
+
+  async askRaftStatus(probe: Probe): Promise<void> {
+    if (this.reportsItself || !this.#running) return;
+    const instance = this.#instance;
+    const page = await probe.page(this.#endpoint, raftStatusPath, timeoutMs);
+    if (instance === this.#instance) this.#raftStatus = page.ok ? raftStatusIn(page.value) : null;
   }
 
   /** Requests the status over the client address. */

@@ -16,6 +16,7 @@ import { DeclaredMember } from './declared-member.ts';
 import { highestAround, withLag } from './member-facts.ts';
 import type { MemberSource } from './member-source.ts';
 import type { MessageFacts, Observation, RunEvent } from './model.ts';
+import { isMember, type MemberFacts } from './model.ts';
 import { type ObservedProcess, observationOf } from './observation.ts';
 import { type EtcdSpec, ObservedMember, type Probe } from './observed-member.ts';
 import { PortObserver, type RunningProcess } from './port-observer.ts';
@@ -232,6 +233,21 @@ export class Observer {
     const awake = names.filter((name) => !this.#paused.has(name));
     await within(Promise.all(awake.map((name) => refresh(this.#members.get(name)))), timeoutMs);
     return this.observation();
+  }
+
+  /** Resolves to the facts of these members after `refreshRoles`, with the current role and term of an etcd that logs none. */
+  async reportsOf(names: readonly string[], timeoutMs: number): Promise<ReadonlyMap<string, MemberFacts>> {
+    const etcds = this.#runningEtcds().filter(({ name, reportsItself }) => names.includes(name) && !reportsItself);
+    const ask = async (member: ObservedMember) =>
+      this.#paused.has(member.name) || member.askRaftStatus(await this.#openProbe());
+    const [{ processes }] = await Promise.all([
+      this.refreshRoles(names, timeoutMs),
+      within(Promise.all(etcds.map(ask)), timeoutMs),
+    ]);
+    const named = processes.filter(isMember).filter(({ name }) => names.includes(name));
+    return new Map(
+      named.map(({ name, member }) => [name, { ...member, ...etcds.find((etcd) => etcd.name === name)?.raftStatus }]),
+    );
   }
 
   /** Keeps the regular polls going for a while without a subscriber. */
