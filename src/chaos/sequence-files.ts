@@ -1,10 +1,12 @@
-/** Reads the election sequences that come with clusterctl. */
+/** Reads the election sequences that come with clusterctl, for a search or as lessons. */
+
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { invariant } from '../base/assert.ts';
 import { readOwnFile } from '../base/own-files.ts';
 import { parseScenario } from './scenario/parse.ts';
 import { sequenceNames } from './scenario/scenario.ts';
+import type { ScenarioFile } from './scenario-file.ts';
 import type { SequenceFile } from './search/search.ts';
 
 /** `examples` is the folder examples/chaos of this installation. Throws if a file is missing. */
@@ -17,4 +19,20 @@ export function readSequences(examples: string): readonly SequenceFile[] {
     const { steps, expect }: Pick<SequenceFile, 'steps' | 'expect'> = parse(text, { schema: 'failsafe' });
     return { file, text, scenario: parsed.value, steps, expect };
   });
+}
+
+/** These have a file of their own in `lessons`, whose steps wait for the logs and votes of which their sentences speak. */
+const ownLessons: readonly string[] = ['figure-8', 'second-vote'];
+/** Any other lesson has one write for this many of its sequence. */
+const writesPerLessonWrite = 10;
+
+/** Returns a sequence for people to watch on bundled members: without a load, and with few entries. */
+export function lessonOf(examples: string, { text, scenario: { name } }: SequenceFile): ScenarioFile {
+  const lesson = ownLessons.includes(name)
+    ? readOwnFile(join(examples, 'lessons', `${name}.yaml`)).toString()
+    : `${text.replace(/(?<=writes: )\d+/g, (count) => String(Math.ceil(Number(count) / writesPerLessonWrite)))}load: false\n`;
+  const file = `${name}.yaml`;
+  const parsed = parseScenario(file, lesson);
+  invariant(parsed.ok, `the lesson ${name} is a valid scenario`);
+  return { file, text: lesson, scenario: parsed.value };
 }

@@ -1,48 +1,57 @@
-/** Shows a running scenario in the dashboard, with the sentences of its steps below it. */
-import { deferred } from '../base/deferred.ts';
+/** Shows a scenario in the dashboard while it runs, and makes slides of its recording. */
+
 import { causesOf } from '../chaos/evidence/causes.ts';
+import { readRecording } from '../chaos/recording/read.ts';
+import { type Ending, type Slide, slidesOf } from '../chaos/recording/slides.ts';
+import type { ScenarioResult } from '../chaos/result/result.ts';
+import type { Scenario } from '../chaos/scenario/scenario.ts';
 import type { Run } from '../run/run.ts';
 import type { Narration } from '../ui/source.ts';
+import { complain } from './complain.ts';
 import type { DashboardSettings } from './dashboard-settings.ts';
 import { dashboardScreen } from './run-screen.ts';
 import type { Audience } from './scenario-play.ts';
 
-/** More do not fit on any screen. */
-const sentencesMax = 50;
+const sentence = 'The scenario runs at full speed, and is recorded. Afterwards, you go through it step by step.';
 
-/** Quitting aborts `interrupted`. After the verdict, the dashboard stays until then. `onClosed`: the terminal is free again. */
+/** Quitting aborts `interrupted`. `onClosed`: the terminal is free again. It gets no slides after an interruption. */
 export async function dashboardAudience(
   settings: DashboardSettings,
-  title: string,
+  { name: title, steps }: Scenario,
   interrupted: AbortController,
-  onClosed: () => void,
+  onClosed: (slides: readonly Slide[]) => void,
 ): Promise<Audience> {
-  let narration: Narration = { title, sentences: ['The cluster starts.'] };
+  const topic = steps.slice(0, 1).flatMap(({ says }) => says ?? []);
+  let narration: Narration = { title, sentence, notes: topic };
   let shown: Run | null = null;
   const screen = await dashboardScreen(settings, null, () => narration);
-  const quit = deferred();
-  interrupted.signal.addEventListener('abort', () => quit.resolve());
-  const say = (sentence: string) => {
-    narration = { title, sentences: [...narration.sentences, sentence].slice(-sentencesMax) };
-    shown?.observer.changed();
-  };
   return {
-    say,
+    begin(text) {
+      narration = { title, sentence, notes: [...topic, `Now: ${text}`] };
+      shown?.observer.changed();
+    },
     async open(run) {
       shown = run;
       await screen.open(run, () => interrupted.abort());
     },
-    async close(result) {
-      if (result !== null) {
-        const [cause] = causesOf(result);
-        say(
-          `The scenario ${cause === undefined ? 'has passed' : `has not passed: ${cause.name}: ${cause.detail}`}. Quit to end it.`,
-        );
-        await quit.promise;
-      }
+    async close(result, recordingFile) {
       screen.close();
       await screen.flush(1_000);
-      onClosed();
+      const recorded = result && readRecording(recordingFile);
+      if (recorded?.ok === false) complain(recorded.error);
+      onClosed(result && recorded?.ok ? slidesOf(recorded.value, endingOf(result)) : []);
     },
+  };
+}
+
+function endingOf(result: Pick<ScenarioResult, 'steps' | 'checks'>): Ending {
+  const [cause] = causesOf(result);
+  const notes = ['Quit to end it, or go back to any step.'];
+  if (cause === undefined) return { sentence: 'The scenario has passed.', notes, violationMs: null };
+  const isFailure = cause.outcome === 'failed';
+  return {
+    sentence: `The scenario ${isFailure ? 'has failed' : 'is inconclusive'}: ${cause.name}: ${cause.detail}`,
+    notes,
+    violationMs: isFailure ? (cause.when?.toMs ?? null) : null,
   };
 }

@@ -15,7 +15,7 @@ import type { ScenarioResult } from '../chaos/result/result.ts';
 import { inconclusive, judge } from '../chaos/runner/judge.ts';
 import type { ClusterFlags } from '../chaos/runner/options/run-options.ts';
 import { quietPlan, redactorOf } from '../chaos/runner/options/secrets.ts';
-import { flagWords, programOf, type ScenarioRequest } from '../chaos/runner/request.ts';
+import { flagWords, programOf, type Viewer } from '../chaos/runner/request.ts';
 import { runScenario } from '../chaos/runner/run-scenario.ts';
 import type { ScenarioFile } from '../chaos/scenario-file.ts';
 import { isSlowToStop } from '../chaos/slow-stop.ts';
@@ -40,7 +40,7 @@ export interface PlayOptions {
 }
 
 /** Shows the run itself. */
-export type Audience = NonNullable<ScenarioRequest['viewer']> & { say(sentence: string): void };
+export type Audience = Viewer & { begin(text: string): void };
 
 export interface Played {
   readonly result: Redacted<ScenarioResult>;
@@ -89,8 +89,8 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
         known = result;
       },
       progress: {
-        say: (sentence) => (options.audience ?? screen).say(redactor.redact(sentence)),
-        begin: (text) => screen.begin(redactor.redact(text)),
+        say: (sentence) => screen.say(redactor.redact(sentence)),
+        begin: (text) => (options.audience ?? screen).begin(redactor.redact(text)),
         end: (step) => screen.end(redactor.redact(step)),
         check: (check) => screen.check(redactor.redact(check)),
       },

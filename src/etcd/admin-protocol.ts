@@ -137,6 +137,16 @@ export interface AdminLog {
   readonly terms: readonly { readonly index: number; readonly term: number }[];
 }
 
+/** Why a member has refused a candidate: it has `voted` for another, the candidate has an older `log`, or the member knows a `leader`. */
+export const refusalReasons = ['voted', 'log', 'leader'] as const;
+export type RefusalReason = (typeof refusalReasons)[number];
+
+export interface AdminRefusal {
+  readonly candidate: string;
+  readonly isPreVote: boolean;
+  readonly reason: RefusalReason;
+}
+
 export interface AdminStatus {
   readonly name: string;
   readonly memberId: string;
@@ -147,6 +157,10 @@ export interface AdminStatus {
   readonly term: number;
   /** "0" if no leader is known. */
   readonly leader: string;
+  /** The candidate that has its vote in this term, or "0". Absent from older members, like `refusal`. */
+  readonly vote?: string;
+  /** The last request for a vote that it has refused in this term, since it started. */
+  readonly refusal?: AdminRefusal | null;
   /** The first index that is still in memory. A member that needs an earlier one is sent a snapshot. */
   readonly firstIndex: number;
   /** The last index of the log. */

@@ -73,6 +73,7 @@ export class Dashboard {
   constructor(options: DashboardOptions) {
     const { source, input, output, keymap, offsetMinutes, tour } = options;
     this.#options = options;
+    const isOver = source.past !== undefined || source.slides !== undefined;
     this.#scene = new Scene(source, {
       ...initialState(options.theme),
       tour: tour === null ? null : firstPage,
@@ -85,7 +86,7 @@ export class Dashboard {
       onReturned: () => this.#guarded(() => this.#screen.repaint()),
       onDrained: () => this.#guarded(() => this.#screen.drained()),
       onTaken: options.onTerminalTaken,
-      suspendMessage: () => (source.isJoined || source.past !== undefined ? '' : suspendWarning),
+      suspendMessage: () => (source.isJoined || isOver ? '' : suspendWarning),
     });
     this.#pane = options.pane({
       changed: () => this.#paintSoon(),
@@ -97,7 +98,6 @@ export class Dashboard {
       },
     });
     const texts = tour === null ? null : new Texts(tour, keymap);
-    const isOver = source.past !== undefined;
     const { named = [], isJoined = false, terminals } = source;
     this.#frame = new Frame({ keymap, pane: this.#pane, named, offsetMinutes, isOver, isJoined, texts });
     this.#terminalSync = terminals && new TerminalSync(terminals, this.#scene, this.#pane, () => this.#paintSoon());

@@ -26,7 +26,7 @@ import {
 } from './view-model/layout.ts';
 import { type Line, printable, span } from './view-model/line.ts';
 import { linksView } from './view-model/links.ts';
-import { membersView, rowNames } from './view-model/members.ts';
+import { type MembersTopic, membersView, rowNames } from './view-model/members.ts';
 import { narrationView } from './view-model/narration.ts';
 import { hasCluster } from './view-model/offers.ts';
 import { type ProcessScreen, screenRows } from './view-model/process-screen.ts';
@@ -111,12 +111,15 @@ export class Frame {
     const { keymap, pane } = this.#setting;
     const theme = themeOf(state.theme);
     const timelineOf = this.#timelines({ observation, newest, writes, state });
+    const hasLogs = observation.processes.some(({ member }) => member?.log !== undefined);
     const contents = {
       processes: rowNames(observation).length,
       members: laneOwners(observation, windowOf(state.window, observation)).length,
       hasLoad: writes.length > 0,
       // Logs are sampled, so they would contradict the steps of a replay.
-      raftLogs: state.frozen === null ? raftMembers(observation, state.selected).length : 0,
+      raftLogs:
+        state.frozen === null && (!isSlide(state) || hasLogs) ? raftMembers(observation, state.selected).length : 0,
+      isSlide: isSlide(state),
       hasOnlyEtcds: observation.processes.every(isEtcd),
       // Steps and the tour must not move what people are reading.
       ...(state.frozen === null && !hasPanel(state) && { timelineRows: (body: Size) => timelineOf(body).lines.length }),
@@ -194,6 +197,7 @@ export class Frame {
       isTyping: state.typing !== null,
       isOver,
       isFrozen: state.frozen !== null,
+      isPlaying: state.narration?.position?.isPlaying,
     };
     // Nobody can connect to a recording, the tour has clients of its own, and a dialog would cover half of the line.
     const urls =
@@ -257,7 +261,7 @@ export class Frame {
     };
     switch (name) {
       case 'members': {
-        const view = membersView(observation, state.selected, body.width, body.height);
+        const view = membersView(observation, state.selected, body.width, body.height, topicOf(state));
         const hidden = view.total > view.rows.length ? `${view.rows.length} of ${view.total} shown` : '';
         const ability = abilityOf(observation);
         const able = ability?.text ?? '';
@@ -275,17 +279,18 @@ export class Frame {
       case 'raft':
         return draw(raftLogLines(raftMembers(observation, state.selected), body), raftLogsLegend);
       case 'links':
-        return draw(linksView(observation, body).lines, 'round trip');
+        return draw(linksView(observation, body, isSlide(state)).lines, isSlide(state) ? '' : 'round trip');
       case 'logs':
         return { rows: this.#processScreen(rect, place) ?? this.#logs(rect, place), shown: [] };
     }
   }
 
   /** Null while the key would go to a process or to the log pane. */
-  #replayKey({ focus, typing }: UiState): string | null {
+  #replayKey(state: UiState): string | null {
+    const { focus, typing } = state;
     const { keymap } = this.#setting;
     const key = keymap.keysOf('freeze').find((key) => focus !== 'logs' || keymap.logBindingOf(key) === null);
-    return key === undefined || typing !== null ? null : keyText(key);
+    return key === undefined || typing !== null || isSlide(state) ? null : keyText(key);
   }
 
   #processScreen({ width, height }: Rect, { processScreen, state, theme }: Place): readonly string[] | null {
@@ -346,6 +351,14 @@ interface Place {
 
 function hasPanel({ tour, narration }: UiState): boolean {
   return tour !== null || narration !== undefined;
+}
+
+function isSlide({ narration }: UiState): boolean {
+  return narration?.position !== undefined;
+}
+
+function topicOf(state: UiState): MembersTopic {
+  return state.view !== 'leadership' ? 'usage' : isSlide(state) ? 'votes' : 'both';
 }
 
 function shownView({ view, tour }: UiState): ViewName {

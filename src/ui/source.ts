@@ -36,10 +36,21 @@ export interface DashboardLoad {
   read(member: string, consistency: 'linearizable' | 'serializable'): Promise<string | null>;
 }
 
-/** What a scenario has said about its steps so far, oldest first. */
+/** What is said about the step of a scenario that is shown. */
 export interface Narration {
   readonly title: string;
-  readonly sentences: readonly string[];
+  readonly sentence: string;
+  readonly notes: readonly string[];
+  /** Present for a slide. `at` counts from 0. */
+  readonly position?: { readonly at: number; readonly count: number; readonly isPlaying: boolean };
+}
+
+/** Changes the slide that a source shows. */
+export interface SlideControls {
+  /** Pauses, or plays on. */
+  toggle(): void;
+  /** Moves by this many slides, at most to the first or last, and pauses. */
+  move(count: number): void;
 }
 
 export interface DashboardSource {
@@ -59,6 +70,8 @@ export interface DashboardSource {
   watchRaftLogs?(): () => void;
   /** Present while a scenario plays. It returns the same object until the next change of the observation. */
   narration?(): Narration;
+  /** Present if the observation and the narration are those of a slide. */
+  readonly slides?: SlideControls;
   /** Earlier moments, if the run is a recording. Its observation then never changes. */
   readonly past?: Past;
   /** Missing if nothing can be written, as to a recording. */

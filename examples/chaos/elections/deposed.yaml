@@ -11,7 +11,7 @@ steps:
       - { wait: b or c is leader, say: The others elect a successor. }
       - { writes: 20, to: leader, until: acknowledged, say: The successor commits other writes at the same indexes. }
       - { wait: 0.5..1 timeouts }
-      - { fault: heal --all, say: All links heal. }
-      - { wait: caught-up, within: 20 timeouts }
+      - { fault: heal --all }
+      - { wait: caught-up, within: 20 timeouts, say: "All links have healed, and the members have caught up." }
       - { wait: 0.3..0.6 timeouts }
       - { fault: elect a, until: elected, say: "$a is elected, so that the clients read its copy." }

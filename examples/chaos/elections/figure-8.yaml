@@ -10,7 +10,7 @@ steps:
       - { fault: partition --only a=b }
       - { wait: 0.1..0.2 timeouts }
       - { fault: partition --only none, say: All links are cut. }
-      - { writes: 40, to: a, say: "$a appends many entries, which reach nobody." }
+      - { writes: 40, to: a, say: "$a appends entries, which reach nobody." }
       - { fault: elect b --voters c, until: elected, say: "$c elects $b, whose first entry has a later term and reaches nobody." }
       - { fault: pause b }
       - { fault: elect a --voters c, until: elected, say: $c elects $a again. }
@@ -28,7 +28,7 @@ steps:
       - { fault: elect b --voters c, until: elected, say: "$c elects $b again, because the last entry of $b has the later term." }
       - { fault: partition --only b=c }
       - { writes: 10, to: b, until: acknowledged, say: $b overwrites the entries that were on a majority. }
-      - { fault: heal --all, say: All links heal. }
-      - { wait: caught-up, within: 20 timeouts }
+      - { fault: heal --all }
+      - { wait: caught-up, within: 20 timeouts, say: "All links have healed, and the members have caught up." }
       - { wait: 0.3..0.6 timeouts }
       - { fault: elect a, until: elected, say: "$a is elected, so that the clients read its copy." }

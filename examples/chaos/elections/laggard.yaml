@@ -8,7 +8,7 @@ steps:
       - { names: { a: leader, b: follower, c: voters } }
       - { fault: partition --only a=c, say: $b is cut off. }
       - { fault: pause b }
-      - { writes: 100, to: a, until: acknowledged, say: $a and $c commit many writes without $b. }
+      - { writes: 100, to: a, until: acknowledged, say: $a and $c commit writes without $b. }
       - say: $c crashes while it acknowledges more.
         parallel:
           - { writes: 30, to: a }
@@ -37,7 +37,7 @@ steps:
       - { writes: 1, to: leader, until: acknowledged }
       - { fault: kill b, for: 1ms, say: $b crashes and restarts. }
       - { wait: b is up }
-      - { fault: heal --all, say: All links heal. }
-      - { wait: caught-up, within: 20 timeouts }
+      - { fault: heal --all }
+      - { wait: caught-up, within: 20 timeouts, say: "All links have healed, and the members have caught up." }
       - { wait: 0.3..0.6 timeouts }
       - { fault: elect b, until: elected, say: "$b is elected, so that the clients read its copy." }

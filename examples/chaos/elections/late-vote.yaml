@@ -18,7 +18,7 @@ steps:
       - { fault: "partition --only a=c,b=c", say: The old vote arrives. $b must not count it. }
       - { wait: b hears c, within: 3 timeouts }
       - { wait: 0.1 timeouts }
-      - { fault: heal --all, say: All links heal. }
-      - { wait: caught-up, within: 20 timeouts }
+      - { fault: heal --all }
+      - { wait: caught-up, within: 20 timeouts, say: "All links have healed, and the members have caught up." }
       - { wait: 0.3..0.6 timeouts }
       - { fault: elect b, until: elected, say: "$b is elected, so that the clients read its copy." }

@@ -9,7 +9,7 @@ steps:
       - { fault: "partition --only a=b,a=c" }
       - { wait: 0.1 timeouts }
       - { fault: partition --only a=b }
-      - { writes: 40, to: a, say: $a copies many entries to $b alone. }
+      - { writes: 40, to: a, say: $a copies entries to $b alone. }
       - { wait: 0.2 timeouts }
       - { fault: partition --only none }
       - { fault: pause b }
@@ -29,7 +29,7 @@ steps:
       - { fault: resume b }
       - { wait: b or c or e is leader, within: 20 timeouts }
       - { writes: 15, to: leader, until: acknowledged }
-      - { fault: heal --all, say: All links heal. }
-      - { wait: caught-up, within: 20 timeouts }
+      - { fault: heal --all }
+      - { wait: caught-up, within: 20 timeouts, say: "All links have healed, and the members have caught up." }
       - { wait: 0.3..0.6 timeouts }
       - { fault: elect a, until: elected, say: "$a is elected, so that the clients read its copy." }

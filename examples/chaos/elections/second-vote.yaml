@@ -38,7 +38,7 @@ steps:
       - { wait: b hears c, within: 0.5 timeouts }
       - { wait: 0.1 timeouts }
       - { wait: c is in the term of a, within: 0.2 timeouts }
-      - { fault: heal --all, say: All links heal. }
-      - { wait: caught-up, within: 20 timeouts }
+      - { fault: heal --all }
+      - { wait: caught-up, within: 20 timeouts, say: "All links have healed, and the members have caught up." }
       - { wait: 0.3..0.6 timeouts }
       - { fault: elect b, until: elected, say: "$b is elected, so that the clients read its copy." }

@@ -5,7 +5,9 @@
  * monotonic. Timestamps named `…Ms` use the wall clock, as in `supervisor/observe/model.ts`. A reader skips unknown
  * types and fields, so both can be added. Pure.
  */
+
 import * as z from 'zod';
+import { refusalReasons } from '../../etcd/admin-protocol.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
 import { upgradeFault } from '../../supervisor/observe/upgrade.ts';
 
@@ -115,6 +117,11 @@ const member = z.object({
   role: z.enum(['leader', 'follower', 'candidate', 'pre-candidate', 'learner']).nullable().optional(),
   term: number.nullable().optional(),
   leader: text.nullable().optional(),
+  vote: text.optional(),
+  refusal: z
+    .object({ candidate: text, isPreVote: z.boolean(), reason: z.enum(refusalReasons) })
+    .nullable()
+    .optional(),
   raftIndex: number.nullable().optional(),
   appliedIndex: number.nullable().optional(),
   /** How many entries the member was behind the highest index of its cluster. Null before the first sample. */
@@ -208,6 +215,27 @@ const step = z.object({
   detail: text,
 });
 
+const raftLog = z.object({
+  lastIndex: number,
+  terms: z.array(z.object({ index: number, term: number })).readonly(),
+  replaced: z.object({ from: number, to: number, inTerm: number }).optional(),
+});
+
+/** The state that a step has reached, in a run of `chaos watch`. The facts before it are up to date. */
+const state = z.object({
+  type: z.literal('state'),
+  at: number,
+  /** `start` and `miss` are about a try of a sequence: it begins, or has missed its state. */
+  kind: z.enum(['step', 'start', 'miss']),
+  /** The step as a person would type it. */
+  text,
+  say: text.optional(),
+  /** The try of the sequence. Absent outside one. */
+  try: number.optional(),
+  /** The Raft logs of the bundled members, by name. */
+  logs: z.record(text, raftLog),
+});
+
 /** The number of records that are missing here, because the disk did not keep up. All facts follow again. */
 const missed = z.object({ type: z.literal('missed'), at: number, count: number });
 
@@ -226,6 +254,7 @@ export const recordSchema = z.discriminatedUnion('type', [
   happened,
   message,
   step,
+  state,
   missed,
   end,
 ]);
@@ -236,3 +265,6 @@ export type ProcessRecord = Readonly<z.infer<typeof process>>;
 export type MemberRecord = Readonly<z.infer<typeof member>>;
 export type MessageRecord = Readonly<z.infer<typeof message>>;
 export type StepRecord = Readonly<z.infer<typeof step>>;
+export type StateRecord = Readonly<z.infer<typeof state>>;
+/** What the steps of a scenario say about a state. */
+export type StateCaption = Omit<StateRecord, 'type' | 'at' | 'logs'>;

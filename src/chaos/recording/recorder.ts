@@ -7,7 +7,13 @@ import type { AdminMessage } from '../../etcd/admin-protocol.ts';
 import type { Observation, RunEvent } from '../../supervisor/observe/model.ts';
 import type { Observer } from '../../supervisor/observe/observer.ts';
 import { changesBetween, messageRecord, roundedMs } from './changes.ts';
-import { type RecordingHeading, type RecordingRecord, recordingVersion, type StepRecord } from './format.ts';
+import {
+  type RecordingHeading,
+  type RecordingRecord,
+  recordingVersion,
+  type StateCaption,
+  type StepRecord,
+} from './format.ts';
 import { LineFile } from './line-file.ts';
 
 export interface RecordingOptions {
@@ -59,6 +65,14 @@ export class Recording {
   /** Notes that a step of a scenario begins (`outcome` is null) or has ended. */
   step({ text, line, outcome, detail }: Pick<StepRecord, 'text' | 'line' | 'outcome' | 'detail'>): void {
     this.#write({ type: 'step', at: roundedMs(clockMs()), text, line, outcome, detail });
+  }
+
+  /** Writes the current facts, and the Raft logs that the observer has. */
+  state(caption: StateCaption): void {
+    this.#poll();
+    const { processes } = this.#observer.observation();
+    const logs = Object.fromEntries(processes.flatMap(({ name, member }) => (member?.log ? [[name, member.log]] : [])));
+    this.#write({ type: 'state', at: roundedMs(clockMs()), ...caption, logs });
   }
 
   /** Ends the recording. Resolves when it is complete on disk. The error says what is missing in it. */

@@ -5,12 +5,14 @@ import { warning } from '../../base/notice.ts';
 import type { Clock } from '../../base/ports.ts';
 import type { Redacted } from '../../base/redactor.ts';
 import type { EtcdUse } from '../../faults/model/etcd-use.ts';
+import { namesOf } from '../../faults/model/link-resolver.ts';
 import type { Run } from '../../run/run.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import { declaredClusters } from '../../supervisor/participant.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { fromUnixMs } from '../clock.ts';
+import type { StateCaption } from '../recording/format.ts';
 import { openRecording } from '../recording/recorder.ts';
 import {
   type CheckReport,
@@ -41,7 +43,7 @@ import { unbuffering } from './logs/unbuffered.ts';
 import { folderOf } from './options/run-options.ts';
 import { Probes } from './probes/probes.ts';
 import type { ProgressListener } from './request.ts';
-import { flagWords, programOf, type ScenarioRequest } from './request.ts';
+import { flagWords, programOf, recordingFileOf, type ScenarioRequest } from './request.ts';
 import { callWaiter } from './startup/await-calls.ts';
 import { Startup } from './startup/startup.ts';
 import { judgeUnledStart } from './startup/unled-start.ts';
@@ -58,6 +60,8 @@ const outputLines = 30;
 const outputsMax = 3;
 /** The same for each member of a cluster without a leader. */
 const memberLines = 8;
+/** How long the members get to report the state after a step. */
+const refreshTimeoutMs = 300;
 
 /** Resolves to the result, or to null if the user has interrupted it. */
 export async function perform(
@@ -67,15 +71,21 @@ export async function perform(
   request: ScenarioRequest,
   clock: Clock,
 ): Promise<Redacted<ScenarioResult> | null> {
-  const { folder, program, interrupted, redactor } = request;
+  const { program, interrupted, redactor, viewer } = request;
   const startMs = clock.monotonicMs();
   const recording = await openRecording({
-    file: join(folder, 'recording.jsonl'),
+    file: recordingFileOf(request),
     observer: run.observer,
     program,
     redactor,
   });
+  const unwatchLogs = viewer && run.observer.watchRaftLogs();
+  const reached = async (caption: StateCaption) => {
+    await run.observer.refreshRoles(namesOf(run.participants), refreshTimeoutMs);
+    recording.state(caption);
+  };
   const progress: ProgressListener = {
+    ...(viewer && { reached }),
     begin(text, line) {
       request.progress.begin(text, line);
       if (line > 0) recording.step({ text, line, outcome: null, detail: '' });
@@ -93,6 +103,7 @@ export async function perform(
     return interrupted.aborted ? null : redactor.redact(performance.result());
   } finally {
     await performance.close();
+    unwatchLogs?.();
     await recording.close();
   }
 }

@@ -1,8 +1,10 @@
 /** Everything that a scenario needs to run. */
 
+import { join } from 'node:path';
 import type { Redacted, Redactor } from '../../base/redactor.ts';
 import type { Report } from '../../run/report.ts';
 import type { Run } from '../../run/run.ts';
+import type { StateCaption } from '../recording/format.ts';
 import type { CheckReport, CheckResult, ScenarioResult, StepResult } from '../result/result.ts';
 import { remoteProgram } from '../result/result.ts';
 import type { Scenario } from '../scenario/scenario.ts';
@@ -32,10 +34,8 @@ export interface ScenarioRequest {
   /** Aborted when the user wants no more. */
   readonly interrupted: AbortSignal;
   readonly redactor: Redactor;
-  /** Gets the run before anything starts, and then its result before it closes. The result is null after an interruption. */
-  readonly viewer?:
-    | { open(run: Run): Promise<void>; close(result: Redacted<ScenarioResult> | null): Promise<void> }
-    | undefined;
+  /** With a viewer, the recording has the state after each step. */
+  readonly viewer?: Viewer | undefined;
   /** Gets the result before the processes stop. */
   readonly onResult?: (result: Redacted<ScenarioResult>) => void;
   readonly progress: ProgressListener;
@@ -80,12 +80,25 @@ export function programOf({ scenario: { cluster }, flags }: Pick<ScenarioRequest
   return isRemote ? remoteProgram : (flags.etcd ?? cluster.etcd ?? 'bundled');
 }
 
+export interface Viewer {
+  /** Gets the run before anything starts. */
+  open(run: Run): Promise<void>;
+  /** Gets the result, which is null after an interruption, and the complete recording, before the run closes. */
+  close(result: Redacted<ScenarioResult> | null, recordingFile: string): Promise<void>;
+}
+
+export function recordingFileOf({ folder }: Pick<ScenarioRequest, 'folder'>): string {
+  return join(folder, 'recording.jsonl');
+}
+
 /** Is told about the progress of a scenario. */
 export interface ProgressListener {
   /** Something has begun that may take a while. `line` is 0 if it is no step. */
   begin(text: string, line: number): void;
   /** A step with the key `say` begins. */
   say?(sentence: string): void;
+  /** A step has reached its state. The next one waits until this resolves. */
+  reached?(caption: StateCaption): Promise<void>;
   /** The result of a step is known. A fault may go on, and is reported once more if its expectation then breaks. */
   end(result: StepResult): void;
   check(result: CheckResult): void;

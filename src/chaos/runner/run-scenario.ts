@@ -18,6 +18,7 @@ import { LogFiles } from './logs/log-files.ts';
 import { runOptionsOf } from './options/run-options.ts';
 import { perform } from './perform.ts';
 import type { ScenarioRequest } from './request.ts';
+import { recordingFileOf } from './request.ts';
 import { asRoot } from './startup/auth.ts';
 
 type Ran = Result<Redacted<ScenarioResult>, Refusal | 'interrupted'>;
@@ -44,7 +45,7 @@ async function runHeadless(request: ScenarioRequest): Promise<Ran> {
         if (performed !== null) request.onResult?.(performed);
         return performed;
       } finally {
-        await request.viewer?.close(performed);
+        await request.viewer?.close(performed, recordingFileOf(request));
       }
     });
     if (result === null)

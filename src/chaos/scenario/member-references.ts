@@ -60,9 +60,9 @@ function keyOf({ type }: Action): string | null {
 
 /** Returns why the load cannot write at each of these members, or null. */
 function whyNoWrites(load: LoadChoice, members: readonly Participant[]): string | null {
-  if (load.type === 'plan' && members.every(({ etcd }) => etcd !== undefined)) return null;
+  if ((load.type === 'plan' || load.type === 'none') && members.every(({ etcd }) => etcd !== undefined)) return null;
   if (load.type !== 'workload' || load.plan.workload === 'lock')
-    return 'this requires the built-in load on etcd, or a workload other than lock';
+    return 'this requires etcd without a load command, or a workload other than lock';
   const { nodes } = load.plan;
   const missing = members.find((member) => nodes !== null && !selectorsOf(member).some((name) => nodes.includes(name)));
   return missing === undefined ? null : `load.nodes must include ${missing.name}: name the whole cluster`;

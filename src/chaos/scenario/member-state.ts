@@ -1,6 +1,10 @@
 /** The states of single members that a step can wait for, such as `b is leader`. Pure. */
+
 import { listed } from '../../base/english.ts';
+import type { RefusalReason } from '../../etcd/admin-protocol.ts';
 import type { MemberReports } from '../../faults/elections/election.ts';
+import type { MemberFacts } from '../../supervisor/observe/model.ts';
+import { termAt } from '../../supervisor/observe/raft-log.ts';
 
 /** Each of `members` and `other` is a process, or a name from `names`. */
 export type MemberState =
@@ -14,6 +18,14 @@ export type MemberState =
       readonly behind: 0 | 1;
       readonly isCampaign: boolean;
     }
+  /** Only bundled members report their log, and whom they have refused. */
+  | { readonly type: 'log'; readonly members: readonly string[]; readonly other: string; readonly behind: 0 | 1 }
+  | {
+      readonly type: 'refusal';
+      readonly members: readonly string[];
+      readonly other: string;
+      readonly reason: RefusalReason;
+    }
   | { readonly type: 'hears'; readonly members: readonly string[]; readonly other: string };
 
 const roles = ['leader', 'candidate', 'follower', 'up'] as const;
@@ -22,6 +34,10 @@ const relations = {
   'campaigns in the term of': { type: 'term', behind: 0, isCampaign: true },
   'is one term behind': { type: 'term', behind: 1, isCampaign: false },
   hears: { type: 'hears' },
+  'has the log of': { type: 'log', behind: 0 },
+  'is one entry behind': { type: 'log', behind: 1 },
+  'refuses a second vote to': { type: 'refusal', reason: 'voted' },
+  'refuses the log of': { type: 'refusal', reason: 'log' },
 } as const;
 
 export const stateForms = `A is ${roles.join('|')}, ${Object.keys(relations)
@@ -62,10 +78,12 @@ export interface CampaignSigns {
   readonly unseenCandidates?: readonly string[];
 }
 
+type Report = Pick<MemberFacts, 'role' | 'term'> & Partial<Pick<MemberFacts, 'memberId' | 'log' | 'refusal' | 'vote'>>;
+
 /** Returns why a state is not reached, or null. `membersOf` resolves a name. */
 export function unmetState(
   state: Exclude<MemberState, { type: 'hears' }>,
-  standings: MemberReports,
+  standings: ReadonlyMap<string, Report>,
   membersOf: (name: string) => readonly string[],
   { isStalled = false, unseenCandidates = [] }: CampaignSigns = {},
 ): Unmet | null {
@@ -84,6 +102,15 @@ export function unmetState(
     return isMet ? null : { text: standingsText(all, standings), isFinal: false };
   }
   const [other = ''] = membersOf(state.other);
+  if (state.type !== 'term') {
+    const hidden = [...all, other].find((name) => standings.get(name)?.vote === undefined);
+    if (hidden !== undefined)
+      return { text: `${hidden} reports neither its log nor its votes, as only a bundled member does`, isFinal: false };
+    const unmet = all.find((name) => !isRelated(state, standings.get(name), standings.get(other)));
+    const what =
+      state.type === 'log' ? `the log of ${unmet} is not as expected beside that of` : `${unmet} has not refused`;
+    return unmet === undefined ? null : { text: `${what} ${other}`, isFinal: false };
+  }
   const wanted = (standings.get(other)?.term ?? Number.NaN) - state.behind;
   const termOf = (name: string) => {
     const { role, term } = standings.get(name) ?? {};
@@ -96,6 +123,16 @@ export function unmetState(
   };
   if (all.every((name) => termOf(name) === wanted && (!state.isCampaign || hasCampaigned(name)))) return null;
   return { text: standingsText([...all, other], standings), isFinal: all.some((name) => termOf(name) > wanted) };
+}
+
+function isRelated(state: Extract<MemberState, { type: 'log' | 'refusal' }>, own?: Report, other?: Report): boolean {
+  if (state.type === 'refusal')
+    return own?.refusal?.reason === state.reason && own.refusal.candidate === other?.memberId;
+  if (own?.log === undefined || other?.log === undefined) return false;
+  const { lastIndex } = own.log;
+  return (
+    lastIndex + state.behind === other.log.lastIndex && termAt(own.log, lastIndex) === termAt(other.log, lastIndex)
+  );
 }
 
 export function standingsText(names: readonly string[], standings: MemberReports): string {

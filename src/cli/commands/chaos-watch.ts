@@ -1,12 +1,17 @@
-/** `clusterctl chaos watch` plays an election sequence, or any scenario, in the dashboard. */
+/** `clusterctl chaos watch` runs an election sequence, or any scenario, and then shows it step by step in the dashboard. */
+
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
+import { nodeClock } from '../../base/node-ports.ts';
 import { ok, type Result } from '../../base/result.ts';
+import type { Slide } from '../../chaos/recording/slides.ts';
 import type { ClusterFlags } from '../../chaos/runner/options/run-options.ts';
+import { programOf } from '../../chaos/runner/request.ts';
 import { sequenceNames } from '../../chaos/scenario/scenario.ts';
 import type { ScenarioFile } from '../../chaos/scenario-file.ts';
-import { readSequences } from '../../chaos/sequence-files.ts';
+import { lessonOf, readSequences } from '../../chaos/sequence-files.ts';
 import { examplesFolder } from '../../run/programs.ts';
+import { SlideShow } from '../../ui/slide-show.ts';
 import { ChaosScreen } from '../chaos-screen.ts';
 import { defineCommand } from '../command.ts';
 import { failed, misused } from '../complain.ts';
@@ -17,21 +22,19 @@ import { unlisted, type Values } from '../flags.ts';
 import { dashboardAudience } from '../scenario-audience.ts';
 import { play } from '../scenario-play.ts';
 import { scenarioFlags, screenFlags } from '../shared-flags.ts';
+import { showDashboard } from '../show-dashboard.ts';
 import { abortOnSignal } from '../signals.ts';
 import { wantsDashboard } from '../terminal-use.ts';
 import { clusterFlags, readScenarios } from './chaos-lint.ts';
 import { exitCodes, seedMax } from './chaos-run.ts';
-
-/** Twice etcd's defaults, so that a person can follow an election. */
-const slowTimers = '--election-timeout=2000 --heartbeat-interval=200';
 
 const { color, json: _, ...others } = screenFlags;
 const ownFlags = { ...unlisted(scenarioFlags), etcd: scenarioFlags.etcd, color, ...unlisted(others) };
 type OwnValues = Values<typeof ownFlags>;
 
 export const command = defineCommand({
-  summary: 'Play an election sequence or a scenario in the dashboard',
-  usage: 'NAME|FILE',
+  summary: 'Go through an election sequence or a scenario, step by step',
+  usage: '[NAME|FILE]',
   details: `NAME is one of the sequences:\n${sequenceNames.join(', ')}`,
   example: 'clusterctl chaos watch figure-8',
   operands: [oneOf(...sequenceNames)],
@@ -41,6 +44,8 @@ export const command = defineCommand({
 });
 
 async function watch([name, another]: readonly string[], flags: OwnValues): Promise<number> {
+  const screenValues = { ...flags, json: false, tui: flags.tui ?? true };
+  if (name === undefined && wantsDashboard(screenValues)) return listLessons();
   const isKnown = sequenceNames.some((one) => one === name) || (name !== undefined && existsSync(name));
   if (name === undefined || !isKnown || another !== undefined)
     return misused(`chaos watch takes one scenario file, or one of ${sequenceNames.join(', ')}`);
@@ -48,7 +53,6 @@ async function watch([name, another]: readonly string[], flags: OwnValues): Prom
   const file = await scenarioCalled(name, ofCluster);
   if (!file.ok) return exitCode.usage;
   if (file.value.scenario.steps.length === 0) return misused(`${name} has no steps: add some`);
-  const screenValues = { ...flags, json: false, tui: flags.tui ?? true };
   const settings = wantsDashboard(screenValues)
     ? await dashboardSettings({ tui: true, keys: {}, theme: null }, screenValues)
     : ok(null);
@@ -57,23 +61,54 @@ async function watch([name, another]: readonly string[], flags: OwnValues): Prom
     return misused('chaos watch needs a terminal, in the foreground: clusterctl chaos run prints the steps instead');
   const interrupted = new AbortController();
   const interruptedCode = abortOnSignal(interrupted);
-  const screen = new ChaosScreen(flags.color, true);
-  const audience = await dashboardAudience(settings.value, file.value.scenario.name, interrupted, () =>
-    screen.unmute(),
+  const { name: title, seed, rounds = 1 } = file.value.scenario;
+  for (let round = 1; ; round++) {
+    const screen = new ChaosScreen(flags.color, true);
+    let slides: readonly Slide[] = [];
+    const audience = await dashboardAudience(settings.value, file.value.scenario, interrupted, (recorded) => {
+      slides = recorded;
+      screen.unmute();
+    });
+    const options = {
+      flags: ofCluster,
+      failsFast: false,
+      lingerMs: 0,
+      discardsData: false,
+      keptIn: null,
+      screen,
+      audience,
+    };
+    const { type, result } = await play(file.value, {
+      ...options,
+      seed: seed ?? randomInt(seedMax),
+      interrupted: interrupted.signal,
+    });
+    if (type === 'interrupted' || interrupted.signal.aborted) return interruptedCode();
+    if (type === 'usage') return exitCode.usage;
+    if (result.outcome === 'passed' && round < rounds) continue;
+    const code =
+      slides.length === 0
+        ? exitCode.ok
+        : await showDashboard(new SlideShow(title, slides, nodeClock).source, settings.value);
+    return code === exitCode.ok ? exitCodes[result.outcome] : code;
+  }
+}
+
+function listLessons(): number {
+  const width = Math.max(...sequenceNames.map((name) => name.length));
+  const lines = readSequences(examplesFolder).map(
+    ({ scenario }) => `  ${scenario.name.padEnd(width)}  ${scenario.steps[0]?.says ?? ''}`,
   );
-  const seed = file.value.scenario.seed ?? randomInt(seedMax);
-  const options = { seed, flags: ofCluster, failsFast: false, lingerMs: 0, discardsData: false, keptIn: null };
-  const { type, result } = await play(file.value, { ...options, screen, audience, interrupted: interrupted.signal });
-  return type === 'interrupted' ? interruptedCode() : type === 'usage' ? exitCode.usage : exitCodes[result.outcome];
+  process.stdout.write(['clusterctl chaos watch NAME shows one of these lessons:', ...lines, ''].join('\n'));
+  return exitCode.ok;
 }
 
 async function scenarioCalled(name: string, flags: ClusterFlags): Promise<Result<ScenarioFile, unknown>> {
   const known = readSequences(examplesFolder).find(({ scenario }) => scenario.name === name);
   if (known !== undefined) {
-    const { scenario } = known;
+    const isBundled = flags.procfile === null && programOf({ scenario: known.scenario, flags }) === 'bundled';
     // The folder of the examples may be within the single executable.
-    const cluster = { ...scenario.cluster, flags: slowTimers };
-    return ok({ ...known, file: `${name}.yaml`, scenario: { ...scenario, cluster } });
+    return ok(isBundled ? lessonOf(examplesFolder, known) : { ...known, file: `${name}.yaml` });
   }
   const read = await readScenarios([name], flags);
   const [file] = read.ok ? read.value : [];

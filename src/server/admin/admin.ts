@@ -219,7 +219,7 @@ export class Admin {
     const { clock, name } = this.#options;
     const { member, transport } = this.#subject;
     const raft = member.raftView();
-    const { role, term, leader, firstIndex, lastIndex, committed } = raft;
+    const { role, term, leader, vote, refusal, firstIndex, lastIndex, committed } = raft;
     const size = member.databaseSize();
     return {
       name,
@@ -230,6 +230,12 @@ export class Admin {
       isLearner: member.isLearner(),
       term,
       leader: formatId(leader),
+      vote: formatId(vote),
+      refusal: refusal && {
+        candidate: formatId(refusal.candidate),
+        isPreVote: refusal.isPreVote,
+        reason: refusal.reason,
+      },
       firstIndex,
       lastIndex,
       committed,

@@ -36,3 +36,13 @@ export type RaftEvent =
   | { readonly type: 'transferReceived'; readonly leader: bigint }
   | { readonly type: 'snapshotSent'; readonly to: bigint; readonly snapshot: Position }
   | { readonly type: 'snapshotRestored' | 'snapshotIgnored'; readonly snapshot: Position; readonly committed: number };
+
+/** A vote or pre-vote that a node has refused. */
+export interface Refusal {
+  readonly candidate: bigint;
+  /** The node's own term. */
+  readonly term: number;
+  readonly isPreVote: boolean;
+  /** The node has voted for another, the candidate has an older log, or the node knows a leader. */
+  readonly reason: 'voted' | 'log' | 'leader';
+}

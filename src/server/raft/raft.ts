@@ -8,6 +8,7 @@
  * This file has the rules for all roles: terms, votes, and the changes of role (Raft, figure 4). The roles are in `follower.ts`,
  * `candidate.ts` and `leader.ts`.
  */
+
 import {
   type ConfChange,
   type Entry,
@@ -21,7 +22,7 @@ import { confChange } from '../../etcd/proto/raftpb-tables.ts';
 import { type Campaign, Candidate, isForTransfer } from './candidate.ts';
 import type { Configuration } from './configuration.ts';
 import { ElectionTimer } from './election-timer.ts';
-import type { RoleName } from './events.ts';
+import type { Refusal, RoleName } from './events.ts';
 import { Follower } from './follower.ts';
 import { Leader } from './leader.ts';
 import type { Log } from './log.ts';
@@ -49,6 +50,7 @@ export class Raft {
   readonly log: LogView;
   readonly #state: State;
   #role: Role;
+  #refusal: Refusal | null = null;
   /** The commit index as of the last flush, which has sent it to the followers. */
   #announced = 0;
 
@@ -210,9 +212,22 @@ export class Raft {
     const term = isGranted ? request.term : state.term;
     state.report({ type: isGranted ? 'voteGranted' : 'voteRefused', request, last: state.log.last, vote: state.vote });
     state.outbox.promise(newMessage(type, state.id, request.from, { term, reject: !isGranted }));
+    if (!isGranted) this.#noteRefusal(request, isReal);
     if (!isReal || !isGranted) return;
     state.vote = request.from;
     if (this.#role.name === 'follower') this.#role.timer.elapsed = 0;
+  }
+
+  /** Pre-votes are refused in the course of most elections, so only an older log is worth a note. */
+  #noteRefusal({ from, index, logTerm }: Message, isReal: boolean): void {
+    const { term, vote, log } = this.#state;
+    const reason = !log.isCoveredBy({ index, term: logTerm }) ? 'log' : vote === 0n ? 'leader' : 'voted';
+    if (isReal || reason === 'log') this.#refusal = { candidate: from, term, isPreVote: !isReal, reason };
+  }
+
+  /** The last refusal in this term since the node started. Only observers read it. */
+  get refusal(): Refusal | null {
+    return this.#refusal?.term === this.#state.term ? this.#refusal : null;
   }
 
   /** Advances the time by one heartbeat interval. */

@@ -105,6 +105,10 @@ export function withAdmin(record: TrackedMember, status: AdminStatus): TrackedMe
     dbInUseBytes,
     syncP99Ms,
     role: status.isLearner ? 'learner' : status.role,
+    vote: status.vote,
+    // An unchanged refusal keeps its identity, as lists do.
+    refusal:
+      JSON.stringify(record.facts.refusal) === JSON.stringify(status.refusal) ? record.facts.refusal : status.refusal,
     heardMs: status.election?.heardMs ?? null,
     campaignInMs: status.election?.campaignInMs ?? null,
     raftIndex: status.committed,

@@ -5,7 +5,7 @@
  * Timestamps named `…Ms` are Unix time in milliseconds, unless the name says monotonic. Ids are unpadded hex.
  */
 
-import type { AdminLog, AdminMessage } from '../../etcd/admin-protocol.ts';
+import type { AdminLog, AdminMessage, AdminRefusal } from '../../etcd/admin-protocol.ts';
 import type { Address } from '../participant.ts';
 import type { Exit } from '../process/machine.ts';
 
@@ -24,6 +24,10 @@ export interface MemberFacts {
   readonly term: number | null;
   /** "0" if the member knows of no leader. */
   readonly leader: string | null;
+  /** The candidate that has its vote in this term, or "0". Only bundled members report it, and `refusal`. */
+  readonly vote?: string | undefined;
+  /** The last request for a vote that it has refused in this term, since it started. */
+  readonly refusal?: AdminRefusal | null | undefined;
   /** The committed index, as in `etcdctl endpoint status`. */
   readonly raftIndex: number | null;
   /** When `raftIndex` was requested. Absent if the member pushes it, or has not been asked. */

@@ -154,6 +154,8 @@ export interface Situation {
   readonly isOver: boolean;
   /** Whether the screen stands still at a step. */
   readonly isFrozen?: boolean;
+  /** Present in a slide show. */
+  readonly isPlaying?: boolean | undefined;
 }
 
 const barOf: Readonly<Record<Exclude<SectionName, 'members'>, readonly AnyBinding[]>> = {
@@ -170,8 +172,16 @@ const frozenLabels: Readonly<Partial<Record<AnyBinding, string>>> = {
   earlier: 'step back',
   later: 'step on',
 };
+const barOfSlides: readonly AnyBinding[] = ['freeze', 'earlier', 'later', 'first', 'live'];
+
+function labelOf(name: AnyBinding, { isFrozen, isPlaying }: Situation): string | undefined {
+  if (isPlaying === undefined) return isFrozen ? frozenLabels[name] : undefined;
+  return name === 'freeze' ? (isPlaying ? 'pause' : 'play') : name === 'live' ? 'end' : frozenLabels[name];
+}
+
 /** Keys that are shown at the right end, whatever the width. */
-function always(focus: SectionName, { isOver }: Situation): readonly Binding[] {
+function always(focus: SectionName, { isOver, isPlaying }: Situation): readonly Binding[] {
+  if (isPlaying !== undefined) return ['help', 'quit'];
   return ['focus-next', focus === 'members' && !isOver ? 'output' : 'zoom', 'palette', 'help', 'quit'];
 }
 
@@ -193,7 +203,7 @@ const ofMember: readonly AnyBinding[] = [
 function offered(focus: SectionName, situation: Situation, keymap: Keymap): readonly AnyBinding[] {
   const { selected, hasFaults, isTyping, isOver } = situation;
   if (isTyping) return ['type-end'];
-  if (isOver) return barOfRecording;
+  if (isOver) return situation.isPlaying === undefined ? barOfRecording : barOfSlides;
   if (situation.isFrozen && focus !== 'logs') return barOfSteps;
   const onLinks = situation.hasRelay && selected?.member == null ? linkBindings : [];
   const own = focus === 'members' ? [...ofProcess(selected), ...onLinks] : barOf[focus];
@@ -236,7 +246,7 @@ export function keyBarView(focus: SectionName, situation: Situation, keymap: Key
     .map((binding) => keyCell(keymap, binding))
     .filter((cell) => cell !== null);
   const own = offered(focus, situation, keymap)
-    .map((name) => keyCell(keymap, name, situation.isFrozen ? frozenLabels[name] : undefined))
+    .map((name) => keyCell(keymap, name, labelOf(name, situation)))
     .filter((cell) => cell !== null);
   // The palette has all commands for which the bar has no room.
   while (right.length > (width < nameWidthMin ? 2 : 3) && cellsWidth(right) > width / 3) right.shift();

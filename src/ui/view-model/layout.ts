@@ -46,6 +46,8 @@ export interface Contents {
   readonly hasLoad?: boolean;
   /** The number of Raft logs that the leadership view shows. */
   readonly raftLogs?: number;
+  /** Whether the leadership view shows a slide, for which the open links matter more than the timeline. */
+  readonly isSlide?: boolean;
   /** Whether all processes are etcds, whose routine lines the overview leaves out. */
   readonly hasOnlyEtcds?: boolean;
   /** Returns how many rows the timeline fills of a body of this size. The logs get the others. */
@@ -97,6 +99,7 @@ function sectionsOf(view: ViewName, body: Rect, contents: Contents, isTour: bool
     case 'overview':
       return overview(body, contents, isTour);
     case 'leadership':
+      if (contents.isSlide) return slide(body, contents);
       return withRaftLogs(above('timeline', body, contents), contents.raftLogs ?? 0);
     case 'links':
       return above('links', body, contents);
@@ -139,6 +142,23 @@ function overview(body: Rect, contents: Contents, isTour: boolean): Layout['sect
     if (links > 0) sections.push({ name: 'links', rect: { ...middle, column: left + 1, width: links } });
   }
   return hasLogs ? [...sections, { name: 'logs', rect: bottom }] : sections;
+}
+
+/** Gives each section what it needs, in this order, as far as there is room. The timeline gets the rest. */
+function slide(body: Rect, { processes, raftLogs = 0 }: Contents): Layout['sections'] {
+  const wanted: readonly (readonly [SectionName, number])[] = [
+    ['members', Math.min(processes + 2, Math.max(sectionMin, body.height - raftLogs - 1))],
+    ['raft', raftLogs === 0 ? 0 : raftLogs + 2],
+    ['links', sectionMin + 1],
+    ['timeline', body.height],
+  ];
+  let { row } = body;
+  return wanted.flatMap(([name, rows]): Layout['sections'] => {
+    const height = Math.min(rows, body.row + body.height - row);
+    if (height < sectionMin) return [];
+    row += height;
+    return [{ name, rect: { ...body, row: row - height, height } }];
+  });
 }
 
 /** Puts the Raft logs above the timeline: a title, the indexes and a row for each member, as far as there is room. */

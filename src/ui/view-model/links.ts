@@ -7,10 +7,12 @@ import {
   type CallFacts,
   type FaultFacts,
   isEtcd,
+  isMember,
   type LinkFacts,
   type Observation,
 } from '../../supervisor/observe/model.ts';
 import { processStyle } from '../theme.ts';
+import { wrapLine } from '../tour/wrap.ts';
 import { clipLine, clipStart, type Line, lineWidth, padTo, printable, type Span, shortName, span } from './line.ts';
 
 const wideCell = 15;
@@ -31,7 +33,9 @@ export function linksWidth(members: number): number {
 export function linksView(
   observation: Observation,
   { width, height }: { readonly width: number; readonly height: number },
+  isBrief = false,
 ): LinksView {
+  if (isBrief) return { lines: wrapLine([openLinksSpan(observation)], width).slice(0, height) };
   const members = observation.processes.filter(isEtcd);
   if (members.length === 0 && observation.calls === undefined)
     return { lines: [[span('This view shows links of etcd members, and the run has none.', 'dim')]] };
@@ -41,6 +45,18 @@ export function linksView(
   // "No faults." gives way to the callers.
   const callers = callerLines(observation, observation.faults.length === 0 ? room : room - faults.length);
   return { lines: [...matrix, ...callers, ...faults].slice(0, height).map((line) => clipLine(line, width)) };
+}
+
+/** Says between which members messages get through. */
+function openLinksSpan({ processes, faults }: Observation): Span {
+  const names = processes.filter(isMember).map(({ name }) => name);
+  const pairs = names.flatMap((one, at) => names.slice(at + 1).map((other) => [one, other] as const));
+  const open = pairs.flatMap(([one, other]) => {
+    const [forth, back] = [!isCut(faults, one, other), !isCut(faults, other, one)];
+    return forth ? `${one} ${back ? '↔' : '→'} ${other}` : back ? `${other} → ${one}` : [];
+  });
+  if (open.length === pairs.length && open.every((text) => text.includes('↔'))) return span('No link is cut.', 'good');
+  return span(open.length === 0 ? 'All links are cut.' : printable(`Only these are open: ${open.join(', ')}`), 'fault');
 }
 
 function matrixLines(members: Observation['processes'], observation: Observation, width: number): Line[] {

@@ -1,6 +1,7 @@
 /** The table of processes and services: which columns fit, and what they contain. Pure. */
 
 import { displayWidth } from '../../base/display-width.ts';
+import type { RefusalReason } from '../../etcd/admin-protocol.ts';
 import { ageText, bytesText, countText, latencyText, percentText, sparkline } from '../../supervisor/observe/format.ts';
 import {
   isEtcd,
@@ -10,6 +11,7 @@ import {
   type ProcessFacts,
   type ServiceFacts,
 } from '../../supervisor/observe/model.ts';
+import { namesIn } from '../../supervisor/observe/process-names.ts';
 import { withLeadersUpToDate } from '../../supervisor/observe/raft-log.ts';
 import { processStyle } from '../theme.ts';
 import { addressesOf, addressesText } from './addresses.ts';
@@ -26,6 +28,9 @@ export interface MembersView {
   /** How many processes and services there are. */
   readonly total: number;
 }
+
+/** What the columns are about, beside names, roles and terms. */
+export type MembersTopic = 'usage' | 'votes' | 'both';
 
 interface Column {
   readonly title: string;
@@ -208,6 +213,46 @@ const columns: readonly Column[] = [
   },
 ];
 
+const refusalTexts: Readonly<Record<RefusalReason, string>> = {
+  voted: 'already voted',
+  log: 'older log',
+  leader: 'has a leader',
+};
+
+const voteColumn: Column = {
+  title: 'VOTE',
+  align: 'left',
+  priority: 94,
+  widthMax: nameWidthMax,
+  cell: (process, observation) =>
+    memberCell(({ vote = '0' }) => (vote === '0' ? null : span(printable(namesIn(observation)(vote)))))(
+      process,
+      observation,
+    ),
+};
+
+const refusalColumn: Column = {
+  title: 'REFUSED',
+  align: 'left',
+  priority: 93,
+  widthMax: 2 * nameWidthMax,
+  cell: (process, observation) =>
+    memberCell(({ refusal }) => {
+      if (refusal == null) return null;
+      const candidate = printable(namesIn(observation)(refusal.candidate));
+      return span(`${candidate}${refusal.isPreVote ? ' (pre-vote)' : ''}: ${refusalTexts[refusal.reason]}`, 'warn');
+    })(process, observation),
+};
+
+/** Adds the votes after the term, if any member reports them. The refusals come last, where their width moves nothing. */
+function withVotes(all: readonly Column[], processes: readonly ProcessFacts[], topic: MembersTopic): readonly Column[] {
+  if (topic === 'usage') return all;
+  const head = all.filter(({ priority }) => priority > voteColumn.priority);
+  const rest = topic === 'both' ? all.slice(head.length) : [];
+  const hasVotes = processes.some(({ member }) => member?.vote !== undefined);
+  return hasVotes ? [...head, voteColumn, ...rest, refusalColumn] : [...head, ...rest];
+}
+
 /** What cannot be seen of a member that runs elsewhere. */
 const localTitles = ['ELECTION TIMER', 'CPU', 'RSS', 'UP', 'STARTS', 'PID'];
 const plainTitles = ['NAME', 'ROLE', 'CPU', 'RSS', 'UP', 'STARTS', 'PID', 'ENDPOINT'];
@@ -264,11 +309,12 @@ export function membersView(
   selected: string | null,
   width: number,
   height: number,
+  topic: MembersTopic = 'usage',
 ): MembersView {
   const { services = [] } = observation;
   const processes = withLeadersUpToDate(observation.processes);
   const names = rowNames(observation);
-  const useful = columnsFor(processes);
+  const useful = withVotes(columnsFor(processes), processes, topic);
   const cells = [
     ...processes.map((process) => useful.map((column) => column.cell(process, observation))),
     ...services.map((service) => useful.map((column) => column.serviceCell?.(service, observation) ?? nothing)),

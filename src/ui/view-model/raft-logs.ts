@@ -88,11 +88,12 @@ function cellOf(report: MemberFacts | null, index: Column, previous: number, wid
   return span(`[${text}]`, term === null ? 'dim' : processStyle(term));
 }
 
-/** Labels the first column, the one after each gap, and each fifth index, as far as the labels fit. */
+/** Labels each index if its label fits in its cell. Otherwise the first column, the one after each gap, and each fifth index. */
 function rulerOf(columns: readonly Column[], cellWidth: number): string {
   let ruler = '';
+  const step = String(columns.at(-1)).length < cellWidth ? 1 : 5;
   for (const [at, index] of columns.entries()) {
-    const isLabelled = index !== null && (index % 5 === 0 || columns[at - 1] == null);
+    const isLabelled = index !== null && (index % step === 0 || columns[at - 1] == null);
     if (isLabelled && ruler.length <= at * cellWidth) ruler = `${ruler.padEnd(at * cellWidth)} ${index}`;
   }
   return ruler;

@@ -5,7 +5,7 @@
 
 import { groupBy } from '../../base/group-by.ts';
 import { campaignBehind, lastElected } from '../../supervisor/observe/campaigns.ts';
-import { clockMsText } from '../../supervisor/observe/format.ts';
+import { clockMsText, latencyText } from '../../supervisor/observe/format.ts';
 import type { MessageFacts, Observation, RunEvent } from '../../supervisor/observe/model.ts';
 import { type NameOf, namesIn } from '../../supervisor/observe/process-names.ts';
 import { type Line, lineWidth, printable, type Span, span } from './line.ts';
@@ -125,6 +125,10 @@ function messageLine(
 ): Span[] {
   const { from, to, fate } = message;
   const route = `${printable(nameOf(from))} → ${printable(nameOf(to))} `;
+  if (fate === 'held' && arrivedMs !== null) {
+    const late = `  arrived after ${latencyText(Math.max(0, arrivedMs - message.atMs))}`;
+    return [span(route), span(meaningOf(message), 'title'), span(late, 'dim')];
+  }
   const lost = fate !== null ? `  ${fate} by a fault` : arrivedMs === null && reportsArrivals ? '  did not arrive' : '';
   return [span(route), span(meaningOf(message), 'title'), span(lost, 'bad')];
 }
@@ -147,6 +151,8 @@ function meaningOf({ type, term, reject, index, entries }: MessageFacts): string
     case 'MsgApp':
       return entries === 0 ? `I lead term ${term}.` : `I lead term ${term}. Save what follows entry ${index}.`;
     case 'MsgAppResp':
+      // The response to a leader of an earlier term has nothing but the term.
+      if (!reject && index === 0) return `I am in term ${term} already.`;
       return reject ? `I do not have entry ${index}.` : `I have everything up to entry ${index}.`;
     case 'MsgHeartbeat':
       return `I still lead term ${term}.`;

@@ -46,7 +46,7 @@ describe('steps on single members', () => {
     expect(problemsOf('{ sequence: [{ wait: 1s }] }', [...kv, ...membersOf('db', ['p'])])).toContain(
       'a single declared',
     );
-    expect(problemsOf('{ writes: 1, to: x }', kv)).toContain('requires the built-in load on etcd, or a workload');
+    expect(problemsOf('{ writes: 1, to: x }', kv)).toContain('requires etcd without a load command, or a workload');
     expect(problemsOf('{ names: { a: leader } }, { fault: pause a }, { wait: a is in the term of y }', kv)).toBe('');
   });
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { messageType } from '../../../src/etcd/proto/raftpb.ts';
+import { messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import { Cluster, electionTicks } from './harness/cluster.ts';
 
 describe('a follower that hears no leader', () => {
@@ -184,5 +184,26 @@ describe('a leader', () => {
     expect(cluster.raft(1).leadership?.successor).toBe(0n);
     cluster.forge('transferLeader', 2, 1, { term: 2 });
     expect(cluster.roles[1]).toBe('leader 3');
+  });
+});
+
+describe('a refusal', () => {
+  test('names the candidate and the vote that was cast already, until the term ends', () => {
+    const cluster = Cluster.led(3, { preVote: false });
+    const { term, log } = cluster.raft(2);
+    const request = { term, index: log.lastIndex, logTerm: log.last.term };
+    cluster.raft(2).receive(newMessage(messageType.vote, 3n, 2n, request));
+    expect(cluster.raft(2).refusal).toEqual({ candidate: 3n, term, isPreVote: false, reason: 'voted' });
+    cluster.raft(2).receive(newMessage(messageType.heartbeat, 3n, 2n, { term: term + 1 }));
+    expect(cluster.raft(2).refusal).toBeNull();
+  });
+
+  test('of a pre-vote is noted only for an older log', () => {
+    const raft = Cluster.led(3).raft(2);
+    const { term, log } = raft;
+    raft.receive(newMessage(messageType.preVote, 3n, 2n, { term, index: log.lastIndex, logTerm: log.last.term }));
+    expect(raft.refusal).toBeNull();
+    raft.receive(newMessage(messageType.preVote, 3n, 2n, { term, index: 1, logTerm: 1 }));
+    expect(raft.refusal).toMatchObject({ isPreVote: true, reason: 'log' });
   });
 });

@@ -36,7 +36,7 @@ it('aligns the entries, and shows only the commit index of a real member', () =>
       { source: 'poll', raftIndex: 3 },
     ),
   ).toEqual([
-    'index  1           5',
+    'index  1  2  3  4  5',
     'etcd1 [1][2](2)(2)(2) commit 2, 3 uncommitted',
     'etcd2 [1][2][3][3]    commit 4',
     'etcd3 [?][?][?]       commit 3, log unreported',

@@ -200,11 +200,12 @@ export class MemberSteps {
     const hidden = this.#context.run.supervisor.processes.flatMap(({ spec }) =>
       spec.membership?.patterns.candidate === null ? spec.name : [],
     );
+    const unwatchLogs = state.type === 'log' ? this.#context.run.observer.watchRaftLogs() : undefined;
     const reached = await this.until(withinMs, async (standings) => {
       const isStalled = clock.monotonicMs() > stalledMs && termsOf(standings) === firstTerms;
       const unseenCandidates = hidden.filter((name) => standings.get(name)?.term !== earlier.get(name)?.term);
       return unmetState(state, standings, this.#membersOf, { isStalled, unseenCandidates });
-    });
+    }).finally(unwatchLogs);
     return reached.ok ? ok(standingsText(members, this.#known)) : reached;
   }
 

@@ -21,6 +21,8 @@ export const pendingMaxMs = 15_000;
 
 /** etcd puts at most 1 MiB of entries into one message. */
 const burstBytes = 32 * 1024;
+/** The size of a burst that fills more than one message, however few writes it has. etcd accepts a request of 1.5 MiB. */
+export const wholeBurstBytes = 40 * burstBytes;
 
 /** The key that writes go to. The load has other keys. */
 export const probeKey = 'clusterctl/chaos/probe';
@@ -86,10 +88,10 @@ export class MemberWrites {
    * Sends `count` writes on one connection, and waits for long. A write of a burst needs no login, for which a member
    * without a quorum would wait. It is large, so that a leader needs several messages for a few dozen.
    */
-  send(count: number, isBurst: boolean): Promise<Written> {
+  send(count: number, isBurst: boolean, bytes = burstBytes): Promise<Written> {
     return this.#withClient(isBurst ? null : environmentUser(), (client) => {
       const write = async () => {
-        const response = await this.#putWith(client, chosenWriteTimeoutMs, isBurst ? burstBytes : 0);
+        const response = await this.#putWith(client, chosenWriteTimeoutMs, isBurst ? bytes : 0);
         return response.ok ? ok(undefined) : err(response.error.message);
       };
       return shareWrites(count, isBurst ? count : sequentialClients, this.#signal, (use) => use(write));

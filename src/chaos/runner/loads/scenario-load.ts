@@ -13,6 +13,7 @@ import type { FaultImpact } from '../clusters/fault-impact.ts';
 import type { MemberWriter } from '../clusters/member-steps.ts';
 import { excuseWriteGap } from '../context/stalls.ts';
 import type { StepContext } from '../context/step-context.ts';
+import { MemberWrites, probeKey, wholeBurstBytes } from '../expect/member-writes.ts';
 import { inconclusive } from '../judge.ts';
 import type { ScenarioRequest } from '../request.ts';
 import { commandLoad } from './command-load.ts';
@@ -80,8 +81,14 @@ export class ScenarioLoad implements FailoverClient, MemberWriter {
 
   readonly aroundSequence: AroundSequence = (execute) => this.#load?.aroundSequence?.(execute) ?? execute();
 
+  /** Without a load, only etcd takes writes. A single one then fills a Raft message, so that logs stay short. */
   sendWrites(member: string, count: number, options: WriteOptions): Promise<Written> | null {
-    return this.#load?.sendWrites?.(member, count, options) ?? null;
+    if (this.#load !== null) return this.#load.sendWrites?.(member, count, options) ?? null;
+    const { members, prefix, clock } = this.#context;
+    const endpoint = members.get(member);
+    if (endpoint === undefined) return null;
+    const writes = new MemberWrites(endpoint, `${prefix}${probeKey}`, options.signal, clock);
+    return writes.send(count, options.isBurst, Math.ceil(wholeBurstBytes / count));
   }
 
   writeAt(member: string): Promise<Result<string, string>> | null {

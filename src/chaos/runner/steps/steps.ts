@@ -7,6 +7,7 @@ import { ok, type Result } from '../../../base/result.ts';
 import { groupIn } from '../../../faults/model/target-resolver.ts';
 import { targetsOf } from '../../../faults/planning/plan.ts';
 import { isInjection, verbOf } from '../../../faults/table.ts';
+import type { StateCaption } from '../../recording/format.ts';
 import type { CheckReport, StepResult } from '../../result/result.ts';
 import type { PlannedStep, Task } from '../../scenario/schedule.ts';
 import type { Actions } from '../actions/actions.ts';
@@ -107,17 +108,27 @@ export class StepRunner {
       if (this.#hasStopped || interrupted.aborted) return;
       const { task } = step;
       await this.#steering?.members.prepareFor(steps[at + 1]?.task);
-      if (step.says !== undefined) this.#progress.say?.(this.#steering?.members.withMembers(step.says) ?? step.says);
-      if ('steps' in task || task.type === 'sequence') this.#rechecks.replace(step.expect);
+      if (step.says !== undefined) this.#progress.say?.(this.#withMembers(step.says));
+      const isGroup = 'steps' in task || task.type === 'sequence';
+      if (isGroup) this.#rechecks.replace(step.expect);
       if (task.type === 'sequence') await this.#sequence(step, task);
       else if (task.type === 'list') await this.carryOut(task.steps);
       else if (task.type === 'parallel') await Promise.all(task.steps.map((branch) => this.carryOut([branch])));
-      else {
-        await this.#single(step, task, step.atMs === null ? null : startMs + step.atMs);
-        continue;
-      }
-      await this.#expectAfter(step);
+      else await this.#single(step, task, step.atMs === null ? null : startMs + step.atMs);
+      if (isGroup) await this.#expectAfter(step);
+      if (this.#progress.reached && task.type !== 'sequence' && (!isGroup || step.says !== undefined))
+        await this.#reached('step', step);
     }
+  }
+
+  async #reached(kind: StateCaption['kind'], { text, says }: Pick<PlannedStep, 'text' | 'says'>): Promise<void> {
+    // The sentence of a step that has not passed would be false.
+    const say = says === undefined || this.#hasStopped ? {} : { say: this.#withMembers(says) };
+    await this.#progress.reached?.({ kind, text, ...say, ...(this.#try !== null && { try: this.#try }) });
+  }
+
+  #withMembers(sentence: string): string {
+    return this.#steering?.members.withMembers(sentence) ?? sentence;
   }
 
   /**
@@ -169,7 +180,8 @@ export class StepRunner {
     await Promise.all([this.#rechecks.close(), this.#steering?.members.endWrites()]);
   }
 
-  async #sequence({ text, name, line }: PlannedStep, task: Extract<Task, { type: 'sequence' }>): Promise<void> {
+  async #sequence(step: PlannedStep, task: Extract<Task, { type: 'sequence' }>): Promise<void> {
+    const { text, name, line } = step;
     invariant(this.#steering !== undefined, 'a scenario with a sequence passes its steering to its steps');
     const startMs = this.#clock.monotonicMs();
     this.#progress.begin('prepare the sequence', 0);
@@ -182,7 +194,7 @@ export class StepRunner {
     };
     const done =
       absence === null
-        ? await runSequence(task, { ...tools, carryOut: (steps, number) => this.#tryOnce(steps, number) })
+        ? await runSequence(task, { ...tools, carryOut: (steps, number) => this.#tryOnce(step, steps, number) })
         : ({ outcome: 'inconclusive', detail: absence } as const);
     if (this.#context.interrupted.aborted || this.#hasStopped) return;
     const endMs = this.#clock.monotonicMs();
@@ -190,9 +202,10 @@ export class StepRunner {
   }
 
   /** The step that misses its state counts as passed, because the result of the sequence reports it. */
-  async #tryOnce(steps: readonly PlannedStep[], number: number): Promise<StepResult | null> {
+  async #tryOnce(sequence: PlannedStep, steps: readonly PlannedStep[], number: number): Promise<StepResult | null> {
     const first = this.#results.length;
     this.#try = number;
+    if (this.#progress.reached) await this.#reached('start', sequence);
     await this.carryOut(steps).finally(() => {
       this.#try = null;
     });
@@ -201,7 +214,9 @@ export class StepRunner {
     if (miss === undefined || own.some(({ outcome }) => outcome === 'failed')) return null;
     for (const [at, result] of own.entries()) this.#results[first + at] = { ...result, outcome: 'passed' };
     this.#hasStopped = false;
-    this.#progress.say?.(`Try ${number} has missed its state: ${miss.detail.replace(/^not reached: /, '')}.`);
+    const says = `Try ${number} has missed its state: ${miss.detail.replace(/^not reached: /, '')}.`;
+    this.#progress.say?.(says);
+    if (this.#progress.reached) await this.#reached('miss', { text: sequence.text, says });
     return miss;
   }
 

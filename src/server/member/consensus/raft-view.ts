@@ -1,5 +1,5 @@
 /** A member's Raft state as observers see it: metrics, the simulation, and faults. */
-import type { RoleName } from '../../raft/events.ts';
+import type { Refusal, RoleName } from '../../raft/events.ts';
 import type { Raft } from '../../raft/raft.ts';
 
 export interface RaftView {
@@ -7,6 +7,9 @@ export interface RaftView {
   readonly term: number;
   /** The leader's id, or 0n while none is known. */
   readonly leader: bigint;
+  /** The candidate that has its vote in this term, or 0n. */
+  readonly vote: bigint;
+  readonly refusal: Refusal | null;
   /** The index of the first entry that is still in memory. A member that needs an earlier one is sent a snapshot. */
   readonly firstIndex: number;
   /** The index of the last entry, durable or not. */
@@ -30,11 +33,13 @@ export interface ElectionTimer {
   readonly campaignInMs: number;
 }
 
-export function raftView({ role, term, leader, log, configuration, leadership }: Raft): RaftView {
+export function raftView({ role, term, leader, vote, refusal, log, configuration, leadership }: Raft): RaftView {
   return {
     role,
     term,
     leader,
+    vote,
+    refusal,
     firstIndex: log.start.index + 1,
     lastIndex: log.lastIndex,
     committed: log.committed,

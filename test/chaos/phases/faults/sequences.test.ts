@@ -101,7 +101,7 @@ describe('the election sequences of a search', () => {
       'second-vote and laggard',
     ],
     [etcdOf(5), 'explore: { except: [pause leader] }', [], 'etcd gets no election sequence: left out by explore'],
-    [raft, '', ['second-vote', 'late-vote'], 'a step with writes requires the built-in load on etcd, or a workload'],
+    [raft, '', ['second-vote', 'late-vote'], 'a step with writes requires etcd without a load command, or a workload'],
     [{ ...raft, calls: [] }, '', [], 'the links between its members bypass the relay'],
   ])('are chosen in case %#', async (topology, text, expected, caveat) => {
     const { names, limits } = await planned(topology, text);

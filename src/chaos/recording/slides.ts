@@ -1,0 +1,89 @@
+/** Turns the recording of a scenario into slides: each is a sentence, with the state of which it is true. Pure. */
+import { isMember, type Observation } from '../../supervisor/observe/model.ts';
+import type { StateRecord } from './format.ts';
+import type { RecordedRun } from './read.ts';
+import { Replay } from './replay.ts';
+
+export interface Slide {
+  readonly sentence: string;
+  /** Explanations of what else the state shows. */
+  readonly notes: readonly string[];
+  readonly observation: Observation;
+}
+
+/** The last slide. */
+export interface Ending extends Omit<Slide, 'observation'> {
+  /** When a violation was complete, on the recording's clock. Null if the scenario has none. */
+  readonly violationMs: number | null;
+}
+
+/** The facts of a member are recorded up to this long after they became true. */
+const reportDelayMs = 250;
+
+/** Each appears on the first slide to which it applies. */
+const explanations: readonly {
+  readonly text: string;
+  applies(state: StateRecord, now: Observation, before?: Observation): boolean;
+}[] = [
+  {
+    text: 'The test has already replaced the leader once, to measure the election timeout.',
+    applies: ({ kind }) => kind === 'start',
+  },
+  {
+    text: 'A new leader at once appends an empty entry of its own term.',
+    applies: (_, now, before) => before !== undefined && newestEntryTerm(now) > newestEntryTerm(before),
+  },
+  {
+    text: 'Before a member campaigns, it is a pre-candidate, and asks for pre-votes: "would you vote for me?" That changes no term and no vote.',
+    applies: (_, { processes }) =>
+      processes.some(
+        ({ state, member }) =>
+          state === 'running' && (member?.role === 'pre-candidate' || member?.refusal?.isPreVote === true),
+      ),
+  },
+];
+
+/** Leaves out the tries that have missed their state, and what came after a violation. */
+export function slidesOf(recorded: RecordedRun, { violationMs, ...ending }: Ending): readonly Slide[] {
+  const replay = new Replay(recorded);
+  const states = recorded.records.filter((record) => record.type === 'state');
+  const unexplained = new Set(explanations);
+  const slides: Slide[] = [];
+  for (const state of shownStates(states).filter(({ at }) => at <= (violationMs ?? at))) {
+    const observation = withLogs(replay.observationAt(state.at), state);
+    const due = [...unexplained].filter(({ applies }) => applies(state, observation, slides.at(-1)?.observation));
+    for (const explanation of due) unexplained.delete(explanation);
+    slides.push({ sentence: state.say ?? state.text, notes: due.map(({ text }) => text), observation });
+  }
+  if (violationMs === null)
+    return [...slides, { ...ending, observation: slides.at(-1)?.observation ?? replay.observationAt(replay.toMs) }];
+  const next = states.find(({ at }) => at >= violationMs && at <= violationMs + reportDelayMs);
+  const observation = replay.observationAt(next?.at ?? violationMs + reportDelayMs);
+  return [...slides, { ...ending, observation: next === undefined ? observation : withLogs(observation, next) }];
+}
+
+/** In a sequence that has sentences, the steps without one only lead to the next. */
+function shownStates(states: readonly StateRecord[]): readonly StateRecord[] {
+  const groups: StateRecord[][] = [];
+  for (const state of states) {
+    if (state.kind === 'miss') groups.pop();
+    else if (state.kind === 'start' || state.try === undefined) groups.push([state]);
+    else groups.at(-1)?.push(state);
+  }
+  return groups.flatMap((group) =>
+    group.some(({ kind, say }) => kind === 'step' && say !== undefined)
+      ? group.filter(({ say }) => say !== undefined)
+      : group,
+  );
+}
+
+function withLogs(observation: Observation, { logs }: StateRecord): Observation {
+  const processes = observation.processes.map((process) =>
+    isMember(process) ? { ...process, member: { ...process.member, log: logs[process.name] } } : process,
+  );
+  return { ...observation, processes };
+}
+
+function newestEntryTerm({ processes }: Observation): number {
+  return Math.max(0, ...processes.map(({ member }) => member?.log?.terms.at(-1)?.term ?? 0));
+}
