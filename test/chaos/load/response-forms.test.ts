@@ -136,6 +136,7 @@ it.each<[string, Respond, string, string]>([
     expect.stringContaining(shown),
     expect.stringContaining(`add ${line} to load.http.read`),
   ]);
+  expect(error).not.toMatch(/status 307.*add empty/);
   expect(await perform(leader, follower, { read: `path: v, ${line}`, write: line })).toBe('passed');
 });
 
@@ -166,4 +167,12 @@ it.each([
 ])('refuses a write with %s', (rule, message) => {
   const text = `load: { workload: register, http: { read: GET http://a/, write: { request: PUT http://a/$VALUE, ${rule} } } }`;
   expect(JSON.stringify(parseScenario('s.yaml', text))).toContain(message);
+});
+
+it('a finding shows an error that counts as no value, because a follower may refuse with the same', async () => {
+  const leader: Respond = ({ isWrite, value }) => (isWrite ? [200] : value === undefined ? [500] : [200, value]);
+  expect(await perform(leader, () => [500], { read: 'empty: [500]' })).toMatch(
+    /counts as no value.*got status 500.*does not lead/,
+  );
+  expect(await perform(leader, () => [500], { read: 'failed: [500]' })).toContain('has to tell the two apart');
 });

@@ -10,7 +10,7 @@ import type { Answer, OperationType, Request } from '../../history/workloads/his
 import { attemptText, type Client, type ClientContext } from './client.ts';
 import type { Attempt } from './plan.ts';
 import { keyAt, type Requests, releaseAfter } from './requests.ts';
-import { responseAdvice } from './response-advice.ts';
+import { ambiguityAdvice, responseAdvice } from './response-advice.ts';
 
 const retryMs = 200;
 /** After this many errors in a row, a program counts as broken, or a node as a follower. */
@@ -197,7 +197,11 @@ export class FirstPass {
     const { client, settleWithinMs } = this.#context.plan;
     const tried = `tried for ${settleWithinMs / 1_000} s, which load.settleWithin sets`;
     if (client.type === 'http')
-      return joined([tried, responseAdvice(done, reply === 'error' ? ['failed', 'empty', 'done'] : [])]);
+      return joined([
+        tried,
+        responseAdvice(done, reply === 'error' ? ['failed', 'empty', 'done'] : []),
+        reply === 'refused' && done.type === 'read' && done.exchange !== undefined ? ambiguityAdvice : '',
+      ]);
     if (reply === 'timeout') return `end each answer with a line feed, and flush it; ${tried}`;
     if (type === 'cas') return this.#withoutCas;
     return reply === 'error'

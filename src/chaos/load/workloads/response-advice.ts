@@ -20,13 +20,27 @@ export function responseAdvice({ type, exchange }: Attempt, keys: readonly Key[]
   const { method, url, redirect } = exchange;
   const via = redirect === undefined ? '' : `status ${redirect.status} to ${shownUrl(redirect.url.href)}, then `;
   const lines = keys
-    .filter((key) => (key !== 'empty' || isQuery(type)) && (key !== 'done' || exchange.status < 300))
+    .filter(
+      (key) =>
+        (key !== 'empty' || (isQuery(type) && redirect === undefined)) && (key !== 'done' || exchange.status < 300),
+    )
     .map((key) => `if that means ${meanings[key]}, add ${key}: [${ruleFor(exchange, key)}] to load.http.${type}`);
   return [`${method} ${shownUrl(url.href)} got ${via}${responseText(exchange)}`, ...lines].join('; ');
 }
 
+/** What the user can do if one response has two meanings. */
+export const ambiguityAdvice =
+  'if a member that does not lead responds in the same way as one without a value, the store has to tell the two apart';
+
+/** Whether only a rule of the user can have made a success of this response. */
+export function isErrorStatus({ status }: Exchange): boolean {
+  return status >= 400 && status !== 404;
+}
+
 /** For an operation among those that contradict each other. */
 export function unusualAdvice(attempt: Attempt): string {
+  if (attempt.type === 'read' && attempt.exchange !== undefined && isErrorStatus(attempt.exchange))
+    return `${requestText(attempt)} at ${attempt.node} counts as no value by the rule empty: ${responseAdvice(attempt, [])}; ${ambiguityAdvice}`;
   const reading = attempt.type === 'read' ? 'no value' : 'acknowledged';
   return `${requestText(attempt)} at ${attempt.node} counts as ${reading}, but its response is unlike those of the first pass: ${responseAdvice(attempt, ['failed'])}`;
 }

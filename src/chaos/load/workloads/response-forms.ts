@@ -1,6 +1,7 @@
 /** Learns in the first pass how a store responds when it succeeds, and when it has no value. Pure. */
 import { hasChanged, type OperationType } from '../../history/workloads/history.ts';
 import type { Attempt, Exchange, Reply } from './plan.ts';
+import { isErrorStatus } from './response-advice.ts';
 
 /** What the first pass has seen of one type of operation. */
 interface Seen {
@@ -81,14 +82,15 @@ export class ResponseForms {
     if (exchange === undefined || !(isEmptyRead || hasChanged(attempt))) return;
     const shape = shapeOf(exchange);
     if (isEmptyRead && !this.#emptyShapes.has(node)) this.#emptyShapes.set(node, shape);
-    if (this.#usualShapes?.has(shape) === false && this.#unusual.size < unusualMax)
+    const isUnusual = this.#usualShapes?.has(shape) === false || (isEmptyRead && isErrorStatus(exchange));
+    if (isUnusual && this.#unusual.size < unusualMax)
       this.#unusual.set(attempt.call, {
         ...attempt,
         exchange: { ...exchange, body: exchange.body.slice(0, shapeLengthMax) },
       });
   }
 
-  /** Returns the acknowledged write or the empty read that was called then, if its response was unlike those of the first pass. */
+  /** Returns the acknowledged write or the empty read that was called then, if its response was an error, or unlike those of the first pass. */
   unusualAt(callMs: number): Attempt | undefined {
     return this.#unusual.get(callMs);
   }
