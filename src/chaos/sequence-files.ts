@@ -25,12 +25,17 @@ export function readSequences(examples: string): readonly SequenceFile[] {
 const ownLessons: readonly string[] = ['figure-8', 'second-vote'];
 /** Any other lesson has one write for this many of its sequence. */
 const writesPerLessonWrite = 10;
+/** The last step elects a member for the load to read, and a lesson has no load. */
+const finalElection = /^ +- \{ fault: elect .*\n$(?!\n|.)/m;
 
 /** Returns a sequence for people to watch on bundled members: without a load, and with few entries. */
 export function lessonOf(examples: string, { text, scenario: { name } }: SequenceFile): ScenarioFile {
+  const shortened = text
+    .replace(/(?<=writes: )\d+/g, (count) => String(Math.ceil(Number(count) / writesPerLessonWrite)))
+    .replace(finalElection, '');
   const lesson = ownLessons.includes(name)
     ? readOwnFile(join(examples, 'lessons', `${name}.yaml`)).toString()
-    : `${text.replace(/(?<=writes: )\d+/g, (count) => String(Math.ceil(Number(count) / writesPerLessonWrite)))}load: false\n`;
+    : `${shortened}load: false\n`;
   const file = `${name}.yaml`;
   const parsed = parseScenario(file, lesson);
   invariant(parsed.ok, `the lesson ${name} is a valid scenario`);

@@ -81,6 +81,9 @@ export interface Drawn {
 
 /** The columns of the title `Members` and the lines around it. */
 const membersFrameColumns = 14;
+/** A slide also needs two rows for each member. If they do not fit, its panel is shorter. */
+const slideRowsBesideMembers = 18;
+const crowdedPanelRows = 5;
 const noPane: Line = [span('No log lines: this run keeps no history of them.', 'dim')];
 const titles: Readonly<Record<SectionName, string>> = {
   members: 'Members',
@@ -124,8 +127,15 @@ export class Frame {
       // Steps and the tour must not move what people are reading.
       ...(state.frozen === null && !hasPanel(state) && { timelineRows: (body: Size) => timelineOf(body).lines.length }),
     };
+    const isCrowded = isSlide(state) && size.height < slideRowsBesideMembers + 2 * contents.raftLogs;
     const zoomed = state.zoomed ? state.focus : null;
-    const layout = layoutOf(size, shownView(state), zoomed, contents, hasPanel(state) ? panelRows : 0);
+    const layout = layoutOf(
+      size,
+      shownView(state),
+      zoomed,
+      contents,
+      hasPanel(state) ? (isCrowded ? crowdedPanelRows : panelRows) : 0,
+    );
     const place = { observation, newest, writes, processScreen, state, theme, timelineOf };
     const bars = this.#bars(title, place, layout);
     const screen = new Rows(layout);

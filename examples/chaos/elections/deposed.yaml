@@ -7,9 +7,9 @@ steps:
     sequence:
       - { names: { a: leader, b: follower, c: voters } }
       - { fault: partition --only b=c, say: "$a is cut off, and does not know it." }
-      - { writes: 10, to: a, say: $a takes writes that reach nobody. }
+      - { writes: 10, to: a, say: What clients write to $a reaches nobody. }
       - { wait: b or c is leader, say: The others elect a successor. }
-      - { writes: 20, to: leader, until: acknowledged, say: The successor commits other writes at the same indexes. }
+      - { writes: 20, to: leader, until: acknowledged, say: The successor commits other entries at the same indexes. }
       - { wait: 0.5..1 timeouts }
       - { fault: heal --all }
       - { wait: caught-up, within: 20 timeouts, say: "All links have healed, and the members have caught up." }

@@ -17,7 +17,7 @@ steps:
       - { fault: pause a }
       - { fault: resume b }
       - { wait: c is up }
-      - { fault: elect b --voters c, say: "$b asks first. $c must refuse, because $b lacks committed entries." }
+      - { fault: elect b --voters c, say: "$b has had the first chance to be elected by $c. It must not win, because it lacks committed entries." }
       - repeat: 2
         do:
           - { fault: partition --only b>c }
@@ -25,17 +25,17 @@ steps:
           - { fault: partition --only c>b }
           - { wait: 0.03..0.06 timeouts }
       - { fault: partition --only none }
-      - { fault: elect c --voters b, until: elected, say: "$c is elected, and does not know yet what is committed." }
+      - { fault: elect c --voters b, until: elected, say: "$c is elected. It may serve reads only after it has committed an entry of its own term." }
       - repeat: 2
-        say: $c hears from $b, but cannot commit before $b has caught up.
+        say: $c and $b have exchanged a few messages. $c may commit only what $b has saved.
         do:
           - { fault: partition --only c>b }
           - { wait: 0.05..0.1 timeouts }
           - { fault: partition --only b>c }
           - { wait: 0.05..0.1 timeouts }
-      - { fault: partition --only b=c, say: "$b catches up, perhaps from a snapshot." }
-      - { writes: 1, to: leader, until: acknowledged }
-      - { fault: kill b, for: 1ms, say: $b crashes and restarts. }
+      - { fault: partition --only b=c }
+      - { writes: 1, to: leader, until: acknowledged, say: "$b has caught up, perhaps from a snapshot." }
+      - { fault: kill b, for: 1ms, say: "$b crashes, and will restart." }
       - { wait: b is up }
       - { fault: heal --all }
       - { wait: caught-up, within: 20 timeouts, say: "All links have healed, and the members have caught up." }

@@ -6,7 +6,7 @@ steps:
   - say: A vote counts only in the term for which it was cast.
     sequence:
       - { names: { a: leader, b: follower, c: voters } }
-      - { fault: partition --only a=b, say: "$c falls behind, so that it may vote for $a and for $b." }
+      - { fault: partition --only a=b, say: "$c is cut off, so that it falls behind and may vote for $a and for $b." }
       - { wait: 0.2 timeouts }
       - { fault: partition --only none }
       - { fault: elect b --voters c --hold-votes, say: "$c votes for $b, but the response is held." }

@@ -6,7 +6,7 @@ steps:
   - say: A log is more up to date by its last term, not by its length, and a follower commits only entries that the leader has confirmed.
     sequence:
       - { names: { a: leader, b: follower, c: voters } }
-      - { writes: 12, to: a, until: acknowledged, alone: true, say: "The load rests, so that these steps decide which log is longer." }
+      - { writes: 12, to: a, until: acknowledged, alone: true, say: "From now on only these steps write, so that they decide which log is longer." }
       - { fault: partition --only a=b }
       - { wait: 0.1..0.2 timeouts }
       - { fault: partition --only none, say: All links are cut. }
@@ -17,10 +17,10 @@ steps:
       - { wait: 0.2 timeouts }
       - { fault: partition --only none }
       - { fault: pause b }
-      - { fault: elect a --voters c, say: $a has the longer log and asks first. $c must refuse. }
-      - { fault: partition --only a=c, say: "$c leads, and replaces the entries of $a." }
+      - { fault: elect a --voters c, say: "$a has had the first chance to be elected by $c. It must not win, although its log is longer." }
+      - { fault: partition --only a=c }
       - { wait: a or c is leader }
-      - { writes: 5, to: leader, until: acknowledged }
+      - { writes: 5, to: leader, until: acknowledged, say: "$a and $c have a leader, whose entries have replaced those that were in conflict." }
       - { fault: heal --all }
       - { wait: caught-up, within: 20 timeouts, say: "All links have healed, and the members have caught up." }
       - { wait: 0.3..0.6 timeouts }

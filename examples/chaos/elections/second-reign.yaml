@@ -9,15 +9,15 @@ steps:
       - { fault: "partition --only a=b,a=c" }
       - { wait: 0.1 timeouts }
       - { fault: partition --only a=b }
-      - { writes: 40, to: a, say: $a copies entries to $b alone. }
-      - { wait: 0.2 timeouts }
+      - { writes: 40, to: a }
+      - { wait: 0.2 timeouts, say: $a has appended entries that can reach only $b. }
       - { fault: partition --only none }
       - { fault: pause b }
       - { fault: "elect c --voters d,e", until: elected, say: $d and $e elect $c. }
-      - { fault: "partition --only c=a,c=d,c=e", say: $c replaces the entries of $a. }
+      - { fault: "partition --only c=a,c=d,c=e" }
       - { writes: 1, to: c, until: acknowledged }
       - { wait: a is in the term of c }
-      - { wait: 0.3 timeouts }
+      - { wait: 0.3 timeouts, say: $c has replaced the entries of $a. }
       - { fault: partition --only c=a }
       - { wait: 0.1 timeouts }
       - { fault: partition --only none }
@@ -25,9 +25,9 @@ steps:
       - { fault: partition --only a=d }
       - { writes: 10, to: a, say: "$a reaches only $d, and must not count the old entries of $b." }
       - { wait: 0.5 timeouts }
-      - { fault: "partition --only b=c,b=e,c=e", say: "The other three go on without $a and $d." }
+      - { fault: "partition --only b=c,b=e,c=e" }
       - { fault: resume b }
-      - { wait: b or c or e is leader, within: 20 timeouts }
+      - { wait: b or c or e is leader, within: 20 timeouts, say: The other three have elected a leader without $a and $d. }
       - { writes: 15, to: leader, until: acknowledged }
       - { fault: heal --all }
       - { wait: caught-up, within: 20 timeouts, say: "All links have healed, and the members have caught up." }

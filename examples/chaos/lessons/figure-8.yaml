@@ -13,7 +13,7 @@ steps:
       - { writes: 1, to: a }
       - wait: c is one entry behind a
         within: 0.5 timeouts
-        say: "(a) $a leads, and appends a client's write: call it the old entry. It reaches nobody. In the paper, it is on two of five, a minority too."
+        say: "(a) $a leads, and appends a client's write: call it the old entry. It is the cell in parentheses, and reaches nobody. In the paper, it is on two of five, a minority too."
       - { fault: elect b --voters c, until: elected }
       - wait: c is one entry behind b
         within: 0.5 timeouts
@@ -32,7 +32,7 @@ steps:
       - { wait: 0.1 timeouts }
       - wait: a is leader
         within: 0.1 timeouts
-        say: (c) $a has copied the old entry to $c, so it is on a majority now. Yet $a must not commit it, because it is from an earlier term. (d) shows what could go wrong.
+        say: (c) $a has copied the old entry to $c, so it is on a majority now, and the link is cut again. Yet $a must not commit it, because it is from an earlier term. (d) shows what could go wrong.
       - { fault: partition --only none }
       - { fault: pause a }
       - { fault: resume b }

@@ -41,6 +41,13 @@ const explanations: readonly {
           state === 'running' && (member?.role === 'pre-candidate' || member?.refusal?.isPreVote === true),
       ),
   },
+  {
+    text: 'A member that still leads an earlier term has not heard of the later one.',
+    applies: (_, { processes }) => {
+      const leaders = processes.filter(({ state, member }) => state === 'running' && member?.role === 'leader');
+      return new Set(leaders.map(({ member }) => member?.term)).size > 1;
+    },
+  },
 ];
 
 /** Leaves out the tries that have missed their state, and what came after a violation. */
@@ -49,8 +56,11 @@ export function slidesOf(recorded: RecordedRun, { violationMs, ...ending }: Endi
   const states = recorded.records.filter((record) => record.type === 'state');
   const unexplained = new Set(explanations);
   const slides: Slide[] = [];
+  let before: Observation | undefined;
   for (const state of shownStates(states).filter(({ at }) => at <= (violationMs ?? at))) {
-    const observation = withLogs(replay.observationAt(state.at), state);
+    const whole = withLogs(replay.observationAt(state.at), state);
+    const observation = withNewRefusals(whole, before ?? whole);
+    before = whole;
     const due = [...unexplained].filter(({ applies }) => applies(state, observation, slides.at(-1)?.observation));
     for (const explanation of due) unexplained.delete(explanation);
     slides.push({ sentence: state.say ?? state.text, notes: due.map(({ text }) => text), observation });
@@ -80,6 +90,17 @@ function shownStates(states: readonly StateRecord[]): readonly StateRecord[] {
 function withLogs(observation: Observation, { logs }: StateRecord): Observation {
   const processes = observation.processes.map((process) =>
     isMember(process) ? { ...process, member: { ...process.member, log: logs[process.name] } } : process,
+  );
+  return { ...observation, processes };
+}
+
+/** A member reports a refusal for the rest of its term, by when the logs may no longer explain it. */
+function withNewRefusals(observation: Observation, before: Observation): Observation {
+  const old = new Set(before.processes.map(({ member }) => member?.refusal));
+  const processes = observation.processes.map((process) =>
+    isMember(process) && old.has(process.member.refusal)
+      ? { ...process, member: { ...process.member, refusal: null } }
+      : process,
   );
   return { ...observation, processes };
 }

@@ -12,6 +12,7 @@ import type { ScenarioFile } from '../../chaos/scenario-file.ts';
 import { lessonOf, readSequences } from '../../chaos/sequence-files.ts';
 import { examplesFolder } from '../../run/programs.ts';
 import { SlideShow } from '../../ui/slide-show.ts';
+import { wrapWords } from '../../ui/view-model/line.ts';
 import { ChaosScreen } from '../chaos-screen.ts';
 import { defineCommand } from '../command.ts';
 import { failed, misused } from '../complain.ts';
@@ -27,6 +28,8 @@ import { abortOnSignal } from '../signals.ts';
 import { wantsDashboard } from '../terminal-use.ts';
 import { clusterFlags, readScenarios } from './chaos-lint.ts';
 import { exitCodes, seedMax } from './chaos-run.ts';
+
+const sentenceWidthMin = 20;
 
 const { color, json: _, ...others } = screenFlags;
 const ownFlags = { ...unlisted(scenarioFlags), etcd: scenarioFlags.etcd, color, ...unlisted(others) };
@@ -95,9 +98,10 @@ async function watch([name, another]: readonly string[], flags: OwnValues): Prom
 }
 
 function listLessons(): number {
-  const width = Math.max(...sequenceNames.map((name) => name.length));
-  const lines = readSequences(examplesFolder).map(
-    ({ scenario }) => `  ${scenario.name.padEnd(width)}  ${scenario.steps[0]?.says ?? ''}`,
+  const indent = 4 + Math.max(...sequenceNames.map((name) => name.length));
+  const width = Math.max(sentenceWidthMin, (process.stdout.columns || 80) - indent - 1);
+  const lines = readSequences(examplesFolder).flatMap(({ scenario: { name, steps } }) =>
+    wrapWords(steps[0]?.says ?? '', width).map((line, row) => (row === 0 ? `  ${name}` : '').padEnd(indent) + line),
   );
   process.stdout.write(['clusterctl chaos watch NAME shows one of these lessons:', ...lines, ''].join('\n'));
   return exitCode.ok;

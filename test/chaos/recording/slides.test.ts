@@ -73,3 +73,14 @@ it('explains the empty entry and pre-votes once, where they first appear', () =>
   const [preVote, emptyEntry] = [/pre-votes/, /empty entry/].map((text) => [expect.stringMatching(text)]);
   expect(slides(lines).map(({ notes }) => notes)).toEqual([[], preVote, emptyEntry, [], []]);
 });
+
+it('shows a refusal only on the first slide after it', () => {
+  const refusal = { candidate: 'b1', isPreVote: false, reason: 'voted' };
+  const shown = slides([member({ refusal: null }), state('one'), member({ refusal }), state('two'), state('three')]);
+  expect(shown.map(({ observation }) => observation.processes[0]?.member?.refusal)).toEqual([
+    null,
+    refusal,
+    null,
+    null,
+  ]);
+});

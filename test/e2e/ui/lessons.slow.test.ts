@@ -171,7 +171,7 @@ it('second-vote says what each step shows, and refuses a real vote', { timeout }
   const screens = await watch(test, 'second-vote', 0);
   const [, voter, second, first] =
     /^(\w+) refuses (\w+), .*? voted for (\w+)/.exec(sentenceOf(screens.at(-2) ?? '')) ?? [];
-  expect(screens.slice(0, 2).map(sentenceOf).join()).toContain('it is a pre-candidate');
+  expect(sentenceOf(screens[1] ?? '')).toContain('it is a pre-candidate');
   const isRefused: Step[1] = (a, b, c) =>
     expect(c).toMatchObject({ term: b.term, vote: a.name, refused: `${b.name}: already voted` });
   expectSteps(

@@ -1,0 +1,18 @@
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { lessonOf, readSequences } from '../../src/chaos/sequence-files.ts';
+
+const examples = join(import.meta.dirname, '../../examples/chaos');
+
+it.each(readSequences(examples).map((file) => [file.scenario.name, file] as const))(
+  'the lesson %s has no load, no election for a load, and at most ten writes in a step',
+  (_, file) => {
+    const { scenario, text } = lessonOf(examples, file);
+    expect(scenario.load).toEqual({ type: 'none' });
+    expect(text).not.toContain('read its copy');
+    expect(text).toContain('fault: partition');
+    expect(Math.max(0, ...[...text.matchAll(/writes: (\d+)/g)].map(([, count]) => Number(count)))).toBeLessThanOrEqual(
+      10,
+    );
+  },
+);
