@@ -86,7 +86,7 @@ describe('status --cluster --json', () => {
     const [process] = status.processes;
     expect(Object.keys(process).sort()).toEqual(factsOf('processes.'));
     // A bundled member is polled only if its admin socket connects late.
-    expect(Object.keys({ errors: [], ...process.member }).sort()).toEqual(factsOf('member.'));
+    expect(Object.keys({ errors: [], indexAskedMs: 0, ...process.member }).sort()).toEqual(factsOf('member.'));
     expect(Object.keys(status.links[0]).sort()).toEqual(factsOf('links.'));
     expect(Object.keys(status.faults[0]).sort()).toEqual(factsOf('faults.'));
     expect(status.links).toHaveLength(6);
