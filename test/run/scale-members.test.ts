@@ -115,6 +115,14 @@ it('scale ends with the wanted voters and all data after any interruptions and r
   await fc.assert(property, { numRuns: sweep(240) });
 }, 120_000);
 
+it('a new member joins although another was removed after it had been added', async () => {
+  const cluster = clusterOf(4);
+  const change = { type: 'replace', member: 0, isLearnerFirst: false } as const;
+  await live(cluster, { change, endsAt: 12, removal: { at: 11, member: 0 } }, new Map());
+  expect(await finished(new ModelledRun(cluster).scale(4))).toMatchObject({ ok: true });
+  expectWhole(cluster, 4);
+});
+
 it('a learner from outside is never promoted, and the remedy of scale works', async () => {
   const cluster = clusterOf(3);
   const first = new ModelledRun(cluster);

@@ -129,7 +129,12 @@ async function finishJoining(name: string, { members, isCurrent }: Membership, t
   // `scale` names or repairs a change from outside.
   if (isCurrent && (listed === undefined || (listed.isLearner && !isRecordedLearner(listed, readFaultNote(dataDir)))))
     return done;
-  if (processCalled(name, tools).state === 'stopped') return done;
+  if (processCalled(name, tools).state === 'stopped') {
+    if (listed === undefined || !wasToldOthers(dataDir, listed, members)) return done;
+    await replaceData(dataDir, { added: listed, listed: members });
+    await start(name, tools);
+    return err(`${name} has not joined`);
+  }
   if (!isCurrent || listed === undefined) return noQuorum;
   if (listed.isLearner) {
     const promoted = await tryPromotion(listed.id, endpointsWithout(name, tools), tools);
@@ -139,6 +144,23 @@ async function finishJoining(name: string, { members, isCurrent }: Membership, t
   } else if (listed.name === '') return err(`${name} has not joined`);
   dropFaultNote(dataDir);
   return done;
+}
+
+/** Whether a new member of ours cannot join, because the members have changed since it was added. */
+function wasToldOthers(dataDir: string, own: ListedMember, members: readonly ListedMember[]): boolean {
+  const note = readFaultNote(dataDir);
+  if (note?.type !== 'joining' || note.initialCluster === undefined || own.name !== '' || hasData(dataDir))
+    return false;
+  const isOurs = note.learnerId === undefined ? !own.isLearner : isRecordedLearner(own, note);
+  const told = note.initialCluster.split(',').map((pair) => pair.slice(pair.indexOf('=') + 1));
+  return (
+    isOurs &&
+    told.toSorted().join() !==
+      members
+        .flatMap(({ peerUrls }) => peerUrls)
+        .toSorted()
+        .join()
+  );
 }
 
 /** Whether the voters that do not wait for their replacement are too few without this one. */

@@ -86,7 +86,7 @@ steps:
   it('the routine operations find a client that takes a learner for an endpoint, and blame only the replacement', async () => {
     const { chaos } = etcdProject(3, 'explore: { only: [operations] }');
     const { findings, summary, trials }: Exploration = JSON.parse(
-      (await chaos('explore s.yaml --max-findings 1 --json')).stdout,
+      (await chaos('explore s.yaml --for 5m --max-findings 1 --json')).stdout,
     );
     expect(findings, `${summary} ${trials[0]?.detail}`).toMatchObject([
       {
