@@ -22,7 +22,7 @@ export function readSequences(examples: string): readonly SequenceFile[] {
 }
 
 /** These have a file of their own in `lessons`, whose steps wait for the logs and votes of which their sentences speak. */
-const ownLessons: readonly string[] = ['figure-8', 'second-vote'];
+const ownLessons: readonly string[] = ['figure-8', 'late-vote', 'second-vote'];
 /** Any other lesson has one write for this many of its sequence. */
 const writesPerLessonWrite = 10;
 /** The last step elects a member for the load to read, and a lesson has no load. */
