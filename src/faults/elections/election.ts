@@ -41,6 +41,8 @@ export interface ElectionOptions {
   readonly voters: readonly string[];
   /** Ends when the voters have heard the request for votes, before their responses arrive. */
   readonly holdsVotes: boolean;
+  /** A voter that leads is asked at once. In a sequence it has won wrongly, and its harm shows only while links are open. */
+  readonly asksLeader?: boolean;
   /** About how long a follower waits before it campaigns. Null if that has to be measured. */
   readonly timeoutMs: number | null;
 }
@@ -94,7 +96,8 @@ class Election {
     const { candidate, voters } = this.#options;
     await this.#tools.open([]);
     await this.#look();
-    const [first, firstTerm, hasLed, oldLeader] = [this.#now, this.#votersTerm, this.#leads, this.#leadingVoter];
+    const [first, firstTerm, hasLed] = [this.#now, this.#votersTerm, this.#leads];
+    const oldLeader = this.#options.asksLeader ? undefined : this.#leadingVoter;
     if (hasLed) this.#oldTerm = this.#term;
     if (this.#options.timeoutMs === null) await this.#measure();
     await this.#awaitVoters((voter) => this.#campaigns(voter) || voter === oldLeader);

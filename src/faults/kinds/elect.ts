@@ -177,7 +177,8 @@ async function run(
     await steering.open([]);
     // A member that is cut off would raise its term, and depose the winner afterwards.
     await steering.setPaused(bystanders, true);
-    const held = await holdElection({ candidate, voters, holdsVotes, timeoutMs: electionTimeoutMs }, steering);
+    const options = { candidate, voters, holdsVotes, asksLeader: isSteered, timeoutMs: electionTimeoutMs };
+    const held = await holdElection(options, steering);
     if (!held.ok) return held;
     const { outcome } = held.value;
     const summary =
