@@ -37,7 +37,7 @@ interface Folder {
 }
 
 /**
- * `first` belongs to the first scan with these rules, in which an old file is no change. Like `anew`, it includes the
+ * `first` belongs to the first scan with these rules, in which an old file is not a change. Like `anew`, it includes the
  * subfolders, and renews the watchers, because a folder may have been replaced.
  */
 type Scan = 'first' | 'anew' | 'poll';

@@ -51,14 +51,14 @@ const before = {
   preposition: /\b(?:on|upon|for|of|by|as|to|if|when|where|unless|per|into|from|and|or) (?:an? |the )?$/i,
 };
 
-/** A participle before a noun, as in `shared library`, is no predicate. */
+/** A participle before a noun, as in `shared library`, is not a predicate. */
 const predicate = String.raw`(?:is|are)\b|(?:on|off)$|[a-z]+ed(?:$|[.,;!]| [^a-zA-Z]| (?:to|with|in|on|at|for|from|by|via|[a-z]+ly)\b)`;
 
 /** What follows the word. */
 const after = {
   assignment: /^(?:=| = )/,
   label: /^(?:\[\w+\]| [A-Z]*\d+)?(?::|!)/,
-  /** The phrase ends here: with the line, with punctuation, before a number or a code, or before a word that is no noun. */
+  /** The phrase ends here: with the line, with punctuation, before a number or a code, or before a word that is not a noun. */
   phraseEnd:
     /^(?:\s*$|[.,;)\]]|\s+(?:[^a-zA-Z\s]|[A-Z]+\d|E[A-Z]{3,}\b)| (?:to|with|in|on|at|for|from|after|while|when|during|because|due|near|and|but|was|has|again|[a-z]+(?:ed|ly))\b)/,
   /** The sentence goes on, as in `Error reading a file`, but is not about something else, as `Error reporting is enabled` is. */
