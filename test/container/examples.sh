@@ -45,7 +45,7 @@ clusters() {
 search() {
   clusterctl chaos init --from tickets
   cd tickets
-  expect 1 'lost update when the holder of a lock stalls' sh -c "$(grep -om1 'clusterctl chaos explore .*' "$readme")"
+  expect 1 'lost update when the holder of a lock stalls' sh -c "$(grep -m1 '^\$ clusterctl chaos explore ' "$readme" | cut -c3-)"
   expect 1 failed clusterctl chaos run found
   expect 0 passed env APP=fixed clusterctl chaos run found
 }
