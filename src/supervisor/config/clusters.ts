@@ -39,6 +39,10 @@ export interface ClusterTraits {
   readonly infersStepDowns?: true;
   /** Its members keep their data across restarts. */
   readonly isPersistent: boolean;
+  /** After how many entries its members take a snapshot. */
+  readonly snapshotEvery?: number;
+  /** A regular expression for the log line of a member that has installed a snapshot. */
+  readonly installedPattern?: string;
 }
 
 export interface DeclaredCluster {

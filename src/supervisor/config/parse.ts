@@ -260,6 +260,8 @@ function toCluster(name: string, raw: RawCluster): DeclaredCluster {
     ...(infersTerms && { infersTerms }),
     ...(log !== undefined && follower === null && { infersStepDowns: true }),
     isPersistent: raw.persistent ?? true,
+    ...(raw.snapshotEvery !== undefined && { snapshotEvery: raw.snapshotEvery }),
+    ...(raw.installed !== undefined && { installedPattern: raw.installed }),
   };
   const cluster = { name, members, learners, witnesses, patterns, traits };
   if (check === undefined || check.type === 'port') return { ...cluster, question: null };

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { recoveries, recoveryExpected } from '../../etcd/recovery.ts';
 import { commandKeys, refineCheck, timingKeys, urlSchema } from '../ready/check-schema.ts';
 import { serviceSchema } from '../services/schema.ts';
-import { etcdCluster, isRolePattern } from './clusters.ts';
+import { etcdCluster, isPattern, isRolePattern } from './clusters.ts';
 import * as schemas from './setting-schemas.ts';
 import { buildSettings, type Settings, settingRows } from './setting-table.ts';
 import { wholeNumber, words } from './value-schemas.ts';
@@ -28,8 +28,13 @@ const defaultsSchema = z.strictObject(
   { error: 'expected settings, as in { grace: 5s }' },
 );
 
+const patternError = 'expected a regular expression in JavaScript syntax';
+/** A search writes several times as many entries, and checks each. */
+const snapshotEveryMax = 2_000;
+const snapshotEveryError = `expected a number of entries from 1 to ${snapshotEveryMax}: lower the threshold in your program, best to 50`;
+
 function rolePattern(description: string) {
-  const error = 'expected a regular expression in JavaScript syntax';
+  const error = patternError;
   return z.string({ error }).min(1, { error, abort: true }).refine(isRolePattern, { error }).describe(description);
 }
 
@@ -93,6 +98,15 @@ const clusterSchema = z
         .boolean({ error: 'expected true or false' })
         .optional()
         .describe('With false, members keep nothing across restarts, so chaos explore restarts none (default true)'),
+      snapshotEvery: wholeNumber(snapshotEveryMax, snapshotEveryError)
+        .optional()
+        .describe('After how many entries the members take a snapshot; with it, chaos explore tries snapshots'),
+      installed: z
+        .string({ error: patternError })
+        .min(1, { error: patternError, abort: true })
+        .refine(isPattern, { error: patternError })
+        .optional()
+        .describe('Matches the log line of a member that has installed a snapshot from its leader'),
     },
     { error: 'expected a cluster, as in { members: [db], http: /status, path: role, leader: primary }' },
   )

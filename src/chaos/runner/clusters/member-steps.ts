@@ -72,6 +72,11 @@ export class MemberSteps {
     return raft.ok ? namesOf(electorateAmong(raft.value).voters) : [];
   }
 
+  /** The members that the steps have named so far. */
+  get names(): Names {
+    return this.#names;
+  }
+
   /** Returns the commands for the members that the names in this one stand for. */
   commandsOf(command: FaultCommand): readonly FaultCommand[] {
     const { electionMs: electionTimeoutMs } = this;
