@@ -37,6 +37,7 @@ export class BatchDriver implements Driver {
     this.ledger = new TrialLedger(phase, selection);
     this.#budget = new RepetitionBudget(
       () => deadline.leftMs(),
+      () => this.neededMs(),
       () => this.#startsTrials && this.#startChecks.size === 0 && this.ledger.urgent.length + this.important.length > 0,
     );
     const repeat = (trial: readonly unknown[], { consistency, result }: Ran) =>

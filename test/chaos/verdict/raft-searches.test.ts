@@ -81,6 +81,14 @@ describe('the time of a search', () => {
     expect(findings).toMatchObject([{ outcome: 'failed' }]);
   });
 
+  it('goes to the essential trials before the repetitions of a stale read without faults, if it is too short for both', async () => {
+    const defect: Defect = (_, { consistency, startMs }) =>
+      consistency === 'linearizable' ? [staleRead(startMs)] : [];
+    const { runs, findings } = await simulateRaftSearch(defect, { startsBroken: true, forMs: 45_000 });
+    expect(runs.find(({ purpose }) => purpose !== 'baseline')?.faults).toContain('kill leader');
+    expect(findings).toMatchObject([{ outcome: 'failed', faults: '' }]);
+  });
+
   it('is named if it was too short for the election sequences, and is then enough', async () => {
     const { summaryLines } = await simulateRaftSearch(() => [], { forMs: 40_000 });
     const [, minutes] = /election sequences did not run for lack of time: --for (\d+)m/.exec(summaryLines.join()) ?? [];
