@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { ok } from '../../../src/base/result.ts';
 import { checkWorkload } from '../../../src/chaos/history/workloads/check.ts';
 import { HttpConnection } from '../../../src/chaos/load/workloads/http-connection.ts';
@@ -28,8 +28,22 @@ type Respond = (call: Call) => Response;
 
 const plain: Respond = ({ isWrite, value }) => (isWrite ? [200] : value === undefined ? [404] : [200, value]);
 
-/** Only the leader carries out writes. Resolves to the error of the first pass, the advice on a failure, or `passed`. */
-async function perform(leader: Respond, follower: Respond | null, { read = '', write = '' } = {}): Promise<string> {
+interface Options {
+  readonly read?: string;
+  readonly write?: string;
+  readonly isMember?: boolean;
+  /** Whether the recovery and the final reads run too. */
+  readonly isFinished?: boolean;
+  /** Whether the store forgets all values after the first pass. */
+  readonly losesData?: boolean;
+}
+
+/**
+ * Only the leader carries out writes. Resolves to the error of the first pass, the advice on a failure, or `passed` with
+ * the warnings.
+ */
+async function perform(leader: Respond, follower: Respond | null, options: Options = {}): Promise<string> {
+  const { read = '', write = '', isMember = false, isFinished = false, losesData = false } = options;
   const values = new Map<string, string>();
   const ports: number[] = [];
   let isLate = false;
@@ -53,6 +67,7 @@ async function perform(leader: Respond, follower: Respond | null, { read = '', w
   const { load } = scenarioOf(`load:
   workload: register
   settleWithin: 1500ms
+  timeout: 1s
   http:
     read: { request: GET http://127.0.0.1:$NODE_PORT/$KEY, ${read} }
     write: { request: POST http://127.0.0.1:$NODE_PORT/$KEY/$VALUE, ${write} }`);
@@ -60,18 +75,23 @@ async function perform(leader: Respond, follower: Respond | null, { read = '', w
   const target = { ...load.plan.client, workload: load.plan.workload, route: ok };
   const nodes = ports.map((port, at) => ({
     name: `n${at + 1}`,
+    isMember,
     connect: () => new HttpConnection({ ...target, variables: { NODE_PORT: String(port) } }),
   }));
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const history = join(folder, 'history.jsonl');
   const run = new WorkloadRun({ plan: load.plan, nodes, seed: 1, history });
+  const warnings: string[] = [];
   try {
-    await run.start();
+    warnings.push(...(await run.start()));
     isLate = true;
+    if (losesData) values.clear();
+    await Promise.all(nodes.map(({ name }) => run.readAt(name, 'k1')));
     const key = await run.writeAt(nodes.at(-1)?.name ?? '');
     if (key?.ok) await run.readAt('n1', key.value);
     await run.writeAt('n1');
+    if (isFinished) expect(await run.finish()).toBeNull();
   } catch (error) {
     return String(error);
   } finally {
@@ -80,7 +100,7 @@ async function perform(leader: Respond, follower: Respond | null, { read = '', w
   const [failed] = checkWorkload(parsed(readFileSync(history, 'utf8')), { writeGapMs: null }).flatMap(({ verdict }) =>
     verdict.type === 'failed' ? verdict : [],
   );
-  return failed === undefined ? 'passed' : `failed: ${run.adviceOn(failed.witness)}`;
+  return failed === undefined ? ['passed', ...warnings].join('; ') : `failed: ${run.adviceOn(failed.witness)}`;
 }
 
 const rejecting =
@@ -169,10 +189,58 @@ it.each([
   expect(JSON.stringify(parseScenario('s.yaml', text))).toContain(message);
 });
 
-it('a finding shows an error that counts as no value, because a follower may refuse with the same', async () => {
-  const leader: Respond = ({ isWrite, value }) => (isWrite ? [200] : value === undefined ? [500] : [200, value]);
-  expect(await perform(leader, () => [500], { read: 'empty: [500]' })).toMatch(
-    /counts as no value.*got status 500.*does not lead/,
+it('a member whose reads fail while another serves them counts as a follower', async () => {
+  const options = { isMember: true, isFinished: true };
+  expect(await perform(plain, () => [421, 'not leader, try n1'], options)).toBe(
+    "passed; GET http://127.0.0.1:$NODE_PORT/$KEY got status 421, not leader, try … from one member while another served it, so status 421 counts as a refusal if it has no result: to say so, add failed: [{ status: 421, contains: 'not leader, try ' }] to load.http.read",
   );
-  expect(await perform(leader, () => [500], { read: 'failed: [500]' })).toContain('has to tell the two apart');
+  const broken: Respond = () => [500];
+  expect(await perform(broken, broken, options)).toMatch(/before any fault.*add empty: \[500\].*under empty only/);
+});
+
+describe('a refusal that looks like no value', () => {
+  const refusal: Response = [200, '{"code":"fail"}'];
+  const withCode: Respond = ({ isWrite, value }) =>
+    isWrite ? [200, '{"code":"success"}'] : value === undefined ? refusal : [200, `{"v":"${value}"}`];
+  const with500: Respond = (call) => (call.isWrite || call.value !== undefined ? plain(call) : [500]);
+  const done = 'done: [{ json: { code: success } }]';
+
+  describe.each<[string, Respond, Response, Options]>([
+    ['a missing field', withCode, refusal, { read: 'path: v', write: done }],
+    ['the rule empty', with500, [500], { read: 'empty: [500]' }],
+  ])('by %s', (_, leader, refused, options) => {
+    it('is not a finding, and the run says so', async () => {
+      expect(await perform(leader, () => refused, { ...options, isFinished: true })).toMatch(
+        /^passed; GET .* got status [25]00.* cannot be told from no value/,
+      );
+    });
+
+    it('is not a finding at a leader that has stepped down', async () => {
+      const deposed: Respond = (call) => (call.isLate ? refused : leader(call));
+      expect(await perform(deposed, () => refused, options)).toMatch(/^passed/);
+    });
+
+    it('does not hide that the leader has lost its data', async () => {
+      expect(await perform(leader, () => refused, { ...options, isFinished: true, losesData: true })).toMatch(
+        /^failed/,
+      );
+    });
+  });
+
+  it('is not a finding at a candidate if a rule describes only the followers', async () => {
+    const follower: Respond = ({ isLate }) => (isLate ? refusal : [200, '{"code":"fail","leader":"n1"}']);
+    const options = { read: 'path: v, failed: [{ path: leader }]', write: done };
+    expect(await perform(withCode, follower, options)).toMatch(/^passed/);
+  });
+
+  it('asks for done if the refusal of a write counts as a success', async () => {
+    expect(await perform(withCode, () => refusal, { read: 'path: v' })).toContain(
+      `add done: [{ status: 200, contains: '{"code":"success"}' }] to load.http.write`,
+    );
+  });
+
+  it('is not assumed of a replica that gets no data, and rejects writes with an error', async () => {
+    const replica = ({ isWrite }: Call): Response => (isWrite ? [403] : [200, '{"revision":1}']);
+    expect(await perform(withCode, replica, { read: 'path: v' })).toMatch(/^failed/);
+  });
 });

@@ -7,6 +7,7 @@ import { answerOf } from '../../history/workloads/answer.ts';
 import { requestText } from '../../history/workloads/describe.ts';
 import type { Phase, Request } from '../../history/workloads/history.ts';
 import type { Attempt, Connection, Reply, StoreNode, WorkloadPlan } from './plan.ts';
+import { inferenceOf, type ReadRefusals, unproven } from './read-refusals.ts';
 import type { ResponseForms } from './response-forms.ts';
 
 export interface ClientContext {
@@ -20,6 +21,7 @@ export interface ClientContext {
   /** Returns a number that no other client has had. */
   newNumber(): number;
   readonly forms: ResponseForms;
+  readonly refusals: ReadRefusals;
 }
 
 const retired: Reply = { type: 'refused', reason: 'the node stays down' };
@@ -47,22 +49,20 @@ export class Client {
 
   /** Rejects if the load is closed, or if the history cannot be written. */
   async ask(request: Request, phase: Phase, minTimeoutMs = 0): Promise<Attempt> {
-    const { signal, forms, begin, record, newNumber } = this.#context;
+    const { signal, refusals, begin, record, newNumber } = this.#context;
     if (signal.aborted) throw new Error('the run has ended before the final reads');
     const timeoutMs = Math.max(this.#timeoutMs(), minTimeoutMs);
     this.#session ??= { name: `c${newNumber()}`, connection: this.node.connect(this.#side) };
     const { name, connection } = this.#session;
     begin(request, this.node.name);
     const call = now();
-    const replied = await withDeadline(timeoutMs, signal, async () =>
-      ok(this.isRetired ? retired : await connection.ask(request)),
-    );
+    const servedKey = refusals.servedKeyAt(this.node.name);
+    const send = (sent: Request) => this.#send(connection, sent, phase, timeoutMs);
+    const given = await send(request);
     const times = { call, return: now() };
-    const given: Reply = replied.ok ? replied.value : { type: 'timeout', reason: replied.error };
-    const { reply, ...result } = this.#interpret(
-      request,
-      forms.weigh(request.type, given, this.node.name, phase === 'first'),
-    );
+    const isRead = request.type === 'read';
+    const counted = isRead && refusals.needsProof(given) ? await proven(given, servedKey, send) : given;
+    const { reply, ...result } = this.#interpret(request, counted);
     // A node may refuse requests, as a follower does, but must be reachable for the first pass and the final reads.
     const isFailed = reply === 'refused' || (reply === 'unsent' && phase !== 'first' && phase !== 'final');
     const outcome = reply === 'ok' ? reply : isFailed ? 'failed' : 'unknown';
@@ -76,6 +76,7 @@ export class Client {
       ...result,
       reply,
       ...(given.exchange && { exchange: given.exchange }),
+      ...(isRead && { inference: inferenceOf(counted) }),
     };
     record(attempt);
     if (reply === 'timeout' || reply === 'exited' || reply === 'malformed') await this.close();
@@ -86,6 +87,16 @@ export class Client {
   async close(): Promise<void> {
     await this.#session?.connection.close();
     this.#session = null;
+  }
+
+  async #send(connection: Connection, request: Request, phase: Phase, timeoutMs: number): Promise<Reply> {
+    const { signal, forms, refusals } = this.#context;
+    const replied = await withDeadline(timeoutMs, signal, async () =>
+      ok(this.isRetired ? retired : await connection.ask(request)),
+    );
+    const given: Reply = replied.ok ? replied.value : { type: 'timeout', reason: replied.error };
+    const reply = forms.weigh(request.type, given, this.node.name, phase === 'first');
+    return request.type === 'read' ? refusals.weigh(reply) : reply;
   }
 
   /** A program gets extra time to start, but not so much that `settleWithin` leaves no time for a retry. */
@@ -103,6 +114,18 @@ export class Client {
     const hint = client.type === 'http' ? 'set path to select a JSON field' : 'answer with {"value": …}';
     return { reply: 'malformed', answer: null, error: `${answer.error} (${hint})` };
   }
+}
+
+/** Resolves to `empty` if its node still returns a value for the key that it has served before, and so did not refuse. */
+async function proven(
+  empty: Reply,
+  servedKey: string | undefined,
+  send: (request: Request) => Promise<Reply>,
+): Promise<Reply> {
+  if (servedKey === undefined) return unproven;
+  const control = await send({ type: 'read', key: servedKey });
+  if (control.type !== 'ok') return control;
+  return control.value === null ? unproven : empty;
 }
 
 /** Returns milliseconds on the clock of recordings, in whole microseconds. */

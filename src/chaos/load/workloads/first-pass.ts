@@ -10,13 +10,21 @@ import type { Answer, OperationType, Request } from '../../history/workloads/his
 import { attemptText, type Client, type ClientContext } from './client.ts';
 import type { Attempt } from './plan.ts';
 import { keyAt, type Requests, releaseAfter } from './requests.ts';
-import { ambiguityAdvice, responseAdvice } from './response-advice.ts';
+import { ambiguityAdvice, ambiguityWarning, refusalWarning, responseAdvice } from './response-advice.ts';
+import { haveSameShape } from './response-forms.ts';
 
 const retryMs = 200;
 /** After this many errors in a row, a program counts as broken, or a node as a follower. */
 const errorsMax = 5;
 const key = keyAt(0);
 const emptyAnswers = { register: null, set: [], counter: 0, queue: null, lock: null };
+
+/** What the first pass has learned about the responses of the store. */
+export interface Learned {
+  /** Whether a node refuses a read with a response that cannot be told from the one for no value. */
+  readonly isAmbiguous: boolean;
+  readonly warnings: readonly string[];
+}
 
 export class FirstPass {
   readonly #clients: readonly Client[];
@@ -36,10 +44,20 @@ export class FirstPass {
   }
 
   /** Rejects with the client's error. */
-  async run(): Promise<void> {
+  async run(): Promise<Learned> {
+    const { plan } = this.#context;
+    const refused = await this.#greetAll();
+    const ambiguous = await (plan.workload === 'lock' ? this.#lock().then(() => undefined) : this.#tryValues());
+    const warnings = [
+      ...refused.map((read) => refusalWarning(read, plan)),
+      ...(ambiguous === undefined ? [] : [ambiguityWarning(ambiguous, plan)]),
+    ];
+    return { isAmbiguous: ambiguous !== undefined, warnings: [...new Set(warnings)] };
+  }
+
+  /** Resolves to a read whose refusal cannot be told from no value, if there is one. */
+  async #tryValues(): Promise<Attempt | undefined> {
     const { workload } = this.#context.plan;
-    await this.#greetAll();
-    if (workload === 'lock') return this.#lock();
     const type = workload === 'register' ? 'write' : workload === 'queue' ? 'enqueue' : 'add';
     const written = await this.#change(type);
     if (this.#context.plan.keys !== 1) {
@@ -50,20 +68,52 @@ export class FirstPass {
     await this.#expectShown(written);
     if (this.#context.plan.operations.includes('cas')) await this.#swap(String(written.value));
     if (this.#context.plan.operations.includes('remove')) await this.#remove();
-  }
-
-  /** Waits until each client gets a response from its node. */
-  async #greetAll(): Promise<void> {
-    const greetings = await Promise.all(this.#clients.map((client) => this.#greet(client)));
-    const silent = greetings.find((attempt) => attempt.outcome === 'unknown' && !this.#mayBeFollower(attempt));
-    if (silent !== undefined) throw firstPassError(silent, this.#hintOn(silent));
+    const empty = this.#context.refusals.undecided;
+    if (empty === undefined) return undefined;
+    const clients = new Map(this.#clients.map((client) => [client.node, client])).values();
+    const reads = await Promise.all([...clients].map((client) => this.#ambiguousReadAt(client, empty, written)));
+    return reads.find((read) => read !== undefined);
   }
 
   /**
-   * Queues and locks have only writes, which a follower may reject with an ordinary error while the leader serves them.
+   * Resolves to the node's read of the written key if that looks like `empty`, and the node takes no write either. A
+   * missing field may also show a replica that gets no data, so it takes a refused write with the same status too.
    */
-  #mayBeFollower({ type, reply }: Attempt): boolean {
-    return type !== 'read' && this.#isServed && (reply === 'error' || reply === 'exited');
+  async #ambiguousReadAt(client: Client, empty: Attempt, written: Attempt): Promise<Attempt | undefined> {
+    const { plan } = this.#context;
+    const isClear = ({ inference }: Attempt) => inference === undefined;
+    const read = await this.#repeat([client], () => this.#query(key), isClear, plan.timeoutMs);
+    const isAlike = ({ exchange }: Attempt) => exchange?.status === empty.exchange?.status;
+    if (isClear(read) && (read.outcome === 'ok' || empty.inference === 'rule' || !isAlike(read))) return undefined;
+    const write = await client.ask(this.#requests.fresh(written.type, this.#requests.key()), 'first');
+    if (write.outcome !== 'ok') return read.inference === 'rule' || isAlike(write) ? read : undefined;
+    if (haveSameShape(write, written)) return undefined;
+    throw firstPassError(
+      write,
+      'this node serves no read, and its response is unlike that to a write which was read back',
+      responseAdvice(write, []),
+      responseAdvice(written, ['done']),
+    );
+  }
+
+  /** Waits until each client gets a response from its node. Resolves to the errors of reads that count as refusals. */
+  async #greetAll(): Promise<readonly Attempt[]> {
+    const greetings = await Promise.all(this.#clients.map((client) => this.#greet(client)));
+    const silent = greetings.find((attempt) => attempt.outcome === 'unknown' && !this.#mayBeFollower(attempt));
+    if (silent !== undefined) throw firstPassError(silent, this.#hintOn(silent));
+    const refused = greetings.filter(({ type, outcome }) => type === 'read' && outcome === 'unknown');
+    for (const { exchange } of refused) if (exchange !== undefined) this.#context.refusals.add(exchange);
+    return refused;
+  }
+
+  /**
+   * A follower may reject a request with an ordinary error while the leader serves it. Queues and locks have only writes.
+   * Outside a declared cluster, a node that serves no read is more likely to be starting, or to be set up wrongly.
+   */
+  #mayBeFollower({ type, reply, node, exchange }: Attempt): boolean {
+    if (type !== 'read') return this.#isServed && (reply === 'error' || reply === 'exited');
+    const isMember = this.#clients.some((client) => client.node.name === node && client.node.isMember);
+    return this.#isServed && isMember && reply === 'error' && exchange !== undefined;
   }
 
   async #greet(client: Client): Promise<Attempt> {
@@ -160,9 +210,10 @@ export class FirstPass {
     clients: readonly Client[],
     next: () => Request | Promise<Request>,
     isEnough: (done: Attempt) => boolean,
+    withinMs = this.#context.plan.settleWithinMs,
   ): Promise<Attempt> {
     const { plan, signal } = this.#context;
-    const endMs = performance.now() + plan.settleWithinMs;
+    const endMs = performance.now() + withinMs;
     for (let exits = 0; ; await pause(retryMs, signal)) {
       const request = await next();
       const client = clients[this.#turn % clients.length] as Client; // there is at least one
@@ -200,7 +251,12 @@ export class FirstPass {
       return joined([
         tried,
         responseAdvice(done, reply === 'error' ? ['failed', 'empty', 'done'] : []),
-        reply === 'refused' && done.type === 'read' && done.exchange !== undefined ? ambiguityAdvice : '',
+        (reply === 'refused' || reply === 'error') &&
+        done.type === 'read' &&
+        !this.#isServed &&
+        done.exchange !== undefined
+          ? ambiguityAdvice
+          : '',
       ]);
     if (reply === 'timeout') return `end each answer with a line feed, and flush it; ${tried}`;
     if (type === 'cas') return this.#withoutCas;

@@ -94,7 +94,7 @@ export function replyOf(
   const { path, failed, empty = [], done } = template;
   const reason = responseText(response);
   if (matchesAny(failed, response)) return { type: 'refused', reason };
-  if (matchesAny(empty, response)) return { type: 'ok', value: null };
+  if (matchesAny(empty, response)) return { type: 'ok', value: null, isByRule: true };
   if (done !== undefined && matchesAny(done, response)) return resultIn(workload, type, path, response.body.trim());
   const reply = defaultReply(workload, type, path, response);
   if (reply.type !== 'ok' || denials[type]?.includes(response.status)) return reply;

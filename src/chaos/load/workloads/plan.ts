@@ -75,6 +75,8 @@ export type Reply = { readonly exchange?: Exchange } & (
       readonly value: unknown;
       /** Present if a JSON response has other fields than `path`: how many keys of `path` it lacks, and its text. */
       readonly missing?: { readonly keys: number; readonly reason: string };
+      /** The rule `empty` has matched. */
+      readonly isByRule?: true;
       /** Present if such a response may also be a failure. Equal responses have an equal `form`. */
       readonly doubt?: { readonly form: string; readonly reason: string };
     }
@@ -101,7 +103,12 @@ export interface Attempt
   readonly return: number;
   readonly reply: Reply['type'];
   readonly exchange?: Exchange | undefined;
+  /** Present if a read counts as no value, although its response does not say so itself. */
+  readonly inference?: Inference | undefined;
 }
+
+/** What makes "no value" of a response: the field at `path` is missing, or the rule `empty` matches. */
+export type Inference = 'path' | 'rule';
 
 /** The way of one client to the store. It carries one operation at a time. */
 export interface Connection {
@@ -112,6 +119,8 @@ export interface Connection {
 
 export interface StoreNode {
   readonly name: string;
+  /** It is a member of a declared cluster, and so may be a follower. */
+  readonly isMember?: boolean;
   connect(side: 'outside' | 'inside'): Connection;
 }
 

@@ -28,7 +28,7 @@ export class Recorder {
   }
 
   record(attempt: Attempt): void {
-    const { reply, exchange: _, phase, answer, error, ...line } = attempt;
+    const { reply, exchange: _, inference: _inference, phase, answer, error, ...line } = attempt;
     this.#budgets.routine += elementsPerOperation;
     if (phase === 'steps' && Array.isArray(answer) && !this.#keeps(attempt, answer)) return;
     this.#file.write({

@@ -1,7 +1,6 @@
 /** Learns in the first pass how a store responds when it succeeds, and when it has no value. Pure. */
 import { hasChanged, type OperationType } from '../../history/workloads/history.ts';
 import type { Attempt, Exchange, Reply } from './plan.ts';
-import { isErrorStatus } from './response-advice.ts';
 
 /** What the first pass has seen of one type of operation. */
 interface Seen {
@@ -82,7 +81,7 @@ export class ResponseForms {
     if (exchange === undefined || !(isEmptyRead || hasChanged(attempt))) return;
     const shape = shapeOf(exchange);
     if (isEmptyRead && !this.#emptyShapes.has(node)) this.#emptyShapes.set(node, shape);
-    const isUnusual = this.#usualShapes?.has(shape) === false || (isEmptyRead && isErrorStatus(exchange));
+    const isUnusual = this.#usualShapes?.has(shape) === false || attempt.inference === 'rule';
     if (isUnusual && this.#unusual.size < unusualMax)
       this.#unusual.set(attempt.call, {
         ...attempt,
@@ -90,10 +89,14 @@ export class ResponseForms {
       });
   }
 
-  /** Returns the acknowledged write or the empty read that was called then, if its response was an error, or unlike those of the first pass. */
+  /** Returns the acknowledged write or the empty read that was called then, if the rule `empty` has matched, or its response was unlike those of the first pass. */
   unusualAt(callMs: number): Attempt | undefined {
     return this.#unusual.get(callMs);
   }
+}
+
+export function haveSameShape({ exchange: one }: Attempt, { exchange: other }: Attempt): boolean {
+  return one !== undefined && other !== undefined && shapeOf(one) === shapeOf(other);
 }
 
 /** Leaves out keys, values, indexes and ids, which all have digits. */

@@ -17,7 +17,8 @@ import { drain, readUntilSettled } from './final-reads.ts';
 import { FirstPass } from './first-pass.ts';
 import { WriteLedger } from './ledger.ts';
 import { type Placement, placeClients } from './placement.ts';
-import type { StoreNode, WorkloadPlan } from './plan.ts';
+import type { Attempt, StoreNode, WorkloadPlan } from './plan.ts';
+import { ReadRefusals } from './read-refusals.ts';
 import { Recorder } from './recorder.ts';
 import { firstKey, Requests } from './requests.ts';
 import { unusualAdvice } from './response-advice.ts';
@@ -108,9 +109,17 @@ export class WorkloadRun {
     this.#survey = new Survey(this.#finalReaders, this.#traffic, this.#context);
   }
 
-  /** Resolves when the store has data, and the clients are at work. Rejects with what the first pass has found. */
-  async start(): Promise<void> {
-    await new FirstPass([...this.#clients.keys()], this.#requests, this.#context).run();
+  /**
+   * Resolves when the store has data, and the clients are at work, to warnings about how its responses are read. Rejects
+   * with what the first pass has found.
+   */
+  async start(): Promise<readonly string[]> {
+    const { isAmbiguous, warnings } = await new FirstPass(
+      [...this.#clients.keys()],
+      this.#requests,
+      this.#context,
+    ).run();
+    this.#record(this.#context.refusals.decide(isAmbiguous));
     await this.#survey.takeBaseline();
     const [writer] = this.#plan.operations.filter(isWrite).flatMap((type) => this.#survey.clientsWith(type));
     if (writer !== undefined) await this.#traffic.prepare?.(this.#clientsAt(writer.node));
@@ -118,6 +127,7 @@ export class WorkloadRun {
     const planned = [...this.#clients.values()].filter(({ isStandby }) => !isStandby);
     const turnMs = (1_000 * planned.length) / this.#plan.perSecond;
     this.#loops = Promise.allSettled([...this.#clients].map(([client, place]) => this.#work(client, place, turnMs)));
+    return warnings;
   }
 
   /** Calls `inject` as soon as the store has something to lose, and at the latest after the timeout of a request. */
@@ -268,6 +278,7 @@ export class WorkloadRun {
     this.cancel();
     await Promise.all([this.#loops, this.#visits.ended()]);
     await Promise.all([...this.#clients.keys()].map((client) => client.close()));
+    this.#record(this.#context.refusals.decide(false));
     this.#recorder.close();
   }
 
@@ -302,25 +313,33 @@ export class WorkloadRun {
 
   #clientContext(runningMs: () => number, forms: ResponseForms): ClientContext {
     let sessions = 0;
+    const refusals = new ReadRefusals();
     return {
       plan: this.#plan,
       signal: this.#life.signal,
       runningMs,
       forms,
+      refusals,
       newNumber: () => ++sessions,
       begin: (request, node) => {
         this.#ledger.begin(request);
         this.#exposure.begin(request, node);
       },
       record: (attempt) => {
-        this.#ledger.record(attempt);
-        this.#exposure.record(attempt);
-        this.#recorder.record(attempt);
         forms.record(attempt);
-        if (hasChanged(attempt)) this.#writtenKey = attempt.key;
-        if (hasChanged(attempt) || (attempt.type === 'acquire' && attempt.outcome === 'ok'))
-          this.#writtenMs = Math.max(this.#writtenMs, attempt.call);
+        this.#record(refusals.admit(attempt));
       },
     };
+  }
+
+  #record(attempts: readonly Attempt[]): void {
+    for (const attempt of attempts) {
+      this.#ledger.record(attempt);
+      this.#exposure.record(attempt);
+      this.#recorder.record(attempt);
+      if (hasChanged(attempt)) this.#writtenKey = attempt.key;
+      if (hasChanged(attempt) || (attempt.type === 'acquire' && attempt.outcome === 'ok'))
+        this.#writtenMs = Math.max(this.#writtenMs, attempt.call);
+    }
   }
 }

@@ -60,7 +60,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
   return {
     groups,
     async start() {
-      await (await create()).start();
+      for (const warning of await (await create()).start()) context.warn(warning);
       hasStarted = true;
     },
     async tryWrites(members) {
@@ -162,6 +162,7 @@ async function storeNode(node: ProcessSpec, plan: WorkloadPlan, context: StepCon
   };
   return {
     name,
+    isMember: node.participant.declared !== undefined,
     connect(side) {
       if (client.type === 'program') {
         const way = side === 'inside' ? { launcher, env: { ...inside, ...own } } : { launcher: undefined, env: own };
