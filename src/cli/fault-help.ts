@@ -9,7 +9,7 @@ import { helpPage } from './help.ts';
 const families = [
   ['process', 'Faults on processes'],
   ['link', 'Faults on links (start --links, except between etcd members)'],
-  ['etcd', 'Faults on etcd'],
+  ['etcd', 'Faults on etcd (move-leader, replace and remove also on declared clusters)'],
   [undefined, 'Healing'],
 ] as const;
 

@@ -15,7 +15,15 @@ export const variableSections: readonly HelpSection[] = [
       ['CLUSTERCTL_ENDPOINTS', 'The client URLs of the etcd members, separated by commas'],
       ['CLUSTERCTL_STATE_DIR', 'The folder for the data of this run; it exists before a process starts'],
       ['CLUSTERCTL_RUN', 'In tests and scenarios: makes clusterctl commands act on this run'],
-      ['CLUSTERCTL_PROCESS', 'In the role check of a cluster: the name of the member'],
+      ['CLUSTERCTL_PROCESS', 'In the role check and the commands of a cluster: the name of the member'],
+      [
+        'MEMBER, NODE',
+        'In the commands of a cluster: the member that is meant, and the one to ask; also with _HOST and _PORT',
+      ],
+      [
+        'CLUSTERCTL_MEMBER_<NAME>',
+        'In run steps: the members that a name of a sequence stands for; also with _HOST and _PORT',
+      ],
       ['CLUSTERCTL_HISTORY', 'For load.command: the file to write the history to'],
       ['CLUSTERCTL_HOST_<NAME>', 'In exported containers: the host of another entry'],
       ['CLUSTERCTL_DOCKER', 'If Docker is installed: leads the wrappers of its client to the run'],

@@ -21,6 +21,9 @@ import type { Supervisor } from '../supervisor/supervisor.ts';
 import { FaultController } from './control/controller.ts';
 import { OutsideServers } from './control/outside-servers.ts';
 import { Procedures } from './control/procedures.ts';
+import { MemberChanges } from './declared/member-changes.ts';
+import { memberCommands } from './declared/member-commands.ts';
+import { noteRemoval } from './declared/removal-notes.ts';
 import { memberDisk, tracedDisk } from './disk/disk.ts';
 import type { DiskTracers } from './disk/tracers.ts';
 import { AdminBackend } from './etcd/admin-backend.ts';
@@ -62,6 +65,8 @@ export interface RunFaultsOptions {
   readonly note: FaultProcesses['note'];
   /** True for `test`, a scenario or the library, whose clients are not processes of the run. */
   readonly isTest: boolean;
+  /** Variables by which the commands of declared clusters find the run. */
+  readonly variables: Readonly<Record<string, string>>;
   readonly onEvent: (event: RunEvent) => void;
   /** What only the run can do, because it knows its files. */
   readonly ofRun: Pick<FaultTools, 'chooseRelease' | 'newCertificates' | 'giveNewAddress'>;
@@ -78,6 +83,7 @@ export function newRunFaults({
   remote,
   note,
   isTest,
+  variables,
   onEvent,
   ofRun,
 }: RunFaultsOptions): FaultController {
@@ -103,6 +109,14 @@ export function newRunFaults({
     if (tracer.ok) return ok(tracedDisk(name, tracer.value, tracers.stateDir, processes));
     return spec?.data === undefined || spec.adminSocket !== null ? ok(memberDisk(name, admin, processes)) : tracer;
   };
+  const reports = (names: readonly string[]) => observer.reportsOf(names, viewTimeoutMs);
+  const declared = new MemberChanges({
+    ...memberCommands(() => supervisor.processes.map(({ spec }) => spec), variables),
+    processes,
+    leaderOf,
+    reports,
+    noteRemoval: (member, isRemoved) => noteRemoval(tracers.stateDir, member, isRemoved),
+  });
   const tools = {
     ...memberClients,
     ...ofRun,
@@ -119,7 +133,8 @@ export function newRunFaults({
     members: admin,
     diskOf,
     leaderOf,
-    reports: (names: readonly string[]) => observer.reportsOf(names, viewTimeoutMs),
+    reports,
+    declared,
     steerLinks: (links: SteeredLinks | null): Promise<Outcome> => controller.steerLinks(links),
     hasOnlyLinks: (): boolean => controller.hasOnlyLinks,
     moveLeader,

@@ -94,10 +94,10 @@ export function kindOf(command: Injection): FaultKind<Injection> {
   return kind.variantFor?.(command) ?? kind;
 }
 
-/** Returns the kind that carries out a plan. On a member that runs elsewhere, only the words of the usual one apply. */
-export function carrierOf({ command, isRemote }: Plan<Injection>): FaultKind<Injection> {
+/** Returns the kind that carries out a plan. If commands of the user do that, only the words of the usual one apply. */
+export function carrierOf({ command, isRemote, isDeclared }: Plan<Injection>): FaultKind<Injection> {
   const kind = kindOf(command);
-  if (isRemote !== true) return kind;
+  if (isRemote !== true && isDeclared !== true) return kind;
   const { type, usage, summary, fields, parse, format, plan, family, requires, lasts } = kind;
   const words = { type, usage, summary, fields, parse, format, plan, family, requires };
   return {
@@ -105,9 +105,12 @@ export function carrierOf({ command, isRemote }: Plan<Injection>): FaultKind<Inj
     ...(lasts && { lasts }),
     // Other faults come and go while a member takes its time to come back.
     needsQuorum: true,
-    steps(planned, { remote }) {
-      if (remote === undefined) throw new Error('the run has no cluster that runs elsewhere');
-      return remote.steps(planned);
+    ...(isDeclared && kind.admit && { admit: kind.admit }),
+    ...(isDeclared && kind.lastsUntilUndone && { lastsUntilUndone: true }),
+    steps(planned, { remote, declared }) {
+      const steps = isDeclared ? declared && kind.declaredSteps?.(planned, declared) : remote?.steps(planned);
+      if (steps === undefined) throw new Error(`the run has no command for ${type}`);
+      return steps;
     },
   };
 }

@@ -6,10 +6,12 @@ import { Activity } from '../base/activity.ts';
 import { displayWidth } from '../base/display-width.ts';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { launch } from '../base/launch/handover.ts';
+import { warning } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Platform } from '../base/system/platform.ts';
 import type { FaultController } from '../faults/control/controller.ts';
+import { removalWarnings } from '../faults/declared/removal-notes.ts';
 import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';
 import type { Warn } from '../supervisor/commands.ts';
 import type { Groups } from '../supervisor/config/settings.ts';
@@ -53,6 +55,7 @@ import type { Report } from './report.ts';
 import type { OpenResources } from './resources.ts';
 import { RunLogs } from './run-logs.ts';
 import { unreachedVariables } from './unreached-variables.ts';
+import { runVariable } from './variables.ts';
 
 /** How often a run checks whether others can still reach it. */
 const pollMs = 1_000;
@@ -166,6 +169,7 @@ export class Run {
       remote,
       note: (name, text) => this.#logs.note(name, text),
       isTest: options.isIsolated,
+      variables: options.isIsolated ? { [runVariable]: stateDirOf(options) } : {},
       onEvent: (event) => this.observer.record(event),
       ofRun: {
         chooseRelease: (name, release) => resources.etcds.chooseRelease(name, release, this.supervisor.processes),
@@ -282,6 +286,7 @@ export class Run {
     this.supervisor.run(processes);
     void this.faults.settle();
     explainRemovals(this);
+    this.#warnOfMissingMembers();
     launch().warmedUp();
   }
 
@@ -407,6 +412,7 @@ export class Run {
     }
     if (this.remote !== null) await this.faults.close();
     for (const fault of this.remote?.faults.unhealed ?? []) this.#report(fault);
+    if (this.faults.absentMembers.length > 0) this.#warnOfMissingMembers();
     clearInterval(this.#reconciling);
     await (await this.#opening)?.close();
     this.#logs.endObserving();
@@ -415,6 +421,15 @@ export class Run {
     await this.#resources.close();
     process.off('exit', this.#killNow);
     for (const signal of forwardedSignals) process.off(signal, this.#forward);
+  }
+
+  /** The state folder of an isolated run ends with it, and so does a cluster that has its data there. */
+  #warnOfMissingMembers(): void {
+    const members = this.participants.filter(
+      ({ declared, process }) => declared !== undefined && !(this.options.isIsolated && process?.data?.isInStateDir),
+    );
+    const names = members.map(({ name }) => name);
+    for (const text of removalWarnings(stateDirOf(this.options), names)) this.#report(warning(text));
   }
 
   /** Watches the members all the time. They have no output, so their logs show what is observed of them. */

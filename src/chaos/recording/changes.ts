@@ -45,6 +45,8 @@ function processFields({
   member: __,
   listening: ___,
   generated: ____,
+  changesMembers: _____,
+  movesLeader: ______,
   cpu,
   rssBytes,
   ...facts

@@ -29,6 +29,7 @@ import type { ReportedTopology } from '../topology.ts';
 import { Actions } from './actions/actions.ts';
 import type { Check } from './check.ts';
 import { checksOf } from './checks.ts';
+import { excusedByAbsence } from './clusters/absent-members.ts';
 import { Failovers } from './clusters/failovers.ts';
 import { ForgetfulMembers } from './clusters/forgetful-members.ts';
 import { MemberSteps } from './clusters/member-steps.ts';
@@ -416,7 +417,8 @@ class ScenarioRun {
     await Promise.all([this.#context.close(), this.#run.supervisor.execute({ command: 'stop', names })]);
   }
 
-  #check(report: CheckReport): void {
+  #check(found: CheckReport): void {
+    const report = excusedByAbsence(found, this.#run.faults.absentMembers);
     const loss = report.outcome === 'failed' ? this.#lossBefore(report.when?.toMs) : null;
     const result = judge(
       loss === null ? report : { ...excusedByLoss(report, loss), outcome: 'inconclusive', code: 'undecided' },

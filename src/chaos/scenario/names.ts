@@ -4,7 +4,9 @@ import { namesOf } from '../../faults/model/link-resolver.ts';
 import type { LinkSpec } from '../../faults/model/link-words.ts';
 import { retarget, targetsOf } from '../../faults/planning/plan.ts';
 import type { FaultCommand } from '../../faults/table.ts';
+import { variablePart } from '../../supervisor/config/ports.ts';
 import { canLead, isVoter, type Participant } from '../../supervisor/participant.ts';
+import { addressVariables } from '../../supervisor/process/address-variables.ts';
 
 /** `voters` are as many followers as a candidate needs for a majority: one of three members, or two of five. */
 export const namedRoles = ['leader', 'follower', 'voters'] as const;
@@ -36,6 +38,19 @@ export function assignNames(
     names.set(name, members);
   }
   return ok(names);
+}
+
+/** Returns CLUSTERCTL_MEMBER_A for the name `a`, with its host and ports. The values of several members are separated by spaces. */
+export function nameVariables(
+  names: Names,
+  specs: readonly Parameters<typeof addressVariables>[1][],
+): Readonly<Record<string, string>> {
+  const variables: Record<string, string> = {};
+  for (const [name, members] of names)
+    for (const spec of members.flatMap((member) => specs.filter((one) => one.name === member)))
+      for (const [key, value] of Object.entries(addressVariables(`CLUSTERCTL_MEMBER_${variablePart(name)}`, spec)))
+        variables[key] = key in variables ? `${variables[key]} ${value}` : value;
+  return variables;
 }
 
 /**

@@ -45,6 +45,11 @@ export class FaultController {
     return this.#admission.dataLoss;
   }
 
+  /** The members of declared clusters that a fault may have removed, and that are not back yet. */
+  get absentMembers(): readonly string[] {
+    return this.#options.declared?.absent ?? [];
+  }
+
   /** Resolves to the name of the process that a target such as `leader` stands for now. */
   async processOf(target: string): Promise<Result<string, string>> {
     const found = new TargetResolver(await this.#options.participants(), this.#options.random).process(target);
@@ -157,6 +162,7 @@ export class FaultController {
   close(): Promise<void> {
     this.#lifetime.abort();
     this.#options.procedures.close();
+    this.#options.declared?.close();
     this.#closing ??= this.#active.queue.run(() => this.#healer.healAtEnd());
     return this.#closing;
   }

@@ -54,6 +54,6 @@ export function bringsBack({ plan, wasRunning }: Injected, process: ProcessHandl
   return kindOf(plan.command).bringsBack?.(plan.command, process) ?? keepsDown(plan);
 }
 
-function keepsDown({ command }: FaultPlan): boolean {
-  return kindOf(command).keepsDown?.(command) === true;
+function keepsDown(plan: FaultPlan): boolean {
+  return carrierOf(plan).keepsDown?.(plan.command) === true;
 }

@@ -12,8 +12,7 @@ import { type Damage, damage as damageFiles, damages } from '../etcd/member-file
 import { alike, type CommandOn, defineEtcdFault, planOn } from '../model/kind.ts';
 import { type FaultTools, ownMember, processCalled, type Steps, success } from '../model/tools.ts';
 import { flagWords, oneFlagOf, only, targetField } from '../model/words.ts';
-import { admitUnlessRemoved } from './remove.ts';
-import { forceFlag } from './replace.ts';
+import { admitUnlessRemoved, forceFlag } from './replace.ts';
 
 interface DamageCommand extends CommandOn<'damage'> {
   readonly what: Damage;

@@ -1,27 +1,63 @@
 /**
  * Removes a member from its cluster, which goes on as a smaller one. Undoing it adds a new member at the same address:
- * etcd never takes one back that it has removed.
+ * etcd never takes one back that it has removed. In a declared cluster, the user's commands do both.
  */
-import { flag } from '../../base/json-check.ts';
+import { flag, orElse } from '../../base/json-check.ts';
+import { pause } from '../../base/pause.ts';
 import { err, ok } from '../../base/result.ts';
+import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { hasToBeReplaced, hasToJoin, replaceData, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
-import { clientWithout, requireRoot } from '../etcd/cluster-calls.ts';
-import { addMember, removeMember } from '../etcd/membership-calls.ts';
-import { type CommandOn, defineEtcdFault, type Plan, planOn } from '../model/kind.ts';
-import { type Closing, type FaultTools, type Outcome, ownMember, processCalled, success } from '../model/tools.ts';
-import { flagWords, targetField, whichMember, withTarget } from '../model/words.ts';
-import { forceFlag, membershipOf, notReplaced, startReplacement } from './replace.ts';
+import { callOptions, clientOf, clientWithout, explained, insist, requireRoot } from '../etcd/cluster-calls.ts';
+import { addMember, memberAt, removeMember } from '../etcd/membership-calls.ts';
+import { type CommandOn, defineEtcdFault, planOn } from '../model/kind.ts';
+import type { Target } from '../model/target-resolver.ts';
+import {
+  type Closing,
+  type FaultTools,
+  type Outcome,
+  ownMember,
+  processCalled,
+  requestSendMs,
+  type Steps,
+  success,
+} from '../model/tools.ts';
+import { flagValue, flagWords, targetField, whichMember, withTarget } from '../model/words.ts';
+import {
+  admitUnlessRemoved,
+  askFlag,
+  forceFlag,
+  isDeclared,
+  isExitOfRemoved,
+  membershipOf,
+  notReplaced,
+  startReplacement,
+} from './replace.ts';
 
-export const remove = defineEtcdFault<CommandOn<'remove'> & { readonly isForced: boolean }>({
+interface RemoveCommand extends CommandOn<'remove'> {
+  readonly isForced: boolean;
+  /** The member that gets a single request. Absent by default, because earlier releases refuse the field. */
+  readonly ask?: Target | undefined;
+}
+
+export const remove = defineEtcdFault<RemoveCommand>({
   type: 'remove',
   usage: 'remove NAME',
   summary: 'Remove a member from the cluster',
   operands: 'targets',
-  flags: { force: forceFlag },
+  flags: { force: forceFlag, ask: askFlag },
   lasts: true,
-  fields: { target: targetField, isForced: flag },
-  parse: (words) => withTarget(words, whichMember, { type: 'remove', isForced: words.flags.has('force') }),
-  format: ({ target, isForced }) => [target, ...flagWords({ force: isForced })],
+  fields: { target: targetField, isForced: flag, ask: orElse(targetField, undefined) },
+  parse(words) {
+    const ask = flagValue(words, 'ask');
+    const isForced = words.flags.has('force');
+    return withTarget(words, whichMember, { type: 'remove' as const, isForced, ...(ask !== null && { ask }) });
+  },
+  format: ({ target, isForced, ask = null }) => [target, ...flagWords({ force: isForced, ask })],
+  retarget: (command, replace) => ({
+    ...command,
+    target: replace(command.target),
+    ...(command.ask !== undefined && { ask: replace(command.ask) }),
+  }),
   memberOffers: (target) => [
     [
       `Remove ${target} from the cluster`,
@@ -30,36 +66,77 @@ export const remove = defineEtcdFault<CommandOn<'remove'> & { readonly isForced:
     ],
   ],
   takesData: () => true,
-  requires: ['generated'],
+  requires: ['removable'],
   plan(command, resolver) {
-    const name = resolver.removable(command.target, command.isForced);
-    return name.ok ? ok(planOn(name.value, command, `${name.value} is removed from its cluster`)) : name;
+    const name = resolver.removable(command.target, command.isForced || command.ask !== undefined);
+    if (!name.ok) return name;
+    const asked = command.ask === undefined ? null : resolver.asked(command.ask, name.value);
+    if (asked?.ok === false) return asked;
+    const plan =
+      asked === null
+        ? planOn(name.value, command, `${name.value} is removed from its cluster`)
+        : planOn(name.value, { ...command, ask: asked.value }, `${asked.value} is asked to remove ${name.value}`);
+    return ok({ ...plan, ...(isDeclared(name.value, resolver) && { isDeclared: true }) });
   },
   admit: admitUnlessRemoved,
-  keepsDown: () => true,
-  // A member may need several starts until it is back in its cluster.
-  explainsExit: ({ isMember }) => isMember,
+  keepsDown: ({ ask }) => ask === undefined,
+  explainsExit: isExitOfRemoved,
   // A member that was removed is never ready.
   isUndone: (hasStarted, process) => hasStarted && process?.ready !== false,
   needsQuorum: true,
   lastsUntilUndone: true,
   bringsNewMember: true,
   subject: membershipOf,
-  steps: ({ command: { target } }, tools) => ({
-    begin: (signal) => takeOut(target, tools, signal),
-    end: (closing) => putBack(target, tools, closing),
+  steps: ({ command: { target, ask } }, tools) =>
+    ask === undefined
+      ? { begin: (signal) => takeOut(target, tools, signal), end: (closing) => putBack(target, tools, closing) }
+      : requestSteps(target, ask, tools),
+  declaredSteps: ({ command: { target: member, ask: node } }, changes) => ({
+    async begin(signal) {
+      if (node === undefined) return changes.remove(member, signal);
+      await changes.request({ key: 'remove', member, node }, signal);
+      return success;
+    },
+    end: async ({ begun }) =>
+      begun.aborted || !changes.absent.includes(member) ? success : changes.addAgain(member, begun),
   }),
 });
 
-/** Admits a fault that changes the data of a member, unless the member is removed. */
-export function admitUnlessRemoved(
-  { command: { target } }: Plan<CommandOn<string>>,
-  _: FaultTools,
-  active: readonly Plan[],
-): Outcome {
-  return active.some(({ command, process }) => command.type === 'remove' && process === target)
-    ? err(`${target} is removed from its cluster already: heal that fault first`)
-    : success;
+/** Only sends the request. The member is replaced at the heal if the cluster has removed it after all. */
+function requestSteps(name: string, asked: string, tools: FaultTools): Steps {
+  const { peerUrl } = ownMember(name, tools);
+  let client: EtcdClient | undefined;
+  return {
+    async begin(signal) {
+      client = await clientOf([processCalled(asked, tools)], tools);
+      const listed = await memberAt(client, peerUrl, false);
+      if (!listed.ok) return err(`${asked} does not list its members: ${explained(listed.error)}`);
+      if (listed.value === undefined) return success;
+      const request = client.call('/etcdserverpb.Cluster/MemberRemove', { id: listed.value.id }, callOptions);
+      await Promise.race([request, pause(requestSendMs, signal)]);
+      return success;
+    },
+    async end(closing) {
+      client?.close();
+      if (closing.begun.aborted) return success;
+      if (!hasToJoin(ownMember(name, tools).dataDir)) {
+        if (await isStillListed(name, tools, closing.deadline)) return success;
+        await takeOut(name, tools, closing.deadline);
+      }
+      return putBack(name, tools, closing);
+    },
+  };
+}
+
+async function isStillListed(name: string, tools: FaultTools, signal: AbortSignal): Promise<boolean> {
+  const client = await clientWithout(name, tools);
+  try {
+    // This request goes through the log. Once it is committed, an earlier removal is committed too, or never will be.
+    await insist(() => client.call('/etcdserverpb.Maintenance/Alarm', {}, callOptions), signal);
+    return (await insist(() => memberAt(client, ownMember(name, tools).peerUrl), signal)) !== undefined;
+  } finally {
+    client.close();
+  }
 }
 
 async function takeOut(name: string, tools: FaultTools, signal: AbortSignal): Promise<Outcome> {

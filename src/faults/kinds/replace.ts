@@ -11,7 +11,8 @@ import { messageOf } from '../../base/thrown.ts';
 import { dropFaultNote, hasToBeReplaced, replaceData, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
 import { clientWithout, endpointsWithout, insist, requireRoot } from '../etcd/cluster-calls.ts';
 import { addMember, memberAt, removeMember, tryPromotion } from '../etcd/membership-calls.ts';
-import { type CommandOn, defineEtcdFault, planOn } from '../model/kind.ts';
+import { type CommandOn, defineEtcdFault, type Plan, planOn } from '../model/kind.ts';
+import type { TargetResolver } from '../model/target-resolver.ts';
 import { type FaultTools, type Outcome, ownMember, processCalled, success } from '../model/tools.ts';
 import {
   type Flag,
@@ -93,22 +94,55 @@ export const replace = defineEtcdFault<ReplaceCommand>({
     ],
   ],
   takesData: () => true,
-  requires: ['generated'],
+  requires: [
+    'removable',
+    { flag: '--learner', isSet: ({ isLearnerFirst }) => isLearnerFirst, requires: ['generated'] },
+    { flag: '--new-address', isSet: ({ hasNewAddress }) => hasNewAddress === true, requires: ['generated'] },
+  ],
   plan(command, resolver) {
     const name = resolver.removable(command.target, command.isForced);
     if (!name.ok) return name;
+    if (isDeclared(name.value, resolver))
+      return ok({ ...planOn(name.value, command, `${name.value} is removed and added again`), isDeclared: true });
     const time = command.learnerMs === undefined ? '' : ` for ${formatMs(command.learnerMs)}`;
     const learns = command.isLearnerFirst ? `, which learns${time} before it votes` : '';
     const where = command.hasNewAddress ? ' at a new address' : '';
     return ok(planOn(name.value, command, `${name.value} is replaced by a new member without data${where}${learns}`));
   },
+  admit: (plan, tools, active) => (plan.isDeclared ? admitUnlessRemoved(plan, tools, active) : success),
   causesExits: true,
-  // A member may need several starts until it is back in its cluster.
-  explainsExit: ({ isMember }) => isMember,
+  explainsExit: isExitOfRemoved,
   bringsNewMember: true,
   subject: membershipOf,
   steps: ({ command }, tools) => ({ begin: (signal) => replaceMember(command, tools, signal) }),
+  declaredSteps: ({ command: { target } }, changes) => ({ begin: (signal) => changes.addAgain(target, signal) }),
 });
+
+export const askFlag: Flag = {
+  takes: 'value',
+  valueName: 'NAME',
+  summary: 'Send one request to this member, which may refuse it',
+};
+
+export function isDeclared(name: string, { everybody }: TargetResolver): boolean {
+  return everybody.some((one) => one.name === name && one.declared !== undefined);
+}
+
+/** An etcd may need several starts until it is back in its cluster. Any other member is back when the fault ends. */
+export function isExitOfRemoved({ isMember, isHealed }: { readonly isMember: boolean; readonly isHealed: boolean }) {
+  return isMember || !isHealed;
+}
+
+/** Admits a fault that changes the data of a member, unless the member is removed. */
+export function admitUnlessRemoved(
+  { command: { target } }: Plan<CommandOn<string>>,
+  _: FaultTools,
+  active: readonly Plan[],
+): Outcome {
+  return active.some(({ command, process }) => command.type === 'remove' && process === target)
+    ? err(`${target} is removed from its cluster already: heal that fault first`)
+    : success;
+}
 
 /** Returns the subject of the faults that change whether a member belongs to its cluster. */
 export function membershipOf({ target }: CommandOn<string>): string {

@@ -5,7 +5,7 @@ import type { LinkRule } from './link-backend.ts';
 import type { ProcessHandle } from './processes.ts';
 import type { Requirement, Requires } from './requirements.ts';
 import type { Target, TargetResolver } from './target-resolver.ts';
-import type { Applied, FaultTools, Outcome, ProcessTools, Steps } from './tools.ts';
+import type { Applied, DeclaredChanges, FaultTools, Outcome, ProcessTools, Steps } from './tools.ts';
 import type { Flags, Words } from './words.ts';
 
 export interface Timed {
@@ -81,11 +81,12 @@ export function defineProcessFault<C extends Command>(
   return { ...kind, family: 'process', requires: ['supervised', ...(kind.requires ?? [])] };
 }
 
-/** Defines a fault on etcd members or on their cluster. */
+/** Defines a fault on etcd members or on their cluster. With `declaredSteps`, it also works on declared clusters. */
 export function defineEtcdFault<C extends Command>(
   kind: Definition<C, FaultTools> & ProcessEffects<C> & ClusterEffects,
 ): FaultKind<C> {
-  return { ...kind, family: 'etcd', requires: ['etcd', ...(kind.requires ?? [])] };
+  const own = kind.requires ?? [];
+  return { ...kind, family: 'etcd', requires: kind.declaredSteps === undefined ? ['etcd', ...own] : own };
 }
 
 /** A planned fault. Targets such as `leader` are resolved and no longer change. */
@@ -103,6 +104,8 @@ export interface Plan<C extends Command = Command> {
   readonly doubt?: string;
   /** It hits a member that runs elsewhere, so the user's commands carry it out. */
   readonly isRemote?: true;
+  /** It is about a member of a declared cluster, so the commands of that cluster carry it out. */
+  readonly isDeclared?: true;
 }
 
 /** An entry of the dashboard's palette. `question` is asked first, if the fault cannot be undone. */
@@ -126,6 +129,8 @@ export interface Traits<C extends Command, Tools> {
   alternative?(target: string): Partial<Record<Requirement, string>>;
   /** A command of the user can carry it out on a member that runs elsewhere, whose responses show the effect. */
   readonly worksRemotely?: true;
+  /** Returns the steps of a plan with `isDeclared`. */
+  declaredSteps?(plan: Plan<C>, changes: DeclaredChanges): Steps;
   /** Decides what the fault does, given who runs and who leads now. The error says what is possible instead. */
   plan(command: C, resolver: TargetResolver): Result<Plan<C>, string>;
   /** Returns the palette's entries for one member. */

@@ -46,8 +46,16 @@ const targetRules = {
   },
   generated: {
     isMet: ({ etcd }) => etcd?.isGenerated === true,
-    refusal: (name) =>
-      `works only on the data of generated clusters, and ${name} is not a member of one: use clusterctl start --members 3`,
+    refusal: notGenerated,
+  },
+  removable: {
+    isMet: ({ etcd, declared }) => etcd?.isGenerated === true || declared?.changesMembers === true,
+    refusal: (name, all) => missingCommands('the commands remove and add', name, all) ?? notGenerated(name),
+  },
+  transferable: {
+    isMet: ({ etcd, declared }) => etcd !== undefined || declared?.movesLeader === true,
+    refusal: (name, all) =>
+      missingCommands('the command moveLeader', name, all) ?? `works only on members, and ${name} is not one`,
   },
   data: {
     isMet: (target) => hasDataFolder(target) || target.etcd?.isBundled === true,
@@ -77,6 +85,16 @@ const targetRules = {
     refusal: (name) => `needs certificates, and ${name} has none: start the cluster with tls`,
   },
 } satisfies Record<string, TargetRequirement>;
+
+function notGenerated(name: string): string {
+  return `works only on the data of generated clusters, and ${name} is not a member of one: use clusterctl start --members 3`;
+}
+
+/** Returns null unless the process is a member of a declared cluster. */
+function missingCommands(commands: string, name: string, all: readonly Participant[]): string | null {
+  const { cluster, declared } = all.find((participant) => participant.name === name) ?? {};
+  return declared === undefined ? null : `of ${name} needs ${commands} under clusters.${cluster} in clusterctl.yaml`;
+}
 
 /** Returns the other processes whose data folders overlap with that of this one. */
 function sharersOf(name: string, all: readonly Participant[]): readonly string[] {

@@ -164,6 +164,21 @@ export class TargetResolver {
     );
   }
 
+  /** Like `member`, but it may also belong to a declared cluster. */
+  anyMember(target: Target): Result<LiveParticipant, string> {
+    const found = this.process(target);
+    return found.ok && isInCluster(found.value) ? found : this.member(target);
+  }
+
+  /** Returns the name of the member that `--ask` names, if it can respond and is in the cluster of `name`. */
+  asked(target: Target, name: string): Result<string, string> {
+    const found = this.anyMember(target);
+    if (!found.ok) return found;
+    const asked = found.value.name;
+    if (!this.clusterOf(name).includes(found.value)) return err(`--ask: ${asked} is not in the cluster of ${name}`);
+    return isAwake(found.value) ? ok(asked) : err(`--ask: ${asked} is not running`);
+  }
+
   /** Returns the process that is meant, if it runs. It may be paused. */
   running(target: Target): Result<LiveParticipant, string> {
     const found = this.process(target);
@@ -180,8 +195,10 @@ export class TargetResolver {
   /** Returns the name of the etcd that is meant, if the others are a quorum without it, or the fault is forced. */
   expendable(target: Target, isForced: boolean): Result<string, string> {
     const found = this.member(target);
-    if (!found.ok) return found;
-    const { name } = found.value;
+    return found.ok ? this.#unlessNeeded(found.value.name, isForced) : found;
+  }
+
+  #unlessNeeded(name: string, isForced: boolean): Result<string, string> {
     const { size, quorum, others, elsewhere } = this.#without(name);
     return isForced || others.length + elsewhere >= quorum
       ? ok(name)
@@ -190,9 +207,10 @@ export class TargetResolver {
         );
   }
 
-  /** Like `expendable`, but another member must also reach a quorum, which a membership change needs. */
+  /** Like `expendable` for a member of any cluster, but another member must also reach a quorum, which a membership change needs. */
   removable(target: Target, isForced: boolean): Result<string, string> {
-    const found = this.expendable(target, isForced);
+    const member = this.anyMember(target);
+    const found = member.ok ? this.#unlessNeeded(member.value.name, isForced) : member;
     if (!found.ok || isForced) return found;
     const { quorum, others, elsewhere } = this.#without(found.value);
     return others.some(

@@ -6,6 +6,7 @@ import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { ReleaseName } from '../../etcd/releases.ts';
 import type { RestoreOptions, RestoreProblem } from '../../server/restore/restore.ts';
+import type { CommandKey } from '../../supervisor/config/clusters.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import type { MemberFacts } from '../../supervisor/observe/model.ts';
 import type { CallFault } from './call.ts';
@@ -71,6 +72,8 @@ export interface FaultTools extends ProcessTools, LinkTools {
   readonly remote?: {
     steps(plan: { readonly command: { readonly type: string }; readonly targets: readonly string[] }): Steps;
   };
+  /** Only plans with `isDeclared` use it. */
+  readonly declared?: DeclaredChanges;
   /** Returns a member's metrics page. Empty if the member does not respond. */
   metricsOf(endpoint: MemberEndpoint): Promise<string>;
   /** Writes a snapshot of the member that this client talks to into a file. Rejects if the file cannot be written. */
@@ -95,6 +98,27 @@ export interface FaultTools extends ProcessTools, LinkTools {
   hasOnlyLinks(): boolean;
   /** Resolves when the leadership has moved. */
   moveLeader(from: string, to: string): Promise<Outcome>;
+}
+
+/** How long a fault with `--ask` waits for the response to its request, which goes on afterwards. */
+export const requestSendMs = 300;
+
+/** Runs the commands of declared clusters. Each method but `request` retries for a bounded time, and asks the leader. */
+export interface DeclaredChanges {
+  /** The members for which this run has started `remove`, and that are not back yet. */
+  readonly absent: readonly string[];
+  remove(member: string, signal: AbortSignal): Promise<Outcome>;
+  /** Removes the member once more, adds it, and starts it if it is down. */
+  addAgain(member: string, signal: AbortSignal): Promise<Outcome>;
+  /** Succeeds when the member leads. */
+  moveLeader(member: string, signal: AbortSignal): Promise<Outcome>;
+  /** Runs a command once, and ignores its result. Resolves after `requestSendMs` at most. */
+  request(
+    request: { readonly key: CommandKey; readonly member: string; readonly node: string },
+    signal?: AbortSignal,
+  ): Promise<void>;
+  /** Kills the commands, and starts no more. */
+  close(): void;
 }
 
 /** `open` overrides `partition --only`, but no other fault. */

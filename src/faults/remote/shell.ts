@@ -18,7 +18,7 @@ export class FaultShell {
   readonly #timeoutMs: number;
   #guard: Shell | null = null;
 
-  constructor(cwd: string, variables: Readonly<Record<string, string>>, timeoutMs: number) {
+  constructor(cwd: string, variables: ShellPlace['env'], timeoutMs: number) {
     this.#place = { cwd, env: { ...process.env, ...variables } };
     this.#timeoutMs = timeoutMs;
   }
@@ -36,14 +36,14 @@ export class FaultShell {
     this.#guard = null;
   }
 
-  /** Succeeds if the command exits with 0 in time. The error continues a sentence that begins with "the command". */
-  async run(command: string): Promise<Outcome> {
+  /** Succeeds if the command exits with 0 in time. The error continues a sentence that begins with "the command". `signal` kills it. */
+  async run(command: string, signal?: AbortSignal): Promise<Outcome> {
     // A pipe would break for what the command leaves running.
     const path = join(tmpdir(), `clusterctl-command-${randomUUID()}`);
     const output = openSync(path, 'wx+', 0o600);
     try {
       unlinkSync(path);
-      const problem = await this.#problemOf(command, output);
+      const problem = await this.#problemOf(command, output, signal);
       const words = lastWords(output);
       return problem === null ? success : err(words === '' ? problem : `${problem}: ${words}`);
     } finally {
@@ -51,12 +51,13 @@ export class FaultShell {
     }
   }
 
-  async #problemOf(command: string, output: number): Promise<string | null> {
+  async #problemOf(command: string, output: number, signal?: AbortSignal): Promise<string | null> {
     const held = this.#guard?.child.stdin?.writable === true ? this.#guard.child.stdin : 'ignore';
     // Only the outer shell holds the input of the guard. What the command leaves running does not.
     const { exited, kill } = runShell('/bin/sh -c "$1" 3>&-; exit', {
       ...this.#place,
       args: ['clusterctl-fault', command],
+      ...(signal && { signal }),
       stdio: ['ignore', output, output, held],
     });
     const exit = await withDeadline(this.#timeoutMs, null, async () => ok(await exited));

@@ -43,7 +43,16 @@ export interface ClusterTraits {
   readonly snapshotEvery?: number;
   /** A regular expression for the log line of a member that has installed a snapshot. */
   readonly installedPattern?: string;
+  /** It has the commands `remove` and `add`. */
+  readonly changesMembers?: true;
+  /** It has the command `moveLeader`. */
+  readonly movesLeader?: true;
 }
+
+export type CommandKey = 'remove' | 'add' | 'moveLeader';
+
+/** The shell commands that change the members and the leader, and the timeout of each. */
+export type ClusterCommands = { readonly [Key in CommandKey]?: string | undefined } & { readonly timeoutMs: number };
 
 export interface DeclaredCluster {
   readonly name: string;
@@ -55,13 +64,15 @@ export interface DeclaredCluster {
   readonly question: RoleQuery | null;
   readonly patterns: RolePatterns;
   readonly traits: ClusterTraits;
+  /** Absent if it has none. */
+  readonly commands?: ClusterCommands;
 }
 
 /** A learner neither votes nor leads. A witness votes, but never leads. Any other member has no kind. */
 export type MemberKind = 'learner' | 'witness';
 
 /** The cluster of one process, with its variables filled in. */
-export interface Membership extends Pick<DeclaredCluster, 'question' | 'patterns'> {
+export interface Membership extends Pick<DeclaredCluster, 'question' | 'patterns' | 'commands'> {
   readonly cluster: string;
   readonly kind?: MemberKind;
 }
@@ -121,6 +132,7 @@ export function membershipOf(
   const membership: Membership = {
     cluster,
     ...(kind && { kind }),
+    ...(declared.commands && { commands: declared.commands }),
     // The shell fills in the variables of a command.
     question:
       question?.type === 'http'

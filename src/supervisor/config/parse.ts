@@ -28,6 +28,7 @@ import {
   userSchema,
 } from './schema.ts';
 import { type Config, type DashboardConfig, dependenciesOf, emptyConfig, type KeyProblem } from './settings.ts';
+import { durationMs } from './value-schemas.ts';
 
 export interface ParsedConfig {
   /** Empty if there are problems. */
@@ -254,6 +255,8 @@ function toCluster(name: string, raw: RawCluster): DeclaredCluster {
   const [check] = toChecks(raw);
   const hasTerms = termPath !== null || captures(leader, 'term');
   const infersTerms = !hasTerms && log !== undefined && captures(candidate, 'term');
+  const { remove, add, moveLeader, commandTimeout = '15s' } = raw;
+  const commands = { remove, add, moveLeader, timeoutMs: durationMs(commandTimeout) };
   const traits: ClusterTraits = {
     mayBeRaft: (hasTerms || infersTerms) && raw.raft !== false,
     hasCommit: reportsCommit(commitPath, patterns),
@@ -262,8 +265,18 @@ function toCluster(name: string, raw: RawCluster): DeclaredCluster {
     isPersistent: raw.persistent ?? true,
     ...(raw.snapshotEvery !== undefined && { snapshotEvery: raw.snapshotEvery }),
     ...(raw.installed !== undefined && { installedPattern: raw.installed }),
+    ...(remove !== undefined && add !== undefined && { changesMembers: true }),
+    ...(moveLeader !== undefined && { movesLeader: true }),
   };
-  const cluster = { name, members, learners, witnesses, patterns, traits };
+  const cluster = {
+    name,
+    members,
+    learners,
+    witnesses,
+    patterns,
+    traits,
+    ...((remove ?? add ?? moveLeader) !== undefined && { commands }),
+  };
   if (check === undefined || check.type === 'port') return { ...cluster, question: null };
   // Commands are run less often, because each one is a new process.
   const timing = { intervalMs: check.type === 'exec' ? 500 : 250, timeoutMs: 2_000, ...toTiming(raw) };

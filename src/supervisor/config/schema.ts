@@ -2,12 +2,12 @@
 
 import * as z from 'zod';
 import { recoveries, recoveryExpected } from '../../etcd/recovery.ts';
-import { commandKeys, refineCheck, timingKeys, urlSchema } from '../ready/check-schema.ts';
+import { commandKeys, commandSchema, refineCheck, timingKeys, urlSchema } from '../ready/check-schema.ts';
 import { serviceSchema } from '../services/schema.ts';
 import { etcdCluster, isPattern, isRolePattern } from './clusters.ts';
 import * as schemas from './setting-schemas.ts';
 import { buildSettings, type Settings, settingRows } from './setting-table.ts';
-import { wholeNumber, words } from './value-schemas.ts';
+import { duration, wholeNumber, words } from './value-schemas.ts';
 
 const defaultRows = settingRows.filter(([, row]) => row.isPerProcess !== true);
 
@@ -107,6 +107,12 @@ const clusterSchema = z
         .refine(isPattern, { error: patternError })
         .optional()
         .describe('Matches the log line of a member that has installed a snapshot from its leader'),
+      remove: commandSchema
+        .optional()
+        .describe('Asks $NODE to remove $MEMBER; must succeed only once $MEMBER is removed, also if it was already'),
+      add: commandSchema.optional().describe('Asks $NODE to add $MEMBER again; runs only after remove has succeeded'),
+      moveLeader: commandSchema.optional().describe('Asks $NODE to transfer the leadership to $MEMBER'),
+      commandTimeout: duration('The timeout of remove, add and moveLeader (default 15s)').optional(),
     },
     { error: 'expected a cluster, as in { members: [db], http: /status, path: role, leader: primary }' },
   )

@@ -193,9 +193,10 @@ export function committedIndexes({ processes }: Observation): ReadonlyMap<string
  * Returns which running member has not applied everything up to its index in `committed`, or null if none is behind. In a declared cluster,
  * each running member must have a role, only one may claim to lead, and with the setting `commit` each must have committed that index.
  */
-export function behindProblem({ processes }: Observation, committed: ReadonlyMap<string, number>): string | null {
-  for (const members of clustersOf(processes)) {
-    const running = members.filter(isAlive);
+export function behindProblem(now: Observation, committed: ReadonlyMap<string, number>): string | null {
+  const removed = now.faults.flatMap(({ type, targets }) => (type === 'remove' ? targets : []));
+  for (const members of clustersOf(now.processes)) {
+    const running = members.filter((one) => isAlive(one) && (isEtcd(one) || !removed.includes(one.name)));
     for (const one of running.filter(isEtcd)) {
       const [applied, index] = [one.member.appliedIndex ?? 0, committed.get(one.name) ?? 0];
       if (applied < index) return `${one.name} has applied ${applied} of ${index} entries`;
@@ -286,7 +287,7 @@ export function removedMembers({ processes }: Observation): readonly string[] {
   });
 }
 
-/** Returns the participants, of which etcd members have their `vote` if the processes and the voters of their cluster differ. */
+/** Returns the participants, of which members have their `vote` if the processes and the voters of their cluster differ. */
 export function withVotes<T extends Participant>(participants: readonly T[], observation: Observation): readonly T[] {
   const votes = new Map(
     clustersOf(observation.processes.filter(isEtcd)).flatMap((members) => {
@@ -299,6 +300,14 @@ export function withVotes<T extends Participant>(participants: readonly T[], obs
       return members.map((one) => [one.name, { hasVote: voters.includes(one), outside, unstarted }] as const);
     }),
   );
+  // A declared cluster does not report its voters. With `--ask`, nobody knows whether the member is removed.
+  const removed = observation.faults.flatMap(({ type, injection = {}, targets, effectiveMs }) =>
+    type === 'remove' && effectiveMs !== null && !('ask' in injection && injection.ask) ? targets : [],
+  );
+  for (const { name, cluster } of participants.filter((one) => one.declared && removed.includes(one.name))) {
+    const omitted = omittedAmong(participants.filter((one) => one.cluster === cluster)).length;
+    votes.set(name, { hasVote: false, outside: omitted, unstarted: omitted });
+  }
   return participants.map((one) => {
     const vote = votes.get(one.name);
     return vote === undefined ? one : { ...one, vote };

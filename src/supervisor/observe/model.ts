@@ -127,6 +127,9 @@ export interface ProcessFacts {
   readonly proxy?: string | undefined;
   /** Present if it has a data folder for disk faults. */
   readonly hasData?: true | undefined;
+  /** Present if its declared cluster has the commands `remove` and `add`, or `moveLeader`. Recordings omit both. */
+  readonly changesMembers?: true | undefined;
+  readonly movesLeader?: true | undefined;
   /** Present for a member of a generated cluster, whose name is that of its entry. Recordings omit it. */
   readonly generated?: { readonly entry: string; readonly dataDir: string } | undefined;
   /** Present for a remote member. It has no process, and counts as stopped while it does not respond. */

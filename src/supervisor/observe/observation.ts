@@ -80,6 +80,7 @@ function processFacts(process: ObservedProcess, before: Observation, observed: O
   const proxy = proxyAddress(process.spec.command, process.spec.env);
   const facts = factsOf(process.status(new Date()), observed);
   const { entry, generated } = process.spec;
+  const commands = process.spec.membership?.commands;
   const known = () => before.processes.find(({ name }) => name === facts.name)?.generated;
   return {
     ...facts,
@@ -89,6 +90,8 @@ function processFacts(process: ObservedProcess, before: Observation, observed: O
     ...(process.containers?.running.length ? { cpu: null, rssBytes: null } : {}),
     ...(proxy !== null && { proxy }),
     ...(process.spec.data && { hasData: true }),
+    ...(commands?.remove !== undefined && commands.add !== undefined && { changesMembers: true }),
+    ...(commands?.moveLeader !== undefined && { movesLeader: true }),
   };
 }
 

@@ -174,7 +174,8 @@ export function allChoices(observation: Observation): readonly Choice[] {
       ...delayChoices(name).map((choice) => ({ ...choice, label: `Delay messages of ${name}: ${choice.label}` })),
     ];
     const elects = process.member?.term == null || onLinks.length === 0 ? [] : (elect.memberOffers?.(name) ?? []);
-    if (!isEtcd(process)) return [...life, ...onLinks, ...onOwnDisk, ...elects.map(offered)];
+    if (!isEtcd(process))
+      return [...life, ...onLinks, ...onOwnDisk, ...[...elects, ...memberChanges(process)].map(offered)];
     return [
       ...life,
       ...onLinks,
@@ -185,6 +186,20 @@ export function allChoices(observation: Observation): readonly Choice[] {
   });
   const here = processes.filter((process) => process.remote === undefined).length;
   return [...ofAll, ...ofEach, ...(remote !== undefined && here === 0 ? [] : wholeRun(here))];
+}
+
+/** Returns the changes of membership that the commands of a declared cluster allow. */
+function memberChanges({ name: target, changesMembers }: ProcessFacts): readonly Offer<FaultCommand>[] {
+  if (!changesMembers) return [];
+  const question = `Remove ${target}? The cluster's command add may delete its data.`;
+  return [
+    [`Remove ${target} from the cluster`, { type: 'remove', target, isForced: false }, question],
+    [
+      `Replace ${target}: remove it and add it again`,
+      { type: 'replace', target, isLearnerFirst: false, isForced: false },
+      question,
+    ],
+  ];
 }
 
 /** Returns what commands can do to a member that runs elsewhere. */
@@ -292,7 +307,8 @@ function moves(observation: Observation): Choice[] {
     ),
   );
   return observation.processes
-    .filter(isEtcd)
+    .filter(isMember)
+    .filter((process) => process.movesLeader === true || isEtcd(process))
     .filter(({ member, state }) => member.role === 'follower' && state === 'running' && led.has(member.clusterId))
     .map(({ name }) => fault(`Move leadership to ${name}`, { type: 'move-leader', to: name }));
 }

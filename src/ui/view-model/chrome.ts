@@ -220,7 +220,8 @@ function ofProcess(process: ProcessFacts | null): readonly AnyBinding[] {
   if (process.pid === null)
     return ['stop', ...(isEtcd(process) ? (['kill-leader', 'load', 'move-leader'] as const) : [])];
   if (isEtcd(process)) return ofMember;
-  if (isMember(process)) return ['kill', 'pause', 'partition', 'delay', 'stop', 'restart', 'kill-leader'];
+  const moves = process.movesLeader ? (['move-leader'] as const) : [];
+  if (isMember(process)) return ['kill', 'pause', 'partition', 'delay', ...moves, 'stop', 'restart', 'kill-leader'];
   const usual: readonly AnyBinding[] = [
     'restart',
     'stop',

@@ -1,5 +1,5 @@
 /** Clusters that clusterctl.yaml declares, from the command line to the evidence of a scenario. Each member has its role in a file. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
@@ -71,4 +71,30 @@ it('fails a scenario that forbids two leaders, and shows them in the report and 
   expect(code).not.toBe(0);
   expect(readFileSync(join(here.cwd, 'out/report.html'), 'utf8')).toContain('a and b claimed to lead together for');
   expect(await output('replay', 'out/recording.jsonl')).toMatch(/a and b both claim to lead.*b leads in place of a/s);
+});
+
+it('changes members with the commands of the cluster, and names one that an interrupted run leaves removed', async () => {
+  const commands = [
+    'remove: echo remove $MEMBER at $NODE >> calls',
+    'add: echo add $MEMBER at $NODE >> calls',
+    'moveLeader: "echo replica > $(basename $NODE .1).role; echo primary > $(basename $MEMBER .1).role"',
+  ];
+  here.write({
+    ...files,
+    'clusterctl.yaml': files['clusterctl.yaml'].replace('primary', () => `primary, ${commands.join(', ')}`),
+  });
+  const first = here.run('start', '--set-ports=false');
+  await output('wait', '--for=caught-up', '--timeout', '20s');
+  expect(await output('fault', 'move-leader', 'c.1')).toContain('a.1 hands leadership to c.1');
+  await output('fault', 'remove', 'b.1');
+  await output('run', 'stop-all');
+  const advice = /b\.1 may be missing from its cluster.* clusterctl fault replace b\.1/;
+  await until(() => advice.test(first.stderr));
+  await first.ended;
+  const second = here.run('start', '--set-ports=false');
+  await until(() => advice.test(second.stderr));
+  await output('wait', '--for=caught-up', '--timeout', '20s');
+  await output('fault', 'replace', 'b.1');
+  expect(readFileSync(join(here.cwd, 'calls'), 'utf8')).toBe('remove b.1 at c.1\nremove b.1 at c.1\nadd b.1 at c.1\n');
+  expect(existsSync(join(here.cwd, '.clusterctl/b.1.missing'))).toBe(false);
 });

@@ -47,8 +47,8 @@ export function isLost(
   /** `callers` ends the recursion if clusters call each other. */
   function works(name: string, callers: readonly string[]): boolean {
     const members = peersIn(topology, name);
-    const isStopped = ({ harm, targets }: Fault) =>
-      harm === 'stops-cluster' && members.some((one) => targets.includes(one.name));
+    const isStopped = (fault: Fault) =>
+      stopsCluster(fault, topology) && members.some((one) => fault.targets.includes(one.name));
     if (faults.some(isStopped)) return false;
     const { voters, needed: forQuorum } = electorateAmong(members);
     const needed = members.some(isEtcd) || isRaft(members) ? forQuorum : 1;
@@ -82,7 +82,7 @@ export function isExcused(
   const dependencies = new Map(topology.participants.map((peer) => [peer, dependenciesOf(peer, topology, allowed)]));
   const having = (harm: Harm) => faults.filter((fault) => fault.harm === harm);
 
-  const stopped = having('stops-cluster').flatMap(({ targets }) => targets);
+  const stopped = faults.filter((fault) => stopsCluster(fault, topology)).flatMap(({ targets }) => targets);
   const stoppedGroups = groupsOf(topology.participants.filter(({ name }) => stopped.includes(name)));
   const running = topology.participants.filter(
     (peer) => !stoppedGroups.includes(groupOf(peer)) && !having('stops').some((fault) => hits(fault, peer.name)),
@@ -124,6 +124,12 @@ export function errorLatency(
   if (faults.some((fault) => fault.harm !== 'none' && own.some(({ name }) => hits(fault, name)))) return 'waived';
   if (probe.needs !== undefined && isExcused(probe, asked, topology, faults)) return 'waived';
   return faults.some(({ harm }) => harm === 'stops') ? 'required' : null;
+}
+
+/** During a change of members, the quorum of a declared cluster is unknown, and a removed member may disrupt it. */
+function stopsCluster({ harm, type, targets }: Fault, { participants }: Topology): boolean {
+  if (type !== 'remove' && type !== 'replace') return harm === 'stops-cluster';
+  return participants.some(({ name, declared }) => declared !== undefined && targets.includes(name));
 }
 
 /** Returns the groups that a process calls, waits for at its start, or is a member of. */

@@ -8,7 +8,7 @@ import type { FaultPeriod } from '../../result/result.ts';
 /** The longest retransmission timeout of Linux. */
 export const backOffMaxMs = 120_000;
 
-export type Fault = Pick<FaultFacts, 'targets' | 'links' | 'healsMs'> & { readonly harm: Harm };
+export type Fault = Pick<FaultFacts, 'targets' | 'links' | 'healsMs'> & { readonly harm: Harm; readonly type?: string };
 
 export interface FaultRecord extends Pick<FaultPeriod, 'fromMs' | 'partOf'> {
   readonly fault: FaultFacts & Fault;

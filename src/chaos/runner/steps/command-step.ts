@@ -9,6 +9,7 @@ import { endpointsValue, endpointsVariable } from '../../../supervisor/etcd/endp
 import { withClusters } from '../../../supervisor/observe/cluster-progress.ts';
 import { describeExit } from '../../../supervisor/process/machine.ts';
 import { addresseesOf } from '../../scenario/addressees.ts';
+import { type Names, nameVariables } from '../../scenario/names.ts';
 import type { Addressee } from '../../scenario/scenario.ts';
 import type { Task } from '../../scenario/schedule.ts';
 import { sidesOf } from '../../scenario/sides.ts';
@@ -24,13 +25,16 @@ const userFlag = /(?:^|[\s'"])--user(?:$|[\s=])/;
 export async function runCommandStep(
   task: Extract<Task, { type: 'run' | 'etcdctl' }>,
   context: StepContext,
+  named: Names = new Map(),
 ): Promise<Done> {
   const { members } = context;
   const names = task.on === undefined ? ok([...members.keys()]) : await addressees(context, task.on);
   if (!names.ok) return { outcome: 'inconclusive', detail: names.error };
   const endpoints = endpointsValue(names.value.flatMap((name) => members.get(name)?.url ?? []));
   const env = task.on === undefined ? {} : { [endpointsVariable]: endpoints };
-  if (task.type === 'run') return runCommand(context, task.command, task.withinMs, env);
+  const specs = context.run.supervisor.processes.map(({ spec }) => spec);
+  if (task.type === 'run')
+    return runCommand(context, task.command, task.withinMs, { ...nameVariables(named, specs), ...env });
   const bundled = bundledFolders();
   if (!bundled.ok) return { outcome: 'inconclusive', detail: bundled.error };
   const etcdctl = join(bundled.value.last, 'etcdctl');

@@ -3,6 +3,7 @@ import type { Clock } from '../../../base/ports.ts';
 import { roleIn } from '../../../faults/model/target-resolver.ts';
 import { ledClustersOf, retarget, targetsOf } from '../../../faults/planning/plan.ts';
 import { type FaultCommand, isInjection, verbOf } from '../../../faults/table.ts';
+import { etcdCluster } from '../../../supervisor/config/clusters.ts';
 import { leaderProblem, withClusters } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
 import type { FaultFacts, Observation } from '../../../supervisor/observe/model.ts';
@@ -98,12 +99,17 @@ export class FaultSteps {
   }
 
   async #inject({ command, order, mustElect, staysDown }: FaultTask): Promise<Done> {
-    for (const cluster of ledClustersOf(command)) {
+    for (const led of ledClustersOf(command)) {
+      // In a run without etcd, a transfer is about the declared cluster.
+      const cluster = led === etcdCluster && this.#context.members.size === 0 ? null : led;
       const problemOf = (now: Observation) =>
         leaderProblem(withClusters(now, cluster === null ? undefined : [cluster]));
-      const led = await this.#context.untilRoles(leaderWithinMs, problemOf);
-      if (!led.ok)
-        return { outcome: 'inconclusive', detail: `this fault requires a leader, but none was elected: ${led.error}` };
+      const elected = await this.#context.untilRoles(leaderWithinMs, problemOf);
+      if (!elected.ok)
+        return {
+          outcome: 'inconclusive',
+          detail: `this fault requires a leader, but none was elected: ${elected.error}`,
+        };
     }
     // Without a follower in the end, the fault says what is wrong.
     for (const target of targetsOf(command).flatMap((one) => roleIn(one) ?? []))

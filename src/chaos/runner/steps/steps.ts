@@ -350,7 +350,7 @@ export class StepRunner {
           this.#try !== null,
         );
       case 'run':
-        return runCommandStep(task, this.#context);
+        return runCommandStep(task, this.#context, this.#steering?.members.names);
       case 'etcdctl': {
         // A write that prepares a fault must follow the application's login and watches.
         const absence = this.#context.awaitsEtcd ? await this.#untilStarted() : null;
