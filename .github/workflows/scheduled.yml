@@ -1,4 +1,4 @@
-# Runs what the workflow `test` leaves out: the member's suites whether or not the member has changed, and every step of .ci/deep.
+# Runs every step of .ci/deep, and all of .ci/run on one machine.
 name: scheduled
 on:
   schedule:

@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { isRunning } from '../support/processes.ts';
 import { until } from '../support/until.ts';
 
@@ -329,6 +330,16 @@ it('leaves out a file of each project with --exclude', async () => {
   const list = ['node_modules/vitest/vitest.mjs', 'list', '--filesOnly', ...excluded, 'test/tidy.test.ts'];
   const { stdout } = await execa(process.execPath, [...list, ...flags], { cwd: root });
   expect(stdout.match(/test\/\S+/g)).toEqual(['test/tidy.test.ts']);
+});
+
+it("has each step of .ci/run in the matrix of GitHub's workflow, with all its shards", async () => {
+  const jobs: readonly { readonly steps: string; readonly shard?: string }[] = parse(
+    readFileSync(join(root, '.github/workflows/test.yml'), 'utf8'),
+  ).jobs.check.strategy.matrix.include;
+  const { stdout } = await execa('bash', ['.ci/run', '--list'], { cwd: folder });
+  expect(new Set(jobs.flatMap(({ steps }) => steps.split(' ')))).toEqual(new Set(stdout.split('\n')));
+  const shards = jobs.flatMap(({ shard }) => shard ?? []);
+  expect(shards).toEqual(shards.map((_, at) => `${at + 1}/${shards.length}`));
 });
 
 it('refuses an unknown step of .ci/deep before it does anything', async () => {

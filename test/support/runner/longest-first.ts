@@ -7,11 +7,20 @@ const secondsByFile = new Map<string, number>(Object.entries(durations));
 
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const { projects, config } = this.ctx;
-    const seconds = ({ moduleId }: TestSpecification): number =>
-      secondsByFile.get(relative(config.root, moduleId)) ?? 0;
     // A worker is reused only if the next file is of the same project.
-    const rank = ({ project }: TestSpecification): number => projects.indexOf(project);
-    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b) || seconds(b) - seconds(a));
+    const rank = ({ project }: TestSpecification): number => this.ctx.projects.indexOf(project);
+    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b) || this.#seconds(b) - this.#seconds(a));
+  }
+
+  /** Deals the files by their durations, so that the shards take about equally long. */
+  override async shard(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const { index = 1, count = 1 } = this.ctx.config.shard ?? {};
+    return files
+      .toSorted((a, b) => this.#seconds(b) - this.#seconds(a) || a.moduleId.localeCompare(b.moduleId, 'en'))
+      .filter((_, at) => at % count === index - 1);
+  }
+
+  #seconds({ moduleId }: TestSpecification): number {
+    return secondsByFile.get(relative(this.ctx.config.root, moduleId)) ?? 0;
   }
 }
