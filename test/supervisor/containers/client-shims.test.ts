@@ -72,13 +72,14 @@ it('leads only clients that can own or follow a container to the socket, and kee
 
 it.runIf(existsSync('/bin/bash'))('passes on variables whose names no shell can assign', async () => {
   const client = mkdtempSync(join(folder, 'env-'));
-  symlinkSync('/usr/bin/env', join(client, 'docker'));
+  // A script would need a shell, which may drop such variables itself.
+  symlinkSync(process.execPath, join(client, 'docker'));
   const [shims] = begin().env['PATH']?.split(':') ?? [];
-  const { stdout } = await execa('docker', {
+  const { stdout } = await execa('docker', ['--print', 'process.env["discovery.type"]'], {
     env: { PATH: `${shims}:${client}`, 'discovery.type': 'single' },
     extendEnv: false,
   });
-  expect(stdout).toContain('discovery.type=single');
+  expect(stdout).toBe('single');
 });
 
 it('runs the command of a client that cannot reach the socket once, directly', async () => {
