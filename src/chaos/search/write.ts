@@ -55,7 +55,7 @@ export function writeFinding(
 }
 
 /** Returns how often a scenario that fails only sometimes must pass, so that luck explains that in under 5% of the cases. */
-function roundsFor({ runs, failures }: Failure): number | undefined {
+export function roundsFor({ runs, failures }: Pick<Failure, 'runs' | 'failures'>): number | undefined {
   return failures < runs ? Math.ceil(Math.log(0.05) / Math.log(1 - failures / runs)) : undefined;
 }
 

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type CheckReport, moment } from '../../../src/chaos/result/result.ts';
+import { roundsFor } from '../../../src/chaos/search/write.ts';
 import { type Defect, simulateRaftSearch } from './simulated-raft-search.ts';
 
 const failed = { kind: 'history', outcome: 'failed', detail: '' } as const;
@@ -67,6 +68,14 @@ describe('a stale read under a fault', () => {
     );
     expect(findings).toMatchObject([{ faults: '', title: expect.stringContaining('before any fault') }]);
   });
+});
+
+it.each([
+  [3, undefined],
+  [2, 3],
+  [1, 8],
+])('a finding that failed in %i of 3 runs gets rounds: %s', (failures, rounds) => {
+  expect(roundsFor({ runs: 3, failures })).toBe(rounds);
 });
 
 describe('the time of a search', () => {

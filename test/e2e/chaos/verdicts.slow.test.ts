@@ -157,6 +157,19 @@ steps: [{ fault: pause db }, { fault: heal --all }, { wait: 1s }, { fault: pause
     expect(output.match(/^(?:\w+;|exit \d)/gm)).toEqual(['inconclusive;', 'failed;', 'exit 1']);
   });
 
+  it('repeats a scenario with rounds until it fails, with the same seed', async (test) => {
+    const scenario = 'seed: 7\nrounds: 3\nsteps: [{ run: test ! -e tried && touch tried }]';
+    const output = await scenarioFolder(test, { Procfile: db }, scenario).run();
+    expect(output.match(/with seed \d+$|^\w+;|^\d runs.*|^exit \d/gm)).toEqual([
+      'with seed 7',
+      'passed;',
+      'with seed 7',
+      'failed;',
+      '2 runs: 1 passed, 1 failed',
+      'exit 1',
+    ]);
+  });
+
   it('ends with the cause of an earlier round, and the total', async (test) => {
     const { run } = scenarioFolder(test, { Procfile: db }, 'steps: [{ run: test -e tried || ! touch tried }]');
     expect(await run('--repeat=2', '--seed=1')).toMatch(
