@@ -40,9 +40,13 @@ export function refusalWarning(read: Attempt, plan: WorkloadPlan): string {
   return `${stableText(read, plan)} from one member while another served it, so status ${status} counts as a refusal if it has no result: to say so, add failed: [${read.exchange && ruleFor(read.exchange, 'failed')}] to load.http.read`;
 }
 
-/** For a read whose refusal cannot be told from no value. */
+/** For a read whose refusal cannot be told from no value, or has the status of a response that only lacks `path`. */
 export function ambiguityWarning(read: Attempt, plan: WorkloadPlan): string {
-  return `${stableText(read, plan)} for a written key from a node that takes no write, which cannot be told from no value. So a read counts as no value only if its node returns a value just before and after it: to have each read judged, make the store respond with 404 for a missing key`;
+  const observed =
+    read.inference === undefined
+      ? `a node refuses reads with status ${read.exchange?.status}, and the response for a missing key has that status too, without the field at path`
+      : `${stableText(read, plan)} for a written key from a node that takes no write, which cannot be told from no value`;
+  return `${observed}. So a read counts as no value only if its node returns a value just before and after it: to have each read judged, make the store respond with 404 for a missing key`;
 }
 
 /** Leaves out the ports, keys and ids, so that a search prints the text once, and not for each stack. */
