@@ -37,13 +37,14 @@ export class BatchDriver implements Driver {
     this.ledger = new TrialLedger(phase, selection);
     this.#budget = new RepetitionBudget(
       () => deadline.leftMs(),
-      () => this.neededMs(),
       () => this.#startsTrials && this.#startChecks.size === 0 && this.ledger.urgent.length + this.important.length > 0,
     );
     const repeat = (trial: readonly unknown[], { consistency, result }: Ran) =>
       this.#budget.spend(
         // A failure may take long to show, as when a recovery is awaited in vain.
         Math.max(this.#stackMs(trial), result.durationMs),
+        // A failure without faults needs no shrinking, so its repetitions only measure its rate.
+        trial.length === 0 ? this.neededMs() : 0,
         () => lab.run({ ...phase.scriptOf(trial), consistency }, 'repetition'),
         (ran) => ran?.result.durationMs ?? 0,
       );

@@ -3,28 +3,28 @@ import { deferred } from '../../base/deferred.ts';
 
 export class RepetitionBudget {
   readonly #leftMs: () => number;
-  readonly #essentialMs: () => number;
   readonly #isContested: () => boolean;
   /** What the repetitions have taken, or are expected to take, while the time was contested. */
   #spentMs = 0;
   #changed = deferred();
 
-  /**
-   * `essentialMs`: the time that the waiting essential trials need. `isContested`: such a trial or an election sequence
-   * waits, and will start once there is room. Call `review` when that may have changed.
-   */
-  constructor(leftMs: () => number, essentialMs: () => number, isContested: () => boolean) {
+  /** `isContested`: such a trial waits, and will start once there is room. Call `review` when that may have changed. */
+  constructor(leftMs: () => number, isContested: () => boolean) {
     this.#leftMs = leftMs;
-    this.#essentialMs = essentialMs;
     this.#isContested = isContested;
   }
 
   /**
-   * Calls `repeat` at once if the repetitions then have at most half of the time, and the rest is enough for the essential
-   * trials. Otherwise calls it when the time is not contested.
+   * Calls `repeat` at once if the repetitions then have at most half of the time, and leave `reservedMs`. Otherwise calls
+   * it when the time is not contested.
    */
-  async spend<T>(expectedMs: number, repeat: () => Promise<T>, tookMs: (done: T) => number): Promise<T> {
-    const fits = () => expectedMs + Math.max(this.#spentMs + expectedMs, this.#essentialMs()) <= this.#leftMs();
+  async spend<T>(
+    expectedMs: number,
+    reservedMs: number,
+    repeat: () => Promise<T>,
+    tookMs: (done: T) => number,
+  ): Promise<T> {
+    const fits = () => expectedMs + Math.max(this.#spentMs + expectedMs, reservedMs) <= this.#leftMs();
     while (this.#isContested() && !fits()) await this.#changed.promise;
     if (!this.#isContested()) return repeat();
     this.#spentMs += expectedMs;
