@@ -77,7 +77,7 @@ it('changes members with the commands of the cluster, and names one that an inte
   const commands = [
     'remove: echo remove $MEMBER at $NODE >> calls',
     'add: echo add $MEMBER at $NODE >> calls',
-    'moveLeader: "echo replica > $(basename $NODE .1).role; echo primary > $(basename $MEMBER .1).role"',
+    'moveLeader: "echo replica > $NODE.role; echo primary > $MEMBER.role"',
   ];
   here.write({
     ...files,
@@ -85,16 +85,16 @@ it('changes members with the commands of the cluster, and names one that an inte
   });
   const first = here.run('start', '--set-ports=false');
   await output('wait', '--for=caught-up', '--timeout', '20s');
-  expect(await output('fault', 'move-leader', 'c.1')).toContain('a.1 hands leadership to c.1');
-  await output('fault', 'remove', 'b.1');
+  expect(await output('fault', 'move-leader', 'c')).toContain('a hands leadership to c');
+  await output('fault', 'remove', 'b');
   await output('run', 'stop-all');
-  const advice = /b\.1 may be missing from its cluster.* clusterctl fault replace b\.1/;
+  const advice = /b may be missing from its cluster.* clusterctl fault replace b/;
   await until(() => advice.test(first.stderr));
   await first.ended;
   const second = here.run('start', '--set-ports=false');
   await until(() => advice.test(second.stderr));
   await output('wait', '--for=caught-up', '--timeout', '20s');
-  await output('fault', 'replace', 'b.1');
-  expect(readFileSync(join(here.cwd, 'calls'), 'utf8')).toBe('remove b.1 at c.1\nremove b.1 at c.1\nadd b.1 at c.1\n');
-  expect(existsSync(join(here.cwd, '.clusterctl/b.1.missing'))).toBe(false);
+  await output('fault', 'replace', 'b');
+  expect(readFileSync(join(here.cwd, 'calls'), 'utf8')).toBe('remove b at c\nremove b at c\nadd b at c\n');
+  expect(existsSync(join(here.cwd, '.clusterctl/b.missing'))).toBe(false);
 });

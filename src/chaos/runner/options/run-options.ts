@@ -77,8 +77,17 @@ function remoteOf(plan: RemotePlan, cwd: string, flags: RemoteOptions | undefine
   };
 }
 
+/** A sequence cuts links to measure the election timeout, whatever its steps are. */
+const measuringCut: Injection = {
+  type: 'partition',
+  partition: { type: 'only', links: [] },
+  mode: null,
+  messages: null,
+};
+
 function faultsIn(steps: readonly Step[]): readonly Injection[] {
   return steps.flatMap(({ action }) => {
+    if (action.type === 'sequence') return [measuringCut, ...faultsIn(action.steps)];
     if ('steps' in action) return faultsIn(action.steps);
     if (action.type === 'action') return action.faults.flatMap(withNestedFaults);
     return action.type === 'fault' && isInjection(action.command) ? withNestedFaults(action.command) : [];

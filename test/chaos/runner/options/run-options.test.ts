@@ -10,3 +10,9 @@ it.each([
   const flags = { etcd, members: null, procfile: null, formation: null };
   expect(runOptionsOf(scenarioOf(`cluster: { recovery: ${recovery} }`), 's.yaml', flags).recovery).toBe(expected);
 });
+
+it('plans the cut that measures the election timeout, so that a sequence without link faults gets the relay', () => {
+  const flags = { etcd: null, members: null, procfile: null, formation: null };
+  const scenario = scenarioOf('steps: [{ sequence: [{ run: ./rotate-keys }] }]');
+  expect(runOptionsOf(scenario, 's.yaml', flags).plannedFaults).toMatchObject([{ type: 'partition' }]);
+});
