@@ -10,8 +10,8 @@ import type { ScenarioFile } from './scenario-file.ts';
 import type { SequenceFile } from './search/search.ts';
 
 /** `examples` is the folder examples/chaos of this installation. Throws if a file is missing. */
-export function readSequences(examples: string): readonly SequenceFile[] {
-  return sequenceNames.map((name) => {
+export function readSequences(examples: string, names: readonly string[] = sequenceNames): readonly SequenceFile[] {
+  return names.map((name) => {
     const file = join(examples, 'elections', `${name}.yaml`);
     const text = readOwnFile(file).toString();
     const parsed = parseScenario(file, text);
@@ -25,6 +25,8 @@ export function readSequences(examples: string): readonly SequenceFile[] {
 const ownLessons: readonly string[] = ['figure-8', 'late-vote', 'second-vote'];
 /** Any other lesson has one write for this many of its sequence. */
 const writesPerLessonWrite = 10;
+/** A tail of more than 100 entries is shown with so many. */
+const lessonTail = 4;
 /** The last step elects a member for the load to read, and a lesson has no load. */
 const finalElection = /^ +- \{ fault: elect .*\n$(?!\n|.)/m;
 
@@ -32,6 +34,7 @@ const finalElection = /^ +- \{ fault: elect .*\n$(?!\n|.)/m;
 export function lessonOf(examples: string, { text, scenario: { name } }: SequenceFile): ScenarioFile {
   const shortened = text
     .replace(/(?<=writes: )\d+/g, (count) => String(Math.ceil(Number(count) / writesPerLessonWrite)))
+    .replace(/(?<=writes: )\d+(?=.*until: appended)/g, String(lessonTail))
     .replace(finalElection, '');
   const lesson = ownLessons.includes(name)
     ? readOwnFile(join(examples, 'lessons', `${name}.yaml`)).toString()

@@ -1,7 +1,14 @@
 /** Which clusters of a run are themselves under test, and what may be demanded of them. Pure. */
 import { err, ok, type Result } from '../base/result.ts';
 import { etcdCluster } from '../supervisor/config/clusters.ts';
-import { clusterNames, declaredClusters, isRaft, isRemoteMember, type Participant } from '../supervisor/participant.ts';
+import {
+  clusterNames,
+  declaredClusters,
+  electorateAmong,
+  isRaft,
+  isRemoteMember,
+  type Participant,
+} from '../supervisor/participant.ts';
 import { groupUses } from './etcd-uses.ts';
 import type { Expectations } from './scenario/scenario.ts';
 import { peersIn, type Topology } from './topology.ts';
@@ -51,6 +58,15 @@ export function steerableRaft<P extends Participant>(participants: readonly P[])
   return isRaft(members)
     ? ok(members)
     : err('this requires a Raft, which is etcd or a declared cluster with three or more members that report terms');
+}
+
+/** Returns why a search cannot steer this Raft with links and pauses, or null. */
+export function whyUnsteerable(cluster: TestedCluster, { participants }: Topology): string | null {
+  const raft = steerableRaft(participants);
+  if (!raft.ok) return raft.error;
+  if (raft.value[0]?.cluster !== cluster.name) return 'only the declared cluster is steered';
+  if (electorateAmong(cluster.members).unstarted > 0) return 'not all of its voters are started';
+  return cluster.hasPeerLinks ? null : 'the links between its members bypass the relay';
 }
 
 /** Returns how long a search waits for a successor in this cluster. */

@@ -1,10 +1,11 @@
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { lessonNames } from '../../src/chaos/scenario/scenario.ts';
 import { lessonOf, readSequences } from '../../src/chaos/sequence-files.ts';
 
 const examples = join(import.meta.dirname, '../../examples/chaos');
 
-it.each(readSequences(examples).map((file) => [file.scenario.name, file] as const))(
+it.each(readSequences(examples, lessonNames).map((file) => [file.scenario.name, file] as const))(
   'the lesson %s has no load, no election for a load, and at most ten writes in a step',
   (_, file) => {
     const { scenario, text } = lessonOf(examples, file);

@@ -10,7 +10,7 @@ steps:
       - { fault: partition --only a=b }
       - { wait: 0.1..0.2 timeouts }
       - { fault: partition --only none, say: All links are cut. }
-      - { writes: 40, to: a, say: "$a appends entries, which reach nobody." }
+      - { writes: 120, to: a, until: appended, say: "$a appends entries, which reach nobody." }
       - { fault: elect b --voters c, until: elected, say: "$c elects $b, whose first entry has a later term and reaches nobody." }
       - { fault: pause b }
       - { fault: elect a --voters c, until: elected, say: $c elects $a again. }

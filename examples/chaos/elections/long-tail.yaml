@@ -10,7 +10,7 @@ steps:
       - { fault: partition --only a=b }
       - { wait: 0.1..0.2 timeouts }
       - { fault: partition --only none, say: All links are cut. }
-      - { writes: 40, to: a, say: "$a appends entries, which reach nobody." }
+      - { writes: 120, to: a, until: appended, say: "$a appends entries, which reach nobody." }
       - { fault: elect b --voters c, until: elected, say: $c elects $b. }
       - { fault: partition --only b=c }
       - { writes: 3, to: b, until: acknowledged, say: $b commits a few entries in a later term. }

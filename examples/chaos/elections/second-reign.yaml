@@ -9,7 +9,7 @@ steps:
       - { fault: "partition --only a=b,a=c" }
       - { wait: 0.1 timeouts }
       - { fault: partition --only a=b }
-      - { writes: 40, to: a }
+      - { writes: 120, to: a, until: appended }
       - { wait: 0.2 timeouts, say: $a has appended entries that can reach only $b. }
       - { fault: partition --only none }
       - { fault: pause b }

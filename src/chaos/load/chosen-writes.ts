@@ -1,4 +1,4 @@
-/** The writes that a step sends to one member, through clients of their own. */
+/** The writes and reads that a step sends to one member, through clients of their own. */
 import type { Result } from '../../base/result.ts';
 
 export interface WriteOptions {
@@ -8,6 +8,10 @@ export interface WriteOptions {
   readonly isAlone: boolean;
   /** Abandons the writes that have no response yet. */
   readonly signal: AbortSignal;
+  /** No write begins after this has aborted. */
+  readonly enough?: AbortSignal;
+  /** Is called when a write has failed. */
+  onFailure?(): void;
 }
 
 export interface Written {
@@ -27,17 +31,18 @@ export const sequentialClients = 8;
 export async function shareWrites(
   count: number,
   clients: number,
-  signal: AbortSignal,
+  { signal, enough, onFailure }: Pick<WriteOptions, 'signal' | 'enough' | 'onFailure'>,
   withClient: (use: (write: Write) => Promise<void>) => Promise<unknown>,
 ): Promise<Written> {
   let [left, acknowledged] = [count, 0];
   let error: string | null = null;
   const use = async (write: Write) => {
-    while (left > 0 && !signal.aborted) {
+    while (left > 0 && !signal.aborted && !enough?.aborted) {
       left--;
       const written = await write();
       if (!written.ok) {
         error = written.error;
+        onFailure?.();
         return;
       }
       acknowledged++;

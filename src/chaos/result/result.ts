@@ -119,7 +119,10 @@ export interface StepResult {
     | 'sequence'
     | 'names'
     | 'state'
-    | 'writes';
+    | 'writes'
+    | 'reads';
+  /** Present if it has passed although it did less than it says: an optional sequence, or writes with `for`. */
+  readonly isPartial?: true;
   /** In a sequence: the number of its try, from 1. */
   readonly try?: number;
   /** What a member was seen to do in this step, such as `n3 voted for n1 in term 4`. */
@@ -170,6 +173,7 @@ export type CheckKind =
   | 'leaderless'
   | 'one-leader'
   | 'failover'
+  | 'progress'
   | 'terms';
 
 /** Why a check has not passed. */
@@ -195,6 +199,7 @@ export type CheckCode =
   | 'no-leader'
   | 'two-leaders'
   | 'no-failover'
+  | 'no-progress'
   | 'term-decreased';
 
 interface CheckDetails {

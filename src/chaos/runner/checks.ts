@@ -25,6 +25,7 @@ export interface Performance extends Watchers {
   readonly actions: Actions;
   readonly probes: Probes;
   readonly failovers: Failovers;
+  readonly progress: Check;
   readonly load: ScenarioLoad;
   /** Returns null until the processes have started. */
   etcdWaits(): EtcdWaits | null;
@@ -37,13 +38,14 @@ export function checksOf(performance: Performance): readonly Check[] {
   const impact = new FaultImpact(scenario, context);
   return [
     { afterViolation: 'all', judge: () => (actions.violation === null ? [] : [actions.violation]) },
+    performance.progress,
     recoveryCheck(performance),
     answersCheck(performance),
     { judge: async ({ hasFailed }) => (hasFailed ? [] : ((await performance.etcdWaits()?.check()) ?? [])) },
     // Probes end before the history is checked, because that keeps this thread busy and would look like an outage.
     probesCheck(performance),
     failovers,
-    ...(scenario.expect.hasMonotonicTerms ? [termCheck(context)] : []),
+    ...(scenario.expect.hasMonotonicTerms ? [termCheck(context, scenario.expect.progress && performance.load)] : []),
     new LeaderChecks(scenario.expect, context, impact),
     ...(scenario.isFair ? [rivalsCheck(context.run)] : []),
     historyCheck(performance, impact),

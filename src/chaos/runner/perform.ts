@@ -33,6 +33,7 @@ import { excusedByAbsence } from './clusters/absent-members.ts';
 import { Failovers } from './clusters/failovers.ts';
 import { ForgetfulMembers } from './clusters/forgetful-members.ts';
 import { MemberSteps } from './clusters/member-steps.ts';
+import { ProgressCheck } from './clusters/progress-check.ts';
 import { StepContext } from './context/step-context.ts';
 import { Crashes } from './crashes/crashes.ts';
 import { FaultWatch } from './faults/fault-watch.ts';
@@ -157,12 +158,14 @@ class ScenarioRun {
     this.#stateDir = stateDir;
     this.#actions = new Actions(request.scenario, this.#context, () => logs.sizes(), request.drive !== undefined);
     const failovers = new Failovers(request.scenario, this.#context, this.#load);
+    const members = new MemberSteps(this.#context, this.#load);
+    const progress = new ProgressCheck(request.scenario.expect.progress, this.#context, members.requests);
     this.#steps = new StepRunner(this.#context, request.progress, {
       aroundFault: this.#load.aroundFault,
       untilStarted: () => this.#beforeFault(),
       actions: this.#actions,
       failovers,
-      steering: { members: new MemberSteps(this.#context, this.#load), around: this.#load.aroundSequence },
+      steering: { members, progress, around: this.#load.aroundSequence },
     });
     this.#startup = new Startup(request, this.#context, {
       run: (steps) => this.#carryOut(steps),
@@ -188,6 +191,7 @@ class ScenarioRun {
       probes: this.#probes,
       load: this.#load,
       failovers,
+      progress,
       etcdWaits: () => this.#etcdWaits,
     });
   }

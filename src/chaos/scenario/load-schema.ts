@@ -7,6 +7,8 @@ import { commandError, headersSchema, jsonSchema } from '../../supervisor/ready/
 import { anomalies, consistencies, operationsOf, workloads } from '../history/workloads/history.ts';
 import { text, whole, words } from './value-schemas.ts';
 
+const paddingMax = 32_768;
+
 function oneOf<const Word extends string>(words: readonly Word[]) {
   return z.enum(words, { error: `expected ${listed(words, 'or')}` });
 }
@@ -135,6 +137,11 @@ const workloadSchema = z.strictObject({
     .optional()
     .describe(
       'While the cluster of the nodes has no leader, reads the last written key at each node every 5ms; chaos explore adds it',
+    ),
+  padding: whole(1, paddingMax)
+    .optional()
+    .describe(
+      'For a store that takes any text as a value: so many characters are added to the writes that a step does not await',
     ),
   settleWithin: duration(
     'How long the first pass, the recovery and the final reads each wait (default 30s)',

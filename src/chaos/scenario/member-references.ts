@@ -6,7 +6,7 @@ import { canLead, isVoter, type Participant, selectorsOf } from '../../superviso
 import { steerableRaft } from '../tested-clusters.ts';
 import { namesIn } from './member-state.ts';
 import { type Names, plannedNames, withNames } from './names.ts';
-import type { Action, LoadChoice, Step } from './scenario.ts';
+import { type Action, type LoadChoice, pastSnapshot, type Step } from './scenario.ts';
 
 /** `steps` are in the order of the file, and a group comes before its steps. */
 export function* stepReferences(
@@ -41,25 +41,49 @@ export function* stepReferences(
       const [message] = withNames(action.command, names).flatMap((one) => faultProblem(one, participants) ?? []);
       if (message !== undefined) yield about('fault', message);
     }
-    const used = action.type === 'state' ? namesIn(action.state) : action.type === 'writes' ? [action.to] : [];
-    const known = [...new Set([...names.keys(), ...members, ...(action.type === 'writes' ? ['leader'] : [])])];
+    const isRequest = action.type === 'writes' || action.type === 'reads';
+    const used = action.type === 'state' ? namesIn(action.state) : isRequest ? [action.to] : [];
+    const known = [...new Set([...names.keys(), ...members, ...(isRequest ? ['leader'] : [])])];
     for (const name of used.filter((one) => !known.includes(one)))
       yield about(
-        action.type === 'writes' ? 'to' : 'wait',
+        isRequest ? 'to' : 'wait',
         `there is no ${raft.ok && namesOf(raft.value).includes(name) ? 'voter' : 'member'} ${name}`,
         `there are ${known.join(', ')}`,
       );
-    const problem = action.type === 'writes' ? whyNoWrites(load, raft.ok ? raft.value.filter(canLead) : []) : null;
-    if (problem !== null) yield about('writes', `writes: ${problem}`);
+    if (!isRequest) continue;
+    const leaders = raft.ok ? raft.value.filter(canLead) : [];
+    const problem =
+      action.type === 'reads'
+        ? whyNoReads(load, leaders)
+        : (whyNoWrites(load, leaders) ?? (action.count === pastSnapshot ? whyNoSnapshots(leaders) : null));
+    if (problem !== null) yield about(action.type, `${action.type}: ${problem}`);
   }
 }
 
 function keyOf({ type }: Action): string | null {
-  return type === 'state' ? 'wait' : type === 'names' || type === 'writes' || type === 'sequence' ? type : null;
+  if (type === 'state') return 'wait';
+  return type === 'names' || type === 'writes' || type === 'reads' || type === 'sequence' ? type : null;
+}
+
+/** Returns why it is unknown how many writes lead to a snapshot, or null. */
+export function whyNoSnapshots(members: readonly Participant[]): string | null {
+  const cluster = members.find(({ etcd, declared }) => !etcd && declared?.snapshotEvery === undefined)?.cluster;
+  return cluster === undefined
+    ? null
+    : `let the members take a snapshot every 50 entries, and set clusters.${cluster}.snapshotEvery to that number`;
+}
+
+/** Returns why the load cannot read at each of these members, or null. */
+export function whyNoReads(load: LoadChoice, members: readonly Participant[]): string | null {
+  const hasReads =
+    load.type === 'plan'
+      ? load.plan.gets > 0 && load.plan.puts > 0
+      : load.type === 'workload' && load.plan.operations.includes('read');
+  return hasReads ? whyNoWrites(load, members) : 'this requires a load with reads and writes';
 }
 
 /** Returns why the load cannot write at each of these members, or null. */
-function whyNoWrites(load: LoadChoice, members: readonly Participant[]): string | null {
+export function whyNoWrites(load: LoadChoice, members: readonly Participant[]): string | null {
   if ((load.type === 'plan' || load.type === 'none') && members.every(({ etcd }) => etcd !== undefined)) return null;
   if (load.type !== 'workload' || load.plan.workload === 'lock')
     return 'this requires etcd without a load command, or a workload other than lock';

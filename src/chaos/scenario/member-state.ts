@@ -26,7 +26,8 @@ export type MemberState =
       readonly other: string;
       readonly reason: RefusalReason;
     }
-  | { readonly type: 'hears'; readonly members: readonly string[]; readonly other: string };
+  | { readonly type: 'hears'; readonly members: readonly string[]; readonly other: string }
+  | { readonly type: 'installed'; readonly members: readonly string[] };
 
 const roles = ['leader', 'candidate', 'follower', 'up'] as const;
 const relations = {
@@ -42,13 +43,15 @@ const relations = {
 
 export const stateForms = `A is ${roles.join('|')}, ${Object.keys(relations)
   .map((words) => `A ${words} B`)
-  .join(', ')}`;
+  .join(', ')}, A has installed a snapshot`;
 
 /** Returns null if the text is not a state. */
 export function parseMemberState(text: string): MemberState | null {
   const [, subject, word] = /^(\S+(?: or \S+)*) is (\S+)$/.exec(text) ?? [];
   const role = roles.find((one) => one === word);
   if (subject !== undefined && role !== undefined) return { type: 'role', members: subject.split(' or '), role };
+  const [, installer] = /^(\S+) has installed a snapshot$/.exec(text) ?? [];
+  if (installer !== undefined) return { type: 'installed', members: [installer] };
   const [, member = '', words, other = ''] = /^(\S+) (.+) (\S+)$/.exec(text) ?? [];
   const [, relation] = Object.entries(relations).find(([one]) => one === words) ?? [];
   return relation === undefined ? null : { ...relation, members: [member], other };
@@ -82,7 +85,7 @@ type Report = Pick<MemberFacts, 'role' | 'term'> & Partial<Pick<MemberFacts, 'me
 
 /** Returns why a state is not reached, or null. `membersOf` resolves a name. */
 export function unmetState(
-  state: Exclude<MemberState, { type: 'hears' }>,
+  state: Exclude<MemberState, { type: 'hears' | 'installed' }>,
   standings: ReadonlyMap<string, Report>,
   membersOf: (name: string) => readonly string[],
   { isStalled = false, unseenCandidates = [] }: CampaignSigns = {},

@@ -6,6 +6,7 @@ import { shellWord, shellWords } from '../../base/shell-word.ts';
 import { maskEnvFlags } from '../../base/shown-url.ts';
 import type { CallCommand } from '../../faults/calls/call-words.ts';
 import { isHold } from '../../faults/model/call.ts';
+import { delayMaxMs } from '../../faults/model/words.ts';
 import { parseFault } from '../../faults/planning/parse.ts';
 import { takesOneAway } from '../../faults/planning/plan.ts';
 import { isInjection, verbOf } from '../../faults/table.ts';
@@ -17,6 +18,7 @@ import {
   type Action,
   type Milestone,
   milestones,
+  pastSnapshot,
   type Step,
   type StepExpectations,
   type TimeSpan,
@@ -30,6 +32,8 @@ export const recoveredWithinMs = 60_000;
 const commandWithinMs = 60_000;
 /** The same in a sequence, in election timeouts. */
 const stateWithinTimeouts = 12;
+/** Real etcd needs up to 105,000 entries for a snapshot. */
+const pastSnapshotWithinMs = 120_000;
 const triesDefault = 3;
 /** The election timeout with which a sequence is checked before it runs. */
 const assumedElectionMs = 1_000;
@@ -67,15 +71,16 @@ function countOf(steps: readonly Step[]): number {
 
 /** The verbs that each of the other keys belongs to. */
 const companions = {
-  for: ['fault'],
+  for: ['fault', 'writes'],
   idle: ['fault'],
-  until: ['fault', 'writes'],
+  until: ['fault', 'writes', 'reads'],
   atLeast: ['fault'],
   heal: ['fault'],
-  within: ['wait', 'run', 'etcdctl', 'names', 'writes'],
-  to: ['writes'],
+  within: ['wait', 'run', 'etcdctl', 'names', 'writes', 'reads'],
+  to: ['writes', 'reads'],
   alone: ['writes'],
   tries: ['sequence'],
+  required: ['sequence'],
   on: ['run', 'etcdctl'],
   repeat: ['do'],
   under: ['action'],
@@ -83,6 +88,17 @@ const companions = {
   ids: ['action'],
   stall: ['action'],
 } as const;
+
+/** The verb that each value of `until` belongs to. */
+const untilVerbs = {
+  failover: 'fault',
+  elected: 'fault',
+  acknowledged: 'writes',
+  appended: 'writes',
+  served: 'reads',
+} as const;
+/** Matches a time in election timeouts among the words of a fault. */
+const timeoutsInFault = /(?<= )(\d{1,4}(?:\.\d+)?) timeouts?(?= |$)/g;
 
 class StepParser {
   readonly #lineOf: LineOf;
@@ -138,21 +154,19 @@ class StepParser {
     const withinMs = raw.within === undefined ? null : this.#spanOf(raw.within).maxMs;
     const stateWithinMs =
       withinMs ?? (this.#electionMs === null ? milestoneWithinMs : stateWithinTimeouts * this.#electionMs);
-    if (raw.until !== undefined && (raw.until === 'acknowledged') !== (raw.writes !== undefined))
+    if (raw.until !== undefined && raw[untilVerbs[raw.until]] === undefined)
       return this.#complain(
         [...path, 'until'],
-        'until is failover or elected with fault, and acknowledged with writes',
+        'until is failover or elected with fault, acknowledged or appended with writes, and served with reads',
       );
-    if (raw.sequence !== undefined)
-      return this.#sequence(raw.sequence, raw.tries ?? triesDefault, [...path, 'sequence']);
+    if (raw.sequence !== undefined) return this.#sequence(raw.sequence, raw, [...path, 'sequence']);
     if (raw.names !== undefined)
       return { type: 'names', roles: new Map(Object.entries(raw.names)), withinMs: stateWithinMs };
-    if (raw.writes !== undefined) {
-      if (raw.until === undefined && withinMs !== null)
-        return this.#complain([...path, 'within'], 'within requires a step that waits', 'add until: acknowledged');
-      const { writes: count, to = 'leader', alone: isAlone = false } = raw;
-      return { type: 'writes', count, to, isAlone, withinMs: raw.until ? stateWithinMs : null };
-    }
+    if (raw.writes !== undefined) return this.#writes(raw.writes, raw, stateWithinMs, path);
+    if (raw.reads !== undefined)
+      return raw.until === undefined && withinMs !== null
+        ? this.#complain([...path, 'within'], 'within requires a step that waits', 'add until: served')
+        : { type: 'reads', keys: raw.reads, to: raw.to ?? 'leader', withinMs: raw.until ? stateWithinMs : null };
     if (raw.fault !== undefined) {
       const fault = this.#withHeal(this.#fault(raw.fault, raw.for, [...path, 'fault']), raw, path);
       if (fault?.type === 'fault' && raw.until === 'elected')
@@ -189,7 +203,26 @@ class StepParser {
     return { type: 'parallel', steps: this.list(parallel ?? [], [...path, 'parallel']) };
   }
 
-  #sequence(raw: readonly RawStep[], tries: number, path: YamlPath): Action | null {
+  #writes(count: NonNullable<RawStep['writes']>, raw: RawStep, withinMs: number, path: YamlPath): Action | null {
+    const writes = { type: 'writes', count, to: raw.to ?? 'leader', isAlone: raw.alone ?? false } as const;
+    if (raw.until === 'acknowledged')
+      return {
+        ...writes,
+        withinMs: count === pastSnapshot && raw.within === undefined ? pastSnapshotWithinMs : withinMs,
+        ...(raw.for !== undefined && { forMs: this.#spanOf(raw.for).maxMs }),
+      };
+    const key = (['within', 'for'] as const).find((one) => raw[one] !== undefined);
+    if (key === undefined && count !== pastSnapshot)
+      return { ...writes, withinMs: null, ...(raw.until === 'appended' && { mustAppend: true }) };
+    const message = `${key ?? pastSnapshot} requires a step that waits`;
+    return this.#complain([...path, key ?? 'writes'], message, 'add until: acknowledged');
+  }
+
+  #sequence(
+    raw: readonly RawStep[],
+    { tries = triesDefault, required = true }: RawStep,
+    path: YamlPath,
+  ): Action | null {
     if (this.#electionMs !== null || path.includes('parallel') || path[0] === 'setup')
       return this.#complain(
         path,
@@ -198,7 +231,7 @@ class StepParser {
       );
     const steps = new StepParser(this.#lineOf, this.#complaints, assumedElectionMs).list(raw, path);
     const stepsAt = (electionMs: number) => new StepParser(this.#lineOf, [], electionMs).list(raw, path);
-    return { type: 'sequence', tries, steps, stepsAt };
+    return { type: 'sequence', tries, isOptional: !required, steps, stepsAt };
   }
 
   #spanOf(text: string): TimeSpan {
@@ -275,7 +308,8 @@ class StepParser {
   }
 
   #fault(text: string, time: string | undefined, path: YamlPath): Action | null {
-    const words = shellWords(text);
+    const msOf = (span: string) => `${Math.min(delayMaxMs, this.#spanOf(span).maxMs)}ms`;
+    const words = shellWords(this.#electionMs === null ? text : text.replace(timeoutsInFault, msOf));
     if (words === null) return this.#complain(path, 'unterminated quote');
     // Word processors and web pages turn two hyphens into one of these.
     const dashed = words.find((word) => /^[–—]/.test(word));

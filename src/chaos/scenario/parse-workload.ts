@@ -40,6 +40,7 @@ export function workloadPlanOf(load: RawWorkload, expect: RawExpect): WorkloadPl
     settleWithinMs: durationMs(load.settleWithin ?? '30s'),
     holdMs: load.hold === undefined ? Infinity : durationMs(load.hold),
     ...(load.electionReads && { readsInElections: true }),
+    ...(load.padding !== undefined && { padding: load.padding }),
   };
 }
 
@@ -51,6 +52,8 @@ export function* workloadComplaints(load: RawWorkload, expect: RawExpect): Gener
     yield keyComplaint(['load', 'hold'], 'this requires workload: lock');
   if (load.electionReads && !workloadPlanOf(load, expect).operations.includes('read'))
     yield keyComplaint(['load', 'electionReads'], 'this requires a workload with reads', 'leave this out');
+  if (load.padding !== undefined && (workload === 'counter' || workload === 'lock'))
+    yield keyComplaint(['load', 'padding'], `a ${workload} has no values to pad`, 'leave this out');
   yield* promiseComplaints(expect);
   const problem = guaranteesProblem(workload, guaranteesOf(expect));
   if (problem !== null) yield keyComplaint(['expect', problem.key], problem.message);

@@ -20,8 +20,10 @@ import { parseSteps, stepExpectationsOf } from './parse-steps.ts';
 import {
   type AppPlan,
   type ClusterPlan,
+  catchUpDefaultMs,
   type Expectations,
   isRacePattern,
+  type ProgressLimits,
   promises,
   type Scenario,
   withRaces,
@@ -224,8 +226,19 @@ function expectationsOf(raw: NonNullable<RawScenario['expect']>): Expectations {
     writeGapMs: limitOf(raw.writeGap),
     ...(raw.failover && failoverOf(raw.failover)),
     ...(raw.monotonicTerms && { hasMonotonicTerms: true }),
+    ...(raw.progress && {
+      progress: progressOf(raw.progress, raw.failover ? failoverOf(raw.failover).failoverMs : undefined),
+    }),
     ...stepExpectationsOf(raw),
   };
+}
+
+function progressOf(
+  raw: string | { readonly catchUp?: string | undefined; readonly election?: string | undefined },
+  failoverMs: number | undefined,
+): ProgressLimits {
+  const { catchUp, election } = typeof raw === 'string' ? { catchUp: raw, election: undefined } : raw;
+  return { catchUpMs: limitOf(catchUp) ?? catchUpDefaultMs, electionMs: limitOf(election) ?? failoverMs ?? null };
 }
 
 function failoverOf(

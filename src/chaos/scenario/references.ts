@@ -83,6 +83,7 @@ export function referenceComplaints(scenario: Scenario, scope: Scope): readonly 
     ...expectComplaints(expect, ['expect'], run),
     ...leaderComplaints(expect, run),
     ...raftComplaints(expect, run),
+    ...progressComplaints(scenario),
     ...(run.participants.some(isEtcd) ? untestedChecks(scenario) : checksOfEtcd(scenario)),
   ];
 }
@@ -338,6 +339,13 @@ function* raftComplaints(
   for (const [key, value] of Object.entries({ failover: failoverMs, monotonicTerms: hasMonotonicTerms }))
     if (value !== undefined)
       yield { path: ['expect', key], target: 'key', message: `${key}: this run has no Raft`, hint };
+}
+
+function* progressComplaints({ steps, expect }: Scenario): Generator<Complaint> {
+  if (expect.progress === undefined || steps.length === 0) return;
+  if (allSteps(steps).some(({ action }) => action.type === 'sequence')) return;
+  const message = 'progress: this is checked only in a sequence';
+  yield { path: ['expect', 'progress'], target: 'key', message, hint: 'remove it, or use wait: caught-up with within' };
 }
 
 function needsCluster(path: YamlPath): Complaint {

@@ -264,15 +264,23 @@ export type Action =
   /** `to` is a member, a name or `leader`. Without `withinMs`, the step does not wait for the responses. */
   | {
       readonly type: 'writes';
-      readonly count: number;
+      readonly count: number | typeof pastSnapshot;
       readonly to: string;
       readonly isAlone: boolean;
       readonly withinMs: number | null;
+      /** No write begins after this time, and fewer than `count` are then enough. */
+      readonly forMs?: number;
+      /** The member has to lead, and to take the writes. */
+      readonly mustAppend?: true;
     }
+  /** The same for reads of the last written key, or of all keys. */
+  | { readonly type: 'reads'; readonly keys: ReadKeys; readonly to: string; readonly withinMs: number | null }
   /** `steps` are only for lint: their times assume an election timeout, which `stepsAt` takes. */
   | {
       readonly type: 'sequence';
       readonly tries: number;
+      /** It passes although it has missed its state. */
+      readonly isOptional: boolean;
       readonly steps: readonly Step[];
       stepsAt(electionMs: number): readonly Step[];
     }
@@ -281,6 +289,12 @@ export type Action =
   | { readonly type: 'random'; readonly steps: readonly Step[] }
   /** All steps at the same time. */
   | { readonly type: 'parallel'; readonly steps: readonly Step[] };
+
+/** The number of writes after which the leader has dropped from its log all that it had before them. */
+export const pastSnapshot = 'past-snapshot';
+
+export const readKeys = ['last', 'all'] as const;
+export type ReadKeys = (typeof readKeys)[number];
 
 /** The members that a command can be limited to. Without one of these, it gets the endpoints of all. */
 export const addressees = ['majority', 'minority', 'leader'] as const;
@@ -335,7 +349,18 @@ export interface Expectations extends StepExpectations {
   readonly requiresFailover?: boolean;
   /** No member of a Raft may campaign or lead below a term that it has led. */
   readonly hasMonotonicTerms?: true;
+  /** Turns the symptoms that make a sequence miss its state into failures. */
+  readonly progress?: ProgressLimits;
 }
+
+export interface ProgressLimits {
+  /** How long the members of a connected majority may make no progress. */
+  readonly catchUpMs: number;
+  /** How long they may be without a leader. Null for no limit. */
+  readonly electionMs: number | null;
+}
+
+export const catchUpDefaultMs = 30_000;
 
 export function isRacePattern(pattern: string): boolean {
   return pattern.trim().split(/\s+/)[0] === 'race';
@@ -353,8 +378,8 @@ export const operationsPattern = 'operations';
 export const stormPattern = 'storm';
 /** The word by which they name all election sequences. */
 export const sequencePattern = 'sequence';
-/** The files in examples/chaos/elections, in the order in which a search tries them. */
-export const sequenceNames = [
+/** The sequences that `chaos watch` shows. */
+export const lessonNames = [
   'deposed',
   'second-vote',
   'laggard',
@@ -362,4 +387,16 @@ export const sequenceNames = [
   'figure-8',
   'late-vote',
   'second-reign',
+] as const;
+/** The sequence that a pass requires. */
+export const essentialSequence = 'comeback';
+/** The files in examples/chaos/elections, in the order in which a search tries them. */
+export const sequenceNames = [
+  essentialSequence,
+  ...lessonNames,
+  'held-read',
+  'over-tail',
+  'second-snapshot',
+  'held-sync',
+  'interrupted',
 ] as const;

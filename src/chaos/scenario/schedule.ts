@@ -46,9 +46,14 @@ export type Task =
       readonly untilFailover?: { readonly minMs: number } | undefined;
     }
   | { readonly type: 'pause'; readonly ms: number }
-  | Extract<Action, { readonly type: 'wait' | 'run' | 'etcdctl' | 'action' | 'names' | 'state' | 'writes' }>
+  | Extract<Action, { readonly type: 'wait' | 'run' | 'etcdctl' | 'action' | 'names' | 'state' | 'writes' | 'reads' }>
   /** Each call of `stepsAt` makes new random choices. */
-  | { readonly type: 'sequence'; readonly tries: number; stepsAt(electionMs: number): readonly PlannedStep[] }
+  | {
+      readonly type: 'sequence';
+      readonly tries: number;
+      readonly isOptional?: boolean;
+      stepsAt(electionMs: number): readonly PlannedStep[];
+    }
   | { readonly type: 'list'; readonly steps: readonly PlannedStep[] }
   | { readonly type: 'parallel'; readonly steps: readonly PlannedStep[] };
 
@@ -107,14 +112,16 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
       return planned(`wait ${action.text}`, action);
     case 'writes':
       return planned(
-        `writes ${action.count} to ${action.to}${action.isAlone ? ', alone' : ''}${action.withinMs === null ? '' : ', until acknowledged'}`,
+        `writes ${action.count} to ${action.to}${action.isAlone ? ', alone' : ''}${action.mustAppend ? ', until appended' : action.withinMs === null ? '' : ', until acknowledged'}`,
         action,
       );
+    case 'reads':
+      return planned(`reads ${action.keys} to ${action.to}${action.withinMs === null ? '' : ', until served'}`, action);
     case 'sequence': {
       const own = seededRandom(random.below(2 ** 30));
       const stepsAt = (electionMs: number) =>
         action.stepsAt(electionMs).map((child) => plan(child, own, members, isChoice));
-      return planned('sequence', { type: 'sequence', tries: action.tries, stepsAt });
+      return planned('sequence', { type: 'sequence', tries: action.tries, isOptional: action.isOptional, stepsAt });
     }
     case 'repeat': {
       const rounds = Array.from({ length: action.times }, (_, at) => {

@@ -21,7 +21,7 @@ import { actionSchema, atomicSchema } from './action-schema.ts';
 import { guaranteeKeys, loadSchema, requestSchema } from './load-schema.ts';
 import { parseMemberState, stateForms } from './member-state.ts';
 import { namedRoles } from './names.ts';
-import { addressees, milestones } from './scenario.ts';
+import { addressees, milestones, pastSnapshot, readKeys } from './scenario.ts';
 import { durationPattern, text, timeoutsIn, timeoutsPattern, timingMinMs, whole, words } from './value-schemas.ts';
 
 const repeatMax = 10_000;
@@ -136,6 +136,22 @@ const finalExpectations = {
       'How long a Raft without one member may take to elect a leader and accept a write; chaos explore adds it',
     ),
   monotonicTerms: promise('No member of a Raft campaigns or leads below a term that it has led; chaos explore adds it'),
+  progress: z
+    .union(
+      [
+        limit('The limit of catchUp'),
+        z.strictObject({
+          catchUp: limit('How long a member may make no progress (default 30s)').optional(),
+          election: limit('How long the majority may be without a leader (default: that of failover)').optional(),
+        }),
+        z.literal(false),
+      ],
+      { error: 'expected a limit such as < 30s, { catchUp: < 30s, election: < 30s }, or false' },
+    )
+    .optional()
+    .describe(
+      'In a sequence, a connected majority elects a leader and accepts a write, and each member catches up; chaos explore adds it',
+    ),
   ...guaranteeKeys,
   writeGap: limit('The longest time without an acknowledged write').optional(),
   ...stepExpectations,
@@ -150,12 +166,16 @@ const stepKeys = {
     'Injects a fault: the arguments of `clusterctl fault`',
     'expected a fault, as in kill leader',
   ).optional(),
-  for: span('With fault: its duration, or a range such as 1s..5s. The next steps run meanwhile').optional(),
+  for: span(
+    'With fault: its duration, or a range such as 1s..5s. The next steps run meanwhile. With writes: the time after which fewer are enough',
+  ).optional(),
   until: z
-    .enum(['failover', 'elected', 'acknowledged'], { error: 'expected failover, elected or acknowledged' })
+    .enum(['failover', 'elected', 'acknowledged', 'appended', 'served'], {
+      error: 'expected failover, elected, acknowledged, appended or served',
+    })
     .optional()
     .describe(
-      'With fault and for, failover: heals as soon as another member leads and has acknowledged a write. With elect, elected: a refusal is inconclusive. With writes, acknowledged: waits for them',
+      'With fault and for, failover: heals as soon as another member leads and has acknowledged a write. With elect, elected: a refusal is inconclusive. With writes, acknowledged: waits for them; appended: the member must lead and take them. With reads, served: waits for them',
     ),
   heal: z
     .literal(false, { error: 'expected false' })
@@ -178,10 +198,22 @@ const stepKeys = {
     })
     .optional()
     .describe('Names the members of a Raft that have these roles now: leader, follower, or the voters for a majority'),
-  writes: whole(1, writesMax).optional().describe('Sends so many writes of the load to one member of a Raft'),
-  to: words('With writes: a member, a name, or leader (default)', 'expected a member or a name').optional(),
+  writes: z
+    .union([whole(1, writesMax), z.literal(pastSnapshot)], {
+      error: `expected a number from 1 to ${writesMax}, or ${pastSnapshot}`,
+    })
+    .optional()
+    .describe(
+      `Sends so many writes of the load to one member of a Raft; ${pastSnapshot}: enough that an absent member needs a snapshot`,
+    ),
+  reads: z
+    .enum(readKeys, { error: 'expected last or all' })
+    .optional()
+    .describe('Reads the last written key of the load, or all of its keys, at one member of a Raft'),
+  to: words('With writes or reads: a member, a name, or leader (default)', 'expected a member or a name').optional(),
   alone: promise("With writes: the load's own clients rest until the try of the sequence ends, or the last step"),
   tries: whole(1, triesMax).optional().describe('With sequence: how often it may miss its state (default 3)'),
+  required: promise('With sequence, false: it passes although it has missed its state in all tries'),
   say: words('A sentence about the step, for the output and the dashboard', 'expected a sentence').optional(),
   run: words('Runs a command, which has to exit with 0', commandError).optional(),
   etcdctl: words(
@@ -210,7 +242,7 @@ const stepKeys = {
     })
     .optional()
     .describe(
-      'The timeout of a wait, names or writes (default 10s, or 1m for recovered), or of run or etcdctl (default 1m)',
+      'The timeout of a wait, names, writes or reads (default 10s, or 1m for recovered), or of run or etcdctl (default 1m)',
     ),
   on: z
     .enum(addressees, { error: 'expected majority, minority or leader' })
@@ -238,6 +270,7 @@ export const verbs = [
   'sequence',
   'names',
   'writes',
+  'reads',
 ] as const;
 
 export const stepsError = 'expected a list of steps, as in [{ fault: kill leader }]';

@@ -101,6 +101,7 @@ export class SearchEngine {
       else await this.#planBatches();
       if (failed !== undefined && symptom !== undefined) driver?.followUpStart(failed, symptom);
       for (const tier of isHopeless ? [] : tiers) {
+        if (tier === 'planned') await this.#importantRound();
         await this.#round(tier, true);
         // A later phase may have left some of its share.
         await this.#round(tier, false);
@@ -144,6 +145,19 @@ export class SearchEngine {
       if (driver instanceof BatchDriver)
         deadline.spendOn(`trials of ${driver.phase.wording.name}, with their repetitions`);
       await driver.work({ tier: isAlone ? 'improvised' : tier, isOver: () => deadline.leftMs() <= reservedMs });
+    }
+  }
+
+  /** Runs the important trials that are next in their phase before the planned trials of other phases. */
+  async #importantRound(): Promise<void> {
+    for (const driver of this.#drivers) {
+      if (!(driver instanceof BatchDriver)) continue;
+      const isOver = () => !driver.important.some((entry) => entry === driver.ledger.waiting[0]);
+      if (isOver() || !this.#drivers.some((other) => other !== driver && other.hasWork('planned'))) continue;
+      if (this.#drivers.some(({ isStackBroken }) => isStackBroken)) return;
+      this.#active = driver;
+      this.#options.deadline.spendOn(`trials of ${driver.phase.wording.name}, with their repetitions`);
+      await driver.work({ tier: 'planned', isOver });
     }
   }
 

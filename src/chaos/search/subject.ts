@@ -17,7 +17,7 @@ import { givenAnswers, mergedAnswers } from '../scenario/answers.ts';
 import { guaranteeKeys } from '../scenario/load-schema.ts';
 import { parseScenario } from '../scenario/parse.ts';
 import { recoveredWithinMs } from '../scenario/parse-steps.ts';
-import type { AwaitedEtcd, Scenario } from '../scenario/scenario.ts';
+import { type AwaitedEtcd, catchUpDefaultMs, type Scenario } from '../scenario/scenario.ts';
 import type { ScenarioFile } from '../scenario-file.ts';
 import { recovered, type Script, type WrittenStep } from './lab.ts';
 import { holdOf, longFactor } from './timing.ts';
@@ -156,6 +156,7 @@ export function scenarioText(
     document.setIn(['load', 'electionReads'], 'true');
   for (const [key, value] of Object.entries(expect))
     if (!document.hasIn(['expect', key])) document.setIn(['expect', key], value);
+  addProgressCheck(document, scenario, steps.some((step) => 'sequence' in step) ? raftLimitMs : null);
   if (demandsNoProgress) removeLimits(document, scenario);
   for (const { name, atomic } of scenario.actions) {
     if (atomic === null) continue;
@@ -197,6 +198,23 @@ function addRaftChecks(document: Document, { expect }: Scenario, raftLimitMs: nu
   }
   if (raftLimitMs !== undefined && !document.hasIn(['expect', 'monotonicTerms']))
     document.setIn(['expect', 'monotonicTerms'], 'true');
+}
+
+/**
+ * `raftLimitMs` is null for a trial without a sequence, and undefined if an application's etcd is not under test. The limit of an
+ * election is written down, because a sequence has no `expect.failover`.
+ */
+function addProgressCheck(document: Document, { expect }: Scenario, raftLimitMs: number | null | undefined): void {
+  const has = (key: string) => document.hasIn(['expect', key]);
+  if (raftLimitMs === null && has('progress')) document.deleteIn(['expect', 'progress']);
+  if (raftLimitMs == null || (has('progress') && expect.progress === undefined)) return;
+  const isOff = document.getIn(['expect', 'failover']) === 'false';
+  const electionMs = expect.progress?.electionMs ?? expect.failoverMs ?? (isOff ? null : raftLimitMs);
+  const progress = {
+    catchUp: `< ${formatMs(expect.progress?.catchUpMs ?? catchUpDefaultMs)}`,
+    ...(electionMs !== null && { election: `< ${formatMs(electionMs)}` }),
+  };
+  document.setIn(['expect', 'progress'], document.createNode(progress, { flow: true }));
 }
 
 /** A sequence gets a line for each of its steps, also for those in a group. */

@@ -7,7 +7,7 @@ import { ok, type Result } from '../../base/result.ts';
 import type { Slide } from '../../chaos/recording/slides.ts';
 import type { ClusterFlags } from '../../chaos/runner/options/run-options.ts';
 import { programOf } from '../../chaos/runner/request.ts';
-import { sequenceNames } from '../../chaos/scenario/scenario.ts';
+import { lessonNames } from '../../chaos/scenario/scenario.ts';
 import type { ScenarioFile } from '../../chaos/scenario-file.ts';
 import { lessonOf, readSequences } from '../../chaos/sequence-files.ts';
 import { examplesFolder } from '../../run/programs.ts';
@@ -38,9 +38,9 @@ type OwnValues = Values<typeof ownFlags>;
 export const command = defineCommand({
   summary: 'Go through an election sequence or a scenario, step by step',
   usage: '[NAME|FILE]',
-  details: `NAME is one of the sequences:\n${sequenceNames.join(', ')}`,
+  details: `NAME is one of the sequences:\n${lessonNames.join(', ')}`,
   example: 'clusterctl chaos watch figure-8',
-  operands: [oneOf(...sequenceNames)],
+  operands: [oneOf(...lessonNames)],
   flags: ownFlags,
   // As for `chaos run`, nothing that a program has left open may keep this process alive.
   run: async ({ words, flags }) => process.exit(await watch(words, flags)),
@@ -49,9 +49,9 @@ export const command = defineCommand({
 async function watch([name, another]: readonly string[], flags: OwnValues): Promise<number> {
   const screenValues = { ...flags, json: false, tui: flags.tui ?? true };
   if (name === undefined && wantsDashboard(screenValues)) return listLessons();
-  const isKnown = sequenceNames.some((one) => one === name) || (name !== undefined && existsSync(name));
+  const isKnown = lessonNames.some((one) => one === name) || (name !== undefined && existsSync(name));
   if (name === undefined || !isKnown || another !== undefined)
-    return misused(`chaos watch takes one scenario file, or one of ${sequenceNames.join(', ')}`);
+    return misused(`chaos watch takes one scenario file, or one of ${lessonNames.join(', ')}`);
   const ofCluster = clusterFlags(flags);
   const file = await scenarioCalled(name, ofCluster);
   if (!file.ok) return exitCode.usage;
@@ -98,9 +98,9 @@ async function watch([name, another]: readonly string[], flags: OwnValues): Prom
 }
 
 function listLessons(): number {
-  const indent = 4 + Math.max(...sequenceNames.map((name) => name.length));
+  const indent = 4 + Math.max(...lessonNames.map((name) => name.length));
   const width = Math.max(sentenceWidthMin, (process.stdout.columns || 80) - indent - 1);
-  const lines = readSequences(examplesFolder).flatMap(({ scenario: { name, steps } }) =>
+  const lines = readSequences(examplesFolder, lessonNames).flatMap(({ scenario: { name, steps } }) =>
     wrapWords(steps[0]?.says ?? '', width).map((line, row) => (row === 0 ? `  ${name}` : '').padEnd(indent) + line),
   );
   process.stdout.write(['clusterctl chaos watch NAME shows one of these lessons:', ...lines, ''].join('\n'));
@@ -108,7 +108,7 @@ function listLessons(): number {
 }
 
 async function scenarioCalled(name: string, flags: ClusterFlags): Promise<Result<ScenarioFile, unknown>> {
-  const known = readSequences(examplesFolder).find(({ scenario }) => scenario.name === name);
+  const known = readSequences(examplesFolder, lessonNames).find(({ scenario }) => scenario.name === name);
   if (known !== undefined) {
     const isBundled = flags.procfile === null && programOf({ scenario: known.scenario, flags }) === 'bundled';
     // The folder of the examples may be within the single executable.

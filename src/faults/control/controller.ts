@@ -1,8 +1,10 @@
 /** The faults of one run. `kinds` implements each fault; this folder admits, injects and heals them, one change at a time. */
 import { err, ok, type Result } from '../../base/result.ts';
+import { messageOf } from '../../base/thrown.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';
 import { fileCallsOf } from '../disk/aim-steps.ts';
+import { outrunOwnLog } from '../etcd/outrun-log.ts';
 import { composeLinks } from '../links/compose.ts';
 import { trafficOn } from '../links/on-links.ts';
 import type { Link } from '../model/link-backend.ts';
@@ -59,6 +61,11 @@ export class FaultController {
   /** Returns the active faults, oldest first. */
   faults(): readonly FaultFacts[] {
     return this.#active.all.map(({ facts }) => facts);
+  }
+
+  /** See `outrunOwnLog`. Never rejects. */
+  outrunLog(name: string, signal: AbortSignal): Promise<Result<number, string>> {
+    return outrunOwnLog(name, this.#options, signal).catch((error: unknown) => err(messageOf(error)));
   }
 
   fileCallsOf(name: string): Result<FileCalls, string> {

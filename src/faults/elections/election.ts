@@ -81,6 +81,8 @@ class Election {
   #voidTerm = -1;
   /** The term that the candidate led at the start, for as long as it does. */
   #oldTerm: number | null = null;
+  /** The last term in which the candidate was seen to follow. */
+  #followedTerm: number | null = null;
   #progress = firstProgress(false);
 
   constructor(options: ElectionOptions, tools: ElectionTools) {
@@ -201,7 +203,10 @@ class Election {
     await this.#tools.open([]);
     await this.#tools.setPaused(voters, true);
     await this.#look();
-    const isPreCandidate = () => this.#now.get(candidate)?.role === 'pre-candidate';
+    // A candidate that is still in the term in which it has followed can only be asking for pre-votes.
+    const isPreCandidate = () =>
+      this.#now.get(candidate)?.role === 'pre-candidate' ||
+      (isFirst && !this.#lacksPreVote && this.#campaigns(candidate) && this.#term === this.#followedTerm);
     const showsRequest = isFirst || !isPreCandidate();
     const hasAsked = () => showsRequest && isPreCandidate();
     while (this.#term < this.#votersTerm + 2 && !hasAsked()) {
@@ -274,6 +279,7 @@ class Election {
   async #look(): Promise<void> {
     this.#now = await this.#tools.reports();
     if (!this.#leads || this.#term !== this.#oldTerm) this.#oldTerm = null;
+    if (this.#now.get(this.#options.candidate)?.role === 'follower') this.#followedTerm = this.#term;
     this.#showsPreVotes ||= [...this.#now.values()].some(({ role }) => role === 'pre-candidate');
   }
 

@@ -30,12 +30,17 @@ describe('steps on single members', () => {
     ['{ parallel: [{ sequence: [{ wait: 1s }] }] }', 'a sequence cannot be part of'],
     ['{ wait: 1s, tries: 2 }', 'tries belongs to sequence'],
     ['{ writes: 2, within: 1s }', 'within requires a step that waits'],
-    ['{ writes: 2, until: failover }', 'acknowledged with writes'],
+    ['{ writes: 2, until: failover }', 'acknowledged or appended with writes'],
     ['{ fault: kill leader, until: elected }', 'until: elected requires a plain elect'],
     ['{ wait: e1 is boss }', 'a state such as etcd1 is leader'],
     ['{ names: { a: candidate } }', 'the roles are leader, follower, voters'],
     ['{ names: { a: follower, b: follower, c: voters } }', 'no follower is left for c in a cluster of 3'],
     ['{ wait: a is leader }, { names: { a: leader } }', 'there is no member a'],
+    ['{ writes: past-snapshot }', 'past-snapshot requires a step that waits'],
+    ['{ writes: 5, for: 1s }', 'for requires a step that waits'],
+    ['{ reads: all, within: 1s }', 'within requires a step that waits'],
+    ['{ reads: last, until: acknowledged }', 'served with reads'],
+    ['{ reads: last, to: nobody }', 'there is no member nobody'],
     ['{ names: { a: leader } }, { fault: kill b }', 'there is no process b'],
     ['{ names: { a: leader } }, { fault: elect a --voters a }', 'cannot be a majority of 3'],
   ])('refuses %s', (steps, problem) => expect(problemsOf(steps)).toContain(problem));
@@ -93,7 +98,7 @@ describe('a state', () => {
   const check = (text: string, signs: CampaignSigns = {}) => {
     const state = parseMemberState(text);
     const unmet =
-      state?.type === 'hears' || state === null
+      state?.type === 'hears' || state?.type === 'installed' || state === null
         ? expect.unreachable()
         : unmetState(state, standings, (name) => [name], signs);
     return unmet === null ? 'met' : unmet.isFinal ? 'missed' : 'open';

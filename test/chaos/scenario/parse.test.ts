@@ -124,7 +124,7 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
       'a.yaml:3:5: fault and wait cannot be combined in one step (split it into two list items)',
     ],
     ['steps: [{ for: 3s }]', /^a\.yaml:1:9: a step needs one of fault, wait, run, /],
-    ['steps: [{ wait: 3s, for: 3s }]', 'a.yaml:1:21: for belongs to fault, not to wait'],
+    ['steps: [{ wait: 3s, for: 3s }]', 'a.yaml:1:21: for belongs to fault, writes, not to wait'],
     [
       'steps: [{ fault: compact, for: 3s }]',
       'a.yaml:1:27: fault compact is instantaneous and takes no duration (leave out for)',

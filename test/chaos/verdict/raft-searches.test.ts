@@ -85,7 +85,7 @@ describe('the time of a search', () => {
     const defect: Defect = (faults) => (faults.some(({ command }) => command === 'pause leader') ? [lostWrite] : []);
     const { runs, extent, findings } = await simulateRaftSearch(defect, { forMs: 330_000, failedRunMs: 80_000 });
     const lastSequence = runs.findLastIndex(isSequence);
-    expect(extent.sequences).toEqual({ planned: 6, reached: 6 });
+    expect(extent.sequences).toEqual({ planned: 8, reached: 8 });
     expect(runs.slice(0, lastSequence).filter(({ purpose }) => purpose === 'repetition').length).toBeLessThan(3);
     expect(findings).toMatchObject([{ outcome: 'failed' }]);
   });
@@ -102,6 +102,6 @@ describe('the time of a search', () => {
     const { summaryLines } = await simulateRaftSearch(() => [], { forMs: 40_000 });
     const [, minutes] = /election sequences did not run for lack of time: --for (\d+)m/.exec(summaryLines.join()) ?? [];
     const { extent } = await simulateRaftSearch(() => [], { forMs: Number(minutes) * 60_000 });
-    expect(extent.sequences).toEqual({ planned: 6, reached: 6 });
+    expect(extent.sequences).toEqual({ planned: 8, reached: 8 });
   });
 });

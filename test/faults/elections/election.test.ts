@@ -142,3 +142,14 @@ it('does not call a leader elected that has never heard of the later term of its
   const held = await holdElection({ candidate: 'b', voters: ['c'], holdsVotes: false, timeoutMs: timerMinMs }, model);
   expect(held).not.toMatchObject({ value: { outcome: 'won' } });
 });
+
+it('does not wait for a higher term from a candidate whose pre-votes look like a campaign', async () => {
+  const timesMs = await forAllSeeds(async (seed) => {
+    const traits = { hasPreVote: true, hasLease: true, timer: 'ticks', shows: 'candidates' } as const;
+    const model = new VotingModel({ a: 6, b: 6, c: 5 }, traits, seededRandom(seed));
+    await model.setPaused(['a'], true);
+    await holdElection({ candidate: 'b', voters: ['c'], holdsVotes: false, timeoutMs: timerMinMs }, model);
+    return model.winners.join() === 'b' ? model.nowMs() : Number.POSITIVE_INFINITY;
+  });
+  expect(Math.max(...timesMs)).toBeLessThan(3 * timerMinMs);
+});

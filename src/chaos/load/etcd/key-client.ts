@@ -53,14 +53,16 @@ export class KeyClient {
     return this.etcd.call(path, request, { timeoutMs: this.timeoutMs });
   }
 
-  async put(put: Put): Promise<void> {
+  /** Resolves to whether the put is acknowledged. */
+  async put(put: Put): Promise<boolean> {
     const message = putMessage(put, this.#values);
-    await this.journal.carryOut(
+    const response = await this.journal.carryOut(
       this.name,
       { ...put },
       () => this.call('/etcdserverpb.KV/Put', message),
       () => ({}),
     );
+    return response !== null;
   }
 
   /** Resolves to null without an answer. */

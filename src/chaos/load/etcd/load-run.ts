@@ -23,7 +23,7 @@ import { holdLock } from './lock-client.ts';
 import { Pace, type Rate } from './pace.ts';
 import { rangeMessage } from './parts.ts';
 import type { Tally } from './tally.ts';
-import type { ReadAcross } from './thread-protocol.ts';
+import type { ReadAcross, Visit } from './thread-protocol.ts';
 import { Values } from './values.ts';
 import { WatchClient } from './watch-client.ts';
 
@@ -80,6 +80,8 @@ export class LoadRun {
   #timers: readonly Timer[] = [];
   #next: Timer | null = null;
   #isRecovering = false;
+  /** The key of the last put of a visit. */
+  #visitedKey: string | null = null;
 
   constructor(options: LoadSpec, { file, originMs, tally, choice, isResting = () => false }: SharedByRuns) {
     const { plan, target } = options;
@@ -170,6 +172,33 @@ export class LoadRun {
       }),
     );
     return first.then(() => {});
+  }
+
+  /** Resolves to the error of the first request that fails, or to null. */
+  visit({ endpoint, operation }: Visit): Promise<string | null> {
+    if (this.#pause.isOver) return Promise.resolve('the load has ended');
+    const client = this.#client(connect(this.#options.target, [endpoint]), 'visitor');
+    const close = () => client.etcd.close();
+    const succeeds = async () => {
+      if (operation === 'put') {
+        const put = this.#choice.put();
+        this.#visitedKey = put.key;
+        return client.put(put);
+      }
+      const ranges = operation === 'all' ? this.#keys.everyPage() : [{ key: this.#visitedKey ?? this.#keys.name(0) }];
+      for (const range of ranges)
+        if ((await client.get({ type: 'get', ...range, serializable: false })) === null) return false;
+      return true;
+    };
+    this.#pause.signal.addEventListener('abort', close);
+    const visited = succeeds().then((isOk) => (isOk ? null : (this.#journal.lastFailure?.message ?? 'no response')));
+    this.#track(
+      visited.then(() => {
+        this.#pause.signal.removeEventListener('abort', close);
+        close();
+      }),
+    );
+    return visited;
   }
 
   /** The other clients use all endpoints, so they succeed as long as any member works. */

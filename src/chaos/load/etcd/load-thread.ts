@@ -2,10 +2,11 @@
 import type { Worker } from 'node:worker_threads';
 import { startThread } from '../../../base/own-files.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
+import { messageOf } from '../../../base/thrown.ts';
 import { hrtimeOriginMs } from '../../clock.ts';
 import type { LoadedCluster, LoadSpec, LoadTally } from './api.ts';
 import { Tally } from './tally.ts';
-import type { LoadCommand, LoadNews, LoadThreadData, NewEndpoints, ReadAcross } from './thread-protocol.ts';
+import type { LoadCommand, LoadNews, LoadThreadData, NewEndpoints, ReadAcross, Visit } from './thread-protocol.ts';
 
 export class LoadThread {
   readonly tally: LoadTally;
@@ -17,6 +18,7 @@ export class LoadThread {
   readonly #queue = new SerialQueue();
   #isDone = false;
   #isClosed = false;
+  #visits = 0;
 
   /**
    * Resolves when the first operations start. From then on, the load does not keep an idle program alive.
@@ -64,6 +66,15 @@ export class LoadThread {
     if (this.#isDone) return;
     this.#worker.postMessage(request);
     await this.#news('read').catch(() => {});
+  }
+
+  /** See `LoadRun.visit`. */
+  async visit(endpoint: string, operation: Visit['operation']): Promise<string | null> {
+    if (this.#isDone) return 'the load has ended';
+    const id = this.#visits++;
+    this.#worker.postMessage({ id, endpoint, operation } satisfies Visit);
+    const isOwn = (news: LoadNews) => news.type === 'visited' && news.id === id;
+    return this.#news('visited', isOwn).then((news) => (news.type === 'visited' ? news.error : null), messageOf);
   }
 
   /** Begins no operation until `signal` aborts. The watches go on. */
@@ -119,7 +130,7 @@ export class LoadThread {
   }
 
   /** Resolves when the thread sends this message. Rejects if it fails or exits first. */
-  #news(expected: LoadNews['type']): Promise<LoadNews> {
+  #news(expected: LoadNews['type'], isWanted = (_news: LoadNews) => true): Promise<LoadNews> {
     return new Promise((resolve, reject) => {
       const leave = () => this.#worker.off('message', onNews).off('error', onError).off('exit', onExit);
       const fail = (reason: string) => {
@@ -130,7 +141,7 @@ export class LoadThread {
       const onExit = () => fail('its worker thread exited unexpectedly');
       const onNews = (news: LoadNews) => {
         if (news.type === 'failed') fail(news.reason);
-        if (news.type !== expected) return;
+        if (news.type !== expected || !isWanted(news)) return;
         leave();
         resolve(news);
       };

@@ -1,4 +1,5 @@
 /** The messages between the supervisor and the thread of a load. */
+import type { ReadKeys } from '../../scenario/scenario.ts';
 import type { LoadSpec } from './api.ts';
 
 /** The data that the thread starts with. */
@@ -27,7 +28,16 @@ export interface ReadAcross {
   readonly readAt: string;
 }
 
+/** A put at one member, or reads there: of the key of the last such put, or of all keys. */
+export interface Visit {
+  readonly id: number;
+  readonly endpoint: string;
+  readonly operation: 'put' | ReadKeys;
+}
+
 export type LoadNews =
+  /** `error` is null if all requests of the visit have succeeded. */
+  | { readonly type: 'visited'; readonly id: number; readonly error: string | null }
   | { readonly type: 'started' }
   /** The first read of a `ReadAcross` has ended, or none is made. */
   | { readonly type: 'read' }

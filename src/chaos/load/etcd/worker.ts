@@ -6,7 +6,7 @@ import { HistoryFile } from '../history-file.ts';
 import { Choice } from './choice.ts';
 import { LoadRun } from './load-run.ts';
 import { Tally } from './tally.ts';
-import type { LoadCommand, LoadNews, LoadThreadData, NewEndpoints, ReadAcross } from './thread-protocol.ts';
+import type { LoadCommand, LoadNews, LoadThreadData, NewEndpoints, ReadAcross, Visit } from './thread-protocol.ts';
 
 async function main(): Promise<void> {
   const port = parentPort;
@@ -57,9 +57,10 @@ async function main(): Promise<void> {
       return run.resume().catch(fail);
     },
   };
-  port.on('message', (command: LoadCommand | NewEndpoints | ReadAcross) => {
+  port.on('message', (command: LoadCommand | NewEndpoints | ReadAcross | Visit) => {
     if (typeof command === 'string') void commands[command]();
     else if ('endpoints' in command) run.setEndpoints(command.endpoints);
+    else if ('id' in command) void run.visit(command).then((error) => tell({ type: 'visited', id: command.id, error }));
     else void run.readAcross(command).then(() => tell({ type: 'read' }));
   });
   await run.start().then(() => tell({ type: 'started' }), fail);

@@ -24,6 +24,8 @@ export interface WorkloadPlan {
   readonly holdMs: number;
   /** Further clients read without regard to `perSecond` while a leader is elected. */
   readonly readsInElections?: true;
+  /** How many characters are added to the values of a burst. */
+  readonly padding?: number;
 }
 
 export interface HttpPlan {

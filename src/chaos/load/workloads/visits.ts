@@ -48,19 +48,20 @@ export class Visits {
     });
   }
 
-  /** Sends `count` writes from `requestOf`. Null if the workload cannot write at this node. */
-  writeMany(
+  /** Sends `count` requests from `requestOf`. Null if the workload cannot write at this node. */
+  askMany(
     node: string,
     count: number,
-    { isBurst, signal }: WriteOptions,
+    options: Omit<WriteOptions, 'isAlone'>,
     requestOf: () => Request,
   ): Promise<Written> | null {
+    const { isBurst, signal } = options;
     const { workload, client: kind } = this.#context.plan;
     if (workload === 'lock' || !this.#placements.some((place) => place.node.name === node)) return null;
     const stopped = AbortSignal.any([signal, this.#stopped]);
     // Each client of a program is a process.
     const clients = isBurst && kind.type === 'http' ? burstClientsMax : sequentialClients;
-    return shareWrites(count, clients, stopped, async (use) =>
+    return shareWrites(count, clients, { ...options, signal: stopped }, async (use) =>
       this.#visit(
         node,
         async (client) => {

@@ -9,6 +9,7 @@ import type { Result } from '../../../base/result.ts';
 import type { Coverage } from '../../history/coverage.ts';
 import type { WitnessEntry } from '../../history/verdict.ts';
 import { hasChanged, isWrite, type Workload } from '../../history/workloads/history.ts';
+import type { ReadKeys } from '../../scenario/scenario.ts';
 import type { WriteOptions, Written } from '../chosen-writes.ts';
 import { Pause } from '../pause.ts';
 import { Client, type ClientContext, now } from './client.ts';
@@ -16,6 +17,7 @@ import { Exposure } from './exposure.ts';
 import { drain, readUntilSettled } from './final-reads.ts';
 import { FirstPass } from './first-pass.ts';
 import { WriteLedger } from './ledger.ts';
+import { Padding } from './padding.ts';
 import { type Placement, placeClients } from './placement.ts';
 import type { Attempt, StoreNode, WorkloadPlan } from './plan.ts';
 import { ReadRefusals } from './read-refusals.ts';
@@ -75,6 +77,7 @@ export class WorkloadRun {
   #rest = new Pause();
   #loops: Promise<PromiseSettledResult<void>[]> = Promise.resolve([]);
   readonly #visits: Visits;
+  readonly #padding: Padding;
   #injections = 0;
   #isInSequence = false;
   /** The latest call of a write that was served. */
@@ -83,8 +86,10 @@ export class WorkloadRun {
   #writtenKey = firstKey;
 
   /** Throws if the plan has too few clients, or if the history cannot be written. */
-  constructor({ plan, nodes, seed, history, runningMs = now, failsFast = false }: WorkloadSpec) {
+  constructor({ plan, nodes: given, seed, history, runningMs = now, failsFast = false }: WorkloadSpec) {
     this.#failsFast = failsFast;
+    this.#padding = new Padding(plan.padding);
+    const nodes = given.map((node) => this.#padding.around(node));
     const placements = placeClients(plan, nodes);
     const names = nodes.map(({ name }) => name);
     this.#plan = plan;
@@ -157,10 +162,23 @@ export class WorkloadRun {
     return this.#visits.write(node);
   }
 
-  /** See `Visits.writeMany`. */
+  /** See `Visits.askMany`. */
   sendWrites(node: string, count: number, options: WriteOptions): Promise<Written> | null {
-    if (options.isAlone) this.#exposure.restUntil(options.signal);
-    return this.#visits.writeMany(node, count, options, this.#requests.loneWrites());
+    if (options.isAlone) this.restUntil(options.signal);
+    const next = this.#requests.loneWrites();
+    return this.#visits.askMany(node, count, options, options.isBurst ? () => this.#padding.mark(next()) : next);
+  }
+
+  /** Reads each of these keys once. Null if the workload cannot read at this node. */
+  sendReads(node: string, which: ReadKeys, signal: AbortSignal): Promise<Written> | null {
+    const keys = which === 'last' ? [this.#writtenKey] : [...this.#ledger.usedKeys];
+    const next = () => ({ type: 'read', key: keys.pop() ?? firstKey }) as const;
+    return this.#visits.askMany(node, keys.length, { isBurst: false, signal }, next);
+  }
+
+  /** The planned clients begin no operation until `signal` aborts. */
+  restUntil(signal: AbortSignal): void {
+    this.#exposure.restUntil(signal);
   }
 
   /** Reads the key at this node until it responds. Resolves after the first attempt. */

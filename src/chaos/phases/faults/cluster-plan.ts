@@ -3,7 +3,7 @@ import { groupBy } from '../../../base/group-by.ts';
 import { typicalFailoverMs } from '../../../faults/elections/election-time.ts';
 import { isRaft } from '../../../supervisor/participant.ts';
 import type { ScenarioResult } from '../../result/result.ts';
-import type { Scenario } from '../../scenario/scenario.ts';
+import { essentialSequence, type Scenario, stormPattern } from '../../scenario/scenario.ts';
 import type { Limits, Proposal } from '../../search/phase.ts';
 import type { SequenceFile } from '../../search/search.ts';
 import { type TestedCluster, testedClusters } from '../../tested-clusters.ts';
@@ -13,7 +13,7 @@ import type { ExclusionsOf, FaultChoice } from './choices.ts';
 import { clusterFaults, clusterTrials } from './cluster-trials.ts';
 import { faultsIn, type Move, sequencesIn } from './move.ts';
 import { rankOf } from './order.ts';
-import { planSequences } from './sequences.ts';
+import { planEnding, planSequences } from './sequences.ts';
 import { stormOf, stormParts } from './storm.ts';
 
 export class ClusterPlan {
@@ -21,6 +21,9 @@ export class ClusterPlan {
   readonly #exclusionsOf: ExclusionsOf;
   readonly #sequences: readonly SequenceFile[];
   readonly #sequenceGaps: string[] = [];
+  readonly #sequenceCaveats: string[] = [];
+  /** The sentences about steps that did less than they say, by those steps. */
+  readonly #shortfalls = new Map<string, string>();
   /** By cluster. */
   readonly #gaps = new Map<string, readonly string[]>();
   readonly #failoversMs = new Map<string, readonly number[]>();
@@ -68,15 +71,24 @@ export class ClusterPlan {
   async #electionSequences(cluster: TestedCluster, topology: Topology): Promise<readonly Proposal<Move>[]> {
     if (!isRaft(cluster.members)) return [];
     const subject = { cluster, topology, scenario: this.#scenario };
-    const { sequences, gaps } = await planSequences(
+    const { sequences, gaps, caveats } = await planSequences(
       this.#sequences,
       subject,
       this.#exclusionsOf,
       this.#failoverOf(cluster),
     );
     this.#sequenceGaps.push(...gaps);
+    this.#sequenceCaveats.push(...caveats);
     const rank = rankOf(cluster.isCalled ? 'election sequence on a called cluster' : 'election sequence');
-    return sequences.map((sequence) => ({ trial: [sequence], kind: 'sequence', rank, shardKey: sequence.words }));
+    return sequences.map((sequence) => ({
+      trial: [sequence],
+      kind: 'sequence',
+      rank,
+      shardKey: sequence.words,
+      ...(sequence.file.scenario.name === essentialSequence && {
+        essential: `the ${sequence.words} in ${cluster.name}`,
+      }),
+    }));
   }
 
   async #storm(cluster: TestedCluster, topology: Topology): Promise<readonly Proposal<Move>[]> {
@@ -86,7 +98,13 @@ export class ClusterPlan {
     const allowed = new Map(parts.filter(([, choices]) => !choices.some((one) => exclusions.has(one))));
     const storm = stormOf(cluster, topology, allowed, this.#failoverOf(cluster));
     const rank = rankOf(isCalled ? 'storm on a called cluster' : 'storm');
-    return storm === null ? [] : [{ trial: [storm], kind: 'sequence', rank, shardKey: `cluster ${name}` }];
+    if (storm === null) return [];
+    const ending = await planEnding(
+      [stormPattern],
+      { cluster, topology, scenario: this.#scenario },
+      this.#exclusionsOf,
+    );
+    return [{ trial: [{ ...storm, ending }], kind: 'sequence', rank, shardKey: `cluster ${name}` }];
   }
 
   #failoverOf({ name }: TestedCluster): () => number {
@@ -95,6 +113,13 @@ export class ClusterPlan {
 
   /** Only the first run with failovers counts, so that a storm is repeated with the same steps. */
   observe({ steps }: Pick<ScenarioResult, 'steps'>): void {
+    for (const { action, detail } of steps.filter(({ isPartial }) => isPartial))
+      this.#shortfalls.set(
+        action ?? '',
+        action === 'writes'
+          ? `a follower was away for fewer writes than planned: ${detail}`
+          : `a member's copy may not have been read: its election was ${detail.replace(/line \d+, /, '')}`,
+      );
     const failovers = steps.flatMap(({ name, detail, failover }) =>
       failover === undefined ? [] : { ...failover, name, detail },
     );
@@ -135,10 +160,11 @@ export class ClusterPlan {
     );
     return {
       passBlockers: unproven.map((name) => `${name} never failed over within explore.hold: raise it, or remove it`),
-      gaps: [...this.#gaps.values()].flat(),
+      gaps: [...[...this.#gaps.values()].flat(), ...this.#sequenceGaps],
       caveats: [
-        ...this.#sequenceGaps,
+        ...this.#sequenceCaveats,
         ...unreached,
+        ...this.#shortfalls.values(),
         ...this.#unreplaced.values(),
         ...cutShort.map(({ detail }) => `the storm ended early: ${detail}`),
       ],

@@ -10,13 +10,20 @@ import { calledBy, groupsOf, peersIn } from '../../topology.ts';
 import { samples } from './choices.ts';
 import { injectedIn } from './injected.ts';
 import { type ElectionSequence, faultsIn, type Move, sequencesIn, type Trial } from './move.ts';
-import { storyOf } from './sequences.ts';
+import { storyOf } from './sequence-steps.ts';
 import { isPermanent, takesBackData, trialSentence } from './trial.ts';
 
 type Failed = Failure<Move>;
 
 /** The cause of these failures precedes their time span. Other failures are complete only at its end. */
-const outageCodes: readonly (CheckCode | null)[] = ['no-failover', 'no-leader', 'write-gap', 'outage', 'too-slow'];
+const outageCodes: readonly (CheckCode | null)[] = [
+  'no-failover',
+  'no-progress',
+  'no-leader',
+  'write-gap',
+  'outage',
+  'too-slow',
+];
 
 export function failureText(failed: Failed, scenario: Scenario): FailureText {
   const { symptom } = failed;

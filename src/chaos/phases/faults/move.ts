@@ -48,8 +48,21 @@ interface RaftMove {
   /** Those of all faults that it may inject, for `only` and `except`. */
   readonly terms: Terms;
   readonly restartsMembers: boolean;
+  /** Absent unless each member's copy is read after it. */
+  readonly ending?: Ending | undefined;
   /** Returns how long the cluster takes to replace its leader. Must not change once the move has begun. */
   failoverMs(): number;
+}
+
+/** What a kill becomes: a stop if it would endanger data, a power failure where that is possible, and a cut if it is left out. */
+export type Crash = 'kill' | 'stop' | 'power' | 'cut';
+
+/** All members restart, unless `crash` is a cut. Then each of `members` is read, and before that elected if `elects`. */
+export interface Ending {
+  readonly crash: Crash;
+  readonly members: readonly string[];
+  readonly elects: boolean;
+  readonly hasReads: boolean;
 }
 
 export interface Storm extends RaftMove {
@@ -68,8 +81,11 @@ export interface StormPart {
 export interface ElectionSequence extends RaftMove {
   readonly type: 'sequence';
   readonly file: SequenceFile;
-  /** What its kills are: stops if they would endanger data, and power failures where those are possible. */
-  readonly crash: 'kill' | 'stop' | 'power';
+  readonly crash: Crash;
+  /** Whether the load can carry out its steps with `reads`. */
+  readonly hasReads: boolean;
+  /** Present if its writes must be at least so many, so that they lead to a snapshot. */
+  readonly writesMin?: number | undefined;
   /** Whether an application may show late harm after it. */
   readonly isCalled: boolean;
   /** Present in a repetition, whose timing it varies. */

@@ -1,136 +1,211 @@
-/** Plans the election sequences of a Raft, and says what has become of them. Pure. */
+/** Plans the election sequences of a Raft, and says which it leaves out. Pure. */
 import { listed } from '../../../base/english.ts';
-import { canLead, electorateAmong, type Participant } from '../../../supervisor/participant.ts';
-import type { StepResult } from '../../result/result.ts';
-import { stepReferences } from '../../scenario/member-references.ts';
+import { namesOf } from '../../../faults/model/link-resolver.ts';
+import { canLead, electorateAmong, isEtcd, type Participant } from '../../../supervisor/participant.ts';
+import { writesPastSnapshot } from '../../runner/clusters/member-requests.ts';
+import { stepReferences, whyNoReads, whyNoSnapshots, whyNoWrites } from '../../scenario/member-references.ts';
 import { type Names, plannedNames, withNames } from '../../scenario/names.ts';
 import { allSteps } from '../../scenario/references.ts';
-import { type Scenario, type Step, sequencePattern } from '../../scenario/scenario.ts';
-import type { WrittenStep } from '../../search/lab.ts';
+import { essentialSequence, type Scenario, sequencePattern } from '../../scenario/scenario.ts';
 import type { SequenceFile } from '../../search/search.ts';
-import type { Symptom } from '../../search/symptom.ts';
-import { steerableRaft, type TestedCluster } from '../../tested-clusters.ts';
+import { type TestedCluster, whyUnsteerable } from '../../tested-clusters.ts';
 import type { Topology } from '../../topology.ts';
 import { rolesIn } from './aims.ts';
 import { asStop, type ExclusionsOf, endangersData, type FaultChoice, partOf, termsOf } from './choices.ts';
-import type { ElectionSequence } from './move.ts';
+import type { Crash, ElectionSequence, Ending } from './move.ts';
+import { crashes, isPastSnapshot } from './sequence-steps.ts';
 
 export interface PlannedSequences {
   readonly sequences: readonly ElectionSequence[];
   /** A sentence for each reason for which sequences are left out. */
+  readonly caveats: readonly string[];
+  /** A sentence for each thing that a pass says nothing about. */
   readonly gaps: readonly string[];
 }
 
-/** Guesses, in failover times: the measurement and the recovery, and each `elect`. */
-const overheadElections = 5;
-const electElections = 4;
-const largerCluster = 5;
-/** Each rewrites the words of a kill. */
-const crashes = {
-  kill: (words: string) => words,
-  stop: (words: string) => words.replace(/^kill /, 'stop '),
-  power: (words: string) => words.replace(/^kill \S+/, '$& --lose-unsynced'),
-} as const;
+export interface SteeredRaft {
+  readonly cluster: TestedCluster;
+  readonly topology: Topology;
+  readonly scenario: Scenario;
+}
 
-/** Returns the faults for which a sequence stands in `only` and `except`. It may hit any member. `elect` cuts and pauses. */
-export function sequenceParts(
-  file: SequenceFile,
+const largerCluster = 5;
+/** `elect` cuts and pauses. */
+const steering = ['partition --isolate TARGET --mode hold', 'pause TARGET'];
+const killing = ['kill TARGET'];
+
+/** Returns the faults for which a sequence stands in `only` and `except`. It may hit any member. */
+export function sequenceParts(file: SequenceFile, cluster: TestedCluster, topology: Topology): readonly FaultChoice[] {
+  const faults = [
+    ...steering,
+    ...(injects(file, 'kill') ? killing : []),
+    ...(injects(file, 'disk') ? ['disk TARGET --slow 1s'] : []),
+  ];
+  return partsOf(faults, patternsOf(file), cluster, topology);
+}
+
+function patternsOf({ scenario }: SequenceFile): readonly string[] {
+  return [sequencePattern, scenario.name, 'elect'];
+}
+
+function partsOf(
+  faults: readonly string[],
+  patterns: readonly string[],
   { name: group }: TestedCluster,
   topology: Topology,
 ): readonly FaultChoice[] {
-  const hasKill = allSteps(file.scenario.steps).some(
-    ({ action }) => action.type === 'fault' && action.command.type === 'kill',
-  );
   return rolesIn(group, topology).flatMap((target) =>
-    [`partition --isolate ${target} --mode hold`, `pause ${target}`, ...(hasKill ? [`kill ${target}`] : [])].map(
-      (words) => partOf([sequencePattern, file.scenario.name, 'elect'], words, target, group),
+    faults.map((words) =>
+      partOf(
+        patterns,
+        words.replace('TARGET', () => target),
+        target,
+        group,
+      ),
     ),
   );
 }
 
-/** `cluster` must be a Raft. */
+function injects({ scenario }: SequenceFile, verb: string): boolean {
+  return allSteps(scenario.steps).some(({ action }) => action.type === 'fault' && action.command.type === verb);
+}
+
+/** `cluster` must be a Raft. A file with the step `reads: all` gets the ending that reads each member's copy. */
 export async function planSequences(
   files: readonly SequenceFile[],
-  {
-    cluster,
-    topology,
-    scenario,
-  }: { readonly cluster: TestedCluster; readonly topology: Topology; readonly scenario: Scenario },
+  raft: SteeredRaft,
   exclusionsOf: ExclusionsOf,
   failoverMs: () => number,
 ): Promise<PlannedSequences> {
+  const { cluster, topology, scenario } = raft;
   const sequences: ElectionSequence[] = [];
   const leftOut = new Map<string, string[]>();
-  for (const file of files) {
-    const parts = sequenceParts(file, cluster, topology);
-    const unfit = whyUnfit(file, cluster, topology, scenario);
-    const exclusions = unfit === null ? [...(await exclusionsOf(parts))] : [];
-    const stops = exclusions.flatMap(([kill, reason]) => (reason === endangersData ? asStop(kill) : []));
-    const reasons = [...exclusions, ...(await exclusionsOf(stops))].map(([, reason]) => reason);
-    const reason = unfit ?? reasons.find((one) => one !== endangersData);
+  const leaders = cluster.members.filter(canLead);
+  const noSnapshots = whyNoSnapshots(cluster.members);
+  const fitting = files.filter((file) => noSnapshots === null || !allSteps(file.scenario.steps).some(isPastSnapshot));
+  const { snapshotEvery, installedPattern } = cluster.members[0]?.declared ?? {};
+  for (const file of fitting) {
+    const { name } = file.scenario;
+    const all = sequenceParts(file, cluster, topology);
+    const unfit = whyUnfit(file, raft);
+    const { crash, reason: noKill } = await crashOf(
+      patternsOf(file),
+      raft,
+      unfit === null ? exclusionsOf : async () => new Map(),
+    );
+    const others = all.filter(({ verb }) => verb !== 'kill');
+    const reason =
+      unfit ??
+      [...(await exclusionsOf(others)).values()][0] ??
+      (injects(file, 'kill') && name !== essentialSequence ? noKill : undefined) ??
+      (injects(file, 'disk') && crash !== 'power' ? noPower : undefined);
     if (reason !== undefined) {
-      leftOut.set(reason, [...(leftOut.get(reason) ?? []), file.scenario.name]);
+      leftOut.set(reason, [...(leftOut.get(reason) ?? []), name]);
       continue;
     }
-    const crash = stops.length > 0 ? 'stop' : (await losesPower(parts, cluster, exclusionsOf)) ? 'power' : 'kill';
-    const words = `${sequencePattern} ${file.scenario.name}`;
+    const words = `${sequencePattern} ${name}`;
+    const readsCopy = allSteps(file.scenario.steps).some(
+      ({ action }) => action.type === 'reads' && action.keys === 'all',
+    );
     sequences.push({
       type: 'sequence',
       cluster: cluster.name,
       words,
       says: `the ${words} runs`,
-      terms: [`${words} ${cluster.name}`, ...parts.flatMap(termsOf)],
-      restartsMembers: parts.some(({ restarts }) => restarts),
+      terms: [`${words} ${cluster.name}`, ...(crash === 'cut' ? others : all).flatMap(termsOf)],
+      restartsMembers: crash !== 'cut' && (readsCopy || injects(file, 'kill')),
       file,
       crash,
+      hasReads: whyNoReads(scenario.load, leaders) === null,
+      writesMin: snapshotEvery && writesPastSnapshot(snapshotEvery),
+      ending: readsCopy ? endingOf(crash, raft) : undefined,
       isCalled: cluster.isCalled,
       failoverMs,
     });
   }
-  const gaps = [...leftOut].map(([reason, names]) =>
-    names.length === files.length
+  const caveats = [...leftOut].map(([reason, names]) =>
+    names.length === fitting.length
       ? `${cluster.name} gets no election sequence: ${reason}`
       : `${cluster.name} does not get the election ${names.length === 1 ? 'sequence' : 'sequences'} ${listed(names, 'and')}: ${reason}`,
   );
-  return { sequences, gaps };
+  const triesSnapshots = sequences.some(({ file }) => allSteps(file.scenario.steps).some(isPastSnapshot));
+  const gaps = [
+    ...(fitting.length < files.length ? [`the snapshots of ${cluster.name} are not tried: ${noSnapshots}`] : []),
+    ...(triesSnapshots && snapshotEvery !== undefined && installedPattern === undefined
+      ? [
+          `it is not observed whether a member of ${cluster.name} installs a snapshot: set clusters.${cluster.name}.installed to a pattern of that log line`,
+        ]
+      : []),
+  ];
+  return { sequences, caveats, gaps };
+}
+
+const noPower = 'it needs power failures, and so bundled members, or a data folder inside the state folder';
+
+/** Resolves to the ending of a storm. Undefined if the members cannot be steered, or the user has left out a part of that. */
+export async function planEnding(
+  patterns: readonly string[],
+  raft: SteeredRaft,
+  exclusionsOf: ExclusionsOf,
+): Promise<Ending | undefined> {
+  const { cluster, topology, scenario } = raft;
+  if ((whyUnsteerable(cluster, topology) ?? whyNoWrites(scenario.load, cluster.members.filter(canLead))) !== null)
+    return undefined;
+  const exclusions = await exclusionsOf(partsOf(steering, [...patterns, 'elect'], cluster, topology));
+  return exclusions.size > 0 ? undefined : endingOf((await crashOf(patterns, raft, exclusionsOf)).crash, raft);
+}
+
+/** Each member of etcd serves reads from its own copy, so none has to lead. */
+function endingOf(crash: Crash, { cluster: { members }, scenario }: SteeredRaft): Ending {
+  const leaders = members.filter(canLead);
+  const hasReads = whyNoReads(scenario.load, leaders) === null;
+  return { crash, members: namesOf(leaders), elects: !members.every(isEtcd), hasReads };
+}
+
+/** `reason` says why no member may be restarted. */
+async function crashOf(
+  patterns: readonly string[],
+  { cluster, topology }: SteeredRaft,
+  exclusionsOf: ExclusionsOf,
+): Promise<{ readonly crash: Crash; readonly reason?: string }> {
+  const kills = partsOf(killing, patterns, cluster, topology);
+  const exclusions = [...(await exclusionsOf(kills))];
+  const stops = exclusions.flatMap(([kill, reason]) => (reason === endangersData ? asStop(kill) : []));
+  const reasons = [...exclusions, ...(await exclusionsOf(stops))].map(([, reason]) => reason);
+  const reason = reasons.find((one) => one !== endangersData);
+  if (reason !== undefined) return { crash: 'cut', reason };
+  return { crash: stops.length > 0 ? 'stop' : (await losesPower(kills, cluster, exclusionsOf)) ? 'power' : 'kill' };
 }
 
 /** Only a power failure shows a vote or an entry that is written but not synced. Real etcd is spared the tracer's cost. */
 async function losesPower(
-  parts: readonly FaultChoice[],
+  kills: readonly FaultChoice[],
   { members }: TestedCluster,
   exclusionsOf: ExclusionsOf,
 ): Promise<boolean> {
   if (!members.every(({ etcd, process }) => (etcd ? etcd.isBundled : process?.data?.isInStateDir))) return false;
-  const failures = parts
-    .filter(({ verb }) => verb === 'kill')
-    .map(({ words, aliases = [], ...kill }) => ({
-      ...kill,
-      words: crashes.power(words),
-      aliases: aliases.map((terms) => terms.replace(words, () => crashes.power(words))),
-    }));
-  return failures.length > 0 && (await exclusionsOf(failures)).size === 0;
+  const failures = kills.map(({ words, aliases = [], ...kill }) => ({
+    ...kill,
+    words: crashes.power(words),
+    aliases: aliases.map((terms) => terms.replace(words, () => crashes.power(words))),
+  }));
+  return (await exclusionsOf(failures)).size === 0;
 }
 
-function whyUnfit(
-  file: SequenceFile,
-  cluster: TestedCluster,
-  { participants }: Topology,
-  { load }: Scenario,
-): string | null {
-  const raft = steerableRaft(participants);
-  if (!raft.ok) return raft.error;
-  if (raft.value[0]?.cluster !== cluster.name) return 'only the declared cluster is steered';
-  const { voters, unstarted } = electorateAmong(cluster.members);
-  if (unstarted > 0) return 'not all of its voters are started';
-  if (!cluster.hasPeerLinks) return 'the links between its members bypass the relay';
+function whyUnfit(file: SequenceFile, { cluster, topology, scenario }: SteeredRaft): string | null {
+  const unsteerable = whyUnsteerable(cluster, topology);
+  if (unsteerable !== null) return unsteerable;
+  const { voters } = electorateAmong(cluster.members);
   if (file.scenario.cluster.members === largerCluster && voters.length !== largerCluster)
     return `it needs five ${voters.length === cluster.members.length ? 'members' : 'voters'}`;
-  const writes = allSteps(file.scenario.steps).filter(
-    ({ action }) => action.type === 'names' || action.type === 'writes',
+  const steps = allSteps(file.scenario.steps);
+  // Reads of all keys are left out for a load that has none, but a sequence about one read would be pointless.
+  const requests = steps.filter(
+    ({ action }) =>
+      action.type === 'names' || action.type === 'writes' || (action.type === 'reads' && action.keys === 'last'),
   );
-  const [complaint] = stepReferences(writes, participants, load);
-  if (complaint !== undefined) return complaint.message.replace(/^writes: this/, 'a step with writes');
+  const [complaint] = stepReferences(requests, topology.participants, scenario.load);
+  if (complaint !== undefined) return complaint.message.replace(/^(writes|reads): this/, 'a step with $1');
   return needsWitnessToLead(file, voters) ? 'a witness would have to lead' : null;
 }
 
@@ -147,40 +222,4 @@ function needsWitnessToLead({ scenario }: SequenceFile, voters: readonly Partici
     const isRefused = !action.mustElect && !command.holdsVotes;
     return isWitness(command.target) || (isRefused && command.voters?.every(isWitness) === true);
   });
-}
-
-export function sequenceSteps({ file, crash }: ElectionSequence): readonly WrittenStep[] {
-  const rewritten = (step: WrittenStep): WrittenStep =>
-    Object.fromEntries(
-      Object.entries(step).map(([key, value]) => {
-        if (key === 'fault' && typeof value === 'string') return [key, crashes[crash](value)];
-        return [key, Array.isArray(value) ? value.map(rewritten) : value];
-      }),
-    );
-  return file.steps.map(rewritten);
-}
-
-/** Returns the verbs of the faults that a sequence injects. */
-export function sequenceVerbs({ file, crash }: ElectionSequence): readonly string[] {
-  const verbs = allSteps(file.scenario.steps).flatMap(({ action }) =>
-    action.type === 'fault' ? action.command.type : [],
-  );
-  return verbs.map((verb) => (verb === 'kill' && crash === 'stop' ? crash : verb));
-}
-
-export function sequenceMs({ file, failoverMs }: ElectionSequence): number {
-  const isElect = ({ action }: Step) => action.type === 'fault' && action.command.type === 'elect';
-  return (overheadElections + electElections * allSteps(file.scenario.steps).filter(isElect).length) * failoverMs();
-}
-
-/** Returns what the members were seen to do in the try that led to the symptom. Empty if nothing was seen. */
-export function storyOf(steps: readonly StepResult[], { when }: Pick<Symptom, 'when'>): string {
-  const inTries = steps.filter((step) => step.try !== undefined);
-  const isLater = ({ startMs }: StepResult) => startMs > (when?.toMs ?? Number.POSITIVE_INFINITY);
-  const last = inTries.findLast((step) => !isLater(step))?.try;
-  // A wait may begin only after the state that it reports, which can be the symptom itself.
-  const end = inTries.findIndex((step) => isLater(step) && step.action !== 'state' && step.action !== 'pause');
-  return (end < 0 ? inTries : inTries.slice(0, end))
-    .flatMap((step) => (step.try === last ? (step.observed ?? []) : []))
-    .join(', ');
 }

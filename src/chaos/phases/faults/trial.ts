@@ -6,7 +6,7 @@ import { formatMs } from '../../../faults/model/words.ts';
 import { recoveredWithinMs } from '../../scenario/parse-steps.ts';
 import { recovered, type WrittenStep } from '../../search/lab.ts';
 import { type EtcdChange, faultsIn, type Move, type SingleFault, type Trial } from './move.ts';
-import { sequenceMs, sequenceSteps } from './sequences.ts';
+import { endingMs, endingSteps, sequenceMs, sequenceSteps } from './sequence-steps.ts';
 import { stormMs, stormSteps } from './storm.ts';
 
 /** A guess at how long a run takes to recover from a fault. */
@@ -22,7 +22,11 @@ export function stepsOf(moves: Trial): readonly WrittenStep[] {
   const trial = unrolled(moves);
   return trial.flatMap((move, at) => {
     if (move.type === 'fault') return faultSteps(move, trial, at);
-    return [...(move.type === 'storm' ? stormSteps(move) : sequenceSteps(move)), recovered];
+    return [
+      ...(move.type === 'storm' ? stormSteps(move) : sequenceSteps(move)),
+      ...endingSteps(move.ending),
+      recovered,
+    ];
   });
 }
 
@@ -178,7 +182,10 @@ export function expectedMs(trial: Trial): number {
 }
 
 function moveMs(move: Move): number {
-  if (move.type !== 'fault') return (move.type === 'storm' ? stormMs(move) : sequenceMs(move)) + recoveryMs;
+  if (move.type !== 'fault')
+    return (
+      (move.type === 'storm' ? stormMs(move) + endingMs(move.ending, move.failoverMs()) : sequenceMs(move)) + recoveryMs
+    );
   const { choice, ms, afterMs = 0, idleMs = 0, times = 1, failoverMaxMs } = move;
   const faultMs = (isTimed(move) ? ms : 0) + (failoverMaxMs === undefined ? 0 : failoverGuessMs);
   return faultMs + (choice.operation?.ms ?? 0) + afterMs + idleMs + times * recoveryMs;

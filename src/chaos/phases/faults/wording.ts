@@ -10,7 +10,7 @@ import type { Aim } from './choices.ts';
 import { failureText } from './failure-text.ts';
 import { injectedIn } from './injected.ts';
 import { type Move, sequencesIn, type Trial } from './move.ts';
-import { sequenceVerbs } from './sequences.ts';
+import { sequenceVerbs } from './sequence-steps.ts';
 import { isOperations, trialSentence, trialWords, unrolled } from './trial.ts';
 
 /** `learned` describes the application as it is known so far. */

@@ -2,7 +2,7 @@
 import { shellWord } from '../../../base/shell-word.ts';
 import { aimWords } from '../../../faults/disk/aim-words.ts';
 import { aimText, type FileAim } from '../../../faults/model/file-call.ts';
-import type { Scenario } from '../../scenario/scenario.ts';
+import { pastSnapshot, type Scenario } from '../../scenario/scenario.ts';
 import { recovered, type Script, type WrittenStep } from '../../search/lab.ts';
 
 const losses = {
@@ -23,12 +23,15 @@ export interface Cut {
   readonly loss: Loss;
   /** The process goes down in this way first, so that the next action makes its first writes. */
   readonly after?: 'kill' | 'stop';
+  /** The call is one of a member of a Raft that compacts its log, or that installs a snapshot from these peers. */
+  readonly amid?: { readonly work: 'compaction' | 'install'; readonly peers: readonly string[] };
 }
 
 export type Trial = readonly Cut[];
 
 const downtime = '100ms';
 const healed: WrittenStep = { wait: 'healed' };
+const snapshotWrites: WrittenStep = { writes: pastSnapshot, until: 'acknowledged' };
 const healAll: WrittenStep = { fault: 'heal --all' };
 
 /** Shows the file calls of a first start, of some work, of a recovery with the first work after it, and of a clean stop. */
@@ -45,6 +48,26 @@ export function surveyScript(processes: readonly string[], actions: readonly str
   return { steps, settleMs: 0, listsFileCalls: true };
 }
 
+/** Its first period of work has a compaction, and its second an install. */
+export function snapshotSurveyScript(process: string, peers: readonly string[]): Script {
+  const restart = { fault: `kill ${shellWord(process)}`, for: downtime };
+  const caughtUp = { wait: 'caught-up', within: '30s' };
+  const steps = [snapshotWrites, caughtUp, restart, caughtUp, ...leftBehind(peers), caughtUp, { wait: '500ms' }];
+  return { steps, settleMs: 0, listsFileCalls: true, demandsNoProgress: true };
+}
+
+/** After these steps, the member that is not among the `peers` needs a snapshot. Its cut ends a moment later. */
+function leftBehind(peers: readonly string[]): readonly WrittenStep[] {
+  const links = peers.flatMap((from, at) => peers.slice(at + 1).map((to) => `${from}=${to}`));
+  const fault = `partition --only ${shellWord(links.join())} --mode reset`;
+  return [
+    { fault },
+    { wait: `${peers.join(' or ')} is leader`, within: '30s' },
+    snapshotWrites,
+    { fault, for: '500ms' },
+  ];
+}
+
 /** Each cut ends with one wait for a state. A cut with `after` has another before it. */
 export function scriptOf(trial: readonly Cut[], { actions, probes, load }: Scenario): Script {
   const runs = actions.map(({ name }) => ({ action: name }));
@@ -54,6 +77,10 @@ export function scriptOf(trial: readonly Cut[], { actions, probes, load }: Scena
   const stepsOf = (cut: Cut): readonly WrittenStep[] => {
     if (cut.aim === null) return [...commandsOf(cut).map((fault) => ({ fault })), healAll];
     if (isInFirstStart(cut)) return [];
+    if (cut.amid !== undefined)
+      return cut.amid.work === 'install'
+        ? [...leftBehind(cut.amid.peers), faultOf(cut)]
+        : [faultOf(cut), snapshotWrites];
     const restart = restartOf(cut).flatMap((fault) => [{ fault, for: downtime }, recovered]);
     return cut.aim.during === undefined ? [...restart, faultOf(cut), ...runs, ...runs] : [faultOf(cut)];
   };
@@ -64,6 +91,7 @@ export function scriptOf(trial: readonly Cut[], { actions, probes, load }: Scena
       trial.length === 0 ? recovered : lastWait,
     ],
     settleMs: 0,
+    ...(trial.some(({ amid }) => amid?.work === 'install') && { demandsNoProgress: true }),
   };
 }
 
@@ -86,10 +114,12 @@ export function killWords({ process, aim, loss }: Cut): string {
 }
 
 /** Returns the cut as a clause for people. */
-export function cutSentence({ process, aim, loss, after }: Cut): string {
+export function cutSentence({ process, aim, loss, after, amid }: Cut): string {
   if (aim === null && loss === 'none') return `${process} is restarted`;
   const when = aim === null ? 'after a clean stop' : aimText(aim).replace(/its start$/, 'its first start');
-  return `${process} ${loss === 'none' ? 'is killed' : 'loses power'} ${when}${after === undefined ? '' : ` after ${after === 'kill' ? 'a recovery' : 'a restart'}`}${losses[loss].clause}`;
+  const occasion =
+    amid === undefined ? '' : amid.work === 'install' ? ' while it is sent a snapshot' : ' around a compaction';
+  return `${process} ${loss === 'none' ? 'is killed' : 'loses power'} ${when}${occasion}${after === undefined ? '' : ` after ${after === 'kill' ? 'a recovery' : 'a restart'}`}${losses[loss].clause}`;
 }
 
 /** Returns why a failure of this trial is only a note, or null. */

@@ -1,10 +1,11 @@
 /** Adds power failures to a search, after a run that lists the file calls. */
 
+import { namesOf } from '../../../faults/model/link-resolver.ts';
 import type { Phase } from '../../search/phase.ts';
 import type { PhaseKind, Search } from '../../search/search.ts';
-import { surveyScript } from './cut.ts';
+import { snapshotSurveyScript, surveyScript } from './cut.ts';
 import { PowerPhase } from './power-phase.ts';
-import { isPowerPattern, storesOf, surveyPassBlockers } from './stores.ts';
+import { isPowerPattern, snapshotStoreOf, storesOf, surveyPassBlockers } from './stores.ts';
 
 export const powerKind: PhaseKind = { ownsPattern: isPowerPattern, mustMatch: (_, key) => key === 'only', phasesOf };
 
@@ -13,10 +14,14 @@ async function phasesOf({ request, lab, topology }: Search, spared: readonly str
   const stores = storesOf(topology, scenario.explore, spared);
   if (stores.length === 0) return [];
   request.listener.watch(() => 'a run that lists the file calls');
-  const namesOf = (all: readonly { readonly name: string }[]) => all.map(({ name }) => name);
-  const survey = await lab.run(
-    surveyScript(namesOf(stores), namesOf(scenario.actions)),
-    request.forMs === 0 ? 'baseline' : 'trial',
-  );
-  return [new PowerPhase(scenario, stores, survey?.result.disks ?? [], surveyPassBlockers(stores, survey))];
+  const purpose = request.forMs === 0 ? 'baseline' : 'trial';
+  const member = snapshotStoreOf(stores, topology, scenario);
+  const [survey, ofSnapshots] = await Promise.all([
+    lab.run(surveyScript(namesOf(stores), namesOf(scenario.actions)), purpose),
+    member && lab.run(snapshotSurveyScript(member.process, member.peers), purpose),
+  ]);
+  const isComplete = ofSnapshots?.result.steps.at(-1)?.action === 'pause';
+  const disk = isComplete ? ofSnapshots.result.disks?.find(({ process }) => process === member?.process) : undefined;
+  const disks = survey?.result.disks ?? [];
+  return [new PowerPhase(scenario, stores, disks, surveyPassBlockers(stores, survey), member && { ...member, disk })];
 }

@@ -36,6 +36,10 @@ const rankPerFile = 0.01;
 /** A program that names its files after its keys has a pattern for each. */
 const patternsMax = 60;
 const patternLengthMax = 200;
+/** The survey of snapshots has two or three of them, so a call that comes more often is one of every write. */
+const snapshotCallsMax = 8;
+/** Few tests cut the power during a snapshot, so these come before the other calls of their type. */
+const snapshotRank = -1;
 
 /** Each loss is tried only at calls where it can leave other files than a plain power failure. */
 const variants: readonly { readonly loss: Loss; rankAt(call: FileCall): number | null }[] = [
@@ -62,6 +66,32 @@ export function cutsOf({ process, periods = [] }: DiskResult): readonly RankedCu
     afterStop('all', periodRanks.stop),
     afterStop('strict', periodRanks.stop + rankPerRepetition),
   ];
+}
+
+/**
+ * The periods are those of `snapshotSurveyScript`. Each kind of call gets one power failure, unless the ordinary work makes it
+ * all the time.
+ */
+export function snapshotCutsOf(
+  { process, periods = [] }: DiskResult,
+  peers: readonly string[],
+  ordinary: readonly RankedCut[],
+): readonly RankedCut[] {
+  const keyOf = ({ aim }: Cut) => `${aim?.call} ${aim?.file}`;
+  const works = periods.filter(({ period }) => period === 'work');
+  return (['compaction', 'install'] as const).flatMap((work, at) => {
+    const calls = works[at]?.calls ?? [];
+    const isFrequent = ({ aim }: Cut) =>
+      calls.filter(({ type, file }) => type === aim?.call && patternOf(file) === aim.file).length > snapshotCallsMax;
+    const isOrdinary = (cut: Cut) => isFrequent(cut) && ordinary.some((other) => keyOf(other.cut) === keyOf(cut));
+    return cutsIn(process, 'work', calls)
+      .filter(({ cut }) => cut.loss === 'all' && cut.aim?.nth === 1 && !isOrdinary(cut))
+      .map(({ cut, rank }) => ({
+        cut: { ...cut, amid: { work, peers } },
+        rank: rank + snapshotRank,
+        isRegular: false,
+      }));
+  });
 }
 
 function cutsIn(process: string, period: Period, calls: readonly FileCall[]): readonly RankedCut[] {

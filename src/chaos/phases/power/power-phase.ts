@@ -7,7 +7,7 @@ import type { Terms } from '../../search/selection.ts';
 import type { Trial } from './cut.ts';
 import { type Cut, commandsOf, killWords, type Loss, leniencyOf, scriptOf } from './cut.ts';
 import { withFirstWrites } from './first-writes.ts';
-import { cutsOf } from './points.ts';
+import { cutsOf, snapshotCutsOf } from './points.ts';
 import { powerShrinking } from './shrinking.ts';
 import { untestedGaps } from './stores.ts';
 import { powerWording } from './wording.ts';
@@ -22,6 +22,13 @@ const essentials: Readonly<Partial<Record<Loss, string>>> = {
   'keep-first': 'a torn write',
 };
 
+/** What a run of `snapshotSurveyScript` has shown. `disk` is absent if it has not come to its end. */
+export interface SnapshotSurvey {
+  readonly process: string;
+  readonly peers: readonly string[];
+  readonly disk: DiskResult | undefined;
+}
+
 export class PowerPhase implements BatchPhase<Cut> {
   readonly type = 'batch';
   readonly shrinking = powerShrinking;
@@ -31,6 +38,7 @@ export class PowerPhase implements BatchPhase<Cut> {
   readonly #scenario: Scenario;
   readonly #stores: readonly Participant[];
   readonly #unproposed: DiskResult[];
+  readonly #snapshots: SnapshotSurvey | undefined;
 
   /** `disks` and `passBlockers` are from a run of `surveyScript`. */
   constructor(
@@ -38,7 +46,9 @@ export class PowerPhase implements BatchPhase<Cut> {
     stores: readonly Participant[],
     disks: readonly DiskResult[],
     passBlockers: readonly string[] = [],
+    snapshots?: SnapshotSurvey,
   ) {
+    this.#snapshots = snapshots;
     this.wording = powerWording(scenario);
     this.#passBlockers = passBlockers;
     this.#scenario = scenario;
@@ -49,12 +59,17 @@ export class PowerPhase implements BatchPhase<Cut> {
   async propose(): Promise<readonly Proposal<Cut>[]> {
     return this.#unproposed
       .splice(0)
-      .flatMap((disk) => withFirstWrites(cutsOf(disk), disk, this.#scenario))
+      .flatMap((disk) => {
+        const ordinary = cutsOf(disk);
+        const { disk: own, peers = [] } = this.#snapshots ?? {};
+        const ofSnapshots = own?.process === disk.process ? snapshotCutsOf(own, peers, ordinary) : [];
+        return [...withFirstWrites(ordinary, disk, this.#scenario), ...ofSnapshots];
+      })
       .map(({ cut, rank, isRegular }) => ({
         trial: [cut],
         kind: 'power',
         rank,
-        shardKey: cut.after === undefined ? killWords(cut) : commandsOf(cut).join(),
+        shardKey: `${cut.after === undefined ? killWords(cut) : commandsOf(cut).join()}${cut.amid?.work ?? ''}`,
         essential: isRegular ? essentialOf(cut) : undefined,
       }));
   }
@@ -64,7 +79,13 @@ export class PowerPhase implements BatchPhase<Cut> {
   }
 
   limits(): Limits {
-    return { passBlockers: this.#passBlockers, gaps: untestedGaps(this.#observed) };
+    const unlisted =
+      this.#snapshots === undefined || this.#snapshots.disk !== undefined
+        ? []
+        : [
+            `${this.#snapshots.process} lost no power during a snapshot, because the run that lists those file calls ended early`,
+          ];
+    return { passBlockers: this.#passBlockers, gaps: [...untestedGaps(this.#observed), ...unlisted] };
   }
 
   improvise(): null {
@@ -101,7 +122,7 @@ export class PowerPhase implements BatchPhase<Cut> {
   }
 
   expectedMs(trial: Trial): number {
-    return trial.length * cutMs;
+    return trial.reduce((sum, { amid }) => sum + (amid === undefined ? cutMs : 2 * cutMs), 0);
   }
 
   /** Like calls get no more trials after a failure. A failure with --strict says nothing about the other losses. */

@@ -1,13 +1,16 @@
 /** Decides whose file calls a search sweeps, and says what it could not test. Pure. */
 import { groupBy } from '../../../base/group-by.ts';
 import { firstOf } from '../../../faults/disk/report.ts';
+import { namesOf } from '../../../faults/model/link-resolver.ts';
 import { faultProblem } from '../../../faults/planning/dry-run.ts';
-import { groupOf, type Participant } from '../../../supervisor/participant.ts';
+import { canLead, groupOf, isVoter, type Participant } from '../../../supervisor/participant.ts';
 import type { DiskResult } from '../../result/disk-result.ts';
-import type { ExplorePlan } from '../../scenario/scenario.ts';
+import { whyNoWrites } from '../../scenario/member-references.ts';
+import type { ExplorePlan, Scenario } from '../../scenario/scenario.ts';
 import { causeText } from '../../search/driver.ts';
 import type { Ran } from '../../search/lab.ts';
 import { TrialSelection } from '../../search/selection.ts';
+import { testedClusters, whyUnsteerable } from '../../tested-clusters.ts';
 import type { Topology } from '../../topology.ts';
 
 /** Whether a pattern of `only` or `except` is about this phase, whose trials are not known before its survey. */
@@ -37,6 +40,26 @@ export function storesOf(
     return problem === null && selection.allows([`kill ${name} ${groupOf(store)} --lose-unsynced --before`]);
   });
   return [...groupBy(stores, groupOf).values()].flatMap((group) => group.slice(0, 1));
+}
+
+/** Returns the store that is a member of a Raft whose snapshots a search can cause, with the other voters. */
+export function snapshotStoreOf(
+  stores: readonly Participant[],
+  topology: Topology,
+  { load, explore }: Scenario,
+): { readonly process: string; readonly peers: readonly string[] } | undefined {
+  const store = stores.find(({ declared }) => declared?.snapshotEvery !== undefined);
+  const cluster = testedClusters(topology).find(({ name }) => name === store?.cluster);
+  if (store === undefined || cluster === undefined) return undefined;
+  const mayCut = new TrialSelection({ only: [], except: explore.except }).allows([
+    `partition --isolate ${store.name} ${cluster.name} --mode reset`,
+  ]);
+  if (!mayCut || (whyUnsteerable(cluster, topology) ?? whyNoWrites(load, cluster.members.filter(canLead))) !== null)
+    return undefined;
+  return {
+    process: store.name,
+    peers: namesOf(cluster.members.filter((one) => isVoter(one) && one.name !== store.name)),
+  };
 }
 
 /** These do not prevent a pass: a mapping that is never synced makes its own trial inconclusive. */

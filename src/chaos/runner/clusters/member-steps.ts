@@ -1,5 +1,5 @@
-/** Carries out the steps that are about single members of a Raft: `names`, a wait for a role or term, and `writes`. */
-import { counted, listed } from '../../../base/english.ts';
+/** Carries out the steps that are about single members of a Raft: `names`, a wait for a state, `writes` and `reads`. */
+import { listed } from '../../../base/english.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { type MemberReports, timerMax } from '../../../faults/elections/election.ts';
 import type { Link } from '../../../faults/model/link-backend.ts';
@@ -8,27 +8,19 @@ import type { FaultCommand } from '../../../faults/table.ts';
 import { withVotes } from '../../../supervisor/observe/cluster-progress.ts';
 import { isMember } from '../../../supervisor/observe/model.ts';
 import { electorateAmong } from '../../../supervisor/participant.ts';
-import type { WriteOptions, Written } from '../../load/chosen-writes.ts';
 import type { StepResult } from '../../result/result.ts';
 import { type MemberState, newestLeader, standingsText, type Unmet, unmetState } from '../../scenario/member-state.ts';
 import { assignNames, type NamedRoles, type Names, withNames } from '../../scenario/names.ts';
-import type { Action } from '../../scenario/scenario.ts';
+import { type Action, pastSnapshot } from '../../scenario/scenario.ts';
 import type { Task } from '../../scenario/schedule.ts';
 import { steerableRaft } from '../../tested-clusters.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { pause } from '../waits.ts';
+import { Installs } from './installs.ts';
+import { type MemberClient, MemberRequests } from './member-requests.ts';
 
-/** The writes that a step sends through the load. */
-export interface MemberWriter {
-  /**
-   * Sends `count` writes to a member. Resolves to the number of acknowledged ones and the last error, when all have
-   * ended. `signal` abandons them. Null if the load cannot write there.
-   */
-  sendWrites(member: string, count: number, options: WriteOptions): Promise<Written> | null;
-}
-
-export type MemberResult = Pick<StepResult, 'outcome' | 'detail' | 'observed'>;
-export type MemberAction = Extract<Action, { type: 'names' | 'state' | 'writes' }>;
+export type MemberResult = Pick<StepResult, 'outcome' | 'detail' | 'observed' | 'isPartial'>;
+export type MemberAction = Extract<Action, { type: 'names' | 'state' | 'writes' | 'reads' }>;
 
 type Hears = Extract<MemberState, { type: 'hears' }>;
 type MemberContext = Pick<StepContext, 'run' | 'clock' | 'interrupted'>;
@@ -42,27 +34,28 @@ interface Start {
 
 const pollMs = 10;
 const askTimeoutMs = 300;
-/** How long writes that are not awaited get to reach the member, or to be refused. */
-const sendMs = 100;
-const writeRetryMs = 50;
 
 export class MemberSteps {
   /** The election timeout, once a sequence has measured it. */
   electionMs: number | null = null;
+  readonly requests: MemberRequests;
   readonly #context: MemberContext;
-  readonly #writer: MemberWriter;
+  readonly #installs: Installs;
   #names: Names = new Map();
   #assignments = 0;
   /** For each wait that has not begun: the start of the step before it. */
   readonly #before = new WeakMap<MemberState, Start>();
   /** The leaders of each term that a step has reported. */
   readonly #told = new Map<number, Set<string>>();
-  #writes = new AbortController();
-  readonly #pending = new Set<Promise<unknown>>();
 
-  constructor(context: MemberContext, writer: MemberWriter) {
+  constructor(context: MemberContext, client: MemberClient) {
     this.#context = context;
-    this.#writer = writer;
+    this.#installs = new Installs(context.run);
+    this.requests = new MemberRequests(context, client, {
+      standings: () => this.standings(),
+      memberOf: async (name) =>
+        name === 'leader' && !this.#names.has(name) ? newestLeader(await this.standings()) : this.#membersOf(name)[0],
+    });
   }
 
   /** The voting members. Lint has made sure that there is a Raft. */
@@ -101,14 +94,24 @@ export class MemberSteps {
 
   /** A state that is not reached makes the step inconclusive, because the steps after it would prove nothing. */
   async carryOut(action: MemberAction): Promise<MemberResult> {
-    const done = await (action.type === 'names'
-      ? this.#assign(action.roles, action.withinMs)
-      : action.type === 'state'
-        ? this.#awaitState(action.state, action.withinMs)
-        : this.#write(action));
+    const done = await this.#do(action);
     if (!done.ok) return { outcome: 'inconclusive', detail: `not reached: ${done.error}` };
-    const clauses = [...this.newLeaders(), ...(action.type === 'writes' ? [done.value] : [])];
-    return { outcome: 'passed', detail: done.value, ...(clauses.length > 0 && { observed: clauses.join(', ') }) };
+    const { observed: own = action.type === 'writes' ? done.value.detail : undefined } = done.value;
+    const clauses = [...this.newLeaders(), ...(own === undefined ? [] : [own])];
+    return { outcome: 'passed', ...done.value, ...(clauses.length > 0 && { observed: clauses.join(', ') }) };
+  }
+
+  async #do(action: MemberAction): Promise<Result<Omit<MemberResult, 'outcome'>, string>> {
+    if (action.type === 'reads') return this.requests.read(action);
+    if (action.type === 'writes') {
+      if (action.count === pastSnapshot) this.#installs.follow(this.members, this.requests.signal);
+      return this.requests.write(action);
+    }
+    if (action.type === 'names') return detailed(await this.#assign(action.roles, action.withinMs));
+    const { state, withinMs } = action;
+    return state.type === 'installed'
+      ? this.#awaitInstall(state.members.flatMap(this.#membersOf), withinMs)
+      : detailed(await this.#awaitState(state, withinMs));
   }
 
   /** Returns a clause for each leader that no step has reported yet. */
@@ -153,13 +156,6 @@ export class MemberSteps {
     );
   }
 
-  /** Abandons the writes that still wait for a response, and lets the load go on. */
-  async endWrites(): Promise<void> {
-    this.#writes.abort();
-    this.#writes = new AbortController();
-    await Promise.all(this.#pending);
-  }
-
   get #known(): MemberReports {
     const { members } = this;
     const processes = this.#context.run.observer.observation().processes.filter(isMember);
@@ -192,7 +188,10 @@ export class MemberSteps {
     return ok([...names].map(([name, members]) => `${name} is ${listed(members, 'and')}`).join(', '));
   }
 
-  async #awaitState(state: MemberState, withinMs: number): Promise<Result<string, string>> {
+  async #awaitState(
+    state: Exclude<MemberState, { type: 'installed' }>,
+    withinMs: number,
+  ): Promise<Result<string, string>> {
     const members = state.members.flatMap(this.#membersOf);
     const before = this.#before.get(state);
     this.#before.delete(state);
@@ -238,45 +237,25 @@ export class MemberSteps {
     return new Map(await Promise.all(links.map(async (link) => [keyOf(link), await faults.traffic([link])] as const)));
   }
 
-  async #write({ count, to, isAlone, withinMs }: Extract<Action, { type: 'writes' }>): Promise<Result<string, string>> {
-    const { clock, interrupted } = this.#context;
-    const endMs = clock.monotonicMs() + (withinMs ?? sendMs);
-    let [left, problem] = [count, 'nobody leads'];
-    do {
-      const member =
-        to === 'leader' && !this.#names.has(to) ? newestLeader(await this.standings()) : this.#membersOf(to)[0];
-      if (member !== undefined) {
-        const written = await this.#send(member, left, { isBurst: withinMs === null, isAlone }, endMs);
-        if (!written.ok) return written;
-        left -= written.value?.acknowledged ?? 0;
-        if (left === 0) return ok(`${member} acknowledged ${counted(count, 'write')}`);
-        if (withinMs === null && written.value === null) return ok(`${member} left writes without a response`);
-        problem = `${member} has acknowledged ${count - left} of ${counted(count, 'write')} (${written.value?.error ?? 'no response'})`;
-      }
-      await pause(writeRetryMs, interrupted, clock);
-    } while (withinMs !== null && clock.monotonicMs() < endMs && !interrupted.aborted);
-    return err(problem);
-  }
-
-  /** Resolves to null if some writes still wait at `endMs`. They go on until `endWrites`. */
-  async #send(
-    member: string,
-    count: number,
-    options: Omit<WriteOptions, 'signal'>,
-    endMs: number,
-  ): Promise<Result<Written | null, string>> {
-    const { clock, interrupted } = this.#context;
-    const sent = this.#writer.sendWrites(member, count, { ...options, signal: this.#writes.signal });
-    if (sent === null) return err(`the load cannot write to ${member}`);
-    const ended = new AbortController();
-    const pending: Promise<Written> = sent.finally(() => {
-      this.#pending.delete(pending);
-      ended.abort();
+  /** Passes at once if installs cannot be observed, and then does not claim one. */
+  async #awaitInstall(
+    members: readonly string[],
+    withinMs: number,
+  ): Promise<Result<Omit<MemberResult, 'outcome'>, string>> {
+    const reached = await this.until(withinMs, async () => {
+      const missing = members.find((name) => this.#installs.isLoggedBy(name) && !this.#installs.has(name));
+      const text = `no line of ${missing} has matched the pattern installed since the step with ${pastSnapshot}`;
+      return missing === undefined ? null : { text, isFinal: false };
     });
-    this.#pending.add(pending);
-    await pause(endMs - clock.monotonicMs(), AbortSignal.any([ended.signal, interrupted]), clock);
-    return ok(ended.signal.aborted ? await pending : null);
+    if (!reached.ok) return reached;
+    if (!members.every((name) => this.#installs.has(name))) return ok({ detail: 'this was not observed' });
+    const detail = `${listed(members, 'and')} installed a snapshot`;
+    return ok({ detail, observed: detail });
   }
+}
+
+function detailed(done: Result<string, string>): Result<{ readonly detail: string }, string> {
+  return done.ok ? ok({ detail: done.value }) : done;
 }
 
 function keyOf({ from, to }: Link): string {

@@ -2,7 +2,7 @@
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';
 import type { Observer } from '../../../supervisor/observe/observer.ts';
-import { groupOf, isVolatile } from '../../../supervisor/participant.ts';
+import { groupOf, isVolatile, type Participant } from '../../../supervisor/participant.ts';
 import { fromUptimeMs } from '../../clock.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { mainRafts } from '../../tested-clusters.ts';
@@ -10,14 +10,18 @@ import type { Check } from '../check.ts';
 import type { StepContext } from '../context/step-context.ts';
 import type { ObservedRun } from '../faults/observed-run.ts';
 import type { FaultRecord } from '../faults/timeline.ts';
+import type { ScenarioLoad } from '../loads/scenario-load.ts';
+import { StaleLeaders } from './stale-leaders.ts';
 import { TermTally } from './term-tally.ts';
 
-type TermContext = Pick<StepContext, 'faults' | 'noteViolation'> & {
+type TermContext = Pick<StepContext, 'clock' | 'faults' | 'noteViolation'> & {
   readonly run: Pick<ObservedRun, 'participants'> & { readonly observer: Pick<Observer, 'follow' | 'followRoles'> };
 };
 
-export function termCheck(context: TermContext) {
+/** With `writes`, a leader also fails if it is elected below the term of an acknowledged write. */
+export function termCheck(context: TermContext, writes?: Pick<ScenarioLoad, 'followWrites'>) {
   const tally = new TermTally();
+  const stale = new StaleLeaders();
   let leaves: readonly (() => void)[] = [];
   const close = () => {
     for (const leave of leaves) leave();
@@ -25,11 +29,12 @@ export function termCheck(context: TermContext) {
   return {
     afterViolation: 'failures',
     start() {
-      leaves = followTerms(tally, context);
+      writes?.followWrites((span) => stale.onWritten(span));
+      leaves = [...followTerms(tally, context), ...(writes ? followLeaders(stale, context) : [])];
     },
     judge(): readonly [CheckReport] {
       close();
-      return [{ kind: 'terms', ...tally.judge() }];
+      return [{ kind: 'terms', ...(tally.isViolated ? tally.judge() : (stale.violation ?? tally.judge())) }];
     },
     close,
   } as const satisfies Check;
@@ -37,9 +42,8 @@ export function termCheck(context: TermContext) {
 
 /** Returns the functions that end it. */
 function followTerms(tally: TermTally, context: TermContext): readonly (() => void)[] {
-  const { participants, observer } = context.run;
-  const rafts = mainRafts(participants);
-  const members = participants.filter((participant) => rafts.includes(groupOf(participant)));
+  const { observer } = context.run;
+  const members = membersIn(context);
   const isLosingData = (name: string) => context.faults.timeline.active.flatMap(losersOf).includes(name);
   return [
     observer.follow((event) => {
@@ -60,6 +64,41 @@ function followTerms(tally: TermTally, context: TermContext): readonly (() => vo
       onAsleep() {},
     }),
   ];
+}
+
+/** Returns the functions that end it. A sequence, and so this check, has only one Raft. */
+function followLeaders(stale: StaleLeaders, context: TermContext): readonly (() => void)[] {
+  const { observer } = context.run;
+  const members = membersIn(context);
+  const memberCalled = (name: string) => members.find((member) => member.name === name);
+  const takesSavedData = (record: FaultRecord) => {
+    const injection = injectionOf(record.fault);
+    const isPowerFailure = injection?.type === 'kill' && !injection.tearsWal && !injection.isStrict;
+    return losersOf(record).some((name) => !isPowerFailure || memberCalled(name)?.etcd?.hasFsync === false);
+  };
+  return [
+    observer.follow((event) => {
+      const member = event.type === 'member-exited' ? memberCalled(event.name) : undefined;
+      if (member === undefined) return;
+      // The next instance cannot have campaigned before this one has exited.
+      stale.onExited(member.name, context.clock.monotonicMs());
+      if (isVolatile(member)) stale.forget();
+    }),
+    context.faults.follow({ onInjected: (record) => void (takesSavedData(record) && stale.forget()) }),
+    observer.followRoles({
+      onSample(sample) {
+        if (memberCalled(sample.process) === undefined || context.faults.timeline.active.some(takesSavedData)) return;
+        stale.onSample({ ...sample, askedMs: fromUptimeMs(sample.askedMs), heardMs: fromUptimeMs(sample.heardMs) });
+        if (stale.violation !== null) context.noteViolation();
+      },
+      onAsleep() {},
+    }),
+  ];
+}
+
+function membersIn({ run: { participants } }: TermContext): readonly Participant[] {
+  const rafts = mainRafts(participants);
+  return participants.filter((participant) => rafts.includes(groupOf(participant)));
 }
 
 /** Returns the targets of a fault that takes data. */

@@ -9,7 +9,13 @@ import { EtcdClient } from '../../../etcd/client/etcd-client.ts';
 import type { User } from '../../../etcd/client/login.ts';
 import { targetOf } from '../../../etcd/client/member-socket.ts';
 import type { MemberEndpoint } from '../../../etcd/member-endpoint.ts';
-import { chosenWriteTimeoutMs, sequentialClients, shareWrites, type Written } from '../../load/chosen-writes.ts';
+import {
+  chosenWriteTimeoutMs,
+  sequentialClients,
+  shareWrites,
+  type WriteOptions,
+  type Written,
+} from '../../load/chosen-writes.ts';
 import { withDeadline } from '../waits.ts';
 
 /** A write without a response for this long counts as refused. */
@@ -19,10 +25,10 @@ const writeMinMs = 300;
 /** Limits how many writes are pending during a long fault. */
 export const pendingMaxMs = 15_000;
 
-/** etcd puts at most 1 MiB of entries into one message. */
-const burstBytes = 32 * 1024;
-/** The size of a burst that fills more than one message, however few writes it has. etcd accepts a request of 1.5 MiB. */
-export const wholeBurstBytes = 40 * burstBytes;
+/** The size of a burst. etcd puts at most 1 MiB of entries into one message, and accepts a request of 1.5 MiB. */
+const burstBytes = 1_280 * 1024;
+/** Under a load, a few writes are not made that large. */
+export const loadedWriteBytesMax = 32 * 1024;
 
 /** The key that writes go to. The load has other keys. */
 export const probeKey = 'clusterctl/chaos/probe';
@@ -86,15 +92,19 @@ export class MemberWrites {
 
   /**
    * Sends `count` writes on one connection, and waits for long. A write of a burst needs no login, for which a member
-   * without a quorum would wait. It is large, so that a leader needs several messages for a few dozen.
+   * without a quorum would wait. It is large, so that a leader needs several messages for the burst.
    */
-  send(count: number, isBurst: boolean, bytes = burstBytes): Promise<Written> {
+  send(count: number, options: Omit<WriteOptions, 'signal' | 'isAlone'>, bytesMax = burstBytes): Promise<Written> {
+    const { isBurst } = options;
+    const bytes = Math.min(bytesMax, Math.ceil(burstBytes / count));
     return this.#withClient(isBurst ? null : environmentUser(), (client) => {
       const write = async () => {
         const response = await this.#putWith(client, chosenWriteTimeoutMs, isBurst ? bytes : 0);
         return response.ok ? ok(undefined) : err(response.error.message);
       };
-      return shareWrites(count, isBurst ? count : sequentialClients, this.#signal, (use) => use(write));
+      return shareWrites(count, isBurst ? count : sequentialClients, { ...options, signal: this.#signal }, (use) =>
+        use(write),
+      );
     });
   }
 

@@ -2,16 +2,19 @@
 
 import { join } from 'node:path';
 import { invariant } from '../../../base/assert.ts';
+import { withDeadline } from '../../../base/deadline.ts';
 import { ok } from '../../../base/result.ts';
 import { firstCluster } from '../../../run/first-cluster.ts';
 import { programsFolder } from '../../../run/programs.ts';
 import { etcdCluster } from '../../../supervisor/config/clusters.ts';
 import { removedMembers } from '../../../supervisor/observe/cluster-progress.ts';
+import { chosenWriteTimeoutMs, type Written } from '../../load/chosen-writes.ts';
 import type { LoadPlan } from '../../load/etcd/api.ts';
 import { LoadThread } from '../../load/etcd/load-thread.ts';
+import type { Visit } from '../../load/etcd/thread-protocol.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { historyChecks } from '../expect/history-checks.ts';
-import { MemberWrites, pendingMaxMs, probeKey } from '../expect/member-writes.ts';
+import { loadedWriteBytesMax, MemberWrites, pendingMaxMs, probeKey } from '../expect/member-writes.ts';
 import { inconclusive } from '../judge.ts';
 import type { Load, LoadOptions } from './load.ts';
 
@@ -29,6 +32,14 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
       if (type === 'member-started') thread?.updateEndpoints();
     }),
   ];
+  /** The request goes on after `signal` has aborted, until the timeout of the load. */
+  async function visit(url: string, operation: Visit['operation'], signal: AbortSignal): Promise<Written> {
+    const visited = await withDeadline(chosenWriteTimeoutMs, signal, async () =>
+      ok(await thread?.visit(url, operation)),
+    );
+    const error = visited.ok ? (visited.value ?? null) : visited.error;
+    return { acknowledged: Number(error === null), error };
+  }
   return {
     groups: [etcdCluster],
     async start() {
@@ -63,13 +74,25 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
       const [writeAt, readAt] = [context.members.get(leader)?.url, context.members.get(member)?.url];
       if (writeAt !== undefined && readAt !== undefined) await thread?.readAcross({ writeAt, readAt });
     },
-    sendWrites(member, count, { isBurst, isAlone, signal }) {
+    sendWrites(member, count, options) {
       const endpoint = context.members.get(member);
       if (endpoint === undefined) return null;
-      const stopped = AbortSignal.any([signal, pending.signal]);
-      if (isAlone) thread?.restUntil(signal);
-      return new MemberWrites(endpoint, `${context.prefix}${probeKey}`, stopped, context.clock).send(count, isBurst);
+      const stopped = AbortSignal.any([options.signal, pending.signal]);
+      if (options.isAlone) thread?.restUntil(options.signal);
+      const writes = new MemberWrites(endpoint, `${context.prefix}${probeKey}`, stopped, context.clock);
+      if (options.isBurst || plan.puts === 0) return writes.send(count, options, loadedWriteBytesMax);
+      // The last write is part of the history, so that a later read is judged by it.
+      return writes.send(count - 1, options).then(async (others) => {
+        if (others.acknowledged < count - 1) return others;
+        const last = await visit(endpoint.url, 'put', stopped);
+        return { ...last, acknowledged: others.acknowledged + last.acknowledged };
+      });
     },
+    sendReads(member, keys, signal) {
+      const url = context.members.get(member)?.url;
+      return url === undefined ? null : visit(url, keys, signal);
+    },
+    restUntil: (signal) => thread?.restUntil(signal),
     async finish(waitedMs = 0) {
       pending.abort();
       invariant(thread !== undefined, 'a load is started before it is finished');

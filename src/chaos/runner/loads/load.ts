@@ -4,11 +4,11 @@ import type { Result } from '../../../base/result.ts';
 import type { FaultCommand } from '../../../faults/table.ts';
 import type { CheckReport } from '../../result/result.ts';
 import type { FailoverClient } from '../clusters/failovers.ts';
-import type { MemberWriter } from '../clusters/member-steps.ts';
+import type { MemberClient } from '../clusters/member-requests.ts';
 import type { StepContext } from '../context/step-context.ts';
 import type { CoverageSource, HistoryExpectations } from '../expect/history-checks.ts';
 
-export interface Load extends Partial<FailoverClient & MemberWriter> {
+export interface Load extends Partial<FailoverClient & MemberClient> {
   /** The clusters or entries that its clients write to. Absent if that is unknown. */
   readonly groups?: readonly string[];
   /** Resolves when the first fault may be injected. Rejects with a message for the user. */

@@ -6,14 +6,14 @@ import { messageOf } from '../../../base/thrown.ts';
 import { clusterNames } from '../../../supervisor/participant.ts';
 import { runClock } from '../../clock.ts';
 import type { WriteOptions, Written } from '../../load/chosen-writes.ts';
-import { type CheckReport, onClock } from '../../result/result.ts';
-import type { LoadChoice } from '../../scenario/scenario.ts';
+import { type CheckReport, onClock, type Span } from '../../result/result.ts';
+import type { LoadChoice, ReadKeys } from '../../scenario/scenario.ts';
 import type { FailoverClient } from '../clusters/failovers.ts';
 import type { FaultImpact } from '../clusters/fault-impact.ts';
-import type { MemberWriter } from '../clusters/member-steps.ts';
+import type { MemberClient } from '../clusters/member-requests.ts';
 import { excuseWriteGap } from '../context/stalls.ts';
 import type { StepContext } from '../context/step-context.ts';
-import { MemberWrites, probeKey, wholeBurstBytes } from '../expect/member-writes.ts';
+import { MemberWrites, probeKey } from '../expect/member-writes.ts';
 import { inconclusive } from '../judge.ts';
 import type { ScenarioRequest } from '../request.ts';
 import { commandLoad } from './command-load.ts';
@@ -35,13 +35,14 @@ function createLoad<Type extends keyof Choices>(choice: Choices[Type] & { type: 
   return loadKinds[choice.type](choice, options);
 }
 
-export class ScenarioLoad implements FailoverClient, MemberWriter {
+export class ScenarioLoad implements FailoverClient, MemberClient {
   readonly #request: ScenarioRequest;
   readonly #context: StepContext;
   #load: Load | null = null;
   /** The restores before the load, and those of fault steps. A history cannot be checked across others. */
   #knownRestores = 0;
   #startMs = 0;
+  #onWritten = (_span: Span) => {};
 
   constructor(request: ScenarioRequest, context: StepContext) {
     this.#request = request;
@@ -81,14 +82,36 @@ export class ScenarioLoad implements FailoverClient, MemberWriter {
 
   readonly aroundSequence: AroundSequence = (execute) => this.#load?.aroundSequence?.(execute) ?? execute();
 
-  /** Without a load, only etcd takes writes. A single one then fills a Raft message, so that logs stay short. */
+  /** Sets the listener for each time span in which a write of `sendWrites` was both sent and acknowledged. */
+  followWrites(onWritten: (span: Span) => void): void {
+    this.#onWritten = onWritten;
+  }
+
   sendWrites(member: string, count: number, options: WriteOptions): Promise<Written> | null {
+    const { clock } = this.#context;
+    const fromMs = clock.monotonicMs();
+    const noted = (written: Written) => {
+      if (written.acknowledged > 0) this.#onWritten({ fromMs, toMs: clock.monotonicMs() });
+      return written;
+    };
+    return this.#sendWrites(member, count, options)?.then(noted) ?? null;
+  }
+
+  /** Without a load, only etcd takes writes. A single one then fills a Raft message, so that logs stay short. */
+  #sendWrites(member: string, count: number, options: WriteOptions): Promise<Written> | null {
     if (this.#load !== null) return this.#load.sendWrites?.(member, count, options) ?? null;
     const { members, prefix, clock } = this.#context;
     const endpoint = members.get(member);
     if (endpoint === undefined) return null;
-    const writes = new MemberWrites(endpoint, `${prefix}${probeKey}`, options.signal, clock);
-    return writes.send(count, options.isBurst, Math.ceil(wholeBurstBytes / count));
+    return new MemberWrites(endpoint, `${prefix}${probeKey}`, options.signal, clock).send(count, options);
+  }
+
+  sendReads(member: string, keys: ReadKeys, signal: AbortSignal): Promise<Written> | null {
+    return this.#load?.sendReads?.(member, keys, signal) ?? null;
+  }
+
+  restUntil(signal: AbortSignal): void {
+    this.#load?.restUntil?.(signal);
   }
 
   writeAt(member: string): Promise<Result<string, string>> | null {

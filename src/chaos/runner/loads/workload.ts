@@ -77,6 +77,8 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
     aroundSequence: (execute) => workload?.aroundSequence(execute) ?? execute(),
     sendWrites: (member, count, options) =>
       hasStarted ? (workload?.sendWrites(member, count, options) ?? null) : null,
+    sendReads: (member, keys, signal) => (hasStarted ? (workload?.sendReads(member, keys, signal) ?? null) : null),
+    restUntil: (signal) => workload?.restUntil(signal),
     writeAt: (member) => (hasStarted ? (workload?.writeAt(member) ?? null) : null),
     readAt: async (member, { key }) => workload?.readAt(member, key),
     async finish(waitedMs) {

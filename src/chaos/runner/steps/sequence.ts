@@ -9,6 +9,7 @@ import type { StepResult } from '../../result/result.ts';
 import { newestLeader } from '../../scenario/member-state.ts';
 import type { PlannedStep, Task } from '../../scenario/schedule.ts';
 import type { MemberSteps } from '../clusters/member-steps.ts';
+import type { ProgressCheck } from '../clusters/progress-check.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { lastHealMs } from '../crashes/crash-loop.ts';
 import type { AroundSequence } from '../loads/load.ts';
@@ -16,11 +17,9 @@ import { pause } from '../waits.ts';
 
 export interface SequenceTools {
   readonly context: Pick<StepContext, 'run' | 'clock' | 'faults' | 'interrupted' | 'until'>;
-  readonly members: Pick<
-    MemberSteps,
-    'electionMs' | 'members' | 'standings' | 'until' | 'untilConnected' | 'endWrites'
-  >;
+  readonly members: Pick<MemberSteps, 'electionMs' | 'members' | 'standings' | 'until' | 'untilConnected' | 'requests'>;
   readonly around: AroundSequence;
+  readonly progress: Pick<ProgressCheck, 'examine'>;
   /** Returns a function that says why the members have not caught up, or null. */
   caughtUp(): (now: Observation) => string | null;
   /** Carries out the steps of one try. Resolves to the step that has not reached its state, or to null. */
@@ -41,10 +40,13 @@ const restTime = 0.5;
 export function runSequence(
   task: Extract<Task, { type: 'sequence' }>,
   tools: SequenceTools,
-): Promise<Pick<StepResult, 'outcome'> & Miss> {
+): Promise<Pick<StepResult, 'outcome' | 'isPartial'> & Miss> {
   return tools.around(async () => {
     const reached = await tryAll(task, tools);
-    return reached.ok ? { outcome: 'passed', detail: reached.value } : { outcome: 'inconclusive', ...reached.error };
+    if (reached.ok) return { outcome: 'passed', detail: reached.value };
+    return task.isOptional && reached.error.until === undefined
+      ? { outcome: 'passed', isPartial: true, ...reached.error }
+      : { outcome: 'inconclusive', ...reached.error };
   });
 }
 
@@ -59,7 +61,7 @@ async function tryAll(task: Extract<Task, { type: 'sequence' }>, tools: Sequence
     const miss = await tools.carryOut(task.stepsAt(electionMs.value), number);
     if (context.interrupted.aborted) break;
     const healed = await context.run.faults.execute({ type: 'heal', ids: 'all' });
-    await members.endWrites();
+    await members.requests.end();
     if (!healed.ok) return err({ detail: healed.error });
     if (miss === null)
       return ok(`reached in try ${number}, with an election timeout of ${durationText(electionMs.value)}`);
@@ -74,7 +76,8 @@ async function prepare(tools: SequenceTools, triedMs: number | null): Promise<Re
   const nowMs = context.clock.monotonicMs();
   const waitedMs = triedMs === null ? 0 : Math.max(0, nowMs - lastHealMs(context.faults.periods, triedMs));
   const recovered = await context.until(Math.max(recoveryMinMs, recoveryTimeoutMs - waitedMs), tools.caughtUp());
-  if (!recovered.ok) return err({ detail: recovered.error, until: 'caught-up' });
+  if (!recovered.ok && (await tools.progress.examine().finally(() => members.requests.end())) !== 'working')
+    return err({ detail: recovered.error, until: 'caught-up' });
   if (members.electionMs !== null) {
     // Not every follower responds to heartbeats, so the try goes on regardless.
     await members.untilConnected(connectTimeoutMs);

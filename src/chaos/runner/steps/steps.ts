@@ -12,6 +12,7 @@ import type { CheckReport, StepResult } from '../../result/result.ts';
 import type { PlannedStep, Task } from '../../scenario/schedule.ts';
 import type { Actions } from '../actions/actions.ts';
 import type { MemberSteps } from '../clusters/member-steps.ts';
+import type { ProgressCheck } from '../clusters/progress-check.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { lastHealMs } from '../crashes/crash-loop.ts';
 import { checkAnswers, expectWithinMs } from '../expect/answers.ts';
@@ -33,6 +34,7 @@ type Single = Exclude<Task, { type: 'list' | 'parallel' | 'sequence' }>;
 interface Steering {
   readonly members: MemberSteps;
   readonly around: AroundSequence;
+  readonly progress: Pick<ProgressCheck, 'examine'>;
 }
 
 interface StepTools extends Partial<Pick<FaultStepTools, 'aroundFault' | 'failovers'>> {
@@ -177,7 +179,7 @@ export class StepRunner {
 
   /** Resolves when no expectation is being checked. */
   async close(): Promise<void> {
-    await Promise.all([this.#rechecks.close(), this.#steering?.members.endWrites()]);
+    await Promise.all([this.#rechecks.close(), this.#steering?.members.requests.end()]);
   }
 
   async #sequence(step: PlannedStep, task: Extract<Task, { type: 'sequence' }>): Promise<void> {
@@ -239,7 +241,7 @@ export class StepRunner {
     const isOnAll = task.type === 'fault' && targetsOf(task.command).some((target) => groupIn(target) !== null);
     const done = await (isOnAll
       ? this.#context.faults.asOne(text.replace('fault ', ''), () => this.#do(task))
-      : this.#do(task));
+      : this.#doOrExamine(task));
     const endMs = done.healsMs ?? this.#clock.monotonicMs() + expectWithinMs;
     const answers = done.outcome === 'passed' ? await checkAnswers(expect, this.#context, endMs) : [];
     if (this.#context.interrupted.aborted) return;
@@ -320,6 +322,15 @@ export class StepRunner {
     this.#lasting.add(completed);
   }
 
+  /** In a sequence, a wait that times out may have met a bug. If the members were only slow, it gets a second chance. */
+  async #doOrExamine(task: Single): Promise<Done> {
+    const done = await this.#do(task);
+    if (done.outcome !== 'inconclusive' || this.#try === null || !awaitsProgress(task)) return done;
+    const examined = (await this.#steering?.progress.examine()) ?? 'unknown';
+    if (examined === 'working' && task.type !== 'state') return this.#do(task);
+    return typeof examined === 'string' ? done : { outcome: examined.outcome, detail: examined.detail };
+  }
+
   async #do(task: Single): Promise<Done> {
     switch (task.type) {
       case 'fault': {
@@ -329,6 +340,7 @@ export class StepRunner {
       case 'names':
       case 'state':
       case 'writes':
+      case 'reads':
         invariant(this.#steering !== undefined, 'a scenario with steps on members passes its steering to its steps');
         return this.#steering.members.carryOut(task);
       case 'action':
@@ -360,4 +372,10 @@ export class StepRunner {
         return unreachable(task);
     }
   }
+}
+
+function awaitsProgress(task: Single): boolean {
+  if (task.type === 'writes' || task.type === 'reads') return task.withinMs !== null;
+  if (task.type === 'state') return task.state.type === 'role' && task.state.role === 'leader';
+  return task.type === 'wait' && (task.until === 'caught-up' || task.until === 'leader');
 }

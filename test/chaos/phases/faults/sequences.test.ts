@@ -6,7 +6,7 @@ import { type FaultEntry, isElectionSequence } from '../../../../src/chaos/phase
 import { endangersData, leftOutByUser, termsOf } from '../../../../src/chaos/phases/faults/choices.ts';
 import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
 import { sequencesIn } from '../../../../src/chaos/phases/faults/move.ts';
-import { storyOf } from '../../../../src/chaos/phases/faults/sequences.ts';
+import { storyOf } from '../../../../src/chaos/phases/faults/sequence-steps.ts';
 import { expectedMs, trialWords } from '../../../../src/chaos/phases/faults/trial.ts';
 import type { StepResult } from '../../../../src/chaos/result/result.ts';
 import { stepReferences } from '../../../../src/chaos/scenario/member-references.ts';
@@ -19,6 +19,7 @@ import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { scenarioText } from '../../../../src/chaos/search/subject.ts';
 import { readSequences } from '../../../../src/chaos/sequence-files.ts';
 import type { Topology } from '../../../../src/chaos/topology.ts';
+import type { ClusterTraits } from '../../../../src/supervisor/config/clusters.ts';
 import { liveMember } from '../../../support/participants.ts';
 import { membersOf } from '../../runner/clusters/fake-cluster.ts';
 import { call, scenarioOf } from './shop.ts';
@@ -32,6 +33,13 @@ const etcdOf = (size: number): Topology => ({
 });
 const raft: Topology = { participants: membersOf('kv', ['a', 'b', 'c']), tasks: [], calls: [call('a', 'b')] };
 const raftOf = (names: string): Topology => ({ ...raft, participants: membersOf('kv', names.split(' ')) });
+const workload = 'load: { workload: register, client: x }';
+const withSnapshots = (traits: Partial<ClusterTraits> = {}): Topology => ({
+  ...raft,
+  participants: membersOf('kv', ['a', 'b', 'c'], { snapshotEvery: 50, ...traits }),
+});
+/** A declared Raft gets these only with a threshold, or with data folders. */
+const needingSettings = ['over-tail', 'second-snapshot', 'held-sync', 'interrupted'];
 const ofThree = sequenceNames.filter((name) => name !== 'second-reign');
 
 async function planned(topology: Topology, text = '', isSpared = false) {
@@ -61,7 +69,7 @@ async function planned(topology: Topology, text = '', isSpared = false) {
 describe('the election sequences of a search', () => {
   it('are the files of the examples, each with its rule', () => {
     expect(readdirSync(join(examples, 'elections')).sort()).toEqual(sequenceNames.map((name) => `${name}.yaml`).sort());
-    for (const { scenario } of sequences) expect(scenario.steps).toMatchObject([{ says: expect.any(String) }]);
+    for (const { scenario } of sequences) expect(scenario.steps[0]?.says).toEqual(expect.any(String));
   });
 
   it('are valid for five members', () => {
@@ -78,15 +86,18 @@ describe('the election sequences of a search', () => {
     ['witness1 witness2 a b c', [], ''],
   ])('on the members %s are all but %j', async (members, leftOut, reason) => {
     const { names, limits } = await planned(raftOf(members), 'load: { workload: register, client: x }');
-    expect(names).toEqual(sequenceNames.filter((name) => !leftOut.includes(name)));
+    expect(names).toEqual(sequenceNames.filter((name) => ![...leftOut, ...needingSettings].includes(name)));
     expect(limits().caveats?.join()).toContain(reason);
   });
 
-  it('come after the essential trials and before the storm, and are not essential', async () => {
+  it('come after the essential trials and before the storm, and only the first is essential', async () => {
     const { ledger, steered } = await planned(etcdOf(5));
     const words = (ledger.waiting as readonly FaultEntry[]).map(({ trial }) => trialWords(trial));
-    expect(words.slice(4, 12)).toEqual([...sequenceNames.map((name) => `sequence ${name}`), 'storm etcd']);
-    expect(steered.filter(({ essential }) => essential !== undefined)).toEqual([]);
+    expect(words.slice(4, 5 + sequenceNames.length)).toEqual([
+      ...sequenceNames.map((name) => `sequence ${name}`),
+      'storm etcd',
+    ]);
+    expect(steered.flatMap(({ essential }) => essential ?? [])).toEqual(['the sequence comeback in etcd']);
     expect(words.filter((text) => /^elect\b/.test(text))).toEqual([]);
   });
 
@@ -97,8 +108,8 @@ describe('the election sequences of a search', () => {
     [
       etcdOf(3),
       'explore: { except: [kill] }',
-      ['deposed', 'long-tail', 'figure-8', 'late-vote'],
-      'second-vote and laggard',
+      ['comeback', 'deposed', 'long-tail', 'figure-8', 'late-vote', 'held-read', 'over-tail', 'interrupted'],
+      'second-vote, laggard, second-snapshot and held-sync',
     ],
     [etcdOf(5), 'explore: { except: [pause leader] }', [], 'etcd gets no election sequence: left out by explore'],
     [raft, '', ['second-vote', 'late-vote'], 'a step with writes requires etcd without a load command, or a workload'],
@@ -116,7 +127,8 @@ describe('the election sequences of a search', () => {
   it('stop a member whose data must be spared', async () => {
     const { phase, steered } = await planned(etcdOf(3), '', true);
     const steps = JSON.stringify(steered.map(({ trial }) => phase.scriptOf(trial)));
-    expect([steps.match(/"kill /g), steps.match(/"stop /g)?.length]).toEqual([null, 4]);
+    expect(steps).not.toContain('"kill ');
+    expect(steps).toMatch(/"stop b".*"stop all"/);
   });
 
   it.each<[string, Topology, string, string]>([
@@ -174,10 +186,10 @@ describe('the election sequences of a search', () => {
 
   it('count as reached only with a verdict, and name the step that was missed', async () => {
     const { ledger, steered, limits } = await planned(etcdOf(3));
-    const [first = expect.unreachable(), second = expect.unreachable()] = steered;
+    const [, first = expect.unreachable(), second = expect.unreachable()] = steered;
     ledger.settle(first, { outcome: 'passed', detail: '' });
     ledger.settle(second, { outcome: 'not-tried', hasMissed: true, detail: 'not reached in 5 tries: line 9' });
-    expect(limits().sequences).toEqual({ planned: 6, reached: 1 });
+    expect(limits().sequences).toEqual({ planned: ofThree.length, reached: 1 });
     expect(limits().caveats).toContain('the election sequence second-vote was not reached in 5 tries: line 9');
   });
 
@@ -193,6 +205,65 @@ describe('the election sequences of a search', () => {
     const timeOf = (some: readonly FaultEntry[]) => expectedMs(some.flatMap(({ trial }) => trial));
     expect(timeOf(repetitions) / timeOf(added)).toSatisfy((share: number) => share > 0.4 && share <= 0.5);
     expect(new Set(repetitions.map(({ trial }) => phase.scriptOf(trial).seed)).size).toBe(repetitions.length);
+  });
+});
+
+describe('the sequences about absent members', () => {
+  async function stepsOf(name: string, topology: Topology, text = workload): Promise<string> {
+    const { phase, entries } = await planned(topology, text);
+    const entry = entries().find(({ trial }) => trialWords(trial) === name) ?? expect.unreachable();
+    return JSON.stringify(phase.scriptOf(entry.trial).steps);
+  }
+
+  it('try snapshots only with a threshold, and say how to declare it', async () => {
+    const [without, declared] = [await planned(raft, workload), await planned(withSnapshots(), workload)];
+    expect(without.limits().gaps?.join()).toMatch(/snapshots of kv are not tried: .* clusters.kv.snapshotEvery/);
+    expect(declared.names).toEqual(expect.arrayContaining(['over-tail', 'second-snapshot', 'interrupted']));
+    expect(declared.limits().gaps?.join()).toMatch(/not observed .* clusters.kv.installed/);
+    expect(declared.limits().caveats?.join()).toContain('held-sync: it needs power failures');
+  });
+
+  it('keep a follower away past the threshold', async () => {
+    expect(await stepsOf('sequence comeback', withSnapshots())).toContain('"writes":"300"');
+    expect(await stepsOf('sequence comeback', withSnapshots({ snapshotEvery: 200 }))).toContain(
+      '"writes":"past-snapshot"',
+    );
+  });
+
+  it('cut off a member that may not be killed, and restart nobody in the end', async () => {
+    const steps = await stepsOf('sequence comeback', raft, `${workload}\nexplore: { except: [kill] }`);
+    expect(steps).toContain('partition --isolate b --mode reset');
+    expect(steps).not.toContain('kill');
+  });
+
+  it.each(['sequence comeback', 'storm kv'])('end %s by reading each member that may lead', async (name) => {
+    const steps = await stepsOf(name, raftOf('a b c learner'));
+    const ending = steps.slice(steps.indexOf('kill all'));
+    expect(
+      ending
+        .match(/elect \w+|"reads":"all","to":"\w+/g)
+        ?.map((text) => text.at(-1))
+        .join(''),
+    ).toBe('aabbcc');
+  });
+
+  it('leave out the reads for a load that has none', async () => {
+    expect(await stepsOf('sequence comeback', raft, 'load: { workload: queue, client: x }')).not.toContain('"reads"');
+  });
+
+  it.each([
+    ['', { catchUpMs: 30_000, electionMs: 7_000 }],
+    ['expect: { progress: < 2m, failover: < 9s }', { catchUpMs: 120_000, electionMs: 9_000 }],
+    ['expect: { failover: false }', { catchUpMs: 30_000, electionMs: null }],
+    ['expect: { progress: false }', undefined],
+  ])('get the check of progress with "%s", and single faults do not', async (own, progress) => {
+    const { phase, steered } = await planned(etcdOf(3));
+    const text = `cluster: { members: 3 }\n${own}\n`;
+    const flags = { etcd: null, members: null, procfile: null, formation: null };
+    const subject = { file: 's.yaml', text, scenario: scenarioOf(text), flags, raftLimitMs: 7_000 };
+    const progressOf = (trial: FaultEntry['trial']) =>
+      scenarioOf(scenarioText(subject, { ...phase.scriptOf(trial), seed: 1, cwd: '.' })).expect.progress;
+    expect([progressOf(steered[0]?.trial ?? []), progressOf([])]).toEqual([progress, undefined]);
   });
 });
 

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { ok } from '../../../../src/base/result.ts';
 import type { WriteOptions } from '../../../../src/chaos/load/chosen-writes.ts';
 import { MemberSteps } from '../../../../src/chaos/runner/clusters/member-steps.ts';
+import type { Examined } from '../../../../src/chaos/runner/clusters/progress-check.ts';
 import type { StepContext } from '../../../../src/chaos/runner/context/step-context.ts';
 import { StepRunner } from '../../../../src/chaos/runner/steps/steps.ts';
 import { scheduleOf } from '../../../../src/chaos/scenario/schedule.ts';
@@ -18,6 +19,8 @@ interface Behaviour {
   readonly acknowledges?: boolean;
   /** The links, as `from>to`, that carry traffic all the time. The default is all. */
   readonly busy?: readonly string[];
+  /** What each check of progress in turn finds. */
+  readonly examined?: Examined[];
   /** What each link has carried before. */
   readonly sentBefore?: Readonly<Record<string, number>>;
 }
@@ -25,7 +28,7 @@ interface Behaviour {
 /** `a` leads, and `b` replaces it 400 ms after the first cut. */
 async function play(
   sequence: string,
-  { victories = [], failsOver = true, acknowledges = true, busy, sentBefore = {} }: Behaviour = {},
+  { victories = [], failsOver = true, acknowledges = true, busy, sentBefore = {}, examined = [] }: Behaviour = {},
 ) {
   const cluster = new FakeCluster();
   const { clock } = cluster;
@@ -75,6 +78,8 @@ async function play(
       writes.push(options);
       return acknowledges ? { acknowledged: count, error: null } : { acknowledged: 0, error: 'status 421' };
     },
+    sendReads: async () => ({ acknowledged: 0, error: acknowledges ? null : 'status 421' }),
+    restUntil() {},
   });
   const waiting =
     (text: string) =>
@@ -85,7 +90,8 @@ async function play(
   const said: string[] = [];
   const progress = { begin() {}, end() {}, check() {}, say: (sentence: string) => void said.push(sentence) };
   const aroundFault = <T>(_: FaultCommand, run: () => Promise<T>) => waiting('wait for the workload')(run);
-  const steering = { members, around: waiting('wait for the workload') };
+  const examine = async () => examined.shift() ?? 'unknown';
+  const steering = { members, progress: { examine }, around: waiting('wait for the workload') };
   const steps = new StepRunner(context, progress, { aroundFault, steering });
   let isDone = false;
   const done = steps.carryOut(scheduleOf(scenarioOf(`steps: [{ sequence: [${sequence}] }]`), 1, [])).finally(() => {
@@ -129,6 +135,8 @@ it.each<[string, Behaviour, string]>([
   ['{ wait: c is leader, within: 1 timeout }', {}, 'c is follower in term 1'],
   ['{ writes: 3, to: b }', { acknowledges: false }, 'b has acknowledged 0 of 3 writes (status 421)'],
   ['{ writes: 3, until: acknowledged, within: 1 timeout }', { acknowledges: false }, 'b has acknowledged 0 of 3'],
+  ['{ writes: 120, to: c, until: appended }', {}, 'c is follower in term 1'],
+  ['{ reads: all, until: served, within: 1 timeout }', { acknowledges: false }, 'b has not served the reads'],
   ['{ wait: b hears c, within: 1 timeout }', { busy: ['b>c', 'a>b'] }, 'c has sent nothing to b'],
   [
     '{ wait: b hears c, within: 1 timeout }, { wait: b hears a }',
@@ -168,4 +176,17 @@ it.each([
   '{ names: { x: leader, y: voters } }, { wait: x hears y }',
 ])('compares each link with its own counter in %s', async (sequence) => {
   expect((await play(sequence, { sentBefore: { 'a>b': 1e9 } })).unpassed).toEqual([]);
+});
+
+it('fails, and does not start again, if a wait has met members that are stuck', async () => {
+  const stuck = { kind: 'progress', outcome: 'failed', code: 'no-leader', detail: 'nobody leads' } as const;
+  const { unpassed, said } = await play('{ wait: c is leader, within: 1 timeout }', { examined: [stuck] });
+  expect([unpassed, said]).toMatchObject([[{ action: 'state', outcome: 'failed', detail: 'nobody leads' }], []]);
+});
+
+it('repeats awaited writes within the try if the members were only slow', async () => {
+  const sequence = '{ writes: 3, until: acknowledged, within: 1ms }';
+  const plain = await play(sequence, { acknowledges: false });
+  const slow = await play(sequence, { acknowledges: false, examined: ['working'] });
+  expect(slow.writes.length - plain.writes.length).toBe(1);
 });

@@ -1,0 +1,100 @@
+/** Turns an election sequence, and the ending that reads each member's copy, into steps and times. Pure. */
+import { shellWord } from '../../../base/shell-word.ts';
+import type { StepResult } from '../../result/result.ts';
+import { allSteps } from '../../scenario/references.ts';
+import { pastSnapshot, type Step } from '../../scenario/scenario.ts';
+import type { WrittenStep } from '../../search/lab.ts';
+import type { Symptom } from '../../search/symptom.ts';
+import type { Crash, ElectionSequence, Ending } from './move.ts';
+
+/** Guesses, in failover times: the measurement and the recovery, and each `elect`. */
+const overheadElections = 5;
+const electElections = 4;
+/** Guesses of the writes up to a snapshot, and of a restart. */
+const snapshotMs = 2_000;
+const restartMs = 2_000;
+
+/** Each rewrites the words of a kill. */
+export const crashes: Readonly<Record<Crash, (words: string) => string>> = {
+  kill: (words) => words,
+  stop: (words) => words.replace(/^kill /, 'stop '),
+  power: (words) => words.replace(/^kill \S+/, '$& --lose-unsynced'),
+  cut: (words) => words.replace(/^kill (\S+)/, 'partition --isolate $1 --mode reset'),
+};
+
+export function sequenceSteps({ file, crash, hasReads, writesMin }: ElectionSequence): readonly WrittenStep[] {
+  const rewritten = (step: WrittenStep): readonly WrittenStep[] => {
+    if ('reads' in step && !hasReads) return [];
+    const entries = Object.entries(step).map(([key, value]) => {
+      if (key === 'fault' && typeof value === 'string') return [key, crashes[crash](value)];
+      if (key === 'writes' && 'for' in step && Number(value) < (writesMin ?? 0)) return [key, pastSnapshot];
+      return [key, Array.isArray(value) ? value.flatMap(rewritten) : value];
+    });
+    return [Object.fromEntries(entries)];
+  };
+  return file.steps.flatMap(rewritten);
+}
+
+/** Each part is a sequence that may miss its state, so that a member that is not elected does not keep the others from being read. */
+export function endingSteps(ending: Ending | undefined): readonly WrittenStep[] {
+  if (ending === undefined) return [];
+  const { crash, members, elects, hasReads } = ending;
+  const caughtUp = { wait: 'caught-up', within: '20 timeouts' };
+  const write = { writes: '1', until: 'acknowledged', alone: 'true' };
+  const part = (say: string, sequence: readonly WrittenStep[]) => ({ say, tries: '2', required: 'false', sequence });
+  const reads = (to: string) => (hasReads ? [{ reads: 'all', to, until: 'served', within: '30s' }] : []);
+  const restart = crash === 'cut' ? [] : [write, { fault: crashes[crash]('kill all'), for: '1ms' }, caughtUp];
+  if (!elects) {
+    const steps = [...restart, ...members.flatMap(reads)];
+    return steps.length === 0 ? [] : [part("Each member's copy is read.", steps)];
+  }
+  return [
+    ...(restart.length === 0 ? [] : [part('All members restart.', restart)]),
+    ...members.map((name) =>
+      part(`${name} leads, so that its copy is read.`, [
+        // Under load, the candidate gets a longer log than its voters, and wins without a split vote.
+        { fault: `elect ${shellWord(name)}`, until: 'elected' },
+        { writes: '1', to: name, until: 'acknowledged' },
+        ...reads(name),
+      ]),
+    ),
+  ];
+}
+
+export function endingMs(ending: Ending | undefined, failoverMs: number): number {
+  if (ending === undefined) return 0;
+  return (
+    (ending.crash === 'cut' ? 0 : restartMs) + (ending.elects ? ending.members.length * electElections : 1) * failoverMs
+  );
+}
+
+/** Returns the verbs of the faults that a sequence injects. */
+export function sequenceVerbs({ file, crash }: ElectionSequence): readonly string[] {
+  const verbs = allSteps(file.scenario.steps).flatMap(({ action }) =>
+    action.type === 'fault' ? action.command.type : [],
+  );
+  return verbs.flatMap((verb) => (verb === 'kill' ? crashes[crash]('kill NAME').split(' ', 1) : verb));
+}
+
+export function sequenceMs({ file, failoverMs, ending }: ElectionSequence): number {
+  const steps = allSteps(file.scenario.steps);
+  const isElect = ({ action }: Step) => action.type === 'fault' && action.command.type === 'elect';
+  const elections = overheadElections + electElections * steps.filter(isElect).length;
+  return elections * failoverMs() + snapshotMs * steps.filter(isPastSnapshot).length + endingMs(ending, failoverMs());
+}
+
+export function isPastSnapshot({ action }: Step): boolean {
+  return action.type === 'writes' && action.count === pastSnapshot;
+}
+
+/** Returns what the members were seen to do in the try that led to the symptom. Empty if nothing was seen. */
+export function storyOf(steps: readonly StepResult[], { when }: Pick<Symptom, 'when'>): string {
+  const inTries = steps.filter((step) => step.try !== undefined);
+  const isLater = ({ startMs }: StepResult) => startMs > (when?.toMs ?? Number.POSITIVE_INFINITY);
+  const last = inTries.findLast((step) => !isLater(step))?.try;
+  // A wait may begin only after the state that it reports, which can be the symptom itself.
+  const end = inTries.findIndex((step) => isLater(step) && step.action !== 'state' && step.action !== 'pause');
+  return (end < 0 ? inTries : inTries.slice(0, end))
+    .flatMap((step) => (step.try === last ? (step.observed ?? []) : []))
+    .join(', ');
+}

@@ -1,0 +1,88 @@
+import { expect, it } from 'vitest';
+import { err, ok } from '../../../../src/base/result.ts';
+import { ProgressCheck } from '../../../../src/chaos/runner/clusters/progress-check.ts';
+import { Stalls } from '../../../../src/chaos/runner/context/stalls.ts';
+import { FakeCluster } from './fake-cluster.ts';
+
+interface Behaviour {
+  readonly members?: readonly string[];
+  readonly acknowledges?: boolean;
+  readonly electionMs?: number | null;
+}
+
+async function examine(prepare: (cluster: FakeCluster) => void, behaviour: Behaviour = {}) {
+  const { members = ['a', 'b', 'c'], acknowledges = true, electionMs = 2_000 } = behaviour;
+  const cluster = new FakeCluster(members, { hasCommit: true });
+  const { clock, run } = cluster;
+  for (const name of members) cluster.set(name, { hasCommit: true, raftIndex: 10, appliedIndex: null });
+  prepare(cluster);
+  let [isResting, isViolated] = [false, false];
+  const context = {
+    clock,
+    run,
+    stalls: new Stalls(clock),
+    interrupted: new AbortController().signal,
+    poll: async () => run.observer.observation(),
+    noteViolation() {
+      isViolated = true;
+    },
+  };
+  const check = new ProgressCheck({ catchUpMs: 5_000, electionMs }, context, {
+    rest() {
+      isResting = true;
+    },
+    write: async () => (acknowledges ? ok({ detail: '' }) : err('b has acknowledged 0 of 1 write')),
+  });
+  const examined = await clock.run(check.examine());
+  expect(check.judge()).toEqual(isViolated ? [examined] : []);
+  return { isResting, text: typeof examined === 'string' ? examined : `${examined.outcome}: ${examined.detail}` };
+}
+
+const withLaggard = (cluster: FakeCluster) => {
+  cluster.elect('a');
+  cluster.set('c', { raftIndex: 3 });
+};
+
+it('fails a member that stays behind while the load rests', async () => {
+  expect(await examine(withLaggard)).toEqual({
+    isResting: true,
+    text: expect.stringMatching(/^failed: no progress in 5(\.0)? s.* c has committed 3 of 10 entries/),
+  });
+});
+
+it('waits beyond the limit for a member that makes progress', async () => {
+  const { text } = await examine((cluster) => {
+    withLaggard(cluster);
+    for (const [at, raftIndex] of [5, 7, 10].entries())
+      cluster.clock.after(4_000 * (at + 1), () => cluster.set('c', { raftIndex }));
+  });
+  expect(text).toBe('working');
+});
+
+it('fails a leader whose majority acknowledges no write', async () => {
+  const prepare = (cluster: FakeCluster) => {
+    cluster.inject('partition --only b=c');
+    cluster.elect('b');
+  };
+  expect((await examine(prepare)).text).toBe('working');
+  expect((await examine(prepare, { acknowledges: false })).text).toMatch(/^failed: .*b and c reached each other/);
+});
+
+it.each(['partition --only b=c', 'kill a'])('fails a connected majority without a leader under %s', async (fault) => {
+  expect((await examine((cluster) => cluster.inject(fault))).text).toMatch(/^failed: b and c .* elected no leader/);
+});
+
+it.each<[string, readonly string[], Behaviour]>([
+  ['no majority is connected', ['partition --only none'], {}],
+  ['a link works in one direction', ['partition --only b>c'], {}],
+  ['a third member disturbs one of them', ['partition --only a=b,b=c'], {}],
+  ['one of them is down', ['partition --only b=c', 'kill b'], {}],
+  ['their links are slow', ['kill a', 'delay 1s'], {}],
+  ['one is a witness', ['kill a'], { members: ['a', 'b', 'witness'] }],
+  ['failover has no limit', ['kill a'], { electionMs: null }],
+])('demands no leader if %s', async (_, faults, behaviour) => {
+  const inject = (cluster: FakeCluster) => {
+    for (const fault of faults) cluster.inject(fault);
+  };
+  expect((await examine(inject, behaviour)).text).toBe('unknown');
+});
