@@ -399,4 +399,7 @@ export const sequenceNames = [
   'second-snapshot',
   'held-sync',
   'interrupted',
+  'rejoin',
+  'cut-off-removals',
+  'transfer',
 ] as const;

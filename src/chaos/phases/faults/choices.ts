@@ -104,7 +104,8 @@ export function choicesOf(topology: Topology): readonly FaultChoice[] {
     const parsed = parseFault([kind.type, ...words]);
     if (!parsed.ok || !isInjection(parsed.value) || (rank === rankMax && aim?.isMain === false)) return [];
     const plans = planFaults(parsed.value, healthy, { below: () => 0 });
-    if (!plans.ok) return [];
+    // Only sequences use the commands of a declared cluster, because they demand no progress meanwhile.
+    if (!plans.ok || plans.value.some(({ isDeclared }) => isDeclared)) return [];
     const harm = kind.harm?.(parsed.value) ?? 'stops';
     const hit = topology.participants.filter(({ name }) => plans.value.some(({ targets }) => targets.includes(name)));
     // The search never risks data outside the state folder. With one folder, `all` adds nothing.

@@ -1,9 +1,14 @@
 /** Adds faults on processes and links to a search. */
 
+import { realpathSync } from 'node:fs';
 import { seededRandom } from '../../../base/prng.ts';
 import { isRaft, isVolatile } from '../../../supervisor/participant.ts';
 import { groupUses } from '../../etcd-uses.ts';
+import { folderOf } from '../../runner/options/run-options.ts';
+import { sharedContainerData } from '../../search/containers.ts';
+import { sharedFiles } from '../../search/learn.ts';
 import type { Phase } from '../../search/phase.ts';
+import { sharedServers } from '../../search/reach.ts';
 import type { PhaseKind, Search } from '../../search/search.ts';
 import { triesOnlyCalls } from '../../search/selection.ts';
 import { holdOf } from '../../search/timing.ts';
@@ -12,6 +17,7 @@ import { groupsOf } from '../../topology.ts';
 import { choicesOf, isolationsOf } from './choices.ts';
 import { exclusionsOf, patternComplaints } from './exclusions.ts';
 import { FaultPhase } from './fault-phase.ts';
+import { sharedRemovals } from './membership-sequences.ts';
 import { operationsOf } from './operations.ts';
 import { sequenceParts } from './sequences.ts';
 import { stormParts } from './storm.ts';
@@ -41,6 +47,9 @@ function phasesOf(
   const polled = probes.filter(({ name }) =>
     scenario.probes.some((probe) => probe.name === name && probe.type === 'polled'),
   );
+  const volatile = groupsOf(topology.participants.filter(isVolatile));
+  const isShared =
+    topology.participants.some(({ declared }) => declared?.changesMembers) && sharesData({ baseline, topology, lab });
   const phase = new FaultPhase({
     scenario,
     probed: probes.flatMap(({ processes = [] }) => processes),
@@ -49,8 +58,20 @@ function phasesOf(
     shard: request.shard,
     sequences: request.sequences,
     random: seededRandom(request.seed),
-    exclusionsOf: (choices) =>
-      exclusionsOf(lab.subject, selection, choices, spared, groupsOf(topology.participants.filter(isVolatile))),
+    exclusionsOf: async (choices) =>
+      new Map([
+        ...(isShared ? sharedRemovals(choices) : []),
+        ...(await exclusionsOf(lab.subject, selection, choices, spared, volatile)),
+      ]),
   });
   return [phase];
+}
+
+function sharesData({ baseline, topology, lab: { subject } }: Pick<Search, 'baseline' | 'topology' | 'lab'>): boolean {
+  const { scenario, file } = subject;
+  return [
+    sharedFiles(baseline, topology, subject),
+    sharedContainerData(topology, scenario.explore.notData, realpathSync(folderOf(scenario, file))),
+    sharedServers(topology, scenario.explore),
+  ].some((shared) => shared.length > 0);
 }

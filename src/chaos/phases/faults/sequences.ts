@@ -12,6 +12,7 @@ import { type TestedCluster, whyUnsteerable } from '../../tested-clusters.ts';
 import type { Topology } from '../../topology.ts';
 import { rolesIn } from './aims.ts';
 import { asStop, type ExclusionsOf, endangersData, type FaultChoice, partOf, termsOf } from './choices.ts';
+import { allowsChanges, changeGaps, changeVerbs, whyUnchanged } from './membership-sequences.ts';
 import type { Crash, ElectionSequence, Ending } from './move.ts';
 import { crashes, isPastSnapshot } from './sequence-steps.ts';
 
@@ -36,16 +37,18 @@ const killing = ['kill TARGET'];
 
 /** Returns the faults for which a sequence stands in `only` and `except`. It may hit any member. */
 export function sequenceParts(file: SequenceFile, cluster: TestedCluster, topology: Topology): readonly FaultChoice[] {
+  if (!allowsChanges(file, cluster)) return [];
   const faults = [
     ...steering,
+    ...(injects(file, 'remove') ? ['remove TARGET'] : []),
     ...(injects(file, 'kill') ? killing : []),
     ...(injects(file, 'disk') ? ['disk TARGET --slow 1s'] : []),
   ];
   return partsOf(faults, patternsOf(file), cluster, topology);
 }
 
-function patternsOf({ scenario }: SequenceFile): readonly string[] {
-  return [sequencePattern, scenario.name, 'elect'];
+function patternsOf(file: SequenceFile): readonly string[] {
+  return [sequencePattern, file.scenario.name, 'elect', ...changeVerbs(file)];
 }
 
 function partsOf(
@@ -82,12 +85,13 @@ export async function planSequences(
   const leftOut = new Map<string, string[]>();
   const leaders = cluster.members.filter(canLead);
   const noSnapshots = whyNoSnapshots(cluster.members);
-  const fitting = files.filter((file) => noSnapshots === null || !allSteps(file.scenario.steps).some(isPastSnapshot));
+  const allowed = files.filter((file) => allowsChanges(file, cluster));
+  const fitting = allowed.filter((file) => noSnapshots === null || !allSteps(file.scenario.steps).some(isPastSnapshot));
   const { snapshotEvery, installedPattern } = cluster.members[0]?.declared ?? {};
   for (const file of fitting) {
     const { name } = file.scenario;
     const all = sequenceParts(file, cluster, topology);
-    const unfit = whyUnfit(file, raft);
+    const unfit = whyUnfit(file, raft) ?? whyUnchanged(file, cluster);
     const { crash, reason: noKill } = await crashOf(
       patternsOf(file),
       raft,
@@ -130,12 +134,13 @@ export async function planSequences(
   );
   const triesSnapshots = sequences.some(({ file }) => allSteps(file.scenario.steps).some(isPastSnapshot));
   const gaps = [
-    ...(fitting.length < files.length ? [`the snapshots of ${cluster.name} are not tried: ${noSnapshots}`] : []),
+    ...(fitting.length < allowed.length ? [`the snapshots of ${cluster.name} are not tried: ${noSnapshots}`] : []),
     ...(triesSnapshots && snapshotEvery !== undefined && installedPattern === undefined
       ? [
           `it is not observed whether a member of ${cluster.name} installs a snapshot: set clusters.${cluster.name}.installed to a pattern of that log line`,
         ]
       : []),
+    ...changeGaps(files, cluster),
   ];
   return { sequences, caveats, gaps };
 }

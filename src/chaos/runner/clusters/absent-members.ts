@@ -7,6 +7,7 @@ import type { CheckCode, CheckReport } from '../../result/result.ts';
 const progressCodes: readonly (CheckCode | undefined)[] = [
   'not-recovered',
   'no-leader',
+  'no-progress',
   'no-failover',
   'outage',
   'too-slow',

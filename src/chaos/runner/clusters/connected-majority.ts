@@ -13,6 +13,8 @@ export function connectedMajority(
   { voters, quorum }: Pick<Electorate<string>, 'voters' | 'quorum'>,
   { processes, faults: all }: Pick<Observation, 'processes' | 'faults'>,
 ): readonly string[] | null {
+  // A removed member is not a voter, but may still disturb the others.
+  if (all.some(({ type }) => type === 'remove')) return null;
   const isVoter = (name: string) => voters.includes(name);
   const faults = all.filter(({ targets, links }) => [...targets, ...links.map(({ to }) => to)].some(isVoter));
   if (!faults.every(isPlain)) return null;

@@ -12,12 +12,12 @@ import { isInjection } from '../../../faults/table.ts';
 import { seenBy } from '../../../run/own-addresses.ts';
 import { portVariables } from '../../../run/variables.ts';
 import { selectorsOf } from '../../../supervisor/participant.ts';
+import { addressVariables } from '../../../supervisor/process/address-variables.ts';
 import { endStrays } from '../../../supervisor/process/end-strays.ts';
 import { taggedEnvironment } from '../../../supervisor/process/group.ts';
 import { describeExit } from '../../../supervisor/process/machine.ts';
 import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
 import { assignedPorts } from '../../../supervisor/ready/checked-addresses.ts';
-import { defaultHost } from '../../../supervisor/ready/setting.ts';
 import { HttpConnection } from '../../load/workloads/http-connection.ts';
 import { type ClientProgram, LineConnection } from '../../load/workloads/line-connection.ts';
 import type { StoreNode, WorkloadPlan } from '../../load/workloads/plan.ts';
@@ -25,6 +25,7 @@ import type { Regression } from '../../load/workloads/survey.ts';
 import { WorkloadRun } from '../../load/workloads/workload-run.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { groupsOf } from '../../topology.ts';
+import { withoutOldReads } from '../clusters/absent-members.ts';
 import { followElections } from '../clusters/elections.ts';
 import { lastWords } from '../context/program.ts';
 import type { StepContext } from '../context/step-context.ts';
@@ -124,7 +125,14 @@ function storeNodes(plan: WorkloadPlan, context: StepContext): Promise<readonly 
     throw new Error('load.nodes matches no local process: name a cluster or processes of the Procfile');
   if (plan.from !== 'outside' && chosen.some(({ endpoint }) => endpoint !== null))
     throw new Error('load.from is not supported for etcd members: remove it');
-  return Promise.all(chosen.map((node) => storeNode(node, plan, context)));
+  return Promise.all(
+    chosen.map(async (node): Promise<StoreNode> => {
+      const store = await storeNode(node, plan, context);
+      if (node.membership?.commands === undefined) return store;
+      const isAbsent = () => context.run.faults.absentMembers.includes(node.name);
+      return { ...store, connect: (side) => withoutOldReads(store.connect(side), isAbsent) };
+    }),
+  );
 }
 
 function nodeSpecs(plan: WorkloadPlan, { run }: StepContext): readonly ProcessSpec[] {
@@ -145,7 +153,7 @@ async function storeNode(node: ProcessSpec, plan: WorkloadPlan, context: StepCon
   // A program under the node's own launcher needs no other addresses. Without a relay, no link has a fault.
   const isDirect = relay === null || plan.from === 'outside' || (client.type === 'program' && launcher !== undefined);
   const inside = isDirect ? real : portVariables(await seenBy(name, specs, relay));
-  const own = nodeVariables(node);
+  const own = addressVariables('NODE', node);
   // Without the tap, each process knows the others at ports of its own, and names those in its redirects.
   const views = [real, ...(relay?.tap === null ? specs.map(({ env }) => env) : [])];
   const nameOf = (port: number) =>
@@ -174,18 +182,6 @@ async function storeNode(node: ProcessSpec, plan: WorkloadPlan, context: StepCon
       const isRelayed = side === 'inside' && !isDirect;
       return new HttpConnection({ ...client, workload, variables, route: (port) => route(port, isRelayed) });
     },
-  };
-}
-
-/** Returns NODE, NODE_HOST, NODE_PORT, and NODE_PORT_NAME for each named port. The port of an etcd is that of its clients. */
-function nodeVariables(node: ProcessSpec): Variables {
-  const ports = Object.entries(portVariables([{ ...node, name: 'node', entry: 'node' }]));
-  const [, etcdPort] = /:(\d+)\/?$/.exec(node.endpoint?.url ?? '') ?? [];
-  return {
-    NODE: node.name,
-    NODE_HOST: node.host ?? defaultHost,
-    ...Object.fromEntries(ports.map(([name, port]) => [name.replace('CLUSTERCTL_PORT_NODE', 'NODE_PORT'), port])),
-    ...(etcdPort !== undefined && { NODE_PORT: etcdPort }),
   };
 }
 

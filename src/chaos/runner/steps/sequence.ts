@@ -62,7 +62,7 @@ async function tryAll(task: Extract<Task, { type: 'sequence' }>, tools: Sequence
     if (context.interrupted.aborted) break;
     const healed = await context.run.faults.execute({ type: 'heal', ids: 'all' });
     await members.requests.end();
-    if (!healed.ok) return err({ detail: healed.error });
+    if (!healed.ok) return err({ detail: `not reached: ${healed.error}` });
     if (miss === null)
       return ok(`reached in try ${number}, with an election timeout of ${durationText(electionMs.value)}`);
     problem = `line ${miss.line}, ${miss.text}: ${miss.detail.replace(/^not reached: /, '')}`;

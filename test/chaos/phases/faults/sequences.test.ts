@@ -38,8 +38,9 @@ const withSnapshots = (traits: Partial<ClusterTraits> = {}): Topology => ({
   ...raft,
   participants: membersOf('kv', ['a', 'b', 'c'], { snapshotEvery: 50, ...traits }),
 });
-/** A declared Raft gets these only with a threshold, or with data folders. */
-const needingSettings = ['over-tail', 'second-snapshot', 'held-sync', 'interrupted'];
+const changing = ['rejoin', 'cut-off-removals', 'transfer'];
+/** A declared Raft gets these only with a threshold, with data folders, or with commands. */
+const needingSettings = ['over-tail', 'second-snapshot', 'held-sync', 'interrupted', ...changing];
 const ofThree = sequenceNames.filter((name) => name !== 'second-reign');
 
 async function planned(topology: Topology, text = '', isSpared = false) {
@@ -65,6 +66,57 @@ async function planned(topology: Topology, text = '', isSpared = false) {
   const names = steered.map(({ trial }) => sequencesIn(trial)[0]?.file.scenario.name);
   return { phase, ledger, entries, steered, names, limits: () => phase.limits(entries()) };
 }
+
+describe('the sequences that change members or transfer the leadership', () => {
+  const all = { changesMembers: true, movesLeader: true } as const;
+  const ownEtcd: Topology = {
+    ...etcdOf(3),
+    participants: etcdOf(3).participants.map((one) => ({
+      ...one,
+      ...(one.etcd && { etcd: { ...one.etcd, isGenerated: false } }),
+    })),
+  };
+
+  it.each<[string, Topology, string, readonly string[], readonly string[]]>([
+    ['all commands', withSnapshots(all), workload, changing, []],
+    [
+      'no command',
+      raft,
+      workload,
+      [],
+      [
+        'changes of members and transfers of the leadership are not tried on kv: set remove, add and moveLeader under clusters.kv',
+      ],
+    ],
+    [
+      'moveLeader',
+      withSnapshots({ movesLeader: true }),
+      workload,
+      ['transfer'],
+      ['changes of members are not tried on kv: set remove and add under clusters.kv'],
+    ],
+    [
+      'an etcd of the user',
+      ownEtcd,
+      '',
+      ['transfer'],
+      ['changes of members are not tried on etcd, which is not a generated cluster'],
+    ],
+    ['except remove', etcdOf(3), 'explore: { except: [remove] }', ['transfer'], []],
+    ['except replace', etcdOf(3), 'explore: { except: [replace] }', ['transfer'], []],
+    ['except move-leader', etcdOf(3), 'explore: { except: [move-leader] }', ['rejoin', 'cut-off-removals'], []],
+    ['only move-leader', withSnapshots(all), `${workload}\nexplore: { only: [move-leader] }`, ['transfer'], []],
+  ])('with %s', async (_, topology, text, expected, gaps) => {
+    const { names, limits } = await planned(topology, text);
+    expect(names.filter((name) => changing.includes(name ?? ''))).toEqual(expected);
+    expect(limits().gaps?.filter((gap) => gap.includes('are not tried on'))).toEqual(gaps);
+  });
+
+  it('are the only trials that use the commands of a declared cluster', async () => {
+    const { entries } = await planned(withSnapshots(all), workload);
+    expect(entries().filter(({ trial }) => /\b(?:remove|replace|move-leader)\b/.test(trialWords(trial)))).toEqual([]);
+  });
+});
 
 describe('the election sequences of a search', () => {
   it('are the files of the examples, each with its rule', () => {
@@ -108,8 +160,19 @@ describe('the election sequences of a search', () => {
     [
       etcdOf(3),
       'explore: { except: [kill] }',
-      ['comeback', 'deposed', 'long-tail', 'figure-8', 'late-vote', 'held-read', 'over-tail', 'interrupted'],
-      'second-vote, laggard, second-snapshot and held-sync',
+      [
+        'comeback',
+        'deposed',
+        'long-tail',
+        'figure-8',
+        'late-vote',
+        'held-read',
+        'over-tail',
+        'interrupted',
+        'cut-off-removals',
+        'transfer',
+      ],
+      'second-vote, laggard, second-snapshot, held-sync and rejoin',
     ],
     [etcdOf(5), 'explore: { except: [pause leader] }', [], 'etcd gets no election sequence: left out by explore'],
     [raft, '', ['second-vote', 'late-vote'], 'a step with writes requires etcd without a load command, or a workload'],

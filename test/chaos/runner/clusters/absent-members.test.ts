@@ -1,11 +1,12 @@
 import { expect, it } from 'vitest';
 import { excusedByAbsence, withoutOldReads } from '../../../../src/chaos/runner/clusters/absent-members.ts';
+import { connectedMajority } from '../../../../src/chaos/runner/clusters/connected-majority.ts';
 import { isLost } from '../../../../src/chaos/runner/faults/outages.ts';
 import { withHarm } from '../../../../src/chaos/runner/faults/timeline.ts';
 import { nameVariables } from '../../../../src/chaos/scenario/names.ts';
 import { faultProblem } from '../../../../src/faults/planning/dry-run.ts';
 import { faultOf } from '../../../support/fault-words.ts';
-import { faultsOf, membersOf } from './fake-cluster.ts';
+import { FakeCluster, faultsOf, membersOf } from './fake-cluster.ts';
 
 const participants = membersOf('kv', ['a', 'b', 'c'], { changesMembers: true });
 
@@ -58,4 +59,11 @@ it('gives a run step the members and ports of each name', () => {
     CLUSTERCTL_MEMBER_C: 'n1 n2',
     CLUSTERCTL_MEMBER_C_PORT: '5001 5002',
   });
+});
+
+it('finds no majority of which to demand progress while a member is removed', () => {
+  const { processes } = new FakeCluster().run.observer.observation();
+  const majorityUnder = (words: string) =>
+    connectedMajority({ voters: ['a', 'c'], quorum: 2 }, { processes, faults: faultsOf(words, participants) });
+  expect([majorityUnder('kill b'), majorityUnder('remove b')]).toEqual([['a', 'c'], null]);
 });

@@ -1,0 +1,17 @@
+# yaml-language-server: $schema=../chaos.schema.json
+cluster: { members: 3, recovery: etcd }
+settle: 0s
+expect: { oneLeader: per-term }
+steps:
+  - say: A leader without a quorum cannot get one by removing the members that it does not reach.
+    sequence:
+      - { names: { a: leader, b: voters, c: voters } }
+      - { writes: 3, to: a, until: acknowledged }
+      - { fault: partition --only b=c }
+      - { fault: remove b --ask a }
+      - { fault: remove c --ask a, say: $a may refuse both removals. It must commit neither. }
+      - { wait: b or c is leader }
+      - { writes: 20, until: acknowledged }
+      - { fault: heal --all }
+      - { wait: caught-up, within: 20 timeouts }
+      - { reads: all, until: served, within: 30s }

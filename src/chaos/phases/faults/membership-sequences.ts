@@ -1,0 +1,62 @@
+/** Decides which clusters get the sequences that change the members or transfer the leadership. Pure. */
+import { listed } from '../../../base/english.ts';
+import { etcdCluster } from '../../../supervisor/config/clusters.ts';
+import { allSteps } from '../../scenario/references.ts';
+import type { SequenceFile } from '../../search/search.ts';
+import type { TestedCluster } from '../../tested-clusters.ts';
+import type { FaultChoice } from './choices.ts';
+
+/** Returns the verbs by which `only` and `except` name such a sequence. Healing `remove` does what `replace` does. */
+export function changeVerbs({ scenario }: SequenceFile): readonly string[] {
+  const verbs = allSteps(scenario.steps).map(({ action }) => (action.type === 'fault' ? action.command.type : null));
+  return [
+    ...(verbs.includes('remove') ? ['remove', 'replace'] : []),
+    ...verbs.filter((verb) => verb === 'move-leader').slice(0, 1),
+  ];
+}
+
+/** Whether the cluster allows the changes that the file makes, if any. */
+export function allowsChanges(file: SequenceFile, cluster: TestedCluster): boolean {
+  const verbs = changeVerbs(file);
+  return (
+    (!verbs.includes('remove') || changesMembers(cluster)) && (!verbs.includes('move-leader') || movesLeader(cluster))
+  );
+}
+
+function changesMembers({ members }: TestedCluster): boolean {
+  return members.every(({ etcd, declared }) => etcd?.isGenerated || declared?.changesMembers);
+}
+
+function movesLeader({ members }: TestedCluster): boolean {
+  return members.every(({ etcd, declared }) => etcd !== undefined || declared?.movesLeader);
+}
+
+/** Returns at most one sentence about the changes that these files make, but that the cluster does not allow. */
+export function changeGaps(files: readonly SequenceFile[], cluster: TestedCluster): readonly string[] {
+  const { name } = cluster;
+  if (files.every((file) => allowsChanges(file, cluster))) return [];
+  if (name === etcdCluster) return [`changes of members are not tried on ${name}, which is not a generated cluster`];
+  const untried = [
+    ...(changesMembers(cluster) ? [] : [{ what: 'changes of members', keys: ['remove', 'add'] }]),
+    ...(movesLeader(cluster) ? [] : [{ what: 'transfers of the leadership', keys: ['moveLeader'] }]),
+  ];
+  const keys = untried.flatMap((change) => change.keys);
+  const what = listed(
+    untried.map((change) => change.what),
+    'and',
+  );
+  return [`${what} are not tried on ${name}: set ${listed(keys, 'and')} under clusters.${name}`];
+}
+
+/** Returns why the members of a cluster with commands are not changed, or null. */
+export function whyUnchanged(file: SequenceFile, { members }: TestedCluster): string | null {
+  const hasWitness = members.some(({ memberKind }) => memberKind === 'witness');
+  return hasWitness && changeVerbs(file).includes('remove') ? 'a witness may be needed to elect a leader' : null;
+}
+
+/** Returns the exclusions for trials that share data, in which a removal would outlast its trial. */
+export function sharedRemovals(choices: readonly FaultChoice[]): readonly (readonly [FaultChoice, string])[] {
+  return choices
+    .filter(({ verb, aim }) => verb === 'remove' && aim.group !== etcdCluster)
+    .map((choice) => [choice, 'the trials share data, in which a member could stay removed']);
+}
