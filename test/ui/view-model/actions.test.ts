@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { remoteWords } from '../../../src/cli/commands/run.ts';
 import { parseFault } from '../../../src/faults/planning/parse.ts';
+import type { ProcessFacts } from '../../../src/supervisor/observe/model.ts';
 import {
   type ActionBinding,
   allChoices,
@@ -133,4 +134,22 @@ it('offers disk faults and a power failure for a process with a data folder', ()
   const intent = intentOf('disk', facts(3, { name: 'db', hasData: true }), calm);
   const commands = intent.type === 'choose' ? intent.choices.map(({ action }) => action.words.join(' ')) : [];
   expect(commands).toEqual(expect.arrayContaining(['fault disk --full db', 'fault kill db --lose-unsynced']));
+});
+
+it('offers the changes of a declared cluster only if it has commands for them', () => {
+  const offered = (commands: Pick<ProcessFacts, 'changesMembers' | 'movesLeader'>) => {
+    const processes = [0, 1, 2].map((at) =>
+      facts(at, {
+        name: `n${at}`,
+        member: member(at, { source: 'http', clusterId: 'kv', role: at === 0 ? 'leader' : 'follower' }),
+        ...commands,
+      }),
+    );
+    const clusters = [{ name: 'kv', leader: 'n0', rivals: [] }];
+    const lines = allChoices({ ...calm, processes, clusters }).map(({ action }) => action.words.join(' '));
+    return lines.filter((line) => /^fault (?:remove|replace|move-leader) n1$/.test(line));
+  };
+  expect(offered({})).toEqual([]);
+  expect(offered({ movesLeader: true })).toEqual(['fault move-leader n1']);
+  expect(offered({ changesMembers: true })).toEqual(['fault remove n1', 'fault replace n1']);
 });
