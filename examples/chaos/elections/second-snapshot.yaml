@@ -29,3 +29,6 @@ steps:
       - { wait: caught-up, within: 20 timeouts }
       - { fault: kill all, for: 1ms }
       - { wait: caught-up, within: 20 timeouts }
+      - { fault: partition --only a=c --mode reset, say: "$a and $c have only their own snapshots, and must go on without $b." }
+      - { wait: a or c is leader }
+      - { writes: 1, until: acknowledged }
