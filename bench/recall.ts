@@ -1,13 +1,14 @@
 /**
  * Measures the recall of `chaos explore`: which planted Raft bugs an unaided search finds in real member processes, when, and by which
- * trial. The members have etcd's timers. `support/recall-bugs.ts` lists the bugs.
+ * trial. The members have etcd's timers, and a low snapshot threshold. `support/recall-bugs.ts` lists the bugs.
  *
- *   npm run bench -- recall [NAME…] [--seconds 300] [--seed 1] [--jobs N] [--clusterctl CHECKOUT] [--out FOLDER]
+ *   npm run bench -- recall [NAME… | --sample 1..5] [--seconds 300] [--seed 1] [--jobs N] [--clusterctl CHECKOUT] [--out FOLDER]
  *   npm run bench -- recall NAME… --build --out FOLDER
  *   npm run bench -- recall --list
  *
  * Without names, it searches the controls, which have no bug, and all observable bugs: that takes up to five hours. It exits with 1 if
- * a control does not pass. `--clusterctl` names the built checkout that searches; the members always come from this one. `--out` keeps
+ * a control does not pass. `--sample N` is every fifth of the first 45 bugs, from the Nth on.
+ * `--clusterctl` names the built checkout that searches; the members always come from this one. `--out` keeps
  * the projects, with the output and the report of each search. `--build` only writes the projects, and prints their scenario files.
  */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -50,6 +51,7 @@ const { values, positionals } = parseArgs({
     seconds: { type: 'string', default: '300' },
     seed: { type: 'string', default: '1' },
     jobs: { type: 'string' },
+    sample: { type: 'string' },
     clusterctl: { type: 'string', default: '.' },
     out: { type: 'string' },
     build: { type: 'boolean', default: false },
@@ -64,9 +66,15 @@ if (values.build && (values.out === undefined || positionals.length === 0))
   refuse('--build requires --out FOLDER and the name of a bug');
 const program = resolve(values.clusterctl, 'bin/clusterctl');
 if (!existsSync(program)) refuse(`invalid --clusterctl ${values.clusterctl}: ${program} not found`);
+if (values.sample !== undefined && (!/^[1-5]$/.test(values.sample) || positionals.length > 0))
+  refuse(`invalid --sample ${values.sample}: expected a number from 1 to 5, and no names`);
+const unnamed =
+  values.sample === undefined
+    ? all.filter(({ unobservable }) => unobservable === undefined)
+    : recallBugs.slice(0, 45).filter((_, at) => (at % 5) + 1 === Number(values.sample));
 const chosen =
   positionals.length === 0
-    ? all.filter(({ unobservable }) => unobservable === undefined)
+    ? unnamed
     : positionals.map(
         (name) => all.find((bug) => bug.name === name) ?? refuse(`unknown bug ${name}: --list prints the names`),
       );
@@ -84,16 +92,20 @@ else {
 
 async function printRecall(folder: string): Promise<void> {
   const times: number[] = [];
+  const found = new Set<RecallBug>();
   const isScored = (bug: RecallBug) => !controls.includes(bug) && bug.unobservable === undefined;
   for (const bug of chosen) {
     const search = await runSearch(await buildProject(bug, folder));
     printRow(bug, searchText(search));
     if (controls.includes(bug) && search.result.outcome !== 'passed') process.exitCode = 1;
     if (isScored(bug) && search.foundSeconds !== null) times.push(search.foundSeconds);
+    if ((search.foundSeconds ?? Number.POSITIVE_INFINITY) <= limitSeconds) found.add(bug);
   }
   const inTime = times.filter((seconds) => seconds <= limitSeconds).length;
   const late = times.length > inTime ? `, and ${times.length - inTime} later` : '';
   console.log(`found ${inTime} of ${chosen.filter(isScored).length} within ${limitSeconds} s${late} (goal: 4 of 5)`);
+  const harmful = chosen.filter((bug) => isScored(bug) && bug.harmless === undefined);
+  console.log(`without the harmless bugs: ${harmful.filter((bug) => found.has(bug)).length} of ${harmful.length}`);
   console.log(`load average: ${loadavg()[1]?.toFixed(1)}`);
 }
 
@@ -105,7 +117,8 @@ async function buildProject(bug: RecallBug, parent: string): Promise<string> {
   const member = join(project, 'member');
   mkdirSync(member, { recursive: true });
   await bundleMember(member, edits);
-  const cluster = { members: bug.members, etcd: join(member, 'shims'), recovery: 'etcd' };
+  const flags = { 'snapshot-count': 100, 'snapshot-catchup-entries': 50 };
+  const cluster = { members: bug.members, etcd: join(member, 'shims'), recovery: 'etcd', flags };
   writeFileSync(join(project, 'explore.yaml'), stringify({ cluster }));
   return project;
 }

@@ -14,7 +14,15 @@ export interface RecallBug {
   readonly members: number;
   /** Why no fault can show the bug to a client, on real processes with `recovery: etcd`. Such a bug is not in the score. */
   readonly unobservable?: string;
+  /** Why the bug breaks a rule of Raft without any harm to a client. The score is given with and without such bugs. */
+  readonly harmless?: string | undefined;
 }
+
+const harmless: Readonly<Record<string, string>> = {
+  'vote-before-save': 'the candidate still leads only after its own vote is saved',
+  'pre-vote-is-vote': 'the overwritten vote helps only a member that has stopped being a candidate in that term',
+  'half-commits': 'among four voters, the two that commit and the three that elect always overlap',
+};
 
 const withThreeMembers = [
   'vote-before-save',
@@ -74,9 +82,9 @@ const withFourMembers = ['half-elects', 'half-commits'];
 const withFiveMembers = ['stale-acknowledgements', 'match-kept-for-next-term', 'read-with-one-answer'];
 
 export const recallBugs: readonly RecallBug[] = [
-  ...withThreeMembers.map((name) => ({ name, members: 3 })),
-  ...withFourMembers.map((name) => ({ name, members: 4 })),
-  ...withFiveMembers.map((name) => ({ name, members: 5 })),
+  ...withThreeMembers.map((name) => ({ name, members: 3, harmless: harmless[name] })),
+  ...withFourMembers.map((name) => ({ name, members: 4, harmless: harmless[name] })),
+  ...withFiveMembers.map((name) => ({ name, members: 5, harmless: harmless[name] })),
   {
     name: 'votes-counted-twice',
     members: 5,

@@ -20,3 +20,11 @@ it.concurrent.for(bugs)('finds %s with %s', async ([bug, name, story], test) => 
 it.for(bugs)('passes without %s, because the voter refuses', async ([, name], test) => {
   expect(await chaosProject(test, {}).chaos(`run ${sequence(name)}`, 0)).toMatch(/did not elect.*sequence: reached/s);
 });
+
+it.concurrent('finds a read that is served one entry too early, and passes without that bug', async (test) => {
+  const { folder, chaos } = chaosProject(test, {});
+  await execa(process.execPath, ['scripts/plant-bug.mjs', 'read-at-once', join(folder, 'member')], { cwd: root });
+  const run = `run ${sequence('held-read')} --discard-data`;
+  expect(await chaos(`${run} --etcd member/shims`, 1)).toMatch(/failed +(serializ|lineariz)ability/);
+  expect(await chaos(run, 0)).toContain('sequence: reached');
+});

@@ -9,7 +9,7 @@ steps:
       - { fault: kill b }
       - { writes: 300, until: acknowledged, for: 10s, alone: true, say: The others commit writes without $b. }
       - { fault: heal --all }
-      - { wait: caught-up, within: 20 timeouts }
+      - { wait: caught-up, within: 10 timeouts }
       - { fault: partition --only b=c --mode reset, say: No write succeeds without $b now. }
       - { wait: b or c is leader }
       - { writes: 3, until: acknowledged }

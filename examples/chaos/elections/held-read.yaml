@@ -7,9 +7,19 @@ steps:
     sequence:
       - { names: { a: leader, b: follower, c: voters } }
       - { writes: 1, to: a, until: acknowledged, alone: true }
-      - repeat: 3
+      - repeat: 2
         say: $b gets a read while it is one write behind.
         do:
+          - { fault: "partition --only a=c,b>a" }
+          - { writes: 1, to: a, until: acknowledged }
+          - { reads: last, to: b }
+          - { fault: "partition --only a=c,a=b" }
+          - { wait: 0.2 timeouts }
+      - repeat: 2
+        say: $b gets a read while it is two writes behind, of which it has saved the first.
+        do:
+          - { fault: partition --only a>b }
+          - { writes: 1, to: a }
           - { fault: "partition --only a=c,b>a" }
           - { writes: 1, to: a, until: acknowledged }
           - { reads: last, to: b }
@@ -35,4 +45,4 @@ steps:
       - { fault: "partition --only b>a,c>a,b=c", say: "The old responses arrive, and must not confirm the read." }
       - { wait: 0.2 timeouts }
       - { fault: heal --all }
-      - { wait: caught-up, within: 20 timeouts }
+      - { wait: caught-up, within: 10 timeouts }

@@ -31,7 +31,7 @@ steps:
       - { writes: 3, until: acknowledged, within: 20 timeouts }
       - { reads: all, until: served, within: 30s }
       - { fault: heal --all }
-      - { wait: caught-up, within: 20 timeouts }
+      - { wait: caught-up, within: 10 timeouts }
   - required: false
     tries: 2
     sequence:

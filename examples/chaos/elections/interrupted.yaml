@@ -19,7 +19,7 @@ steps:
       - { wait: a or c is leader }
       - { writes: past-snapshot, until: acknowledged }
       - { fault: heal --all }
-      - { wait: caught-up, within: 20 timeouts }
+      - { wait: caught-up, within: 10 timeouts }
       - { wait: b has installed a snapshot }
   - required: false
     tries: 2

@@ -14,7 +14,7 @@ steps:
       - { wait: b or c is leader }
       - { writes: past-snapshot, until: acknowledged, say: The successor takes a snapshot within the tail of $a. }
       - { fault: heal --all }
-      - { wait: caught-up, within: 20 timeouts }
+      - { wait: caught-up, within: 10 timeouts }
       - { wait: a has installed a snapshot }
   - required: false
     tries: 2

@@ -9,10 +9,10 @@ steps:
       - { fault: kill b }
       - { writes: past-snapshot, until: acknowledged, alone: true }
       - { fault: heal --all }
-      - { wait: caught-up, within: 20 timeouts }
+      - { wait: caught-up, within: 10 timeouts }
       - { wait: b has installed a snapshot }
       - { fault: kill b, for: 1ms, say: $b restarts from the snapshot that it has installed. }
-      - { wait: caught-up, within: 20 timeouts }
+      - { wait: caught-up, within: 10 timeouts }
   - required: false
     tries: 2
     sequence:
@@ -24,11 +24,11 @@ steps:
       - { writes: past-snapshot, until: acknowledged, alone: true, say: "$a takes its own snapshot, which $b will need." }
       - { fault: kill all, for: 1ms }
       - { fault: heal --all }
-      - { wait: caught-up, within: 20 timeouts }
+      - { wait: caught-up, within: 10 timeouts }
       - { writes: past-snapshot, until: acknowledged, say: Each member takes a snapshot after it has started from another. }
-      - { wait: caught-up, within: 20 timeouts }
+      - { wait: caught-up, within: 10 timeouts }
       - { fault: kill all, for: 1ms }
-      - { wait: caught-up, within: 20 timeouts }
+      - { wait: caught-up, within: 10 timeouts }
       - { fault: partition --only a=c --mode reset, say: "$a and $c have only their own snapshots, and must go on without $b." }
       - { wait: a or c is leader }
       - { writes: 1, until: acknowledged }

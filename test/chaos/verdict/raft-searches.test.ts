@@ -1,6 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { PowerPhase } from '../../../src/chaos/phases/power/power-phase.ts';
 import { type CheckReport, moment } from '../../../src/chaos/result/result.ts';
 import { roundsFor } from '../../../src/chaos/search/write.ts';
+import { scenarioOf } from '../phases/faults/shop.ts';
+import { membersOf } from '../runner/clusters/fake-cluster.ts';
 import { type Defect, simulateRaftSearch } from './simulated-raft-search.ts';
 
 const failed = { kind: 'history', outcome: 'failed', detail: '' } as const;
@@ -88,6 +91,18 @@ describe('the time of a search', () => {
     expect(extent.sequences).toEqual({ planned: 8, reached: 8 });
     expect(runs.slice(0, lastSequence).filter(({ purpose }) => purpose === 'repetition').length).toBeLessThan(3);
     expect(findings).toMatchObject([{ outcome: 'failed' }]);
+  });
+
+  it('goes to the election sequences before the power failures that are not essential', async () => {
+    const calls = ['a', 'b', 'c'].map(
+      (file) => ({ type: 'rename', file: `file.${file}z`, bytes: 0, risks: [] }) as const,
+    );
+    const disk = { process: 'a', cut: [], untested: [], periods: [{ period: 'work', calls }] } as const;
+    const power = new PowerPhase(scenarioOf('cluster: {}'), membersOf('kv', ['a']), [disk]);
+    const { runs } = await simulateRaftSearch(() => [], { earlier: [power] });
+    const lastCut = runs.findIndex(({ faults }) => faults.includes('file.cz'));
+    const sequencesBefore = runs.slice(0, lastCut).filter(({ faults }) => faults.startsWith('sequence'));
+    expect(sequencesBefore).toHaveLength(8);
   });
 
   it('goes to the essential trials before the repetitions of a stale read without faults, if it is too short for both', async () => {

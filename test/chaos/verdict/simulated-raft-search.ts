@@ -10,6 +10,7 @@ import { Deadline } from '../../../src/chaos/search/deadline.ts';
 import { SearchEngine } from '../../../src/chaos/search/engine.ts';
 import { findingOf } from '../../../src/chaos/search/findings.ts';
 import type { Purpose, Ran, Script } from '../../../src/chaos/search/lab.ts';
+import type { Phase } from '../../../src/chaos/search/phase.ts';
 import { findingScript } from '../../../src/chaos/search/saved-findings.ts';
 import { TrialSelection } from '../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../src/chaos/search/symptom.ts';
@@ -28,10 +29,10 @@ const topology = { participants: membersOf('kv', ['a', 'b', 'c']), tasks: [], ca
 const sequences = readSequences(join(import.meta.dirname, '../../../examples/chaos'));
 const stepMs = 2_000;
 
-/** With `startsBroken`, the run without faults is given to the engine as failed. One stack runs at a time. */
+/** With `startsBroken`, the run without faults is given to the engine as failed. `earlier` phases have their turns first. One stack runs at a time. */
 export async function simulateRaftSearch(
   defect: Defect,
-  { forMs = 300_000, startsBroken = false, failedRunMs = 0 } = {},
+  { forMs = 300_000, startsBroken = false, failedRunMs = 0, earlier = [] as readonly Phase[] } = {},
 ) {
   const scenario = scenarioOf('load: { workload: register, client: x }');
   const clock = new ManualClock({ startMs: 1 });
@@ -79,7 +80,7 @@ export async function simulateRaftSearch(
     topology,
     selection: new TrialSelection(scenario.explore),
     lab: { run: (script, purpose) => queue.run(() => perform(script, purpose)), hasRoom: () => idle() },
-    phases: [phase],
+    phases: [...earlier, phase],
     listener: {
       note() {},
       planned() {},

@@ -39,7 +39,7 @@ export function sequenceSteps({ file, crash, hasReads, writesMin }: ElectionSequ
 export function endingSteps(ending: Ending | undefined): readonly WrittenStep[] {
   if (ending === undefined) return [];
   const { crash, members, elects, hasReads } = ending;
-  const caughtUp = { wait: 'caught-up', within: '20 timeouts' };
+  const caughtUp = { wait: 'caught-up', within: '10 timeouts' };
   const write = { writes: '1', until: 'acknowledged', alone: 'true' };
   const part = (say: string, sequence: readonly WrittenStep[]) => ({ say, tries: '2', required: 'false', sequence });
   const reads = (to: string) => (hasReads ? [{ reads: 'all', to, until: 'served', within: '30s' }] : []);

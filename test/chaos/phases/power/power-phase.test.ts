@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { commandsOf, killWords, scriptOf } from '../../../../src/chaos/phases/power/cut.ts';
 import { withFirstWrites } from '../../../../src/chaos/phases/power/first-writes.ts';
-import { cutsOf, patternOf } from '../../../../src/chaos/phases/power/points.ts';
+import { cutsOf, patternOf, snapshotCutsOf } from '../../../../src/chaos/phases/power/points.ts';
 import { PowerPhase } from '../../../../src/chaos/phases/power/power-phase.ts';
 import { untestedGaps } from '../../../../src/chaos/phases/power/stores.ts';
 import type { DiskResult } from '../../../../src/chaos/result/disk-result.ts';
@@ -169,4 +169,20 @@ describe('a search at file calls', () => {
   it('is inconclusive if no trial reaches a call of the workload', async () => {
     expect(await searched(/^$/, { missing: /\.log/ })).toMatchObject({ outcome: 'inconclusive' });
   });
+});
+
+it('cuts the power at each call of a compaction and of an install, but not at those of every write', () => {
+  const appends = Array.from({ length: 50 }, () => sync('1.log'));
+  const rename: FileCall = { type: 'rename', file: 'snapshot', bytes: 0, risks: [] };
+  const periods = [
+    { period: 'work', calls: [...appends, rename] },
+    { period: 'work', calls: [...appends, sync('received')] },
+  ] as const;
+  const cuts = snapshotCutsOf({ ...disk, periods }, ['b', 'c'], cutsOf(disk)).map(({ cut }) => cut);
+  const steps = cuts.map((cut) => scriptOf([cut], scenarioOf('cluster: {}')).steps.map(({ fault, writes }) => fault ?? writes));
+  const cutOff = 'partition --only b=c --mode reset';
+  expect(steps.map((some) => some.filter(Boolean))).toEqual([
+    ['kill db --lose-unsynced --before rename --file snapshot', 'past-snapshot'],
+    [cutOff, 'past-snapshot', cutOff, 'kill db --lose-unsynced --before sync --file received'],
+  ]);
 });
