@@ -48,7 +48,7 @@ export function surveyScript(processes: readonly string[], actions: readonly str
   return { steps, settleMs: 0, listsFileCalls: true };
 }
 
-/** Its first period of work has a compaction, and its second an install. */
+/** Its first period of work has a compaction, and its last an install. */
 export function snapshotSurveyScript(process: string, peers: readonly string[]): Script {
   const restart = { fault: `kill ${shellWord(process)}`, for: downtime };
   const caughtUp = { wait: 'caught-up', within: '30s' };

@@ -79,8 +79,8 @@ export function snapshotCutsOf(
 ): readonly RankedCut[] {
   const keyOf = ({ aim }: Cut) => `${aim?.call} ${aim?.file}`;
   const works = periods.filter(({ period }) => period === 'work');
-  return (['compaction', 'install'] as const).flatMap((work, at) => {
-    const calls = works[at]?.calls ?? [];
+  return (['compaction', 'install'] as const).flatMap((work) => {
+    const calls = works.at(work === 'compaction' ? 0 : -1)?.calls ?? [];
     const isFrequent = ({ aim }: Cut) =>
       calls.filter(({ type, file }) => type === aim?.call && patternOf(file) === aim.file).length > snapshotCallsMax;
     const isOrdinary = (cut: Cut) => isFrequent(cut) && ordinary.some((other) => keyOf(other.cut) === keyOf(cut));

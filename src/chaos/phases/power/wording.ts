@@ -13,7 +13,9 @@ export function powerWording({ explore }: Scenario): Wording<Cut> {
 
     describe(trial: Trial): Pick<TrialResult, 'faults' | 'target' | 'description'> {
       return {
-        faults: trial.flatMap(commandsOf).join(', then '),
+        faults: trial
+          .map((cut) => `${commandsOf(cut).join(', then ')}${cut.amid ? `, at the ${cut.amid.work}` : ''}`)
+          .join(', then '),
         target: [...new Set(trial.map(({ process }) => process))].join(', '),
         description: trial.map(cutSentence).join(', then ') || 'the run starts, before any fault',
       };

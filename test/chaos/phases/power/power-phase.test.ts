@@ -176,6 +176,7 @@ it('cuts the power at each call of a compaction and of an install, but not at th
   const rename: FileCall = { type: 'rename', file: 'snapshot', bytes: 0, risks: [] };
   const periods = [
     { period: 'work', calls: [...appends, rename] },
+    { period: 'work', calls: [] },
     { period: 'work', calls: [...appends, sync('received')] },
   ] as const;
   const cuts = snapshotCutsOf({ ...disk, periods }, ['b', 'c'], cutsOf(disk)).map(({ cut }) => cut);
