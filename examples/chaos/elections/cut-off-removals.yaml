@@ -14,4 +14,8 @@ steps:
       - { writes: 20, until: acknowledged }
       - { fault: heal --all }
       - { wait: caught-up, within: 20 timeouts }
-      - { reads: all, until: served, within: 30s }
+      - { wait: 0.3..0.6 timeouts }
+      - { fault: elect a, until: elected, say: $a must replicate to all members again. }
+      - { writes: 3, to: a, until: acknowledged }
+      - { wait: caught-up, within: 20 timeouts }
+      - { reads: all, to: a, until: served, within: 30s }
