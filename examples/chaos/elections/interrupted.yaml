@@ -19,6 +19,8 @@ steps:
       - { wait: a or c is leader }
       - { writes: past-snapshot, until: acknowledged }
       - { fault: heal --all }
+      - { wait: 1 timeouts }
+      - { writes: 1, until: acknowledged } # etcd reports the index of an installed snapshot only with the next entry.
       - { wait: caught-up, within: 10 timeouts }
       - { wait: b has installed a snapshot }
   - required: false

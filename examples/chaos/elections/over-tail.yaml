@@ -14,6 +14,8 @@ steps:
       - { wait: b or c is leader }
       - { writes: past-snapshot, until: acknowledged, say: The successor takes a snapshot within the tail of $a. }
       - { fault: heal --all }
+      - { wait: 1 timeouts }
+      - { writes: 1, until: acknowledged } # etcd reports the index of an installed snapshot only with the next entry.
       - { wait: caught-up, within: 10 timeouts }
       - { wait: a has installed a snapshot }
   - required: false

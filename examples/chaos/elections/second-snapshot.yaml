@@ -9,6 +9,8 @@ steps:
       - { fault: kill b }
       - { writes: past-snapshot, until: acknowledged, alone: true }
       - { fault: heal --all }
+      - { wait: 1 timeouts }
+      - { writes: 1, until: acknowledged } # etcd reports the index of an installed snapshot only with the next entry.
       - { wait: caught-up, within: 10 timeouts }
       - { wait: b has installed a snapshot }
       - { fault: kill b, for: 1ms, say: $b restarts from the snapshot that it has installed. }
@@ -24,6 +26,8 @@ steps:
       - { writes: past-snapshot, until: acknowledged, alone: true, say: "$a takes its own snapshot, which $b will need." }
       - { fault: kill all, for: 1ms }
       - { fault: heal --all }
+      - { wait: 1 timeouts }
+      - { writes: 1, until: acknowledged } # etcd reports the index of an installed snapshot only with the next entry.
       - { wait: caught-up, within: 10 timeouts }
       - { writes: past-snapshot, until: acknowledged, say: Each member takes a snapshot after it has started from another. }
       - { wait: caught-up, within: 10 timeouts }

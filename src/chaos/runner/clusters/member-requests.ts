@@ -171,8 +171,8 @@ export class MemberRequests {
     if (!added.ok) return added;
     const entries = counted(added.value, 'entry', 'entries');
     return late.signal.aborted
-      ? err(`${member} has not compacted its log after ${entries}`)
-      : ok({ detail: `${member} compacted its log after ${entries}` });
+      ? err(`${member} has taken no snapshot after ${entries}`)
+      : ok({ detail: `${member} took a snapshot after ${entries}` });
   }
 
   /** Resolves to null if some requests still wait at `endMs`. They go on until `end`. */
