@@ -14,6 +14,9 @@ export interface WriteOptions {
   onFailure?(): void;
 }
 
+export const readKeys = ['last', 'all'] as const;
+export type ReadKeys = (typeof readKeys)[number];
+
 export interface Written {
   readonly acknowledged: number;
   /** The error of the last write that has failed. */

@@ -33,7 +33,6 @@ import { excusedByAbsence } from './clusters/absent-members.ts';
 import { Failovers } from './clusters/failovers.ts';
 import { ForgetfulMembers } from './clusters/forgetful-members.ts';
 import { MemberSteps } from './clusters/member-steps.ts';
-import { ProgressCheck } from './clusters/progress-check.ts';
 import { StepContext } from './context/step-context.ts';
 import { Crashes } from './crashes/crashes.ts';
 import { FaultWatch } from './faults/fault-watch.ts';
@@ -49,6 +48,7 @@ import { flagWords, programOf, recordingFileOf, type ScenarioRequest } from './r
 import { callWaiter } from './startup/await-calls.ts';
 import { Startup } from './startup/startup.ts';
 import { judgeUnledStart } from './startup/unled-start.ts';
+import { ProgressCheck } from './steps/progress-check.ts';
 import { StepRunner } from './steps/steps.ts';
 import { containerDataOf, excusedByLoss } from './usage/container-data.ts';
 import { Disks, unusedFolderWarnings } from './usage/disks.ts';

@@ -10,6 +10,7 @@ import type { WrittenCommands } from '../../faults/remote/read-commands.ts';
 import type { FaultCommand } from '../../faults/table.ts';
 import type { Check, Timing } from '../../supervisor/ready/check.ts';
 import type { ReadySetting } from '../../supervisor/ready/setting.ts';
+import type { ReadKeys } from '../load/chosen-writes.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
 import type { WorkloadPlan } from '../load/workloads/plan.ts';
 import type { Answers } from './answers.ts';
@@ -292,9 +293,6 @@ export type Action =
 
 /** The number of writes after which the leader has dropped from its log all that it had before them. */
 export const pastSnapshot = 'past-snapshot';
-
-export const readKeys = ['last', 'all'] as const;
-export type ReadKeys = (typeof readKeys)[number];
 
 /** The members that a command can be limited to. Without one of these, it gets the endpoints of all. */
 export const addressees = ['majority', 'minority', 'leader'] as const;

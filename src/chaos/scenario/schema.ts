@@ -17,11 +17,12 @@ import {
   urlSchema,
 } from '../../supervisor/ready/check-schema.ts';
 import { readyCheckSchema } from '../../supervisor/ready/setting-schema.ts';
+import { readKeys } from '../load/chosen-writes.ts';
 import { actionSchema, atomicSchema } from './action-schema.ts';
 import { guaranteeKeys, loadSchema, requestSchema } from './load-schema.ts';
 import { parseMemberState, stateForms } from './member-state.ts';
 import { namedRoles } from './names.ts';
-import { addressees, milestones, pastSnapshot, readKeys } from './scenario.ts';
+import { addressees, milestones, pastSnapshot } from './scenario.ts';
 import { durationPattern, text, timeoutsIn, timeoutsPattern, timingMinMs, whole, words } from './value-schemas.ts';
 
 const repeatMax = 10_000;

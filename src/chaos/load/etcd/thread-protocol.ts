@@ -1,5 +1,5 @@
 /** The messages between the supervisor and the thread of a load. */
-import type { ReadKeys } from '../../scenario/scenario.ts';
+import type { ReadKeys } from '../chosen-writes.ts';
 import type { LoadSpec } from './api.ts';
 
 /** The data that the thread starts with. */

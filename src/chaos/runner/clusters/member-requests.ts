@@ -3,10 +3,10 @@ import { counted } from '../../../base/english.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import type { MemberReports } from '../../../faults/elections/election.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
-import type { WriteOptions, Written } from '../../load/chosen-writes.ts';
+import type { ReadKeys, WriteOptions, Written } from '../../load/chosen-writes.ts';
 import type { StepResult } from '../../result/result.ts';
 import { standingsText } from '../../scenario/member-state.ts';
-import { type Action, pastSnapshot, type ReadKeys } from '../../scenario/scenario.ts';
+import { type Action, pastSnapshot } from '../../scenario/scenario.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { pause } from '../waits.ts';
 

@@ -4,13 +4,12 @@ import { kindOf } from '../../../faults/table.ts';
 import type { Observer } from '../../../supervisor/observe/observer.ts';
 import { groupOf, isVolatile, type Participant } from '../../../supervisor/participant.ts';
 import { fromUptimeMs } from '../../clock.ts';
-import type { CheckReport } from '../../result/result.ts';
+import type { CheckReport, Span } from '../../result/result.ts';
 import { mainRafts } from '../../tested-clusters.ts';
 import type { Check } from '../check.ts';
 import type { StepContext } from '../context/step-context.ts';
 import type { ObservedRun } from '../faults/observed-run.ts';
 import type { FaultRecord } from '../faults/timeline.ts';
-import type { ScenarioLoad } from '../loads/scenario-load.ts';
 import { StaleLeaders } from './stale-leaders.ts';
 import { TermTally } from './term-tally.ts';
 
@@ -19,7 +18,7 @@ type TermContext = Pick<StepContext, 'clock' | 'faults' | 'noteViolation'> & {
 };
 
 /** With `writes`, a leader also fails if it is elected below the term of an acknowledged write. */
-export function termCheck(context: TermContext, writes?: Pick<ScenarioLoad, 'followWrites'>) {
+export function termCheck(context: TermContext, writes?: { followWrites(listener: (span: Span) => void): void }) {
   const tally = new TermTally();
   const stale = new StaleLeaders();
   let leaves: readonly (() => void)[] = [];

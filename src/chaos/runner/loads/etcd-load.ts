@@ -2,7 +2,6 @@
 
 import { join } from 'node:path';
 import { invariant } from '../../../base/assert.ts';
-import { withDeadline } from '../../../base/deadline.ts';
 import { ok } from '../../../base/result.ts';
 import { firstCluster } from '../../../run/first-cluster.ts';
 import { programsFolder } from '../../../run/programs.ts';
@@ -16,6 +15,7 @@ import type { CheckReport } from '../../result/result.ts';
 import { historyChecks } from '../expect/history-checks.ts';
 import { loadedWriteBytesMax, MemberWrites, pendingMaxMs, probeKey } from '../expect/member-writes.ts';
 import { inconclusive } from '../judge.ts';
+import { withDeadline } from '../waits.ts';
 import type { Load, LoadOptions } from './load.ts';
 
 export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions): Load {
@@ -34,9 +34,8 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
   ];
   /** The request goes on after `signal` has aborted, until the timeout of the load. */
   async function visit(url: string, operation: Visit['operation'], signal: AbortSignal): Promise<Written> {
-    const visited = await withDeadline(chosenWriteTimeoutMs, signal, async () =>
-      ok(await thread?.visit(url, operation)),
-    );
+    const request = async () => ok(await thread?.visit(url, operation));
+    const visited = await withDeadline(chosenWriteTimeoutMs, signal, request, context.clock);
     const error = visited.ok ? (visited.value ?? null) : visited.error;
     return { acknowledged: Number(error === null), error };
   }

@@ -9,11 +9,11 @@ import type { StepResult } from '../../result/result.ts';
 import { newestLeader } from '../../scenario/member-state.ts';
 import type { PlannedStep, Task } from '../../scenario/schedule.ts';
 import type { MemberSteps } from '../clusters/member-steps.ts';
-import type { ProgressCheck } from '../clusters/progress-check.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { lastHealMs } from '../crashes/crash-loop.ts';
 import type { AroundSequence } from '../loads/load.ts';
 import { pause } from '../waits.ts';
+import type { ProgressCheck } from './progress-check.ts';
 
 export interface SequenceTools {
   readonly context: Pick<StepContext, 'run' | 'clock' | 'faults' | 'interrupted' | 'until'>;

@@ -12,7 +12,6 @@ import type { CheckReport, StepResult } from '../../result/result.ts';
 import type { PlannedStep, Task } from '../../scenario/schedule.ts';
 import type { Actions } from '../actions/actions.ts';
 import type { MemberSteps } from '../clusters/member-steps.ts';
-import type { ProgressCheck } from '../clusters/progress-check.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { lastHealMs } from '../crashes/crash-loop.ts';
 import { checkAnswers, expectWithinMs } from '../expect/answers.ts';
@@ -25,6 +24,7 @@ import { runCommandStep } from './command-step.ts';
 import { type Done, withAnswers } from './done.ts';
 import { FaultSteps, type FaultStepTools } from './fault-step.ts';
 import { type FaultStep, Overlaps } from './overlaps.ts';
+import type { ProgressCheck } from './progress-check.ts';
 import { runSequence } from './sequence.ts';
 import { checkOf, faultsLeftMs, waitFor } from './wait-step.ts';
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { err, ok } from '../../../../src/base/result.ts';
-import { ProgressCheck } from '../../../../src/chaos/runner/clusters/progress-check.ts';
 import { Stalls } from '../../../../src/chaos/runner/context/stalls.ts';
-import { FakeCluster } from './fake-cluster.ts';
+import { ProgressCheck } from '../../../../src/chaos/runner/steps/progress-check.ts';
+import { FakeCluster } from '../clusters/fake-cluster.ts';
 
 interface Behaviour {
   readonly members?: readonly string[];

@@ -10,12 +10,12 @@ import { newestLeader, standingsText } from '../../scenario/member-state.ts';
 import type { ProgressLimits } from '../../scenario/scenario.ts';
 import { steerableRaft } from '../../tested-clusters.ts';
 import type { Check } from '../check.ts';
+import { connectedMajority } from '../clusters/connected-majority.ts';
+import { cannotWrite, type MemberRequests } from '../clusters/member-requests.ts';
 import type { StepContext } from '../context/step-context.ts';
 import type { ObservedRun } from '../faults/observed-run.ts';
-import { checkOf } from '../steps/wait-step.ts';
 import { pause } from '../waits.ts';
-import { connectedMajority } from './connected-majority.ts';
-import { cannotWrite, type MemberRequests } from './member-requests.ts';
+import { checkOf } from './wait-step.ts';
 
 type ProgressContext = Pick<StepContext, 'clock' | 'stalls' | 'interrupted' | 'poll' | 'noteViolation'> & {
   readonly run: Pick<ObservedRun, 'participants'>;
