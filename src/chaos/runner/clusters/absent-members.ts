@@ -9,6 +9,7 @@ const progressCodes: readonly (CheckCode | undefined)[] = [
   'no-leader',
   'no-progress',
   'no-failover',
+  'no-progress',
   'outage',
   'too-slow',
 ];

@@ -32,9 +32,10 @@ export async function runCommandStep(
   if (!names.ok) return { outcome: 'inconclusive', detail: names.error };
   const endpoints = endpointsValue(names.value.flatMap((name) => members.get(name)?.url ?? []));
   const env = task.on === undefined ? {} : { [endpointsVariable]: endpoints };
-  const specs = context.run.supervisor.processes.map(({ spec }) => spec);
-  if (task.type === 'run')
+  if (task.type === 'run') {
+    const specs = context.run.supervisor.processes.map(({ spec }) => spec);
     return runCommand(context, task.command, task.withinMs, { ...nameVariables(named, specs), ...env });
+  }
   const bundled = bundledFolders();
   if (!bundled.ok) return { outcome: 'inconclusive', detail: bundled.error };
   const etcdctl = join(bundled.value.last, 'etcdctl');
