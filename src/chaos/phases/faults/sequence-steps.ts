@@ -13,6 +13,8 @@ const electElections = 4;
 /** Guesses of the writes up to a snapshot, and of a restart. */
 const snapshotMs = 2_000;
 const restartMs = 2_000;
+/** A title has only so many of the last observations. */
+const storyMax = 8;
 
 /** Each rewrites the words of a kill. */
 export const crashes: Readonly<Record<Crash, (words: string) => string>> = {
@@ -94,7 +96,8 @@ export function storyOf(steps: readonly StepResult[], { when }: Pick<Symptom, 'w
   const last = inTries.findLast((step) => !isLater(step))?.try;
   // A wait may begin only after the state that it reports, which can be the symptom itself.
   const end = inTries.findIndex((step) => isLater(step) && step.action !== 'state' && step.action !== 'pause');
-  return (end < 0 ? inTries : inTries.slice(0, end))
+  const clauses = (end < 0 ? inTries : inTries.slice(0, end))
     .flatMap((step) => (step.try === last ? (step.observed ?? []) : []))
-    .join(', ');
+    .filter((clause, at, all) => clause !== all[at - 1]);
+  return [...(clauses.length > storyMax ? ['…'] : []), ...clauses.slice(-storyMax)].join(', ');
 }

@@ -353,3 +353,8 @@ it('ends the story with a state that a wait reports just after the symptom', () 
   ] as StepResult[];
   expect(storyOf(steps, { when: { fromMs: 2, toMs: 2 } })).toBe('n3 restarted, n2 led term 4 too');
 });
+
+it('keeps only the end of a long story, without repeated clauses', () => {
+  const steps = [...'abcdefghiij'].map((observed, startMs) => ({ try: 1, startMs, observed })) as StepResult[];
+  expect(storyOf(steps, {})).toBe('…, c, d, e, f, g, h, i, j');
+});
