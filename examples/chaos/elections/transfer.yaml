@@ -5,6 +5,8 @@ expect: { oneLeader: per-term }
 steps:
   - say: A transfer of the leadership that cannot finish ends after a timeout, or with the term.
     sequence:
+      - { names: { b: follower } }
+      - { fault: move-leader b, say: "A transfer works, so a later refusal is not the fault of its command." }
       - { names: { a: leader, b: follower, c: voters } }
       - { fault: partition --only a=c }
       - { writes: 3, to: a, until: acknowledged }

@@ -119,6 +119,8 @@ const clusterSchema = z
   .superRefine(refineCheck)
   .superRefine((cluster, context) => {
     const complain = (message: string, ...path: string[]) => context.addIssue({ code: 'custom', path, message });
+    if (cluster.installed !== undefined && cluster.snapshotEvery === undefined)
+      complain('installed requires snapshotEvery: set it to the number of entries between two snapshots', 'installed');
     if (roleSources.filter((source) => cluster[source] !== undefined).length !== 1)
       complain(`expected exactly one of ${roleSources.join(', ')}`);
     else if (cluster.log !== undefined)

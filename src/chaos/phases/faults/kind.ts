@@ -32,7 +32,11 @@ export const faultKind: PhaseKind = {
     const ofSequences = testedClusters(topology)
       .filter(({ members }) => isRaft(members))
       .flatMap((cluster) => request.sequences.flatMap((file) => sequenceParts(file, cluster, topology)));
-    return patternComplaints(scenario.explore, [...choices, ...ofEtcd, ...ofStorms, ...ofSequences], isOtherwiseValid);
+    // The last lines name the setting that such a sequence lacks.
+    const isSequence = (pattern: string) =>
+      ofSequences.length > 0 && request.sequences.some((file) => file.scenario.name === pattern);
+    const all = [...choices, ...ofEtcd, ...ofStorms, ...ofSequences];
+    return patternComplaints(scenario.explore, all, (pattern) => isOtherwiseValid(pattern) || isSequence(pattern));
   },
   phasesOf,
 };

@@ -180,8 +180,10 @@ export class MemberSteps {
         ...othersThan(electable, followers),
       ];
       const assigned = assignNames(roles, standings.size, newestLeader(standings), rotated);
-      if (assigned.ok) names = assigned.value;
-      return assigned.ok ? null : { text: assigned.error, isFinal: false };
+      if (!assigned.ok)
+        return { text: `${assigned.error}: ${standingsText([...standings.keys()], standings)}`, isFinal: false };
+      names = assigned.value;
+      return null;
     });
     if (!reached.ok) return reached;
     this.#names = new Map([...this.#names, ...names]);

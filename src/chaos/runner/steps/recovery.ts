@@ -140,7 +140,7 @@ async function untilRecovered(
   const seen = observer.observation().processes.filter(({ ready }) => ready).length;
   // A crash has a check of its own.
   const required = crashes.fatal.aborted || context.faults.periods.length === 0 ? 0 : 1;
-  const watchedMs = context.clock.monotonicMs() - lastHealMs(context.faults.periods, 0);
+  const watchedMs = Math.max(0, context.clock.monotonicMs() - lastHealMs(context.faults.periods, 0));
   const watched = {
     what: 'seconds watched',
     phase: 'after',

@@ -91,7 +91,7 @@ async function prepare(tools: SequenceTools, triedMs: number | null): Promise<Re
 }
 
 /** Cuts the leader off from its peers, and resolves to the time until another member leads. */
-async function measureElection({ context, members }: SequenceTools): Promise<Result<number, string>> {
+async function measureElection({ context, members, progress }: SequenceTools): Promise<Result<number, string>> {
   const { faults } = context.run;
   const leader = newestLeader(await members.standings());
   const others = members.members.filter((name) => name !== leader);
@@ -114,6 +114,7 @@ async function measureElection({ context, members }: SequenceTools): Promise<Res
         )
       : err(hint);
   const tookMs = context.clock.monotonicMs() - startMs;
+  if (!replaced.ok && hint === undefined) await progress.examine().finally(() => members.requests.end());
   const healed = await faults.execute({ type: 'heal', ids: cut.value.faults.map(({ id }) => id) });
   return !replaced.ok ? replaced : healed.ok ? ok(tookMs) : healed;
 }

@@ -135,6 +135,7 @@ it.each<[string, Behaviour, string]>([
   ['{ wait: c is leader, within: 1 timeout }', {}, 'c is follower in term 1'],
   ['{ writes: 3, to: b }', { acknowledges: false }, 'b has acknowledged 0 of 3 writes (status 421)'],
   ['{ writes: 3, until: acknowledged, within: 1 timeout }', { acknowledges: false }, 'b has acknowledged 0 of 3'],
+  ['{ names: { x: voters, y: voters, z: follower } }', {}, 'no follower is left for z: a is follower'],
   ['{ writes: 120, to: c, until: appended }', {}, 'c is follower in term 1'],
   ['{ reads: all, until: served, within: 1 timeout }', { acknowledges: false }, 'b has not served the reads'],
   ['{ wait: b hears c, within: 1 timeout }', { busy: ['b>c', 'a>b'] }, 'c has sent nothing to b'],
@@ -189,4 +190,10 @@ it('repeats awaited writes within the try if the members were only slow', async 
   const plain = await play(sequence, { acknowledges: false });
   const slow = await play(sequence, { acknowledges: false, examined: ['working'] });
   expect(slow.writes.length - plain.writes.length).toBe(1);
+});
+
+it('examines the members if nobody replaces the leader while the election timeout is measured', async () => {
+  const examined: Examined[] = ['unknown'];
+  await play(elect, { failsOver: false, examined });
+  expect(examined).toEqual([]);
 });
