@@ -26,3 +26,13 @@ it.for([
   expect(await chaos('explore s.yaml --for 6m --max-findings 1', 1)).toMatch(story);
   await chaos('run found --fail-fast', 1);
 });
+
+it.for(['read-one-early', 'read-contexts-mixed-up', 'read-confirmed-by-any-heartbeat'])(
+  'finds %s with held-read',
+  async (bug, test) => {
+    const { folder, chaos } = chaosProject(test, {});
+    await execa(process.execPath, ['scripts/plant-bug.mjs', bug, join(folder, 'member')], { cwd: root });
+    const run = `run ${root}/examples/chaos/elections/held-read.yaml --etcd member/shims --discard-data`;
+    expect(await chaos(run, 1)).toMatch(/failed +(serializ|lineariz)ability/);
+  },
+);

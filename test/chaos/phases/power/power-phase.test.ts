@@ -180,7 +180,9 @@ it('cuts the power at each call of a compaction and of an install, but not at th
     { period: 'work', calls: [...appends, sync('received')] },
   ] as const;
   const cuts = snapshotCutsOf({ ...disk, periods }, ['b', 'c'], cutsOf(disk)).map(({ cut }) => cut);
-  const steps = cuts.map((cut) => scriptOf([cut], scenarioOf('cluster: {}')).steps.map(({ fault, writes }) => fault ?? writes));
+  const steps = cuts.map((cut) =>
+    scriptOf([cut], scenarioOf('cluster: {}')).steps.map(({ fault, writes }) => fault ?? writes),
+  );
   const cutOff = 'partition --only b=c --mode reset';
   expect(steps.map((some) => some.filter(Boolean))).toEqual([
     ['kill db --lose-unsynced --before rename --file snapshot', 'past-snapshot'],
