@@ -9,7 +9,10 @@ const root = join(import.meta.dirname, '../..');
 const real = process.env['REAL_ETCD_DIR'];
 const etcds = ['bundled', ...(real === undefined ? [] : [join(real, 'etcd')])];
 
-it.for(etcds.flatMap((etcd) => sequenceNames.map((name) => [name, etcd])))(
+/** Real etcd reports no role during a held sync, and a search does not give it that sequence. */
+const namesFor = (etcd: string) => sequenceNames.filter((name) => name !== 'held-sync' || etcd === 'bundled');
+
+it.for(etcds.flatMap((etcd) => namesFor(etcd).map((name) => [name, etcd])))(
   'reaches %s on %s',
   async ([name, etcd], test) => {
     await chaosProject(test, {}).chaos(`run ${root}/examples/chaos/elections/${name}.yaml --etcd ${etcd}`, 0);

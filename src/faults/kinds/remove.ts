@@ -62,7 +62,7 @@ export const remove = defineEtcdFault<RemoveCommand>({
     [
       `Remove ${target} from the cluster`,
       { type: 'remove', target, isForced: false },
-      `Remove ${target}? Its data is deleted when a new member takes its place.`,
+      `Remove ${target}? On etcd, its data is deleted when a new member takes its place.`,
     ],
   ],
   takesData: () => true,
