@@ -90,7 +90,7 @@ export const replace = defineEtcdFault<ReplaceCommand>({
     [
       `Replace ${target} by a new member`,
       { type: 'replace', target, isLearnerFirst: false, isForced: false },
-      `Delete the data of ${target} and replace it?`,
+      `Replace ${target}? On etcd, its data is deleted.`,
     ],
   ],
   takesData: () => true,
