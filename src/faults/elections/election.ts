@@ -119,7 +119,7 @@ class Election {
       const result =
         action.type === 'campaign'
           ? await this.#campaign(action)
-          : { type: action.type, outcome: await this.#catchUp(), hadResponse: false };
+          : { type: action.type, outcome: await this.#catchUp(action.reconnects), hadResponse: false };
       this.#progress = progressAfter(this.#progress, result);
       const usurper = voters.find((voter) => this.#isLeader(voter) && this.#termOf(voter) > firstTerm);
       if (usurper !== undefined)
@@ -180,14 +180,14 @@ class Election {
    * Tells the candidate the term of the voters. Makes void any vote that it casts meanwhile, and what an old leader
    * has sent. Resolves to what has happened while the members connected again.
    */
-  async #catchUp(): Promise<RoundOutcome> {
+  async #catchUp(reconnects: boolean): Promise<RoundOutcome> {
     await this.#pass(this.#responses);
     await this.#until(() => this.#term >= this.#votersTerm, responseTime * this.#timeoutMs);
     // A reset may cost a slow reconnect, so it is used only where waiting would not help.
     if (!this.#lacksPreVote) {
       this.#voidTerm = this.#votersTerm;
       await this.#pass([], 'reset');
-      return this.#exchange(reconnectTime);
+      return reconnects ? this.#exchange(reconnectTime) : 'stuck';
     }
     await this.#pass([]);
     await this.#awaitVoters();

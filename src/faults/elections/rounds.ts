@@ -9,7 +9,8 @@ export type RoundOutcome = 'won' | 'asked' | 'refused' | 'split' | 'outrun' | 'p
 
 /** A round is a catch-up, a campaign, or both in this order. */
 export type Action =
-  | { readonly type: 'catch-up' }
+  /** `reconnects`: after a reset, both directions open before the campaign, for members that need a handshake. */
+  | { readonly type: 'catch-up'; readonly reconnects: boolean }
   /** `isFirst`: no link has been open yet, so a request that the candidate has sent already is still held. */
   | { readonly type: 'campaign'; readonly hasHeadStart: boolean; readonly isFirst: boolean }
   | { readonly type: 'end'; readonly outcome: 'won' | 'asked' | 'refused' | 'undecided' };
@@ -57,7 +58,8 @@ export function nextAction({ rounds, refusals, hasSplit, last }: Progress, situa
   if (rounds >= roundsMax) return { type: 'end', outcome: 'undecided' };
   const isBehind = votersTerm > Math.max(voidTerm, lacksPreVote ? term + 1 : term);
   if (last === 'outrun' || last === 'preempted' || last === 'led' || (isBehind && last !== 'caught-up'))
-    return { type: 'catch-up' };
+    // While it reconnects, the candidate may grant the pre-vote with which a voter preempts it again.
+    return { type: 'catch-up', reconnects: last !== 'preempted' };
   // With pre-vote, a pause decides the race only against timers that count ticks. A fair race is quicker.
   const isWorthPause = !hasSplit || (showsPreVotes && rounds % 2 === 1);
   const hasHeadStart = lacksPreVote || (isWorthPause && term >= votersTerm);

@@ -153,3 +153,20 @@ it('does not wait for a higher term from a candidate whose pre-votes look like a
   });
   expect(Math.max(...timesMs)).toBeLessThan(3 * timerMinMs);
 });
+
+it.each([true, false])('tells a refusal from a win on a slow machine, with handshakes %s', async (needsHandshake) => {
+  const traits = { hasPreVote: true, hasLease: false, timer: 'ticks', shows: 'candidates' } as const;
+  const outcomes = (length: number) =>
+    Promise.all(
+      Array.from({ length: 12 }, async (_, at) => {
+        const model = new VotingModel({ a: 5, b: length, c: 5 }, traits, seededRandom(at + 1));
+        Object.assign(model, { openMs: 0.5 * timerMinMs, needsHandshake });
+        await model.setPaused(['a'], true);
+        const options = { candidate: 'b', voters: ['c'], holdsVotes: false, timeoutMs: 1.2 * timerMinMs };
+        const held = await holdElection(options, model);
+        return held.ok ? held.value.outcome : held.error;
+      }),
+    );
+  expect(new Set(await outcomes(4))).toEqual(new Set(['refused']));
+  expect(new Set(await outcomes(5))).toEqual(new Set(['won']));
+});

@@ -50,6 +50,9 @@ export class VotingModel implements ElectionTools {
   readonly heard = new Set<string>();
   /** How long the next vote for `b` takes to arrive, and so on. */
   voteDelaysMs: number[] = [];
+  /** How long a change of the links takes to return. */
+  openMs = 0;
+  needsHandshake = true;
   readonly #traits: Traits;
   readonly #random: Random;
   #open: readonly Link[] = [];
@@ -90,8 +93,9 @@ export class VotingModel implements ElectionTools {
 
   async open(links: readonly Link[], others: 'hold' | 'reset' = 'hold'): Promise<void> {
     [this.#open, this.#isResetting] = [links, others === 'reset'];
-    if (this.#isResetting) this.#handshakes = between(['b'], ['c', 'd', 'e']);
+    if (this.#isResetting && this.needsHandshake) this.#handshakes = between(['b'], ['c', 'd', 'e']);
     this.#deliver();
+    await this.sleep(this.openMs);
   }
 
   async setPaused(names: readonly string[], isPaused: boolean): Promise<void> {
