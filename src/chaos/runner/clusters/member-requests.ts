@@ -25,7 +25,8 @@ interface Roles {
 }
 
 type Writes = Extract<Action, { type: 'writes' }>;
-type Sent = Result<Pick<StepResult, 'detail' | 'isPartial'>, string>;
+/** `isUnwritable`: the load has no way to write to the member, so the error says nothing about the member. */
+type Sent = Result<Pick<StepResult, 'detail' | 'isPartial'>, string> & { readonly isUnwritable?: true };
 
 /** How long requests that are not awaited get to reach the member, or to be refused. */
 const sendMs = 100;
@@ -113,7 +114,7 @@ export class MemberRequests {
     let failures = 0;
     const options = { isBurst: true, isAlone, signal: this.signal, onFailure: () => void failures++ };
     const sent = this.#client.sendWrites(member, count, options);
-    if (sent === null) return err(cannotWrite(member));
+    if (sent === null) return unwritable(member);
     const written = await this.#until(
       sent,
       this.#context.clock.monotonicMs() + sendMs + (mustAppend ? count * appendMs : 0),
@@ -143,7 +144,7 @@ export class MemberRequests {
             signal: this.signal,
             ...limit,
           });
-          if (sent === null) return err(cannotWrite(member));
+          if (sent === null) return unwritable(member);
           const written = await this.#until(sent, endMs);
           done += written?.acknowledged ?? 0;
           if (done === count) return ok({ detail: `${member} acknowledged ${counted(count, 'write')}` });
@@ -189,8 +190,8 @@ export class MemberRequests {
   }
 }
 
-export function cannotWrite(member: string): string {
-  return `the load cannot write to ${member}`;
+function unwritable(member: string): Sent {
+  return { ...err(`the load cannot write to ${member}`), isUnwritable: true };
 }
 
 function shortfallText(member: string, done: number, count: number, last: Written | null): string {

@@ -11,7 +11,7 @@ import type { ProgressLimits } from '../../scenario/scenario.ts';
 import { steerableRaft } from '../../tested-clusters.ts';
 import type { Check } from '../check.ts';
 import { connectedMajority } from '../clusters/connected-majority.ts';
-import { cannotWrite, type MemberRequests } from '../clusters/member-requests.ts';
+import type { MemberRequests } from '../clusters/member-requests.ts';
 import type { StepContext } from '../context/step-context.ts';
 import type { ObservedRun } from '../faults/observed-run.ts';
 import { pause } from '../waits.ts';
@@ -105,7 +105,7 @@ export class ProgressCheck implements Check {
       isAlone: false,
       withinMs: writeMs,
     });
-    return written.ok || written.error === cannotWrite(leader) ? null : `the leader ${written.error}`;
+    return written.ok || written.isUnwritable ? null : `the leader ${written.error}`;
   }
 
   #majorityIn(now: Observation) {

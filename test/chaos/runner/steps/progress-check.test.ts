@@ -7,6 +7,7 @@ import { FakeCluster } from '../clusters/fake-cluster.ts';
 interface Behaviour {
   readonly members?: readonly string[];
   readonly acknowledges?: boolean;
+  readonly isUnwritable?: true;
   readonly electionMs?: number | null;
 }
 
@@ -31,7 +32,10 @@ async function examine(prepare: (cluster: FakeCluster) => void, behaviour: Behav
     rest() {
       isResting = true;
     },
-    write: async () => (acknowledges ? ok({ detail: '' }) : err('b has acknowledged 0 of 1 write')),
+    write: async () => ({
+      ...(acknowledges ? ok({ detail: '' }) : err('b has acknowledged 0 of 1 write')),
+      ...(behaviour.isUnwritable && { isUnwritable: true }),
+    }),
   });
   const examined = await clock.run(check.examine());
   expect(check.judge()).toEqual(isViolated ? [examined] : []);
@@ -66,6 +70,7 @@ it('fails a leader whose majority acknowledges no write', async () => {
   };
   expect((await examine(prepare)).text).toBe('working');
   expect((await examine(prepare, { acknowledges: false })).text).toMatch(/^failed: .*b and c reached each other/);
+  expect((await examine(prepare, { acknowledges: false, isUnwritable: true })).text).toBe('working');
 });
 
 it.each(['partition --only b=c', 'kill a'])('fails a connected majority without a leader under %s', async (fault) => {
