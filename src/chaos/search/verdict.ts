@@ -69,8 +69,8 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, pass
     ...new Set(limitsOf('passBlockers')),
   ];
   const futile = findings.length > 0 ? [] : untried.filter((essential) => !isWaiting(essential)).map(futileText);
-  const advice = enoughMs === undefined ? [] : [adviceText(enoughMs)];
   const late = drivers.flatMap((driver) => driver.important ?? []);
+  const advice = enoughMs === undefined ? [] : [adviceText(enoughMs, late.length > 0)];
   const lateText = () =>
     `${counted(late.length, 'election sequence')} did not run for lack of time: --for ${forText(enoughMsOf(drivers, deadline, true))} should run each once`;
   const lateLines = late.length > 0 && problems.length === 0 ? [lateText()] : [];
@@ -141,8 +141,9 @@ function enoughMsOf(drivers: readonly Driver[], deadline: Deadline, withImportan
   return Math.ceil(ms / unitMs) * unitMs;
 }
 
-function adviceText(enoughMs: number): string {
-  return `--for ${forText(enoughMs)} should be enough`;
+/** `hasSecondAdvice`: another line names the longer time that the election sequences need. */
+function adviceText(enoughMs: number, hasSecondAdvice: boolean): string {
+  return `--for ${forText(enoughMs)} should be enough${hasSecondAdvice ? ' for the essential trials' : ''}`;
 }
 
 function forText(ms: number): string {

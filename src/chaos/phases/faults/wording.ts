@@ -60,14 +60,18 @@ function aimText({ process, server }: Aim): string {
   return server === null ? process : `${process} → ${server}`;
 }
 
-function progressText(entries: readonly FaultEntry[]): string {
-  const tried = (noun: Noun) =>
-    entries.filter((entry) => entry.outcome !== 'not-tried' && nounOf(entry) === noun).length;
-  const singles = entries.filter(({ kind, exclusion }) => kind === 'single' && exclusion === undefined).length;
-  const others = (['pair', 'election sequence', 'combination'] as const).flatMap((noun) =>
-    noun === 'pair' || tried(noun) > 0 ? counted(tried(noun), noun) : [],
-  );
-  return `${tried('single fault')} of ${counted(singles, 'single fault')} tried, ${others.join(', ')}`;
+function progressText(all: readonly FaultEntry[]): string {
+  return `${sharesText(all.filter(({ exclusion }) => exclusion === undefined))} tried`;
+}
+
+/** Says how many trials of each planned kind have run. */
+function sharesText(entries: readonly FaultEntry[]): string {
+  const shares = nouns.flatMap((noun) => {
+    const planned = entries.filter((entry) => nounOf(entry) === noun);
+    const count = planned.filter(({ outcome }) => outcome !== 'not-tried').length;
+    return planned.length === 0 ? [] : `${count} of ${counted(planned.length, noun)}`;
+  });
+  return shares.length === 0 ? 'no fault' : listed(shares, 'and');
 }
 
 /** Says how many trials were not tried, and which kinds of faults never. */
@@ -80,13 +84,8 @@ function summarySentences(all: readonly FaultEntry[], namesMax: number): readonl
   const sequences = run.flatMap(({ trial }) => sequencesIn(trial));
   const tried = new Set([...verbsOf(run), ...sequences.flatMap(sequenceVerbs)]);
   const untried = [...verbsOf(all)].filter((verb) => !tried.has(verb)).sort();
-  const shares = nouns.flatMap((noun) => {
-    const planned = entries.filter((entry) => nounOf(entry) === noun);
-    const count = planned.filter(({ outcome }) => outcome !== 'not-tried').length;
-    return planned.length === 0 ? [] : `${count} of ${counted(planned.length, noun)}`;
-  });
   return [
-    `Tried ${shares.length === 0 ? 'no fault' : listed(shares, 'and')}${inconclusiveClause(entries)}.`,
+    `Tried ${sharesText(entries)}${inconclusiveClause(entries)}.`,
     ...(leftOut === 0 ? [] : [`The plan leaves out ${counted(leftOut, 'more single fault')}.`]),
     ...(untried.length === 0 ? [] : [`Never tried: ${firstOf(untried, namesMax)}.`]),
   ];
