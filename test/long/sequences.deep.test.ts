@@ -1,4 +1,5 @@
 /** All election sequences on real members, and whole searches that use them. */
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
@@ -12,14 +13,14 @@ const etcds = ['bundled', ...(real === undefined ? [] : [join(real, 'etcd')])];
 /** Real etcd reports no role during a held sync, and a search does not give it that sequence. */
 const namesFor = (etcd: string) => sequenceNames.filter((name) => name !== 'held-sync' || etcd === 'bundled');
 
-it.for(etcds.flatMap((etcd) => namesFor(etcd).map((name) => [name, etcd])))(
+it.concurrent.for(etcds.flatMap((etcd) => namesFor(etcd).map((name) => [name, etcd])))(
   'reaches %s on %s',
   async ([name, etcd], test) => {
     await chaosProject(test, {}).chaos(`run ${root}/examples/chaos/elections/${name}.yaml --etcd ${etcd}`, 0);
   },
 );
 
-it.for([
+it.concurrent.for([
   ['vote-forgotten-at-restart', 'second-vote', /voted for \S+ in term (\d+), \S+ restarted, \S+ led term \1 too/],
   ['commits-earlier-terms', 'figure-8', /the sequence figure-8 runs: .* voted for/],
 ] as const)('searches and finds %s, with a scenario that fails again', async ([bug, name, story], test) => {
@@ -30,12 +31,15 @@ it.for([
   await chaos('run found --fail-fast', 1);
 });
 
-it.for(['read-one-early', 'read-contexts-mixed-up', 'read-confirmed-by-any-heartbeat'])(
+it.concurrent.for(['read-one-early', 'read-contexts-mixed-up', 'read-confirmed-by-any-heartbeat'])(
   'finds %s with held-read',
   async (bug, test) => {
-    const { folder, chaos } = chaosProject(test, {});
+    // A read of the member's own upkeep may use up the old responses, so one round can miss the last bug.
+    const file = `rounds: 10\n${readFileSync(`${root}/examples/chaos/elections/held-read.yaml`, 'utf8')}`;
+    const { folder, chaos } = chaosProject(test, { 's.yaml': file });
     await execa(process.execPath, ['scripts/plant-bug.mjs', bug, join(folder, 'member')], { cwd: root });
-    const run = `run ${root}/examples/chaos/elections/held-read.yaml --etcd member/shims --discard-data`;
-    expect(await chaos(run, 1)).toMatch(/failed +(serializ|lineariz)ability/);
+    expect(await chaos('run s.yaml --etcd member/shims --discard-data', 1)).toMatch(
+      /failed +(serializ|lineariz)ability/,
+    );
   },
 );
