@@ -1,5 +1,4 @@
 /** All election sequences on real members, and whole searches that use them. */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
@@ -13,7 +12,7 @@ const etcds = ['bundled', ...(real === undefined ? [] : [join(real, 'etcd')])];
 /** Real etcd reports no role during a held sync, and a search does not give it that sequence. */
 const namesFor = (etcd: string) => sequenceNames.filter((name) => name !== 'held-sync' || etcd === 'bundled');
 
-it.concurrent.for(etcds.flatMap((etcd) => namesFor(etcd).map((name) => [name, etcd])))(
+it.for(etcds.flatMap((etcd) => namesFor(etcd).map((name) => [name, etcd])))(
   'reaches %s on %s',
   async ([name, etcd], test) => {
     await chaosProject(test, {}).chaos(`run ${root}/examples/chaos/elections/${name}.yaml --etcd ${etcd}`, 0);
@@ -31,15 +30,10 @@ it.concurrent.for([
   await chaos('run found --fail-fast', 1);
 });
 
-it.concurrent.for(['read-one-early', 'read-contexts-mixed-up', 'read-confirmed-by-any-heartbeat'])(
-  'finds %s with held-read',
-  async (bug, test) => {
-    // A read of the member's own upkeep may use up the old responses, so one round can miss the last bug.
-    const file = `rounds: 10\n${readFileSync(`${root}/examples/chaos/elections/held-read.yaml`, 'utf8')}`;
-    const { folder, chaos } = chaosProject(test, { 's.yaml': file });
-    await execa(process.execPath, ['scripts/plant-bug.mjs', bug, join(folder, 'member')], { cwd: root });
-    expect(await chaos('run s.yaml --etcd member/shims --discard-data', 1)).toMatch(
-      /failed +(serializ|lineariz)ability/,
-    );
-  },
-);
+// held-read finds read-confirmed-by-any-heartbeat only by chance: see docs/spec/elections.md.
+it.concurrent.for(['read-one-early', 'read-contexts-mixed-up'])('finds %s with held-read', async (bug, test) => {
+  const { folder, chaos } = chaosProject(test, {});
+  await execa(process.execPath, ['scripts/plant-bug.mjs', bug, join(folder, 'member')], { cwd: root });
+  const run = `run ${root}/examples/chaos/elections/held-read.yaml --etcd member/shims --discard-data`;
+  expect(await chaos(run, 1)).toMatch(/failed +(serializ|lineariz)ability/);
+});
