@@ -28,3 +28,16 @@ it.concurrent('finds a read that is served one entry too early, and passes witho
   expect(await chaos(`${run} --etcd member/shims`, 1)).toMatch(/failed +(serializ|lineariz)ability/);
   expect(await chaos(run, 0)).toContain('sequence: reached');
 });
+
+it('ends an election when the run is interrupted', async (test) => {
+  const file = `cluster: { members: 3 }
+load: false
+steps:
+  - parallel:
+      - { fault: elect follower --election-timeout 60s }
+      - { do: [{ wait: 1s }, { run: "true" }] }`;
+  const run = chaosProject(test, { 's.yaml': file }).start('run s.yaml');
+  await run.seen(/run true/);
+  run.child.kill('SIGINT');
+  expect((await run.ended).code).toBe(130);
+});

@@ -60,7 +60,9 @@ export const elect: FaultKind<ElectCommand> = {
     const time = flagValue(words, 'election-timeout');
     const electionTimeoutMs = time === null ? undefined : milliseconds(time);
     if (electionTimeoutMs === null || (electionTimeoutMs ?? timeoutMinMs) < timeoutMinMs)
-      return err(`--election-timeout ${time}: expected a time such as 1s, of ${timeoutMinMs} ms at least`);
+      return err(
+        `--election-timeout ${time}: expected a time from ${timeoutMinMs}ms to ${delayMaxMs / 1_000}s, such as 1s`,
+      );
     return withTarget(words, whichMember, {
       type: 'elect' as const,
       ...(voters && { voters }),
