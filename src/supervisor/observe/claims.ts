@@ -16,7 +16,7 @@ export interface RoleSample {
   readonly term: number | null;
   /** Present if a leader's `term` is only a lower bound of the term that it leads. */
   readonly isTermUnconfirmed?: true;
-  /** The answer was true at some moment from `askedMs` to `heardMs`. */
+  /** The answer was true at some moment from `askedMs` to `heardMs`. `-Infinity` if nobody has asked, as for a log line. */
   readonly askedMs: number;
   readonly heardMs: number;
 }

@@ -13,6 +13,11 @@ export class OneLeaderTally {
   /** When each member that is awake was last heard. */
   readonly #heardMs: Map<string, number>;
   readonly #heard = new Set<string>();
+  /**
+   * The members that have not responded to a request since they were asleep. A real etcd logs its role at once, but serves
+   * clients only when it has committed an entry, which it retries every 7 s.
+   */
+  readonly #starting = new Set<string>();
   readonly #leadersByTerm = new Map<number, string>();
   /** The term of each member whose last report was neither that of a leader nor that of a candidate. */
   readonly #followedTerms = new Map<string, number | null>();
@@ -49,8 +54,10 @@ export class OneLeaderTally {
   }
 
   onSample(sample: RoleSample): void {
-    const { process, cluster, leads, term, heardMs } = sample;
-    this.#noteSilence(process, heardMs);
+    const { process, cluster, leads, term, askedMs, heardMs } = sample;
+    if (!this.#heardMs.has(process)) this.#starting.add(process);
+    if (!this.#starting.has(process)) this.#noteSilence(process, heardMs);
+    if (Number.isFinite(askedMs)) this.#starting.delete(process);
     this.#heardMs.set(process, heardMs);
     this.#heard.add(process);
     this.#answers++;
@@ -90,7 +97,7 @@ export class OneLeaderTally {
 
   /** Records that a member has exited or is suspended. Its silence is excused until it responds again. */
   asleep(process: string, atMs: number): void {
-    this.#noteSilence(process, atMs);
+    if (!this.#starting.has(process)) this.#noteSilence(process, atMs);
     this.#heardMs.delete(process);
     this.#claims.forget(process);
     this.#endClaim(process);

@@ -2,18 +2,19 @@ import { expect, it } from 'vitest';
 import { OneLeaderTally, silenceMaxMs } from '../../../../src/chaos/runner/expect/one-leader.ts';
 import type { OneLeader } from '../../../../src/chaos/scenario/scenario.ts';
 
-/** Judges answers that come 100 ms apart: `A` claims to lead, `a` does not, `A2` claims term 2, `A2?` an unconfirmed one, `-a` ends, and a number lets time pass. */
+/** Judges answers that come 100 ms apart: `A` claims to lead, `a` does not, `A2` claims term 2, `A2?` an unconfirmed one, `-a` ends, `+a` is a log line, and a number lets time pass. */
 function judge(rule: OneLeader, answers: string): string {
   const tally = new OneLeaderTally(['a', 'b'], 0);
   let nowMs = 0;
   for (const word of answers.split(' ')) {
     nowMs += Number(word) || 100;
-    const [, ends, name, term, doubt] = /^(-?)([a-z])(\d*)(\??)$/i.exec(word) ?? [];
+    const [, sign, name, term, doubt] = /^([-+]?)([a-z])(\d*)(\??)$/i.exec(word) ?? [];
     if (name === undefined) continue;
     const process = name.toLowerCase();
     const sample = { process, cluster: 'db', leads: name !== process, term: term ? Number(term) : null };
-    if (ends) tally.asleep(process, nowMs);
-    else tally.onSample({ ...sample, ...(doubt && { isTermUnconfirmed: true }), askedMs: nowMs - 10, heardMs: nowMs });
+    const askedMs = sign === '+' ? Number.NEGATIVE_INFINITY : nowMs - 10;
+    if (sign === '-') tally.asleep(process, nowMs);
+    else tally.onSample({ ...sample, ...(doubt && { isTermUnconfirmed: true }), askedMs, heardMs: nowMs });
   }
   const { outcome, detail } = tally.judge(rule, ['a', 'b'], nowMs);
   return `${outcome}: ${detail}`;
@@ -23,6 +24,11 @@ it.each([
   ['always', 'A b A B B a', 'passed: no two of a, b claimed to lead at the same time, in 6 answers'],
   ['always', 'A B A B a', 'failed: a and b claimed to lead at the same time'],
   ['always', 'A -a B B A a', 'passed'],
+  ['always', 'A b -b +b 4000 A 4000 A b', 'passed'],
+  ['always', 'A b -b +b 4000 A 4000 A', 'inconclusive: b did not report its role for 8.2 s'],
+  ['always', 'A b -b +b b 4000 A 4000 A b', 'inconclusive: b did not report its role for 8.3 s'],
+  ['always', 'A +b 4000 A 4000 A b', 'inconclusive: b did not report its role for 8.3 s'],
+  ['per-term', 'A2 b2 -b +b2 4000 A2 4000 A2 +B2 b3', 'failed: a and b both claimed to lead in term 2'],
   ['per-term', 'A1 B2 A1 B2', 'passed'],
   ['per-term', 'A2 a2 b2 B2', 'failed: a and b both claimed to lead in term 2'],
   ['per-term', 'A2 b2 -a B2? B3? B3 a3', 'passed'],
