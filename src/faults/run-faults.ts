@@ -1,7 +1,9 @@
 /** Connects the faults of a run to its supervisor: which processes there are, who leads, and how faults reach them. */
 
 import { randomInt } from 'node:crypto';
+import { withDeadline } from '../base/deadline.ts';
 import { pause } from '../base/pause.ts';
+import { timerMsMax } from '../base/ports.ts';
 import { err, ok } from '../base/result.ts';
 import { recoveryVariable } from '../etcd/recovery.ts';
 import { isAlive } from '../supervisor/containers/container.ts';
@@ -315,9 +317,11 @@ class SupervisedFaultProcesses implements FaultProcesses {
     return started;
   }
 
-  async rollingRestart(names: readonly string[]): Promise<Outcome> {
+  async rollingRestart(names: readonly string[], signal: AbortSignal): Promise<Outcome> {
     for (const name of names) noteParts(this.#find(name));
-    const done = await this.#supervisor.execute({ command: 'rolling-restart', names });
+    const done = await withDeadline(timerMsMax, signal, () =>
+      this.#supervisor.execute({ command: 'rolling-restart', names }),
+    );
     return done.ok ? success : done;
   }
 

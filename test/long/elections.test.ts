@@ -29,12 +29,14 @@ it.concurrent('finds a read that is served one entry too early, and passes witho
   expect(await chaos(run, 0)).toContain('sequence: reached');
 });
 
-it('ends an election when the run is interrupted', async (test) => {
+const slowFaults = ['elect follower --election-timeout 60s', 'replace follower --learner --promote-after 1h'];
+
+it.for(slowFaults)('ends %s when the run is interrupted', async (fault, test) => {
   const file = `cluster: { members: 3 }
 load: false
 steps:
   - parallel:
-      - { fault: elect follower --election-timeout 60s }
+      - { fault: ${fault} }
       - { do: [{ wait: 1s }, { run: "true" }] }`;
   const run = chaosProject(test, { 's.yaml': file }).start('run s.yaml');
   await run.seen(/run true/);

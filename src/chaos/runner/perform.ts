@@ -198,9 +198,9 @@ class ScenarioRun {
 
   async perform(): Promise<void> {
     const { interrupted } = this.#request;
-    // A step may wait for the effect of a command for long.
+    // A fault or its heal can keep a step waiting for minutes.
     const heal = () => void this.#run.faults.close();
-    if (this.#run.remote !== null) interrupted.addEventListener('abort', heal);
+    interrupted.addEventListener('abort', heal);
     await this.#startAndRun().finally(() => interrupted.removeEventListener('abort', heal));
     if (this.#request.scenario.isFair) {
       const isBaseline = this.#request.scenario.steps.every(

@@ -27,11 +27,12 @@ export class Procedures {
     this.#tools = tools;
   }
 
-  /** Call this before the final heal of a run: it shortens the timeouts for undoing. Idempotent. */
+  /** Call this before the final heal of a run: it cancels the faults in progress, and shortens the timeouts for undoing. Idempotent. */
   close(): void {
     const { begun, deadline } = this.#closing;
     if (begun.signal.aborted) return;
     begun.abort();
+    for (const { cancel } of this.#running.values()) cancel.abort();
     setTimeout(() => deadline.abort(), closingMs).unref();
   }
 
@@ -49,7 +50,9 @@ export class Procedures {
       .then(() => steps.begin(cancel.signal, trigger))
       .catch(failure);
     this.#running.set(plan, { steps, subject, isShared: kind.isShared === true, cancel, done, ending: null });
-    return done;
+    const applied = await done;
+    // A cancelled wait reports its timeout, which has not passed.
+    return applied.ok || !this.#closing.begun.signal.aborted ? applied : err('the run was stopped during the fault');
   }
 
   /** Undoes a fault, even if the run is ending. The caller restarts processes. Idempotent; never rejects. */

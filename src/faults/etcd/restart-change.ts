@@ -28,7 +28,7 @@ export const restartFields = {
 /** Defines a fault that restarts the targets of its plan. The kind itself gets only the tools for processes. */
 export function defineRestartFault<C extends Command & RestartChange>(
   kind: Omit<Verb<C> & Traits<C, ProcessTools>, 'flags' | 'requires'> & {
-    restart(plan: Plan<C>, tools: ProcessTools): Promise<Outcome>;
+    restart(plan: Plan<C>, tools: ProcessTools, signal: AbortSignal): Promise<Outcome>;
   },
 ): FaultKind<C> {
   return {
@@ -86,7 +86,7 @@ export function defineRestartFault<C extends Command & RestartChange>(
       return ok({ ...plan.value, text: [plan.value.text, ...changes].filter(Boolean).join(', ') });
     },
     steps: (plan, tools) => ({
-      begin: (signal) => restartAs(plan.command, plan.targets, () => kind.restart(plan, tools), tools, signal),
+      begin: (signal) => restartAs(plan.command, plan.targets, () => kind.restart(plan, tools, signal), tools, signal),
     }),
   };
 }

@@ -40,5 +40,5 @@ export const rollingRestart = defineRestartFault<RollingRestartCommand>({
         : `${targets.join(', ')} ${targets.length === 1 ? 'is restarted' : 'are restarted, one after the other'}`;
     return ok({ command, text, targets });
   },
-  restart: ({ targets }, { processes }) => processes.rollingRestart(targets),
+  restart: ({ targets }, { processes }, signal) => processes.rollingRestart(targets, signal),
 });

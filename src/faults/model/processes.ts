@@ -64,8 +64,11 @@ export interface FaultProcesses {
   control(command: 'start' | 'stop' | 'restart', name: string): Promise<Result<void, string>>;
   /** Starts a member that has no data yet, so that it joins its running cluster instead of founding it again. */
   startNewMember(name: string): Promise<Result<void, string>>;
-  /** Restarts these processes one after the other, as `clusterctl run restart --rolling` does. */
-  rollingRestart(names: readonly string[]): Promise<Result<void, string>>;
+  /**
+   * Restarts these processes one after the other, as `clusterctl run restart --rolling` does. `signal` ends only the wait:
+   * the restarts go on until the run stops.
+   */
+  rollingRestart(names: readonly string[], signal: AbortSignal): Promise<Result<void, string>>;
   /** Adds variables to the environment of the process from its next start on. Returns the function that takes them back. */
   setVariables(name: string, variables: Readonly<Record<string, string>>): () => void;
   pause(name: string): void;

@@ -1,7 +1,11 @@
+import { once } from 'node:events';
 import { expect, it, vi } from 'vitest';
+import { deferred } from '../../../src/base/deferred.ts';
+import { err } from '../../../src/base/result.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import { Procedures } from '../../../src/faults/control/procedures.ts';
 import { memberClients } from '../../../src/faults/etcd/member-clients.ts';
+import type { FaultProcesses } from '../../../src/faults/model/processes.ts';
 import { type FaultTools, success } from '../../../src/faults/model/tools.ts';
 import type { FaultPlan } from '../../../src/faults/planning/plan.ts';
 import { clusterHintOf } from '../../../src/supervisor/etcd/members.ts';
@@ -79,4 +83,18 @@ it('leaves an alarm to the next run if there is no quorum when the run closes', 
   served.member.stuck = false;
   expect(await procedures.end(alarm)).toEqual(success);
   await served.close();
+});
+
+it('cancels a fault in progress when the run closes, and says so', async () => {
+  const started = deferred();
+  const rollingRestart: FaultProcesses['rollingRestart'] = async (_names, signal) => {
+    started.resolve();
+    await once(signal, 'abort');
+    return err('timed out after 60 s');
+  };
+  const procedures = new Procedures({ processes: { rollingRestart } } as unknown as FaultTools);
+  const begun = procedures.begin({ command: { type: 'rolling-restart' }, text: '', targets: ['a'] });
+  await started.promise;
+  procedures.close();
+  expect(await begun).toEqual(err('the run was stopped during the fault'));
 });

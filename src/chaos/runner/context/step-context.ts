@@ -59,8 +59,6 @@ export class StepContext {
   readonly ports: ListeningPorts;
   readonly assertions: AssertionFiles;
   readonly interrupted: AbortSignal;
-  /** Like `interrupted`, but a violation does not abort it. */
-  readonly cancelled: AbortSignal;
   readonly isFair: boolean;
   /** Whether the scenario has `awaitEtcd`. Probes then get the time for a client's back-off after a long outage of etcd. */
   readonly awaitsEtcd?: boolean;
@@ -83,7 +81,6 @@ export class StepContext {
     this.clock = options.clock;
     this.stalls = new Stalls(this.clock);
     this.idleGate = new IdleGate(this.clock);
-    this.cancelled = options.interrupted;
     this.interrupted = AbortSignal.any([options.interrupted, this.#violated.signal]);
     this.ports = new ListeningPorts(
       options.run,

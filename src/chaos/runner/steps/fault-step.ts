@@ -24,7 +24,6 @@ import { checkOf, faultsLeftMs } from './wait-step.ts';
 export const leaderWithinMs = 10_000;
 /** How long it may take until the effect of a fault is seen. A fault without an observed effect proves nothing. */
 const effectWithinMs = 30_000;
-const cancelPollMs = 200;
 
 type FaultTask = Extract<Task, { type: 'fault' }>;
 
@@ -132,8 +131,7 @@ export class FaultSteps {
     for (const name of chosen) this.#chosen.add(name);
     // If too few members run, `random` stays, and the fault says what is wrong.
     const aimed = retarget(command, (target) => (target === 'random' ? (names.shift() ?? target) : target));
-    const execute = () =>
-      aimed.type === 'elect' ? this.#untilCancelled(run.faults.execute(aimed)) : run.faults.execute(aimed);
+    const execute = () => run.faults.execute(aimed);
     // The load must know of a restore even in a sequence.
     const done = await (!this.#tools.isInSequence() || aimed.type === 'restore'
       ? this.#tools.aroundFault(aimed, execute)
@@ -170,22 +168,6 @@ export class FaultSteps {
       injectedMs,
       ...(observed && { observed }),
     };
-  }
-
-  /** Heals a running election once the run is cancelled, because it may last for dozens of election timeouts. */
-  async #untilCancelled<T>(election: Promise<T>): Promise<T> {
-    const { run, cancelled } = this.#context;
-    const ended = new AbortController();
-    const healOnCancel = async () => {
-      while (!ended.signal.aborted) {
-        const faults = cancelled.aborted ? run.observer.observation().faults : [];
-        const ids = faults.flatMap(({ id, type }) => (type === 'elect' ? id : []));
-        if (ids.length > 0) await run.faults.execute({ type: 'heal', ids });
-        await pause(cancelPollMs, ended.signal, this.#clock);
-      }
-    };
-    const [result] = await Promise.all([election.finally(() => ended.abort()), healOnCancel()]);
-    return result;
   }
 
   async #warnOfUnreached(processes: readonly string[]): Promise<void> {

@@ -65,7 +65,6 @@ async function play(
       faults: { execute, faults: () => [], traffic },
     },
     interrupted: new AbortController().signal,
-    cancelled: new AbortController().signal,
     faults: { healed: async () => {}, periods: [] },
     untilBaseline: async () => {},
     until: async (ms: number) => {
