@@ -6,7 +6,7 @@ settle: 0s
 expect: { oneLeader: per-term }
 steps:
   - say: A member votes only once in a term, so it saves its term and its vote before it responds. The column VOTE shows whom each member has voted for in its term.
-    tries: 4
+    tries: 6 # The request of $b is lost if $b sends it before it has reconnected to $c.
     sequence:
       - { names: { a: leader, b: follower, c: voters } }
       # Or $c could win a pre-vote, and vote for itself.

@@ -127,11 +127,18 @@ export class LinkFaults implements PeerFaults {
   }
 
   cutOf(direction: Direction, message: Message): CutMode | null {
-    const peer = direction === 'outgoing' ? message.to : message.from;
-    const rules = this.#rules[directions[direction]].get(peer);
+    const rules = this.#rulesOn(direction, message);
     // This is the usual case. It is checked thousands of times when held messages are released.
     if (rules === undefined) return null;
     return worstCut(rules.filter((rule) => isAbout(rule, message)));
+  }
+
+  loses(direction: Direction, message: Message): boolean {
+    return this.#rulesOn(direction, message)?.some((rule) => isAbout(rule, message) && this.#drawsLoss(rule)) ?? false;
+  }
+
+  #rulesOn(direction: Direction, message: Message): readonly Rule[] | undefined {
+    return this.#rules[directions[direction]].get(direction === 'outgoing' ? message.to : message.from);
   }
 
   latenessMax(direction: Direction, peer: bigint): number {
@@ -148,10 +155,14 @@ export class LinkFaults implements PeerFaults {
     if (cut !== null) return cut;
     let delayMs = 0;
     for (const rule of rules) {
-      if (rule.loss > 0 && this.#random.below(lossScale) < rule.loss) return 'drop';
+      if (this.#drawsLoss(rule)) return 'drop';
       delayMs += rule.delayMs + this.#jitter(rule.jitterMs);
     }
     return delayMs > 0 ? delayMs : 'pass';
+  }
+
+  #drawsLoss({ loss }: Rule): boolean {
+    return loss > 0 && this.#random.below(lossScale) < loss;
   }
 
   /** Returns a random value from -jitterMs to +jitterMs. */

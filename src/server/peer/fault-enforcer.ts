@@ -42,7 +42,9 @@ export class FaultEnforcer {
     const { faults } = this.#context;
     for (const [line, { direction, peer }] of this.#lines)
       this.#delayed.shorten(line, faults.latenessMax(direction, peer));
-    this.#held.review(({ direction, message }) => fateUnder(faults.cutOf(direction, message)));
+    this.#held.review(({ direction, message }) =>
+      fateUnder(faults.cutOf(direction, message) ?? (faults.loses(direction, message) ? 'drop' : null)),
+    );
   }
 
   /** Handles an outgoing message that may not pass. */

@@ -19,6 +19,8 @@ export interface PeerFaults {
   incoming(message: Message): FaultVerdict;
   /** Returns what a cut would do to a message now, ignoring delays and losses, or null if there is no cut. The message is not counted. */
   cutOf(direction: Direction, message: Message): CutMode | null;
+  /** Returns whether a loss takes a message that a cut has held. Each call is a new draw. The message is not counted. */
+  loses(direction: Direction, message: Message): boolean;
   /**
    * Returns by how many milliseconds a message on a link with a peer can be late now: 0 if the link is whole, Infinity while it is cut.
    */
@@ -43,6 +45,7 @@ export const noFaults: PeerFaults = {
   outgoing: () => 'pass',
   incoming: () => 'pass',
   cutOf: () => null,
+  loses: () => false,
   latenessMax: () => 0,
   requestVerdict: () => 0,
   watch: () => {},

@@ -117,6 +117,15 @@ it('messages are late by at most the sum of the delays, and wait while the link 
 });
 
 describe('what is held', () => {
+  it('meets the losses of its link and type', () => {
+    const links = faults({ loss: 1, messages: ['MsgVote'] }, { delayMs: 5 });
+    expect(links.loses('outgoing', out(peer, messageType.vote))).toBe(true);
+    expect([links.loses('outgoing', out()), links.loses('outgoing', out(other, messageType.vote))]).toEqual([
+      false,
+      false,
+    ]);
+  });
+
   it('is told of each change, and of what cuts it now', () => {
     const links = faults({ cut: 'hold' }, { cut: 'drop', direction: 'in', messages: ['MsgVote'] });
     const seen: unknown[] = [];

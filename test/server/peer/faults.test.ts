@@ -17,6 +17,7 @@ class TestFaults implements PeerFaults {
   outgoing: (message: Message) => FaultVerdict = noFaults.outgoing;
   incoming: (message: Message) => FaultVerdict = noFaults.incoming;
   cutOf: PeerFaults['cutOf'] = noFaults.cutOf;
+  loses: PeerFaults['loses'] = noFaults.loses;
   latenessMax: PeerFaults['latenessMax'] = noFaults.latenessMax;
   requestVerdict: PeerFaults['requestVerdict'] = noFaults.requestVerdict;
   isSilent: (peer: bigint) => boolean = noFaults.isSilent;
@@ -197,6 +198,17 @@ describe('messages that a cut holds', () => {
     expect(b.received.map(({ commit }) => commit)).toEqual([...commits, 1_000]);
     expect(a.transport.held(b.id)).toMatchObject({ outHeld: 0, outLate: 1_000, outOverflowed: 0 });
     expect(a.unreachable).toEqual([]);
+  });
+
+  it('do not escape a loss that outlasts the cut', async () => {
+    const faults = new TestFaults();
+    const [a, b] = await pair({ faults });
+    faults.loses = (_, { commit }) => commit === 1;
+    faults.cut('hold');
+    a.transport.send([1, 2].map((commit) => heartbeat(a, b, commit)));
+    faults.cut(null);
+    await until(() => b.received.length > 0);
+    expect(b.received.map(({ commit }) => commit)).toEqual([2]);
   });
 
   it('wait at the receiving end too, whatever becomes of their sender', async () => {
