@@ -87,7 +87,11 @@ async function prepare(tools: SequenceTools, triedMs: number | null): Promise<Re
   const measured = await measureElection(tools);
   if (!measured.ok) return err({ detail: measured.error });
   members.electionMs = timeoutFromFailover(measured.value);
-  return prepare(tools, null);
+  const prepared = await prepare(tools, null);
+  if (prepared.ok) return prepared;
+  // No step shows that partition.
+  const detail = `after the leader was cut off to measure the election timeout, ${prepared.error.detail}`;
+  return err({ ...prepared.error, detail });
 }
 
 /** Cuts the leader off from its peers, and resolves to the time until another member leads. */

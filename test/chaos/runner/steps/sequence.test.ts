@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ok } from '../../../../src/base/result.ts';
+import { err, ok } from '../../../../src/base/result.ts';
 import type { WriteOptions } from '../../../../src/chaos/load/chosen-writes.ts';
 import { MemberSteps } from '../../../../src/chaos/runner/clusters/member-steps.ts';
 import type { StepContext } from '../../../../src/chaos/runner/context/step-context.ts';
@@ -17,6 +17,8 @@ interface Behaviour {
   readonly victories?: readonly boolean[];
   readonly failsOver?: boolean;
   readonly acknowledges?: boolean;
+  /** How many waits for a recovery succeed. The default is all. */
+  readonly recoveries?: number;
   /** The links, as `from>to`, that carry traffic all the time. The default is all. */
   readonly busy?: readonly string[];
   /** What each check of progress in turn finds. */
@@ -26,10 +28,9 @@ interface Behaviour {
 }
 
 /** `a` leads, and `b` replaces it 400 ms after the first cut. */
-async function play(
-  sequence: string,
-  { victories = [], failsOver = true, acknowledges = true, busy, sentBefore = {}, examined = [] }: Behaviour = {},
-) {
+async function play(sequence: string, behaviour: Behaviour = {}) {
+  const { victories = [], failsOver = true, acknowledges = true, recoveries = Infinity } = behaviour;
+  const { busy, sentBefore = {}, examined = [] } = behaviour;
   const cluster = new FakeCluster();
   const { clock } = cluster;
   cluster.elect('a');
@@ -69,7 +70,7 @@ async function play(
     untilBaseline: async () => {},
     until: async (ms: number) => {
       recoveryWaits.push(ms);
-      return ok(undefined);
+      return recoveryWaits.length > recoveries ? err('a is down') : ok(undefined);
     },
     warn: () => {},
   } as unknown as StepContext;
@@ -132,6 +133,8 @@ it.each<[string, Behaviour, string]>([
     'not reached in 3 tries: line 1, fault elect x, until elected: c has voted',
   ],
   [elect, { failsOver: false }, 'nobody had replaced a, so the election timeout is unknown'],
+  [elect, { recoveries: 0 }, 'not reached: a is down'],
+  [elect, { recoveries: 1 }, 'not reached: after the leader was cut off to measure the election timeout, a is down'],
   ['{ wait: c is leader, within: 1 timeout }', {}, 'c is follower in term 1'],
   ['{ writes: 3, to: b }', { acknowledges: false }, 'b has acknowledged 0 of 3 writes (status 421)'],
   ['{ writes: 3, until: acknowledged, within: 1 timeout }', { acknowledges: false }, 'b has acknowledged 0 of 3'],
