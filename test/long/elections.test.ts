@@ -11,11 +11,16 @@ const bugs = [
   ['votes-for-any-log', 'laggard', /elect b --voters c: .* voted for/],
   ['votes-for-older-log', 'long-tail', /elect a --voters c: .* voted for/],
 ] as const;
+const runsMax = 3;
 
 it.concurrent.for(bugs)('finds %s with %s', async ([bug, name, story], test) => {
   const { folder, chaos } = chaosProject(test, {});
   await execa(process.execPath, ['scripts/plant-bug.mjs', bug, join(folder, 'member')], { cwd: root });
-  expect(await chaos(`run ${sequence(name)} --etcd member/shims --fail-fast --discard-data`, 1)).toMatch(story);
+  const failingRun = () => chaos(`run ${sequence(name)} --etcd member/shims --fail-fast --discard-data`, 1);
+  // The election that measures the election timeout can show the bug too, and end the run before the sequence begins.
+  let output = await failingRun();
+  for (let runs = 1; runs < runsMax && !story.test(output); runs++) output = await failingRun();
+  expect(output).toMatch(story);
 });
 
 it.for(bugs)('passes without %s, because the voter refuses', async ([, name], test) => {
