@@ -2,9 +2,9 @@
 import { join } from 'node:path';
 import { type Member, startCluster } from 'clusterctl';
 import { describe, expect, it } from 'vitest';
-import { exitCodeOf, scratchFolder, untilLogged } from '../support/clusters.ts';
+import { untilLogged } from '../support/clusters.ts';
 import { bundledEtcd, TestMember } from '../support/member.ts';
-import { writeProcfile } from '../support/procfile.ts';
+import { freePorts } from '../support/ports.ts';
 import { realProgram, run } from '../support/real-etcd.ts';
 import { until } from '../support/until.ts';
 
@@ -147,22 +147,30 @@ describe.skipIf(skipped !== '')(`maintenance of bundled members${skipped}`, () =
   });
 
   it('tells a member that was removed what to do with its directory', async () => {
-    const saysOf = async (program: string): Promise<string> => {
-      const flags = ['--strict-reconfig-check=false'];
-      const procfile = await writeProcfile(scratchFolder(), [program, program, program], { flags });
-      await using cluster = await startCluster({ procfile });
-      const endpoints = `--endpoints=${cluster.endpoints.slice(1)}`;
+    // Without a supervisor, because etcd 3.6.5 panics if a Status request meets its removal.
+    const saysOf = async (binary: string): Promise<string> => {
+      const ports = await freePorts(6);
+      const founders = [0, 1, 2].map((at) => ({ name: `infra${at + 1}`, ports: ports.slice(2 * at, 2 * at + 2) }));
+      const cluster = founders.map(({ name, ports: [, peer] }) => `${name}=http://127.0.0.1:${peer}`);
+      const flags = [`--initial-cluster=${cluster}`, '--strict-reconfig-check=false'];
+      const create = (at: number) => TestMember.create({ ...founders[at], binary, flags, discovers: true });
+      await using removed = await create(0);
+      await using second = await create(1);
+      await using third = await create(2);
+      await Promise.all([removed, second, third].map((member) => member.start().ready));
+      const exited = new Promise((resolve) => removed.process?.once('close', resolve));
+      const endpoints = `--endpoints=${second.endpoint},${third.endpoint}`;
       const { stdout } = await run(etcdctl, [endpoints, 'member', 'list']);
       const [id = ''] = /^.*(?=, started, infra1,)/m.exec(stdout) ?? [];
       expect(await run(etcdctl, [endpoints, 'member', 'remove', id])).toMatchObject({ code: 0 });
-      expect(await exitCodeOf(cluster, 'etcd1')).toBe(0);
-      const told = (await cluster.log('etcd1')).split('\n').filter((line) => line.includes('"level":"warn","ts"'));
+      expect(await exited, removed.log).toBe(0);
+      const told = removed.log.split('\n').filter((line) => line.includes('"level":"warn","ts"'));
       return told
         .map((line) => String((JSON.parse(line) as { msg: unknown }).msg))
         .filter((text) => text === 'server error' || text.startsWith('data-dir'))
         .join(', ');
     };
-    const [ours, real] = await Promise.all([saysOf('etcd'), saysOf(etcd)]);
+    const [ours, real] = await Promise.all([saysOf(bundledEtcd), saysOf(etcd)]);
     expect(real).toBe('server error, data-dir used by this member must be removed');
     expect(ours).toBe(real);
   });

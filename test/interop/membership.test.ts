@@ -103,7 +103,7 @@ describe.skipIf(missing)(`members of a mixed cluster${skipped}`, () => {
     for (const endpoint of all) expect(await load.violations(endpoint)).toEqual([]);
     expect(new Set(await hashesOf(all)).size).toBe(1);
     const code = await exitCodeOf(cluster, 'etcd3');
-    // Removed members of etcd 3.4 sometimes end with 2.
+    // A real etcd may panic if a Status request meets its removal.
     if (programs[2] === 'etcd') expect(code).toBe(0);
   });
 });
