@@ -90,6 +90,8 @@ export class ModelledCluster {
 export class ModelledRun {
   readonly cluster: ModelledCluster;
   readonly log: string[] = [];
+  /** The members that run, but have no role yet and serve nothing. */
+  readonly loading = new Set<string>();
   /** Called before and after each step. */
   onStep: () => void = () => {};
   /** Resolves when the run has ended. Its steps never return from then on. */
@@ -99,6 +101,8 @@ export class ModelledRun {
   #names: readonly string[] = [];
   /** `held` waits for its replacement. */
   readonly #states = new Map<string, 'running' | 'down' | 'held'>();
+  /** A member serves clients only once it has had a quorum since its start. */
+  readonly #serving = new Set<string>();
   readonly #never = new AbortController().signal;
 
   constructor(cluster: ModelledCluster) {
@@ -169,6 +173,8 @@ export class ModelledRun {
       if (entry !== undefined && told.length === cluster.entries.length) cluster.join(name, entry);
     }
     this.#states.set(name, cluster.entries.some(({ id }) => id === cluster.idIn(name)) ? 'running' : 'down');
+    this.#serving.delete(name);
+    if (this.hasQuorum()) for (const one of this.#names) this.#serving.add(one);
   }
 
   #runWith(size: number): void {
@@ -195,7 +201,9 @@ export class ModelledRun {
     const method = path.split('/').at(-1);
     const refused = (message: string) => err({ message, origin: 'server' });
     const isVoter = (name: string) => cluster.entries.some((one) => one.id === cluster.idIn(name) && !one.isLearner);
-    if (!names.some((name) => this.#states.get(name) === 'running' && isVoter(name))) return refused('unavailable');
+    const serves = (name: string) =>
+      this.#states.get(name) === 'running' && this.#serving.has(name) && !this.loading.has(name);
+    if (!names.some((name) => serves(name) && isVoter(name))) return refused('unavailable');
     if (method === 'UserList') return cluster.hasAuth ? refused(rpcErrors.userEmpty.message) : ok({});
     if (!this.hasQuorum() && request.linearizable !== false) return refused('no leader');
     // The last running voter leads, so that the first endpoint is a follower.
@@ -228,7 +236,10 @@ export class ModelledRun {
     const processes = {
       all: () => this.#names.map(handle),
       kill: (name: string) => this.#step(() => void this.#states.set(name, 'down')),
-      startNewMember: (name: string) => this.#step(() => ok(this.start(name, true))),
+      startNewMember: (name: string) => {
+        this.log.push(`${name}: started`);
+        return this.#step(() => ok(this.start(name, true)));
+      },
       note: (name: string, text: string) => this.log.push(`${name}: ${text}`),
     };
     const connect = async (endpoints: readonly MemberEndpoint[]) => {
@@ -236,7 +247,9 @@ export class ModelledRun {
       const call = (path: string, request: Request) => this.#step(() => this.#respond(names, path, request));
       return { call, close() {} } as unknown as EtcdClient;
     };
-    return { processes, connect } as unknown as FaultTools;
+    const roleOf = (name: string) => (this.loading.has(name) ? null : this.hasQuorum() ? 'follower' : 'pre-candidate');
+    const reports = async (names: readonly string[]) => new Map(names.map((name) => [name, { role: roleOf(name) }]));
+    return { processes, connect, reports } as unknown as FaultTools;
   }
 
   #process(name: string): MemberProcess {

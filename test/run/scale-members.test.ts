@@ -123,6 +123,16 @@ it('a new member joins although another was removed after it had been added', as
   expectWhole(cluster, 4);
 });
 
+it('a removed member is not started with its old data while the others are slow to start', async () => {
+  const cluster = clusterOf(3);
+  new ModelledRun(cluster).remove(0xa2n);
+  writeFaultNote(join(cluster.stateDir, 'etcd2'), { type: 'removed' });
+  const run = new ModelledRun(cluster);
+  run.loading.add('etcd1').add('etcd3');
+  await finished(run.settle());
+  expect(run.log).toEqual([expect.stringContaining('etcd2: the change of membership is not finished')]);
+});
+
 it('a learner from outside is never promoted, and the remedy of scale works', async () => {
   const cluster = clusterOf(3);
   const first = new ModelledRun(cluster);

@@ -32,6 +32,8 @@ interface Finishing {
   readonly replace: Replace;
   /** The members that have been started with their old data. One that exits is not started again. */
   readonly revived: Set<string>;
+  /** For each member: since when the others have campaigned in vain, in `performance.now()`. */
+  readonly campaignsSinceMs: Map<string, number>;
 }
 
 /** An error says what the next step waits for. */
@@ -39,6 +41,8 @@ type Step = Result<void, string>;
 
 const timeoutMs = 60_000;
 const pollMs = 100;
+/** Members that have a quorum elect a leader within this time. */
+const electionMs = 5_000;
 const done: Step = ok(undefined);
 const noQuorum: Step = err('the cluster has no quorum');
 
@@ -48,7 +52,7 @@ export async function finishChanges(tools: FaultTools, replace: Replace, signal:
   const open = new Map(
     processes.all().flatMap(({ name, generated }) => (generated && hasToJoin(generated.dataDir) ? [[name, '']] : [])),
   );
-  const finishing: Finishing = { tools, replace, revived: new Set() };
+  const finishing: Finishing = { tools, replace, revived: new Set(), campaignsSinceMs: new Map() };
   const giveUp = (name: string, reason: string) => {
     open.delete(name);
     if (!signal.aborted) processes.note(name, `the change of membership is not finished: ${reason}`);
@@ -67,7 +71,7 @@ export async function finishChanges(tools: FaultTools, replace: Replace, signal:
     return open.size === 0;
   };
   await pollUntil(round, { timeoutMs, signal, pause: () => pause(pollMs, signal) });
-  for (const [name, reason] of open) giveUp(name, `${reason}: start all members, and run clusterctl scale again`);
+  for (const [name, reason] of open) giveUp(name, `${reason}: start all members, and then run clusterctl scale`);
 }
 
 /** Throws if another attempt would not help. */
@@ -86,9 +90,8 @@ async function takeStep(name: string, finishing: Finishing): Promise<Step> {
       ? finishRemoval(name, read.value, finishing)
       : finishJoining(name, read.value, tools);
   if (isAboutRights(read.error)) throw new Error(explained(read.error));
-  // If the others have been removed meanwhile, this member is the cluster.
-  const isLast = othersOf(name, tools).every((other) => other.state === 'stopped' || isHeld(other.name, tools));
-  if (isLast && hasToBeReplaced(dataDir) && hasData(dataDir) && !isOutdated(dataDir)) await revive(name, finishing);
+  if (hasToBeReplaced(dataDir) && hasData(dataDir) && !isOutdated(dataDir) && (await mayBeNeeded(name, finishing)))
+    await revive(name, finishing);
   return err(read.error.message);
 }
 
@@ -175,6 +178,22 @@ function isNeededForQuorum(
     generated !== null && hasToBeReplaced(generated.dataDir) ? [listedAt(voters, generated.peerUrl)] : [],
   );
   return !own.isLearner && voters.filter((one) => !held.includes(one)).length < quorumOf(voters.length);
+}
+
+/**
+ * Whether the others, none of which responds, may lack this member: a member serves nothing until it has had a quorum.
+ * Members that are still starting do not count, because a removed member that is started exits.
+ */
+async function mayBeNeeded(name: string, { tools, campaignsSinceMs }: Finishing): Promise<boolean> {
+  const others = othersOf(name, tools).filter((other) => other.state !== 'stopped' && !isHeld(other.name, tools));
+  // If the others have been removed meanwhile, this member is the cluster.
+  if (others.length === 0) return true;
+  const reports = await tools.reports(others.map((other) => other.name));
+  const roles = others.map((other) => reports.get(other.name)?.role ?? null);
+  const sinceMs = campaignsSinceMs.get(name) ?? performance.now();
+  if (roles.includes(null) || !roles.some((role) => role?.endsWith('candidate'))) campaignsSinceMs.delete(name);
+  else campaignsSinceMs.set(name, sinceMs);
+  return campaignsSinceMs.has(name) && performance.now() - sinceMs >= electionMs;
 }
 
 function isHeld(name: string, tools: FaultTools): boolean {
