@@ -177,7 +177,7 @@ async function clustersFor(
   { fabric, ports }: RunResources,
 ): Promise<Result<ReadonlyMap<string, GeneratedCluster>, string>> {
   const stateDir = stateDirOf(options);
-  const portChoice = portOptions(options);
+  const portChoice = { ...portOptions(options), ofRun: ports };
   const found = options.isIsolated ? { ...portChoice, start: isolatedPortStart(), known: null } : portChoice;
   const links = { route: fabric.route, tls: options.tls };
   const clusters = await clustersOf(specs, stateDir, starting, links, found);

@@ -157,6 +157,8 @@ async function replaceMember(
   const { dataDir, peerUrl } = ownMember(target, tools);
   await requireRoot(target, tools);
   const client = await clientWithout(target, tools);
+  // A request would wait for members that are stopping. The next start finishes the change.
+  signal.addEventListener('abort', () => client.close(), { once: true });
   try {
     // After a run that was killed, the member waits for its replacement. Killing it would end that wait, and seem to
     // end the member.
@@ -172,6 +174,7 @@ async function replaceMember(
     const started = await startNewMember(target, tools, signal);
     if (!started.ok) return started;
     await pause(learnerMs, signal);
+    signal.throwIfAborted();
     if (isLearnerFirst)
       await insist(() => tryPromotion(addition.added.id, endpointsWithout(target, tools), tools), signal);
     return await becomesReady(target, tools, signal);

@@ -22,6 +22,8 @@ export interface PortOptions {
   readonly start: number;
   /** The folder that lists the state folders of this user (known-clusters.ts), or null if there is none. */
   readonly known: string | null;
+  /** The client ports that the run has had. `first` does not bind a cluster that it has loaded, whose members may have moved since. */
+  readonly ofRun?: ReadonlySet<number>;
 }
 
 const anyPorts: PortOptions = { first: null, start: 0, known: null };
@@ -53,7 +55,9 @@ export async function loadOrCreateCluster(
     const keptNames = kept.members.map((member) => member.name);
     if (keptNames.join() === memberNames.join()) {
       const first = kept.members[0]?.clientPort ?? null;
-      if (portChoice.first === null || firstPort(portChoice.first, taken) === first) return checkPorts(kept, starting);
+      const isLoaded = kept.members.some(({ clientPort }) => portChoice.ofRun?.has(clientPort));
+      if (isLoaded || portChoice.first === null || firstPort(portChoice.first, taken) === first)
+        return checkPorts(kept, starting);
       return err(
         `the first member of the cluster in ${stateDir} has client port ${first}: leave out --client-port, choose another --state-dir, ` +
           'or begin with empty data (--fresh)',

@@ -77,8 +77,13 @@ it('a start goes on without members that etcdctl has removed, scale replaces the
 
   const replacing = clusterctl('fault', 'replace', 'etcd3', '--learner', '--promote-after', '50m');
   await expect.poll(members, patience).toContainEqual(expect.stringMatching(/started, etcd3, .*true$/));
-  await Promise.all([clusterctl('stop'), replacing]);
+  await clusterctl('stop');
+  expect((await replacing).stderr).toContain('the run was stopped during the fault');
   expect(await start()).toMatchObject({ exitCode: 0 });
   await expect.poll(learners, patience).toEqual(['false', 'false', 'false']);
+
+  // --client-port names the port that this member leaves.
+  expect(await clusterctl('fault', 'replace', 'etcd1', '--new-address')).toMatchObject({ exitCode: 0 });
+  expect((await clusterctl('endpoints')).stdout).not.toContain(`:${port},`);
   expect((await clusterctl('etcdctl', 'get', 'key')).stdout).toBe('key\nkept');
 }, 180_000);
