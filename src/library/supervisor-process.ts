@@ -45,6 +45,7 @@ export class SupervisorProcess {
     if (this.#closing !== null) throw closed();
     // With a timeout, a busy machine or a blocking call of this program would look like the end of the cluster.
     const reply = await askSupervisor(this.ready.control, request, 0);
+    if (reply?.ok !== true && this.#closing !== null) throw closed();
     if (reply === null) throw this.#ended();
     if (!reply.ok) throw new ClusterError('refused', reply.error);
     return reply;
