@@ -55,11 +55,13 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
   let isKept = keptIn !== null;
   const reasons: string[] = [];
   const warnings: string[] = [];
+  let hasWarnedOfEnd = false;
   const redactor = redactorOf(file, await quietPlan(file, options.flags));
   const noVerdict = (...more: string[]) =>
     redactor.redact(withoutVerdict(file, options, startMs, [...reasons, ...more]));
   const report = (notice: Notice) => {
     if (isWarning(notice)) warnings.push(atPlace(notice.place, notice.text));
+    hasWarnedOfEnd ||= isWarning(notice) && interrupted.aborted;
     reasons.push(noticeText(notice));
     screen.report(redactor.redact(notice));
   };
@@ -107,7 +109,8 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
       ? { ...run.value, ...(warnings.length > 0 && { warnings: redactor.redact(warnings) }) }
       : noVerdict();
     if (run.ok || keptIn !== null) await writeEvidence(result, folder).catch(evidenceIsMissing);
-    if (!run.ok) return { type: run.error, result };
+    // What an interrupted run warns of, such as a missing member, is not healed.
+    if (!run.ok) return { type: hasWarnedOfEnd ? 'failed' : run.error, result };
     isKept ||= result.outcome !== 'passed';
     screen.close(result, isKept ? folder : null);
     return { type: 'begun', result };

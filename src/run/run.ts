@@ -429,7 +429,8 @@ export class Run {
       ({ declared, process }) => declared !== undefined && !(this.options.isIsolated && process?.data?.isInStateDir),
     );
     const names = members.map(({ name }) => name);
-    for (const text of removalWarnings(stateDirOf(this.options), names)) this.#report(warning(text));
+    for (const text of removalWarnings(stateDirOf(this.options), names, this.options.isIsolated))
+      this.#report(warning(text));
   }
 
   /** Watches the members all the time. They have no output, so their logs show what is observed of them. */

@@ -16,12 +16,12 @@ export function noteRemoval(stateDir: string, member: string, isRemoved: boolean
   } else removeIfThere(noteOf(stateDir, member));
 }
 
-/** Returns a warning with the remedy for each of these members that has a note. */
-export function removalWarnings(stateDir: string, members: readonly string[]): readonly string[] {
+/** Returns a warning with the remedy for each of these members that has a note. A temporary state folder is not part of the remedy. */
+export function removalWarnings(stateDir: string, members: readonly string[], isTemporary: boolean): readonly string[] {
   return members
     .filter((member) => existsSync(noteOf(stateDir, member)))
-    .map(
-      (member) =>
-        `${member} may be missing from its cluster, because a change of members is unfinished: while the cluster runs, add it with clusterctl fault replace ${shellWord(member)}, or add it yourself and delete ${noteOf(stateDir, member)}`,
-    );
+    .map((member) => {
+      const byHand = isTemporary ? '' : ` and delete ${noteOf(stateDir, member)}`;
+      return `${member} may be missing from its cluster, because a change of members is unfinished: while the cluster runs, add it with clusterctl fault replace ${shellWord(member)}, or add it yourself${byHand}`;
+    });
 }

@@ -98,3 +98,17 @@ it('changes members with the commands of the cluster, and names one that an inte
   expect(readFileSync(join(here.cwd, 'calls'), 'utf8')).toBe('remove b at c\nremove b at c\nadd b at c\n');
   expect(existsSync(join(here.cwd, '.clusterctl/b.missing'))).toBe(false);
 });
+
+it('does not call everything healed if an interrupted scenario leaves a member removed', async () => {
+  const commands = 'remove: "true", add: touch adding; sleep 1000';
+  here.write({
+    ...files,
+    'clusterctl.yaml': files['clusterctl.yaml'].replace('primary', `primary, ${commands}`),
+    's.yaml': 'cluster: { procfile: Procfile }\nsteps: [{ fault: replace b }]',
+  });
+  const run = here.run('chaos', 'run', 's.yaml');
+  await until(() => existsSync(join(here.cwd, 'adding')));
+  run.child.kill('SIGINT');
+  expect((await run.ended).code).toBe(130);
+  expect(run.stderr).toMatch(/b(\.1)? may be missing from its cluster.* or add it yourself\n.*interrupted\n$/);
+});
