@@ -64,6 +64,15 @@ it.each([
   expect(checkOf('caught-up')({ ...observation, processes })).toBe(problem);
 });
 
+it('names the members that faults keep down while a scenario waits for another one', () => {
+  const observation = cluster([one, two, three], [1, 2]);
+  const processes = observation.processes.map((process) => ({ ...process, ready: false }));
+  const faults = [{ targets: ['etcd2', 'etcd3'], healsMs: null }] as unknown as Observation['faults'];
+  expect(checkOf('caught-up')({ ...observation, processes, faults })).toBe(
+    'etcd1 is not running and ready yet, while faults keep etcd2 and etcd3 down',
+  );
+});
+
 it.each([
   [[one, two], true],
   [[one, two, three], false],

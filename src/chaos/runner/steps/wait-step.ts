@@ -1,4 +1,5 @@
 /** The step `wait` for a state of the whole run, such as `caught-up`. */
+import { listed } from '../../../base/english.ts';
 import { followedLeaders, milestoneCheck, removedMembers } from '../../../supervisor/observe/cluster-progress.ts';
 import { inTerm } from '../../../supervisor/observe/event-text.ts';
 import { isMember, type Observation } from '../../../supervisor/observe/model.ts';
@@ -73,11 +74,12 @@ function absentProblem(now: Observation): string | null {
       ? member !== null && !removed.includes(name)
       : state !== 'stopped' || (exit !== null && exit.code !== 0),
   );
-  const away = awaited.find(
-    ({ name, state, ready }) =>
-      !(state === 'running' && ready) && !faults.some(({ targets }) => targets.includes(name)),
-  );
-  return away === undefined ? null : `${away.name} is not running and ready yet`;
+  const isHit = (name: string) => faults.some(({ targets }) => targets.includes(name));
+  const away = awaited.find(({ name, state, ready }) => !(state === 'running' && ready) && !isHit(name));
+  if (away === undefined) return null;
+  const down = awaited.flatMap(({ name, state }) => (state === 'stopped' && isHit(name) ? name : []));
+  const cause = down.length === 0 ? '' : `, while faults keep ${listed(down, 'and')} down`;
+  return `${away.name} is not running and ready yet${cause}`;
 }
 
 function reached(until: Milestone, now: Observation): string {
