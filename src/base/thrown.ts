@@ -18,6 +18,7 @@ export function messageOf(error: unknown): string {
 
 /** Does the same without the file or address, for sentences that name it themselves. */
 export function reasonOf(error: unknown): string {
+  if (error instanceof AggregateError && error.message === '') return reasonOf(error.errors[0]);
   if (!isSystemError(error)) return error instanceof Error ? error.message : String(error);
   return `${knownErrnoText(error)}${errnoCode(error) === 'EMFILE' ? ' (raise the limit with ulimit -n)' : ''}`;
 }

@@ -11,6 +11,7 @@ import { checkWorkload } from '../../../src/chaos/history/workloads/check.ts';
 import { HttpConnection } from '../../../src/chaos/load/workloads/http-connection.ts';
 import { WorkloadRun } from '../../../src/chaos/load/workloads/workload-run.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
+import { freePorts } from '../../support/ports.ts';
 import { parsed } from '../history/workloads/histories.ts';
 import { scenarioOf } from '../phases/faults/shop.ts';
 
@@ -242,5 +243,18 @@ describe('a refusal that looks like no value', () => {
   it('is not assumed of a replica that gets no data, and rejects writes with an error', async () => {
     const replica = ({ isWrite }: Call): Response => (isWrite ? [403] : [200, '{"revision":1}']);
     expect(await perform(withCode, replica, { read: 'path: v' })).toMatch(/^failed/);
+  });
+});
+
+it.each(['127.0.0.1', 'localhost'])('a refused connection to %s names the address once', async (host) => {
+  const [port] = await freePorts(1);
+  const http = `{ read: GET http://${host}:${port}/$KEY, write: POST http://${host}:${port}/$KEY/$VALUE }`;
+  const { load } = scenarioOf(`load: { workload: register, http: ${http} }`);
+  if (load.type !== 'workload' || load.plan.client.type !== 'http') return expect.unreachable();
+  const connection = new HttpConnection({ ...load.plan.client, workload: 'register', route: ok, variables: {} });
+  onTestFinished(() => connection.close());
+  expect(await connection.ask({ type: 'read', key: 'k' })).toEqual({
+    type: 'unsent',
+    reason: `${host}:${port}: connection refused`,
   });
 });

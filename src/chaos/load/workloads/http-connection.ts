@@ -4,7 +4,7 @@ import http from 'node:http';
 import https from 'node:https';
 import { errnoCode } from '../../../base/go/errno.ts';
 import type { Result } from '../../../base/result.ts';
-import { messageOf } from '../../../base/thrown.ts';
+import { reasonOf } from '../../../base/thrown.ts';
 import type { Request, Workload } from '../../history/workloads/history.ts';
 import {
   filled,
@@ -71,7 +71,7 @@ export class HttpConnection implements Connection {
         request = next;
       } catch (error) {
         const isUnsent = hops === 0 && errnoCode(error) === 'ECONNREFUSED';
-        return { type: isUnsent ? 'unsent' : 'disconnected', reason: `${url.host}: ${messageOf(error)}` };
+        return { type: isUnsent ? 'unsent' : 'disconnected', reason: `${url.host}: ${reasonOf(error)}` };
       }
     }
     return { type: 'error', reason: `more than ${redirectsMax} redirects` };
