@@ -100,6 +100,7 @@ export async function planWithConfig(
     ...portProblems(
       config,
       specs.filter((spec) => spec !== application),
+      options.basePort === 'auto',
     ),
   ];
   reportAll(

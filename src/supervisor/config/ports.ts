@@ -55,11 +55,17 @@ export function declaredPorts(config: Config, spec: Instance): Readonly<Record<s
   return ownPortVariables({ port: ownSettings(config, spec).port === null ? null : port, ports });
 }
 
-/** Yields a sentence for each port of `port` and `ports` that these instances cannot have. */
-export function* portProblems(config: Config, specs: readonly Instance[]): Generator<string> {
+/**
+ * Yields a sentence for each port of `port` and `ports` that these instances cannot have. With `isProvisional`, the
+ * ports that follow from the base port will still move, and so cannot collide with a fixed one.
+ */
+export function* portProblems(config: Config, specs: readonly Instance[], isProvisional = false): Generator<string> {
   const owners = new Map<string, string>();
   const advice = 'give one of them another number, or another host';
-  const addressOf = (spec: Instance, port: unknown) => `${ownSettings(config, spec).host ?? defaultHost}:${port}`;
+  const isFixed = (spec: Instance, port: unknown) =>
+    Object.values(ownPortVariables(portsOf(config, { ...spec, port: null }))).includes(String(port));
+  const addressOf = (spec: Instance, port: unknown) =>
+    `${ownSettings(config, spec).host ?? defaultHost}:${isProvisional && !isFixed(spec, port) ? '+' : ''}${port}`;
   for (const spec of specs) {
     const { ports } = portsOf(config, spec);
     const lacking = Object.keys(ownSettings(config, spec).ports).find((name) => !Object.hasOwn(ports, name));

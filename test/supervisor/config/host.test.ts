@@ -16,6 +16,18 @@ it.each([
   expect([...portProblems(config, specs)]).toEqual(problems);
 });
 
+it.each([
+  ['a: { port: 200 }', 0],
+  ['a: { port: 210 }, b: { ports: { x: auto } }', 0],
+  ['a: { port: 200 }, b: { port: 200 }', 1],
+  ['a: { port: 200 }, b: { ports: { x: 200 } }', 2],
+])('compares only the fixed ports of { %s } while the base port is provisional', (settings, count) => {
+  const { config } = parsed(`processes: { ${settings} }`);
+  const numbered = specs.map((spec, at) => ({ ...spec, port: 100 * (at + 1) }));
+  expect([...portProblems(config, numbered)]).not.toEqual([]);
+  expect([...portProblems(config, numbered, true)]).toHaveLength(count);
+});
+
 it.each(['10.0.0.2', '127.example.org', '0.0.0.0'])('rejects the host %s', (host) => {
   expect(parsed(`processes: { a: { host: ${host} } }`).problems[0]?.message).toContain('expected a loopback address');
 });
