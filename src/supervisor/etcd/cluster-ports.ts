@@ -8,7 +8,7 @@ import { holderText } from '../ports/holder.ts';
 import { type GeneratedCluster, type MemberAddress, portCandidates } from './members.ts';
 
 /** The distance between the client ports of members whose ports were chosen by the user. */
-const chosenStep = 10;
+export const chosenStep = 10;
 
 /** Returns a cluster's first client port in the folder's range at `start`, avoiding the folder's other clusters. */
 export function firstPort(start: number, taken: ReadonlySet<number>): number {

@@ -9,7 +9,15 @@ import { dirname, join, resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 import { addFolder, listedFolders } from '../folder-list.ts';
 import { releasePort } from '../ports/claims.ts';
-import { allocate, allocateFrom, checkPorts, claimProblem, firstPort, portProblem } from './cluster-ports.ts';
+import {
+  allocate,
+  allocateFrom,
+  checkPorts,
+  chosenStep,
+  claimProblem,
+  firstPort,
+  portProblem,
+} from './cluster-ports.ts';
 import { type Clusters, hasClusters, readClusters, writeClusters } from './clusters-file.ts';
 import { dropFaultNote, removeAlarmNote, snapshotFolder, writeFaultNote } from './fault-notes.ts';
 import { type GeneratedCluster, type MemberAddress, type PeerLinks, peerUrl } from './members.ts';
@@ -160,10 +168,11 @@ export async function withNewMember(
   const old = recordsOf(stateDir, name).find((folder) => existsSync(folder));
   if (old !== undefined) return err(`${old} contains the data of an earlier ${name}: move or delete the folder`);
   const taken = portsOf(known.value);
+  // An earlier port may be free because its member has moved, and the clients of that member must not reach this one.
   const found =
     portChoice.first === null
       ? await allocate([name], taken, portChoice.start, portsElsewhere(portChoice.known, stateDir))
-      : await allocateFrom(portChoice.first, [name], taken);
+      : await allocateFrom(portChoice.first + chosenStep * kept.members.length, [name], taken);
   const [member] = found.ok ? found.value : [];
   if (member === undefined)
     return found.ok ? err(`there are no free ports for ${name}: stop other clusters, and try again`) : found;

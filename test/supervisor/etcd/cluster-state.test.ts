@@ -13,7 +13,12 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { loadOrCreateCluster, renewCluster } from '../../../src/supervisor/etcd/cluster-state.ts';
+import {
+  loadOrCreateCluster,
+  moveMember,
+  renewCluster,
+  withNewMember,
+} from '../../../src/supervisor/etcd/cluster-state.ts';
 import { releasePort } from '../../../src/supervisor/ports/claims.ts';
 import { freeClientPort, freePorts } from '../../support/ports.ts';
 
@@ -76,6 +81,16 @@ describe('the state of generated clusters', () => {
     const refused = await loadOrCreateCluster(folder, 'other', ['a'], [], direct, at(taken));
     await new Promise((resolve) => server.close(resolve));
     expect(refused.ok ? '' : refused.error).toMatch(/^port \d+ for a is in use.*: choose another --client-port$/);
+  });
+
+  it('does not give a new member the port that another one has left', async () => {
+    const first = await freeClientPort(3);
+    const portChoice = { first, start: 0, known: null };
+    expect(await loadOrCreateCluster(folder, 'etcd', ['a', 'b'], [], direct, portChoice)).toMatchObject({ ok: true });
+    expect(await moveMember(folder, 'a', new Set(), portChoice)).toMatchObject({ ok: true });
+    expect(await withNewMember(folder, 'etcd', 'c', portChoice)).toMatchObject({
+      value: `http://127.0.0.1:${first + 21}`,
+    });
   });
 
   it('takes the same order for two clusters of a folder again, and for other ports once they begin anew', async () => {
