@@ -71,7 +71,8 @@ export async function finishChanges(tools: FaultTools, replace: Replace, signal:
     return open.size === 0;
   };
   await pollUntil(round, { timeoutMs, signal, pause: () => pause(pollMs, signal) });
-  for (const [name, reason] of open) giveUp(name, `${reason}: start all members, and then run clusterctl scale`);
+  for (const [name, reason] of open)
+    giveUp(name, `${reason}: start all members, and then run clusterctl scale with their number`);
 }
 
 /** Throws if another attempt would not help. */
