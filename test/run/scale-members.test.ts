@@ -37,7 +37,7 @@ type Change =
   | { readonly type: 'scale'; readonly size: number }
   | { readonly type: 'replace'; readonly member: number; readonly isLearnerFirst: boolean };
 
-/** One run: it finishes what the last has left, and makes a change. Steps count from its start. */
+/** One run, which finishes interrupted changes and then makes `change`. `endsAt` and `at` count its steps. */
 interface Life {
   readonly change: Change;
   readonly endsAt: number;
@@ -51,15 +51,22 @@ async function live(cluster: ModelledCluster, { change, endsAt, removal }: Life,
   run.onStep = () => {
     const victim = steps === removal?.at ? cluster.entries[removal.member % cluster.entries.length] : undefined;
     const isChanging = victim !== undefined && (victim.name === '' || hasToJoin(join(cluster.stateDir, victim.name)));
-    if (victim !== undefined && run.remove(victim.id) && !isChanging) lost.set(victim.id, victim.name);
-    if (steps++ === endsAt) run.end();
+    if (victim !== undefined) {
+      const isRemoved = run.remove(victim.id);
+      if (isRemoved && !isChanging) lost.set(victim.id, victim.name);
+    }
+
+    if (steps === endsAt) run.end();
+    steps++;
   };
+
   const target = change.type === 'replace' ? `etcd${1 + (change.member % cluster.saved.length)}` : '';
   const work = async () => {
     await run.settle();
     await (change.type === 'scale' ? run.scale(change.size) : run.replace(target, change.isLearnerFirst));
   };
   await finished(Promise.race([work(), run.ended]));
+
   // The user has agreed to lose the data of these members.
   for (const [id, name] of lost)
     if (change.type === 'scale' ? Number(name.slice(4)) > change.size : name === target) lost.delete(id);
@@ -95,13 +102,15 @@ it.each<[number, Change]>([
 });
 
 it('scale ends with the wanted voters and all data after any interruptions and removals from outside', async () => {
-  const [size, member] = [fc.integer({ min: 1, max: 4 }), fc.nat(4)];
+  const size = fc.integer({ min: 1, max: 4 });
+  const member = fc.nat(4);
   const change = fc.oneof(
     fc.record({ type: fc.constant('scale'), size }),
     fc.record({ type: fc.constant('replace'), member, isLearnerFirst: fc.boolean() }),
   );
   const removal = fc.option(fc.record({ at: fc.nat(40), member }), { nil: undefined, freq: 3 });
   const lives = fc.array(fc.record({ change, endsAt: fc.nat(80), removal }), { minLength: 1, maxLength: 4 });
+
   const property = fc.asyncProperty(size, lives, size, async (first, all, wanted) => {
     const cluster = clusterOf(first);
     const lost = new Map<bigint, string>();
@@ -133,7 +142,7 @@ it('a removed member is not started with its old data while the others are slow 
   expect(run.log).toEqual([expect.stringContaining('etcd2: the change of membership is not finished')]);
 });
 
-it('a learner from outside is never promoted, and the remedy of scale works', async () => {
+it('scale refuses a learner that was added from outside, and succeeds once that learner is removed', async () => {
   const cluster = clusterOf(3);
   const first = new ModelledRun(cluster);
   first.remove(cluster.idIn('etcd2') ?? 0n);
@@ -163,17 +172,20 @@ it('scale names a member that the run does not know, and one whose peer URL has 
   expect(cluster.entries).toEqual(before);
 });
 
-it.each([2, 3])('scale fills a voter that was removed and added again from outside, among %i members', async (size) => {
-  const cluster = clusterOf(size);
-  const run = new ModelledRun(cluster);
-  run.remove(0xa2n);
-  cluster.add(cluster.saved[1]?.url ?? '', false);
-  expect(await finished(run.scale(size))).toMatchObject({ ok: true });
-  expectWhole(cluster, size);
-  expect(cluster.idIn('etcd2.removed-1')).toBe(0xa2n);
-});
+it.each([2, 3])(
+  'scale starts an empty member for a voter that was removed and added again from outside, among %i members',
+  async (size) => {
+    const cluster = clusterOf(size);
+    const run = new ModelledRun(cluster);
+    run.remove(0xa2n);
+    cluster.add(cluster.saved[1]?.url ?? '', false);
+    expect(await finished(run.scale(size))).toMatchObject({ ok: true });
+    expectWhole(cluster, size);
+    expect(cluster.idIn('etcd2.removed-1')).toBe(0xa2n);
+  },
+);
 
-it('the notes of earlier releases are finished: one for a learner that never started, and one that was never dropped', async () => {
+it('notes of earlier releases, on an unstarted learner and on a joined voter, end with four voters', async () => {
   const cluster = clusterOf(4);
   new ModelledRun(cluster).remove(0xa4n);
   cluster.add(cluster.saved[3]?.url ?? '', true, true);
@@ -196,7 +208,7 @@ it('scale replaces several removed members, but only as root', async () => {
 });
 
 it.each([true, false])(
-  'replace does not take over a learner from outside that never started (--learner: %s)',
+  'replace removes an unstarted learner that was added from outside, and adds its own member (--learner: %s)',
   async (isLearnerFirst) => {
     const cluster = clusterOf(3);
     const run = new ModelledRun(cluster);

@@ -1,40 +1,66 @@
-/** Keeps repetitions from taking the time of trials that a search must not leave out. Pure. */
+/**
+ * Decides whether the repetition of a failed trial starts now, or waits for the priority trials: the essential trials
+ * and sequences that a search must not leave out. Otherwise, one finding could use up the whole search. Pure.
+ *
+ * While priority trials are queued, a repetition starts only if the time that remains after it is at least
+ * 1. the total time of the repetitions, including this one, so that repetitions get at most half of the time, and
+ * 2. the time that the caller reserves.
+ *
+ * Example: 100 s remain, a sequence is queued, nothing is reserved, and each repetition takes 20 s.
+ *
+ *     repetition   total   remains after it   decision
+ *     first        20 s    80 s               starts
+ *     second       40 s    60 s               starts
+ *     third        60 s    40 s               waits until no priority trial is queued
+ *
+ * If no priority trial is queued, a repetition delays none. It then starts at once, and is not added to the total.
+ */
 import { deferred } from '../../base/deferred.ts';
 
 export class RepetitionBudget {
   readonly #leftMs: () => number;
-  readonly #isContested: () => boolean;
-  /** What the repetitions have taken, or are expected to take, while the time was contested. */
+  readonly #hasQueuedTrials: () => boolean;
+  /** Time spent on repetitions while priority trials were queued. A running repetition counts with its estimate. */
   #spentMs = 0;
-  #changed = deferred();
+  #nextReview = deferred();
 
-  /** `isContested`: such a trial waits, and will start once there is room. Call `review` when that may have changed. */
-  constructor(leftMs: () => number, isContested: () => boolean) {
+  /**
+   * `leftMs` returns the time until the deadline of the search. `hasQueuedTrials` returns whether a priority trial is
+   * queued, and will start as soon as a stack is free.
+   */
+  constructor(leftMs: () => number, hasQueuedTrials: () => boolean) {
     this.#leftMs = leftMs;
-    this.#isContested = isContested;
+    this.#hasQueuedTrials = hasQueuedTrials;
   }
 
   /**
-   * Calls `repeat` at once if the repetitions then have at most half of the time, and leave `reservedMs`. Otherwise calls
-   * it when the time is not contested.
+   * Calls `repeat` as soon as the budget allows, and resolves to its result. `expectedMs` is the estimated duration of
+   * the repetition, and `tookMs` returns the actual one.
    */
   async spend<T>(
     expectedMs: number,
     reservedMs: number,
     repeat: () => Promise<T>,
-    tookMs: (done: T) => number,
+    tookMs: (result: T) => number,
   ): Promise<T> {
-    const fits = () => expectedMs + Math.max(this.#spentMs + expectedMs, reservedMs) <= this.#leftMs();
-    while (this.#isContested() && !fits()) await this.#changed.promise;
-    if (!this.#isContested()) return repeat();
+    while (this.#hasQueuedTrials() && !this.#fits(expectedMs, reservedMs)) await this.#nextReview.promise;
+    if (!this.#hasQueuedTrials()) return repeat();
+
+    // Charge the estimate first, so that concurrent repetitions cannot spend the same time.
     this.#spentMs += expectedMs;
-    const done = await repeat();
-    this.#spentMs += tookMs(done) - expectedMs;
-    return done;
+    const result = await repeat();
+    this.#spentMs += tookMs(result) - expectedMs;
+    return result;
   }
 
+  /** Makes the waiting repetitions check the budget again. Call it whenever `hasQueuedTrials` may have changed. */
   review(): void {
-    this.#changed.resolve();
-    this.#changed = deferred();
+    this.#nextReview.resolve();
+    this.#nextReview = deferred();
+  }
+
+  #fits(expectedMs: number, reservedMs: number): boolean {
+    const totalMs = this.#spentMs + expectedMs;
+    return expectedMs + Math.max(totalMs, reservedMs) <= this.#leftMs();
   }
 }

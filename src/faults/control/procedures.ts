@@ -45,7 +45,7 @@ export class Procedures {
     const cancel = new AbortController();
     const steps = kind.steps(plan, this.#tools);
     const subject = kind.subject?.(plan.command);
-    // What is being undone would undo this one as well.
+    // Wait for pending heals of the same subject, or they would revert this fault.
     const done = Promise.all(this.#about(subject).map(({ ending }) => ending))
       .then(() => steps.begin(cancel.signal, trigger))
       .catch(failure);

@@ -1,6 +1,23 @@
 /**
- * Completes or undoes the changes of membership that notes record. A note is written before its change, so the step that
- * is left follows from the note and etcd's membership together. Every step may be interrupted again.
+ * Completes or undoes the interrupted membership changes of a generated etcd cluster.
+ *
+ * A fault or `scale` writes a note beside a member's data before it changes the membership. So the note says what was
+ * intended, and etcd's member list says how far the change got. Every step here may be interrupted again.
+ *
+ *     note      the member list shows                    step
+ *     removed   no member, or one the quorum can spare   replace it with a new, empty member
+ *     removed   a voter that the quorum needs            undo: start it with its old data, and drop the note
+ *     removed   the same, but it has never started       start it without data: it is the replacement already
+ *     joining   the learner that the note names          promote it, and drop the note
+ *     joining   a voter                                  drop the note once the voter has started
+ *     joining   no member, or another learner            none: `scale` deals with changes from outside
+ *
+ * A list that no quorum has confirmed may be outdated. It justifies starting a member, which may restore the quorum.
+ * All other steps wait for a confirmed list.
+ *
+ * Example: a run is killed during `replace etcd2`, after the note `removed` was written but before etcd was asked.
+ * - With three voters, etcd1 and etcd3 are a quorum, so the next run replaces etcd2.
+ * - With two voters, etcd1 cannot commit the removal alone, so etcd2 stays, with its data.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,16 +44,17 @@ import { type Membership, readMembership, tryPromotion } from './membership-call
 /** Carries out the fault `replace`. */
 export type Replace = (name: string, isLearnerFirst: boolean) => Promise<Result<unknown, string>>;
 
+/** The state of one call of `finishChanges`. */
 interface Finishing {
   readonly tools: FaultTools;
   readonly replace: Replace;
   /** The members that have been started with their old data. One that exits is not started again. */
   readonly revived: Set<string>;
-  /** For each member: since when the others have campaigned in vain, in `performance.now()`. */
+  /** For each member: the `performance.now()` since which its peers have been campaigning. */
   readonly campaignsSinceMs: Map<string, number>;
 }
 
-/** An error says what the next step waits for. */
+/** Success means that nothing is left to do. An error says what the change waits for, and the step is retried. */
 type Step = Result<void, string>;
 
 const timeoutMs = 60_000;
@@ -46,9 +64,10 @@ const electionMs = 5_000;
 const done: Step = ok(undefined);
 const noQuorum: Step = err('the cluster has no quorum');
 
-/** Never rejects. What is not finished keeps its note, and the member's log gets the reason and the remedy. */
+/** Never rejects. A change that fails or times out keeps its note, and the member's log gets the reason. */
 export async function finishChanges(tools: FaultTools, replace: Replace, signal: AbortSignal): Promise<void> {
   const { processes } = tools;
+  // For each member with an unfinished change: what the change waits for.
   const open = new Map(
     processes.all().flatMap(({ name, generated }) => (generated && hasToJoin(generated.dataDir) ? [[name, '']] : [])),
   );
@@ -57,6 +76,7 @@ export async function finishChanges(tools: FaultTools, replace: Replace, signal:
     open.delete(name);
     if (!signal.aborted) processes.note(name, `the change of membership is not finished: ${reason}`);
   };
+
   // One member may need the vote of another, so they take turns.
   const round = async () => {
     for (const name of open.keys()) {
@@ -71,38 +91,45 @@ export async function finishChanges(tools: FaultTools, replace: Replace, signal:
     return open.size === 0;
   };
   await pollUntil(round, { timeoutMs, signal, pause: () => pause(pollMs, signal) });
+
   for (const [name, reason] of open)
     giveUp(name, `${reason}: start all members, and then run clusterctl scale with their number`);
 }
 
-/** Throws if another attempt would not help. */
+/** Takes the next step of the change that this member's note records. Throws if another attempt would not help. */
 async function takeStep(name: string, finishing: Finishing): Promise<Step> {
   const { tools } = finishing;
   const dataDir = findProcess(name, tools)?.generated?.dataDir;
   if (dataDir === undefined || !hasToJoin(dataDir)) return done;
+
   const process = processCalled(name, tools);
-  const own = process.state === 'running' && process.endpoint !== null ? [process.endpoint] : [];
-  const before = JSON.stringify(readFaultNote(dataDir));
-  const read = await readMembership([...endpointsWithout(name, tools), ...own], tools);
-  // A fault has taken over.
-  if (JSON.stringify(readFaultNote(dataDir)) !== before) return done;
+  const ownEndpoint = process.state === 'running' && process.endpoint !== null ? [process.endpoint] : [];
+  const noteBefore = JSON.stringify(readFaultNote(dataDir));
+  const read = await readMembership([...endpointsWithout(name, tools), ...ownEndpoint], tools);
+  // If the note has changed during the request, a new fault is responsible for the member.
+  if (JSON.stringify(readFaultNote(dataDir)) !== noteBefore) return done;
+
   if (read.ok)
     return hasToBeReplaced(dataDir)
       ? finishRemoval(name, read.value, finishing)
       : finishJoining(name, read.value, tools);
   if (isAboutRights(read.error)) throw new Error(explained(read.error));
-  if (hasToBeReplaced(dataDir) && hasData(dataDir) && !isOutdated(dataDir) && (await mayBeNeeded(name, finishing)))
-    await revive(name, finishing);
+
+  // No member has responded. The peers may be waiting for this member's vote.
+  const canBeRevived = hasToBeReplaced(dataDir) && hasData(dataDir) && !isRemovalConfirmed(dataDir);
+  if (canBeRevived) await reviveIfPeersAreStuck(name, finishing);
   return err(read.error.message);
 }
 
+/** Takes the next step for the note `removed`. */
 async function finishRemoval(name: string, { members, isCurrent }: Membership, finishing: Finishing): Promise<Step> {
   const { tools, replace } = finishing;
   const { dataDir, peerUrl } = ownMember(name, tools);
   const listed = listedAt(members, peerUrl);
   const isNeeded = listed !== undefined && isNeededForQuorum(listed, members, name, tools);
   const note = (text: string) => tools.processes.note(name, text);
-  if (isNeeded && listed.name !== '') {
+
+  if (isNeeded && hasEverStarted(listed)) {
     if (!hasData(dataDir)) throw new Error(`the others have no quorum without ${name}, whose data is missing`);
     await revive(name, finishing);
     if (!isCurrent) return noQuorum;
@@ -111,63 +138,72 @@ async function finishRemoval(name: string, { members, isCurrent }: Membership, f
     return done;
   }
   if (!isNeeded && !isCurrent) return noQuorum;
+
   note('this member has been removed, or was about to be: replacing it');
   // Killing a process that waits for its replacement would count as its failure.
   if (processCalled(name, tools).state === 'running') await tools.processes.kill(name);
   const kept = keepOldData(dataDir);
   if (kept !== null) note(`the data of the removed member is kept in ${kept}: delete it if you do not need it`);
+
+  // The replacement has been added as a voter already, and no change can be committed until it runs.
   if (isNeeded) {
     await replaceData(dataDir, { added: listed, listed: members });
     await start(name, tools);
     return noQuorum;
   }
-  // By default, etcd allows one learner.
-  const replaced = await replace(name, !members.some((one) => one.isLearner && one !== listed));
+
+  // By default, etcd allows only one learner. If it has another, the replacement joins as a voter.
+  const hasOtherLearner = members.some((member) => member.isLearner && member !== listed);
+  const replaced = await replace(name, !hasOtherLearner);
   if (!replaced.ok) throw new Error(replaced.error);
   return done;
 }
 
+/** Takes the next step for the note `joining`. */
 async function finishJoining(name: string, { members, isCurrent }: Membership, tools: FaultTools): Promise<Step> {
   const { dataDir, peerUrl } = ownMember(name, tools);
   const listed = listedAt(members, peerUrl);
-  // `scale` names or repairs a change from outside.
-  if (isCurrent && (listed === undefined || (listed.isLearner && !isRecordedLearner(listed, readFaultNote(dataDir)))))
-    return done;
+
+  // Somebody else has removed the member, or added a learner at its address. `scale` reports or repairs that.
+  const isChangedFromOutside =
+    listed === undefined || (listed.isLearner && !isRecordedLearner(listed, readFaultNote(dataDir)));
+  if (isCurrent && isChangedFromOutside) return done;
+
+  // A stopped member is restarted only if a new `--initial-cluster` helps. Otherwise it stays down, with its note.
   if (processCalled(name, tools).state === 'stopped') {
-    if (listed === undefined || !wasToldOthers(dataDir, listed, members)) return done;
+    if (listed === undefined || !hasOutdatedInitialCluster(dataDir, listed, members)) return done;
     await replaceData(dataDir, { added: listed, listed: members });
     await start(name, tools);
     return err(`${name} has not joined`);
   }
+
   if (!isCurrent || listed === undefined) return noQuorum;
   if (listed.isLearner) {
     const promoted = await tryPromotion(listed.id, endpointsWithout(name, tools), tools);
     if (!promoted.ok && isAboutRights(promoted.error)) throw new Error(explained(promoted.error));
     if (!promoted.ok) return err(promoted.error.message);
     tools.processes.note(name, 'promoted: it has caught up, and votes now');
-  } else if (listed.name === '') return err(`${name} has not joined`);
+  } else if (!hasEverStarted(listed)) return err(`${name} has not joined`);
   dropFaultNote(dataDir);
   return done;
 }
 
-/** Whether a new member of ours cannot join, because the members have changed since it was added. */
-function wasToldOthers(dataDir: string, own: ListedMember, members: readonly ListedMember[]): boolean {
+/**
+ * Whether a member that clusterctl has added cannot join, because the membership has changed since. A new etcd member
+ * exits unless its `--initial-cluster` has exactly the peer URLs that the cluster lists.
+ */
+function hasOutdatedInitialCluster(dataDir: string, own: ListedMember, members: readonly ListedMember[]): boolean {
   const note = readFaultNote(dataDir);
-  if (note?.type !== 'joining' || note.initialCluster === undefined || own.name !== '' || hasData(dataDir))
+  if (note?.type !== 'joining' || note.initialCluster === undefined || hasEverStarted(own) || hasData(dataDir))
     return false;
+
   const isOurs = note.learnerId === undefined ? !own.isLearner : isRecordedLearner(own, note);
-  const told = note.initialCluster.split(',').map((pair) => pair.slice(pair.indexOf('=') + 1));
-  return (
-    isOurs &&
-    told.toSorted().join() !==
-      members
-        .flatMap(({ peerUrls }) => peerUrls)
-        .toSorted()
-        .join()
-  );
+  const initialUrls = note.initialCluster.split(',').map((pair) => pair.slice(pair.indexOf('=') + 1));
+  const listedUrls = members.flatMap(({ peerUrls }) => peerUrls);
+  return isOurs && initialUrls.toSorted().join() !== listedUrls.toSorted().join();
 }
 
-/** Whether the voters that do not wait for their replacement are too few without this one. */
+/** Whether this member is a voter, and the voters without the note `removed` are fewer than a quorum. */
 function isNeededForQuorum(
   own: ListedMember,
   members: readonly ListedMember[],
@@ -175,35 +211,52 @@ function isNeededForQuorum(
   tools: FaultTools,
 ): boolean {
   const voters = members.filter(({ isLearner }) => !isLearner);
-  const held = clusterOf(processCalled(name, tools), tools).flatMap(({ generated }) =>
+  const toBeReplaced = clusterOf(processCalled(name, tools), tools).flatMap(({ generated }) =>
     generated !== null && hasToBeReplaced(generated.dataDir) ? [listedAt(voters, generated.peerUrl)] : [],
   );
-  return !own.isLearner && voters.filter((one) => !held.includes(one)).length < quorumOf(voters.length);
+  return !own.isLearner && voters.filter((one) => !toBeReplaced.includes(one)).length < quorumOf(voters.length);
 }
 
 /**
- * Whether the others, none of which responds, may lack this member: a member serves nothing until it has had a quorum.
- * Members that are still starting do not count, because a removed member that is started exits.
+ * Starts a member with its old data if its peers cannot elect a leader without it. The member list cannot tell, because
+ * etcd serves no request until it has had a quorum.
+ *
+ * The peers are stuck if, for `electionMs`, all have reported a role and at least one has been a candidate. Silence is
+ * not enough: the peers may only be slow to start, and a member that they have removed would exit at once.
  */
-async function mayBeNeeded(name: string, { tools, campaignsSinceMs }: Finishing): Promise<boolean> {
-  const others = othersOf(name, tools).filter((other) => other.state !== 'stopped' && !isHeld(other.name, tools));
-  // If the others have been removed meanwhile, this member is the cluster.
-  if (others.length === 0) return true;
-  const reports = await tools.reports(others.map((other) => other.name));
-  const roles = others.map((other) => reports.get(other.name)?.role ?? null);
+async function reviveIfPeersAreStuck(name: string, finishing: Finishing): Promise<void> {
+  const { tools, campaignsSinceMs } = finishing;
+  const peers = othersOf(name, tools).filter(
+    (peer) => peer.state !== 'stopped' && !awaitsReplacement(peer.name, tools),
+  );
+  // If the peers have been removed meanwhile, this member is the whole cluster.
+  if (peers.length === 0) return revive(name, finishing);
+
+  const reports = await tools.reports(peers.map((peer) => peer.name));
+  const roles = peers.map((peer) => reports.get(peer.name)?.role ?? null);
+  const areCampaigning = !roles.includes(null) && roles.some((role) => role?.endsWith('candidate'));
+  if (!areCampaigning) {
+    campaignsSinceMs.delete(name);
+    return;
+  }
+
   const sinceMs = campaignsSinceMs.get(name) ?? performance.now();
-  if (roles.includes(null) || !roles.some((role) => role?.endsWith('candidate'))) campaignsSinceMs.delete(name);
-  else campaignsSinceMs.set(name, sinceMs);
-  return campaignsSinceMs.has(name) && performance.now() - sinceMs >= electionMs;
+  campaignsSinceMs.set(name, sinceMs);
+  if (performance.now() - sinceMs >= electionMs) await revive(name, finishing);
 }
 
-function isHeld(name: string, tools: FaultTools): boolean {
+/** etcd lists a member without a name until its first start. */
+function hasEverStarted(member: ListedMember): boolean {
+  return member.name !== '';
+}
+
+function awaitsReplacement(name: string, tools: FaultTools): boolean {
   const { generated, state } = processCalled(name, tools);
   return generated !== null && state !== 'running' && hasToBeReplaced(generated.dataDir);
 }
 
-/** Whether etcd has confirmed that the data is that of a removed member. */
-function isOutdated(dataDir: string): boolean {
+/** `keepsData` is noted only after etcd has stopped listing the member, so its old data can never rejoin. */
+function isRemovalConfirmed(dataDir: string): boolean {
   const note = readFaultNote(dataDir);
   return note?.type === 'removed' && note.keepsData === true;
 }
@@ -212,7 +265,7 @@ function hasData(dataDir: string): boolean {
   return existsSync(join(dataDir, 'member'));
 }
 
-/** Starts a member with its old data, with which it ignores that it is told to join. */
+/** Starts a member with its old data, at most once. etcd ignores the flags for joining if it has data. */
 async function revive(name: string, { tools, revived }: Finishing): Promise<void> {
   if (revived.has(name) || processCalled(name, tools).state === 'running') return;
   revived.add(name);

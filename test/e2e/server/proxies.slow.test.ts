@@ -212,7 +212,7 @@ describe('a gRPC proxy', () => {
   });
 });
 
-it('a run shows a proxy as one, and takes it for no member', async () => {
+it('status lists grpc-proxy as a proxy, not a member', async () => {
   const address = `127.0.0.1:${(await freePorts(1))[0]}`;
   const entries = [`front: etcd grpc-proxy start --listen-addr=${address} --endpoints=$CLUSTERCTL_ENDPOINTS`];
   const started = await startWritten(['etcd'], { entries });

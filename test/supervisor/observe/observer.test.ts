@@ -252,7 +252,7 @@ describe('Observer', () => {
     expect(calls).toBe(1);
   });
 
-  it('knows what time it is, even if nothing happens while somebody looks', async () => {
+  it('advances `atMs` while a subscriber gets no events', async () => {
     const { observer } = observe(new Map());
     const idle = spec('idle', { endpoint: null });
     observer.watch(() => [{ ...running(idle), pid: 0 }]);

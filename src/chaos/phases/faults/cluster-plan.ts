@@ -65,7 +65,9 @@ export class ClusterPlan {
   }
 
   #isNew(key: string): boolean {
-    return !this.#proposed.has(key) && this.#proposed.add(key).has(key);
+    if (this.#proposed.has(key)) return false;
+    this.#proposed.add(key);
+    return true;
   }
 
   async #electionSequences(cluster: TestedCluster, topology: Topology): Promise<readonly Proposal<Move>[]> {
