@@ -7,7 +7,9 @@ export interface Check {
   /** Is called before the first step, unless the start has failed. */
   start?(): void | Promise<void>;
   /** Is called after the last heal. `earlier` has the reports of the checks before it. */
-  judge(earlier: Verdicts): Reports | Promise<Reports>;
+  judge?(earlier: Verdicts): Reports | Promise<Reports>;
+  /** Is called after every `judge`, once the application has stopped; also after a violation or a failed start. */
+  judgeOutput?(shutdown: Shutdown): Promise<readonly CheckReport[]>;
   /** Is always called, at the same time for all checks. */
   close?(): void | Promise<void>;
 }
@@ -16,6 +18,14 @@ export interface Verdicts {
   readonly reports: readonly CheckReport[];
   /** Whether a check or a step has failed. */
   readonly hasFailed: boolean;
+}
+
+/** A process may buffer its output until it exits, so a check stops the processes whose output it judges. */
+export interface Shutdown {
+  /** When the first process was told to stop, on the clock of the run. */
+  readonly startMs: number;
+  /** Stops the chosen processes, but no etcd. Resolves when all of their output has been read. */
+  stop(isChosen: (name: string) => boolean): Promise<void>;
 }
 
 type Reports = Iterable<CheckReport> | AsyncIterable<CheckReport>;

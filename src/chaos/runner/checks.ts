@@ -1,4 +1,5 @@
 /** The checks of a scenario, in the order in which they are judged. */
+import type { CheckReport } from '../result/result.ts';
 import type { Actions } from './actions/actions.ts';
 import type { Check, Verdicts } from './check.ts';
 import type { Failovers } from './clusters/failovers.ts';
@@ -37,7 +38,10 @@ export function checksOf(performance: Performance): readonly Check[] {
   const { scenario } = request;
   const impact = new FaultImpact(scenario, context);
   return [
-    { afterViolation: 'all', judge: () => (actions.violation === null ? [] : [actions.violation]) },
+    {
+      afterViolation: 'all',
+      judge: () => (actions.violation === null ? [] : [actionVerdict(actions.violation, context)]),
+    },
     performance.progress,
     recoveryCheck(performance),
     answersCheck(performance),
@@ -51,8 +55,16 @@ export function checksOf(performance: Performance): readonly Check[] {
     historyCheck(performance, impact),
     // A process may also crash while the cluster recovers, when clients connect again.
     crashCheck(performance),
-    { judge: () => [], close: () => impact.close() },
+    logProbesCheck(performance),
+    assertionsCheck(context),
+    { close: () => impact.close() },
   ];
+}
+
+/** Only the recovery of an action is a matter of progress. A hang or wrong data fails also while a member is absent. */
+function actionVerdict(report: CheckReport, { faults }: StepContext): CheckReport {
+  const isUnrecovered = report.outcome === 'failed' && report.code === 'not-recovered';
+  return isUnrecovered ? faults.timeline.excuseMissedProgress(report) : report;
 }
 
 function recoveryCheck(performance: Performance): Check {
@@ -76,8 +88,9 @@ function answersCheck({ request, context, actions }: Performance): Check {
       const nowMs = context.clock.monotonicMs();
       const answers = await checkAnswers(request.scenario.expect, context, nowMs + answerMs, nowMs + commandMs);
       yield* answers;
-      yield* await actions.checkAtomicity();
-      if (answers.every(({ outcome }) => outcome === 'passed')) yield* await actions.checkRecovery();
+      for (const report of await actions.checkAtomicity()) yield actionVerdict(report, context);
+      if (answers.some(({ outcome }) => outcome !== 'passed')) return;
+      for (const report of await actions.checkRecovery()) yield actionVerdict(report, context);
     },
   };
 }
@@ -101,7 +114,11 @@ function probesCheck({ request: { scenario, progress, lingerMs }, probes }: Perf
 function historyCheck({ load }: Performance, impact: FaultImpact): Check {
   return {
     judge({ reports }: Verdicts) {
-      const { when } = reports.find(({ kind, outcome }) => kind === 'recovery' && outcome === 'failed') ?? {};
+      // The load need not wait again for as long as the recovery has, unless a stall has spoiled that wait.
+      const { when } =
+        reports.find(
+          (report) => report.kind === 'recovery' && report.outcome !== 'passed' && report.code !== 'machine-stalled',
+        ) ?? {};
       return load.check(impact, when === undefined ? 0 : when.toMs - when.fromMs);
     },
     close: () => load.close(),
@@ -114,5 +131,26 @@ function crashCheck(performance: Performance): Check {
     afterViolation: 'all',
     start: () => crashes.start(),
     judge: async () => crashes.checks(await untilStable(request, context, performance)),
+  };
+}
+
+function logProbesCheck({ probes }: Performance): Check {
+  return {
+    async judgeOutput({ startMs, stop }) {
+      // The other processes keep running, so that the probed processes log no errors about losing them.
+      await stop((name) => probes.reads(name));
+      return probes.judgeOutput(startMs);
+    },
+  };
+}
+
+function assertionsCheck({ assertions }: StepContext): Check {
+  return {
+    async judgeOutput({ stop }) {
+      assertions.read();
+      await stop((name) => assertions.tally.hasReported(name));
+      assertions.close();
+      return assertions.tally.checks();
+    },
   };
 }

@@ -10,7 +10,6 @@ import type { Run } from '../../run/run.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import { declaredClusters } from '../../supervisor/participant.ts';
-import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { fromUnixMs } from '../clock.ts';
 import type { StateCaption } from '../recording/format.ts';
 import { openRecording } from '../recording/recorder.ts';
@@ -27,9 +26,8 @@ import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { Actions } from './actions/actions.ts';
-import type { Check } from './check.ts';
+import type { Check, Shutdown } from './check.ts';
 import { checksOf } from './checks.ts';
-import { excusedByAbsence } from './clusters/absent-members.ts';
 import { Failovers } from './clusters/failovers.ts';
 import { ForgetfulMembers } from './clusters/forgetful-members.ts';
 import { MemberSteps } from './clusters/member-steps.ts';
@@ -37,6 +35,7 @@ import { StepContext } from './context/step-context.ts';
 import { Crashes } from './crashes/crashes.ts';
 import { FaultWatch } from './faults/fault-watch.ts';
 import { topologyOf } from './faults/observed-run.ts';
+import { FaultTimeline } from './faults/timeline.ts';
 import { inconclusive, judge } from './judge.ts';
 import { ScenarioLoad } from './loads/scenario-load.ts';
 import type { LogFiles } from './logs/log-files.ts';
@@ -138,7 +137,7 @@ class ScenarioRun {
     this.#request = request;
     this.#logs = logs;
     this.#startMs = startMs;
-    const faults = new FaultWatch(run.observer, clock);
+    const faults = new FaultWatch(run.observer, clock, new FaultTimeline(() => run.faults.absentMembers));
     this.#crashes = new Crashes(run, logs, clock, faults.timeline, (process) => this.#startup.restartWithTls(process));
     this.#disks = new Disks(run, request.scenario.listsFileCalls === true);
     this.#context = new StepContext({
@@ -234,25 +233,18 @@ class ScenarioRun {
     return uses.filter(({ process }) => this.#run.supervisor.processes.some(({ spec }) => spec.name === process));
   }
 
-  /** Checks the output of the processes. Stops them first, because they may buffer output until they exit. */
   async #judgeOutput(): Promise<void> {
-    const { assertions } = this.#context;
-    const stopMs = this.#context.clock.monotonicMs();
-    await this.#stop((process) => process === this.#run.application);
-    // The others stay for now, so that these have no reason to complain.
-    await this.#stop(({ spec }) => this.#probes.reads(spec.name));
-    for (const check of this.#probes.judgeOutput(stopMs)) this.#check(check);
-    assertions.read();
-    await this.#stop(({ spec }) => assertions.tally.hasReported(spec.name));
-    assertions.close();
-    for (const check of assertions.tally.checks()) this.#check(check);
+    const shutdown: Shutdown = { startMs: this.#context.clock.monotonicMs(), stop: (isChosen) => this.#stop(isChosen) };
+    await shutdown.stop((name) => name === this.#run.application?.spec.name);
+
+    for (const check of this.#checkList)
+      for (const report of (await check.judgeOutput?.(shutdown)) ?? []) this.#check(report);
   }
 
-  /** Stops the chosen processes, but no etcd. Resolves when all of their output has been read. */
-  async #stop(isChosen: (process: SupervisedProcess) => boolean): Promise<void> {
+  async #stop(isChosen: (name: string) => boolean): Promise<void> {
     const { supervisor } = this.#run;
     const chosen = supervisor.processes.filter(
-      (process) => process.spec.endpoint === null && !process.isDown && isChosen(process),
+      (process) => process.spec.endpoint === null && !process.isDown && isChosen(process.spec.name),
     );
     if (chosen.length === 0) return;
     const names = chosen.map(({ spec }) => spec.name);
@@ -324,6 +316,8 @@ class ScenarioRun {
         detail: failure.detail,
         when: { fromMs: this.#startMs, toMs: this.#context.clock.monotonicMs() },
       });
+    if (failure.kind === 'election' || failure.kind === 'recovery')
+      failure = this.#context.faults.timeline.excuseMissedProgress(failure);
     if (failure.kind !== 'start') for (const crash of await this.#crashes.checks()) this.#check(crash);
     // A crash of the application already explains why it is not ready.
     if (!this.#checks.some(({ kind }) => kind === failure.kind)) this.#check(failure);
@@ -421,8 +415,7 @@ class ScenarioRun {
     await Promise.all([this.#context.close(), this.#run.supervisor.execute({ command: 'stop', names })]);
   }
 
-  #check(found: CheckReport): void {
-    const report = excusedByAbsence(found, this.#run.faults.absentMembers);
+  #check(report: CheckReport): void {
     const loss = report.outcome === 'failed' ? this.#lossBefore(report.when?.toMs) : null;
     const result = judge(
       loss === null ? report : { ...excusedByLoss(report, loss), outcome: 'inconclusive', code: 'undecided' },
@@ -441,7 +434,7 @@ class ScenarioRun {
     const hasViolation = this.#request.failsFast === true && this.#actions.hasEnded;
     const reports: CheckReport[] = [];
     for (const check of this.#checkList.filter(({ afterViolation }) => !hasViolation || afterViolation !== undefined))
-      for await (const report of await check.judge({ reports, hasFailed: this.#outcome === 'failed' })) {
+      for await (const report of (await check.judge?.({ reports, hasFailed: this.#outcome === 'failed' })) ?? []) {
         if (hasViolation && check.afterViolation === 'failures' && report.outcome !== 'failed') continue;
         reports.push(report);
         this.#check(report);

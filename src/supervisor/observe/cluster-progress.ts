@@ -7,6 +7,7 @@ import { type Electorate, electorate } from '../../base/quorum.ts';
 import { alarmAdvice } from '../../etcd/alarms.ts';
 import { etcdCluster } from '../config/clusters.ts';
 import { omittedAmong, type Participant } from '../participant.ts';
+import { removedBy } from './absence.ts';
 import { inTerm, rivalsText } from './event-text.ts';
 import {
   type ClusterFacts,
@@ -194,7 +195,7 @@ export function committedIndexes({ processes }: Observation): ReadonlyMap<string
  * each running member must have a role, only one may claim to lead, and with the setting `commit` each must have committed that index.
  */
 export function behindProblem(now: Observation, committed: ReadonlyMap<string, number>): string | null {
-  const removed = now.faults.flatMap(({ type, targets }) => (type === 'remove' ? targets : []));
+  const removed = removedBy(now.faults);
   for (const members of clustersOf(now.processes)) {
     const running = members.filter((one) => isAlive(one) && (isEtcd(one) || !removed.includes(one.name)));
     for (const one of running.filter(isEtcd)) {
@@ -264,7 +265,7 @@ export function electorateOf(members: readonly Member[], faults: readonly FaultF
   const rankOf = (one: Member) => (isAlive(one) ? (one.member.appliedIndex ?? 0) : -1);
   const [informed] = members.filter(({ member }) => member.voters?.length).sort((a, b) => rankOf(b) - rankOf(a));
   const ids = informed?.member.voters ?? [];
-  const removed = faults.flatMap(({ type, targets }) => (type === 'remove' ? targets : []));
+  const removed = removedBy(faults);
   const likely = members.filter(({ name, member }) => member.role !== 'learner' && !removed.includes(name));
   if (ids.length === 0) return electorate(likely, 0);
   const listed = members.filter(({ member }) => ids.includes(member.memberId ?? ''));

@@ -1,5 +1,6 @@
 /** Finds the members of a Raft of which progress can be demanded under the active faults. Pure. */
 import type { Electorate } from '../../../base/quorum.ts';
+import { removedBy } from '../../../supervisor/observe/absence.ts';
 import type { FaultFacts, Observation } from '../../../supervisor/observe/model.ts';
 
 /** What any other fault does to a Raft is not known well enough to demand anything. */
@@ -14,7 +15,7 @@ export function connectedMajority(
   { processes, faults: all }: Pick<Observation, 'processes' | 'faults'>,
 ): readonly string[] | null {
   // A removed member is not a voter, but may still disturb the others.
-  if (all.some(({ type }) => type === 'remove')) return null;
+  if (removedBy(all).length > 0) return null;
   const isVoter = (name: string) => voters.includes(name);
   const faults = all.filter(({ targets, links }) => [...targets, ...links.map(({ to }) => to)].some(isVoter));
   if (!faults.every(isPlain)) return null;

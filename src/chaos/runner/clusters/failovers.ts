@@ -111,7 +111,7 @@ export class Failovers implements Check {
       .filter((failover) => this.#lastedMs(failover) >= limitMs)
       .map((one) => this.#failure(one, limitMs));
     const worst = late.find(({ outcome }) => outcome === 'failed') ?? late[0];
-    if (worst !== undefined) return [worst];
+    if (worst !== undefined) return [this.#context.faults.timeline.excuseMissedProgress(worst)];
     const complete = judged.filter(({ problem }) => problem === null);
     const longest = durationText(Math.max(0, ...complete.map((failover) => this.#lastedMs(failover))));
     const progress = complete.every(({ hasWritten }) => hasWritten)

@@ -13,15 +13,17 @@ import type { Check } from '../check.ts';
 import type { FaultImpact } from '../clusters/fault-impact.ts';
 import type { Stalls } from '../context/stalls.ts';
 import type { StepContext } from '../context/step-context.ts';
+import type { FaultTimeline } from '../faults/timeline.ts';
 import { inconclusive } from '../judge.ts';
 import { OneLeaderTally } from './one-leader.ts';
 
-type LeaderContext = Pick<StepContext, 'clock' | 'stalls'> & {
+type LeaderContext = Pick<StepContext, 'clock' | 'stalls' | 'faults'> & {
   readonly run: { readonly observer: Observer; readonly participants: readonly Participant[] };
 };
 
 export class LeaderChecks implements Check {
   readonly #stalls: Stalls;
+  readonly #faults: FaultTimeline;
   readonly #participants: readonly Participant[];
   readonly #observer: Observer;
   readonly #expect: Pick<Expectations, 'leaderless' | 'oneLeader'>;
@@ -35,10 +37,11 @@ export class LeaderChecks implements Check {
   /** Create it before the processes start. */
   constructor(
     expect: Pick<Expectations, 'leaderless' | 'oneLeader'>,
-    { run: { observer, participants }, clock, stalls }: LeaderContext,
+    { run: { observer, participants }, clock, stalls, faults }: LeaderContext,
     impact: FaultImpact,
   ) {
     this.#stalls = stalls;
+    this.#faults = faults.timeline;
     this.#participants = participants;
     this.#impact = impact;
     this.#clock = clock;
@@ -133,10 +136,11 @@ export class LeaderChecks implements Check {
     const tooLong = gaps.filter(({ countedMs }) => countedMs > limitMs);
     const { when, excusedMs = 0 } =
       tooLong.find((gap) => !stalls.explain(gap.when, limitMs + gap.excusedMs)) ?? tooLong[0] ?? {};
-    return stalls.excuse(
+    const missed = stalls.excuse<CheckReport>(
       { kind: 'leaderless', outcome: 'failed', code: 'no-leader', detail: `${detail}, more than ${limitMs} ms`, when },
       limitMs + excusedMs,
     );
+    return this.#faults.excuseMissedProgress(missed);
   }
 
   /** Returns the times without a leader, on the clock of the run. */

@@ -24,14 +24,19 @@ interface Watched {
 }
 
 export class FaultWatch {
-  readonly timeline = new FaultTimeline();
+  readonly timeline: FaultTimeline;
   readonly #faults = new Map<string, Watched>();
   readonly #wholes = new Set<NonNullable<FaultPeriod['partOf']>>();
   readonly #listeners = new Set<FaultListener>();
   readonly #clock: Clock;
   readonly #leave: () => void;
 
-  constructor(observer: { follow(onEvent: (event: RunEvent) => void): () => void }, clock: Clock) {
+  constructor(
+    observer: { follow(onEvent: (event: RunEvent) => void): () => void },
+    clock: Clock,
+    timeline = new FaultTimeline(),
+  ) {
+    this.timeline = timeline;
     this.#clock = clock;
     this.#leave = observer.follow((event) => this.#onEvent(event));
   }

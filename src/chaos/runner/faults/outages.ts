@@ -1,9 +1,21 @@
 /**
- * Decides what faults excuse in a scenario with `fair: true`. Pure. The specification has two rules:
- * - `isExcused` is about a probe. Each cluster needs a quorum, and any fault on a link cuts it.
- * - `isLost` is about a cluster. A standby needs no quorum, and only a severed link is cut.
+ * Decides which outages the active faults excuse in a scenario with `fair: true`: those that no correct application
+ * could avoid. Pure. There are two rules:
+ * - `isExcused` says whether a probe may fail. Every cluster needs a quorum, and a stopping fault cuts all its links.
+ * - `isLost` says whether a cluster may be without a leader and refuse writes. A primary with standbys needs no quorum,
+ *   and only a severed link counts as cut.
+ *
+ * Example: an HTTP probe requests web, which calls the Raft kv with the members a, b and c.
+ *
+ *   active faults     probe is excused   kv is lost   reason
+ *   kill a            no                 no           b and c are a quorum
+ *   kill a, pause b   yes                yes          c is no quorum, and web depends on kv
+ *   kill web          yes                no           the probe's own process is down
+ *   rolling restart   no                 no           only one member of kv is down at a time
+ *   remove a          yes                yes          the quorum of a declared cluster is unknown during the change
  */
-import type { Harm } from '../../../faults/model/kind.ts';
+
+import { absentUnder } from '../../../supervisor/observe/absence.ts';
 import { isSevered } from '../../../supervisor/observe/links.ts';
 import {
   canLead,
@@ -21,10 +33,15 @@ import { type Fault, hits } from './timeline.ts';
 
 type Probe = Pick<PolledProbe, 'limits' | 'needs'> & { readonly check: Pick<PolledProbe['check'], 'type'> };
 
+/** For each participant, the groups that it depends on. */
+type Dependencies = ReadonlyMap<Participant, readonly string[]>;
+
 /**
- * etcd and a Raft are lost without a quorum. Any other group is lost only if none of its processes runs and reaches the
- * clusters that it depends on, because a single survivor may be expected to take over. To a client
- * that is given only some processes of the group as its `nodes`, it is also lost if that holds for each of them.
+ * Whether the faults leave the group no member that can lead and serve. A member serves if it runs, reaches the
+ * clusters that it depends on, and reaches enough voters: a quorum in etcd or a Raft, and otherwise one, because a
+ * single survivor may be expected to take over.
+ *
+ * `nodes` are the only members that a client knows. To that client, the group is also lost if no such member serves.
  */
 export function isLost(
   group: string,
@@ -34,6 +51,7 @@ export function isLost(
 ): boolean {
   const turns = turnsOf(faults);
   if (turns !== null) return turns.some((turn) => isLost(group, topology, turn, nodes));
+
   const stops = faults.filter(({ harm }) => harm === 'stops');
   const cuts = stops.flatMap(({ links }) => links.filter(isSevered));
   const isRunning = ({ name }: Participant) => !stops.some((fault) => hits(fault, name));
@@ -50,6 +68,7 @@ export function isLost(
     const isStopped = (fault: Fault) =>
       stopsCluster(fault, topology) && members.some((one) => fault.targets.includes(one.name));
     if (faults.some(isStopped)) return false;
+
     const { voters, needed: forQuorum } = electorateAmong(members);
     const needed = members.some(isEtcd) || isRaft(members) ? forQuorum : 1;
     const hasDependencies = (member: Participant) =>
@@ -58,12 +77,18 @@ export function isLost(
         .every((other) => reachedBy(member, peersIn(topology, other)).length > 0 && works(other, [...callers, name]));
     const serves = (member: Participant) =>
       isRunning(member) && reachedBy(member, voters).length >= needed && hasDependencies(member);
-    return voters.filter(canLead).some(serves) && (name !== group || nodes.length === 0 || nodes.some(serves));
+
+    const servesClient = name !== group || nodes.length === 0 || nodes.some(serves);
+    return voters.filter(canLead).some(serves) && servesClient;
   }
+
   return !works(group, []);
 }
 
-/** Whether these faults excuse the probe. `asked` are the processes whose ports it names. */
+/**
+ * Whether the faults excuse a failure of the probe. `asked` are the processes whose ports the probe names. If the probe
+ * has `needs`, only the groups listed there count as dependencies.
+ */
 export function isExcused(
   probe: Probe,
   asked: readonly Participant[],
@@ -72,46 +97,62 @@ export function isExcused(
 ): boolean {
   const turns = turnsOf(faults);
   if (turns !== null) return turns.some((turn) => isExcused(probe, asked, topology, turn));
-  const { check, limits, needs } = probe;
+
+  const { check, needs } = probe;
   const allowed = topology.participants.filter(
     (peer) => needs?.some((need) => selectorsOf(peer).includes(need)) ?? true,
   );
-  // The connections of a command are not observed.
+  // The connections of a command or of an unknown process are not observed, so it may depend on any group.
   const isOpaque = check.type === 'exec' || asked.length === 0;
   const groups = needs !== undefined || isOpaque ? groupsOf(allowed) : [];
   const dependencies = new Map(topology.participants.map((peer) => [peer, dependenciesOf(peer, topology, allowed)]));
-  const having = (harm: Harm) => faults.filter((fault) => fault.harm === harm);
 
-  const stopped = faults.filter((fault) => stopsCluster(fault, topology)).flatMap(({ targets }) => targets);
-  const stoppedGroups = groupsOf(topology.participants.filter(({ name }) => stopped.includes(name)));
-  const running = topology.participants.filter(
-    (peer) => !stoppedGroups.includes(groupOf(peer)) && !having('stops').some((fault) => hits(fault, peer.name)),
-  );
-  const working = workingOf(running, dependencies, topology, having('stops'));
+  // 1. The probe's process is down, or lacks a dependency.
+  const working = workingOf(dependencies, topology, faults);
   const isWorking = (peer: Participant) => working.has(peer);
   if (!asked.every(isWorking) || groups.some((group) => !hasEnough(topology, group, isWorking))) return true;
 
-  if (having('slows').some((fault) => asked.some(({ name }) => hits(fault, name)))) return true;
-  const hindering = [
-    // A limit on latency is a promise about slow dependencies, except for those that the probe says it needs.
-    ...(limits.latency === null || needs !== undefined ? having('slows') : []),
-    // A command checks results, and a lost response does not excuse a wrong result.
-    ...having('resets').filter(({ healsMs }) => check.type !== 'exec' || healsMs !== null),
-  ];
-  const used = new Set([...asked, ...groups.flatMap((group) => peersIn(topology, group))]);
-  for (const peer of used)
-    for (const other of dependencies.get(peer)?.flatMap((group) => peersIn(topology, group)) ?? []) used.add(other);
-  const names = [...used].map(({ name }) => name);
-  return hindering.some(
-    (fault) =>
-      names.some((name) => hits(fault, name)) ||
-      fault.links.some(({ from, to }) => names.includes(from) && names.includes(to)),
+  // 2. The probe's process is slowed.
+  if (faults.some((fault) => fault.harm === 'slows' && asked.some(({ name }) => hits(fault, name)))) return true;
+
+  // 3. A process or link on the request's path is slowed or reset.
+  const path = withDependencies(
+    [...asked, ...groups.flatMap((group) => peersIn(topology, group))],
+    dependencies,
+    topology,
   );
+  const isOnPath = (fault: Fault) =>
+    path.some((name) => hits(fault, name)) ||
+    fault.links.some(({ from, to }) => path.includes(from) && path.includes(to));
+  return faults.some((fault) => excusesOnPath(fault, probe) && isOnPath(fault));
+}
+
+/** Whether a fault that stops nothing excuses the probe, if it lies on the path of the probe's request. */
+function excusesOnPath({ harm, healsMs }: Fault, { check, limits, needs }: Probe): boolean {
+  // A limit on latency is a promise about slow dependencies, except for those that the probe says it needs.
+  if (harm === 'slows') return limits.latency === null || needs !== undefined;
+  // A command checks results, and a lost response does not excuse a wrong result. Only resets with a duration do.
+  if (harm === 'resets') return check.type !== 'exec' || healsMs !== null;
+  return false;
+}
+
+/** Returns the names of these participants, and of all that they depend on, directly or not. */
+function withDependencies(
+  peers: readonly Participant[],
+  dependencies: Dependencies,
+  topology: Topology,
+): readonly string[] {
+  const found = new Set(peers);
+  // The iterator of a Set also visits the elements that are added meanwhile.
+  for (const peer of found)
+    for (const other of dependencies.get(peer)?.flatMap((group) => peersIn(topology, group)) ?? []) found.add(other);
+  return [...found].map(({ name }) => name);
 }
 
 /**
- * Says what these faults mean for the latency of errors. It is `required` while something else is cut off, paused or
- * down, and `waived` while the probe's own process is hit, or something that it `needs`.
+ * Says whether the probe's limit on latency applies to error responses. It is `required` while another process is cut
+ * off, paused or down, because the application should then fail fast. It is `waived` while a fault hits the probe's
+ * own process, or a group that the probe `needs`. Null if the faults do neither.
  */
 export function errorLatency(
   probe: Probe,
@@ -119,7 +160,7 @@ export function errorLatency(
   topology: Topology,
   faults: readonly Fault[],
 ): 'required' | 'waived' | null {
-  // If no port names the probe's process, it may be any.
+  // If no port names the probe's process, every process may be the probe's own.
   const own = asked.length > 0 ? asked : topology.participants;
   if (faults.some((fault) => fault.harm !== 'none' && own.some(({ name }) => hits(fault, name)))) return 'waived';
   if (probe.needs !== undefined && isExcused(probe, asked, topology, faults)) return 'waived';
@@ -127,9 +168,10 @@ export function errorLatency(
 }
 
 /** During a change of members, the quorum of a declared cluster is unknown, and a removed member may disrupt it. */
-function stopsCluster({ harm, type, targets }: Fault, { participants }: Topology): boolean {
-  if (type !== 'remove' && type !== 'replace') return harm === 'stops-cluster';
-  return participants.some(({ name, declared }) => declared !== undefined && targets.includes(name));
+function stopsCluster(fault: Fault, { participants }: Topology): boolean {
+  if (fault.harm === 'stops-cluster') return true;
+  const absent = absentUnder([fault]);
+  return participants.some(({ name, declared }) => declared !== undefined && absent.includes(name));
 }
 
 /** Returns the groups that a process calls, waits for at its start, or is a member of. */
@@ -141,17 +183,23 @@ function dependenciesOf(peer: Participant, topology: Topology, allowed: readonly
   return groupsOf(all).filter((group) => groupsOf(allowed).includes(group));
 }
 
-/** Returns those that reach enough working participants of each group that they depend on. */
-function workingOf(
-  running: readonly Participant[],
-  dependencies: ReadonlyMap<Participant, readonly string[]>,
-  topology: Topology,
-  cuts: readonly Fault[],
-): ReadonlySet<Participant> {
-  const cut = new Set(cuts.flatMap(({ links }) => links.flatMap(({ from, to }) => [`${from}>${to}`, `${to}>${from}`])));
+/** Returns the participants that run, and reach enough working participants of each group that they depend on. */
+function workingOf(dependencies: Dependencies, topology: Topology, faults: readonly Fault[]): ReadonlySet<Participant> {
+  const stops = faults.filter(({ harm }) => harm === 'stops');
+  const stopped = faults.filter((fault) => stopsCluster(fault, topology)).flatMap(({ targets }) => targets);
+  const stoppedGroups = groupsOf(topology.participants.filter(({ name }) => stopped.includes(name)));
+  const running = topology.participants.filter(
+    (peer) => !stoppedGroups.includes(groupOf(peer)) && !stops.some((fault) => hits(fault, peer.name)),
+  );
+
+  const cut = new Set(
+    stops.flatMap(({ links }) => links.flatMap(({ from, to }) => [`${from}>${to}`, `${to}>${from}`])),
+  );
   const working = new Set(running);
   const reaches = ({ name }: Participant, group: string) =>
     hasEnough(topology, group, (other) => working.has(other) && !cut.has(`${name}>${other.name}`));
+
+  // An outage spreads to the callers of each stuck participant, until no further participant is stuck.
   for (;;) {
     const stuck = [...working].filter((peer) => dependencies.get(peer)?.some((group) => !reaches(peer, group)));
     if (stuck.length === 0) return working;
@@ -159,12 +207,13 @@ function workingOf(
   }
 }
 
-/** A cluster needs a quorum. Of other replicas one is enough, if it was started at all. */
+/** A cluster needs a quorum. Any other group needs one replica, and a task counts only in a group of tasks. */
 function hasEnough(topology: Topology, group: string, counts: (peer: Participant) => boolean): boolean {
   const peers = peersIn(topology, group);
   const { voters, needed } = electorateAmong(peers);
   const available = voters.filter(counts);
   if (peers.some(isInCluster)) return available.length >= needed && (available.length === 0 || available.some(canLead));
+
   const started = peers.filter(({ name }) => !topology.tasks.includes(name));
   return (started.length > 0 ? started : peers).some(counts);
 }

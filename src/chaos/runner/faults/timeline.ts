@@ -1,9 +1,13 @@
-/** The record of a run's faults: which were active at which time. All times are on the clock of the run. Pure. */
+/**
+ * The record of a run's faults: which were active at which time, and which members they have left absent. All times
+ * are on the clock of the run. Pure.
+ */
+import { listed } from '../../../base/english.ts';
 import type { Harm } from '../../../faults/model/kind.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';
 import type { FaultFacts } from '../../../supervisor/observe/model.ts';
-import type { FaultPeriod } from '../../result/result.ts';
+import type { CheckReport, FaultPeriod } from '../../result/result.ts';
 
 /** The longest retransmission timeout of Linux. */
 export const backOffMaxMs = 120_000;
@@ -27,6 +31,33 @@ export interface Heal {
 export class FaultTimeline {
   readonly #records = new Map<string, FaultRecord>();
   readonly #active = new Set<string>();
+  readonly #absentMembers: () => readonly string[];
+
+  /** `absentMembers` is the source of `absent`: only the code that runs the user's commands knows their results. */
+  constructor(absentMembers: () => readonly string[] = () => []) {
+    this.#absentMembers = absentMembers;
+  }
+
+  /**
+   * The members of declared clusters that may be missing now. A member is absent from the first `remove` command,
+   * whatever its result, until it was added again. If `add` fails, the absence outlasts the fault.
+   */
+  get absent(): readonly string[] {
+    return this.#absentMembers();
+  }
+
+  /**
+   * Returns the verdict of a check of progress: inconclusive instead of failed while a member is absent, because the
+   * quorum is then unknown. Call this after the last heal. A check of safety must not call it: no absence excuses a
+   * lost write.
+   */
+  excuseMissedProgress(report: CheckReport): CheckReport {
+    const { absent } = this;
+    if (report.outcome !== 'failed' || absent.length === 0) return report;
+
+    const reason = `no progress is required, because ${listed(absent, 'and')} may be missing from the cluster`;
+    return { ...report, outcome: 'inconclusive', code: 'undecided', detail: `${report.detail}; but ${reason}` };
+  }
 
   /** All faults so far, also those that commands have injected, in the order of their announcement. */
   get records(): readonly FaultRecord[] {

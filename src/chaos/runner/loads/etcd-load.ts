@@ -112,12 +112,14 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
       reports.push(
         regression === null
           ? { ...check, outcome: 'passed', detail: 'every member serves requests in the end', coverage }
-          : context.stalls.excuse<CheckReport>({
-              ...check,
-              outcome: 'failed',
-              code: 'not-recovered',
-              detail: regression,
-            }),
+          : context.faults.timeline.excuseMissedProgress(
+              context.stalls.excuse<CheckReport>({
+                ...check,
+                outcome: 'failed',
+                code: 'not-recovered',
+                detail: regression,
+              }),
+            ),
       );
       const { missed } = thread.tally;
       if (missed > 0)

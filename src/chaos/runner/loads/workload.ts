@@ -25,12 +25,12 @@ import type { Regression } from '../../load/workloads/survey.ts';
 import { WorkloadRun } from '../../load/workloads/workload-run.ts';
 import type { CheckReport } from '../../result/result.ts';
 import { groupsOf } from '../../topology.ts';
-import { withoutOldReads } from '../clusters/absent-members.ts';
 import { followElections } from '../clusters/elections.ts';
 import { lastWords } from '../context/program.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { historyChecks } from '../expect/history-checks.ts';
 import type { Load, LoadOptions } from './load.ts';
+import { withoutOldReads } from './old-reads.ts';
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -95,7 +95,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
         const advice = workload?.adviceOn(report.witness ?? []);
         return advice ? { ...report, detail: `${report.detail}; ${advice}` } : report;
       });
-      return [...reports, ...recovery];
+      return [...reports, ...recovery.map((report) => context.faults.timeline.excuseMissedProgress(report))];
     },
     async close() {
       unsubscribe();
@@ -129,7 +129,7 @@ function storeNodes(plan: WorkloadPlan, context: StepContext): Promise<readonly 
     chosen.map(async (node): Promise<StoreNode> => {
       const store = await storeNode(node, plan, context);
       if (node.membership?.commands === undefined) return store;
-      const isAbsent = () => context.run.faults.absentMembers.includes(node.name);
+      const isAbsent = () => context.faults.timeline.absent.includes(node.name);
       return { ...store, connect: (side) => withoutOldReads(store.connect(side), isAbsent) };
     }),
   );

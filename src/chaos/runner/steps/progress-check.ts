@@ -1,9 +1,27 @@
-/** The check `expect.progress`: decides whether a sequence has only missed its state, or has met members that are stuck. */
+/**
+ * The check `expect.progress`. When a wait of a sequence times out, it decides whether the sequence has only missed its
+ * state, or the cluster is stuck. It stops the load, and then requires of the connected majority:
+ * 1. a leader within `electionMs`;
+ * 2. an acknowledged write and, if no fault is active, that every member catches up. The limit is `catchUpMs`, counted
+ *    anew whenever the lowest index among the members changes.
+ *
+ * Example with `catchUpMs` of 5 s and no fault: a leads term 2, a and b are at index 10, and c is at index 3.
+ * - c stays at 3 for 5 s: the check fails with `no-progress`.
+ * - c reaches 5, 7 and 10, at intervals of 4 s: the result is `working`, although that took 12 s.
+ * If a is killed instead, and neither b nor c leads within `electionMs`, the check fails with `no-leader`.
+ *
+ * The result is `unknown` where a correct Raft may be stuck as well, or is only slow:
+ * - No majority is connected and undisturbed (see `connectedMajority`).
+ * - The majority has no leader, and includes a witness. A witness with the longest log refuses every candidate, and
+ *   never leads itself.
+ * - The majority has no leader, and the user has turned off the limit for elections.
+ * - The members keep advancing, but have not caught up after four times the longer limit.
+ */
 import { listed } from '../../../base/english.ts';
 import { namesOf } from '../../../faults/model/link-resolver.ts';
 import { withVotes } from '../../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
-import { isMember, type Observation } from '../../../supervisor/observe/model.ts';
+import { isMember, type MemberFacts, type Observation } from '../../../supervisor/observe/model.ts';
 import { canLead, electorateAmong } from '../../../supervisor/participant.ts';
 import type { CheckCode, CheckReport } from '../../result/result.ts';
 import { newestLeader, standingsText } from '../../scenario/member-state.ts';
@@ -17,17 +35,25 @@ import type { ObservedRun } from '../faults/observed-run.ts';
 import { pause } from '../waits.ts';
 import { checkOf } from './wait-step.ts';
 
-type ProgressContext = Pick<StepContext, 'clock' | 'stalls' | 'interrupted' | 'poll' | 'noteViolation'> & {
+type ProgressContext = Pick<StepContext, 'clock' | 'faults' | 'stalls' | 'interrupted' | 'poll' | 'noteViolation'> & {
   readonly run: Pick<ObservedRun, 'participants'>;
 };
 
 /** `working`: the majority has a leader and has acknowledged a write, and without faults each member has caught up. */
 export type Examined = 'working' | 'unknown' | CheckReport;
 
+/** The voters that run and reach each other. */
+interface Majority {
+  readonly members: ReadonlyMap<string, MemberFacts>;
+  readonly hasWitness: boolean;
+  /** The applied index, or else the commit index, of the member that is furthest behind. */
+  readonly lowestIndex: number;
+}
+
 const pollMs = 100;
-/** How long one write is awaited. It may have been lost with a leader, and the next may not be. */
+/** The timeout of one write. A write can be lost in a change of leader, so the next poll sends another. */
 const writeMs = 5_000;
-/** Members that keep moving, but never arrive, get so many times the limits. */
+/** An examination lasts at most this many times the longer limit. */
 const limitsMax = 4;
 
 export class ProgressCheck implements Check {
@@ -49,7 +75,7 @@ export class ProgressCheck implements Check {
 
   /** A step that passes has shown progress itself, so only a violation is reported. */
   judge(): readonly CheckReport[] {
-    return this.#report === null ? [] : [this.#report];
+    return this.#report === null ? [] : [this.#context.faults.timeline.excuseMissedProgress(this.#report)];
   }
 
   /** Call this when a wait has timed out. The load then rests until the try ends. */
@@ -57,47 +83,56 @@ export class ProgressCheck implements Check {
     if (this.#limits === undefined) return 'unknown';
     const { catchUpMs, electionMs } = this.#limits;
     const { clock, interrupted } = this.#context;
-    const startMs = clock.monotonicMs();
     const caughtUp = checkOf('caught-up', clock.now());
-    let [ledMs, movedMs, lowest, hasWritten] = [startMs, startMs, '', false];
+    const startMs = clock.monotonicMs();
     const endMs = startMs + limitsMax * Math.max(catchUpMs, electionMs ?? 0);
+    let leaderSeenMs = startMs;
+    let lastProgressMs = startMs;
+    let lowestIndex: number | null = null;
+    let hasWritten = false;
+
     for (let round = 0; !interrupted.aborted && clock.monotonicMs() < endMs; round++) {
       const now = await this.#context.poll();
       const majority = this.#majorityIn(now);
       if (majority === null) return 'unknown';
       if (round === 0) this.#requests.rest();
-      const { members, mayElect, index } = majority;
-      const names = [...members.keys()];
-      const leader = newestLeader(members);
+
+      const leader = newestLeader(majority.members);
       const nowMs = clock.monotonicMs();
       if (leader === undefined) {
-        movedMs = nowMs;
-        if (electionMs === null || !mayElect) {
-          if (nowMs - ledMs >= catchUpMs) return 'unknown';
-        } else if (nowMs - ledMs >= electionMs) {
-          const detail = `${listed(names, 'and')} reach each other, but have elected no leader in ${durationText(electionMs)}: ${standingsText(names, members)} (expect.failover sets the limit)`;
-          return this.#fail('no-leader', detail, ledMs, electionMs);
-        }
+        // No member can catch up without a leader, so this time counts only toward the limit for elections.
+        lastProgressMs = nowMs;
+        const leaderlessMs = nowMs - leaderSeenMs;
+        const mustElect = electionMs !== null && !majority.hasWitness;
+        if (mustElect && leaderlessMs >= electionMs)
+          return this.#fail('no-leader', noLeaderText(majority, electionMs), leaderSeenMs, electionMs);
+        if (!mustElect && leaderlessMs >= catchUpMs) return 'unknown';
       } else {
-        ledMs = nowMs;
-        if (index !== lowest) [lowest, movedMs] = [index, nowMs];
-        const refusal: string | null = hasWritten ? null : await this.#refusalOf(leader);
-        hasWritten = refusal === null;
-        const problem = refusal ?? (now.faults.length === 0 ? caughtUp(now) : null);
+        leaderSeenMs = nowMs;
+        if (majority.lowestIndex !== lowestIndex) lastProgressMs = nowMs;
+        lowestIndex = majority.lowestIndex;
+
+        const writeProblem: string | null = hasWritten ? null : await this.#writeProblem(leader);
+        hasWritten = writeProblem === null;
+
+        const problem = writeProblem ?? (now.faults.length === 0 ? caughtUp(now) : null);
         if (problem === null) return 'working';
-        if (nowMs - movedMs >= catchUpMs) {
-          const state =
-            now.faults.length === 0 ? 'all faults were healed' : `${listed(names, 'and')} reached each other`;
-          const detail = `no progress in ${durationText(catchUpMs)}, although ${state} and the load was at rest: ${problem} (expect.progress sets the limit)`;
-          return this.#fail('no-progress', detail, movedMs, catchUpMs);
-        }
+        if (nowMs - lastProgressMs >= catchUpMs)
+          return this.#fail(
+            'no-progress',
+            noProgressText(majority, now, problem, catchUpMs),
+            lastProgressMs,
+            catchUpMs,
+          );
       }
+
       await pause(pollMs, interrupted, clock);
     }
     return 'unknown';
   }
 
-  async #refusalOf(leader: string): Promise<string | null> {
+  /** Sends one write. Resolves to null if it is acknowledged, or if the load has no way to write to this member. */
+  async #writeProblem(leader: string): Promise<string | null> {
     const written = await this.#requests.write({
       type: 'writes',
       count: 1,
@@ -108,19 +143,19 @@ export class ProgressCheck implements Check {
     return written.ok || written.isUnwritable ? null : `the leader ${written.error}`;
   }
 
-  #majorityIn(now: Observation) {
+  #majorityIn(now: Observation): Majority | null {
     const raft = steerableRaft(withVotes(this.#context.run.participants, now));
     if (!raft.ok) return null;
+
     const { voters, quorum } = electorateAmong(raft.value);
     const names = connectedMajority({ voters: namesOf(voters), quorum }, now);
     if (names === null) return null;
-    const own = now.processes.filter(isMember).filter(({ name }) => names.includes(name));
+
+    const connected = now.processes.filter(isMember).filter(({ name }) => names.includes(name));
     return {
-      members: new Map(own.map(({ name, member }) => [name, member])),
-      // A witness with the longest log refuses every candidate, and never leads itself.
-      mayElect: voters.every((voter) => canLead(voter) || !names.includes(voter.name)),
-      /** Changes when the member that is furthest behind has made progress. */
-      index: String(Math.min(...own.map(({ member }) => member.appliedIndex ?? member.raftIndex ?? 0))),
+      members: new Map(connected.map(({ name, member }) => [name, member])),
+      hasWitness: voters.some((voter) => names.includes(voter.name) && !canLead(voter)),
+      lowestIndex: Math.min(...connected.map(({ member }) => member.appliedIndex ?? member.raftIndex ?? 0)),
     };
   }
 
@@ -131,4 +166,15 @@ export class ProgressCheck implements Check {
     if (this.#report.outcome === 'failed') this.#context.noteViolation();
     return this.#report;
   }
+}
+
+function noLeaderText({ members }: Majority, limitMs: number): string {
+  const names = [...members.keys()];
+  return `${listed(names, 'and')} reach each other, but have elected no leader in ${durationText(limitMs)}: ${standingsText(names, members)} (expect.failover sets the limit)`;
+}
+
+function noProgressText({ members }: Majority, { faults }: Observation, problem: string, limitMs: number): string {
+  const state =
+    faults.length === 0 ? 'all faults were healed' : `${listed([...members.keys()], 'and')} reached each other`;
+  return `no progress in ${durationText(limitMs)}, although ${state} and the load was at rest: ${problem} (expect.progress sets the limit)`;
 }

@@ -129,13 +129,14 @@ async function untilRecovered(
   if (!recovered.ok) {
     const when = { fromMs, toMs: context.clock.monotonicMs() };
     const detail = `not within ${Math.round((waitedInVainMs + timeoutMs) / 1_000)} s: ${recovered.error}${await context.memberTrouble()}`;
-    return context.stalls.excuse<CheckReport>({
+    const missed = context.stalls.excuse<CheckReport>({
       kind: 'recovery',
       outcome: 'failed',
       code: 'not-recovered',
       detail,
       when,
     });
+    return context.faults.timeline.excuseMissedProgress(missed);
   }
   const seen = observer.observation().processes.filter(({ ready }) => ready).length;
   // A crash has a check of its own.

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { excusedByAbsence, withoutOldReads } from '../../../../src/chaos/runner/clusters/absent-members.ts';
 import { connectedMajority } from '../../../../src/chaos/runner/clusters/connected-majority.ts';
 import { isLost } from '../../../../src/chaos/runner/faults/outages.ts';
-import { withHarm } from '../../../../src/chaos/runner/faults/timeline.ts';
+import { FaultTimeline, withHarm } from '../../../../src/chaos/runner/faults/timeline.ts';
+import { withoutOldReads } from '../../../../src/chaos/runner/loads/old-reads.ts';
 import { nameVariables } from '../../../../src/chaos/scenario/names.ts';
 import { faultProblem } from '../../../../src/faults/planning/dry-run.ts';
 import { faultOf } from '../../../support/fault-words.ts';
@@ -11,13 +11,11 @@ import { FakeCluster, faultsOf, membersOf } from './fake-cluster.ts';
 const participants = membersOf('kv', ['a', 'b', 'c'], { changesMembers: true });
 
 it.each([
-  ['not-recovered', ['b'], 'inconclusive'],
-  ['not-recovered', [], 'failed'],
-  ['write-lost', ['b'], 'failed'],
-  ['crashed', ['b'], 'failed'],
-  ['two-leaders', ['b'], 'failed'],
-] as const)('%s, with the absent members %j, is %s', (code, absent, outcome) => {
-  expect(excusedByAbsence({ kind: 'recovery', outcome: 'failed', code, detail: '' }, absent).outcome).toBe(outcome);
+  [['b'], 'inconclusive'],
+  [[], 'failed'],
+] as const)('a missed recovery with the absent members %j is %s', (absent, outcome) => {
+  const missed = { kind: 'recovery', outcome: 'failed', code: 'not-recovered', detail: '' } as const;
+  expect(new FaultTimeline(() => absent).excuseMissedProgress(missed).outcome).toBe(outcome);
 });
 
 it('discards the reads of an absent member, but not its writes', async () => {

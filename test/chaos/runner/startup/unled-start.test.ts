@@ -52,5 +52,5 @@ it.each([
   const observation = { clusters: [{ name: 'kv', leader: 'a', rivals: ['a', 'b'] }] } as unknown as Observation;
   const check = rivalsCheck({ observer: { ...new FakeCluster().run.observer, observation: () => observation } });
   const reports = [{ kind: 'recovery', outcome, code: 'not-recovered', detail: '' }] as const;
-  expect(await check.judge({ reports, hasFailed: true })).toMatchObject(expected);
+  expect(await check.judge?.({ reports, hasFailed: true })).toMatchObject(expected);
 });

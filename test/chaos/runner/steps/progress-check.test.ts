@@ -1,11 +1,14 @@
 import { expect, it } from 'vitest';
 import { err, ok } from '../../../../src/base/result.ts';
 import { Stalls } from '../../../../src/chaos/runner/context/stalls.ts';
+import { FaultWatch } from '../../../../src/chaos/runner/faults/fault-watch.ts';
+import { FaultTimeline } from '../../../../src/chaos/runner/faults/timeline.ts';
 import { ProgressCheck } from '../../../../src/chaos/runner/steps/progress-check.ts';
 import { FakeCluster } from '../clusters/fake-cluster.ts';
 
 interface Behaviour {
   readonly members?: readonly string[];
+  readonly absent?: readonly string[];
   readonly acknowledges?: boolean;
   readonly isUnwritable?: true;
   readonly electionMs?: number | null;
@@ -17,10 +20,13 @@ async function examine(prepare: (cluster: FakeCluster) => void, behaviour: Behav
   const { clock, run } = cluster;
   for (const name of members) cluster.set(name, { hasCommit: true, raftIndex: 10, appliedIndex: null });
   prepare(cluster);
-  let [isResting, isViolated] = [false, false];
+
+  let isResting = false;
+  let isViolated = false;
   const context = {
     clock,
     run,
+    faults: new FaultWatch(run.observer, clock, new FaultTimeline(() => behaviour.absent ?? [])),
     stalls: new Stalls(clock),
     interrupted: new AbortController().signal,
     poll: async () => run.observer.observation(),
@@ -37,9 +43,12 @@ async function examine(prepare: (cluster: FakeCluster) => void, behaviour: Behav
       ...(behaviour.isUnwritable && { isUnwritable: true }),
     }),
   });
+
   const examined = await clock.run(check.examine());
-  expect(check.judge()).toEqual(isViolated ? [examined] : []);
-  return { isResting, text: typeof examined === 'string' ? examined : `${examined.outcome}: ${examined.detail}` };
+  const verdicts = check.judge().map(({ outcome, detail }) => `${outcome}: ${detail}`);
+  expect(verdicts).toHaveLength(typeof examined === 'string' ? 0 : 1);
+  expect(isViolated).toBe(typeof examined !== 'string' && examined.outcome === 'failed');
+  return { isResting, text: verdicts[0] ?? examined };
 }
 
 const withLaggard = (cluster: FakeCluster) => {
@@ -54,7 +63,12 @@ it('fails a member that stays behind while the load rests', async () => {
   });
 });
 
-it('waits beyond the limit for a member that makes progress', async () => {
+it('is inconclusive if a member stays behind and was not added again', async () => {
+  const { text } = await examine(withLaggard, { absent: ['c'] });
+  expect(text).toMatch(/^inconclusive: no progress in .* c may be missing from the cluster$/);
+});
+
+it('reports "working" if a member needs 12 s to catch up, but advances within every 5 s', async () => {
   const { text } = await examine((cluster) => {
     withLaggard(cluster);
     for (const [at, raftIndex] of [5, 7, 10].entries())
@@ -80,12 +94,12 @@ it.each(['partition --only b=c', 'kill a'])('fails a connected majority without 
 it.each<[string, readonly string[], Behaviour]>([
   ['no majority is connected', ['partition --only none'], {}],
   ['a link works in one direction', ['partition --only b>c'], {}],
-  ['a third member disturbs one of them', ['partition --only a=b,b=c'], {}],
-  ['one of them is down', ['partition --only b=c', 'kill b'], {}],
+  ['a third member disturbs a connected pair', ['partition --only a=b,b=c'], {}],
+  ['a member of the connected pair is down', ['partition --only b=c', 'kill b'], {}],
   ['their links are slow', ['kill a', 'delay 1s'], {}],
-  ['one is a witness', ['kill a'], { members: ['a', 'b', 'witness'] }],
+  ['the majority includes a witness', ['kill a'], { members: ['a', 'b', 'witness'] }],
   ['failover has no limit', ['kill a'], { electionMs: null }],
-])('demands no leader if %s', async (_, faults, behaviour) => {
+])('reports "unknown" for members without a leader if %s', async (_, faults, behaviour) => {
   const inject = (cluster: FakeCluster) => {
     for (const fault of faults) cluster.inject(fault);
   };
