@@ -55,9 +55,15 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 
 func (snapshot) Release() {}
 
+// peers resolves a member by its id. The addresses in the replicated configuration are those that the leader uses, and
+// without clusterctl's tap, each member has different ports for its peers.
+type peers map[raft.ServerID]raft.ServerAddress
+
+func (p peers) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) { return p[id], nil }
+
 func main() {
 	folder, name := os.Args[1], raft.ServerID(os.Args[2])
-	addresses := map[raft.ServerID]raft.ServerAddress{}
+	addresses := peers{}
 	var founders raft.Configuration
 	for _, member := range os.Args[3:] {
 		id, port, _ := strings.Cut(member, "=")
@@ -71,7 +77,8 @@ func main() {
 	config.SnapshotThreshold, config.TrailingLogs, config.SnapshotInterval = 50, 10, 100*time.Millisecond
 	snapshots := must(raft.NewFileSnapshotStore(folder, 2, os.Stderr))
 	logs := must(boltdb.NewBoltStore(filepath.Join(folder, "raft.db")))
-	transport := must(raft.NewTCPTransport(string(addresses[name]), nil, 3, 2*time.Second, os.Stderr))
+	network := raft.NetworkTransportConfig{ServerAddressProvider: addresses, MaxPool: 3, Timeout: 2 * time.Second}
+	transport := must(raft.NewTCPTransportWithConfig(string(addresses[name]), nil, &network))
 	if !must(raft.HasExistingState(logs, logs, snapshots)) {
 		check(raft.BootstrapCluster(config, logs, logs, snapshots, transport, founders))
 	}

@@ -2,13 +2,15 @@
 # Usage: store.py HTTP_PORT RAFT_PORT RAFT_PORT_OF_EACH_MEMBER...
 import json, sys
 from contextlib import suppress
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from pysyncobj import SyncObj, SyncObjException, replicated_sync
+from http.server import BaseHTTPRequestHandler
+from socketserver import ThreadingTCPServer
+from pysyncobj import SyncObj, SyncObjConf, SyncObjException, replicated_sync
 
 
 class Store(SyncObj):
     def __init__(self, own, everybody):
-        super().__init__(own, [address for address in everybody if address != own])
+        # Without bindAddress, PySyncObj listens on all interfaces, and it unpickles whatever it receives.
+        super().__init__(own, [address for address in everybody if address != own], SyncObjConf(bindAddress=own))
         self.values = {}
 
     # The bug: a node answers from its own copy, which may be old. The next line mends it, by sending reads through the log too.
@@ -48,7 +50,12 @@ class Handler(BaseHTTPRequestHandler):
             self.wfile.write(body.encode())
 
 
+# HTTPServer would look up the host's name before it listens, which takes half a minute on some Macs.
+class Server(ThreadingTCPServer):
+    allow_reuse_address = daemon_threads = True
+
+
 port, *raft_ports = sys.argv[1:]
 own, *everybody = [f"127.0.0.1:{number}" for number in raft_ports]
 store = Store(own, everybody)
-ThreadingHTTPServer(("127.0.0.1", int(port)), Handler).serve_forever()
+Server(("127.0.0.1", int(port)), Handler).serve_forever()
