@@ -15,8 +15,8 @@ import { raceKind } from './phases/races/kind.ts';
 import { comparisonLines } from './result/write-comparison.ts';
 import { Deadline } from './search/deadline.ts';
 import { type EngineListener, SearchEngine } from './search/engine.ts';
-import type { Lab, Ran } from './search/lab.ts';
-import { breaksGuarantee, checkSideBySide, learn, protectData, runInTurn } from './search/learn.ts';
+import type { Ran } from './search/lab.ts';
+import { breaksGuarantee, learn, protectData, runInTurn } from './search/learn.ts';
 import type { Failure, Phase } from './search/phase.ts';
 import { ProcessLab } from './search/process-lab.ts';
 import { gapsOf, reachOf, reachPassBlockers, sharedServers, unusedServices } from './search/reach.ts';
@@ -72,7 +72,7 @@ async function runEngine(search: Search): Promise<Exploration> {
   const stopped = (summary: string): Exploration => ({
     ...startOf(baseline, request),
     outcome: 'inconclusive',
-    summary,
+    summary: [summary, ...search.lab.violations.unreported([])].join('; '),
   });
   if (request.subject.scenario.actions.length > 0 && !(await request.mayCall(search.topology)))
     return stopped('stopped, because the application calls another machine');
@@ -90,7 +90,8 @@ async function runEngine(search: Search): Promise<Exploration> {
     phases,
     findingsMax: request.findingsMax,
     savedAs: (script) => saved.fileWith(script),
-    lab: cautiousLab(search),
+    violations: search.lab.violations,
+    jobLimit: search.lab.slots,
     listener: listenerOf(search, saved),
   });
   request.listener.watch(() => engine.status());
@@ -119,19 +120,6 @@ async function runEngine(search: Search): Promise<Exploration> {
     ],
     scenarios: [...start.scenarios, ...verdict.scenarios],
     ...(sweeps.length > 0 && { actions: sweeps.flatMap(({ sequence }) => sequence ?? []) }),
-  };
-}
-
-/** Checks that two stacks work side by side before it first offers room for several. */
-function cautiousLab({ lab, note }: Search): Lab {
-  let checked: Promise<void> | undefined;
-  return {
-    run: (script, purpose, drive) => lab.run(script, purpose, drive),
-    async hasRoom(mostlyWaits) {
-      checked ??= checkSideBySide(lab, note);
-      await checked;
-      return lab.hasRoom(mostlyWaits);
-    },
   };
 }
 

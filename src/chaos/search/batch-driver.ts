@@ -31,7 +31,7 @@ export class BatchDriver implements Driver {
   #startsTrials = true;
 
   constructor(phase: BatchPhase, options: DriverOptions) {
-    const { lab, deadline, selection, listener } = options;
+    const { lab, deadline, selection, listener, violations } = options;
     this.phase = phase;
     this.#options = options;
     this.ledger = new TrialLedger(phase, selection);
@@ -52,6 +52,7 @@ export class BatchDriver implements Driver {
       { phase, repeat, hasTime: () => deadline.leftForStepsMs() > 0 },
       this.ledger,
       listener,
+      violations,
     );
   }
 

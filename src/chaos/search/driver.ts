@@ -6,6 +6,7 @@ import type { Lab, Ran, Script } from './lab.ts';
 import type { TrialLedger } from './ledger.ts';
 import type { Entry, Phase } from './phase.ts';
 import type { TrialSelection } from './selection.ts';
+import type { Violations } from './violations.ts';
 
 /** Each tier includes those before it. */
 export const tiers = ['essential', 'planned', 'improvised'] as const;
@@ -19,6 +20,8 @@ export interface Turn {
 
 export interface DriverOptions {
   readonly lab: Lab;
+  /** Where the lab records its runs. */
+  readonly violations: Violations;
   readonly deadline: Deadline;
   readonly selection: TrialSelection;
   readonly listener: FindingListener;

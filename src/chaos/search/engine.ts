@@ -11,10 +11,14 @@ import { LiveDriver } from './live-driver.ts';
 import type { Failure, Phase } from './phase.ts';
 import { withLaterRun } from './reach.ts';
 import type { Finding } from './result.ts';
+import { checkSideBySide, type JobLimit, type SideBySide } from './side-by-side.ts';
 import { addRun, noTotals } from './totals.ts';
 import { type Verdict, verdictOf } from './verdict.ts';
 
-export interface EngineOptions extends Pick<DriverOptions, 'lab' | 'deadline' | 'selection' | 'savedAs'> {
+export interface EngineOptions
+  extends Pick<DriverOptions, 'lab' | 'violations' | 'deadline' | 'selection' | 'savedAs'> {
+  /** The lab's limit. Unless it is absent or 1, the engine checks that two stacks work side by side. */
+  readonly jobLimit?: JobLimit;
   /** The search ends when so many findings have been confirmed. */
   readonly findingsMax?: number | undefined;
   /** In the order of their turns. */
@@ -44,15 +48,17 @@ export class SearchEngine {
   #active: Driver | undefined;
   #isPlanned = false;
   #consistency: Consistency = 'linearizable';
+  /** Undefined until a driver first asks for room. */
+  #sideBySide: SideBySide | undefined;
 
   constructor(options: EngineOptions) {
-    const { phases, topology, lab, listener } = options;
+    const { phases, topology, listener } = options;
     this.#options = options;
     this.topology = topology;
     const shared: DriverOptions = {
       ...options,
       lab: {
-        hasRoom: (mostlyWaits) => lab.hasRoom(mostlyWaits),
+        hasRoom: (mostlyWaits) => this.#hasRoom(mostlyWaits),
         run: (script, purpose, drive) => this.#run(script, purpose, drive),
       },
       onPlan: (lines) => this.#onPlan(lines),
@@ -115,7 +121,9 @@ export class SearchEngine {
 
   /** `passBlockers` are further reasons against a pass. */
   verdict(passBlockers: readonly string[] = []): Verdict {
-    const { deadline, selection } = this.#options;
+    const { deadline, selection, violations } = this.#options;
+    const findings = [...this.#found.keys()];
+    const sideBySide = this.#sideBySide;
     const stops = [
       ...this.#errors,
       ...(deadline.isInterrupted ? ['interrupted'] : []),
@@ -128,8 +136,37 @@ export class SearchEngine {
       deadline,
       shard: selection.shard,
       stops,
-      passBlockers,
+      passBlockers: [
+        ...passBlockers,
+        ...(sideBySide?.type === 'unexplained' ? [sideBySide.text] : []),
+        ...violations.unreported(findings).map((text) => `outside the trials, ${text}`),
+      ],
+      caveats: [
+        ...(sideBySide?.type === 'disturbed' ? sideBySide.failedChecks : []),
+        ...violations.secondary(findings).map((text) => `beside another check, ${text}`),
+      ],
     });
+  }
+
+  /** Only the active driver calls this, and awaits each call. */
+  async #hasRoom(mostlyWaits?: boolean): Promise<boolean> {
+    const { lab, jobLimit, violations } = this.#options;
+    if (this.#sideBySide === undefined && jobLimit !== undefined && jobLimit.jobs !== 1) {
+      // These runs bypass `#run`: a stale read that two copies cause each other must not weaken the consistency.
+      this.#sideBySide = await checkSideBySide(lab, jobLimit, violations);
+      this.#followUp(this.#sideBySide);
+    }
+    return lab.hasRoom(mostlyWaits);
+  }
+
+  #followUp(sideBySide: SideBySide): void {
+    const { listener } = this.#options;
+    if (sideBySide.type === 'disturbed') listener.note(sideBySide.text);
+    if (sideBySide.type === 'unexplained') listener.note(`! ${sideBySide.text}`);
+    if (sideBySide.type === 'fails-alone' && this.#active instanceof BatchDriver) {
+      this.#weaken(sideBySide.ran);
+      this.#active.followUpStart(sideBySide.ran, sideBySide.symptom);
+    }
   }
 
   async #round(tier: Tier, isShared: boolean): Promise<void> {

@@ -6,6 +6,7 @@ import { confirm, isAsReliable, type Repeater, unconfirmed } from './confirm.ts'
 import type { TrialLedger } from './ledger.ts';
 import type { Entry, Failure, Phase, Sighting } from './phase.ts';
 import type { Finding } from './result.ts';
+import type { Violations } from './violations.ts';
 
 export interface FindingListener {
   /** A failure with a new cause is about to be repeated. Returns a function that is called after the repetitions. */
@@ -36,15 +37,22 @@ export class Findings {
   readonly #repeater: Omit<Repeater, 'onOther'>;
   readonly #ledger: TrialLedger;
   readonly #listener: FindingListener;
+  readonly #violations: Violations;
   readonly #byCause = new Map<string, Reported>();
   readonly #confirming = new Map<string, Promise<unknown>>();
   /** For each cause that is being confirmed, the first other sighting of it. */
   readonly #rivals = new Map<string, Sighting>();
 
-  constructor(repeater: Omit<Repeater, 'onOther'>, ledger: TrialLedger, listener: FindingListener) {
+  constructor(
+    repeater: Omit<Repeater, 'onOther'>,
+    ledger: TrialLedger,
+    listener: FindingListener,
+    violations: Violations,
+  ) {
     this.#repeater = repeater;
     this.#ledger = ledger;
     this.#listener = listener;
+    this.#violations = violations;
   }
 
   get confirming(): number {
@@ -54,6 +62,7 @@ export class Findings {
   /** Settles the trial that has caused the failure. `begun` are the trials of its stack, including the `suspect`. */
   async followUp(sighting: Sighting, suspect?: Entry, begun: readonly Entry[] = []): Promise<void> {
     const { symptom, ran } = sighting;
+    this.#violations.markReported(ran);
     const verdict = { detail: `${symptom.check}: ${symptom.detail}`, evidence: ran.evidence, symptom };
     if (suspect !== undefined) this.#ledger.settle(suspect, { ...verdict, outcome: 'failed' });
     const blame = await this.#blame(sighting);

@@ -1,4 +1,4 @@
-/** What comes before the trials: a run without faults, and the decision whether trials may run side by side. */
+/** What comes before the trials: a run without faults, and the protection of data that trials would share. */
 
 import { realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
@@ -122,24 +122,4 @@ export function sharedFiles(
     openFiles: topology.openFiles ?? [],
   });
   return [...declared, ...written];
-}
-
-/** Runs two copies at once, which shows a fixed port or a lock. If they disturb each other, the lab gets one job. */
-export async function checkSideBySide(lab: ProcessLab, note: Note): Promise<void> {
-  if (lab.slots.jobs === 1) return;
-  const both = await Promise.all([1, 2].map(() => lab.run({ steps: [recovered] }, 'baseline')));
-  if (both.includes(null)) return;
-  const ports = both.flatMap((ran) => [...new Set(ran?.result.topology?.processes.flatMap(({ port }) => port ?? []))]);
-  // So short a run may leave a check with too little evidence, which is not the other copy's doing.
-  const disturbed = both.find(
-    (ran) =>
-      ran?.result.outcome === 'failed' ||
-      !ran?.result.steps.some(({ until, outcome }) => until === 'recovered' && outcome === 'passed'),
-  );
-  if (disturbed === undefined && new Set(ports).size === ports.length) return;
-  lab.slots.jobs = 1;
-  const evidence = disturbed?.evidence ? ` (${disturbed.evidence})` : '';
-  note(
-    `one trial runs at a time: two copies of the application did not work side by side${evidence}; to run several, replace fixed ports with $PORT`,
-  );
 }

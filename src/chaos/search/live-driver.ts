@@ -65,7 +65,7 @@ export class LiveDriver implements Driver {
   #repeatInPlace: RepeatInPlace | null = null;
 
   constructor(phase: LivePhase, options: DriverOptions) {
-    const { lab, deadline, selection, listener } = options;
+    const { lab, deadline, selection, listener, violations } = options;
     this.phase = phase;
     this.#hasWatched = phase.watch === undefined;
     this.#options = options;
@@ -78,7 +78,12 @@ export class LiveDriver implements Driver {
         const ran = this.problem === null ? await lab.run(phase.scriptOf(trial), 'repetition') : null;
         return ran?.result.outcome === 'inconclusive' && !this.#hasStarted(ran) ? null : ran;
       });
-    this.#findings = new Findings({ phase, repeat, hasTime: () => deadline.leftMs() > 0 }, this.ledger, listener);
+    this.#findings = new Findings(
+      { phase, repeat, hasTime: () => deadline.leftMs() > 0 },
+      this.ledger,
+      listener,
+      violations,
+    );
   }
 
   get problem(): string | null {
@@ -354,6 +359,7 @@ export class LiveDriver implements Driver {
       ? 'stopped, because a fresh stack is still broken'
       : `${this.phase.wording.name} were not swept`;
     this.#startProblem = `${what}: ${causeText(ran)} (${ran.evidence})`;
+    this.#options.violations.markReported(ran);
     return false;
   }
 }

@@ -36,6 +36,7 @@ import { Slots } from './slots.ts';
 import { consistencyOf, type Subject, scenarioText } from './subject.ts';
 import { symptomsOf } from './symptom.ts';
 import { judgesInTheEnd } from './timing.ts';
+import { Violations } from './violations.ts';
 
 export interface LabOptions {
   readonly subject: Subject;
@@ -70,6 +71,7 @@ const warningPrefix = 'clusterctl: warning: ';
 
 export class ProcessLab implements Lab {
   readonly slots: Slots;
+  readonly violations = new Violations();
   subject: Subject;
   readonly #options: LabOptions;
   readonly #deadline: Deadline;
@@ -119,7 +121,9 @@ export class ProcessLab implements Lab {
     const isKept = keepsAll || result.outcome !== 'passed' || stack.failures.length > 0;
     if (!isKept) rmSync(folder, { recursive: true });
     const consistency = script.consistency ?? subject.consistency ?? consistencyOf(subject.scenario);
-    return { result, symptoms: symptomsOf(result), consistency, logs, evidence: isKept ? folder : null };
+    const ran = { result, symptoms: symptomsOf(result), consistency, logs, evidence: isKept ? folder : null };
+    this.violations.record(ran, purpose);
+    return ran;
   }
 
   async #runHere(

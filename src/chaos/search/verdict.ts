@@ -37,6 +37,8 @@ interface Searched {
   /** What has ended the search before its deadline. */
   readonly stops: readonly string[];
   readonly passBlockers: readonly string[];
+  /** Are shown beside those of the phases. */
+  readonly caveats: readonly string[];
 }
 
 /** The detail of a trial that the search has not reached. */
@@ -47,7 +49,16 @@ const namesMax = 3;
 /** Allows for a busier machine, and for the stacks that a change of turn costs. */
 const safetyFactor = 2;
 
-export function verdictOf({ drivers, found, totals, deadline, shard, stops, passBlockers }: Searched): Verdict {
+export function verdictOf({
+  drivers,
+  found,
+  totals,
+  deadline,
+  shard,
+  stops,
+  passBlockers,
+  caveats,
+}: Searched): Verdict {
   const findings = [...found.keys()].filter(({ isNote }) => !isNote);
   const notes = [...found.keys()].filter(({ isNote }) => isNote);
   const entries = drivers.flatMap(({ ledger }) => ledger.entries).filter(({ exclusion }) => exclusion === undefined);
@@ -114,7 +125,7 @@ export function verdictOf({ drivers, found, totals, deadline, shard, stops, pass
     },
     ...(enoughMs !== undefined && { enoughMs }),
     gaps: [...new Set(limitsOf('gaps'))],
-    caveats: limitsOf('caveats'),
+    caveats: [...caveats, ...limitsOf('caveats')],
     timeSpent: deadline.timeSpent(),
     findings,
     ...(questions.length > 0 && { questions }),

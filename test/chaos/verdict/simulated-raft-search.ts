@@ -14,6 +14,7 @@ import type { Phase } from '../../../src/chaos/search/phase.ts';
 import { findingScript } from '../../../src/chaos/search/saved-findings.ts';
 import { TrialSelection } from '../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../src/chaos/search/symptom.ts';
+import { Violations } from '../../../src/chaos/search/violations.ts';
 import { readSequences } from '../../../src/chaos/sequence-files.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { call, scenarioOf } from '../phases/faults/shop.ts';
@@ -43,6 +44,8 @@ export async function simulateRaftSearch(
   const scripts: Script[] = [];
   let current: Script['consistency'] = 'linearizable';
 
+  const violations = new Violations();
+
   async function perform(script: Script, purpose: Purpose): Promise<Ran | null> {
     const { consistency = current } = script;
     const startMs = clock.monotonicMs();
@@ -65,7 +68,9 @@ export async function simulateRaftSearch(
     );
     const outcome = checks.length > 0 ? 'failed' : 'passed';
     const result = { outcome, steps, checks, faults, topology, durationMs } as unknown as ScenarioResult;
-    return { result, symptoms: symptomsOf(result), consistency, logs: [], evidence: null };
+    const ran = { result, symptoms: symptomsOf(result), consistency, logs: [], evidence: null };
+    violations.record(ran, purpose);
+    return ran;
   }
 
   const phase = new FaultPhase({
@@ -76,6 +81,7 @@ export async function simulateRaftSearch(
     exclusionsOf: async () => new Map(),
   });
   const engine = new SearchEngine({
+    violations,
     deadline,
     topology,
     selection: new TrialSelection(scenario.explore),

@@ -24,6 +24,8 @@ import { findingOf } from '../../../src/chaos/search/findings.ts';
 import type { Drive, Lab, Purpose, Ran, Script } from '../../../src/chaos/search/lab.ts';
 import { TrialSelection } from '../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../src/chaos/search/symptom.ts';
+import { Violations } from '../../../src/chaos/search/violations.ts';
+import type { ReportedTopology } from '../../../src/chaos/topology.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { call, scenarioOf } from '../phases/faults/shop.ts';
 import { correctVariants, defects, participants, type Shop, SimulatedShop } from './simulated-shop.ts';
@@ -40,6 +42,16 @@ export interface SearchDraw extends Shop {
   readonly atomic?: string;
   /** Damaged data outlives its stack. */
   readonly keepsData?: boolean;
+  /** The default is 1. With more, the search checks two copies side by side. */
+  readonly jobs?: number;
+  /** The port of web in every run. */
+  readonly fixedPort?: number;
+  /** False leaves out the faults at calls. */
+  readonly hasSweep?: boolean;
+  /** Adds runs that the engine does not start: a survey before the trials, and a replay before each finding. */
+  readonly hasSideRuns?: boolean;
+  /** Further results of checks, by the number of their run. The first run is 1. */
+  readonly planted?: ReadonlyMap<number, readonly CheckReport[]>;
 }
 
 export const defaultForMs = 600_000;
@@ -111,13 +123,17 @@ export async function simulateSearch(draw: SearchDraw) {
   const deadline = new Deadline(clock, draw.forMs, new AbortController().signal);
   const selection = new TrialSelection(scenario.explore);
   const lab = new SimulatedLab(draw, scenario, deadline);
+  const jobLimit = { jobs: draw.jobs ?? 1 };
+  const swept = draw.hasSweep === false ? [] : scenario.actions;
   const engine = new SearchEngine({
+    violations: lab.violations,
+    jobLimit,
     deadline,
     selection,
     lab,
     topology: { participants, tasks: [], calls: [call('web', 'db')], processes: [] },
     phases: [
-      ...scenario.actions.map((action) => new CallPhase(action, { scenario, spared: [], selection, clock })),
+      ...swept.map((action) => new CallPhase(action, { scenario, spared: [], selection, clock })),
       new FaultPhase({ scenario, probed: [], random: seededRandom(1), exclusionsOf: async () => new Map() }),
     ],
     listener: {
@@ -125,14 +141,26 @@ export async function simulateSearch(draw: SearchDraw) {
       planned() {},
       learned() {},
       sighted: () => () => {},
+      async recall({ trial }, phase) {
+        if (draw.hasSideRuns && phase.type === 'batch') await lab.run(phase.scriptOf(trial), 'repetition');
+      },
       found: (failure, phase) => findingOf(failure, phase, String),
     },
   });
+  if (draw.hasSideRuns) await clock.run(lab.run({ steps: [{ wait: '1s' }] }, 'trial'));
   await clock.run(engine.search());
-  return { ...engine.verdict(), tookMs: deadline.elapsedMs(), stacks: lab.stacks };
+  return {
+    ...engine.verdict(),
+    tookMs: deadline.elapsedMs(),
+    stacks: lab.stacks,
+    judgedRuns: lab.judgedRuns,
+    ...jobLimit,
+  };
 }
 
-type Observed = Pick<ScenarioResult, 'steps' | 'faults' | 'calls'> & { readonly reports: readonly CheckReport[] };
+type Observed = Pick<ScenarioResult, 'steps' | 'faults' | 'calls' | 'topology'> & {
+  readonly reports: readonly CheckReport[];
+};
 
 const anyResult = {
   version: 1,
@@ -148,6 +176,9 @@ const anyResult = {
 
 class SimulatedLab implements Lab {
   stacks = 0;
+  readonly violations = new Violations();
+  /** The runs that have reached their verdict, by their numbers. */
+  readonly judgedRuns = new Map<number, Purpose>();
   readonly #draw: SearchDraw;
   readonly #scenario: Scenario;
   readonly #deadline: Deadline;
@@ -166,17 +197,28 @@ class SimulatedLab implements Lab {
   }
 
   run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
-    const ran = this.#run(script, this.#deadline.signalFor(purpose, drive !== undefined), drive);
-    this.#last = ran;
     this.stacks++;
+    const ran = this.#run(this.stacks, script, purpose, drive);
+    this.#last = ran;
     return ran;
   }
 
-  async #run(script: Script, signal: AbortSignal, drive?: Drive): Promise<Ran | null> {
-    await pause(this.#draw.startupMs, signal, this.#deadline.clock);
+  async #run(number: number, script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
+    const { startupMs, planted, fixedPort } = this.#draw;
+    const signal = this.#deadline.signalFor(purpose, drive !== undefined);
+    await pause(startupMs, signal, this.#deadline.clock);
     if (signal.aborted) return null;
     const observed = await this.#perform(script, signal, drive);
-    return signal.aborted ? null : ranOf(observed);
+    if (signal.aborted) return null;
+
+    const ran = ranOf({
+      ...observed,
+      reports: [...observed.reports, ...(planted?.get(number) ?? [])],
+      ...(fixedPort !== undefined && { topology: topologyWithPort(fixedPort) }),
+    });
+    this.violations.record(ran, purpose);
+    this.judgedRuns.set(number, purpose);
+    return ran;
   }
 
   async #perform(script: Script, signal: AbortSignal, drive?: Drive): Promise<Observed> {
@@ -213,6 +255,19 @@ class SimulatedLab implements Lab {
     await shop.close();
     return { ...observe(reports), ...(actions.shownTrial && { calls: actions.shownTrial.calls }) };
   }
+}
+
+function topologyWithPort(port: number): ReportedTopology {
+  const web = {
+    name: 'web',
+    group: 'web',
+    type: 'service',
+    cwd: '',
+    hasReadyCheck: true,
+    port,
+    dependsOn: [],
+  } as const;
+  return { participants, tasks: [], calls: [], processes: [web] };
 }
 
 function stepsOf({ steps }: Script): readonly PlannedStep[] {

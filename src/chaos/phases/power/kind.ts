@@ -16,8 +16,11 @@ async function phasesOf({ request, lab, topology }: Search, spared: readonly str
   request.listener.watch(() => 'a run that lists the file calls');
   const purpose = request.forMs === 0 ? 'baseline' : 'trial';
   const member = snapshotStoreOf(stores, topology, scenario);
+  const surveying = lab.run(surveyScript(namesOf(stores), namesOf(scenario.actions)), purpose);
+  // Two stacks that share data would fail each other's checks.
+  if (lab.slots.jobs === 1) await surveying;
   const [survey, ofSnapshots] = await Promise.all([
-    lab.run(surveyScript(namesOf(stores), namesOf(scenario.actions)), purpose),
+    surveying,
     member && lab.run(snapshotSurveyScript(member.process, member.peers), purpose),
   ]);
   const isComplete = ofSnapshots?.result.steps.at(-1)?.action === 'pause';

@@ -16,6 +16,7 @@ import { explorationHtml } from '../../../../src/chaos/search/report.ts';
 import { rateText } from '../../../../src/chaos/search/result.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../../src/chaos/search/symptom.ts';
+import { Violations } from '../../../../src/chaos/search/violations.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { faultPhaseOf, scenarioOf, shop } from './shop.ts';
 
@@ -87,6 +88,7 @@ async function searched(application: Application, runsMax = 300, isInterrupted =
     },
   };
   const engine = new SearchEngine({
+    violations: new Violations(),
     lab,
     deadline,
     phases: [faultPhaseOf(scenario)],

@@ -12,6 +12,7 @@ import { findingOf } from '../../../../src/chaos/search/findings.ts';
 import type { Ran, Script } from '../../../../src/chaos/search/lab.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../../src/chaos/search/symptom.ts';
+import { Violations } from '../../../../src/chaos/search/violations.ts';
 import { type FileCall, fileMatcher } from '../../../../src/faults/model/file-call.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { liveProcess } from '../../../support/participants.ts';
@@ -58,8 +59,17 @@ function ranOf({ setup = [], steps }: Script, harmful: RegExp, missing: RegExp):
 
 async function searched(harmful: RegExp, { missing = /^$/, explore = '{}' } = {}) {
   const scenario = scenarioOf(`load: { workload: set, nodes: db, client: ./client }\nexplore: ${explore}`);
+  const violations = new Violations();
   const engine = new SearchEngine({
-    lab: { hasRoom: async () => true, run: async (script) => ranOf(script, harmful, missing) },
+    violations,
+    lab: {
+      hasRoom: async () => true,
+      async run(script, purpose) {
+        const ran = ranOf(script, harmful, missing);
+        violations.record(ran, purpose);
+        return ran;
+      },
+    },
     deadline: new Deadline(new ManualClock(), 600_000, new AbortController().signal),
     phases: [new PowerPhase(scenario, [liveProcess('db')], [disk])],
     topology: { participants: [], tasks: [], calls: [], processes: [] },

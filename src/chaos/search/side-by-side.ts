@@ -1,0 +1,99 @@
+/**
+ * Decides whether trials may run side by side, by running two copies of the application without faults. Pure.
+ *
+ * A guarantee that breaks here has two possible causes. With a fixed port, the clients of both copies write to one
+ * store, and each history has values that "nobody had written". Or the store has a rare bug. Runs of a single copy
+ * tell the two apart.
+ */
+import type { CheckKind } from '../result/result.ts';
+import { type Lab, type Purpose, type Ran, recovered } from './lab.ts';
+import type { Symptom } from './symptom.ts';
+import { type Violations, violationsOf, violationTexts } from './violations.ts';
+
+export type SideBySide =
+  | { readonly type: 'independent' }
+  /** The copies disturb each other, which explains the `failedChecks`. */
+  | { readonly type: 'disturbed'; readonly text: string; readonly failedChecks: readonly string[] }
+  | { readonly type: 'fails-alone'; readonly ran: Ran; readonly symptom: Symptom }
+  /** A guarantee has broken once, for an unknown reason. The search must not pass. */
+  | { readonly type: 'unexplained'; readonly text: string };
+
+/** How many stacks may run at once. Null leaves the limit to idle CPU time. */
+export interface JobLimit {
+  jobs: number | null;
+}
+
+const script = { steps: [recovered] };
+const copies = 2;
+/** A failed check of these kinds means that a copy did not start. */
+const startKinds: readonly CheckKind[] = ['run', 'start', 'cluster', 'load'];
+
+/** Sets the limit to one job unless the copies are independent. The caller must report any other result. */
+export async function checkSideBySide(lab: Lab, limit: JobLimit, violations: Violations): Promise<SideBySide> {
+  const pair = await runPair(lab, 'baseline');
+  if (!sharesPort(pair) && pair.every(hasWorked)) return { type: 'independent' };
+
+  limit.jobs = 1;
+  if (!pair.some(({ symptoms }) => symptoms.some(isBrokenGuarantee))) return disturbed(pair, violations);
+
+  // As many runs as the pair had, so that a rare bug gets the same chance. A repetition waits for the only job.
+  let worksAlone = true;
+  for (let run = 0; run < copies; run++) {
+    const ran = await lab.run(script, 'repetition');
+    const symptom = ran?.symptoms[0];
+    if (ran !== null && symptom !== undefined) return { type: 'fails-alone', ran, symptom };
+    worksAlone &&= ran !== null && hasWorked(ran);
+  }
+  if (!worksAlone) return unexplained(pair, violations);
+  if (sharesPort(pair)) return disturbed(pair, violations);
+
+  const secondPair = await runPair(lab, 'long-trial');
+  const failedBefore = new Set(violationsOf(pair).map(({ symptom }) => symptom.check));
+  const failsAgain = violationsOf(secondPair).some(({ symptom }) => failedBefore.has(symptom.check));
+  const runs = [...pair, ...secondPair];
+  return failsAgain ? disturbed(runs, violations) : unexplained(runs, violations);
+}
+
+/** Leaves out a run that an interruption or the deadline has ended. */
+async function runPair(lab: Lab, purpose: Purpose): Promise<readonly Ran[]> {
+  const runs = await Promise.all(Array.from({ length: copies }, () => lab.run(script, purpose)));
+  return runs.filter((ran) => ran !== null);
+}
+
+/** So short a run may leave a check with too little evidence, so it need not have passed. */
+function hasWorked({ result }: Ran): boolean {
+  const hasRecovered = result.steps.some(({ until, outcome }) => until === 'recovered' && outcome === 'passed');
+  return hasRecovered && result.outcome !== 'failed';
+}
+
+function sharesPort(runs: readonly Ran[]): boolean {
+  const ports = runs.flatMap(({ result }) => [
+    ...new Set(result.topology?.processes.flatMap(({ port }) => port ?? [])),
+  ]);
+  return new Set(ports).size < ports.length;
+}
+
+function isBrokenGuarantee({ type, kind }: Symptom): boolean {
+  return type === 'promise' && !startKinds.includes(kind);
+}
+
+function disturbed(runs: readonly Ran[], violations: Violations): SideBySide {
+  for (const ran of runs) violations.markReported(ran);
+
+  const evidence = runs.find((ran) => !hasWorked(ran))?.evidence;
+  return {
+    type: 'disturbed',
+    text: `one trial runs at a time: two copies of the application did not work side by side${evidence ? ` (${evidence})` : ''}; to run several, replace fixed ports with $PORT`,
+    failedChecks: violationTexts(violationsOf(runs)).map((text) => `with two copies side by side, ${text}`),
+  };
+}
+
+function unexplained(runs: readonly Ran[], violations: Violations): SideBySide {
+  for (const ran of runs) violations.markReported(ran);
+
+  const failures = violationTexts(violationsOf(runs)).join('; ');
+  return {
+    type: 'unexplained',
+    text: `with two copies side by side and no fault, ${failures}. It has not failed again, so this is a rare bug, or the copies share a port or data: to rule out sharing, search with --jobs 1`,
+  };
+}
