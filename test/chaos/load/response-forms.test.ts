@@ -65,6 +65,7 @@ async function perform(leader: Respond, follower: Respond | null, options: Optio
     await once(server, 'listening');
     ports.push((server.address() as AddressInfo).port);
   }
+
   const { load } = scenarioOf(`load:
   workload: register
   settleWithin: 1500ms
@@ -79,13 +80,15 @@ async function perform(leader: Respond, follower: Respond | null, options: Optio
     isMember,
     connect: () => new HttpConnection({ ...target, variables: { NODE_PORT: String(port) } }),
   }));
+
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const history = join(folder, 'history.jsonl');
   const run = new WorkloadRun({ plan: load.plan, nodes, seed: 1, history });
-  const warnings: string[] = [];
+
+  let warnings: readonly string[];
   try {
-    warnings.push(...(await run.start()));
+    warnings = await run.start();
     isLate = true;
     if (losesData) values.clear();
     await Promise.all(nodes.map(({ name }) => run.readAt(name, 'k1')));
@@ -98,6 +101,7 @@ async function perform(leader: Respond, follower: Respond | null, options: Optio
   } finally {
     await run.close();
   }
+
   const [failed] = checkWorkload(parsed(readFileSync(history, 'utf8')), { writeGapMs: null }).flatMap(({ verdict }) =>
     verdict.type === 'failed' ? verdict : [],
   );
@@ -149,7 +153,7 @@ it.each<[string, Respond, string, string]>([
     'GET http://127.0.0.1',
     `failed: [{ status: 200, contains: '{"Err":"leader"}' }]`,
   ],
-])('a follower that answers reads with %s gets the line that lets it pass', async (_, follower, shown, line) => {
+])('reads that a follower answers with %s fail the first pass, and pass with the suggested rule', async (_, follower, shown, line) => {
   const leader: Respond = ({ isWrite, value }) =>
     isWrite ? [200] : value === undefined ? [404] : [200, `{"v":"${value}"}`];
   const error = await perform(leader, follower, { read: 'path: v' });
@@ -161,7 +165,7 @@ it.each<[string, Respond, string, string]>([
   expect(await perform(leader, follower, { read: `path: v, ${line}`, write: line })).toBe('passed');
 });
 
-it('a finding shows an acknowledgement that is unlike those of the first pass, and done rules it out', async () => {
+it('a late rejection with status 200 is shown in the finding, and passes with a `done` rule', async () => {
   const leader = rejecting(() => [200, '{"code":"success"}']);
   const follower = rejecting(({ isLate }) => (isLate ? [200, '{"code":"fail"}'] : [503]));
   expect(await perform(leader, follower)).toMatch(
@@ -210,7 +214,7 @@ describe('a refusal that looks like no value', () => {
     ['a missing field', withCode, refusal, { read: 'path: v', write: done }],
     ['the rule empty', with500, [500], { read: 'empty: [500]' }],
   ])('by %s', (_, leader, refused, options) => {
-    it('is not a finding, and the run says so', async () => {
+    it('passes at a follower, with a warning', async () => {
       expect(await perform(leader, () => refused, { ...options, isFinished: true })).toMatch(
         /^passed; GET .* got status [25]00.* cannot be told from no value/,
       );
@@ -221,7 +225,7 @@ describe('a refusal that looks like no value', () => {
       expect(await perform(deposed, () => refused, options)).toMatch(/^passed/);
     });
 
-    it('does not hide that the leader has lost its data', async () => {
+    it('still fails if the leader has lost its data', async () => {
       expect(await perform(leader, () => refused, { ...options, isFinished: true, losesData: true })).toMatch(
         /^failed/,
       );
@@ -234,13 +238,13 @@ describe('a refusal that looks like no value', () => {
     expect(await perform(withCode, follower, options)).toMatch(/^passed/);
   });
 
-  it('asks for done if the refusal of a write counts as a success', async () => {
+  it('suggests a `done` rule if the refusal of a write counts as a success', async () => {
     expect(await perform(withCode, () => refusal, { read: 'path: v' })).toContain(
       `add done: [{ status: 200, contains: '{"code":"success"}' }] to load.http.write`,
     );
   });
 
-  it('is not assumed of a replica that gets no data, and rejects writes with an error', async () => {
+  it('is not inferred for an empty replica that rejects writes with 403, so the run fails', async () => {
     const replica = ({ isWrite }: Call): Response => (isWrite ? [403] : [200, '{"revision":1}']);
     expect(await perform(withCode, replica, { read: 'path: v' })).toMatch(/^failed/);
   });

@@ -1,18 +1,43 @@
-/** Learns in the first pass how a store responds when it succeeds, and when it has no value. Pure. */
+/**
+ * Decides whether an HTTP response that looks like a success is one. It learns from the first pass, which tries each
+ * operation before any fault. A response that it rejects becomes an `error`: the operation's outcome is unknown. Pure.
+ *
+ * 1. Doubtful successes. Some stores acknowledge with status 202 or with a field `Err`, and others reject that way.
+ *    Such a reply has a `doubt`, which names its form; a success without one is plain. A doubtful form is trusted only
+ *    if the first pass has asked every node, and has seen no other form of success for that type of operation:
+ *
+ *        write at n1      write at n2            result
+ *        200              202                    202 is an error: the store has a plain success
+ *        202              503                    202 is a success, once n2 has responded
+ *        {"Err":"OK"}     {"Err":"NotLeader"}    both are errors: either could be the rejection
+ *
+ * 2. Reads that lack the field at `path`. Many servers omit an empty field, but an error lacks the field too. Such a
+ *    read means "no value" unless it lacks more keys of `path` than the read of an empty key did. With `path: kv.value`,
+ *    if the empty key gave `{"kv":{}}` (one key is missing), then `{"leader":"n1"}` (two are missing) is an error.
+ *
+ * It also keeps responses of an unusual shape, so that a finding can show them. They change no verdict.
+ *
+ * Add no further inference here: a new case gets a setting or a message.
+ */
 import { hasChanged, type OperationType } from '../../history/workloads/history.ts';
 import type { Attempt, Exchange, Reply } from './plan.ts';
 
 /** What the first pass has seen of one type of operation. */
 interface Seen {
+  /** The nodes to which the operation was sent. */
   readonly nodes: Set<string>;
   readonly doubtfulForms: Set<string>;
+  /** The number of doubtful responses. */
   doubts: number;
   hasPlainSuccess: boolean;
   /** The doubtful form that counts as a success, once that is decided. */
   trusted?: string;
 }
 
-/** After so many doubtful responses for each node, no other node is waited for. Only its holder releases a lock. */
+/**
+ * This many doubtful responses per node, in total, count as having asked every node. Some operations never reach every
+ * node: only the holder of a lock releases it.
+ */
 const doubtsMax = 3;
 /** Limits the memory for a store that varies its responses. */
 const unusualMax = 10_000;
@@ -21,38 +46,34 @@ const shapeLengthMax = 500;
 export class ResponseForms {
   readonly #nodeCount: number;
   readonly #seen = new Map<OperationType, Seen>();
-  /** How many keys of `path` the response for an empty key lacks. An error of a follower tends to lack more. */
-  #keysMissingWhenEmpty = Number.POSITIVE_INFINITY;
+  /** The fewest keys of `path` that a read without a value has lacked before `confirm`. Null if there was none. */
+  #keysMissingWhenEmpty: number | null = null;
   /** The shape of each node's first response without a value. */
   readonly #emptyShapes = new Map<string, string>();
-  /** The shapes of a write that was read back, and of the empty key at its node. Null until then. */
+  /** The shapes of a write that was read back, and of the empty key at its node. Null before `confirm`. */
   #usualShapes: Set<string> | null = null;
-  /** By the time of the call. */
+  /** The attempts with an unusual response, by the time of their request. */
   readonly #unusual = new Map<number, Attempt>();
 
   constructor(nodeCount: number) {
     this.#nodeCount = nodeCount;
   }
 
-  /** Returns the reply as it counts. A doubtful success is an error, unless the first pass has seen no other form of success. */
+  /** Learns from the reply, and returns it: as an `error` if rule 1 or 2 above rejects it, and otherwise unchanged. */
   weigh(type: OperationType, reply: Reply, node: string, isFirstPass: boolean): Reply {
-    const seen = this.#seen.get(type) ?? {
-      nodes: new Set(),
-      doubtfulForms: new Set(),
-      doubts: 0,
-      hasPlainSuccess: false,
-    };
+    const seen = this.#seen.get(type) ?? { nodes: new Set(), doubtfulForms: new Set(), doubts: 0, hasPlainSuccess: false };
     this.#seen.set(type, seen);
     if (isFirstPass && reply.type !== 'unsent') this.#learn(seen, reply, node);
     if (reply.type !== 'ok') return reply;
+
     const { doubt, missing, value } = reply;
     if (doubt !== undefined && doubt.form !== seen.trusted) return { ...reply, type: 'error', reason: doubt.reason };
     if (type !== 'read') return reply;
+
+    // Until a write has been read back, a read without a value shows how an empty key looks.
     if (this.#usualShapes === null && (value ?? null) === null)
-      this.#keysMissingWhenEmpty = Math.min(this.#keysMissingWhenEmpty, missing?.keys ?? 0);
-    const isError =
-      missing !== undefined &&
-      missing.keys > (this.#keysMissingWhenEmpty === Infinity ? 0 : this.#keysMissingWhenEmpty);
+      this.#keysMissingWhenEmpty = Math.min(this.#keysMissingWhenEmpty ?? Infinity, missing?.keys ?? 0);
+    const isError = missing !== undefined && missing.keys > (this.#keysMissingWhenEmpty ?? 0);
     return isError ? { ...reply, type: 'error', reason: missing.reason } : reply;
   }
 
@@ -63,24 +84,32 @@ export class ResponseForms {
       seen.doubtfulForms.add(reply.doubt.form);
       seen.doubts++;
     }
-    const [form, another] = seen.doubtfulForms;
+
+    const [form] = seen.doubtfulForms;
+    const isOnlyForm = form !== undefined && seen.doubtfulForms.size === 1 && !seen.hasPlainSuccess;
     const hasSeenEnough = seen.nodes.size >= this.#nodeCount || seen.doubts >= doubtsMax * this.#nodeCount;
-    if (hasSeenEnough && !seen.hasPlainSuccess && form !== undefined && another === undefined) seen.trusted ??= form;
+    if (isOnlyForm && hasSeenEnough) seen.trusted = form;
   }
 
-  /** Takes the response to a write that has been read back as the store's way to acknowledge. */
+  /** Records that this write has been read back, so the shape of its response is a usual one. */
   confirm({ exchange, node }: Attempt): void {
     if (exchange !== undefined)
       this.#usualShapes = new Set([...(this.#usualShapes ?? []), shapeOf(exchange), this.#emptyShapes.get(node) ?? '']);
   }
 
+  /**
+   * Keeps an acknowledged write or an empty read if its response may have been a rejection: its shape is not a usual
+   * one, or only the user's rule `empty` has made it a success.
+   */
   record(attempt: Attempt): void {
     const { exchange, type, outcome, answer, node } = attempt;
     const isEmptyRead =
       type === 'read' && outcome === 'ok' && (answer === null || (Array.isArray(answer) && answer.length === 0));
     if (exchange === undefined || !(isEmptyRead || hasChanged(attempt))) return;
+
     const shape = shapeOf(exchange);
     if (isEmptyRead && !this.#emptyShapes.has(node)) this.#emptyShapes.set(node, shape);
+
     const isUnusual = this.#usualShapes?.has(shape) === false || attempt.inference === 'rule';
     if (isUnusual && this.#unusual.size < unusualMax)
       this.#unusual.set(attempt.call, {
@@ -89,7 +118,7 @@ export class ResponseForms {
       });
   }
 
-  /** Returns the acknowledged write or the empty read that was called then, if the rule `empty` has matched, or its response was unlike those of the first pass. */
+  /** Returns the attempt whose request was sent at `callMs`, if `record` has kept it. */
   unusualAt(callMs: number): Attempt | undefined {
     return this.#unusual.get(callMs);
   }
@@ -99,7 +128,7 @@ export function haveSameShape({ exchange: one }: Attempt, { exchange: other }: A
   return one !== undefined && other !== undefined && shapeOf(one) === shapeOf(other);
 }
 
-/** Leaves out keys, values, indexes and ids, which all have digits. */
+/** Masks keys, values, indexes and ids, which all have digits: `{"key":"k7"}` becomes `200 {"key":"0"}`. */
 function shapeOf({ status, body }: Exchange): string {
   return `${status} ${body.slice(0, shapeLengthMax).replace(/[\w-]+/g, (word) => (/\d/.test(word) ? '0' : word))}`;
 }
