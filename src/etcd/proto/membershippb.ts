@@ -1,11 +1,6 @@
 /** membershippb: the form of cluster versions and members' attributes in the log since 3.5. */
 import { bool, message, nested, optional, repeated, single, string, uint64 } from './table.ts';
 
-export const raftAttributes = message('RaftAttributes', {
-  peerUrls: repeated(1, 'peer_urls', string),
-  isLearner: single(2, 'is_learner', bool),
-});
-
 export const attributes = message('Attributes', {
   name: single(1, 'name', string),
   clientUrls: repeated(2, 'client_urls', string),

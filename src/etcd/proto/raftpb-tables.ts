@@ -4,10 +4,7 @@
  */
 import type {
   ConfChange,
-  ConfChangeSingle,
-  ConfChangeTransition,
   ConfChangeType,
-  ConfChangeV2,
   ConfState,
   Entry,
   EntryType,
@@ -66,11 +63,6 @@ export const confChangeTypeNames = [
   'ConfChangeUpdateNode',
   'ConfChangeAddLearnerNode',
 ] as const;
-const confChangeTransitionNames = [
-  'ConfChangeTransitionAuto',
-  'ConfChangeTransitionJointImplicit',
-  'ConfChangeTransitionJointExplicit',
-] as const;
 
 /** Members send only values that have a name, and Raft checks what arrives. Negative ones are malformed: the encoders cannot write them. */
 function raftEnum<T extends number>(...names: readonly string[]): ValueCodec<T> {
@@ -80,7 +72,6 @@ function raftEnum<T extends number>(...names: readonly string[]): ValueCodec<T> 
 const entryType = raftEnum<EntryType>('EntryNormal', 'EntryConfChange', 'EntryConfChangeV2');
 const messageType = raftEnum<MessageType>(...messageTypeNames);
 const confChangeType = raftEnum<ConfChangeType>(...confChangeTypeNames);
-const confChangeTransition = raftEnum<ConfChangeTransition>(...confChangeTransitionNames);
 
 export const raftEntry = message<Entry>('Entry', {
   type: required(1, 'Type', entryType),
@@ -140,15 +131,4 @@ export const confChange = message<ConfChange>('ConfChange', {
   type: required(2, 'type', confChangeType),
   nodeId: required(3, 'node_id', uint64),
   context: optional(4, 'context', bytes),
-});
-
-const confChangeSingle = message<ConfChangeSingle>('ConfChangeSingle', {
-  type: required(1, 'type', confChangeType),
-  nodeId: required(2, 'node_id', uint64),
-});
-
-export const confChangeV2 = message<ConfChangeV2>('ConfChangeV2', {
-  transition: required(1, 'transition', confChangeTransition),
-  changes: repeated(2, 'changes', nested(confChangeSingle)),
-  context: optional(3, 'context', bytes),
 });

@@ -96,20 +96,6 @@ export interface ConfChange {
   readonly context: Uint8Array | null;
 }
 
-export const confChangeTransition = { auto: 0, jointImplicit: 1, jointExplicit: 2 } as const;
-export type ConfChangeTransition = (typeof confChangeTransition)[keyof typeof confChangeTransition];
-
-export interface ConfChangeSingle {
-  readonly type: ConfChangeType;
-  readonly nodeId: bigint;
-}
-
-export interface ConfChangeV2 {
-  readonly transition: ConfChangeTransition;
-  readonly changes: readonly ConfChangeSingle[];
-  readonly context: Uint8Array | null;
-}
-
 export const emptyHardState: HardState = { term: 0, vote: 0n, commit: 0 };
 export const emptyConfState: ConfState = {
   voters: [],

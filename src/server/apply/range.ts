@@ -33,11 +33,6 @@ export const revisionErrors: Readonly<Record<RevisionError, RpcError>> = {
   future: rpcErrors.futureRevision,
 };
 
-/** Reads everything at once, however many keys there are. */
-export function readRange(source: RangeSource, request: RangeRequest): Result<RangeResponse, RpcError> {
-  return toResponse(source.range(toOptions(request)), request, defaultRelease);
-}
-
 /** Reads a range at once, or returns null if that would take long. */
 export function readFew(
   source: RangeSource,
@@ -48,7 +43,8 @@ export function readFew(
   return result === null ? null : toResponse(result, request, release);
 }
 
-function toResponse(
+/** Filters, sorts and limits what the store has read. */
+export function toResponse(
   result: Result<RangeResult, RevisionError>,
   request: RangeRequest,
   release: Release,

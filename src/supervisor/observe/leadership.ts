@@ -185,13 +185,6 @@ function afterRestore(state: Leadership): Leadership {
   return { ...state, restore: undefined, clusters: new Map([...state.clusters].filter(([, one]) => isOther(one))) };
 }
 
-/** Returns the name of the process that leads the cluster now, or null if none is known to. */
-export function leaderOf({ clusters }: Leadership, cluster: string): string | null {
-  const known = clusters.get(cluster);
-  if (known === undefined || known.leader === null || known.lostMs !== null) return null;
-  return nameOf(known, known.leader);
-}
-
 const unknownCluster: Cluster = {
   members: new Map(),
   term: 0,

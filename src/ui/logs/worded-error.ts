@@ -2,6 +2,8 @@
  * Recognizes a line of text that reports an error in words, whichever program has written it. The place of the word
  * decides: it must be a label, the verb of a clause, or the last noun of a phrase. In a quotation, a path or a list, or
  * before another noun, it only names something. Pure.
+ *
+ * Add no further rule here: a new case gets a setting or a message.
  */
 
 /** A value ends with the line, a delimiter or the next field. In `error: null pointer`, it does not. */

@@ -11,9 +11,9 @@ import {
 import { rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { applyTxn } from '../../../src/server/apply/kv.ts';
 import { readMany } from '../../../src/server/apply/long-range.ts';
-import { readRange } from '../../../src/server/apply/range.ts';
 import type { KvStore } from '../../../src/server/mvcc/store.ts';
 import { commit, finishCompactions, type MemoryStore, memoryStore } from '../../support/memory-store.ts';
+import { readRange } from '../../support/read-range.ts';
 
 const open = Uint8Array.of(0);
 const all = rangeRequest.create({ key: open, rangeEnd: open });

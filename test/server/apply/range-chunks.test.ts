@@ -4,10 +4,10 @@ import { finish } from '../../../src/base/work.ts';
 import type { RangeRequest, RangeResponse } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import { rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { releases } from '../../../src/etcd/releases.ts';
-import { readRange } from '../../../src/server/apply/range.ts';
 import { RangeChunks } from '../../../src/server/apply/range-chunks.ts';
 import type { KvStore } from '../../../src/server/mvcc/store.ts';
 import { memoryStore } from '../../support/memory-store.ts';
+import { readRange } from '../../support/read-range.ts';
 
 const keyOf = (at: number) => Buffer.from(`a${String(at).padStart(5, '0')}`);
 

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import {
   type Claim,
   faultReachMs,
+  type Leadership,
   type LeadershipEvent,
   type LeadershipInput,
-  leaderOf,
   noLeadership,
   stepLeadership,
 } from '../../../src/supervisor/observe/leadership.ts';
@@ -29,7 +29,14 @@ function run(inputs: readonly LeadershipInput[]): { events: LeadershipEvent[]; l
     state = next.state;
     events.push(...next.events);
   }
-  return { events, leader: leaderOf(state, cluster) };
+  return { events, leader: leaderOf(state) };
+}
+
+/** Returns the name of the process that leads now, or null if none is known to. */
+function leaderOf({ clusters }: Leadership): string | null {
+  const known = clusters.get(cluster);
+  if (known === undefined || known.leader === null || known.lostMs !== null) return null;
+  return known.members.get(known.leader)?.process ?? known.leader;
 }
 
 const aLeads = [

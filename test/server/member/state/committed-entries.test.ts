@@ -3,7 +3,6 @@ import { putRequest, rangeRequest } from '../../../../src/etcd/proto/etcdserverp
 import { leaseGrantRequest, leaseRevokeRequest } from '../../../../src/etcd/proto/etcdserverpb-lease.ts';
 import { internalField } from '../../../../src/etcd/proto/raft-internal.ts';
 import { type Entry, emptyConfState } from '../../../../src/etcd/proto/raftpb.ts';
-import { readRange } from '../../../../src/server/apply/range.ts';
 import { CommittedEntries, type CommittedEntriesPorts } from '../../../../src/server/member/state/committed-entries.ts';
 import { Slices } from '../../../../src/server/member/state/slices.ts';
 import type { MemberState } from '../../../../src/server/member/state/state.ts';
@@ -13,6 +12,7 @@ import { AppliedState, request } from '../../../support/applied-state.ts';
 import { encodePutRequest } from '../../../support/kv-requests.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { MemoryBackend } from '../../../support/memory-backend.ts';
+import { readRange } from '../../../support/read-range.ts';
 
 const open = Uint8Array.of(0);
 
