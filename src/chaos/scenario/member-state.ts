@@ -2,7 +2,7 @@
 
 import { listed } from '../../base/english.ts';
 import type { RefusalReason } from '../../etcd/admin-protocol.ts';
-import type { MemberReports } from '../../faults/elections/election.ts';
+import type { MemberReports } from '../../faults/elections/contest.ts';
 import type { MemberFacts } from '../../supervisor/observe/model.ts';
 import { termAt } from '../../supervisor/observe/raft-log.ts';
 

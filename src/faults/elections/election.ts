@@ -1,13 +1,29 @@
 /**
- * Gives one member of a Raft the first chance to win an election, with nothing but links and pauses. It knows the members
- * only by their roles and terms. docs/spec/elections.md explains each phase, and `rounds.ts` chooses it.
+ * Gives one member of a Raft the first chance to win an election, with nothing but links and pauses. It knows the
+ * members only by their roles and terms, and forges no vote, so the voters may still refuse.
+ *
+ * Example without pre-vote: a led term 1 and is paused, b is the candidate, and c is its voter.
+ * 1. All links hold their messages. The timer of c fires, and c campaigns in term 2. That ends the lease of a.
+ * 2. Head start: c is paused until b campaigns in term 4. Once resumed, c may reach term 3, but not term 4.
+ * 3. Exchange: only the link from b to c opens, and c follows in term 4. Then only the link from c to b opens.
+ * 4. b reports that it leads term 4. The result is `won`, and no heartbeat of b has reached c.
+ *
+ * Other results:
+ * - `refused`: b does not win in two rounds although c got its request, for example because its log is older.
+ * - `asked`: with `holdsVotes`, the election ends in step 3, before the link from c to b opens.
+ * - `leads`: b led from the start, and within three election timeouts neither steps down nor is passed in its term.
+ * - An error: c wins a new term first, or 12 rounds decide nothing.
+ *
+ * This file acts and waits. The decisions are pure: `contest.ts` reads the reports, `exchange.ts` ends a round, and
+ * `rounds.ts` chooses the next action. docs/spec/elections.md has the rules.
  */
 
 import { err, ok, type Result } from '../../base/result.ts';
-import type { MemberFacts } from '../../supervisor/observe/model.ts';
 import type { Link } from '../model/link-backend.ts';
 import { between } from '../model/link-resolver.ts';
+import { Contest, type MemberReports } from './contest.ts';
 import { timeoutFromCampaign, timeoutWithoutCampaignMs } from './election-time.ts';
+import { afterRequests, afterResponses, afterTimeout, firstExchange } from './exchange.ts';
 import {
   type Action,
   type ActionResult,
@@ -16,12 +32,7 @@ import {
   progressAfter,
   type RoundOutcome,
   roundsMax,
-  type Situation,
 } from './rounds.ts';
-
-/** A term is null while it is unknown. Without a pattern for candidates, a candidate looks like a follower. */
-export type MemberReport = Pick<MemberFacts, 'role' | 'term'>;
-export type MemberReports = ReadonlyMap<string, MemberReport>;
 
 /** Each method rejects if the election has to end at once. */
 export interface ElectionTools {
@@ -41,14 +52,16 @@ export interface ElectionOptions {
   readonly voters: readonly string[];
   /** Ends when the voters have heard the request for votes, before their responses arrive. */
   readonly holdsVotes: boolean;
-  /** A voter that leads is asked at once. In a sequence it has won wrongly, and its harm shows only while links are open. */
+  /**
+   * Does not wait for a voter that leads to step down. In a sequence, such a voter has won wrongly, and the damage
+   * shows only if links open while it still leads.
+   */
   readonly asksLeader?: boolean;
   /** About how long a follower waits before it campaigns. Null if that has to be measured. */
   readonly timeoutMs: number | null;
 }
 
 export interface ElectionResult {
-  /** `asked` is the end with `holdsVotes`. `leads`: there was no election, because the candidate has never stepped down. */
   readonly outcome: 'won' | 'leads' | 'refused' | 'asked';
   /** The candidate's term in the end. */
   readonly term: number;
@@ -58,6 +71,7 @@ export interface ElectionResult {
 export const timerMax = 3;
 /** How many election timeouts to wait for a campaign that the member will report. */
 const campaignMax = 5;
+/** In election timeouts: the wait for a response, the wait for new connections, and how long one direction is open. */
 const responseTime = 0.4;
 const reconnectTime = 0.4;
 const stepTime = 0.04;
@@ -74,264 +88,224 @@ class Election {
   readonly #tools: ElectionTools;
   readonly #requests: readonly Link[];
   readonly #responses: readonly Link[];
+  readonly #contest: Contest;
   #timeoutMs: number;
-  #now: MemberReports = new Map();
-  #lacksPreVote = false;
-  #showsPreVotes = false;
-  #voidTerm = -1;
-  /** The term that the candidate led at the start, for as long as it does. */
-  #oldTerm: number | null = null;
-  /** The last term in which the candidate was seen to follow. */
-  #followedTerm: number | null = null;
   #progress = firstProgress(false);
 
   constructor(options: ElectionOptions, tools: ElectionTools) {
     const links = between([options.candidate], options.voters);
     this.#options = options;
     this.#tools = tools;
+    this.#contest = new Contest(options.candidate, options.voters);
     this.#requests = links.filter(({ from }) => from === options.candidate);
     this.#responses = links.filter(({ to }) => to === options.candidate);
     this.#timeoutMs = options.timeoutMs ?? timeoutWithoutCampaignMs;
   }
 
   async hold(): Promise<Result<ElectionResult, string>> {
-    const { candidate, voters } = this.#options;
+    const contest = this.#contest;
     await this.#tools.open([]);
-    await this.#look();
-    const [first, firstTerm, hasLed] = [this.#now, this.#votersTerm, this.#leads];
-    const oldLeader = this.#options.asksLeader ? undefined : this.#leadingVoter;
-    if (hasLed) this.#oldTerm = this.#term;
-    if (this.#options.timeoutMs === null) await this.#measure();
-    await this.#awaitVoters((voter) => this.#campaigns(voter) || voter === oldLeader);
-    const hasHeldHeartbeats = oldLeader !== undefined && (await this.#awaitStepDown(oldLeader, first));
-    // With pre-vote, nobody can depose a leader. It has to notice by itself that it has no majority.
-    const isUndeposed = () => this.#leads && this.#term >= this.#votersTerm;
-    if (!(await this.#until(() => !isUndeposed(), timerMax * this.#timeoutMs)))
-      return ok({ outcome: 'leads', term: this.#term });
-    for (this.#progress = firstProgress(hasLed || hasHeldHeartbeats); ; ) {
-      const action = nextAction(this.#progress, this.#situation);
-      if (action.type === 'end')
-        return action.outcome === 'undecided'
-          ? err(
-              `${voters.join(', ')} did not hear a request for votes from ${candidate} first in ${roundsMax} tries: check that the members report their terms, or raise --election-timeout`,
-            )
-          : ok({ outcome: action.outcome, term: this.#term });
+    await this.#poll();
+    const firstReports = contest.reports;
+    const firstTerm = contest.votersTerm;
+    const hasLed = contest.leads;
+    const oldLeader = this.#options.asksLeader ? undefined : contest.leadingVoter();
+
+    if (this.#options.timeoutMs === null) await this.#measureTimeout();
+    await this.#awaitVoterTimers((voter) => contest.campaigns(voter) || voter === oldLeader);
+    const hasHeldHeartbeats = oldLeader !== undefined && (await this.#awaitStepDown(oldLeader, firstReports));
+
+    // With pre-vote, no voter can depose a candidate that leads. It has to notice by itself that it has no majority.
+    const isDeposed = await this.#until(() => !contest.isUndeposed, timerMax * this.#timeoutMs);
+    if (!isDeposed) return ok({ outcome: 'leads', term: contest.term });
+
+    this.#progress = firstProgress(hasLed || hasHeldHeartbeats);
+    return this.#runRounds(firstTerm);
+  }
+
+  /** `firstTerm` is the highest term of a voter before the election. */
+  async #runRounds(firstTerm: number): Promise<Result<ElectionResult, string>> {
+    const { candidate, voters } = this.#options;
+    const contest = this.#contest;
+    let action = nextAction(this.#progress, contest);
+    while (action.type !== 'end') {
       const result =
         action.type === 'campaign'
           ? await this.#campaign(action)
           : { type: action.type, outcome: await this.#catchUp(action.reconnects), hadResponse: false };
-      this.#progress = progressAfter(this.#progress, result);
-      const usurper = voters.find((voter) => this.#isLeader(voter) && this.#termOf(voter) > firstTerm);
+
+      const usurper = contest.leadingVoter(firstTerm);
       if (usurper !== undefined)
-        return err(`${usurper} has won term ${this.#termOf(usurper)} before ${candidate} could`);
+        return err(`${usurper} has won term ${contest.termOf(usurper)} before ${candidate} could`);
+
+      this.#progress = progressAfter(this.#progress, result);
+      action = nextAction(this.#progress, contest);
     }
+
+    if (action.outcome !== 'undecided') return ok({ outcome: action.outcome, term: contest.term });
+    return err(
+      `${voters.join(', ')} did not hear a request for votes from ${candidate} first in ${roundsMax} tries: check that the members report their terms, or raise --election-timeout`,
+    );
   }
 
+  /** A refused pre-vote changes no role and no term, so only the traffic shows that the voters have responded. */
   async #campaign({ type, hasHeadStart, isFirst }: Extract<Action, { type: 'campaign' }>): Promise<ActionResult> {
     const requests = await this.#tools.traffic(this.#requests);
     if (hasHeadStart) await this.#giveHeadStart(isFirst);
     const hasRequest = isFirst || (await this.#tools.traffic(this.#requests)) > requests;
+
     const responses = await this.#tools.traffic(this.#responses);
-    const hasAskedFirst = hasHeadStart && hasRequest && this.#term >= this.#votersTerm;
+    const hasAskedFirst = hasHeadStart && hasRequest && this.#contest.term >= this.#contest.votersTerm;
     const outcome = await this.#exchange(timerMax);
-    return { type, outcome, hadResponse: hasAskedFirst && (await this.#tools.traffic(this.#responses)) > responses };
+    const hadResponse = hasAskedFirst && (await this.#tools.traffic(this.#responses)) > responses;
+    return { type, outcome, hadResponse };
   }
 
-  async #measure(): Promise<void> {
-    const startMs = this.#tools.nowMs();
+  /** Estimates the election timeout from the time until the first campaign. Keeps the default if none shows. */
+  async #measureTimeout(): Promise<void> {
     const { candidate, voters } = this.#options;
-    const before = this.#now;
-    const hasBegun = (name: string) =>
-      this.#hasRisen(name, before) || (this.#campaigns(name) && before.get(name)?.role !== this.#now.get(name)?.role);
-    if (await this.#until(() => [candidate, ...voters].some(hasBegun), measureMaxMs, stepMinMs))
-      this.#timeoutMs = timeoutFromCampaign(this.#tools.nowMs() - startMs);
+    const startMs = this.#tools.nowMs();
+    const before = this.#contest.reports;
+    const hasCampaign = () => [candidate, ...voters].some((name) => this.#contest.hasBegunCampaign(name, before));
+
+    const isMeasured = await this.#until(hasCampaign, measureMaxMs, stepMinMs);
+    if (isMeasured) this.#timeoutMs = timeoutFromCampaign(this.#tools.nowMs() - startMs);
   }
 
-  /** Waits, with all links closed, until the timer of each voter has fired. That ends a leader's lease, and an old campaign. */
-  async #awaitVoters(isDone = (_voter: string) => false): Promise<void> {
-    const before = this.#now;
-    const { voters } = this.#options;
-    const hasFired = (voter: string) => this.#hasRisen(voter, before) || this.#isLeader(voter) || isDone(voter);
-    await this.#untilCampaign(() => voters.every(hasFired));
+  /** Waits, with all links closed, until each voter's timer has fired. That ends a lease, and an old campaign. */
+  async #awaitVoterTimers(isExempt = (_voter: string) => false): Promise<void> {
+    const contest = this.#contest;
+    const before = contest.reports;
+    const hasFired = (voter: string) => contest.hasRisen(voter, before) || contest.isLeader(voter) || isExempt(voter);
+    await this.#untilCampaign(() => this.#options.voters.every(hasFired));
   }
 
   /**
-   * A leader ignores requests for pre-votes until it steps down, which a pause would put off. Resolves to false if the
-   * candidate needs no pre-vote, and so can depose it.
+   * Waits for a voter that leads to step down. A leader ignores requests for pre-votes, and a pause would delay its
+   * step-down. Resolves to false if the candidate raises its term without a pre-vote, and so can depose the leader.
    */
   async #awaitStepDown(leader: string, before: MemberReports): Promise<boolean> {
-    const hasRisen = () => this.#hasRisen(this.#options.candidate, before);
-    await this.#until(() => !this.#isLeader(leader) || hasRisen(), timerMax * this.#timeoutMs);
+    const hasRisen = () => this.#contest.hasRisen(this.#options.candidate, before);
+    await this.#until(() => !this.#contest.isLeader(leader) || hasRisen(), timerMax * this.#timeoutMs);
     return !hasRisen();
   }
 
-  /** All links must be closed. */
+  /** Waits for a campaign, and learns meanwhile whether the Raft has pre-vote. All links must be closed. */
   async #untilCampaign(hasBegun: () => boolean): Promise<void> {
+    const contest = this.#contest;
     if (hasBegun()) return;
-    // A term may still rise through a message that has passed before.
+
+    // A term may still rise through a message that has passed before the links were closed.
     await this.#until(hasBegun, this.#stepMs);
-    const before = this.#now;
+    const before = contest.reports;
     await this.#until(hasBegun, timerMax * this.#timeoutMs);
-    this.#lacksPreVote ||= !this.#showsPreVotes && [...before.keys()].some((name) => this.#hasRisen(name, before));
-    if (this.#lacksPreVote) this.#lacksPreVote = await this.#until(hasBegun, campaignMax * this.#timeoutMs);
+
+    // Without pre-vote, every campaign raises a term. If a longer wait shows none, the Raft has pre-vote after all.
+    if (contest.lacksPreVote || contest.rulesOutPreVote(before))
+      contest.lacksPreVote = await this.#until(hasBegun, campaignMax * this.#timeoutMs);
   }
 
   /**
-   * Tells the candidate the term of the voters. Makes void any vote that it casts meanwhile, and what an old leader
-   * has sent. Resolves to what has happened while the members connected again.
+   * Lets the candidate learn the term of the voters. It may vote for a voter meanwhile, so that vote and the held
+   * messages of an old leader are then made void. Resolves to `stuck`, unless reconnecting has led to a campaign.
    */
   async #catchUp(reconnects: boolean): Promise<RoundOutcome> {
+    const contest = this.#contest;
     await this.#pass(this.#responses);
-    await this.#until(() => this.#term >= this.#votersTerm, responseTime * this.#timeoutMs);
-    // A reset may cost a slow reconnect, so it is used only where waiting would not help.
-    if (!this.#lacksPreVote) {
-      this.#voidTerm = this.#votersTerm;
-      await this.#pass([], 'reset');
-      return reconnects ? this.#exchange(reconnectTime) : 'stuck';
+    await this.#until(() => contest.term >= contest.votersTerm, responseTime * this.#timeoutMs);
+
+    // Without pre-vote, the next term of the voters makes the vote void.
+    if (contest.lacksPreVote) {
+      await this.#pass([]);
+      await this.#awaitVoterTimers();
+      return 'stuck';
     }
-    await this.#pass([]);
-    await this.#awaitVoters();
-    return 'stuck';
+
+    // With pre-vote, their terms do not rise. Only a reset discards the vote, at the cost of a slow reconnect.
+    contest.voidTerm = contest.votersTerm;
+    await this.#pass([], 'reset');
+    return reconnects ? this.#exchange(reconnectTime) : 'stuck';
+  }
+
+  /** Pauses the voters until the candidate is two terms ahead, or has requested pre-votes. */
+  async #giveHeadStart(isFirst: boolean): Promise<void> {
+    const { voters } = this.#options;
+    const contest = this.#contest;
+    await this.#tools.open([]);
+    await this.#tools.setPaused(voters, true);
+    await this.#poll();
+
+    // A candidate that is still a pre-candidate from an earlier round does not show when it sends a new request.
+    const showsRequest = isFirst || !contest.requestsPreVotes(isFirst);
+    const hasRequested = () => showsRequest && contest.requestsPreVotes(isFirst);
+    while (!contest.isFarEnoughAhead && !hasRequested()) {
+      const { term } = contest;
+      await this.#untilCampaign(() => contest.term > term || hasRequested());
+      if (contest.term <= term) break;
+    }
+
+    if (!contest.lacksPreVote) await this.#tools.open(this.#requests);
+    await this.#tools.setPaused(voters, false);
+    // A refusal does not reset a voter's timer, so an overdue timer should fire before the request arrives.
+    if (contest.lacksPreVote) await this.#tools.sleep(2 * this.#stepMs);
   }
 
   /**
-   * Pauses the voters until the candidate campaigns. A resumed voter may raise its term once, so the candidate must be
-   * two terms ahead.
+   * Opens the two directions in turn, for so many election timeouts. With both open at once, the winner's first
+   * heartbeat would get out, or the candidate's vote for a voter.
    */
-  async #giveHeadStart(isFirst: boolean): Promise<void> {
-    const { candidate, voters } = this.#options;
-    await this.#tools.open([]);
-    await this.#tools.setPaused(voters, true);
-    await this.#look();
-    // A candidate that is still in the term in which it has followed can only be asking for pre-votes.
-    const isPreCandidate = () =>
-      this.#now.get(candidate)?.role === 'pre-candidate' ||
-      (isFirst && !this.#lacksPreVote && this.#campaigns(candidate) && this.#term === this.#followedTerm);
-    const showsRequest = isFirst || !isPreCandidate();
-    const hasAsked = () => showsRequest && isPreCandidate();
-    while (this.#term < this.#votersTerm + 2 && !hasAsked()) {
-      const term = this.#term;
-      await this.#untilCampaign(() => this.#term > term || hasAsked());
-      if (this.#term <= term) break;
-    }
-    if (!this.#lacksPreVote) await this.#tools.open(this.#requests);
-    await this.#tools.setPaused(voters, false);
-    // A refusal does not reset a voter's timer, so one that is overdue should fire before the request.
-    if (this.#lacksPreVote) await this.#tools.sleep(2 * this.#stepMs);
-  }
-
-  /** Opens the two directions in turn, so that no message of a winner gets out, and no vote for a voter. */
   async #exchange(timeouts: number): Promise<RoundOutcome> {
-    const round = await this.#alternate(timeouts);
-    // A voter that has granted a pre-vote refuses the vote only as a rival, which its role may not show.
-    return round === 'refused' && !this.#lacksPreVote ? 'split' : round;
-  }
-
-  async #alternate(timeouts: number): Promise<RoundOutcome> {
-    const firstTerm = this.#term;
     let endMs = this.#tools.nowMs() + timeouts * this.#timeoutMs;
-    /** The last term in which the candidate is known to have campaigned. */
-    let ownTerm = this.#term > this.#votersTerm ? this.#term : null;
-    let hasAsked = false;
-    for (let turn = 0; this.#tools.nowMs() < endMs; turn++) {
+    let exchange = firstExchange(this.#contest);
+    while (this.#tools.nowMs() < endMs) {
       await this.#pass(this.#requests);
-      if (this.#votersTerm > Math.max(this.#term, this.#voidTerm))
-        return hasAsked ? 'refused' : turn === 0 ? 'preempted' : 'outrun';
-      const { voters } = this.#options;
-      const isHeard = ownTerm === this.#term && voters.every((voter) => this.#termOf(voter) === ownTerm);
-      const isSplit = isHeard && voters.some((voter) => this.#campaigns(voter));
-      if (isHeard && !isSplit && this.#options.holdsVotes) return 'asked';
-      const term = this.#term;
+      const delivery = afterRequests(exchange, this.#contest, this.#options.holdsVotes);
+      if (typeof delivery === 'string') return delivery;
+
       await this.#pass(this.#responses);
-      // On a slow link, the votes may take as long as a campaign lasts.
-      const voteTime = this.#progress.refusals > 0 && this.#lacksPreVote ? 1 / 2 : responseTime / 2;
-      if (isHeard) await this.#until(() => this.#hasWon || this.#term > term, voteTime * this.#timeoutMs);
-      if (this.#hasWon) return 'won';
-      // A pre-vote tells no term, so the candidate may learn it only from the response to its own request.
-      if (this.#term > term && this.#votersTerm === this.#voidTerm && this.#term <= this.#voidTerm) return 'stuck';
-      if (this.#term > term && this.#term <= this.#votersTerm) return isHeard && !isSplit ? 'refused' : 'outrun';
-      if (this.#term > this.#votersTerm && this.#term > (ownTerm ?? firstTerm)) {
-        // A campaign that has begun gets its time.
-        if (ownTerm === null) endMs = Math.max(endMs, this.#tools.nowMs() + this.#timeoutMs);
-        ownTerm = this.#term;
-      }
-      // A response on a new connection may need one more round trip.
-      if (isHeard && this.#term === term && (hasAsked || isSplit)) return isSplit ? 'split' : 'refused';
-      hasAsked = isHeard && this.#term === term;
+      if (delivery.isHeard) await this.#awaitVotes(delivery.term);
+      const next = afterResponses(exchange, delivery, this.#contest);
+      if (typeof next === 'string') return next;
+
+      // A first campaign that begins late still gets a whole election timeout.
+      if (exchange.campaignTerm === null && next.campaignTerm !== null)
+        endMs = Math.max(endMs, this.#tools.nowMs() + this.#timeoutMs);
+      exchange = next;
     }
-    return ownTerm === null ? 'stuck' : 'split';
+    return afterTimeout(exchange);
   }
 
+  /** Waits longer after a refusal, because on a slow link the votes may take as long as a campaign lasts. */
+  async #awaitVotes(term: number): Promise<void> {
+    const contest = this.#contest;
+    const timeouts = this.#progress.refusals > 0 && contest.lacksPreVote ? 1 : responseTime;
+    // A refusal takes two turns, so each turn gets half of the time.
+    await this.#until(() => contest.hasWon || contest.term > term, (timeouts / 2) * this.#timeoutMs);
+  }
+
+  /** Opens only these links, and polls the members after one step. */
   async #pass(links: readonly Link[], others: 'hold' | 'reset' = 'hold'): Promise<void> {
     await this.#tools.open(links, others);
     await this.#tools.sleep(this.#stepMs);
-    await this.#look();
+    await this.#poll();
   }
 
-  async #until(isMet: () => boolean, withinMs: number, everyMs = this.#stepMs): Promise<boolean> {
-    for (const endMs = this.#tools.nowMs() + withinMs; !isMet(); await this.#look()) {
+  /** Polls the members until the condition is met. Resolves to false after the timeout. */
+  async #until(isMet: () => boolean, timeoutMs: number, everyMs = this.#stepMs): Promise<boolean> {
+    const endMs = this.#tools.nowMs() + timeoutMs;
+    while (!isMet()) {
       if (this.#tools.nowMs() >= endMs) return false;
       await this.#tools.sleep(everyMs);
+      await this.#poll();
     }
     return true;
   }
 
-  async #look(): Promise<void> {
-    this.#now = await this.#tools.reports();
-    if (!this.#leads || this.#term !== this.#oldTerm) this.#oldTerm = null;
-    if (this.#now.get(this.#options.candidate)?.role === 'follower') this.#followedTerm = this.#term;
-    this.#showsPreVotes ||= [...this.#now.values()].some(({ role }) => role === 'pre-candidate');
-  }
-
-  get #situation(): Situation {
-    return {
-      term: this.#term,
-      votersTerm: this.#votersTerm,
-      voidTerm: this.#voidTerm,
-      lacksPreVote: this.#lacksPreVote,
-      showsPreVotes: this.#showsPreVotes,
-    };
+  async #poll(): Promise<void> {
+    this.#contest.observe(await this.#tools.reports());
   }
 
   get #stepMs(): number {
     return Math.max(stepMinMs, stepTime * this.#timeoutMs);
-  }
-
-  get #leads(): boolean {
-    return this.#isLeader(this.#options.candidate);
-  }
-
-  get #hasWon(): boolean {
-    return this.#leads && this.#oldTerm === null;
-  }
-
-  get #leadingVoter(): string | undefined {
-    return this.#options.voters.find((voter) => this.#isLeader(voter));
-  }
-
-  get #term(): number {
-    return this.#termOf(this.#options.candidate);
-  }
-
-  get #votersTerm(): number {
-    return Math.max(...this.#options.voters.map((voter) => this.#termOf(voter)));
-  }
-
-  #termOf(name: string): number {
-    return this.#now.get(name)?.term ?? 0;
-  }
-
-  #isLeader(name: string): boolean {
-    return this.#now.get(name)?.role === 'leader';
-  }
-
-  #campaigns(name: string): boolean {
-    const role = this.#now.get(name)?.role;
-    return role === 'candidate' || role === 'pre-candidate';
-  }
-
-  /** A member that has just started may not have reported a term before. */
-  #hasRisen(name: string, before: MemberReports): boolean {
-    return this.#termOf(name) > (before.get(name)?.term ?? Number.POSITIVE_INFINITY);
   }
 }

@@ -6,7 +6,7 @@ import { assignNames, withNames } from '../../../src/chaos/scenario/names.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import { allSteps } from '../../../src/chaos/scenario/references.ts';
 import { scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
-import type { MemberReport } from '../../../src/faults/elections/election.ts';
+import type { MemberReport } from '../../../src/faults/elections/contest.ts';
 import { formatFault } from '../../../src/faults/planning/parse.ts';
 import type { Participant } from '../../../src/supervisor/participant.ts';
 import { faultOf } from '../../support/fault-words.ts';

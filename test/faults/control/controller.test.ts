@@ -4,7 +4,7 @@ import { err, ok } from '../../../src/base/result.ts';
 import { FaultController } from '../../../src/faults/control/controller.ts';
 import { Procedures } from '../../../src/faults/control/procedures.ts';
 import { memberDisk } from '../../../src/faults/disk/disk.ts';
-import type { MemberReport } from '../../../src/faults/elections/election.ts';
+import type { MemberReport } from '../../../src/faults/elections/contest.ts';
 import { memberClients } from '../../../src/faults/etcd/member-clients.ts';
 import type { LinkBackend, LinkObservation, LinkRule } from '../../../src/faults/model/link-backend.ts';
 import type { FaultProcesses, ProcessHandle } from '../../../src/faults/model/processes.ts';

@@ -37,22 +37,22 @@ const always = <T>(result: T) => seeds.map(() => result);
 const won = { outcome: 'won', winners: ['b'], heard: [] };
 
 describe.each(rafts)('pre-vote $hasPreVote, lease $hasLease, timer by $timer, showing $shows', (traits) => {
-  it('elects the candidate, and lets none of its heartbeats out', async () => {
+  it('a candidate with an equal log wins, and no voter gets its heartbeats', async () => {
     expect(await forAllSeeds((seed) => elect({ a: 5, b: 5, c: 5 }, traits, seed))).toEqual(always(won));
   });
 
-  it('elects one of five, and measures the timeout by itself', async () => {
+  it('a candidate among five members wins without a given election timeout', async () => {
     const options = { voters: ['c', 'd', 'e'], timeoutMs: null };
     const results = await forAllSeeds((seed) => elect({ a: 5, b: 5, c: 5, d: 4, e: 5 }, traits, seed, options));
     expect(results).toEqual(always(won));
   });
 
-  it('reports that the voters refuse a shorter log, and lets nobody else win', async () => {
+  it('a candidate with a shorter log is refused, and no other member wins', async () => {
     const refused = { outcome: 'refused', winners: [], heard: [] };
     expect(await forAllSeeds((seed) => elect({ a: 5, b: 4, c: 5 }, traits, seed))).toEqual(always(refused));
   });
 
-  it('ends before the votes arrive', async () => {
+  it('with holdsVotes, the outcome is "asked", and no member wins', async () => {
     const results = await forAllSeeds((seed) => elect({ a: 5, b: 5, c: 4 }, traits, seed, { holdsVotes: true }));
     expect(results).toEqual(always({ outcome: 'asked', winners: [], heard: [] }));
   });
@@ -66,7 +66,7 @@ it.each([false, true])(
   },
 );
 
-it('does not call it a refusal if the members have no connection', async () => {
+it('returns an error, not a refusal, if the members have no connection', async () => {
   const traits = { hasPreVote: true, hasLease: true, timer: 'ticks', shows: 'all' } as const;
   const model = new VotingModel({ a: 5, b: 5, c: 5 }, traits, seededRandom(1));
   Object.assign(model, { open: async () => {}, traffic: async () => 0 });
@@ -82,7 +82,7 @@ it.each([
   { hasPreVote: true, hasLease: true, result: won },
   { hasPreVote: true, hasLease: false, result: { outcome: 'leads', winners: [], heard: [] } },
 ])(
-  'elects the leader only in a new term, with pre-vote $hasPreVote and lease $hasLease',
+  'a candidate that already leads has the outcome $result.outcome, with pre-vote $hasPreVote and lease $hasLease',
   async ({ result, ...some }) => {
     const traits = { ...some, timer: 'ticks', shows: 'all' } as const;
     expect(await forAllSeeds((seed) => elect({ b: 5, a: 5, c: 4 }, traits, seed))).toEqual(always(result));
@@ -100,7 +100,7 @@ it.each(rafts)('elects a member that has missed two terms, in Raft %#', async (t
   expect(results).toEqual(always(won));
 });
 
-it.each(rafts)('does not take a request that a restart has lost for a refusal, in Raft %#', async (traits) => {
+it.each(rafts)('elects a candidate whose connections were reset before the election, in Raft %#', async (traits) => {
   const outcomes = await forAllSeeds(async (seed) => {
     const model = new VotingModel({ a: 5, b: 5, c: 5 }, traits, seededRandom(seed));
     await model.setPaused(['a'], true);
@@ -114,7 +114,7 @@ it.each(rafts)('does not take a request that a restart has lost for a refusal, i
 it.each([
   ['lost', [0, Number.POSITIVE_INFINITY]],
   ['slow', Array.from({ length: 20 }, () => 0.8 * timerMinMs)],
-])('does not take a %s vote for a refusal', async (_, delaysMs) => {
+])('elects a candidate despite a %s vote', async (_, delaysMs) => {
   const traits = { hasPreVote: false, hasLease: false, timer: 'ticks', shows: 'all' } as const;
   const outcomes = await forAllSeeds(async (seed) => {
     const model = new VotingModel({ a: 5, b: 5, c: 5 }, traits, seededRandom(seed));
@@ -126,7 +126,7 @@ it.each([
   expect(outcomes).toEqual(always('won'));
 });
 
-it.each(rafts)('is elected by the old leader while the third member is down, in Raft %#', async (traits) => {
+it.each(rafts)('elects a candidate whose only voter is the old leader, in Raft %#', async (traits) => {
   // With the first seeds, held heartbeats and held pre-votes looked like two refusals.
   const results = [14, 26, 55, 62, ...seeds].map((seed) =>
     elect({ c: 5, b: 5, a: 5 }, traits, seed, { timeoutMs: null }),
@@ -134,7 +134,7 @@ it.each(rafts)('is elected by the old leader while the third member is down, in 
   for (const result of await Promise.all(results)) expect(result).toEqual(won);
 });
 
-it('does not call a leader elected that has never heard of the later term of its voters', async () => {
+it('does not report "won" for an old leader that never learns the later term of its voter', async () => {
   const traits = { hasPreVote: true, hasLease: false, timer: 'ticks', shows: 'all' } as const;
   const model = new VotingModel({ b: 5, a: 5, c: 5 }, traits, seededRandom(1));
   Object.assign(model.members[2] ?? {}, { term: 3 });
@@ -143,7 +143,7 @@ it('does not call a leader elected that has never heard of the later term of its
   expect(held).not.toMatchObject({ value: { outcome: 'won' } });
 });
 
-it('does not wait for a higher term from a candidate whose pre-votes look like a campaign', async () => {
+it('elects a candidate whose pre-votes look like a campaign within three election timeouts', async () => {
   const timesMs = await forAllSeeds(async (seed) => {
     const traits = { hasPreVote: true, hasLease: true, timer: 'ticks', shows: 'candidates' } as const;
     const model = new VotingModel({ a: 6, b: 6, c: 5 }, traits, seededRandom(seed));
@@ -154,19 +154,22 @@ it('does not wait for a higher term from a candidate whose pre-votes look like a
   expect(Math.max(...timesMs)).toBeLessThan(3 * timerMinMs);
 });
 
-it.each([true, false])('tells a refusal from a win on a slow machine, with handshakes %s', async (needsHandshake) => {
-  const traits = { hasPreVote: true, hasLease: false, timer: 'ticks', shows: 'candidates' } as const;
-  const outcomes = (length: number) =>
-    Promise.all(
-      Array.from({ length: 12 }, async (_, at) => {
-        const model = new VotingModel({ a: 5, b: length, c: 5 }, traits, seededRandom(at + 1));
-        Object.assign(model, { openMs: 0.5 * timerMinMs, needsHandshake });
-        await model.setPaused(['a'], true);
-        const options = { candidate: 'b', voters: ['c'], holdsVotes: false, timeoutMs: 1.2 * timerMinMs };
-        const held = await holdElection(options, model);
-        return held.ok ? held.value.outcome : held.error;
-      }),
-    );
-  expect(new Set(await outcomes(4))).toEqual(new Set(['refused']));
-  expect(new Set(await outcomes(5))).toEqual(new Set(['won']));
-});
+it.each([true, false])(
+  'on a slow machine, a shorter log is refused and an equal log wins, with handshakes %s',
+  async (needsHandshake) => {
+    const traits = { hasPreVote: true, hasLease: false, timer: 'ticks', shows: 'candidates' } as const;
+    const outcomes = (length: number) =>
+      Promise.all(
+        Array.from({ length: 12 }, async (_, at) => {
+          const model = new VotingModel({ a: 5, b: length, c: 5 }, traits, seededRandom(at + 1));
+          Object.assign(model, { openMs: 0.5 * timerMinMs, needsHandshake });
+          await model.setPaused(['a'], true);
+          const options = { candidate: 'b', voters: ['c'], holdsVotes: false, timeoutMs: 1.2 * timerMinMs };
+          const held = await holdElection(options, model);
+          return held.ok ? held.value.outcome : held.error;
+        }),
+      );
+    expect(new Set(await outcomes(4))).toEqual(new Set(['refused']));
+    expect(new Set(await outcomes(5))).toEqual(new Set(['won']));
+  },
+);

@@ -1,6 +1,7 @@
 /** The elections of a Raft in virtual time, with the traits in which real ones differ. A log is only its length. */
 import type { Random } from '../../../src/base/ports.ts';
-import type { ElectionTools, MemberReports } from '../../../src/faults/elections/election.ts';
+import type { MemberReports } from '../../../src/faults/elections/contest.ts';
+import type { ElectionTools } from '../../../src/faults/elections/election.ts';
 import type { Link } from '../../../src/faults/model/link-backend.ts';
 import { between, hasLink, without } from '../../../src/faults/model/link-resolver.ts';
 import type { Role } from '../../../src/supervisor/observe/model.ts';
