@@ -5,19 +5,20 @@ import { parse } from 'yaml';
 import { invariant } from '../base/assert.ts';
 import { readOwnFile } from '../base/own-files.ts';
 import { parseScenario } from './scenario/parse.ts';
-import { sequenceNames } from './scenario/scenario.ts';
+import { sequenceNames, sequenceTable } from './scenario/sequence-table.ts';
 import type { ScenarioFile } from './scenario-file.ts';
 import type { SequenceFile } from './search/search.ts';
 
 /** `examples` is the folder examples/chaos of this installation. Throws if a file is missing. */
 export function readSequences(examples: string, names: readonly string[] = sequenceNames): readonly SequenceFile[] {
-  return names.map((name) => {
-    const file = join(examples, 'elections', `${name}.yaml`);
+  const rows = sequenceTable.filter(({ name }) => names.includes(name));
+  return rows.map((row) => {
+    const file = join(examples, 'elections', `${row.name}.yaml`);
     const text = readOwnFile(file).toString();
     const parsed = parseScenario(file, text);
     invariant(parsed.ok, `${file} is a valid scenario`);
     const { steps, expect }: Pick<SequenceFile, 'steps' | 'expect'> = parse(text, { schema: 'failsafe' });
-    return { file, text, scenario: parsed.value, steps, expect };
+    return { ...row, file, text, scenario: parsed.value, steps, expect };
   });
 }
 

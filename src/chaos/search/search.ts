@@ -3,6 +3,7 @@
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { Redacted } from '../../base/redactor.ts';
 import type { Scenario } from '../scenario/scenario.ts';
+import type { SequenceRow } from '../scenario/sequence-table.ts';
 import type { ScenarioFile } from '../scenario-file.ts';
 import type { ReportedTopology } from '../topology.ts';
 import type { Deadline } from './deadline.ts';
@@ -26,8 +27,8 @@ export interface SearchRequest extends LabOptions {
   mayCall(topology: ReportedTopology): Promise<boolean>;
 }
 
-/** A scenario whose only step is a `sequence`, with its `steps` and `expect` as they are written. */
-export interface SequenceFile extends ScenarioFile, Required<Pick<Script, 'steps' | 'expect'>> {}
+/** The row of an election sequence and its file, with `steps` and `expect` as they are written. */
+export interface SequenceFile extends SequenceRow, ScenarioFile, Required<Pick<Script, 'steps' | 'expect'>> {}
 
 export interface SearchListener {
   /** From now on, `status` returns the progress. */

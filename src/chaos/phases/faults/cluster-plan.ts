@@ -3,7 +3,7 @@ import { groupBy } from '../../../base/group-by.ts';
 import { typicalFailoverMs } from '../../../faults/elections/election-time.ts';
 import { isRaft } from '../../../supervisor/participant.ts';
 import type { ScenarioResult } from '../../result/result.ts';
-import { essentialSequence, type Scenario, stormPattern } from '../../scenario/scenario.ts';
+import { type Scenario, stormPattern } from '../../scenario/scenario.ts';
 import type { Limits, Proposal } from '../../search/phase.ts';
 import type { SequenceFile } from '../../search/search.ts';
 import { type TestedCluster, testedClusters } from '../../tested-clusters.ts';
@@ -87,7 +87,7 @@ export class ClusterPlan {
       kind: 'sequence',
       rank,
       shardKey: sequence.words,
-      ...(sequence.file.scenario.name === essentialSequence && {
+      ...(sequence.file.isEssential && {
         essential: `the ${sequence.words} in ${cluster.name}`,
       }),
     }));

@@ -1,26 +1,22 @@
 /** Decides which clusters get the sequences that change the members or transfer the leadership. Pure. */
 import { listed } from '../../../base/english.ts';
 import { etcdCluster } from '../../../supervisor/config/clusters.ts';
-import { allSteps } from '../../scenario/references.ts';
 import type { SequenceFile } from '../../search/search.ts';
 import type { TestedCluster } from '../../tested-clusters.ts';
 import type { FaultChoice } from './choices.ts';
 
 /** Returns the verbs by which `only` and `except` name such a sequence. Healing `remove` does what `replace` does. */
-export function changeVerbs({ scenario }: SequenceFile): readonly string[] {
-  const verbs = allSteps(scenario.steps).map(({ action }) => (action.type === 'fault' ? action.command.type : null));
+export function changeVerbs({ needs }: SequenceFile): readonly string[] {
   return [
-    ...(verbs.includes('remove') ? ['remove', 'replace'] : []),
-    ...verbs.filter((verb) => verb === 'move-leader').slice(0, 1),
+    ...(needs.includes('removals') ? ['remove', 'replace'] : []),
+    ...(needs.includes('transfers') ? ['move-leader'] : []),
   ];
 }
 
 /** Whether the cluster allows the changes that the file makes, if any. */
-export function allowsChanges(file: SequenceFile, cluster: TestedCluster): boolean {
-  const verbs = changeVerbs(file);
-  return (
-    (!verbs.includes('remove') || changesMembers(cluster)) && (!verbs.includes('move-leader') || movesLeader(cluster))
-  );
+export function allowsChanges({ needs }: SequenceFile, cluster: TestedCluster): boolean {
+  if (needs.includes('removals') && !changesMembers(cluster)) return false;
+  return !needs.includes('transfers') || movesLeader(cluster);
 }
 
 function changesMembers({ members }: TestedCluster): boolean {
@@ -51,7 +47,7 @@ export function changeGaps(files: readonly SequenceFile[], cluster: TestedCluste
 /** Returns why the members of a cluster with commands are not changed, or null. */
 export function whyUnchanged(file: SequenceFile, { members }: TestedCluster): string | null {
   const hasWitness = members.some(({ memberKind }) => memberKind === 'witness');
-  return hasWitness && changeVerbs(file).includes('remove') ? 'a witness may be needed to elect a leader' : null;
+  return hasWitness && file.needs.includes('removals') ? 'a witness may be needed to elect a leader' : null;
 }
 
 /** Returns the exclusions for trials that share data, in which a removal would outlast its trial. */

@@ -85,7 +85,7 @@ export function sequenceMs({ file, failoverMs, ending }: ElectionSequence): numb
   return elections * failoverMs() + snapshotMs * steps.filter(isPastSnapshot).length + endingMs(ending, failoverMs());
 }
 
-export function isPastSnapshot({ action }: Step): boolean {
+function isPastSnapshot({ action }: Step): boolean {
   return action.type === 'writes' && action.count === pastSnapshot;
 }
 

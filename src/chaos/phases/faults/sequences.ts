@@ -1,12 +1,26 @@
-/** Plans the election sequences of a Raft, and says which it leaves out. Pure. */
+/**
+ * Decides which election sequences a search runs on a Raft, in which form, and why it leaves out the others. A sequence
+ * runs if the cluster and the load meet the `needs` of its row in `sequence-table.ts`, and `only` and `except` allow
+ * its faults. Every sequence also needs partitions and pauses, with which it steers the members. Pure.
+ *
+ * Example: kv has three voters and a workload, but no `snapshotEvery`. The scenario has `except: [kill]`.
+ *
+ *   sequence       row                     result
+ *   deposed        needs writes            runs
+ *   comeback       only prefers restarts   runs, but cuts the follower off, and its ending restarts no member
+ *   second-vote    needs restarts          left out, with a caveat
+ *   second-reign   needs five voters       left out, with a caveat
+ *   over-tail      needs snapshots         left out, with a gap that names the missing setting
+ */
 import { listed } from '../../../base/english.ts';
+import { err, ok, type Result } from '../../../base/result.ts';
 import { namesOf } from '../../../faults/model/link-resolver.ts';
 import { canLead, electorateAmong, isEtcd, type Participant } from '../../../supervisor/participant.ts';
 import { writesPastSnapshot } from '../../runner/clusters/member-requests.ts';
 import { stepReferences, whyNoReads, whyNoSnapshots, whyNoWrites } from '../../scenario/member-references.ts';
 import { type Names, plannedNames, withNames } from '../../scenario/names.ts';
 import { allSteps } from '../../scenario/references.ts';
-import { essentialSequence, type Scenario, sequencePattern } from '../../scenario/scenario.ts';
+import { type Scenario, sequencePattern } from '../../scenario/scenario.ts';
 import type { SequenceFile } from '../../search/search.ts';
 import { type TestedCluster, whyUnsteerable } from '../../tested-clusters.ts';
 import type { Topology } from '../../topology.ts';
@@ -14,13 +28,13 @@ import { rolesIn } from './aims.ts';
 import { asStop, type ExclusionsOf, endangersData, type FaultChoice, partOf, termsOf } from './choices.ts';
 import { allowsChanges, changeGaps, changeVerbs, whyUnchanged } from './membership-sequences.ts';
 import type { Crash, ElectionSequence, Ending } from './move.ts';
-import { crashes, isPastSnapshot } from './sequence-steps.ts';
+import { crashes } from './sequence-steps.ts';
 
 export interface PlannedSequences {
   readonly sequences: readonly ElectionSequence[];
   /** A sentence for each reason for which sequences are left out. */
   readonly caveats: readonly string[];
-  /** A sentence for each thing that a pass says nothing about. */
+  /** A sentence for each feature that stays untested for want of a setting: snapshots, removals or transfers. */
   readonly gaps: readonly string[];
 }
 
@@ -30,25 +44,25 @@ export interface SteeredRaft {
   readonly scenario: Scenario;
 }
 
-const largerCluster = 5;
-/** `elect` cuts and pauses. */
+/** The faults with which `elect` steers the members. */
 const steering = ['partition --isolate TARGET --mode hold', 'pause TARGET'];
 const killing = ['kill TARGET'];
 
-/** Returns the faults for which a sequence stands in `only` and `except`. It may hit any member. */
+/** Returns the faults for which a sequence stands in `only` and `except`. Each may hit any member. */
 export function sequenceParts(file: SequenceFile, cluster: TestedCluster, topology: Topology): readonly FaultChoice[] {
   if (!allowsChanges(file, cluster)) return [];
   const faults = [
     ...steering,
-    ...(injects(file, 'remove') ? ['remove TARGET'] : []),
-    ...(injects(file, 'kill') ? killing : []),
-    ...(injects(file, 'disk') ? ['disk TARGET --slow 1s'] : []),
+    ...(file.needs.includes('removals') ? ['remove TARGET'] : []),
+    ...(killsMembers(file) ? killing : []),
+    ...(file.needs.includes('disk-faults') ? ['disk TARGET --slow 1s'] : []),
   ];
   return partsOf(faults, patternsOf(file), cluster, topology);
 }
 
+/** Returns the words by which `only` and `except` name the sequence. */
 function patternsOf(file: SequenceFile): readonly string[] {
-  return [sequencePattern, file.scenario.name, 'elect', ...changeVerbs(file)];
+  return [sequencePattern, file.name, 'elect', ...changeVerbs(file)];
 }
 
 function partsOf(
@@ -69,85 +83,103 @@ function partsOf(
   );
 }
 
-function injects({ scenario }: SequenceFile, verb: string): boolean {
-  return allSteps(scenario.steps).some(({ action }) => action.type === 'fault' && action.command.type === verb);
+function killsMembers({ needs, prefers = [] }: SequenceFile): boolean {
+  return needs.includes('restarts') || prefers.includes('restarts');
 }
 
-/** `cluster` must be a Raft. A file with the step `reads: all` gets the ending that reads each member's copy. */
+function needsSnapshots({ needs }: SequenceFile): boolean {
+  return needs.includes('snapshots');
+}
+
+/** `exclusionsOf` resolves to the reason for each fault that the search must not inject. */
 export async function planSequences(
   files: readonly SequenceFile[],
   raft: SteeredRaft,
   exclusionsOf: ExclusionsOf,
   failoverMs: () => number,
 ): Promise<PlannedSequences> {
-  const { cluster, topology, scenario } = raft;
-  const sequences: ElectionSequence[] = [];
-  const leftOut = new Map<string, string[]>();
-  const leaders = cluster.members.filter(canLead);
-  const noSnapshots = whyNoSnapshots(cluster.members);
+  const { cluster } = raft;
   const allowed = files.filter((file) => allowsChanges(file, cluster));
-  const fitting = allowed.filter((file) => noSnapshots === null || !allSteps(file.scenario.steps).some(isPastSnapshot));
-  const { snapshotEvery, installedPattern } = cluster.members[0]?.declared ?? {};
+  const fitting = allowed.filter((file) => !needsSnapshots(file) || whyNoSnapshots(cluster.members) === null);
+
+  const sequences: ElectionSequence[] = [];
+  /** The names of the sequences that are left out, by reason. */
+  const leftOut = new Map<string, string[]>();
   for (const file of fitting) {
-    const { name } = file.scenario;
-    const all = sequenceParts(file, cluster, topology);
-    const unfit = whyUnfit(file, raft) ?? whyUnchanged(file, cluster);
-    const { crash, reason: noKill } = await crashOf(
-      patternsOf(file),
-      raft,
-      unfit === null ? exclusionsOf : async () => new Map(),
-    );
-    const others = all.filter(({ verb }) => verb !== 'kill');
-    const reason =
-      unfit ??
-      [...(await exclusionsOf(others)).values()][0] ??
-      (injects(file, 'kill') && name !== essentialSequence ? noKill : undefined) ??
-      (injects(file, 'disk') && crash !== 'power' ? noPower : undefined);
-    if (reason !== undefined) {
-      leftOut.set(reason, [...(leftOut.get(reason) ?? []), name]);
-      continue;
-    }
-    const words = `${sequencePattern} ${name}`;
-    const readsCopy = allSteps(file.scenario.steps).some(
-      ({ action }) => action.type === 'reads' && action.keys === 'all',
-    );
-    sequences.push({
-      type: 'sequence',
-      cluster: cluster.name,
-      words,
-      says: `the ${words} runs`,
-      terms: [`${words} ${cluster.name}`, ...(crash === 'cut' ? others : all).flatMap(termsOf)],
-      restartsMembers: crash !== 'cut' && (readsCopy || injects(file, 'kill')),
-      file,
-      crash,
-      hasReads: whyNoReads(scenario.load, leaders) === null,
-      writesMin: snapshotEvery && writesPastSnapshot(snapshotEvery),
-      ending: readsCopy ? endingOf(crash, raft) : undefined,
-      isCalled: cluster.isCalled,
-      failoverMs,
-    });
+    const planned = await planSequence(file, raft, exclusionsOf, failoverMs);
+    if (planned.ok) sequences.push(planned.value);
+    else leftOut.set(planned.error, [...(leftOut.get(planned.error) ?? []), file.name]);
   }
+
   const caveats = [...leftOut].map(([reason, names]) =>
     names.length === fitting.length
       ? `${cluster.name} gets no election sequence: ${reason}`
       : `${cluster.name} does not get the election ${names.length === 1 ? 'sequence' : 'sequences'} ${listed(names, 'and')}: ${reason}`,
   );
-  const triesSnapshots = sequences.some(({ file }) => allSteps(file.scenario.steps).some(isPastSnapshot));
-  const gaps = [
-    ...(fitting.length < allowed.length ? [`the snapshots of ${cluster.name} are not tried: ${noSnapshots}`] : []),
-    ...(triesSnapshots && snapshotEvery !== undefined && installedPattern === undefined
-      ? [
-          `it is not observed whether a member of ${cluster.name} installs a snapshot: set clusters.${cluster.name}.installed to a pattern of that log line`,
-        ]
-      : []),
-    ...changeGaps(files, cluster),
-  ];
+  const gaps = [...snapshotGaps(allowed, sequences, cluster), ...changeGaps(files, cluster)];
   return { sequences, caveats, gaps };
+}
+
+/** The error is the reason for which the sequence is left out. */
+async function planSequence(
+  file: SequenceFile,
+  raft: SteeredRaft,
+  exclusionsOf: ExclusionsOf,
+  failoverMs: () => number,
+): Promise<Result<ElectionSequence, string>> {
+  const { cluster, topology, scenario } = raft;
+  const unfit = whyUnfit(file, raft) ?? whyUnchanged(file, cluster);
+  if (unfit !== null) return err(unfit);
+
+  // An excluded kill may have a substitute. Any other excluded fault rules the sequence out.
+  const { crash, reason: noRestarts } = await crashOf(patternsOf(file), raft, exclusionsOf);
+  const parts = sequenceParts(file, cluster, topology);
+  const partsWithoutKills = parts.filter(({ verb }) => verb !== 'kill');
+  const [exclusion] = (await exclusionsOf(partsWithoutKills)).values();
+  if (exclusion !== undefined) return err(exclusion);
+  if (file.needs.includes('restarts') && noRestarts !== undefined) return err(noRestarts);
+  if (file.needs.includes('disk-faults') && crash !== 'power') return err(noPower);
+
+  const words = `${sequencePattern} ${file.name}`;
+  const readsCopies = file.ending === 'read-copies';
+  const snapshotEvery = file.prefers?.includes('snapshots') ? cluster.members[0]?.declared?.snapshotEvery : undefined;
+  return ok({
+    type: 'sequence',
+    cluster: cluster.name,
+    words,
+    says: `the ${words} runs`,
+    terms: [`${words} ${cluster.name}`, ...(crash === 'cut' ? partsWithoutKills : parts).flatMap(termsOf)],
+    restartsMembers: crash !== 'cut' && (readsCopies || killsMembers(file)),
+    file,
+    crash,
+    hasReads: whyNoReads(scenario.load, cluster.members.filter(canLead)) === null,
+    writesMin: snapshotEvery && writesPastSnapshot(snapshotEvery),
+    ending: readsCopies ? endingOf(crash, raft) : undefined,
+    isCalled: cluster.isCalled,
+    failoverMs,
+  });
+}
+
+function snapshotGaps(
+  files: readonly SequenceFile[],
+  planned: readonly ElectionSequence[],
+  { name, members }: TestedCluster,
+): readonly string[] {
+  const noSnapshots = whyNoSnapshots(members);
+  if (noSnapshots !== null && files.some(needsSnapshots))
+    return [`the snapshots of ${name} are not tried: ${noSnapshots}`];
+
+  const { snapshotEvery, installedPattern } = members[0]?.declared ?? {};
+  const isUnobserved = snapshotEvery !== undefined && installedPattern === undefined;
+  if (!isUnobserved || !planned.some(({ file }) => needsSnapshots(file))) return [];
+  return [
+    `it is not observed whether a member of ${name} installs a snapshot: set clusters.${name}.installed to a pattern of that log line`,
+  ];
 }
 
 const noPower = 'it needs power failures, and so bundled members, or a data folder inside the state folder';
 
-/** Resolves to the ending of a storm. Undefined if the members cannot be steered, or the user has left out a part of that. */
+/** Resolves to the ending of a storm. Undefined if the members cannot be steered, or a steering fault is excluded. */
 export async function planEnding(
   patterns: readonly string[],
   raft: SteeredRaft,
@@ -156,8 +188,12 @@ export async function planEnding(
   const { cluster, topology, scenario } = raft;
   if ((whyUnsteerable(cluster, topology) ?? whyNoWrites(scenario.load, cluster.members.filter(canLead))) !== null)
     return undefined;
+
   const exclusions = await exclusionsOf(partsOf(steering, [...patterns, 'elect'], cluster, topology));
-  return exclusions.size > 0 ? undefined : endingOf((await crashOf(patterns, raft, exclusionsOf)).crash, raft);
+  if (exclusions.size > 0) return undefined;
+
+  const { crash } = await crashOf(patterns, raft, exclusionsOf);
+  return endingOf(crash, raft);
 }
 
 /** Each member of etcd serves reads from its own copy, so none has to lead. */
@@ -167,7 +203,13 @@ function endingOf(crash: Crash, { cluster: { members }, scenario }: SteeredRaft)
   return { crash, members: namesOf(leaders), elects: !members.every(isEtcd), hasReads };
 }
 
-/** `reason` says why no member may be restarted. */
+/**
+ * Resolves to what each kill of a sequence becomes. The first case that applies decides:
+ * 1. `cut`, a partition, if no member may be restarted. `reason` then says why.
+ * 2. `stop`, if a kill could damage data that the user wants to keep.
+ * 3. `power`, a kill that loses unsynced writes, if the members allow it.
+ * 4. `kill`.
+ */
 async function crashOf(
   patterns: readonly string[],
   { cluster, topology }: SteeredRaft,
@@ -178,11 +220,16 @@ async function crashOf(
   const stops = exclusions.flatMap(([kill, reason]) => (reason === endangersData ? asStop(kill) : []));
   const reasons = [...exclusions, ...(await exclusionsOf(stops))].map(([, reason]) => reason);
   const reason = reasons.find((one) => one !== endangersData);
+
   if (reason !== undefined) return { crash: 'cut', reason };
-  return { crash: stops.length > 0 ? 'stop' : (await losesPower(kills, cluster, exclusionsOf)) ? 'power' : 'kill' };
+  if (stops.length > 0) return { crash: 'stop' };
+  return { crash: (await losesPower(kills, cluster, exclusionsOf)) ? 'power' : 'kill' };
 }
 
-/** Only a power failure shows a vote or an entry that is written but not synced. Real etcd is spared the tracer's cost. */
+/**
+ * Whether the kills can be power failures, which alone reveal a vote or an entry that is written but not synced. Real
+ * etcd gets none, because the disk tracer would slow it down.
+ */
 async function losesPower(
   kills: readonly FaultChoice[],
   { members }: TestedCluster,
@@ -197,34 +244,48 @@ async function losesPower(
   return (await exclusionsOf(failures)).size === 0;
 }
 
+/** Returns why the members or the load do not meet the needs of the sequence, or null. */
 function whyUnfit(file: SequenceFile, { cluster, topology, scenario }: SteeredRaft): string | null {
   const unsteerable = whyUnsteerable(cluster, topology);
   if (unsteerable !== null) return unsteerable;
+
   const { voters } = electorateAmong(cluster.members);
-  if (file.scenario.cluster.members === largerCluster && voters.length !== largerCluster)
+  if (file.needs.includes('five-voters') && voters.length !== 5)
     return `it needs five ${voters.length === cluster.members.length ? 'members' : 'voters'}`;
-  const steps = allSteps(file.scenario.steps);
-  // Reads of all keys are left out for a load that has none, but a sequence about one read would be pointless.
-  const requests = steps.filter(
-    ({ action }) =>
-      action.type === 'names' || action.type === 'writes' || (action.type === 'reads' && action.keys === 'last'),
-  );
-  const [complaint] = stepReferences(requests, topology.participants, scenario.load);
-  if (complaint !== undefined) return complaint.message.replace(/^(writes|reads): this/, 'a step with $1');
+
+  const namings = allSteps(file.scenario.steps).filter(({ action }) => action.type === 'names');
+  const [tooFewMembers] = stepReferences(namings, topology.participants, scenario.load);
+  if (tooFewMembers !== undefined) return tooFewMembers.message;
+
+  const leaders = cluster.members.filter(canLead);
+  const loadProblems = { writes: whyNoWrites(scenario.load, leaders), reads: whyNoReads(scenario.load, leaders) };
+  for (const need of ['writes', 'reads'] as const) {
+    const problem = loadProblems[need];
+    if (file.needs.includes(need) && problem !== null)
+      return `${need}: ${problem}`.replace(`${need}: this`, `a step with ${need}`);
+  }
+
   return needsWitnessToLead(file, voters) ? 'a witness would have to lead' : null;
 }
 
-/** After an election that is meant to be refused, only its voters have a log with which they can lead. */
+/**
+ * A witness votes, but never leads. So a sequence cannot run if it elects a witness, or if only witnesses are to refuse
+ * a candidate: afterwards, only those voters have a log that is new enough to lead. This depends on which members get
+ * the names of the sequence, so no row can state it.
+ */
 function needsWitnessToLead({ scenario }: SequenceFile, voters: readonly Participant[]): boolean {
   const isWitness = (name: string) => voters.some((voter) => voter.name === name && !canLead(voter));
   let names: Names = new Map();
-  return allSteps(scenario.steps).some(({ action }) => {
+  for (const { action } of allSteps(scenario.steps)) {
     const named = action.type === 'names' ? plannedNames(action.roles, voters) : null;
     if (named?.ok) names = named.value;
-    if (action.type !== 'fault') return false;
+    if (action.type !== 'fault') continue;
+
     const [command] = withNames(action.command, names);
-    if (command?.type !== 'elect') return false;
-    const isRefused = !action.mustElect && !command.holdsVotes;
-    return isWitness(command.target) || (isRefused && command.voters?.every(isWitness) === true);
-  });
+    if (command?.type !== 'elect') continue;
+
+    const expectsRefusal = !action.mustElect && !command.holdsVotes;
+    if (isWitness(command.target) || (expectsRefusal && command.voters?.every(isWitness))) return true;
+  }
+  return false;
 }

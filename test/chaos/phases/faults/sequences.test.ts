@@ -12,7 +12,7 @@ import type { StepResult } from '../../../../src/chaos/result/result.ts';
 import { stepReferences } from '../../../../src/chaos/scenario/member-references.ts';
 import { parseScenario } from '../../../../src/chaos/scenario/parse.ts';
 import { allSteps } from '../../../../src/chaos/scenario/references.ts';
-import { sequenceNames } from '../../../../src/chaos/scenario/scenario.ts';
+import { type Need, sequenceNames } from '../../../../src/chaos/scenario/sequence-table.ts';
 import type { Ran } from '../../../../src/chaos/search/lab.ts';
 import { TrialLedger } from '../../../../src/chaos/search/ledger.ts';
 import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
@@ -106,11 +106,14 @@ describe('the sequences that change members or transfer the leadership', () => {
     ['except replace', etcdOf(3), 'explore: { except: [replace] }', ['transfer'], []],
     ['except move-leader', etcdOf(3), 'explore: { except: [move-leader] }', ['rejoin', 'cut-off-removals'], []],
     ['only move-leader', withSnapshots(all), `${workload}\nexplore: { only: [move-leader] }`, ['transfer'], []],
-  ])('with %s', async (_, topology, text, expected, gaps) => {
-    const { names, limits } = await planned(topology, text);
-    expect(names.filter((name) => changing.includes(name ?? ''))).toEqual(expected);
-    expect(limits().gaps?.filter((gap) => gap.includes('are not tried on'))).toEqual(gaps);
-  });
+  ])(
+    'with %s, are planned as far as the cluster allows, and the rest is reported as a gap',
+    async (_, topology, text, expected, gaps) => {
+      const { names, limits } = await planned(topology, text);
+      expect(names.filter((name) => changing.includes(name ?? ''))).toEqual(expected);
+      expect(limits().gaps?.filter((gap) => gap.includes('are not tried on'))).toEqual(gaps);
+    },
+  );
 
   it('are the only trials that use the commands of a declared cluster', async () => {
     const { entries } = await planned(withSnapshots(all), workload);
@@ -122,6 +125,25 @@ describe('the election sequences of a search', () => {
   it('are the files of the examples, each with its rule', () => {
     expect(readdirSync(join(examples, 'elections')).sort()).toEqual(sequenceNames.map((name) => `${name}.yaml`).sort());
     for (const { scenario } of sequences) expect(scenario.steps[0]?.says).toEqual(expect.any(String));
+  });
+
+  it.each(sequences)('have a row that lists exactly what the steps use: $name', ({ scenario, needs, prefers = [] }) => {
+    const actions = allSteps(scenario.steps).map(({ action }) => action);
+    const verbs = actions.flatMap((action) => (action.type === 'fault' ? action.command.type : []));
+    const writes = actions.filter((action) => action.type === 'writes');
+    const uses: Record<Need, boolean> = {
+      writes: writes.length > 0,
+      reads: actions.some((action) => action.type === 'reads' && action.keys === 'last'),
+      restarts: verbs.includes('kill'),
+      snapshots: writes.some(({ count, forMs }) => count === 'past-snapshot' || forMs !== undefined),
+      'disk-faults': verbs.includes('disk'),
+      'five-voters': scenario.cluster.members === 5,
+      removals: verbs.includes('remove'),
+      transfers: verbs.includes('move-leader'),
+    };
+
+    const used = Object.entries(uses).flatMap(([need, isUsed]) => (isUsed ? need : []));
+    expect([...needs, ...prefers].sort()).toEqual(used.sort());
   });
 
   it('are valid for five members', () => {
@@ -153,11 +175,18 @@ describe('the election sequences of a search', () => {
     expect(words.filter((text) => /^elect\b/.test(text))).toEqual([]);
   });
 
-  it.each<[Topology, string, readonly string[], string]>([
-    [etcdOf(3), '', ofThree, 'etcd does not get the election sequence second-reign: it needs five members'],
-    [etcdOf(3), 'explore: { only: [figure-8] }', ['figure-8'], leftOutByUser],
-    [etcdOf(3), 'explore: { only: [sequence] }', ofThree, 'five members'],
+  it.each<[string, Topology, string, readonly string[], string]>([
     [
+      'on three members are all but second-reign',
+      etcdOf(3),
+      '',
+      ofThree,
+      'etcd does not get the election sequence second-reign: it needs five members',
+    ],
+    ['with only figure-8 are that sequence', etcdOf(3), 'explore: { only: [figure-8] }', ['figure-8'], leftOutByUser],
+    ['with only sequence are all that fit', etcdOf(3), 'explore: { only: [sequence] }', ofThree, 'five members'],
+    [
+      'with except kill are those that need no restart',
       etcdOf(3),
       'explore: { except: [kill] }',
       [
@@ -174,20 +203,38 @@ describe('the election sequences of a search', () => {
       ],
       'second-vote, laggard, second-snapshot, held-sync and rejoin',
     ],
-    [etcdOf(5), 'explore: { except: [pause leader] }', [], 'etcd gets no election sequence: left out by explore'],
-    [raft, '', ['second-vote', 'late-vote'], 'a step with writes requires etcd without a load command, or a workload'],
-    [{ ...raft, calls: [] }, '', [], 'the links between its members bypass the relay'],
-  ])('are chosen in case %#', async (topology, text, expected, caveat) => {
+    [
+      'with except pause leader are none',
+      etcdOf(5),
+      'explore: { except: [pause leader] }',
+      [],
+      'etcd gets no election sequence: left out by explore',
+    ],
+    [
+      'without a workload are those that need no writes',
+      raft,
+      '',
+      ['second-vote', 'late-vote'],
+      'a step with writes requires etcd without a load command, or a workload',
+    ],
+    [
+      'with links that bypass the relay are none',
+      { ...raft, calls: [] },
+      '',
+      [],
+      'the links between its members bypass the relay',
+    ],
+  ])('%s, and a caveat says why', async (_, topology, text, expected, caveat) => {
     const { names, limits } = await planned(topology, text);
     expect([names, limits().caveats?.join('\n')]).toEqual([expected, expect.stringContaining(caveat)]);
   });
 
-  it('are not for a cluster without terms', async () => {
+  it('are not planned for a cluster without terms', async () => {
     const { names } = await planned({ ...raft, participants: membersOf('kv', ['a', 'b', 'c'], { mayBeRaft: false }) });
     expect(names).toEqual([]);
   });
 
-  it('stop a member whose data must be spared', async () => {
+  it('use stop instead of kill if a kill would endanger data', async () => {
     const { phase, steered } = await planned(etcdOf(3), '', true);
     const steps = JSON.stringify(steered.map(({ trial }) => phase.scriptOf(trial)));
     expect(steps).not.toContain('"kill ');
@@ -204,7 +251,7 @@ describe('the election sequences of a search', () => {
     expect(new Set(steps.match(/kill [^"]*/g))).toEqual(new Set([kill]));
   });
 
-  it('get every stack before a long single fault does', async () => {
+  it('get the next free stack while a long single fault is waiting', async () => {
     const { phase, ledger, entries, steered } = await planned(etcdOf(3));
     for (const entry of ledger.waiting as readonly FaultEntry[])
       if (entry.essential !== undefined || !(isElectionSequence(entry) || phase.isLong(entry)))
@@ -249,7 +296,8 @@ describe('the election sequences of a search', () => {
 
   it('count as reached only with a verdict, and name the step that was missed', async () => {
     const { ledger, steered, limits } = await planned(etcdOf(3));
-    const [, first = expect.unreachable(), second = expect.unreachable()] = steered;
+    const first = steered[1] ?? expect.unreachable();
+    const second = steered[2] ?? expect.unreachable();
     ledger.settle(first, { outcome: 'passed', detail: '' });
     ledger.settle(second, { outcome: 'not-tried', hasMissed: true, detail: 'not reached in 5 tries: line 9' });
     expect(limits().sequences).toEqual({ planned: ofThree.length, reached: 1 });
@@ -278,15 +326,17 @@ describe('the sequences about absent members', () => {
     return JSON.stringify(phase.scriptOf(entry.trial).steps);
   }
 
-  it('try snapshots only with a threshold, and say how to declare it', async () => {
-    const [without, declared] = [await planned(raft, workload), await planned(withSnapshots(), workload)];
+  it('try snapshots only with snapshotEvery, and otherwise name that setting', async () => {
+    const without = await planned(raft, workload);
+    const declared = await planned(withSnapshots(), workload);
+
     expect(without.limits().gaps?.join()).toMatch(/snapshots of kv are not tried: .* clusters.kv.snapshotEvery/);
     expect(declared.names).toEqual(expect.arrayContaining(['over-tail', 'second-snapshot', 'interrupted']));
     expect(declared.limits().gaps?.join()).toMatch(/not observed .* clusters.kv.installed/);
     expect(declared.limits().caveats?.join()).toContain('held-sync: it needs power failures');
   });
 
-  it('keep a follower away past the threshold', async () => {
+  it('write past the snapshot in comeback if 300 writes are too few for snapshotEvery', async () => {
     expect(await stepsOf('sequence comeback', withSnapshots())).toContain('"writes":"300"');
     expect(await stepsOf('sequence comeback', withSnapshots({ snapshotEvery: 200 }))).toContain(
       '"writes":"past-snapshot"',
@@ -330,7 +380,7 @@ describe('the sequences about absent members', () => {
   });
 });
 
-it('tells the story of the try that led to the symptom', () => {
+it('storyOf lists the observations of the failing try, up to the symptom', () => {
   const step = (number: number, startMs: number, observed: string) =>
     ({ try: number, startMs, observed }) as StepResult;
   const steps = [
@@ -343,7 +393,7 @@ it('tells the story of the try that led to the symptom', () => {
   expect(storyOf(steps, {})).toBe('n1 won');
 });
 
-it('ends the story with a state that a wait reports just after the symptom', () => {
+it('storyOf includes a state that a wait reports just after the symptom', () => {
   const steps = [
     { action: 'fault', try: 1, startMs: 0, observed: 'n3 restarted' },
     { action: 'pause', try: 1, startMs: 3 },
@@ -354,7 +404,7 @@ it('ends the story with a state that a wait reports just after the symptom', () 
   expect(storyOf(steps, { when: { fromMs: 2, toMs: 2 } })).toBe('n3 restarted, n2 led term 4 too');
 });
 
-it('keeps only the end of a long story, without repeated clauses', () => {
+it('storyOf shortens 11 observations to the last 8, without repetitions', () => {
   const steps = [...'abcdefghiij'].map((observed, startMs) => ({ try: 1, startMs, observed })) as StepResult[];
   expect(storyOf(steps, {})).toBe('…, c, d, e, f, g, h, i, j');
 });

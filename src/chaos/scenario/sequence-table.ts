@@ -1,0 +1,59 @@
+/** The election sequences that come with clusterctl: what each needs, whether a pass requires it, and how it ends. */
+
+export type Need =
+  /** The load can write at each member that may lead. */
+  | 'writes'
+  /** The load can also read there. */
+  | 'reads'
+  /** The search may kill or stop a member. */
+  | 'restarts'
+  /** The number of writes that leads to a snapshot is known. */
+  | 'snapshots'
+  /** The search may slow a member's disk, and cut its power. */
+  | 'disk-faults'
+  | 'five-voters'
+  /** Members can be removed and added again. */
+  | 'removals'
+  /** The leadership can be transferred. */
+  | 'transfers';
+
+export interface SequenceRow {
+  /** The name of its file in examples/chaos/elections, without the extension. */
+  readonly name: string;
+  /** A search leaves the sequence out unless all of these are met. */
+  readonly needs: readonly Need[];
+  /**
+   * What the sequence uses if it is available. Without `restarts`, a member is cut off instead of killed. With
+   * `snapshots`, a step with `writes` and `for` sends enough writes for an absent member to need a snapshot.
+   */
+  readonly prefers?: readonly Extract<Need, 'restarts' | 'snapshots'>[];
+  /** `read-copies`: after the steps of the file, a search restarts all members, and reads the copy of each. */
+  readonly ending: 'none' | 'read-copies';
+  /** A search that plans the sequence cannot pass without reaching it. */
+  readonly isEssential?: true;
+  /** `chaos watch` offers the sequence. */
+  readonly isLesson?: true;
+}
+
+/** In the order in which a search tries them. */
+export const sequenceTable: readonly SequenceRow[] = [
+  { name: 'comeback', needs: ['writes'], prefers: ['restarts', 'snapshots'], ending: 'read-copies', isEssential: true },
+  { name: 'deposed', needs: ['writes'], ending: 'none', isLesson: true },
+  { name: 'second-vote', needs: ['restarts'], ending: 'none', isLesson: true },
+  { name: 'laggard', needs: ['writes', 'restarts'], ending: 'none', isLesson: true },
+  { name: 'long-tail', needs: ['writes'], ending: 'none', isLesson: true },
+  { name: 'figure-8', needs: ['writes'], ending: 'none', isLesson: true },
+  { name: 'late-vote', needs: [], ending: 'none', isLesson: true },
+  { name: 'second-reign', needs: ['writes', 'five-voters'], ending: 'none', isLesson: true },
+  { name: 'held-read', needs: ['writes', 'reads'], ending: 'none' },
+  { name: 'over-tail', needs: ['writes', 'snapshots'], ending: 'read-copies' },
+  { name: 'second-snapshot', needs: ['writes', 'snapshots', 'restarts'], ending: 'read-copies' },
+  { name: 'held-sync', needs: ['writes', 'restarts', 'disk-faults'], ending: 'read-copies' },
+  { name: 'interrupted', needs: ['writes', 'snapshots'], ending: 'read-copies' },
+  { name: 'rejoin', needs: ['writes', 'restarts', 'removals'], prefers: ['snapshots'], ending: 'read-copies' },
+  { name: 'cut-off-removals', needs: ['writes', 'removals'], ending: 'read-copies' },
+  { name: 'transfer', needs: ['writes', 'transfers'], ending: 'read-copies' },
+];
+
+export const sequenceNames: readonly string[] = sequenceTable.map(({ name }) => name);
+export const lessonNames: readonly string[] = sequenceTable.filter(({ isLesson }) => isLesson).map(({ name }) => name);
