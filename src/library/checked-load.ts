@@ -10,6 +10,7 @@ import { defaultLoad, loadPlan, operations } from '../chaos/load/etcd/plan.ts';
 import { judge } from '../chaos/runner/judge.ts';
 import { ClusterError, type Load, type LoadOptions, type PassedCheck } from './api.ts';
 import { milliseconds } from './time.ts';
+import { warn, warnOfUnknown } from './warnings.ts';
 
 export class CheckedLoad implements Load {
   readonly thread: LoadThread;
@@ -82,4 +83,31 @@ export class CheckedLoad implements Load {
   close(): Promise<void> {
     return this.thread.close();
   }
+}
+
+/** Warns about unknown options, and about a load without operations, whose checks would have nothing to judge. */
+export function warnOfLoadOptions(options: LoadOptions): void {
+  // `compactions` and `valueBytes` are not in `LoadOptions`, but reach the plan like the other rates.
+  const known = {
+    puts: true,
+    gets: true,
+    deletes: true,
+    swaps: true,
+    txns: true,
+    leases: true,
+    locks: true,
+    watchers: true,
+    clients: true,
+    keys: true,
+    timeout: true,
+    seed: true,
+    history: true,
+    compactions: true,
+    valueBytes: true,
+  } as const;
+  warnOfUnknown('load()', options, known);
+
+  const rates = operations.flatMap((operation) => options[operation] ?? []);
+  if (rates.length > 0 && rates.every((rate) => rate === 0))
+    warn('load() sends no requests, because all of its rates are 0: raise one, or omit them for the default load');
 }

@@ -11,10 +11,11 @@ import { endpointsValue, endpointsVariable } from '../supervisor/etcd/endpoint.t
 import {
   type ClusterMilestone,
   followedLeaders,
-  hitClusters,
   milestoneCheck,
   withClusters,
+  withNewLeader,
 } from '../supervisor/observe/cluster-progress.ts';
+import { ineffectiveWarnings } from '../supervisor/observe/event-text.ts';
 import type { Observation, RunEvent } from '../supervisor/observe/model.ts';
 import {
   type Certificates,
@@ -43,7 +44,7 @@ import {
   type Time,
   type WaitOptions,
 } from './api.ts';
-import { CheckedLoad } from './checked-load.ts';
+import { CheckedLoad, warnOfLoadOptions } from './checked-load.ts';
 import { etcdProgram, releaseName } from './etcd-program.ts';
 import {
   changeFault,
@@ -72,6 +73,22 @@ const recoveryMs = 30_000;
 const followMs = 1_000;
 /** The time between two polls of the cluster. */
 const pollMs = 20;
+
+const messageKeys = { for: true, messages: true, flap: true } as const;
+const linkKeys = { ...messageKeys, member: true, links: true } as const;
+const changeKeys = {
+  replace: true,
+  learner: true,
+  newAddress: true,
+  force: true,
+  remove: true,
+  outdate: true,
+  alarm: true,
+  of: true,
+  elections: true,
+  defrag: true,
+  restore: true,
+} as const;
 
 // Node 20 does not give this symbol to a sandbox such as Jest's jsdom, where `await using` would then fail.
 if (Symbol.asyncDispose === undefined) Object.assign(Symbol, { asyncDispose: Symbol.for('nodejs.asyncDispose') });
@@ -119,15 +136,18 @@ export class RunningCluster implements Cluster {
   }
 
   async leader(options: WaitOptions = {}): Promise<Leader> {
+    warnOfUnknown('leader()', options, { within: true });
     return this.#leaderIn(await this.#until('leader', options));
   }
 
   async newLeader(options: WaitOptions = {}): Promise<Leader> {
+    warnOfUnknown('newLeader()', options, { within: true });
     const observation = await this.#until('new-leader', options);
-    return this.#leaderIn(hitClusters(observation)[0] ?? observation);
+    return this.#leaderIn(withNewLeader(observation)[0] ?? observation);
   }
 
   async caughtUp(options: WaitOptions = {}): Promise<void> {
+    warnOfUnknown('caughtUp()', options, { within: true });
     await this.#until('caught-up', options);
   }
 
@@ -143,18 +163,31 @@ export class RunningCluster implements Cluster {
   }
 
   async kill(target: Target, options: KillOptions = {}): Promise<Fault> {
+    warnOfUnknown('kill()', options, {
+      for: true,
+      loseUnsynced: true,
+      tearWal: true,
+      strict: true,
+      keep: true,
+      before: true,
+    });
+    if (options.before) warnOfUnknown('kill()', options.before, { call: true, file: true, nth: true, during: true });
     return this.#inject(killFault(target, options));
   }
 
   async stop(target: Target, options: FaultOptions = {}): Promise<Fault> {
+    warnOfUnknown('stop()', options, { for: true });
     return this.#inject(processFault('stop', target, options));
   }
 
   async pause(target: Target, options: FaultOptions = {}): Promise<Fault> {
+    warnOfUnknown('pause()', options, { for: true });
     return this.#inject(processFault('pause', target, options));
   }
 
-  async restart(target: Target, { etcd, etcdVersion }: RestartOptions = {}): Promise<void> {
+  async restart(target: Target, options: RestartOptions = {}): Promise<void> {
+    warnOfUnknown('restart()', options, { etcd: true, etcdVersion: true });
+    const { etcd, etcdVersion } = options;
     const release = etcdVersion === undefined ? {} : { etcdVersion: releaseName(etcdVersion) };
     if (etcd === undefined) return void (await this.#execute({ type: 'restart', target, ...release }));
     await this.#changes.track(async () => {
@@ -180,34 +213,53 @@ export class RunningCluster implements Cluster {
   }
 
   async partition(shape: PartitionShape, options: PartitionOptions = {}): Promise<Fault> {
+    warnOfUnknown('partition()', shape, {
+      isolate: true,
+      halves: true,
+      bridge: true,
+      ring: true,
+      links: true,
+      leader: true,
+    });
+    warnOfUnknown('partition()', options, { ...messageKeys, mode: true });
     return this.#inject(partitionFault(shape, options));
   }
 
   async delay(by: Time, options: LinkOptions & { readonly jitter?: Time } = {}): Promise<Fault> {
+    warnOfUnknown('delay()', options, { ...linkKeys, jitter: true });
     return this.#inject(delayFault(by, options));
   }
 
   async loss(share: number, options: LinkOptions = {}): Promise<Fault> {
+    warnOfUnknown('loss()', options, linkKeys);
     return this.#inject(lossFault(share, options));
   }
 
   async rate(bytesPerSecond: number, options: LinkOptions): Promise<Fault> {
+    warnOfUnknown('rate()', options, linkKeys);
     return this.#inject(rateFault(bytesPerSecond, options));
   }
 
   async cutAfter(bytes: number, options: LinkOptions): Promise<Fault> {
+    warnOfUnknown('cutAfter()', options, linkKeys);
     return this.#inject(cutAfterFault(bytes, options));
   }
 
   async disk(target: Target, trouble: DiskTrouble, options: FaultOptions = {}): Promise<Fault> {
+    warnOfUnknown('disk()', trouble, { slow: true, fail: true, full: true, short: true });
+    warnOfUnknown('disk()', options, { for: true });
     return this.#inject(diskFault(target, trouble, options));
   }
 
   async clock(target: Target, trouble: ClockTrouble, options: FaultOptions = {}): Promise<Fault> {
+    warnOfUnknown('clock()', trouble, { jump: true, strobe: true, drift: true });
+    warnOfUnknown('clock()', options, { for: true });
     return this.#inject(clockFault(target, trouble, options));
   }
 
   async starve(target: Target, of: Shortage, options: FaultOptions = {}): Promise<Fault> {
+    warnOfUnknown('starve()', of, { cpu: true, files: true, memory: true });
+    warnOfUnknown('starve()', options, { for: true });
     return this.#inject(starveFault(target, of, options));
   }
 
@@ -216,10 +268,16 @@ export class RunningCluster implements Cluster {
     what: 'wal' | 'database' | 'snapshot' | 'wipe',
     options: FaultOptions & Forceable = {},
   ): Promise<Fault> {
+    warnOfUnknown('damage()', options, { for: true, force: true });
     return this.#inject(damageFault(target, what, options));
   }
 
   async change(change: ClusterChange, options: FaultOptions = {}): Promise<Fault> {
+    if (typeof change === 'object') {
+      warnOfUnknown('change()', change, changeKeys);
+      if ('restore' in change) warnOfUnknown('change()', change.restore, { bumpRevision: true, force: true });
+    }
+    warnOfUnknown('change()', options, { for: true });
     return this.#inject(changeFault(change, options));
   }
 
@@ -261,6 +319,7 @@ export class RunningCluster implements Cluster {
   }
 
   async load(options: LoadOptions = {}): Promise<Load> {
+    warnOfLoadOptions(options);
     if (this.#isChecking) throw stillChecking();
     if (this.#load !== null) throw new ClusterError('refused', 'a load is already running: call check() first');
     // Report a closed or exited cluster directly. The load would only report missing responses.
@@ -280,7 +339,9 @@ export class RunningCluster implements Cluster {
     }
   }
 
-  async check({ writeGap, within = recoveryMs }: CheckOptions = {}): Promise<readonly PassedCheck[]> {
+  async check(options: CheckOptions = {}): Promise<readonly PassedCheck[]> {
+    warnOfUnknown('check()', options, { writeGap: true, within: true });
+    const { writeGap, within = recoveryMs } = options;
     const writeGapMs = writeGap === undefined ? null : milliseconds(writeGap, 'writeGap');
     if (this.#isChecking) throw stillChecking();
     this.#isChecking = true;
@@ -428,6 +489,7 @@ export class RunningCluster implements Cluster {
       ? ask()
       : this.#changes.track(ask));
     warnOfMisses(fault, status.services ?? []);
+    if (command.type === 'heal') for (const text of ineffectiveWarnings(fault.faults)) warn(text);
     if (fault.note !== undefined) this.onNote(fault.note);
     return fault;
   }

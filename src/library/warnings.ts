@@ -22,8 +22,11 @@ export function warnOfMisses(
   if (hint !== undefined) warn(hint);
 }
 
+/** Has every key of `T`, or of any of its variants, so that the compiler rejects a list that lacks a new option. */
+type KnownOptions<T> = Record<T extends unknown ? keyof T : never, true>;
+
 /** Warns about each option that is not one of `known`. `caller` is the function that was given them. */
-export function warnOfUnknown<T extends object>(caller: string, options: T, known: Record<keyof T, true>): void {
+export function warnOfUnknown<T extends object>(caller: string, options: T, known: NoInfer<KnownOptions<T>>): void {
   const names = Object.keys(known);
   for (const name of Object.keys(options).filter((option) => !names.includes(option))) {
     const near = suggest(name, names);

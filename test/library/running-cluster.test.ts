@@ -97,3 +97,54 @@ describe('a block during a fault that heals by itself', () => {
     expect(await clusterAfter([healed]).during(fault, () => 1)).toBe(1);
   });
 });
+
+describe('a warning', () => {
+  /** Resolves to the warnings of a call. The call may reject, because the cluster has no members. */
+  async function warningsOf(call: () => Promise<unknown>): Promise<readonly unknown[]> {
+    const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    await call().catch(() => {});
+    const messages = warned.mock.calls.map(([message]) => message);
+    warned.mockRestore();
+    return messages;
+  }
+
+  const cluster = clusterWith([], () => []);
+  const typo: object = { typo: 1 };
+  const calls = {
+    leader: () => cluster.leader(typo),
+    newLeader: () => cluster.newLeader(typo),
+    caughtUp: () => cluster.caughtUp(typo),
+    kill: () => cluster.kill('a', { ...typo, loseUnsynced: true }),
+    stop: () => cluster.stop('a', typo),
+    pause: () => cluster.pause('a', typo),
+    restart: () => cluster.restart('a', typo),
+    partition: () => cluster.partition({ ...typo, isolate: 'a' }),
+    delay: () => cluster.delay(1, typo),
+    loss: () => cluster.loss(1, typo),
+    rate: () => cluster.rate(1, typo),
+    cutAfter: () => cluster.cutAfter(1, typo),
+    disk: () => cluster.disk('a', { ...typo, full: true }),
+    clock: () => cluster.clock('a', { jump: 1 }, typo),
+    starve: () => cluster.starve('a', { files: 1 }, typo),
+    damage: () => cluster.damage('a', 'wal', typo),
+    change: () => cluster.change({ restore: typo }),
+    load: () => cluster.load({ ...typo, puts: 1 }),
+    check: () => cluster.check(typo),
+  };
+
+  it.each(Object.entries(calls))('names an unknown option of %s()', async (method, call) => {
+    expect(await warningsOf(call)).toEqual([expect.stringContaining(`${method}() ignores the unknown option typo`)]);
+  });
+
+  it('reports a load whose rates are all 0', async () => {
+    expect(await warningsOf(() => cluster.load({ puts: 0, gets: 1 }))).toEqual([]);
+    expect(await warningsOf(() => cluster.load({ puts: 0 }))).toEqual([expect.stringContaining('sends no requests')]);
+  });
+
+  it('reports at the heal a partition that has had no effect', async () => {
+    const cut = { id: 'f1', command: 'partition', links: [{ from: 'a', to: 'b' }] };
+    const heal = (effectiveMs: number | null) => () => clusterWith([{ ...cut, effectiveMs }], () => []).heal();
+    expect(await warningsOf(heal(1))).toEqual([]);
+    expect(await warningsOf(heal(null))).toEqual([expect.stringContaining('without an observed effect')]);
+  });
+});

@@ -2,11 +2,13 @@
 
 import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
+import { warning } from '../../base/notice.ts';
 import { exactTimeOfDay } from '../../base/time-of-day.ts';
 import { bareShareWarning } from '../../faults/planning/bare-share.ts';
 import { flagsOf, parseFault } from '../../faults/planning/parse.ts';
 import { type FaultCommand, faultVerbs, verbCalled } from '../../faults/table.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
+import { ineffectiveWarnings } from '../../supervisor/observe/event-text.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';
 import { defineCommand } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
@@ -50,8 +52,8 @@ export const command = defineCommand({
 async function fault(words: readonly string[], flags: OwnValues): Promise<number> {
   const parsed = parseFault(words);
   if (!parsed.ok) return misused(`${parsed.error}\nRun clusterctl help fault for examples.`);
-  const warning = bareShareWarning(parsed.value, words);
-  if (warning !== null) complain(warning);
+  const bareShare = bareShareWarning(parsed.value, words);
+  if (bareShare !== null) complain(bareShare);
   const target = await findSupervisor(flags);
   if (!target.ok) return failed(target.error);
   const asked = askTarget(target.value, { command: 'fault', fault: parsed.value, words });
@@ -62,6 +64,7 @@ async function fault(words: readonly string[], flags: OwnValues): Promise<number
   if (reply.fault === undefined) return failed(versionMismatch(target.value));
   const code = printResult(flags, reply.fault, linesOf(reply.fault, parsed.value.type === 'list'));
   if (reply.fault.note !== undefined && !flags.json) complain(reply.fault.note);
+  if (parsed.value.type === 'heal') for (const text of ineffectiveWarnings(reply.fault.faults)) complain(warning(text));
   return code;
 }
 

@@ -5,16 +5,17 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { unreachable } from '../../base/assert.ts';
+import { warning } from '../../base/notice.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
-import { etcdCluster } from '../../supervisor/config/clusters.ts';
 import { askSupervisor, type ControlAddress, supervisorGone } from '../../supervisor/control/client.ts';
 import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
 import {
   type ClusterMilestone,
   clusterNameOf,
+  clustersOf,
   milestoneCheck,
-  withClusters,
+  withMembers,
 } from '../../supervisor/observe/cluster-progress.ts';
 import { isEtcd, isMember, type Observation } from '../../supervisor/observe/model.ts';
 import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
@@ -49,6 +50,8 @@ interface Goal {
   problemOf: ((now: Observation) => string | null) | null;
   /** True while connected to the supervisor. The connection outlives the socket file, which a logout deletes. */
   isConnected: boolean;
+  /** True once etcds that report no status have passed their health checks. */
+  wasHealthy: boolean;
   /** The source of the run whose exit is awaited. Null until it is found. */
   source: string | null;
   /** The processes that were named. `leader` stands for the member that led at first. Null until they are known. */
@@ -74,7 +77,7 @@ export const command = defineCommand({
 
 /** Waits until the condition holds, even if no supervisor runs yet. Without a deadline it waits forever. */
 async function wait(names: readonly string[], flags: OwnValues): Promise<number> {
-  const goal: Goal = { problemOf: null, isConnected: false, source: null, names: null };
+  const goal: Goal = { problemOf: null, isConnected: false, wasHealthy: false, source: null, names: null };
   const startMs = performance.now();
   let lastReason = '';
   const poll = async () => {
@@ -191,13 +194,35 @@ async function clustersMissing(
     (name) => names.includes(name) || members.some((member) => clusterNameOf(member) === name),
   );
   if (etcds.length === 0 && clusters.length === 0) return { type: 'never', reason: noCluster };
-  // Etcds that are named must follow the leader themselves. Some report nothing but their health.
-  const isObserved = names.length === 0 && members.some((member) => isEtcd(member) && member.member.leader !== null);
-  const observed = isObserved ? [etcdCluster, ...clusters] : clusters;
+
+  // Some etcds report nothing but their health. For `leader`, the health of a named etcd is proof enough.
+  const isReported = members.some((member) => isEtcd(member) && member.member.leader !== null);
+  const observesEtcds = isReported && (names.length === 0 || milestone !== 'leader');
+  const observed = clustersOf(observation.processes)
+    .filter((cluster) =>
+      cluster.some((one) =>
+        isEtcd(one) ? observesEtcds && members.includes(one) : clusters.includes(clusterNameOf(one)),
+      ),
+    )
+    .flat();
+  const otherEtcds = status.processes.filter((process) => process.endpoint !== null && !etcds.includes(process));
   // The supervisor may have another clock than this command.
-  goal.problemOf ??= milestoneCheck(milestone, observation.atMs - (performance.now() - askedMs));
-  const problem = observed.length === 0 ? null : goal.problemOf(withClusters(observation, observed));
-  return later(problem) ?? (isObserved ? null : firstUnhealthy(etcds));
+  const beganMs = observation.atMs - (performance.now() - askedMs);
+  goal.problemOf ??= milestoneCheck(milestone, beganMs, (name) => !otherEtcds.some((etcd) => etcd.name === name));
+  const problem = observed.length === 0 ? null : goal.problemOf(withMembers(observation, observed));
+  if (problem !== null || (isReported && names.length === 0)) return later(problem);
+
+  // Etcds that are named must follow the leader themselves.
+  const unhealthy = await firstUnhealthy(etcds);
+  if (unhealthy !== null || isReported || etcds.length === 0 || milestone === 'leader') return unhealthy;
+
+  // An etcd that has just started may have become healthy after the observation.
+  if (!goal.wasHealthy) {
+    goal.wasHealthy = true;
+    return later('etcd has not reported its status');
+  }
+  complain(warning(`etcd does not report its status, so --for ${milestone} has checked only its health`));
+  return null;
 }
 
 /** Returns why a process is not ready, or null. Failed processes come first, because others may wait for them. */

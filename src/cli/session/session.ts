@@ -60,8 +60,10 @@ export class Session {
         return this.#fault(fields.fault);
       case 'heal':
         return fields.id === undefined ? this.#cluster.heal() : this.#healEffective(fields.id);
-      case 'restart':
-        return this.#cluster.restart(fields.name, fields);
+      case 'restart': {
+        const { name, ...options } = fields;
+        return this.#cluster.restart(name, options);
+      }
       case 'leader':
         return this.#cluster.leader(fields);
       case 'new-leader':

@@ -9,6 +9,7 @@ import { etcdCluster } from '../config/clusters.ts';
 import { omittedAmong, type Participant } from '../participant.ts';
 import { removedBy } from './absence.ts';
 import { inTerm, rivalsText } from './event-text.ts';
+import { LeaderBaselines } from './leader-baselines.ts';
 import {
   type ClusterFacts,
   type FaultFacts,
@@ -32,9 +33,14 @@ const leaderSettlesMs = 3_000;
 /**
  * Returns a function that says why the clusters have not reached the milestone, or null once they have. Use each function for one wait:
  * `caught-up` means what was committed when it first saw a leader, because under load there is always more. That leader's
- * index must have been requested at `beganMs` or later, in the Unix time of the observations.
+ * index must have been requested at `beganMs` or later, in the Unix time of the observations. Only the members for which
+ * `mustCatchUp` is true have to reach that index.
  */
-export function milestoneCheck(milestone: ClusterMilestone, beganMs = 0): (now: Observation) => string | null {
+export function milestoneCheck(
+  milestone: ClusterMilestone,
+  beganMs = 0,
+  mustCatchUp: (name: string) => boolean = () => true,
+): (now: Observation) => string | null {
   let committed: Map<string, number> | null = null;
   const steady = new Map<string, { readonly position: string; readonly sinceMs: number }>();
   /** Returns the commit index of a declared cluster's leader, once that has stopped growing. */
@@ -62,7 +68,7 @@ export function milestoneCheck(milestone: ClusterMilestone, beganMs = 0): (now: 
       const index = settledIndex(members, now) ?? Number.POSITIVE_INFINITY;
       for (const { name } of members) committed.set(name, Math.min(index, committed.get(name) ?? 0));
     }
-    return behindProblem(now, committed);
+    return behindProblem(now, new Map([...committed].filter(([name]) => mustCatchUp(name))));
   };
 }
 
@@ -90,19 +96,39 @@ function roleText({ member: { role, clientError } }: Member): string {
   return role === 'leader' ? 'claims to, but is cut off or in an old term' : (role ?? clientError ?? 'no answer yet');
 }
 
-/** Returns null if each cluster that the last fault has hit has a leader that was elected after it. Otherwise returns what is wrong. */
+/**
+ * Returns null if each cluster that the last fault has hit has a leader after its baseline. Otherwise returns what is
+ * wrong. Without a fault, one new leader is enough, because the target of a user's own kill script is unknown.
+ */
 export function newLeaderProblem(observation: Observation): string | null {
+  if (!hasHadFault(observation) && withNewLeader(observation).length > 0) return leaderProblem(observation);
+
   const problems = hitClusters(observation).map((hit) => leaderProblem(hit) ?? oldLeaderProblem(hit));
   return problems.find((problem) => problem !== null) ?? null;
 }
 
+/** Returns an observation of each cluster whose leader satisfies `new-leader`. */
+export function withNewLeader(observation: Observation): readonly Observation[] {
+  return hitClusters(observation).filter((hit) => (leaderProblem(hit) ?? oldLeaderProblem(hit)) === null);
+}
+
+/** `observation` has one cluster, which has a leader. */
 function oldLeaderProblem(observation: Observation): string | null {
-  const outsider = { name: 'a member outside this run', term: lastTermOf(observation.processes.filter(isMember)) };
-  const [leader = outsider] = followedLeaders(observation);
-  const { name, term } = leader;
-  const isOld =
-    term === null ? changesBeforeLastFault(observation).at(-1)?.to === name : term <= termAtLastFault(observation);
-  return isOld ? `${name} leads${inTerm(term)} as before` : null;
+  const members = observation.processes.filter(isMember);
+  const outsider = { name: 'a member outside this run', term: lastTermOf(members) };
+  const [{ name, term } = outsider] = followedLeaders(observation);
+  const problem = `${name} leads${inTerm(term)} as before`;
+
+  const baselines = observation.leaderBaselines ?? new LeaderBaselines(observation.events).all;
+  const baseline = baselines.find(({ cluster }) => members.some(({ member }) => member.clusterId === cluster));
+  if (baseline === undefined) return hasHadFault(observation) ? null : problem;
+
+  const isNew = term === null ? name !== baseline.name || baseline.wasReplaced : term > baseline.term;
+  return isNew ? null : problem;
+}
+
+function hasHadFault({ events }: Observation): boolean {
+  return events.some(({ type }) => type === 'fault-injected');
 }
 
 /**
@@ -122,7 +148,8 @@ export function clusterNameOf(one: Member): string {
   return isEtcd(one) ? etcdCluster : (clusterId ?? '');
 }
 
-function withMembers(observation: Observation, members: readonly Member[]): Observation {
+/** Returns the observation with only these members, and the events of their clusters. */
+export function withMembers(observation: Observation, members: readonly Member[]): Observation {
   const ids = members.map(({ member }) => member.clusterId);
   const events = observation.events.filter((event) => !('cluster' in event) || ids.includes(event.cluster));
   const clusters = (observation.clusters ?? []).filter(({ name }) => ids.includes(name));
@@ -130,7 +157,7 @@ function withMembers(observation: Observation, members: readonly Member[]): Obse
 }
 
 /** Returns an observation of each cluster that the last fault has hit, or of all if it was not aimed at any. */
-export function hitClusters(observation: Observation): readonly Observation[] {
+function hitClusters(observation: Observation): readonly Observation[] {
   const { processes, events } = observation;
   const clusters = clustersOf(processes);
   if (clusters.length < 2) return [observation];
@@ -153,32 +180,10 @@ export function followedLeaders(
   return leaders.map(({ name, member }) => ({ name, term: member.term }));
 }
 
-/** Returns the newest term that had a leader when the last fault began, or 0 without a fault. */
-export function termAtLastFault(observation: Observation): number {
-  return Math.max(0, ...changesBeforeLastFault(observation).map(({ term }) => term ?? 0));
-}
-
-function changesBeforeLastFault({ events }: Observation) {
-  const at = events.findLastIndex(({ type }) => type === 'fault-injected');
-  const injected = events[at];
-  if (injected?.type !== 'fault-injected') return [];
-  const { injectedMs, targets } = injected.fault;
-  // A fault is reported when it is complete. If that takes long, somebody else may lead by then in place of the member that it has killed.
-  const isEffect = ({ from, atMs }: { readonly from: string | null; readonly atMs: number }) =>
-    from !== null && targets.includes(from) && atMs > injectedMs;
-  const recent = events.slice(Math.max(0, at - eventsLookedAt), at + 1);
-  // A restore makes the terms begin anew.
-  const before = recent.slice(recent.findLastIndex(isRestore) + 1);
-  return before.filter((event) => event.type === 'leader-changed').filter((event) => !isEffect(event));
-}
-
 /** Whether the event tells that a cluster is being restored from a snapshot. */
 export function isRestore(event: RunEvent): boolean {
   return event.type === 'fault-injected' && event.fault.type === 'restore';
 }
-
-/** How many events before the fault are searched. The last ones have the newest term, because terms only grow. */
-const eventsLookedAt = 1_000;
 
 /** Returns the highest index that any member of its cluster knows to be committed, for each member by its name. */
 export function committedIndexes({ processes }: Observation): ReadonlyMap<string, number> {

@@ -1,7 +1,7 @@
 /** Describes the events of a run in words. Pure. */
 import { unreachable } from '../../base/assert.ts';
 import { listed } from '../../base/english.ts';
-import type { RunEvent } from './model.ts';
+import type { FaultFacts, RunEvent } from './model.ts';
 
 /** Returns what happened as a sentence, without its time. */
 export function eventText(event: RunEvent): string {
@@ -55,4 +55,12 @@ export function durationText(ms: number): string {
   if (ms < 1_000) return `${Math.round(ms)} ms`;
   const seconds = ms / 1_000;
   return `${seconds < 60 ? Number(seconds.toFixed(2)) : Math.round(seconds)} s`;
+}
+
+/** Returns a warning for each fault on links that has affected no traffic. Call it at the heal: traffic may come late. */
+export function ineffectiveWarnings(faults: readonly FaultFacts[]): readonly string[] {
+  const advice = 'send traffic over its links while it lasts';
+  return faults
+    .filter(({ effectiveMs, links }) => effectiveMs === null && links.length > 0)
+    .map(({ command }) => `\`${command}\` has ended without an observed effect, so it may prove nothing: ${advice}`);
 }

@@ -98,6 +98,17 @@ export interface ClusterFacts {
   readonly rivals: readonly string[];
 }
 
+/** The leader that `new-leader` compares with: the run's first leader of a cluster, renewed at each fault. */
+export interface LeaderBaseline {
+  /** The id of the cluster. */
+  readonly cluster: string;
+  readonly name: string;
+  /** The highest term that had a leader then. 0 if the members report no terms. */
+  readonly term: number;
+  /** Whether another member has led since. */
+  readonly wasReplaced: boolean;
+}
+
 export interface ProcessFacts {
   readonly name: string;
   readonly colourIndex: number;
@@ -316,6 +327,8 @@ export interface Observation {
   /** Why output does not reach the log history. Absent while it does. */
   readonly historyError?: string | undefined;
   readonly faults: readonly FaultFacts[];
+  /** Absent in recordings, and if the supervisor is 0.8.0 or older. */
+  readonly leaderBaselines?: readonly LeaderBaseline[] | undefined;
   /** The last `eventsMax` events of the run, oldest first. New ones are appended, and `atMs` never decreases. */
   readonly events: readonly RunEvent[];
   /** The last `messagesMax` election messages, oldest first. They are collected only while there is a subscriber. */

@@ -39,6 +39,7 @@ export interface Observed {
   readonly calls?: readonly CallFacts[] | undefined;
   readonly services?: Observation['services'];
   readonly historyError?: Observation['historyError'];
+  readonly leaderBaselines?: Observation['leaderBaselines'];
   readonly faults: readonly FaultFacts[];
   readonly events: readonly RunEvent[];
   readonly messages: readonly MessageFacts[];
@@ -67,6 +68,7 @@ export function observationOf(before: Observation, observed: Observed): Observat
     ...(services.length > 0 && { services: unchanged(before.services ?? [], services) }),
     historyError: observed.historyError,
     faults,
+    leaderBaselines: observed.leaderBaselines,
     events,
     messages,
   };

@@ -120,6 +120,7 @@ export class Observer {
         services: this.#options.services?.(),
         historyError: this.#options.historyError?.(),
         faults: this.#events.faults,
+        leaderBaselines: this.#events.leaderBaselines,
         events: this.#events.all,
         messages: this.#messages,
         colourIndexOf: (name) => this.#options.colourIndexOf(name),

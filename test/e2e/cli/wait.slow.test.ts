@@ -17,6 +17,22 @@ async function wait(...flags: readonly string[]): Promise<[code: number, stderr:
   return [code, stderr];
 }
 
+it('new-leader times out without an election, also with a name, and passes after a restart that is no fault', async () => {
+  expect(await wait('--for=caught-up')).toEqual([0, '']);
+  await run.do('delay', '1ms');
+  await run.do('heal', '--all');
+  for (const names of [[], ['leader']])
+    expect(await wait('--for=new-leader', '--timeout=200ms', ...names)).toEqual([
+      124,
+      expect.stringContaining('as before'),
+    ]);
+
+  expect(await run.command('restart', 'leader')).toMatchObject({ code: 0 });
+  expect(await wait('--for=leader')).toEqual([0, '']);
+  expect(await wait('--for=new-leader', 'leader')).toEqual([0, '']);
+  expect(await wait('--for=ready')).toEqual([0, '']);
+});
+
 it('has a leader again while the old one is down, and waits for all to catch up after the heal', async () => {
   expect(await wait('--for=leader')).toEqual([0, '']);
   for (const fault of [

@@ -396,7 +396,7 @@ describe('what cannot be', () => {
   it('is refused by a cluster that goes on', async () => {
     const cluster = await started(startCluster({ members: 1 }));
     await expect(cluster.kill('nobody')).rejects.toMatchObject({ code: 'refused' });
-    await expect(cluster.newLeader({ within: 50 })).resolves.toMatchObject({ name: 'etcd1' });
+    await expect(cluster.newLeader({ within: 50 })).rejects.toThrow(/etcd1 leads in term \d+ as before/);
     const block = () => {
       throw new Error('the test has failed');
     };

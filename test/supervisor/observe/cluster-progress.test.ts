@@ -5,9 +5,11 @@ import {
   leaderProblem,
   milestoneCheck,
   newLeaderProblem,
-  termAtLastFault,
 } from '../../../src/supervisor/observe/cluster-progress.ts';
+import { LeaderBaselines } from '../../../src/supervisor/observe/leader-baselines.ts';
 import type { MemberFacts, Observation, ProcessFacts, RunEvent } from '../../../src/supervisor/observe/model.ts';
+import { eventsMax } from '../../../src/supervisor/observe/model.ts';
+import { RunEvents } from '../../../src/supervisor/observe/run-events.ts';
 import { facts, member, startMs } from '../../ui/observations.ts';
 
 const ids = [0, 1, 2].map((index) => member(index).memberId);
@@ -65,7 +67,7 @@ describe('a leader', () => {
     const led = {
       type: 'leader-changed',
       atMs: 1,
-      cluster: 'c',
+      cluster: member(0).clusterId ?? '',
       from: null,
       to: 'etcd1',
       term: 2,
@@ -85,15 +87,13 @@ describe('a leader', () => {
     };
     const events: RunEvent[] = [led, { type: 'fault-injected', atMs: 2, fault }, { ...led, atMs: 3, term: 9 }];
     const observation = run([[{ role: 'leader' }], [{}], [{}]], events);
-    expect(termAtLastFault(observation)).toBe(2);
     expect(newLeaderProblem(observation)).toBe('etcd1 leads in term 2 as before');
     expect(newLeaderProblem({ ...observation, events: [{ ...led, term: 1 }, ...events.slice(1)] })).toBeNull();
-    expect(termAtLastFault(run([], [led]))).toBe(0);
     // A member that is killed with a torn log has a successor before the fault is complete.
     const next = { ...led, atMs: 5, from: 'etcd1', to: 'etcd2', term: 3 };
     const torn = { type: 'fault-injected', atMs: 6, fault: { ...fault, targets: ['etcd1'] } } as const;
-    expect(termAtLastFault(run([], [led, next, torn]))).toBe(2);
-    expect(termAtLastFault(run([], [led, { ...next, atMs: 2 }, torn]))).toBe(3);
+    expect(new LeaderBaselines([led, next, torn]).all).toMatchObject([{ term: 2 }]);
+    expect(new LeaderBaselines([led, { ...next, atMs: 2 }, torn]).all).toMatchObject([{ term: 3 }]);
   });
 });
 
@@ -115,6 +115,72 @@ it('a new leader is expected only of the cluster that the fault has hit', () => 
     );
   expect(newLeaderProblem(after(2))).toBe('etcd1 leads in term 2 as before');
   expect(newLeaderProblem(after(3))).toBeNull();
+});
+
+describe('the baseline of new-leader', () => {
+  const elected = (term: number | null, to = 'etcd1', cluster = 'c'): RunEvent => ({
+    type: 'leader-changed',
+    atMs: 1,
+    cluster,
+    from: null,
+    to,
+    term,
+    downtimeMs: null,
+  });
+  const injected = (type: string, ...targets: string[]): RunEvent => {
+    const times = { delayMs: null, injectedMs: 2, effectiveMs: null, healsMs: null };
+    return {
+      type: 'fault-injected',
+      atMs: 2,
+      fault: { ...times, id: 'f1', type, command: '', text: '', links: [], targets },
+    };
+  };
+  const delay = injected('delay');
+
+  it.each([
+    ['the first leader', 'old', 2, [elected(2)]],
+    ['a first leader whose event is late', 'old', 2, []],
+    ['a second leader without a fault', 'new', 3, [elected(2), elected(3)]],
+    ['a second leader before a fault', 'old', 3, [elected(2), elected(3), delay]],
+    ['a first leader after a fault', 'new', 2, [delay, elected(2)]],
+    [
+      'a leader whose election the run has discarded',
+      'old',
+      2,
+      [elected(2), ...Array<RunEvent>(eventsMax).fill(delay)],
+    ],
+    ['a lower term after a restore', 'new', 2, [elected(9), injected('restore', 'etcd1'), elected(2)]],
+    ['a leader after the restore of another cluster', 'old', 2, [elected(2), injected('restore', 'other'), delay]],
+    ['the first leader without terms', 'old', null, [elected(null), elected(null)]],
+    ['a leader without terms that has returned', 'new', null, [elected(null), elected(null, 'etcd2'), elected(null)]],
+  ] as const)('makes %s %s', (_, age, term, events) => {
+    const stored = new RunEvents(() => {});
+    for (const event of events) stored.add(event);
+    const now = run([[{ clusterId: 'c', role: 'leader', term }]], stored.all);
+
+    const problem = newLeaderProblem({ ...now, leaderBaselines: stored.leaderBaselines });
+    expect(problem).toEqual(age === 'new' ? null : expect.stringContaining('as before'));
+  });
+
+  it('without a fault requires an election in one of two clusters', () => {
+    const inTerm = (term: number) =>
+      run(
+        [
+          [{ clusterId: 'c', role: 'leader', term: 2 }],
+          [{ clusterId: 'd', role: 'leader', leader: ids[1] ?? null, term }],
+        ],
+        [elected(2), elected(2, 'etcd2', 'd')],
+      );
+    expect(newLeaderProblem(inTerm(2))).toContain('as before');
+    expect(newLeaderProblem(inTerm(3))).toBeNull();
+  });
+});
+
+it('caught-up with names waits for a lagging member only if it is named', () => {
+  const current = { raftIndex: 50, appliedIndex: 50 };
+  const now = run([[{ ...current, role: 'leader' }], [{ raftIndex: 40, appliedIndex: 40 }], [current]]);
+  expect(milestoneCheck('caught-up', 0, (name) => name === 'etcd2')(now)).toBe('etcd2 has applied 40 of 50 entries');
+  expect(milestoneCheck('caught-up', 0, (name) => name === 'etcd3')(now)).toBeNull();
 });
 
 it('a member that runs and is behind keeps a cluster from having caught up; one that is down does not', () => {
