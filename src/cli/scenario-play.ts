@@ -54,7 +54,7 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
   let folder = '';
   let isKept = keptIn !== null;
   const reasons: string[] = [];
-  const warnings: string[] = [];
+  const warnings = (file.warnings ?? []).map(({ place, text }) => atPlace(place, text));
   let hasWarnedOfEnd = false;
   const redactor = redactorOf(file, await quietPlan(file, options.flags));
   const noVerdict = (...more: string[]) =>

@@ -49,6 +49,7 @@ function suiteXml(result: ScenarioResult, name: string, index: number): readonly
     ...result.checks.flatMap((check) =>
       check.outcome === 'passed' ? `passed ${check.name}: ${checkText(check)}` : [],
     ),
+    ...(result.warnings ?? []).map((text) => `warning: ${text}`),
     ...wrongAnswerLines(result.probes),
     ...output.flatMap((process) => ['', `${outputTitle(process)}:`, ...process.lines]),
   ].join('\n');

@@ -30,6 +30,7 @@ export function summaryMarkdown(result: ScenarioResult, story: Story | null): st
     ...(blamed.length > failuresMax ? [`${blamed.length - failuresMax} more did not pass: see report.html.`] : []),
     ...output.flatMap((process) => [`${inline(outputTitle(process))}:`, fenced(process.lines.join('\n'), 'text')]),
     ...(excused.length === 0 ? [] : [fenced(excused.join('\n'), 'text')]),
+    ...(result.warnings ?? []).map((text) => `**Warning:** ${inline(text)}`),
     inline(facts.join(' · ')),
     ...(story === null ? [] : storyBlocks(story)),
     ...(outcome === 'passed' ? [] : ['Run it again:', fenced(rerunCommand(result), 'sh')]),

@@ -8,7 +8,7 @@ import type { EtcdUse } from '../../faults/model/etcd-use.ts';
 import { namesOf } from '../../faults/model/link-resolver.ts';
 import type { Run } from '../../run/run.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
-import { durationText } from '../../supervisor/observe/event-text.ts';
+import { durationText, ineffectiveWarnings } from '../../supervisor/observe/event-text.ts';
 import { declaredClusters } from '../../supervisor/participant.ts';
 import { fromUnixMs } from '../clock.ts';
 import type { StateCaption } from '../recording/format.ts';
@@ -150,7 +150,7 @@ class ScenarioRun {
       interrupted: AbortSignal.any([request.interrupted, run.ending, this.#crashes.fatal]),
       scenario: request.scenario,
       failsFast: request.failsFast ?? false,
-      warn: (text) => request.report(warning(text)),
+      warn: (text, line) => request.report(warning(text, line === undefined ? null : `${request.file}:${line}`)),
     });
     this.#load = new ScenarioLoad(request, this.#context);
     this.#untilStarted = callWaiter(request.scenario.awaitCalls, this.#context);
@@ -262,7 +262,11 @@ class ScenarioRun {
     // A fault may have been effective before a connection escaped it.
     const missed = this.#run.relay?.missedAmong(this.#run.participants.map(({ name }) => name)) ?? null;
     if (missed !== null) this.#check(inconclusive('run', missed));
-    if (this.#outcome === 'passed') for (const message of idleCuts) this.#request.report(warning(message));
+    // A `fault` step without an effect is inconclusive, but a command's `clusterctl fault` succeeds.
+    const hasCommands = this.#request.drive === undefined && this.#steps.results.some(({ action }) => action === 'run');
+    const ineffective = hasCommands ? ineffectiveWarnings(this.#context.faults.withoutEffect) : [];
+    if (this.#outcome === 'passed')
+      for (const message of [...idleCuts, ...ineffective]) this.#request.report(warning(message));
     if (this.#context.faults.periods.length === 0)
       for (const message of unusedFolderWarnings(this.#run, this.#stateDir)) this.#request.report(warning(message));
     const { note } = this.#run.faults;

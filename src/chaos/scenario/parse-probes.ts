@@ -11,6 +11,8 @@ import { limitMs, timingMinMs } from './value-schemas.ts';
 const kinds = ['http', 'tcp', 'command', 'ready', 'never', 'port', 'exec'] as const;
 const pollingKeys = ['every', 'interval', 'timeout', 'outage', 'good', 'latency', 'needs'] as const;
 
+const regExpLiteral = /^\/.+\/[gimsux]*$/;
+
 const requestTiming = { everyMs: 100, timeoutMs: 2_000 };
 /** Commands are run less often and may take longer, because each one is a new process. */
 export const commandTiming = { everyMs: 500, timeoutMs: 10_000 };
@@ -44,10 +46,29 @@ export function* probeComplaints(name: string, raw: RawProbe): Generator<Complai
     yield about('timeout', 'timeout must be longer than latency, or no answer could be too slow');
 }
 
+/** Warns of `never: /panic/`. The slashes cannot be stripped, because `/admin/` may mean a path. */
+export function* slashWarnings(probes: readonly Probe[]): Generator<Complaint> {
+  for (const probe of probes) {
+    if (probe.type !== 'log' || !probe.isInSlashes) continue;
+    yield {
+      path: ['probes', probe.name, 'never'],
+      target: 'value',
+      message: 'never: the slashes are part of the pattern, so it matches only lines that contain them',
+      hint: 'remove them and any flags, or write the first as \\/ if they are intended',
+    };
+  }
+}
+
 /** Converts a valid probe. */
 export function probeOf(name: string, raw: RawProbe): Probe {
   if (raw.never !== undefined)
-    return { type: 'log', name, pattern: new RegExp(raw.never, 'u'), process: raw.in ?? null };
+    return {
+      type: 'log',
+      name,
+      pattern: new RegExp(raw.never, 'u'),
+      process: raw.in ?? null,
+      ...(regExpLiteral.test(raw.never) && { isInSlashes: true }),
+    };
   const timing = toTiming(raw);
   const [check = { type: 'ready', process: raw.ready ?? '', timing } as const] = scenarioChecks(raw);
   const defaults = check.type === 'exec' ? commandTiming : requestTiming;

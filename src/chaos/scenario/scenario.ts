@@ -200,6 +200,8 @@ export interface LogProbe {
   readonly type: 'log';
   readonly name: string;
   readonly pattern: RegExp;
+  /** Present if the pattern is written like `/panic/`. */
+  readonly isInSlashes?: true;
   /** The process or entry of the Procfile whose output is read, or null for all. */
   readonly process: string | null;
 }

@@ -4,7 +4,7 @@ import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatProblem, noticeOf } from '../../base/files/problem.ts';
 import { errnoText } from '../../base/go/errno.ts';
-import { type Warning, warning } from '../../base/notice.ts';
+import { isWarning, type Warning, warning } from '../../base/notice.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { tryOr } from '../../base/try-or.ts';
 import { errorsAndWarnings } from '../../chaos/runner/lint/lint.ts';
@@ -64,12 +64,15 @@ export async function readScenarios(
 
 async function checkScenario(file: string, flags: ClusterFlags): Promise<Result<ScenarioFile, readonly string[]>> {
   const read = readScenario(file);
-  const { setup = [], steps = [] } = read.ok ? read.value.scenario : {};
-  reportAll(shareWarnings(file, [...setup, ...steps]), complain);
-  const problems = read.ok ? await errorsAndWarnings(read.value.scenario, file, flags) : [];
-  reportAll(problems.filter(({ severity }) => severity === 'warning').map(noticeOf), complain);
+  if (!read.ok) return read;
+
+  const { setup, steps } = read.value.scenario;
+  const problems = await errorsAndWarnings(read.value.scenario, file, flags);
+  const warnings = [...shareWarnings(file, [...setup, ...steps]), ...problems.map(noticeOf).filter(isWarning)];
+  reportAll(warnings, complain);
+
   const errors = problems.filter(({ severity }) => severity === 'error');
-  return errors.length === 0 ? read : err(errors.map(formatProblem));
+  return errors.length === 0 ? ok({ ...read.value, warnings }) : err(errors.map(formatProblem));
 }
 
 function openEndWarnings({ file, scenario }: ScenarioFile): readonly Warning[] {

@@ -14,6 +14,7 @@ import type { Signal } from '../../supervisor/process/machine.ts';
 import { tagVariable } from '../../supervisor/process/scan.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
+import { watchCrashes } from '../crash-warnings.ts';
 import { exitCode, signalCode } from '../exit-codes.ts';
 import { switchFlag, type Values, valuesOf } from '../flags.ts';
 import type { ForegroundCommand } from '../foreground.ts';
@@ -53,7 +54,7 @@ export const command = defineCommand({
 
 /** Resolves to the exit code of the command, or to the reason why it never ran, as an exit code. */
 async function test(words: readonly string[], flags: OwnValues): Promise<number> {
-  if (words.length === 0) return misused('test needs a command: clusterctl test --members 3 -- npm test');
+  if (words.join('').trim() === '') return misused('test needs a command: clusterctl test --members 3 -- npm test');
   const options = { ...runOptions(flags), fsync: flags.fsync };
   if (procfileOf(options) === '-')
     return misused('test cannot read the Procfile from stdin, which belongs to the command: pass a file to -f');
@@ -110,8 +111,11 @@ class CommandTask implements RunTask {
   async begin(run: Run): Promise<number> {
     this.#onBegun();
     if (!this.#flags.keep) run.supervisor.ownFolders(this.#run.folders);
+    const warnOfCrashes = watchCrashes(run);
     const ready = await becomeReady(run, this.#flags.deadline ?? readyTimeoutMs);
     const code = ready.ok ? await this.#runCommand(run) : ready.error;
+    // A failed start and a stopped run have already printed their cause.
+    if (ready.ok && !this.#isAbandoned) await warnOfCrashes();
     // A command that cleans up and exits with 0 after an interrupt has not done its work either.
     return this.#interruptedBy === null ? code : signalCode(this.#interruptedBy);
   }

@@ -9,9 +9,9 @@ const killTimeoutMs = 5_000;
 
 /**
  * Ends all processes that carry the tag, including those that they start meanwhile. They get SIGTERM first, and SIGKILL
- * after the grace period or once `hurry` is aborted.
+ * after the grace period or once `hurry` is aborted. Resolves to whether there were any.
  */
-export async function endStrays(tag: string, graceMs: number, hurry: AbortSignal): Promise<void> {
+export async function endStrays(tag: string, graceMs: number, hurry: AbortSignal): Promise<boolean> {
   const scan = new ProcessScan();
   const told = new Set<number>();
   const endMs = performance.now() + graceMs;
@@ -19,7 +19,7 @@ export async function endStrays(tag: string, graceMs: number, hurry: AbortSignal
   while (performance.now() < killedMs + killTimeoutMs) {
     const { strays } = await scan.leftovers({ groupId: 0, tag, outputs: [] });
     const left = strays.filter(isAlive);
-    if (left.length === 0) return;
+    if (left.length === 0) break;
     const late = hurry.aborted || performance.now() >= endMs;
     for (const pid of left) {
       if (late || !told.has(pid)) trySignal(pid, late ? 'SIGKILL' : 'SIGTERM');
@@ -28,4 +28,5 @@ export async function endStrays(tag: string, graceMs: number, hurry: AbortSignal
     if (late) killedMs = Math.min(killedMs, performance.now());
     await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
+  return told.size > 0;
 }

@@ -33,6 +33,7 @@ export class Program {
   readonly tag: string;
   readonly #shell: Shell;
   #exit: Exit | null = null;
+  #hadLeftovers = false;
   readonly #clock: Clock;
 
   /** Starts the program in a process group of its own, so that a Ctrl-C in the terminal leaves it to `end`. */
@@ -56,6 +57,11 @@ export class Program {
     return this.#exit;
   }
 
+  /** Whether `end` had to terminate processes that had outlived the shell. */
+  get hadLeftovers(): boolean {
+    return this.#hadLeftovers;
+  }
+
   /** Resolves to how the program has ended, or to null if it still runs after this time or when `signal` aborts. */
   async endedWithin(ms: number, signal: AbortSignal): Promise<Exit | null> {
     await withDeadline(ms, signal, async () => ok(await this.ended), this.#clock);
@@ -71,7 +77,7 @@ export class Program {
       hurry.abort();
     });
     await this.ended;
-    await endStrays(this.tag, graceMs, hurry.signal);
+    this.#hadLeftovers = await endStrays(this.tag, graceMs, hurry.signal);
     timer.cancel();
     return !hurry.signal.aborted;
   }

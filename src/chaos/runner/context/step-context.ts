@@ -46,8 +46,8 @@ export interface StepContextOptions {
   readonly faults?: FaultWatch;
   /** Whether the first violation aborts `interrupted`. */
   readonly failsFast?: boolean;
-  /** Shows a warning at once. */
-  readonly warn?: (text: string) => void;
+  /** Shows a warning at once. `line` is that of its cause in the scenario. */
+  readonly warn?: (text: string, line?: number) => void;
 }
 
 export class StepContext {
@@ -102,8 +102,8 @@ export class StepContext {
     return this.#options.failsFast === true;
   }
 
-  warn(text: string): void {
-    this.#options.warn?.(text);
+  warn(text: string, line?: number): void {
+    this.#options.warn?.(text, line);
   }
 
   /** Call this as soon as a check is certain to fail. */

@@ -2,7 +2,7 @@
 
 import { type Deferred, deferred } from '../../../base/deferred.ts';
 import type { Clock } from '../../../base/ports.ts';
-import type { RunEvent } from '../../../supervisor/observe/model.ts';
+import type { FaultFacts, RunEvent } from '../../../supervisor/observe/model.ts';
 import { fromUnixMs } from '../../clock.ts';
 import type { FaultPeriod } from '../../result/result.ts';
 import { type FaultRecord, FaultTimeline, type Heal } from './timeline.ts';
@@ -85,6 +85,11 @@ export class FaultWatch {
 
   get periods(): readonly FaultPeriod[] {
     return this.timeline.periods(this.#clock.monotonicMs());
+  }
+
+  /** The faults whose effect has not been observed. */
+  get withoutEffect(): readonly FaultFacts[] {
+    return this.timeline.records.flatMap(({ fault }) => (this.#of(fault.id).afterMs === null ? fault : []));
   }
 
   /** Resolves when the effect of a fault has been seen, to the milliseconds that it took. Null means that the fault is over without it. */

@@ -23,9 +23,11 @@ import { endpointsVariable } from '../../../supervisor/etcd/endpoint.ts';
 import { isEtcd, type Participant, remoteParticipant, selectorsOf } from '../../../supervisor/participant.ts';
 import { isGenerable } from '../../../supervisor/plan.ts';
 import { unsetServiceMessages } from '../../../supervisor/services/service.ts';
+import { slashWarnings } from '../../scenario/parse-probes.ts';
 import { referenceComplaints, referenceWarnings, type Scope } from '../../scenario/references.ts';
 import { remoteComplaints, targetsIn } from '../../scenario/remote.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
+import { scriptComplaints, scriptWarnings } from '../../scenario/scripts.ts';
 import { plannedEnvironment, requestVariableProblems } from '../options/request-variables.ts';
 import { type ClusterFlags, folderOf, runOptionsOf } from '../options/run-options.ts';
 import { readyProbeComplaints } from '../probes/ready-probes.ts';
@@ -91,9 +93,14 @@ export async function errorsAndWarnings(
   const withReferences = (complaints: readonly Complaint[], scope: Scope): readonly Problem[] => [
     ...scenario.problemsOf([...ofProbes, ...complaints, ...referenceComplaints(scenario, scope)]),
     ...scenario.problemsOf([...atomicComplaints(scenario, scope, plannedEnvironment(plan.value))]),
+    ...scenario.problemsOf(scriptComplaints(scenario)),
     ...requestVariableProblems(scenario, plan.value),
     ...scenario
-      .problemsOf(referenceWarnings(scenario, scope))
+      .problemsOf([
+        ...referenceWarnings(scenario, scope),
+        ...scriptWarnings(scenario),
+        ...slashWarnings(scenario.probes),
+      ])
       .map((problem): Problem => ({ ...problem, severity: 'warning' })),
   ];
   if (remote === undefined) return withReferences([...flagComplaints(scenario, options)], contents);

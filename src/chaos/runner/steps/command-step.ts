@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
 import { ok, type Result } from '../../../base/result.ts';
+import { parseShell } from '../../../base/shell-syntax.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { bundledFolders } from '../../../run/bundled-folders.ts';
 import { etcdCluster } from '../../../supervisor/config/clusters.ts';
@@ -12,6 +13,7 @@ import { addresseesOf } from '../../scenario/addressees.ts';
 import { type Names, nameVariables } from '../../scenario/names.ts';
 import type { Addressee } from '../../scenario/scenario.ts';
 import type { Task } from '../../scenario/schedule.ts';
+import { backgroundAdvice, explainsLeftovers } from '../../scenario/scripts.ts';
 import { sidesOf } from '../../scenario/sides.ts';
 import { lastWords } from '../context/program.ts';
 import type { StepContext } from '../context/step-context.ts';
@@ -39,13 +41,16 @@ export async function runCommandStep(
   const bundled = bundledFolders();
   if (!bundled.ok) return { outcome: 'inconclusive', detail: bundled.error };
   const etcdctl = join(bundled.value.last, 'etcdctl');
-  const done = await runCommand(context, `exec ${shellWord(etcdctl)} ${task.line}`, task.withinMs, {
+  const script = `${shellWord(etcdctl)} ${task.line}`;
+  // The flags of a command after `&&` or `|` are not those of this etcdctl.
+  const ownWords = parseShell(script)[0]?.commands[0]?.words.join(' ') ?? '';
+  const done = await runCommand(context, script, task.withinMs, {
     ...env,
     // etcdctl refuses a flag if its variable is set as well.
-    ETCDCTL_ENDPOINTS: endpointsFlag.test(task.line) ? undefined : endpoints,
-    ...(userFlag.test(task.line) && { ETCDCTL_USER: undefined }),
+    ETCDCTL_ENDPOINTS: endpointsFlag.test(ownWords) ? undefined : endpoints,
+    ...(userFlag.test(ownWords) && { ETCDCTL_USER: undefined }),
   });
-  if (done.outcome === 'passed' || task.on !== undefined || endpointsFlag.test(task.line)) return done;
+  if (done.outcome === 'passed' || task.on !== undefined || endpointsFlag.test(ownWords)) return done;
   const { minority } = sidesOf(await context.poll());
   const advice = `it may have asked ${minority.join(' or ')}, which is cut off: add on: majority to the step`;
   return minority.length === 0 ? done : { ...done, detail: `${done.detail} (${advice})` };
@@ -72,5 +77,11 @@ async function runCommand(
   await context.end(program);
   if (exit === null) return late(context, startMs, `not done within ${withinMs} ms (within sets the timeout)`);
   const output = lastWords(program);
-  return { outcome: exit.code === 0 ? 'passed' : 'failed', detail: output === '' ? describeExit(exit) : output };
+  const done: Done = {
+    outcome: exit.code === 0 ? 'passed' : 'failed',
+    detail: output === '' ? describeExit(exit) : output,
+  };
+  if (done.outcome !== 'passed' || !program.hadLeftovers || explainsLeftovers(command)) return done;
+
+  return { ...done, warning: `a background process was terminated when this step ended (${backgroundAdvice})` };
 }

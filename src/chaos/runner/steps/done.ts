@@ -14,6 +14,8 @@ export interface Done extends Verdict {
   readonly healsMs?: number;
   /** When the last of them was injected. */
   readonly injectedMs?: number;
+  /** Why the step may have done less than it says. The run reports it with the step's line. */
+  readonly warning?: string;
 }
 
 /** Returns the result of a step that has run out of time. */

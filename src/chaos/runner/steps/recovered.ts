@@ -1,5 +1,6 @@
 /** The step `wait: recovered`, after which the next fault meets a whole application. */
 
+import { listed } from '../../../base/english.ts';
 import { readinessNow } from '../../../run/ready.ts';
 import type { Run } from '../../../run/run.ts';
 import type { Observation } from '../../../supervisor/observe/model.ts';
@@ -33,4 +34,13 @@ export function recoveredCheck(
 export function readinessProblem({ supervisor }: Run): string | null {
   const readiness = readinessNow(supervisor.processes.filter(({ spec, isDown }) => spec.endpoint === null && !isDown));
   return readiness.type === 'ready' ? null : readiness.reason;
+}
+
+/** Returns a clause for each fault that is still active. The wait does not require the recovery of their targets. */
+export function unrecovered({ faults, processes }: Observation): readonly string[] {
+  return faults.map(({ command, targets, links }) => {
+    const down = processes.flatMap(({ name, state }) => (state !== 'running' && targets.includes(name) ? name : []));
+    const keepsDown = links.length === 0 && down.length > 0;
+    return `\`${command}\` ${keepsDown ? `still keeps ${listed(down, 'and')} down` : 'is still active'}`;
+  });
 }

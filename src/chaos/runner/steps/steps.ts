@@ -21,6 +21,7 @@ import type { ProgressListener } from '../request.ts';
 import { pause } from '../waits.ts';
 import { untilFired } from './aimed-kills.ts';
 import { runCommandStep } from './command-step.ts';
+import { CountedElections } from './counted-elections.ts';
 import { type Done, withAnswers } from './done.ts';
 import { FaultSteps, type FaultStepTools } from './fault-step.ts';
 import { type FaultStep, Overlaps } from './overlaps.ts';
@@ -52,6 +53,9 @@ export class StepRunner {
   readonly #actions: Actions | undefined;
   readonly #rechecks: Rechecks;
   readonly #overlaps = new Overlaps();
+  readonly #elections = new CountedElections();
+  /** The warnings so far with their lines, so that a repeated step warns once. */
+  readonly #warned = new Set<string>();
   readonly #results: StepResult[] = [];
   /** Resolve when the faults that last longer than their step are healed. */
   readonly #lasting = new Set<Promise<void>>();
@@ -238,10 +242,14 @@ export class StepRunner {
       await (isInjection(task.command) ? this.#rechecks.beforeFault() : this.#rechecks.beforeHeal());
     const { text, name, line, expect } = step;
     this.#rechecks.replace(expect);
+    if (task.type === 'run' || task.type === 'etcdctl' || task.type === 'action') this.#elections.commandStarted(line);
     const isOnAll = task.type === 'fault' && targetsOf(task.command).some((target) => groupIn(target) !== null);
     const done = await (isOnAll
       ? this.#context.faults.asOne(text.replace('fault ', ''), () => this.#do(task))
       : this.#doOrExamine(task));
+    this.#warnOnce(done.warning, line);
+    if (task.type === 'wait' && task.until === 'new-leader' && done.outcome === 'passed')
+      this.#warnOnce(this.#elections.count(this.#context.run.observer.observation()), line);
     const endMs = done.healsMs ?? this.#clock.monotonicMs() + expectWithinMs;
     const answers = done.outcome === 'passed' ? await checkAnswers(expect, this.#context, endMs) : [];
     if (this.#context.interrupted.aborted) return;
@@ -272,6 +280,12 @@ export class StepRunner {
       !this.#hasStopped
     )
       this.#rechecks.add({ expect, answers, faults, healsMs, onBroken: (answer) => this.#revoke(at, done, answer) });
+  }
+
+  #warnOnce(text: string | undefined, line: number): void {
+    if (text === undefined || this.#warned.has(`${line} ${text}`)) return;
+    this.#warned.add(`${line} ${text}`);
+    this.#context.warn(text, line);
   }
 
   #checkOverlaps(step: FaultStep, faults: readonly string[]): void {

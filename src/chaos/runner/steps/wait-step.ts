@@ -6,7 +6,7 @@ import { isMember, type Observation } from '../../../supervisor/observe/model.ts
 import type { Milestone } from '../../scenario/scenario.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { type Done, late } from './done.ts';
-import { recoveredCheck } from './recovered.ts';
+import { recoveredCheck, unrecovered } from './recovered.ts';
 
 /** In a sequence, a timeout is a missed state, and not a failure. */
 export async function waitFor(
@@ -33,10 +33,10 @@ export async function waitFor(
     return { outcome: 'inconclusive', detail: `not reached: after ${withinMs} ms, ${waited.error}` };
   if (!waited.ok)
     return late(context, startMs, `not within ${withinMs} ms: ${waited.error}${await context.memberTrouble()}`);
-  return {
-    outcome: 'passed',
-    detail: `after ${tookMs} ms${reached(until, context.run.observer.observation())}`,
-  };
+
+  const now = context.run.observer.observation();
+  const exceptions = until === 'recovered' ? unrecovered(now) : [];
+  return { outcome: 'passed', detail: [`after ${tookMs} ms${reached(until, now)}`, ...exceptions].join('; ') };
 }
 
 /** Returns how long it takes until the last fault with a time is due to heal. */

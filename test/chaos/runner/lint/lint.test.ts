@@ -38,6 +38,7 @@ it.each([
     'steps:\n  - do: [{ fault: kill leeder }]',
     'a.yaml:2:19: there is no process leeder (processes: etcd1, etcd2, etcd3; or leader,',
   ],
+  ['steps: [{ etcdctl: put a 1; put b 2 }]', 'a.yaml:1:20: etcdctl: this step takes one command'],
   ['steps: [{ fault: replace all }]', 'a.yaml:1:18: replace does not accept the target all: name one member'],
   ['steps: [{ fault: delay 1s --member all }]', 'a.yaml:1:18: all is not an end of a link: write etcd'],
   ['steps: [{ fault: rotate-certificates }]', 'a.yaml:1:18: rotate-certificates needs certificates'],

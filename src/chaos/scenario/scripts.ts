@@ -1,0 +1,148 @@
+/** Finds the shell scripts of a scenario that can pass although a part of them has failed or has not run. Pure. */
+
+import type { Complaint } from '../../base/files/checked-yaml.ts';
+import type { YamlPath } from '../../base/files/yaml.ts';
+import { allStatements, parseShell, type ShellCommand, type Statement } from '../../base/shell-syntax.ts';
+import { checksIn, leavesOf } from './references.ts';
+import type { Scenario } from './scenario.ts';
+
+export const backgroundAdvice =
+  'use parallel to run it beside other steps, or end the script with wait, or with kill $!; wait';
+
+/**
+ * Refuses a second statement in an `etcdctl` step, because its exit code would hide that of etcdctl. After a pipe or
+ * `&`, that exit code is not the step's anyway, so such a script gets the warnings of a `run` step.
+ */
+export function scriptComplaints({ setup, steps }: Scenario): readonly Complaint[] {
+  return leavesOf([...setup, ...steps]).flatMap(({ action, path }): readonly Complaint[] => {
+    if (action.type !== 'etcdctl') return [];
+    const [first, second] = parseShell(`etcdctl ${action.line}`);
+    if (first === undefined || second === undefined) return [];
+    if (first.isBackground || first.commands[1]?.operator === '|') return [];
+
+    const message = `etcdctl: this step takes one command, but a second starts in line ${second.line} of its text`;
+    const hint = 'write a step for each etcdctl command, or append a shell command with && or ||';
+    return [{ path: [...path, 'etcdctl'], target: 'value', message, hint }];
+  });
+}
+
+/** Yields a warning for each ignored exit code and abandoned background command. None quotes a script: it may have secrets. */
+export function* scriptWarnings(scenario: Scenario): Generator<Complaint> {
+  for (const { script, path } of scriptsIn(scenario)) {
+    const statements = parseShell(script);
+    const unchecked = firstUnchecked(statements, true);
+    if (unchecked !== undefined) {
+      const message = `only the last command decides, so a failure in line ${unchecked.line} of this script is ignored`;
+      const hint =
+        path.at(-1) === 'etcdctl'
+          ? 'join the commands with &&, or use a run step with set -e'
+          : 'start the script with set -e, or with set +e if that is intended';
+      yield { path, target: 'key', message, hint };
+    }
+
+    const abandoned = firstAbandoned(statements);
+    if (abandoned !== undefined) {
+      const message = `the background command in line ${abandoned.line} of this script is terminated when the script ends`;
+      yield { path, target: 'key', message, hint: backgroundAdvice };
+    }
+  }
+}
+
+/**
+ * Whether the text accounts for processes that outlive the script: lint has warned of them, or the script signals its
+ * background commands, which may still be shutting down.
+ */
+export function explainsLeftovers(script: string): boolean {
+  const statements = parseShell(script);
+  const hasBackground = allStatements(statements).some(({ isBackground }) => isBackground);
+  return firstAbandoned(statements) !== undefined || (hasBackground && commandsIn(statements).some(sendsSignal));
+}
+
+/** Yields the scripts whose exit code is part of the verdict. */
+function* scriptsIn(scenario: Scenario): Generator<{ readonly script: string; readonly path: YamlPath }> {
+  const { setup, steps, actions, app } = scenario;
+  for (const { action, path } of leavesOf([...setup, ...steps])) {
+    if (action.type === 'run') yield { script: action.command, path: [...path, 'run'] };
+    if (action.type === 'etcdctl') yield { script: `etcdctl ${action.line}`, path: [...path, 'etcdctl'] };
+  }
+  for (const { check, path } of checksIn(scenario))
+    if (check.type === 'exec') yield { script: check.command, path: [...path, 'exec'] };
+  for (const { name, prepare } of actions)
+    if (prepare !== null) yield { script: prepare, path: ['actions', name, 'prepare'] };
+  if (app?.ready?.type === 'exec') yield { script: app.ready.command, path: ['run', 'ready', 'exec'] };
+}
+
+/**
+ * Returns the first statement whose exit code nothing reads, unless `set -e` or `set +e` precedes it. `isLastChecked`
+ * says whether the exit code of the list as a whole is read.
+ */
+function firstUnchecked(statements: readonly Statement[], isLastChecked: boolean): Statement | undefined {
+  // A list such as `echo down; exit 75` fails whatever its other commands do.
+  if (/^exit [1-9]/.test(statements.at(-1)?.commands[0]?.words.join(' ') ?? '')) return undefined;
+
+  for (const [index, statement] of statements.entries()) {
+    const { commands, isBackground } = statement;
+    if (commands.some(choosesErrexit)) return undefined;
+    if (isBackground) continue;
+
+    const next = statements[index + 1];
+    const isChecked = handlesFailure(statement) || (next === undefined ? isLastChecked : readsExitCode(next));
+    if (!isChecked && commands.some(canFail)) return statement;
+
+    for (const { words, bodies, isFunctionDefinition } of commands) {
+      // In `until check; do sleep 1; done`, the condition decides.
+      if (isFunctionDefinition || words[0] === 'until') continue;
+      const [nested] = bodies.flatMap((body) => firstUnchecked(body, isChecked) ?? []);
+      if (nested !== undefined) return nested;
+    }
+  }
+  return undefined;
+}
+
+function choosesErrexit({ words: [name, ...options] }: ShellCommand): boolean {
+  return name === 'set' && options.some((option) => /^[-+][a-zA-Z]*e|^errexit$/.test(option));
+}
+
+/** True for `check || true`, and for `check && exit 1`. */
+function handlesFailure({ commands }: Statement): boolean {
+  const last = commands.findLast(({ operator }) => operator !== '|');
+  return last?.operator === '||' || ['exit', 'break', 'continue'].includes(last?.words[0] ?? '');
+}
+
+function readsExitCode({ commands: [first] }: Statement): boolean {
+  if (first === undefined) return false;
+  return [first, ...commandsIn(first.conditions)].some(({ words }) => words.some((word) => word.includes('$?')));
+}
+
+/**
+ * False for what only manages the shell: its variables, options, traps and background jobs. A compound command is
+ * judged by its bodies, except for a subshell: its `exit` and `set -e` do not end the script.
+ */
+function canFail({ words, bodies }: ShellCommand): boolean {
+  if (words[0] === '(') return bodies.flat().some(({ isBackground }) => !isBackground);
+  if (bodies.length > 0 || words.join(' ') === 'kill $!') return false;
+  if (['set', 'unset', 'export', 'trap', ':'].includes(words[0] ?? '')) return false;
+  return words.some((word) => !/^\w+=/.test(word) || /`|\$\((?!\()/.test(word));
+}
+
+/** Returns the first background statement that no trap and no later command waits for or signals. */
+function firstAbandoned(statements: readonly Statement[]): Statement | undefined {
+  const commands = commandsIn(statements);
+  const collects = (command: ShellCommand) => command.words[0] === 'wait' || sendsSignal(command);
+  // Traps and functions may run later than their place in the text.
+  const isDeferred = ({ words, bodies, isFunctionDefinition }: ShellCommand) =>
+    words[0] === 'trap' || (isFunctionDefinition && commandsIn(bodies.flat()).some(collects));
+  if (commands.some(isDeferred)) return undefined;
+
+  const all = allStatements(statements);
+  const lastCollector = all.findLastIndex((statement) => !statement.isBackground && statement.commands.some(collects));
+  return all.slice(lastCollector + 1).find(({ isBackground }) => isBackground);
+}
+
+function sendsSignal({ words: [name, action = ''] }: ShellCommand): boolean {
+  return name === 'kill' || (name === 'trap' && /\bkill\b/.test(action));
+}
+
+function commandsIn(statements: readonly Statement[]): readonly ShellCommand[] {
+  return allStatements(statements).flatMap(({ commands }) => commands);
+}

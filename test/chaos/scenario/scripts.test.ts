@@ -1,0 +1,147 @@
+/** The lint of shell scripts and patterns that can pass without meaning. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { parseShell } from '../../../src/base/shell-syntax.ts';
+import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
+import { slashWarnings } from '../../../src/chaos/scenario/parse-probes.ts';
+import type { Scenario } from '../../../src/chaos/scenario/scenario.ts';
+import { scriptComplaints, scriptWarnings } from '../../../src/chaos/scenario/scripts.ts';
+
+function scenarioOf(keys: object): Scenario {
+  const parsed = parseScenario('a.yaml', JSON.stringify(keys));
+  if (!parsed.ok) throw new Error(parsed.error[0]?.message);
+  return parsed.value;
+}
+
+function warningsOf(run: string): readonly string[] {
+  return [...scriptWarnings(scenarioOf({ steps: [{ run }] }))].map(({ message }) => message);
+}
+
+describe('a script', () => {
+  it.each([
+    ['check\necho done', 1],
+    ['check; echo done', 1],
+    ['# set -e\ncheck\necho done', 2],
+    ['echo "set -e"\ncheck', 1],
+    ['set -u\ncheck\nexit 0', 2],
+    ['check\nset -e\necho done', 1],
+    ['(set -e; prepare)\ncheck\necho done', 1],
+    ['a && b\nc', 1],
+    ['a || exit 1\nb\nc', 2],
+    ['n=$(count)\necho "$n"', 1],
+    ['{ check; echo done; } > log', 1],
+    ['for k in a b; do\n check $k\n echo ok\ndone', 2],
+    ['if a; then b; fi\nc', 1],
+    ["cat <<-'E' || exit\n\tit's\n\tE\ncheck\necho done", 4],
+  ])('%j gets a warning that line %i is unchecked', (script, line) => {
+    expect(warningsOf(script)).toEqual([expect.stringContaining(`a failure in line ${line} of`)]);
+  });
+
+  it.each(['client &', 'client > log 2>&1 &\nsleep 1', '(client &)', 'set -e; a & wait; b &', 'a & clusterctl wait'])(
+    '%j gets a warning about its background command',
+    (script) => expect(warningsOf(script)).toEqual([expect.stringContaining('background command in line 1')]),
+  );
+
+  it.each([
+    'set -eu\na\nb',
+    'set -o errexit; a; b',
+    'set +e\na\nb',
+    'a; test $? = 1',
+    'a\nif [ $? = 1 ]; then exit 75; fi',
+    'a || { echo down; exit 75; }\nb',
+    'a && exit 1\nb',
+    'export A=1\nB=$((1 << 2))\na',
+    'curl \\\n  --fail "http://a/?b&c" 2>&1',
+    'a &&\n  b | # why; not\n  c;\n\n# the end',
+    "node -e '\na();\nb() & 1\n'",
+    'test "$(a; echo ")")" = "`b; c`"',
+    'find . -exec a {} \\; -print',
+    'psql <<E\na;\nb &\nE\n',
+    'if a\nthen\n b\nelif c; then d\nelse\n e\nfi',
+    'until a; do\n echo waiting\n sleep 1\ndone',
+    'case $a in\n a|b) c;;\n (*) d\nesac',
+    'f() {\n a\n}\nf',
+    'a & b & wait',
+    'set -e; server & check; kill $!; wait',
+    'server & kill $!; wait',
+    "trap 'kill $!' EXIT\nserver &\ncheck",
+  ])('%j gets no warning', (script) => expect(warningsOf(script)).toEqual([]));
+
+  it('gets its warning in every place where its exit code counts', () => {
+    const exec = 'a; b';
+    const scenario = scenarioOf({
+      run: { command: exec, ready: { exec } },
+      setup: [{ run: exec }],
+      steps: [{ do: [{ etcdctl: `get k | ${exec}`, expect: { exec } }] }],
+      probes: { audit: { exec } },
+      actions: { order: { exec, prepare: exec } },
+      expect: { exec },
+    });
+    expect([...scriptWarnings(scenario)].map(({ path }) => path.join('.')).sort()).toEqual([
+      'actions.order.exec',
+      'actions.order.prepare',
+      'expect.exec',
+      'probes.audit.exec',
+      'run.ready.exec',
+      'setup.0.run',
+      'steps.0.do.0.etcdctl',
+      'steps.0.do.0.expect.exec',
+    ]);
+  });
+
+  it('with invalid syntax or deep nesting is parsed without an exception', () => {
+    const token = fc.constantFrom(
+      ...' \n;&|(){}\'"`\\#!a',
+      '$(',
+      '${',
+      '<<',
+      'if ',
+      'case ',
+      ' in ',
+      'for ',
+      'do ',
+      'f()',
+    );
+    fc.assert(fc.property(fc.array(token, { size: 'medium' }), (tokens) => Array.isArray(parseShell(tokens.join('')))));
+    for (const opening of ['(', '$(', '"${']) expect(parseShell(opening.repeat(20_000))).toHaveLength(1);
+  });
+});
+
+it.each([
+  ['put a 1\nput b 2', 1],
+  ['get a; true', 1],
+  ['get a && b | c\ntrue', 1],
+  ['txn <<E\n\nput a 1\n\nE\nget a', 1],
+  ['txn <<E\n\nput a 1\n\nE\n', 0],
+  ['put a "1;\n2";', 0],
+  ['get a > value && grep -q b value || true', 0],
+  ['get a | grep b; test $? = 1', 0],
+])('the etcdctl step %j gets %i errors', (etcdctl, count) => {
+  expect(scriptComplaints(scenarioOf({ steps: [{ etcdctl }] }))).toHaveLength(count);
+});
+
+it.each([
+  ['/panic/', 1],
+  ['/panic/i', 1],
+  ['\\/admin/', 0],
+  ['/var/log', 0],
+  ['panic', 0],
+])('never: %s gets %i warnings about slashes', (never, count) => {
+  expect([...slashWarnings(scenarioOf({ probes: { calm: { never } } }).probes)]).toHaveLength(count);
+});
+
+it('no shipped scenario gets a warning or an error about a script or a pattern', () => {
+  const folder = join(import.meta.dirname, '../../../examples');
+  const scenarios = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((file) => file.endsWith('.yaml'))
+    .map((file) => parseScenario(file, readFileSync(join(folder, file), 'utf8')))
+    .flatMap((parsed) => (parsed.ok ? parsed.value : []));
+  expect(scenarios.length).toBeGreaterThan(30);
+  expect(
+    scenarios.flatMap((one) =>
+      one.problemsOf([...scriptWarnings(one), ...scriptComplaints(one), ...slashWarnings(one.probes)]),
+    ),
+  ).toEqual([]);
+});
