@@ -208,7 +208,8 @@ export class ProcessLab implements Lab {
       once(child, 'close'),
     ]).finally(() => interrupted.removeEventListener('abort', stop));
     const [result] = (parseObject(output)?.['scenarios'] ?? []) as ScenarioResult[]; // this very program has printed it
-    for (const text of result?.warnings ?? []) this.#warnOnce(text);
+    // Lint has already warned of the user's own file, of which a trial's scenario is a copy with other lines.
+    for (const text of result?.warnings ?? []) if (!text.startsWith(`${result?.file}:`)) this.#warnOnce(text);
     if (result !== undefined || interrupted.aborted) return result ?? null;
     throw new Error(
       `the process of a trial exited with ${child.signalCode ?? `code ${child.exitCode}`} and no result: ${errors.trim() || 'if memory ran out, lower --jobs'}`,
