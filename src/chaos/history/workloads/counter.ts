@@ -1,6 +1,7 @@
 /** Checks a counter that begins at 0: each read lies between what was acknowledged before it and what was tried until its end. */
 import type { Verdict } from '../verdict.ts';
 import { failed, keyText } from './describe.ts';
+import { lostForGood } from './final-state.ts';
 import { answered, type KeyHistory, mayHaveChanged, type Objections, type Operation } from './history.ts';
 import { Sweep, sortedBy } from './sweep.ts';
 
@@ -17,7 +18,17 @@ export function checkCounter(history: KeyHistory): Objections {
   const adds = history.operations.filter(mayHaveChanged);
   const reads = answered(history.operations, 'read');
   const onlyGrows = history.consistency === 'linearizable' && adds.every(({ value }) => Number(value) >= 0);
-  return { counter: outOfBounds(history, adds, reads) ?? (onlyGrows ? goingBack(history.key, reads) : null) };
+  const counter = outOfBounds(history, adds, reads) ?? (onlyGrows ? goingBack(history.key, reads) : null);
+  // With negative amounts, a low total may also be an add that was applied twice.
+  const losses = onlyGrows ? history.finals.map((read) => lostAdds(history.key, adds, read)) : [];
+  return { counter, ...lostForGood(losses) };
+}
+
+function lostAdds(key: string, adds: readonly Operation[], finalRead: Operation): Verdict | null {
+  const { up, last } = acknowledgedBefore(adds, [finalRead]).get(finalRead) ?? zero;
+  if (last === undefined || Number(finalRead.answer) >= up) return null;
+  const text = `acknowledged adds to ${keyText(key)} were lost: they total ${up}, but it is ${finalRead.answer} in the end`;
+  return failed('write-lost', text, [last, finalRead]);
 }
 
 function outOfBounds(history: KeyHistory, adds: readonly Operation[], reads: readonly Operation[]): Verdict | null {

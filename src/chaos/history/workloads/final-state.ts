@@ -32,6 +32,16 @@ export function finalState(
   return { finals, objections: { 'final reads': (mustAgree ? differenceIn(key, finals) : null) ?? silent ?? none } };
 }
 
+/**
+ * Adds the check `lost writes` to a check that shows only its first violation, which may be a mere stale read.
+ * `losses` has an item for each final read, which is null if that read lacks no write. A write that one node still has
+ * is not lost for good; the check `final reads` reports that.
+ */
+export function lostForGood(losses: readonly (Verdict | null)[]): Objections {
+  const [first] = losses;
+  return first === undefined || losses.includes(null) ? {} : { 'lost writes': first };
+}
+
 function afterLastWrite(reads: readonly Operation[], operations: readonly Operation[]): readonly Operation[] {
   const endMs = operations
     .filter(mayHaveChanged)

@@ -8,6 +8,7 @@ import { sortedPlaces } from '../sort-numbers.ts';
 import { Texts } from '../texts.ts';
 import type { Verdict } from '../verdict.ts';
 import { failed, keyText, undecided } from './describe.ts';
+import { lostForGood } from './final-state.ts';
 import {
   byUniqueValue,
   hasChanged,
@@ -25,13 +26,17 @@ export function checkRegister(history: KeyHistory): Objections {
   const { consistency, allow, operations, finals } = history;
   const writers = groupBy(operations.filter(mayHaveChanged), ({ value }) => value);
   const invented = withInitialHint(inventedValue(history, writers), history);
-  if (consistency === 'linearizable')
-    return { linearizability: invented ?? withInitialHint(checkLinearizable(history), history) };
+  const losses = finals.map((read) => lostWrite(history, writers, read));
+  if (consistency === 'linearizable') {
+    const linearizability = invented ?? withInitialHint(checkLinearizable(history), history);
+    return { linearizability, ...lostForGood(losses) };
+  }
   return {
     ...(consistency === 'sequential'
       ? { 'sequential order': invented ?? checkSequential(history) }
       : { 'invented values': invented }),
-    ...(finals.length > 0 && !allow.includes('lost') && { 'lost writes': lostWrite(history, writers) }),
+    ...(finals.length > 0 &&
+      !allow.includes('lost') && { 'lost writes': losses.find((loss) => loss !== null) ?? null }),
   };
 }
 
@@ -59,18 +64,12 @@ function inventedValue({ key, operations, initial = null }: KeyHistory, writers:
 }
 
 /** The weaker levels alone would let a store drop any write, by putting it early in the order. */
-function lostWrite({ key, operations, finals }: KeyHistory, writers: Writers): Verdict | null {
-  for (const read of finals) {
-    const last = operations.findLast((operation) => hasChanged(operation) && operation.returnMs < read.callMs);
-    const sources = writers.get(read.answer) ?? [];
-    if (last === undefined || sources.some(({ returnMs }) => returnMs >= last.callMs)) continue;
-    return failed('write-lost', `the last acknowledged write to ${keyText(key)} was lost`, [
-      sources.at(-1),
-      last,
-      read,
-    ]);
-  }
-  return null;
+function lostWrite({ key, operations }: KeyHistory, writers: Writers, finalRead: Operation): Verdict | null {
+  const last = operations.findLast((operation) => hasChanged(operation) && operation.returnMs < finalRead.callMs);
+  const sources = writers.get(finalRead.answer) ?? [];
+  if (last === undefined || sources.some(({ returnMs }) => returnMs >= last.callMs)) return null;
+  const text = `the last acknowledged write to ${keyText(key)} was lost`;
+  return failed('write-lost', text, [sources.at(-1), last, finalRead]);
 }
 
 function checkSequential(history: KeyHistory): Verdict | null {

@@ -112,6 +112,20 @@ it.for<[string, object, ...object[]]>([
   expect(objectionsTo(written(heading, ...lines))).toEqual([expect.stringContaining(text)]);
 });
 
+it.for([
+  { workload: 'register', check: 'linearizability', lines: [write(1), read(null), write(2)] },
+  { workload: 'counter', check: 'counter', lines: [add, read(0), add] },
+])('reports a lost write of a $workload beside a stale read, unless a node has it', ({ workload, check, lines }) => {
+  const failedWith = (first: number, second: number) =>
+    objectionsTo(written({ workload }, ...lines, last('n1', first), last('n2', second))).map(
+      (text) => text.split(':')[0],
+    );
+
+  expect(failedWith(1, 1)).toEqual([`failed ${check}`, 'failed lost writes']);
+  expect(failedWith(1, 2)).toEqual([`failed ${check}`, 'failed final reads']);
+  expect(failedWith(2, 2)).toEqual([`failed ${check}`]);
+});
+
 it('judges only the last final read of each node, and excuses a node that refuses reads', () => {
   const refused = { ...last('n3', null), outcome: 'failed' };
   expect(objectionsTo(written(eventual, write(1), last('n1', 1), last('n2', null), last('n2', 1), refused))).toEqual(
