@@ -123,6 +123,12 @@ export const defaultRelease = releases['3.6'];
 /** Chooses the release of a bundled program that has no --etcd-version. Real etcd would warn of a name that begins with ETCD_. */
 export const releaseVariable = 'CLUSTERCTL_ETCD_VERSION';
 
+/** Returns `addingNeeds` for the version that any etcd reports, real or bundled. 3.5.30 and 3.6.11 have relaxed it. */
+export function addingNeedsOf(version: string): Release['addingNeeds'] {
+  const relaxedIn = version.startsWith('3.5.') ? '3.5.30' : '3.6.11';
+  return version.localeCompare(relaxedIn, 'en', { numeric: true }) < 0 ? 'all' : 'quorum';
+}
+
 /** Returns the release that "3.7" or "3.7.4" means. The error says what is expected. */
 export function parseRelease(text: string): Result<Release, string> {
   const found = Object.values(releases).find(({ name, version }) => text === name || text === version);

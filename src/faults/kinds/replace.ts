@@ -8,7 +8,9 @@ import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
+import { rpcErrors } from '../../etcd/grpc/status.ts';
 import { dropFaultNote, hasToBeReplaced, replaceData, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
+import { awaitOtherVoters } from '../etcd/absent-voters.ts';
 import { clientWithout, endpointsWithout, insist, requireRoot } from '../etcd/cluster-calls.ts';
 import { addMember, memberAt, removeMember, tryPromotion } from '../etcd/membership-calls.ts';
 import { type CommandOn, defineEtcdFault, type Plan, planOn } from '../model/kind.ts';
@@ -150,12 +152,16 @@ export function membershipOf({ target }: CommandOn<string>): string {
 }
 
 async function replaceMember(
-  { target, isLearnerFirst, hasNewAddress, learnerMs = 0 }: ReplaceCommand,
+  { target, isLearnerFirst, isForced, hasNewAddress, learnerMs = 0 }: ReplaceCommand,
   tools: FaultTools,
   signal: AbortSignal,
 ): Promise<Outcome> {
   const { dataDir, peerUrl } = ownMember(target, tools);
   await requireRoot(target, tools);
+  // A member that is removed already has nothing left to lose.
+  const mayBegin = isForced || hasToBeReplaced(dataDir) ? success : await awaitOtherVoters(target, tools, signal);
+  if (!mayBegin.ok) return mayBegin;
+
   const client = await clientWithout(target, tools);
   // A request would wait for members that are stopping. The next start finishes the change.
   signal.addEventListener('abort', () => client.close(), { once: true });
@@ -187,7 +193,9 @@ async function replaceMember(
 
 /** Says what to do if the others do not accept a new member, because they have no quorum, for example. */
 export function notReplaced(name: string, error: unknown): Outcome {
-  const advice = `when the others have a leader, use clusterctl fault replace ${name}`;
+  const lacksVoter = messageOf(error) === rpcErrors.unhealthy.message;
+  const condition = lacksVoter ? 'all other voters run and reach each other' : 'the others have a leader';
+  const advice = `when ${condition}, use clusterctl fault replace ${name}`;
   return err(`${messageOf(error)}: ${name} is not replaced yet; ${advice}`);
 }
 

@@ -64,7 +64,7 @@ export async function loadOrCreateCluster(
     if (keptNames.join() === memberNames.join()) {
       const first = kept.members[0]?.clientPort ?? null;
       const isLoaded = kept.members.some(({ clientPort }) => portChoice.ofRun?.has(clientPort));
-      if (isLoaded || portChoice.first === null || firstPort(portChoice.first, taken) === first)
+      if (isLoaded || portChoice.first === null || beginsAt(firstPort(portChoice.first, taken), kept))
         return checkPorts(kept, starting);
       return err(
         `the first member of the cluster in ${stateDir} has client port ${first}: leave out --client-port, choose another --state-dir, ` +
@@ -149,7 +149,10 @@ export async function moveMember(
   );
   if (found === undefined) return err(`no cluster in ${stateDir} has a member ${name}`);
   const [key, cluster] = found;
-  const members = cluster.members.flatMap((member) => (member.name === name ? moved.value : [member]));
+  const members = cluster.members.flatMap((member) => {
+    const { originalClientPort = member.clientPort } = member;
+    return member.name === name ? moved.value.map((address) => ({ ...address, originalClientPort })) : [member];
+  });
   const written = writeClusters(stateDir, { ...clusters.value, [key]: { ...cluster, members } });
   return written.ok ? ok(members.map((member) => member.name)) : written;
 }
@@ -213,14 +216,29 @@ async function membersAt(
   return moved;
 }
 
+/**
+ * Whether the first member has this client port, or had it before it moved. Files of 0.8.0 have no
+ * `originalClientPort`, but there a member that has not moved shows where the cluster began.
+ */
+function beginsAt(port: number, { members }: GeneratedCluster): boolean {
+  return members.some((member, at) => [member.clientPort, member.originalClientPort].includes(port + chosenStep * at));
+}
+
 function oneOf(clusters: Clusters, name: string): { kept: GeneratedCluster | undefined; others: Clusters } {
   const others = Object.fromEntries(Object.entries(clusters).filter(([other]) => other !== name));
   return { kept: Object.hasOwn(clusters, name) ? clusters[name] : undefined, others };
 }
 
+/** Includes the ports that members have left, so that `--client-port` keeps its meaning for the folder's other clusters. */
 function portsOf(clusters: Clusters): ReadonlySet<number> {
   const members = Object.values(clusters).flatMap((cluster) => cluster.members);
-  return new Set(members.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort]));
+  return new Set(
+    members.flatMap(({ clientPort, peerPort, originalClientPort = clientPort }) => [
+      clientPort,
+      peerPort,
+      originalClientPort,
+    ]),
+  );
 }
 
 /** Returns the folders that a member owns: its data and its self-signed certificates. It owns no sibling of these. */

@@ -27,7 +27,9 @@ const directLinks: PeerLinks = { route: 'direct', scheme: 'http' };
 const port = integerFrom(1, 65_535);
 const checkCluster: Check<GeneratedCluster> = atLeast({
   token: anyText,
-  members: anyListOf(atLeast({ name: anyText, clientPort: port, peerPort: port })),
+  members: anyListOf(
+    atLeast({ name: anyText, clientPort: port, peerPort: port, originalClientPort: orElse(port, undefined) }),
+  ),
   peers: orElse(atLeast({ route: oneOf(['direct', 'fabric']), scheme: oneOf(['http', 'https']) }), directLinks),
 });
 

@@ -1,6 +1,7 @@
 /** Makes plain `etcd` processes one cluster: chooses their names and addresses, and passes them to each process in variables. Pure. */
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { parseGoBool } from '../../base/go/number.ts';
 import { portMax } from '../plan.ts';
 import { commandOption } from './endpoint.ts';
 
@@ -8,6 +9,8 @@ export interface MemberAddress {
   readonly name: string;
   readonly clientPort: number;
   readonly peerPort: number;
+  /** The client port before its first `replace --new-address`. Absent if it has never moved. */
+  readonly originalClientPort?: number | undefined;
 }
 
 /** How the members of a cluster reach each other. Members remember each other's addresses, so this stays as it was at the first start. */
@@ -117,6 +120,8 @@ export function* portCandidates(start = 0): Generator<{ readonly clientPort: num
 export interface ClusterHint {
   readonly token: string;
   readonly peers: ReadonlySet<string>;
+  /** It has `--strict-reconfig-check=false`. */
+  readonly skipsReconfigCheck?: boolean;
 }
 
 export function clusterHintOf(command: string, env: EnvironmentVariables): ClusterHint {
@@ -125,7 +130,12 @@ export function clusterHintOf(command: string, env: EnvironmentVariables): Clust
     .split(',')
     .map((member) => member.slice(member.indexOf('=') + 1))
     .filter((url) => url !== '');
-  return { token: option('initial-cluster-token') ?? '', peers: new Set(peers) };
+  const isStrict = parseGoBool(option('strict-reconfig-check') ?? 'true');
+  return {
+    token: option('initial-cluster-token') ?? '',
+    peers: new Set(peers),
+    skipsReconfigCheck: isStrict.ok && !isStrict.value,
+  };
 }
 
 /** Whether both may be members of one cluster. They have a common peer and the same token, or nothing is known about one of them. */

@@ -93,6 +93,32 @@ describe('the state of generated clusters', () => {
     });
   });
 
+  it('loads two clusters with their first --client-port, and no other, after a member has moved twice', async () => {
+    const portChoice = { first: await freeClientPort(2), start: 0, known: null };
+    const load = (name: string, first = portChoice.first) =>
+      loadOrCreateCluster(folder, name, [name], [], direct, { ...portChoice, first });
+    await load('a');
+    await load('b');
+
+    await moveMember(folder, 'a', new Set(), portChoice);
+    await moveMember(folder, 'a', new Set(), portChoice);
+
+    expect(await load('a')).toMatchObject({ value: { members: [{ originalClientPort: portChoice.first }] } });
+    expect(await load('b')).toMatchObject({ ok: true });
+    expect(await load('a', 1_000)).toMatchObject({ ok: false });
+  });
+
+  it('loads a cluster with its first --client-port if 0.8.0 has moved its first member', async () => {
+    const first = await freeClientPort(3);
+    const members = [
+      { name: 'etcd1', clientPort: first + 20, peerPort: first + 21 },
+      { name: 'etcd2', clientPort: first + 10, peerPort: first + 11 },
+    ];
+    writeFileSync(join(folder, 'clusters.json'), JSON.stringify({ etcd: { token: 't', members } }));
+    const loaded = await loadOrCreateCluster(folder, 'etcd', names, [], direct, { first, start: 0, known: null });
+    expect(loaded).toMatchObject({ value: { members } });
+  });
+
   it('takes the same order for two clusters of a folder again, and for other ports once they begin anew', async () => {
     const start = async (port: number) => {
       const portChoice = { first: port, start: 0, known: null };
