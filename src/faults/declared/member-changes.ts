@@ -23,7 +23,7 @@ export interface ChangedCluster {
 }
 
 export interface ChangeTools extends Pick<FaultTools, 'leaderOf' | 'reports'> {
-  readonly processes: Pick<FaultProcesses, 'all' | 'control'>;
+  readonly processes: Pick<FaultProcesses, 'all' | 'control' | 'note'>;
   /** Throws if a reload has taken the member out of its cluster. */
   clusterOf(member: string): ChangedCluster;
   /** The error is a sentence with the command's output. `signal` kills the command. Never rejects. */
@@ -40,12 +40,19 @@ const addTimeouts = 2;
 const returnTimeoutMs = 5_000;
 /** The same if it reports no commit index. */
 const returnGuessMs = 1_000;
+/** How long a leader that has removed itself may take to step down, before its leadership is transferred. */
+const stepDownMs = 1_000;
 const transferTimeoutMs = 3_000;
 const pollMs = 50;
 
 export class MemberChanges implements DeclaredChanges {
   readonly #tools: ChangeTools;
   readonly #absent = new Set<string>();
+  /**
+   * The absent members that have confirmed their own removal as the leader. Some Rafts, such as raft-rs, let them go on
+   * leading. `stuck` means that `addAgain` has waited in vain for the step-down.
+   */
+  readonly #removedLeaders = new Map<string, 'removed' | 'stuck'>();
   /** Members return one at a time, because `add` may delete their data. */
   readonly #returns = new SerialQueue();
   readonly #closed = new AbortController();
@@ -70,6 +77,12 @@ export class MemberChanges implements DeclaredChanges {
 
   addAgain(member: string, signal: AbortSignal): Promise<Outcome> {
     return this.#returns.run(async () => {
+      if (this.#removedLeaders.get(member) === 'stuck' && (await this.#leads(member))) {
+        // A successor may be back by now.
+        await this.#depose(member, AbortSignal.any([signal, this.#closed.signal]));
+        if (await this.#leads(member)) return this.#stillLeads(member);
+      }
+
       let restMs = 0;
       const added = await this.#retry(addTimeouts * this.#tools.clusterOf(member).timeoutMs, signal, async (stop) => {
         const leader = await this.#removeOnce(member, stop);
@@ -82,7 +95,13 @@ export class MemberChanges implements DeclaredChanges {
         restMs += retryMs;
         return this.#run({ key: 'add', member, node: leader.value }, stop);
       });
+      if (!added.ok && !signal.aborted && this.#removedLeaders.has(member) && (await this.#leads(member))) {
+        this.#removedLeaders.set(member, 'stuck');
+        return this.#stillLeads(member);
+      }
       if (!added.ok) return err(`${member} may be missing from its cluster: ${added.error}`);
+
+      this.#removedLeaders.delete(member);
       this.#tools.noteRemoval(member, false);
       const started = await this.#awaitReturn(member, AbortSignal.any([signal, this.#closed.signal]));
       this.#absent.delete(member);
@@ -96,8 +115,7 @@ export class MemberChanges implements DeclaredChanges {
       if (node === member) return success;
       if (node === null) return noLeader;
       const sent = await this.#run({ key: 'moveLeader', member, node }, stop);
-      const leads = async () => (await this.#leaderOf(member)) === member;
-      if (await this.#poll(leads, sent.ok ? transferTimeoutMs : 0, stop)) return success;
+      if (await this.#poll(() => this.#leads(member), sent.ok ? transferTimeoutMs : 0, stop)) return success;
       return sent.ok ? err(`the command moveLeader has succeeded at ${node}, but ${member} does not lead`) : sent;
     });
   }
@@ -111,14 +129,53 @@ export class MemberChanges implements DeclaredChanges {
     const node = await this.#leaderOf(member);
     if (node === null) return noLeader;
     const removed = await this.#run({ key: 'remove', member, node }, signal);
-    if (removed.ok) return ok(node);
-    // Some Rafts never remove their leader.
-    const { successors } = this.#tools.clusterOf(member);
-    const others = successors.filter((name) => name !== member && this.#isAwake(name));
-    const successor = others.find((name) => !this.#absent.has(name)) ?? others[0];
-    if (node === member && successor !== undefined)
-      await this.#run({ key: 'moveLeader', member: successor, node }, signal);
-    return removed;
+    if (node !== member) return removed.ok ? ok(node) : removed;
+
+    const successor = this.#successorOf(member);
+    if (!removed.ok) {
+      // Some Rafts never remove their leader.
+      if (successor !== undefined) await this.#run({ key: 'moveLeader', member: successor, node }, signal);
+      return removed;
+    }
+
+    this.#removedLeaders.set(member, 'removed');
+    if (successor !== undefined && !(await this.#stepsDown(member, stepDownMs, signal)))
+      await this.#depose(member, signal);
+    return ok(node);
+  }
+
+  /** Makes one attempt to transfer the leadership away from a removed member. Its log gets the result. */
+  async #depose(member: string, signal: AbortSignal): Promise<void> {
+    const successor = this.#successorOf(member);
+    if (successor === undefined) return;
+
+    const sent = await this.#run({ key: 'moveLeader', member: successor, node: member }, signal);
+    const result = sent.ok ? `asked it to transfer the leadership to ${successor}` : sent.error;
+    this.#tools.processes.note(member, `still leads after its removal: ${result}`);
+    if (sent.ok) await this.#stepsDown(member, transferTimeoutMs, signal);
+  }
+
+  #stillLeads(member: string): Outcome {
+    const remedy =
+      this.#tools.clusterOf(member).successors.length === 0
+        ? 'declare the command moveLeader'
+        : `make moveLeader work at a removed leader (see clusterctl logs ${member})`;
+    return err(
+      `${member} cannot be added again, because it still leads after its removal, and only another leader can add it: make a removed leader step down, or ${remedy}`,
+    );
+  }
+
+  #successorOf(member: string): string | undefined {
+    const others = this.#tools.clusterOf(member).successors.filter((name) => name !== member && this.#isAwake(name));
+    return others.find((name) => !this.#absent.has(name)) ?? others[0];
+  }
+
+  #stepsDown(member: string, timeoutMs: number, signal: AbortSignal): Promise<boolean> {
+    return this.#poll(async () => !(await this.#leads(member)), timeoutMs, signal);
+  }
+
+  async #leads(member: string): Promise<boolean> {
+    return (await this.#leaderOf(member)) === member;
   }
 
   async #run(request: MemberRequest, signal: AbortSignal): Promise<Outcome> {

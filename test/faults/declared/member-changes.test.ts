@@ -9,20 +9,25 @@ const { signal } = new AbortController();
 const members = ['a', 'b', 'c'];
 
 /** `respond` gets each command as "remove b at a", and how often it has run before. */
-function setUp(respond: (command: string, count: number) => Outcome | Promise<Outcome> = () => success) {
+function setUp(
+  respond: (command: string, count: number) => Outcome | Promise<Outcome> = () => success,
+  successors = members,
+) {
   const clock = new ManualClock();
   const calls: string[] = [];
+  const notes: string[] = [];
   const cluster = { leader: 'a' as string | null, down: new Set<string>(), noted: new Set<string>() };
   const handleOf = (name: string) =>
     ({ name, state: cluster.down.has(name) ? 'stopped' : 'running', paused: false }) as ProcessHandle;
   const changes = new MemberChanges({
     clock,
-    clusterOf: () => ({ members, successors: members, timeoutMs: 1_000 }),
+    clusterOf: () => ({ members, successors, timeoutMs: 1_000 }),
     leaderOf: async () => cluster.leader,
     reports: async () => new Map(),
     noteRemoval: (member, isRemoved) => void cluster.noted[isRemoved ? 'add' : 'delete'](member),
     processes: {
       all: () => members.map(handleOf),
+      note: (name, text) => void notes.push(`${name} ${text}`),
       async control(command, name) {
         calls.push(`${command} ${name}`);
         cluster.down.delete(name);
@@ -35,7 +40,7 @@ function setUp(respond: (command: string, count: number) => Outcome | Promise<Ou
       return respond(command, calls.filter((call) => call === command).length - 1);
     },
   });
-  return { changes, cluster, calls, clock };
+  return { changes, cluster, calls, notes, clock };
 }
 
 it('retries a refused removal, and reports a lasting refusal with its output', async () => {
@@ -71,6 +76,50 @@ it('transfers the leadership away from a leader that refuses its own removal', a
   });
   expect(await clock.run(changes.remove('a', signal))).toEqual(success);
   expect(calls).toEqual(['remove a at a', 'moveLeader b at a', 'remove a at b']);
+});
+
+it.each([
+  ['remove', []],
+  ['addAgain', ['remove a at b', 'add a at b']],
+] as const)('%s transfers the leadership away from a removed leader that goes on leading', async (method, rest) => {
+  const { changes, calls, notes, clock, cluster } = setUp((command) => {
+    if (command.startsWith('moveLeader')) cluster.leader = 'b';
+    return success;
+  });
+  expect(await clock.run(changes[method]('a', signal))).toEqual(success);
+  expect(calls).toEqual(['remove a at a', 'moveLeader b at a', ...rest]);
+  expect(notes).toEqual(['a still leads after its removal: asked it to transfer the leadership to b']);
+});
+
+it.each([
+  [500, members],
+  [1_500, []],
+])('makes no transfer if a removed leader steps down after %i ms, with the successors %j', async (ms, successors) => {
+  const { changes, calls, clock, cluster } = setUp(() => success, successors);
+  clock.after(ms, () => {
+    cluster.leader = 'c';
+  });
+  expect(await clock.run(changes.addAgain('a', signal))).toEqual(success);
+  expect(calls.filter((call) => !call.startsWith('remove'))).toEqual(['add a at c']);
+});
+
+it.each([
+  [[], 'declare the command moveLeader'],
+  [members, 'make moveLeader work'],
+])('waits only once for a removed leader that never steps down, with the successors %j', async (successors, remedy) => {
+  const { changes, clock, cluster } = setUp(
+    (command) => (command.startsWith('moveLeader') ? err('500') : success),
+    successors,
+  );
+  const stuck = err(expect.stringMatching(`^a cannot be added again, because it still leads.*${remedy}`));
+  expect(await clock.run(changes.addAgain('a', signal))).toEqual(stuck);
+
+  const beforeMs = clock.monotonicMs();
+  expect(await clock.run(changes.addAgain('a', signal))).toEqual(stuck);
+  expect(clock.monotonicMs()).toBe(beforeMs);
+
+  cluster.leader = 'b';
+  expect(await clock.run(changes.addAgain('a', signal))).toEqual(success);
 });
 
 it('adds one member at a time, and starts one that has exited', async () => {
