@@ -8,6 +8,7 @@ import {
   isRaft,
   isRemoteMember,
   type Participant,
+  whyNoLinkFaults,
 } from '../supervisor/participant.ts';
 import { groupUses } from './etcd-uses.ts';
 import type { Expectations } from './scenario/scenario.ts';
@@ -66,6 +67,8 @@ export function whyUnsteerable(cluster: TestedCluster, { participants }: Topolog
   if (!raft.ok) return raft.error;
   if (raft.value[0]?.cluster !== cluster.name) return 'only the declared cluster is steered';
   if (electorateAmong(cluster.members).unstarted > 0) return 'not all of its voters are started';
+  const noLinkFaults = whyNoLinkFaults(cluster.members);
+  if (noLinkFaults !== null) return noLinkFaults;
   return cluster.hasPeerLinks ? null : 'the links between its members bypass the relay';
 }
 

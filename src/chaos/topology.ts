@@ -15,6 +15,8 @@ export interface Topology {
 
 /** A topology as the result of a scenario has it. `processes` is a summary for other programs. */
 export interface ReportedTopology extends Topology {
+  /** Present if the run had no tap, and gave the members of a declared cluster relay ports for their peers. */
+  readonly hasOwnAddresses?: true;
   readonly undeclared?: readonly UndeclaredAddress[];
   /** Present if no step is a fault. */
   readonly openFiles?: readonly OpenFile[];

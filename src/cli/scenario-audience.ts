@@ -24,7 +24,8 @@ export async function dashboardAudience(
   const topic = steps.slice(0, 1).flatMap(({ says }) => says ?? []);
   let narration: Narration = { title, sentence, notes: topic };
   let shown: Run | null = null;
-  const screen = await dashboardScreen(settings, null, () => narration);
+  const newScreen = () => dashboardScreen(settings, null, () => narration);
+  let screen = await newScreen();
   return {
     begin(text) {
       narration = { title, sentence, notes: [...topic, `Now: ${text}`] };
@@ -33,6 +34,11 @@ export async function dashboardAudience(
     async open(run) {
       shown = run;
       await screen.open(run, () => interrupted.abort());
+    },
+    async detach() {
+      screen.close();
+      await screen.flush(1_000);
+      screen = await newScreen();
     },
     async close(result, recordingFile) {
       screen.close();

@@ -60,6 +60,8 @@ export interface RunOptions {
   readonly fabric: FabricChoice;
   /** Whether processes reach each other through the relay. */
   readonly links: boolean;
+  /** Without the tap: whether the members of declared clusters are reached directly, and not through the relay. */
+  readonly realAddresses?: boolean;
   /** Whether all processes with a data folder run under the disk tracer. */
   readonly disks: boolean;
   /** The faults that will be injected, if they are known. The run turns on at its start what they need. */

@@ -4,6 +4,7 @@ import { messageOf } from '../base/thrown.ts';
 import type { Relay } from '../faults/links/relay.ts';
 import { needsRelay, roleTargets } from '../faults/model/target-resolver.ts';
 import { endpointsVariable, neighbourEnv } from '../supervisor/etcd/endpoint.ts';
+import { declaredClusters, type Participant } from '../supervisor/participant.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { portVariables } from './variables.ts';
 
@@ -16,7 +17,7 @@ export function seenBy(caller: string, specs: readonly ProcessSpec[], ports: Rel
     specs.map(async (spec) => {
       const { name: server, port, endpoint } = spec;
       // A relay listens on 127.0.0.1 alone.
-      if (server === caller || spec.host !== undefined) return spec;
+      if (server === caller || spec.host !== undefined || spec.participant.hasRealAddresses) return spec;
       const relayed = (real: number) => ports.portFor({ caller, server }, { host: 'localhost', port: real });
       const named = Object.entries(spec.ports ?? {}).map(async ([key, real]) => [key, await relayed(real)] as const);
       return {
@@ -46,6 +47,21 @@ export async function withOwnAddresses(
   });
   const own = variablesFor(await seenBy(spec.name, specs, ports));
   return { ...spec, env: { ...spec.env, ...own }, readyEnv: variablesFor(specs) };
+}
+
+/** Returns the declared clusters whose members have different relay ports for the same peer. */
+export function clustersWithOwnAddresses({
+  relay,
+  participants,
+}: {
+  readonly relay: Relay | null;
+  readonly participants: readonly Participant[];
+}): readonly string[] {
+  if (relay === null || relay.tap !== null) return [];
+  return declaredClusters(participants).filter((name) => {
+    const members = participants.filter(({ cluster }) => cluster === name);
+    return members.some((caller) => members.some((server) => relay.ownServers.get(caller.name)?.has(server.name)));
+  });
 }
 
 /** Returns the members' client URLs for a client outside the run. Link faults can name that client from then on. */

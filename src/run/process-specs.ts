@@ -111,7 +111,11 @@ export async function prepare(
           )
         : await processSpec(spec, outline, plan, { ...resources, clusters: clusters.value, stateDir });
     if (!process.ok) return err(`${spec.name}.${process.error}`);
-    const participant = withAddresses(outline, assignedPorts(process.value), process.value);
+    const hasRealAddresses = relay !== null && options.realAddresses === true && outline.declared !== undefined;
+    const participant = {
+      ...withAddresses(outline, assignedPorts(process.value), process.value),
+      ...(hasRealAddresses && { hasRealAddresses }),
+    };
     const adapted = withRunOptions({ ...process.value, participant }, options);
     const traced = adapted.ok ? await resources.tracers.wrap(adapted.value) : adapted;
     if (!traced.ok) return err(`${spec.name}.${traced.error}`);

@@ -24,6 +24,8 @@ export interface Participant {
   readonly declared?: ClusterTraits;
   /** Present if its declared cluster lists it as a learner or a witness. */
   readonly memberKind?: MemberKind;
+  /** It is a member that all processes reach directly, although the run has a relay: see `cluster.realAddresses`. */
+  readonly hasRealAddresses?: true;
   readonly etcd?: EtcdTraits;
   /** It is a server outside the run, declared under `services`. */
   readonly isService?: true;
@@ -90,6 +92,14 @@ export const commandCaller = 'action-command';
 export const observedCaller = 'the action';
 
 export const commandParticipant: Participant = { name: commandCaller, entry: commandCaller, addresses: [] };
+
+/** Returns why no fault reaches the links of the first cluster with real addresses among these, or null. */
+export function whyNoLinkFaults(participants: readonly Participant[]): string | null {
+  const member = participants.find(({ hasRealAddresses }) => hasRealAddresses);
+  return member === undefined
+    ? null
+    : `${member.cluster} runs with its real addresses, so faults on its links need the tap, which needs Linux`;
+}
 
 export function isEtcd({ etcd }: Participant): boolean {
   return etcd !== undefined;

@@ -62,6 +62,8 @@ export interface System {
   portHolder(port: number): PortHolder | null;
   /** Returns the established TCP connections of these processes. */
   connections(pids: readonly number[]): readonly Connection[];
+  /** Like `connections`, but includes those whose handshake is unanswered. Resolves to null if the listing fails. */
+  connectionsAndAttempts(pids: readonly number[]): Promise<readonly Connection[] | null>;
   /** Returns those of the processes that have a UDP socket with a port. */
   udpUsers(pids: readonly number[]): readonly number[];
 

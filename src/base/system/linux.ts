@@ -76,6 +76,8 @@ export const linux: System = {
   knownListeners: (pid) => filesOf(pid).flatMap((file) => lastListed.get(file) ?? []),
   portHolder,
   connections,
+  connectionsAndAttempts: async (pids) =>
+    connections(pids, [...tcpSockets('connecting'), ...tcpSockets('established')]),
   udpUsers(pids) {
     const sockets = new Set(udpSockets().map(({ file }) => file));
     return pids.filter((pid) => filesOf(pid).some((file) => sockets.has(file)));
@@ -135,8 +137,8 @@ function portHolder(port: number): PortHolder | null {
   return { pid, command: Buffer.from(readProc(`${pid}/cmdline`) ?? '', 'latin1').toString() };
 }
 
-function connections(pids: readonly number[]): Connection[] {
-  const sockets = new Map(tcpSockets('established').map((socket) => [socket.file, socket]));
+function connections(pids: readonly number[], candidates = tcpSockets('established')): Connection[] {
+  const sockets = new Map(candidates.map((socket) => [socket.file, socket]));
   return pids.flatMap((pid) =>
     filesOf(pid).flatMap((file) => {
       const socket = sockets.get(file);

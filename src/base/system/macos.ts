@@ -72,6 +72,7 @@ export const macos: System = {
   knownListeners: () => [],
   portHolder,
   connections,
+  connectionsAndAttempts,
   udpUsers,
   // Opening /dev/fd/N would only duplicate the descriptor, and ignore the flags.
   terminalPath: (descriptor) => (isatty(descriptor) && outputOf('/usr/bin/tty', [], descriptor).trim()) || null,
@@ -159,12 +160,24 @@ async function listening(ports: readonly number[]): Promise<readonly number[]> {
   return ports.filter((_, at) => taken[at]);
 }
 
-function listeners(): Promise<ListenerTable | null> {
-  return new Promise<ListenerTable | null>((resolve) => {
-    execFile(lsof, ['-nPw', '-iTCP', '-sTCP:LISTEN', '-Fpdn'], listing, (error, stdout, stderr) => {
+async function listeners(): Promise<ListenerTable | null> {
+  const output = await lsofOutput(['-iTCP', '-sTCP:LISTEN', '-Fpdn']);
+  return output === null ? null : parseLsofListeners(output);
+}
+
+async function connectionsAndAttempts(pids: readonly number[]): Promise<Connection[] | null> {
+  if (pids.length === 0) return [];
+  const output = await lsofOutput(['-a', '-p', pids.join(), '-iTCP', '-sTCP:ESTABLISHED,SYN_SENT', '-Fpn']);
+  return output === null ? null : parseLsof(output);
+}
+
+/** Resolves to null if lsof fails. */
+function lsofOutput(words: readonly string[]): Promise<string | null> {
+  return new Promise<string | null>((resolve) => {
+    execFile(lsof, ['-nPw', ...words], listing, (error, stdout, stderr) => {
       // lsof also exits with 1 if it finds nothing.
       const hasFailed = error !== null && (error.code !== 1 || stderr !== '');
-      resolve(hasFailed ? null : parseLsofListeners(stdout));
+      resolve(hasFailed ? null : stdout);
     });
   }).catch(() => null);
 }

@@ -182,6 +182,7 @@ export type CheckCode =
   | 'undecided'
   | 'too-little-evidence'
   | 'machine-stalled'
+  | 'unverified-cut'
   | 'ended-early'
   // Failed.
   | FailureCode

@@ -9,6 +9,7 @@ import { termCheck } from './clusters/term-check.ts';
 import type { StepContext } from './context/step-context.ts';
 import { checkAnswers } from './expect/answers.ts';
 import { LeaderChecks } from './expect/leader-checks.ts';
+import { CutWatch } from './faults/cut-watch.ts';
 import type { ScenarioLoad } from './loads/scenario-load.ts';
 import type { Probes } from './probes/probes.ts';
 import type { ScenarioRequest } from './request.ts';
@@ -42,6 +43,7 @@ export function checksOf(performance: Performance): readonly Check[] {
       afterViolation: 'all',
       judge: () => (actions.violation === null ? [] : [actionVerdict(actions.violation, context)]),
     },
+    new CutWatch(context),
     performance.progress,
     recoveryCheck(performance),
     answersCheck(performance),

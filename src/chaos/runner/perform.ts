@@ -5,7 +5,9 @@ import { warning } from '../../base/notice.ts';
 import type { Clock } from '../../base/ports.ts';
 import type { Redacted } from '../../base/redactor.ts';
 import type { EtcdUse } from '../../faults/model/etcd-use.ts';
-import { namesOf } from '../../faults/model/link-resolver.ts';
+import { meshOf, namesOf } from '../../faults/model/link-resolver.ts';
+import { realAddressProblem } from '../../faults/planning/dry-run.ts';
+import { clustersWithOwnAddresses } from '../../run/own-addresses.ts';
 import type { Run } from '../../run/run.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { durationText, ineffectiveWarnings } from '../../supervisor/observe/event-text.ts';
@@ -40,11 +42,12 @@ import { inconclusive, judge } from './judge.ts';
 import { ScenarioLoad } from './loads/scenario-load.ts';
 import type { LogFiles } from './logs/log-files.ts';
 import { unbuffering } from './logs/unbuffered.ts';
-import { folderOf } from './options/run-options.ts';
+import { faultsIn, folderOf } from './options/run-options.ts';
 import { Probes } from './probes/probes.ts';
 import type { ProgressListener } from './request.ts';
 import { flagWords, programOf, recordingFileOf, type ScenarioRequest } from './request.ts';
 import { callWaiter } from './startup/await-calls.ts';
+import type { StartAttempts } from './startup/start-attempts.ts';
 import { Startup } from './startup/startup.ts';
 import { judgeUnledStart } from './startup/unled-start.ts';
 import { ProgressCheck } from './steps/progress-check.ts';
@@ -64,14 +67,15 @@ const memberLines = 8;
 /** How long the members get to report the state after a step. */
 const refreshTimeoutMs = 300;
 
-/** Resolves to the result, or to null if the user has interrupted it. */
+/** Resolves to the result, to `retry` if the scenario must start afresh, or to null if the user has interrupted it. */
 export async function perform(
   run: Run,
   stateDir: string,
   logs: LogFiles,
   request: ScenarioRequest,
   clock: Clock,
-): Promise<Redacted<ScenarioResult> | null> {
+  attempts: StartAttempts,
+): Promise<Redacted<ScenarioResult> | 'retry' | null> {
   const { program, interrupted, redactor, viewer } = request;
   const startMs = clock.monotonicMs();
   const recording = await openRecording({
@@ -98,10 +102,11 @@ export async function perform(
     say: (sentence) => request.progress.say?.(sentence),
     check: (result) => request.progress.check(result),
   };
-  const performance = new ScenarioRun(run, stateDir, logs, { ...request, progress }, clock, startMs);
+  const performance = new ScenarioRun(run, stateDir, logs, { ...request, progress }, clock, startMs, attempts);
   try {
     await performance.perform();
-    return interrupted.aborted ? null : redactor.redact(performance.result());
+    if (interrupted.aborted) return null;
+    return performance.isAbandoned ? 'retry' : redactor.redact(performance.result());
   } finally {
     await performance.close();
     unwatchLogs?.();
@@ -110,6 +115,9 @@ export async function perform(
 }
 
 class ScenarioRun {
+  /** Whether its start has failed, and another attempt replaces this one. */
+  isAbandoned = false;
+  readonly #attempts: StartAttempts;
   readonly #run: Run;
   readonly #request: ScenarioRequest;
   readonly #logs: LogFiles;
@@ -132,7 +140,16 @@ class ScenarioRun {
   /** Who called whom in a fair scenario, while the connections were still open. */
   #topology: ReportedTopology | null = null;
 
-  constructor(run: Run, stateDir: string, logs: LogFiles, request: ScenarioRequest, clock: Clock, startMs: number) {
+  constructor(
+    run: Run,
+    stateDir: string,
+    logs: LogFiles,
+    request: ScenarioRequest,
+    clock: Clock,
+    startMs: number,
+    attempts: StartAttempts,
+  ) {
+    this.#attempts = attempts;
     this.#run = run;
     this.#request = request;
     this.#logs = logs;
@@ -201,6 +218,7 @@ class ScenarioRun {
     const heal = () => void this.#run.faults.close();
     interrupted.addEventListener('abort', heal);
     await this.#startAndRun().finally(() => interrupted.removeEventListener('abort', heal));
+    if (this.isAbandoned) return;
     if (this.#request.scenario.isFair) {
       const isBaseline = this.#request.scenario.steps.every(
         ({ action }) => action.type !== 'fault' && action.type !== 'sequence',
@@ -209,6 +227,7 @@ class ScenarioRun {
       this.#topology = {
         ...topologyOf(this.#run),
         ...(this.#followsEtcd && { etcdUses: await this.#etcdUses() }),
+        ...(clustersWithOwnAddresses(this.#run).length > 0 && { hasOwnAddresses: true }),
         undeclared: await this.#run.undeclared(),
         ...(isBaseline && { openFiles: openFilesOf(this.#run, this.#stateDir) }),
         ...(containerData.length > 0 && { containerData }),
@@ -256,6 +275,14 @@ class ScenarioRun {
     await this.#actions.prepare(this.#request.redactor);
     if (this.#followsEtcd) await this.#run.relay?.calls.followEtcdClients([...this.#context.members.keys()]);
     if (!(await this.#start())) return;
+    const doubt = this.#attempts.doubt();
+    if (doubt !== null) this.#check(doubt);
+    const [unavailable] = faultsIn(this.#request.scenario.steps).flatMap(
+      (fault) => realAddressProblem(fault, this.#run.participants) ?? [],
+    );
+    if (unavailable !== undefined)
+      return this.#check(inconclusive('run', `the scenario has link faults, but ${unavailable}`));
+
     this.#etcdWaits = new EtcdWaits(this.#request.scenario.awaitEtcd, this.#context, () => this.#etcdUses());
     const idleCuts = await findIdleCuts(this.#context, () => this.#runSteps());
     if (this.#request.interrupted.aborted) return;
@@ -309,9 +336,8 @@ class ScenarioRun {
     if (failure === null && !interrupted.aborted && !this.#steps.hasStopped) failure = await this.#load.start();
     if (interrupted.aborted) return false;
     if (failure === null) return !this.#steps.hasStopped;
-    const { unled } = this.#startup;
-    if (unled !== undefined && this.#request.scenario.isFair && !this.#startup.wasInterrupted)
-      failure = await judgeUnledStart(failure, unled, this.#run.faults, this.#load);
+    if (failure.kind === 'start' && !this.#startup.wasInterrupted) failure = await this.#judgeFailedStart(failure);
+    if (this.isAbandoned) return false;
     if (this.#startup.wasInterrupted)
       failure = this.#context.stalls.excuse<CheckReport>({
         kind: 'recovery',
@@ -326,6 +352,29 @@ class ScenarioRun {
     // A crash of the application already explains why it is not ready.
     if (!this.#checks.some(({ kind }) => kind === failure.kind)) this.#check(failure);
     return false;
+  }
+
+  /** Resolves to the verdict on the start. Abandons this attempt if the relay may have kept a cluster from forming. */
+  async #judgeFailedStart(start: CheckReport): Promise<CheckReport> {
+    const { unled } = this.#startup;
+    const cluster = this.#startup.unformedCluster();
+    const hasTraffic = unled !== undefined && (await this.#run.faults.traffic(meshOf(unled.members))) > 0;
+    const isDirect = this.#run.participants.some(({ hasRealAddresses }) => hasRealAddresses);
+    const directPeers = isDirect && this.#attempts.peersAreReachable ? 'had their real addresses' : null;
+    const report =
+      unled !== undefined && this.#request.scenario.isFair
+        ? await judgeUnledStart(start, unled, hasTraffic ? 'exchanged traffic' : directPeers, this.#load)
+        : start;
+    if (cluster === undefined || !this.#attempts.mayRetry || this.#run.ending.aborted) return report;
+
+    // A failed assertion counts with any addresses.
+    const { assertions } = this.#context;
+    assertions.read();
+    if (assertions.tally.culprits.length > 0) return start;
+
+    this.isAbandoned = true;
+    this.#context.warn(this.#attempts.retry({ cluster, report, hasTraffic }));
+    return report;
   }
 
   #carryOut(steps: readonly Step[]): Promise<void> {

@@ -1,6 +1,6 @@
 /** Runs a scenario from the start of its cluster to the verdict. Nothing of it is left afterwards but the folder with the evidence. */
 
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { warning } from '../../base/notice.ts';
 import type { Redacted } from '../../base/redactor.ts';
@@ -20,16 +20,27 @@ import { perform } from './perform.ts';
 import type { ScenarioRequest } from './request.ts';
 import { recordingFileOf } from './request.ts';
 import { asRoot } from './startup/auth.ts';
+import { StartAttempts } from './startup/start-attempts.ts';
 
 type Ran = Result<Redacted<ScenarioResult>, Refusal | 'interrupted'>;
 
 /** Resolves to the result of the scenario. The user has already been told the error, unless it is `interrupted`. */
 export function runScenario(request: ScenarioRequest): Promise<Ran> {
-  return asRoot(request.scenario.cluster.auth, () => runHeadless(request));
+  return asRoot(request.scenario.cluster.auth, async () => {
+    const attempts = new StartAttempts(request.scenario.cluster.realAddresses);
+    for (let number = 1; ; number++) {
+      const ran = await runHeadless(request, attempts);
+      if (ran !== 'retry') return ran;
+      archiveLogs(request, `start-${number}`);
+    }
+  });
 }
 
-async function runHeadless(request: ScenarioRequest): Promise<Ran> {
-  const wanted = runOptionsOf(request.scenario, request.file, request.flags);
+async function runHeadless(request: ScenarioRequest, attempts: StartAttempts): Promise<Ran | 'retry'> {
+  const wanted = {
+    ...runOptionsOf(request.scenario, request.file, request.flags),
+    realAddresses: attempts.usesRealAddresses,
+  };
   const ran = await withHeadlessRun(wanted, request.report, async (run, { folders, stateDir }) => {
     run.supervisor.ownFolders(request.isTemporary ? [...folders, request.folder] : folders);
     const members = run.remote?.members.flatMap(({ spec: { name, etcdName } }) => [name, etcdName ?? name]);
@@ -39,21 +50,31 @@ async function runHeadless(request: ScenarioRequest): Promise<Ran> {
     if (mistakes.length > 0) return err('usage' as const);
     const result = await withLogs(run, request, async (logs) => {
       await request.viewer?.open(run);
-      let performed: Redacted<ScenarioResult> | null = null;
+      let performed: Redacted<ScenarioResult> | 'retry' | null = null;
       try {
-        performed = await perform(run, stateDir, logs, request, historyClock);
-        if (performed !== null) request.onResult?.(performed);
+        performed = await perform(run, stateDir, logs, request, historyClock, attempts);
+        if (performed !== null && performed !== 'retry') request.onResult?.(performed);
         return performed;
       } finally {
-        await request.viewer?.close(performed, recordingFileOf(request));
+        if (performed === 'retry') await request.viewer?.detach();
+        else await request.viewer?.close(performed, recordingFileOf(request));
       }
     });
+    if (result === 'retry') return result;
     if (result === null)
       return err(run.remote?.faults.unhealed.length ? ('failed' as const) : ('interrupted' as const));
     if (result.outcome !== 'passed' && run.remote === null && !request.discardsData) keepData(stateDir, request);
     return ok(result);
   });
   return ran.ok ? ran.value : ran;
+}
+
+/** Moves the logs of an abandoned start into a subfolder, so that the checks of the next start do not read them. */
+function archiveLogs({ folder }: ScenarioRequest, subfolder: string): void {
+  const logs = join(folder, 'logs');
+  mkdirSync(join(logs, subfolder), { recursive: true });
+  for (const entry of readdirSync(logs, { withFileTypes: true }))
+    if (entry.isFile()) renameSync(join(logs, entry.name), join(logs, subfolder, entry.name));
 }
 
 /** Copies what the members have written. The verdict is worth more, so it is only a warning if that fails. */

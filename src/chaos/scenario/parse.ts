@@ -176,6 +176,7 @@ function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {
       .join(' '),
     tls: tls ?? false,
     fsync: raw.fsync ?? true,
+    realAddresses: raw.realAddresses ?? null,
     auth: auth === true ? { password: passwordDefault } : auth || null,
     readyWithinMs: durationMs(readyWithin),
   };

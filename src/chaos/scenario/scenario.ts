@@ -85,6 +85,8 @@ export interface ClusterPlan {
   /** Null leaves authentication off. */
   readonly auth: AuthPlan | null;
   readonly remote: RemotePlan;
+  /** Without the tap: whether declared clusters bypass the relay. Null: only if they do not form behind it. */
+  readonly realAddresses: boolean | null;
   /** How long the members and the processes of the Procfile may take to be ready. */
   readonly readyWithinMs: number;
 }

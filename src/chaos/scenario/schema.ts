@@ -390,6 +390,12 @@ const clusterSchema = z.strictObject(
       .describe(
         'With endpoints: the commands that carry out faults, or kubectl, compose, or a file with such commands',
       ),
+    realAddresses: z
+      .boolean({ error: flagError })
+      .optional()
+      .describe(
+        'Without the tap: whether declared clusters bypass the relay, and get no link faults (default: after two failed starts)',
+      ),
     readyWithin: duration('How long members and processes may take to be ready (default 1m)').optional(),
   },
   { error: 'expected a cluster, as in { members: 3 }' },

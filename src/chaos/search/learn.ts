@@ -26,6 +26,7 @@ export async function learn(subject: Subject, lab: ProcessLab): Promise<Ran | nu
   lab.subject = { ...subject, awaitCalls: true, awaitEtcd: triesOnlyCalls(subject.scenario) ? undefined : true };
   const ms = idleRunMs(subject.scenario);
   const short = needsLongFirstRun(subject.scenario) ? null : await lab.run({ steps: [recovered] }, 'baseline');
+  lab.subject = { ...lab.subject, realAddresses: realAddressesOf(short) };
   const isEnough = short !== null && !lacksEvidence(short);
   const first = isEnough ? short : await lab.run({ steps: [{ wait: `${ms}ms` }, recovered] }, 'baseline');
   const topology = first?.result.topology;
@@ -37,12 +38,20 @@ export async function learn(subject: Subject, lab: ProcessLab): Promise<Ran | nu
   lab.subject = {
     ...subject,
     awaitCalls,
+    realAddresses: realAddressesOf(first),
     awaitEtcd: topology && awaitedEtcdOf(topology),
     raftLimitMs: topology && raftLimitMs(subject.scenario.expect, topology),
     infersTerms: infersTerms(topology?.participants ?? []),
     testsCluster: topology !== undefined && testedClusters(topology).length > 0,
   };
   return first;
+}
+
+/** Returns the value of `cluster.realAddresses` that repeats the last start of a run. Undefined if it has no effect. */
+function realAddressesOf(ran: Ran | null): boolean | undefined {
+  const topology = ran?.result.topology;
+  if (topology?.participants.some(({ hasRealAddresses }) => hasRealAddresses)) return true;
+  return topology?.hasOwnAddresses ? false : undefined;
 }
 
 /** Whether the run without faults shows a bug of a store or a cluster under test, and not a mistake of the set-up. */

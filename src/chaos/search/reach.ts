@@ -2,15 +2,15 @@
 
 import { listed } from '../../base/english.ts';
 import type { UndeclaredAddress } from '../../supervisor/observe/model.ts';
-import { commandCaller, groupOf } from '../../supervisor/participant.ts';
+import { commandCaller, groupOf, whyNoLinkFaults } from '../../supervisor/participant.ts';
 import { isLocalhost } from '../../supervisor/services/connection-string.ts';
 import { undeclaredLines } from '../../supervisor/services/undeclared.ts';
 import { newUses } from '../etcd-uses.ts';
-import type { ExplorePlan, Scenario } from '../scenario/scenario.ts';
-import { termGaps } from '../tested-clusters.ts';
+import { type ExplorePlan, essentialSequence, type Scenario, sequencePattern } from '../scenario/scenario.ts';
+import { termGaps, testedClusters } from '../tested-clusters.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { containerGaps } from './containers.ts';
-import { triesOnlyCalls } from './selection.ts';
+import { TrialSelection, triesOnlyCalls } from './selection.ts';
 
 /** Adds the calls, addresses and uses of etcd that only a later run has shown. Returns `known` if there are none. */
 export function withLaterRun(known: ReportedTopology, later: ReportedTopology): ReportedTopology {
@@ -68,6 +68,18 @@ function uncalledServices({ participants, calls }: ReportedTopology, { except }:
   return services.filter((name) => !except.includes(name) && !calls.some(({ server }) => server === name));
 }
 
+/** Returns the clusters whose real addresses rule out an essential cut, unless the user has left that cut out. */
+function uncutClusters(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
+  const selection = new TrialSelection(explore);
+  return testedClusters(topology).flatMap(({ name, members }) => {
+    const isolation = `partition --isolate leader leader:${name} ${name}`;
+    const isWanted = [isolation, `${isolation} ${sequencePattern} ${essentialSequence}`].some((terms) =>
+      selection.allows([terms]),
+    );
+    return isWanted && members.length > 1 && whyNoLinkFaults(members) !== null ? name : [];
+  });
+}
+
 /** Returns the servers outside the run whose data all trials would share. */
 export function sharedServers(
   { participants, undeclared = [] }: ReportedTopology,
@@ -94,10 +106,18 @@ export function gapsOf(topology: ReportedTopology, explore: ExplorePlan): readon
     );
   const lines = [...undeclaredLines(undeclaredOf(topology, explore))];
   const missed = [...missedServers(topology, explore), ...uncalledServices(topology, explore)];
-  if (missed.length > 0)
+  const uncut = uncutClusters(topology, explore);
+  if (uncut.length > 0)
     lines.push(
-      `The search cannot pass without faults on ${listed(missed, 'and')}, unless the scenario says:`,
-      `explore: { except: [${[...explore.except, ...missed].map((entry) => JSON.stringify(entry)).join(', ')}] }`,
+      `${whyNoLinkFaults(topology.participants)}. The search leaves out its cuts, slow links and election sequences.`,
+    );
+
+  const unreached = [...missed, ...uncut.map((name) => `the links of ${name}`)];
+  const except = [...explore.except, ...missed, ...uncut.map((name) => `partition ${name}`)];
+  if (unreached.length > 0)
+    lines.push(
+      `The search cannot pass without faults on ${listed(unreached, 'and')}, unless the scenario says:`,
+      `explore: { except: [${except.map((entry) => JSON.stringify(entry)).join(', ')}] }`,
     );
   return lines.length === 0 ? gaps : [...gaps, lines.join('\n')];
 }
@@ -107,6 +127,7 @@ export function reachPassBlockers(topology: ReportedTopology, explore: ExplorePl
   const missed = [
     ...missedServers(topology, explore).map((address) => `${address} (undeclared)`),
     ...uncalledServices(topology, explore).map((name) => `${name} (never called)`),
+    ...uncutClusters(topology, explore).map((name) => `the links of ${name} (real addresses)`),
   ];
   return missed.length === 0 ? [] : [`no faults on ${listed(missed, 'and')}`];
 }

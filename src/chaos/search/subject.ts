@@ -30,6 +30,8 @@ export interface Subject extends ScenarioFile {
   readonly awaitCalls?: Scenario['awaitCalls'];
   /** Used unless the file has this key. */
   readonly awaitEtcd?: Scenario['awaitEtcd'];
+  /** Without the tap: the addresses that the run without faults has settled on. Used unless the file has this key. */
+  readonly realAddresses?: boolean | undefined;
   /** Present if a Raft is under test: the limit of `expect.failover`, unless the file has that key. */
   readonly raftLimitMs?: number | undefined;
   /** A cluster is under test, so a workload gets `electionReads` unless the file has that key. */
@@ -108,7 +110,17 @@ function readyProbes(scenario: Scenario, plan: RunPlan): ReadonlyMap<string, obj
 
 /** Returns an ordinary scenario. */
 export function scenarioText(
-  { text, scenario, awaitCalls = [], awaitEtcd, raftLimitMs, testsCluster, infersTerms, consistency: current }: Subject,
+  {
+    text,
+    scenario,
+    awaitCalls = [],
+    awaitEtcd,
+    realAddresses,
+    raftLimitMs,
+    testsCluster,
+    infersTerms,
+    consistency: current,
+  }: Subject,
   {
     steps,
     setup = [],
@@ -142,6 +154,8 @@ export function scenarioText(
   const nodes = [...actions, ...steps].map((step) => stepNode(document, withTimeout(step), !isQuiet));
   if (setup.length > 0 && !document.has('setup')) document.set('setup', document.createNode([]));
   for (const step of setup) document.addIn(['setup'], document.createNode(step, { flow: true }));
+  if (realAddresses !== undefined && scenario.cluster.realAddresses === null)
+    document.setIn(['cluster', 'realAddresses'], String(realAddresses));
   if (listsFileCalls) document.set('fileCalls', 'true');
   if (consistency !== undefined && consistency !== consistencyOf(scenario)) {
     document.setIn(['expect', 'consistency'], consistency);

@@ -24,6 +24,7 @@ export class Relay {
   readonly tap: readonly string[] | null;
   /** The servers for which each caller has an address of its own. */
   readonly ownServers = new Map<string, Set<string>>();
+  readonly #callsByPort = new Map<number, Call>();
   #services: readonly Service[] = [];
   /** The addresses of each process's containers, as JSON. */
   readonly #published = new Map<string, string>();
@@ -43,7 +44,13 @@ export class Relay {
     const port = await this.#proxy.ask('portFor', call, address);
     if (!port.ok) throw new Error(port.error);
     this.ownServers.set(call.caller, (this.ownServers.get(call.caller) ?? new Set<string>()).add(call.server));
+    this.#callsByPort.set(port.value, call);
     return port.value;
+  }
+
+  /** Returns the call for which `portFor` has opened this port, if any. */
+  callAt(port: number): Call | undefined {
+    return this.#callsByPort.get(port);
   }
 
   /** See `RelayBackend.silence`. */

@@ -8,8 +8,9 @@ import {
   isInCluster,
   isRemoteMember,
   type Participant,
+  whyNoLinkFaults,
 } from '../../supervisor/participant.ts';
-import { namesOf, othersThan } from '../model/link-resolver.ts';
+import { endsOf, namesOf, othersThan } from '../model/link-resolver.ts';
 import type { LiveParticipant } from '../model/live-state.ts';
 import { TargetResolver, userIn } from '../model/target-resolver.ts';
 import { type FaultCommand, type Injection, isInjection } from '../table.ts';
@@ -97,6 +98,19 @@ export function tracedBy(command: Injection, participants: readonly Participant[
   // A command without a plan may fit later, when the run has been scaled.
   const mayBeHit = ({ name }: Participant) => !plans.ok || plans.value.some(({ targets }) => targets.includes(name));
   return participants.filter(hasDataFolder).filter(mayBeHit);
+}
+
+/** Returns why the command cannot work if it needs a link of a member with real addresses. Otherwise returns null. */
+export function realAddressProblem(command: Injection, participants: readonly Participant[]): string | null {
+  const reason = whyNoLinkFaults(participants);
+  if (reason === null || !isOnLinks(command)) return null;
+
+  const plans = possiblePlans(command, participants);
+  // The names that a sequence gives to members have no plan yet.
+  if (!plans.ok) return reason;
+
+  const ends = endsOf(plans.value.flatMap(({ links = [] }) => links));
+  return whyNoLinkFaults(participants.filter(({ name }) => ends.includes(name)));
 }
 
 /** Whether a run has to start with the relay for this command. */

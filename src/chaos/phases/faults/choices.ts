@@ -3,6 +3,7 @@
 import { shellWord } from '../../../base/shell-word.ts';
 import type { FaultKind, Harm, Sample } from '../../../faults/model/kind.ts';
 import { planFaults } from '../../../faults/planning/all-target.ts';
+import { realAddressProblem } from '../../../faults/planning/dry-run.ts';
 import { faultWords, parseFault } from '../../../faults/planning/parse.ts';
 import { isOnDisk } from '../../../faults/planning/plan.ts';
 import { faultKinds, type Injection, isInjection } from '../../../faults/table.ts';
@@ -44,6 +45,8 @@ export interface FaultChoice {
   readonly restarts?: readonly string[];
   /** It is never healed, so no trial can follow it on its stack. */
   readonly staysDown?: true;
+  /** Present if it needs a link that this run cannot reach: the reason for leaving it out. */
+  readonly whyUnavailable?: string;
   readonly aim: Aim;
   /** It is a step of the trial of routine operations. `ms` is a guess at its duration. */
   readonly operation?: { readonly ms: number };
@@ -119,8 +122,10 @@ export function choicesOf(topology: Topology): readonly FaultChoice[] {
       aim === null || hit.some(({ name }) => aim.names.includes(name)) ? hit : peersIn(topology, aim.group);
     const reopens = stores.filter((store) => kind.type === 'disk' && hasDataFolder(store) && !store.etcd?.isGenerated);
     const restarts = groupsOf((kind.ends === undefined ? reopens : hit).filter(isInCluster));
+    const whyUnavailable = realAddressProblem(parsed.value, topology.participants);
     return [
       {
+        ...(whyUnavailable !== null && { whyUnavailable }),
         ...(restarts.length > 0 && { restarts }),
         verb: kind.type,
         rank,

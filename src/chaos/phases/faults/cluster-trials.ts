@@ -55,6 +55,8 @@ export function clusterTrials(
       some.map(({ words }) => `"${words}"`),
       'and',
     );
+  // An unavailable fault prevents a pass, unless the user has left it out.
+  const waived = faults.filter((fault) => reasonOf(fault) !== fault.whyUnavailable);
   const stops = allowed.filter(({ verb }) => verb === 'stop');
   const lacksCommit = isRaft(members) && members.some(({ declared }) => declared?.hasCommit === false);
   return {
@@ -63,7 +65,7 @@ export function clusterTrials(
       fault: singleFault(choice, 0, { cluster: name, ...timesOf(choice, cluster, scenario) }),
     })),
     gaps: [
-      ...[...new Set(faults.flatMap((fault) => reasonOf(fault) ?? []))].map(
+      ...[...new Set(waived.flatMap((fault) => reasonOf(fault) ?? []))].map(
         (reason) =>
           `${name} can pass without ${wordsOf(faults.filter((fault) => reasonOf(fault) === reason))}: ${reason}`,
       ),

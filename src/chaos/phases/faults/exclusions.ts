@@ -31,6 +31,7 @@ export async function exclusionsOf(
   for (const choice of choices) {
     const forgetful = choice.restarts?.find((cluster) => volatile.includes(cluster));
     if (!selection.allows(termsOf(choice))) reasons.set(choice, leftOutByUser);
+    else if (choice.whyUnavailable !== undefined) reasons.set(choice, choice.whyUnavailable);
     else if (forgetful !== undefined)
       reasons.set(choice, `clusters.${forgetful}.persistent is false, so no member is restarted`);
     else if (choice.verb === 'kill' && !choice.staysDown && choice.aim.names.some((name) => spared.includes(name)))

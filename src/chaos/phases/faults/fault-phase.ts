@@ -71,6 +71,8 @@ export class FaultPhase implements BatchPhase<Move> {
   /** What the trial of routine operations leaves out. Null until that trial is planned. */
   #leftOutOperations: readonly string[] | null = null;
   readonly #slowReconnects = new Map<string, string>();
+  /** The detail of the first check that has missed progress under an unverified cut. A later pass does not clear it. */
+  #unverifiedCut: string | undefined;
   #topology: Topology = { participants: [], tasks: [], calls: [] };
 
   constructor(options: FaultPhaseOptions) {
@@ -177,6 +179,7 @@ export class FaultPhase implements BatchPhase<Move> {
 
   observe({ result }: Ran): void {
     this.#clusters.observe(result);
+    this.#unverifiedCut ??= result.checks.find(({ code }) => code === 'unverified-cut')?.detail;
     for (const [probe, text] of slowReconnects(this.#options.scenario, result)) this.#slowReconnects.set(probe, text);
   }
 
@@ -189,7 +192,11 @@ export class FaultPhase implements BatchPhase<Move> {
     return {
       ...(steered.length > 0 && { sequences: { planned: countOf(steered), reached } }),
       gaps,
-      passBlockers: [...passBlockers, ...etcdPassBlockers(this.#options.scenario, entries)],
+      passBlockers: [
+        ...passBlockers,
+        ...(this.#unverifiedCut === undefined ? [] : [this.#unverifiedCut]),
+        ...etcdPassBlockers(this.#options.scenario, entries),
+      ],
       caveats: [
         ...caveats,
         ...etcdCaveats(this.#options.scenario, this.#topology, entries),

@@ -154,10 +154,11 @@ export class Failovers implements Check {
     const what = problem ?? `the majority took over only after ${durationText(lastedMs)}`;
     const detail = `${cluster} made no progress within ${durationText(limitMs)} of ${fault.command}: ${what} (expect.failover sets the limit)`;
     const when = { fromMs, toMs: fromMs + lastedMs };
-    return this.#context.stalls.excuse<CheckReport>(
+    const missed = this.#context.stalls.excuse<CheckReport>(
       { kind: 'failover', outcome: 'failed', code: 'no-failover', detail, when },
       limitMs,
     );
+    return this.#context.faults.timeline.excuseUnverifiedCut(missed);
   }
 
   #endWatch(): void {

@@ -29,8 +29,17 @@ const harmfulStallMs = 1_000;
 
 export type ExpectContext = Pick<
   StepContext,
-  'clock' | 'interrupted' | 'members' | 'prefix' | 'expand' | 'variable' | 'poll' | 'start' | 'end' | 'stalls'
->;
+  | 'clock'
+  | 'interrupted'
+  | 'members'
+  | 'prefix'
+  | 'expand'
+  | 'variable'
+  | 'poll'
+  | 'start'
+  | 'end'
+  | 'stalls'
+> & { readonly faults: Pick<StepContext['faults'], 'timeline'> };
 
 /**
  * Resolves to the result of each expectation. All must be met by `endMs`, when a fault may be over. A command that
@@ -258,7 +267,9 @@ async function untilPassed(
     clock: context.clock,
   });
   const title = { kind: check.type === 'exec' ? 'command' : check.type, subject: targetOf(check) } as const;
-  return failures.excuse(failures.resultOf(title, problem, text), context.stalls);
+  const report = failures.excuse(failures.resultOf(title, problem, text), context.stalls);
+  // A wrong response is no lack of progress.
+  return report.failure?.type === 'unavailable' ? context.faults.timeline.excuseUnverifiedCut(report) : report;
 }
 
 /** The name of the check is printed before this. */

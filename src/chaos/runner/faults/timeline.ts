@@ -7,7 +7,7 @@ import type { Harm } from '../../../faults/model/kind.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';
 import type { FaultFacts } from '../../../supervisor/observe/model.ts';
-import type { CheckReport, FaultPeriod } from '../../result/result.ts';
+import type { CheckReport, CheckResult, FaultPeriod } from '../../result/result.ts';
 
 /** The longest retransmission timeout of Linux. */
 export const backOffMaxMs = 120_000;
@@ -28,7 +28,20 @@ export interface Heal {
   readonly backOffEndMs: number;
 }
 
+/** A time with unchanged faults on the links between members that have own addresses. */
+interface CutPeriod {
+  readonly fromMs: number;
+  /** Infinity while it lasts. */
+  toMs: number;
+  /** Returns null if the faults are known to have hit the intended links. */
+  whyUnverified(): string | null;
+}
+
+/** After a cut and TCP's back-off, members get this long to elect the leader that the cut has kept from them. */
+const electionAfterCutMs = 10_000;
+
 export class FaultTimeline {
+  readonly #cuts: CutPeriod[] = [];
   readonly #records = new Map<string, FaultRecord>();
   readonly #active = new Set<string>();
   readonly #absentMembers: () => readonly string[];
@@ -48,15 +61,42 @@ export class FaultTimeline {
 
   /**
    * Returns the verdict of a check of progress: inconclusive instead of failed while a member is absent, because the
-   * quorum is then unknown. Call this after the last heal. A check of safety must not call it: no absence excuses a
-   * lost write.
+   * quorum is then unknown, and under an unverified cut. Call this after the last heal. A check of safety must not call
+   * it: nothing excuses a lost write.
    */
   excuseMissedProgress(report: CheckReport): CheckReport {
     const { absent } = this;
-    if (report.outcome !== 'failed' || absent.length === 0) return report;
+    if (report.outcome !== 'failed' || absent.length === 0) return this.excuseUnverifiedCut(report);
 
     const reason = `no progress is required, because ${listed(absent, 'and')} may be missing from the cluster`;
     return { ...report, outcome: 'inconclusive', code: 'undecided', detail: `${report.detail}; but ${reason}` };
+  }
+
+  /**
+   * Makes missing progress inconclusive if a cut at that time may have hit other links than the intended ones. A failure
+   * that lasts long after the heal stands. Steps and checks can call this at any time, but never for safety.
+   */
+  excuseUnverifiedCut<T extends Pick<CheckResult, 'outcome' | 'detail' | 'when'>>(result: T): T {
+    const { outcome, when } = result;
+    if (outcome !== 'failed' || when === undefined) return result;
+
+    const overlapping = this.#cuts.filter(({ fromMs, toMs }) => fromMs < when.toMs && when.fromMs < toMs);
+    const [reason] = overlapping
+      .filter(({ fromMs, toMs }) => when.toMs <= toMs + Math.min(toMs - fromMs, backOffMaxMs) + electionAfterCutMs)
+      .flatMap((cut) => cut.whyUnverified() ?? []);
+    if (reason === undefined) return result;
+
+    const detail = `${result.detail}; but without the tap, the fault may have hit other links than the intended ones: ${reason}`;
+    return { ...result, outcome: 'inconclusive', code: 'unverified-cut', detail };
+  }
+
+  /** Begins a period for `excuseUnverifiedCut`, and returns the function that ends it. */
+  addCut(fromMs: number, whyUnverified: CutPeriod['whyUnverified']): (toMs: number) => void {
+    const cut = { fromMs, toMs: Number.POSITIVE_INFINITY, whyUnverified };
+    this.#cuts.push(cut);
+    return (toMs) => {
+      cut.toMs = toMs;
+    };
   }
 
   /** All faults so far, also those that commands have injected, in the order of their announcement. */

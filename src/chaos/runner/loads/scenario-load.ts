@@ -150,7 +150,11 @@ export class ScenarioLoad implements FailoverClient, MemberClient {
         excuseWriteGap(onClock(report, toRunClock), scenario.expect.writeGapMs, this.#context.stalls, (span) =>
           impact.lostMs(groups, span),
         ),
-      );
+      )
+      .map((report) => {
+        const isGap = report.outcome === 'failed' && report.code === 'write-gap';
+        return isGap ? this.#context.faults.timeline.excuseUnverifiedCut(report) : report;
+      });
   }
 
   async close(): Promise<void> {

@@ -85,7 +85,8 @@ const measuringCut: Injection = {
   messages: null,
 };
 
-function faultsIn(steps: readonly Step[]): readonly Injection[] {
+/** Returns the faults that these steps may inject. */
+export function faultsIn(steps: readonly Step[]): readonly Injection[] {
   return steps.flatMap(({ action }) => {
     if (action.type === 'sequence') return [measuringCut, ...faultsIn(action.steps)];
     if ('steps' in action) return faultsIn(action.steps);

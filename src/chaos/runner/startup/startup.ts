@@ -3,6 +3,7 @@
 import { dirname } from 'node:path';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { firstCluster } from '../../../run/first-cluster.ts';
+import { clustersWithOwnAddresses } from '../../../run/own-addresses.ts';
 import { readinessNow, untilReady } from '../../../run/ready.ts';
 import type { Run } from '../../../run/run.ts';
 import { leaderProblem, withClusters } from '../../../supervisor/observe/cluster-progress.ts';
@@ -47,6 +48,27 @@ export class Startup {
   /** Whether a kill has interrupted the first start of a process. A failure to start is then a failure to recover. */
   get wasInterrupted(): boolean {
     return this.#wasInterrupted || this.#killsInFirstPass.some((id) => this.#run.faults.firingOf(id) !== undefined);
+  }
+
+  /**
+   * After a failed start: returns the declared cluster that its own addresses may have kept from forming, if any. It
+   * has no leader, a member is not ready, or a task that depends on a member, such as a join, has not finished.
+   */
+  unformedCluster(): string | undefined {
+    const now = this.#run.observer.observation();
+    const { processes } = this.#run.supervisor;
+    return clustersWithOwnAddresses(this.#run).find((cluster) => {
+      const members = processes.filter(({ spec, starts }) => spec.participant.cluster === cluster && starts > 0);
+      const isMemberName = (name: string) => members.some(({ spec }) => spec.name === name);
+      const tasks = processes.filter(({ spec }) => spec.ready.type === 'finished' && spec.dependsOn.some(isMemberName));
+      const needed = [...members, ...tasks];
+      if (members.length === 0) return false;
+
+      // A process that exits before any connection to a member has a problem of its own, such as a wrong command.
+      if (this.failedProcess !== undefined)
+        return needed.includes(this.failedProcess) && now.calls?.some(({ server }) => isMemberName(server));
+      return readinessNow(needed).type !== 'ready' || leaderProblem(withClusters(now, [cluster])) !== null;
+    });
   }
 
   /** Resolves to what has not started, or to null. Stops early, with null, after an interrupt or a failed setup. */

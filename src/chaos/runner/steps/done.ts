@@ -19,8 +19,9 @@ export interface Done extends Verdict {
 }
 
 /** Returns the result of a step that has run out of time. */
-export function late({ stalls, clock }: StepContext, startMs: number, detail: string): Done {
-  return stalls.excuse<Done>({ outcome: 'failed', detail, when: { fromMs: startMs, toMs: clock.monotonicMs() } });
+export function late({ stalls, clock, faults }: StepContext, startMs: number, detail: string): Done {
+  const when = { fromMs: startMs, toMs: clock.monotonicMs() };
+  return faults.timeline.excuseUnverifiedCut(stalls.excuse<Done>({ outcome: 'failed', detail, when }));
 }
 
 /** Joins the results of one fault on each member of a name. */

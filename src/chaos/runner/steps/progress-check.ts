@@ -160,9 +160,10 @@ export class ProgressCheck implements Check {
   }
 
   #fail(code: CheckCode, detail: string, fromMs: number, limitMs: number): CheckReport {
-    const { clock, stalls } = this.#context;
+    const { clock, stalls, faults } = this.#context;
     const when = { fromMs, toMs: clock.monotonicMs() };
-    this.#report = stalls.excuse<CheckReport>({ kind: 'progress', outcome: 'failed', code, detail, when }, limitMs);
+    const missed = stalls.excuse<CheckReport>({ kind: 'progress', outcome: 'failed', code, detail, when }, limitMs);
+    this.#report = faults.timeline.excuseUnverifiedCut(missed);
     if (this.#report.outcome === 'failed') this.#context.noteViolation();
     return this.#report;
   }

@@ -14,6 +14,7 @@ import { clockMs } from '../../../../src/chaos/recording/recorder.ts';
 import { Program } from '../../../../src/chaos/runner/context/program.ts';
 import { Stalls } from '../../../../src/chaos/runner/context/stalls.ts';
 import { checkAnswers } from '../../../../src/chaos/runner/expect/answers.ts';
+import { FaultTimeline } from '../../../../src/chaos/runner/faults/timeline.ts';
 import type { StepExpectations } from '../../../../src/chaos/scenario/scenario.ts';
 import { rpcErrors, statusCode } from '../../../../src/etcd/grpc/status.ts';
 import { plainEndpoint } from '../../../../src/etcd/member-endpoint.ts';
@@ -53,6 +54,7 @@ function stageWith(url: string, interrupted = never): Parameters<typeof checkAns
     members: new Map([['etcd1', plainEndpoint(url)]]),
     stalls: new Stalls(historyClock),
     clock: historyClock,
+    faults: { timeline: new FaultTimeline() },
     variable: () => undefined,
     expand: (address) => address,
     poll: async () => ({ ...calm, processes: [facts(0)] }),

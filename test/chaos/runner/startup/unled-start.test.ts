@@ -25,7 +25,7 @@ it.each<[string, number, Result<string, string> | null, string]>([
     const { outcome, detail } = await judgeUnledStart(
       inconclusive('start', 'no leader'),
       log,
-      { traffic: async () => sent },
+      sent > 0 ? 'exchanged traffic' : null,
       { tryWrites: async () => written },
     );
     expect(`${outcome}: ${detail}`).toContain(verdict);
