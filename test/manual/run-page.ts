@@ -8,17 +8,20 @@ const root = join(import.meta.dirname, '../..');
 
 /** Runs the examples of a page in a new project that has clusterctl and copies of `files`. Rejects with the command that failed. */
 export async function runPage(page: string, env: NodeJS.ProcessEnv = {}, files: readonly string[] = []): Promise<void> {
-  const cwd = mkdtempSync(join(tmpdir(), 'clusterctl-page-'));
+  const parent = mkdtempSync(join(tmpdir(), 'clusterctl-page-'));
+  // The spaces break any command with an unquoted path. The state folder of a test is in TMPDIR.
+  const cwd = join(parent, 'my app');
+  const TMPDIR = join(parent, 'my tmp');
   try {
-    mkdirSync(join(cwd, 'node_modules'));
+    for (const folder of [join(cwd, 'node_modules'), TMPDIR]) mkdirSync(folder, { recursive: true });
     symlinkSync(root, join(cwd, 'node_modules/clusterctl'));
     for (const file of files) cpSync(file, join(cwd, basename(file)));
-    const own = { PATH: `${root}/bin:${process.env['PATH']}`, XDG_RUNTIME_DIR: cwd, XDG_STATE_HOME: cwd };
+    const own = { PATH: `${root}/bin:${process.env['PATH']}`, XDG_RUNTIME_DIR: parent, XDG_STATE_HOME: parent, TMPDIR };
     const text = readFileSync(join(root, page), 'utf8');
     writeFileSync(join(cwd, 'page.md'), await withFreePorts(text));
     await execa('node', [join(root, 'test/manual/run-page.mjs'), 'page.md'], { cwd, env: { ...env, ...own } });
   } finally {
-    rmSync(cwd, { recursive: true, force: true });
+    rmSync(parent, { recursive: true, force: true });
   }
 }
 

@@ -47,4 +47,4 @@ createServer(async ({ url }, response) => {
   } catch (error) {
     response.writeHead(503).end(`${error.message}\n`);
   }
-}).listen(process.env.PORT);
+}).listen(process.env.PORT, '127.0.0.1');
