@@ -1,4 +1,5 @@
 /** Changes the files of a member that is down, as crashes and bad disks do. Everything rejects with the OS error. */
+import { existsSync } from 'node:fs';
 import { constants, copyFile, mkdir, open, readdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -11,6 +12,18 @@ import { isProtected, lengthBytes, recordAt, tornRecord, type WalRecord } from '
  */
 export const damages = ['wal', 'database', 'snapshot', 'wipe'] as const;
 export type Damage = (typeof damages)[number];
+
+/**
+ * Fails if the member keeps its write-ahead log outside its data folder, as with `--wal-dir`. Faults change only the
+ * data folder, so the member would replay all that it is supposed to have lost.
+ */
+export function checkWalInDataDir(name: string, dataDir: string): Result<void, string> {
+  const member = join(dataDir, 'member');
+  const isElsewhere = existsSync(join(member, 'snap', 'db')) && !existsSync(join(member, 'wal'));
+  return isElsewhere
+    ? err(`${name} has no write-ahead log in ${dataDir}, and faults change no other folder: start it without --wal-dir`)
+    : ok(undefined);
+}
 
 /**
  * Leaves a record at the end of the log of which only the first sector was written. Nothing that was complete is lost.

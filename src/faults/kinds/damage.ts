@@ -8,7 +8,7 @@ import { flag, oneOf } from '../../base/json-check.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import { dropFaultNote, readFaultNote, undoDamage } from '../../supervisor/etcd/fault-notes.ts';
-import { type Damage, damage as damageFiles, damages } from '../etcd/member-files.ts';
+import { checkWalInDataDir, type Damage, damage as damageFiles, damages } from '../etcd/member-files.ts';
 import { alike, type CommandOn, defineEtcdFault, planOn } from '../model/kind.ts';
 import { type FaultTools, ownMember, processCalled, type Steps, success } from '../model/tools.ts';
 import { flagWords, oneFlagOf, only, targetField } from '../model/words.ts';
@@ -63,11 +63,15 @@ export const damage = defineEtcdFault<DamageCommand>({
     const name = resolver.expendable(command.target, command.isForced);
     return name.ok ? ok(planOn(name.value, command, `${name.value} ${texts[command.what]}`)) : name;
   },
-  // Data that are damaged twice could not be put back one fault at a time.
-  admit: (plan, tools, active) =>
-    alike(plan, active).length > 0
-      ? err(`the data of ${plan.process} are damaged already: heal that fault first`)
-      : admitUnlessRemoved(plan, tools, active),
+  admit(plan, tools, active) {
+    // Data that are damaged twice could not be put back one fault at a time.
+    if (alike(plan, active).length > 0)
+      return err(`the data of ${plan.process} are damaged already: heal that fault first`);
+    const { target, what } = plan.command;
+    const admitted = admitUnlessRemoved(plan, tools, active);
+    const hitsWal = what === 'wipe' || what === 'wal';
+    return admitted.ok && hitsWal ? checkWalInDataDir(target, ownMember(target, tools).dataDir) : admitted;
+  },
   keepsDown: () => true,
   // A member may need several starts until it is back in its cluster.
   explainsExit: ({ isMember }) => isMember,

@@ -18,6 +18,7 @@ import {
   writeFaultNote,
 } from '../../supervisor/etcd/fault-notes.ts';
 import { callOptions, clientOf, insist } from '../etcd/cluster-calls.ts';
+import { checkWalInDataDir } from '../etcd/member-files.ts';
 import { defineEtcdFault, type Plan, planOnCluster } from '../model/kind.ts';
 import { isAwake } from '../model/live-state.ts';
 import type { GeneratedMember } from '../model/processes.ts';
@@ -97,6 +98,9 @@ export const restore = defineEtcdFault<RestoreCommand>({
 function admit({ targets }: Plan, tools: FaultTools, active: readonly Plan[]): Outcome {
   const conflict = active.find(({ command }) => conflicts.includes(command.type));
   if (conflict !== undefined) return err(`${conflict.text}: heal that fault first`);
+  const walChecks = targets.map((name) => checkWalInDataDir(name, ownMember(name, tools).dataDir));
+  const refused = walChecks.find((check) => !check.ok);
+  if (refused !== undefined) return refused;
   const isWhole = targets.every((name) => processCalled(name, tools).cluster().peers.size === targets.length);
   return isWhole
     ? success
