@@ -7,6 +7,7 @@ import { pollUntil } from '../base/poll-until.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { defaultOptions, defaultProcfile, procfileOf, sourceOf, stateDirOf } from '../run/options.ts';
+import { repeatsTestFlags } from '../run/sharing/test-flags.ts';
 import { runVariable } from '../run/variables.ts';
 import { askSupervisor, type ControlAddress, mayListen } from '../supervisor/control/client.ts';
 import { type Origin, readOrigins } from '../supervisor/control/origin.ts';
@@ -251,13 +252,16 @@ function clientToken(flags: TargetValues): Result<string, string> {
 /** Returns the sources that the command may mean, the most likely first. */
 export function sourcesHere(flags: RunName): Source[] {
   const run = runOptions(flags);
+  const around = process.env[runVariable] ?? '';
+  // The number in a settings file is that of the development run.
+  const typed = flags['rpc-port'] === null ? { ...run, number: null } : run;
+  if (around !== '' && (!isNamed(flags) || repeatsTestFlags(typed, sourceOf(run), around)))
+    return [{ type: 'cluster', stateDir: around }];
   if (isNamed(flags)) {
     // If a settings file names a Procfile, --state-dir is the folder of a generated cluster, or of that Procfile's run.
     const isAmbiguous = run.procfile !== null && run.number === null && flags.procfile === null;
     return isAmbiguous ? [sourceOf({ ...run, procfile: null }), sourceOf(run)] : [sourceOf(run)];
   }
-  const around = process.env[runVariable] ?? '';
-  if (around !== '') return [{ type: 'cluster', stateDir: around }];
   const project = projectFolder();
   return [
     sourceOf({ ...run, procfile: resolve(project, procfileOf(run)) }),

@@ -124,7 +124,7 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
     if (task === null && startedNothing(result)) complain('no process could be started');
     if (result.failure !== null) complain(`${result.failure.name} ${describeExit(result.failure.exit)}`);
     await Promise.race([screen.flush(flushTimeoutMs), givenUp]);
-    if (run.remote?.faults.unhealed.length) return exitCode.failed;
+    if (run.refusal !== null || run.remote?.faults.unhealed.length) return exitCode.failed;
     return taskCode ?? exitCodeOf(result, flags['exit-code']);
   } finally {
     await run.close();

@@ -15,6 +15,15 @@ export const variableSections: readonly HelpSection[] = [
       ['CLUSTERCTL_ENDPOINTS', 'The client URLs of the etcd members, separated by commas'],
       ['CLUSTERCTL_STATE_DIR', 'The folder for the data of this run; it exists before a process starts'],
       ['CLUSTERCTL_RUN', 'In tests and scenarios: makes clusterctl commands act on this run'],
+      [
+        'CLUSTERCTL_RUN_FLAGS',
+        'In tests and scenarios: lets clusterctl commands recognize the -f or --members of this run',
+      ],
+      ['CLUSTERCTL_TEST_ENDPOINTS', 'In tests and scenarios: where etcdctl connects if it is given no endpoints'],
+      [
+        'CLUSTERCTL_ETCD_CHECK',
+        'In tests and scenarios: lets the run check the folders of an etcd that a script starts',
+      ],
       ['CLUSTERCTL_PROCESS', 'In the role check and the commands of a cluster: the name of the member'],
       [
         'MEMBER, NODE',

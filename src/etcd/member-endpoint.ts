@@ -32,3 +32,6 @@ export function httpEndpoint(endpoint: MemberEndpoint): MemberEndpoint {
 export function isSecure({ url }: MemberEndpoint): boolean {
   return /^(?:https|unixs):/.test(url);
 }
+
+/** Holds the endpoints that etcdctl uses inside a test if it is given none. */
+export const testEndpointsVariable = 'CLUSTERCTL_TEST_ENDPOINTS';

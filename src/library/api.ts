@@ -312,7 +312,8 @@ export interface Cluster extends AsyncDisposable {
   readonly tls: Certificates | null;
   /**
    * Variables for other programs: CLUSTERCTL_ENDPOINTS, CLUSTERCTL_PORT_…, and CLUSTERCTL_RUN, which makes clusterctl's
-   * commands act on this cluster. With `tls` also ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY.
+   * commands act on this cluster. With `tls` also ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY. If this program has
+   * inherited ETCDCTL_ENDPOINTS, that variable is included with the endpoints of this cluster.
    */
   readonly env: Readonly<Record<string, string>>;
 

@@ -13,6 +13,7 @@ import { etcdOptionOf } from '../run/process-endpoint.ts';
 import { untilReady } from '../run/ready.ts';
 import type { Resets } from '../run/reset.ts';
 import type { Run } from '../run/run.ts';
+import { callerEnv } from '../run/sharing/test-env.ts';
 import { notRestorable, restoreMembers } from '../run/snapshot.ts';
 import { besideRunEnv } from '../run/variables.ts';
 import { controlFolder, socketPath } from '../supervisor/control/path.ts';
@@ -177,7 +178,7 @@ async function readyMessage(run: Run, stateDir: string): Promise<Omit<HostReady,
     members: await membersOf(specs),
     load: await firstCluster(run),
     tls,
-    variables: besideRunEnv(specs, stateDir),
+    variables: { ...besideRunEnv(specs, stateDir), ...callerEnv(specs, run) },
   };
 }
 

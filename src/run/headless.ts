@@ -1,6 +1,6 @@
 /** Runs processes for a program instead of a person: without a screen, and beside any other run in the same folder. */
 import { warning } from '../base/notice.ts';
-import { ok, type Result } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import { Output } from '../supervisor/output/output.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
@@ -31,7 +31,8 @@ export async function withHeadlessRun<T>(
     const opened = await openRun(plan.value, { ...reader, output: noOutput(), style });
     if (!opened.ok) return opened;
     run = opened.value;
-    return ok(await use(run, isolated));
+    const result = await use(run, isolated);
+    return run.refusal === null ? ok(result) : err('failed');
   } finally {
     await Promise.resolve(run?.close()).finally(() => removeFolders(isolated, run, report));
   }

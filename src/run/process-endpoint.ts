@@ -26,6 +26,9 @@ export interface EndpointSource {
   readonly settings: EtcdSettings;
 }
 
+/** How an etcd is called. */
+export type EtcdCall = Pick<EndpointSource, 'command' | 'env' | 'cwd'>;
+
 /** Returns null if the process is not an etcd. The error says what is wrong with the settings. */
 export async function endpointOf(
   { command, env, cwd, port, settings }: EndpointSource,
@@ -40,11 +43,7 @@ export async function endpointOf(
 }
 
 /** Resolves to the settings of an etcd as it reads them itself. */
-export async function etcdOptionOf({
-  command,
-  env,
-  cwd,
-}: Pick<EndpointSource, 'command' | 'env' | 'cwd'>): Promise<EtcdOption> {
+export async function etcdOptionOf({ command, env, cwd }: EtcdCall): Promise<EtcdOption> {
   const given = commandOption(command, env);
   const file = given('config-file');
   return (file === null ? null : await etcdFileOption(resolve(cwd, file))) ?? given;

@@ -42,8 +42,10 @@ import { readyCheckOf } from './process-ready.ts';
 import { lifecycleSettings, processSettings, settingsEnv } from './process-settings.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
 import { withRelayedServices } from './services.ts';
+import type { SharingCheck } from './sharing/sharing-check.ts';
+import { withTestEnv } from './sharing/test-env.ts';
 import { unsetVariables } from './unset-variables.ts';
-import { certificateVariables, portVariables, unlessSet } from './variables.ts';
+import { certificateVariables, portVariables, runVariable, unlessSet } from './variables.ts';
 
 /** A spec, and what is needed to spawn it. */
 export interface Prepared {
@@ -73,6 +75,7 @@ export interface RunResources {
   /** Null unless the cluster runs elsewhere. */
   readonly remote: RemoteCluster | null;
   readonly services: ServiceMonitor;
+  readonly sharing: SharingCheck;
   /** The ports that this process may have claimed for the run. */
   readonly ports: Set<number>;
 }
@@ -146,7 +149,26 @@ export async function prepare(
     return { spec, process: await withRelayedServices(filled, plan.services, resources.relay), unset };
   };
   await Promise.all([resources.services.watch(plan.services), resources.relay?.setServices(plan.services)]);
-  return ok(await Promise.all(prepared.map(completed)));
+  return admitted(await Promise.all(prepared.map(completed)), starting, plan, resources.sharing);
+}
+
+/** Resolves to the processes with the variables of a test, or to everything that the test must not share. */
+async function admitted(
+  prepared: readonly Prepared[],
+  starting: readonly Spec[],
+  plan: RunPlan,
+  sharing: SharingCheck,
+): Promise<Result<readonly Prepared[], string>> {
+  const all = prepared.map(({ process }) => process);
+  const accepted: Prepared[] = [];
+  const refusals: string[] = [];
+  for (const one of prepared) {
+    const inTest = withTestEnv(one.process, one.spec, all, plan, (text) => sharing.warnOnce(text));
+    const process = await sharing.admit(inTest, starting.includes(one.spec));
+    if (process.ok) accepted.push({ ...one, process: process.value });
+    else refusals.push(process.error);
+  }
+  return refusals.length === 0 ? ok(accepted) : err(refusals.join('\n'));
 }
 
 function templatesOf(
@@ -241,6 +263,7 @@ async function processSpec(
     ...(hasTls && !isEtcd && certificateVariables(stateDir)),
     PATH: etcd.path,
     CLUSTERCTL_STATE_DIR: stateDir,
+    ...(options.isIsolated && { [runVariable]: stateDir }),
     ...spec.env,
     ...own,
     ...(options.isIsolated && isolatedData(spec.command, { ...environment, ...own }, dataDir, meant)),

@@ -18,6 +18,7 @@ import { removalOf } from './removed-members.ts';
 /** The part of a `Run` that waiting for its processes needs. */
 export interface WatchedRun {
   readonly supervisor: Supervisor;
+  readonly refusal?: string | null;
   listen(onOutput: (name: string, block: Buffer) => void, signal: AbortSignal): void;
   changed(timeoutMs: number): Promise<void>;
 }
@@ -57,6 +58,7 @@ export async function untilReady(
   const poll = async (): Promise<Result<Result<void, NotReady>, string>> => {
     const { processes, stopping, downServices } = run.supervisor;
     const readiness = readinessNow(only ?? processes);
+    if (run.refusal != null) return ok(err({ type: 'failed', reason: 'the test was refused', words: '' }));
     if (readiness.type === 'ready') return ok(ok(undefined));
     if (stopping) return ok(err({ type: 'failed', reason: 'ended before everything was ready', words: '' }));
     // With a restart policy, a removed member exits again and again.

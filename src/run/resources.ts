@@ -21,6 +21,7 @@ import type { RunResources } from './process-specs.ts';
 import { programsFolder } from './programs.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
 import type { Report } from './report.ts';
+import { SharingCheck } from './sharing/sharing-check.ts';
 
 export interface OpenResources extends RunResources {
   /** The state of the features that the relay and the tracers need, if the run has those. */
@@ -61,7 +62,9 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
   if (proxyWarning !== null) report(warning(proxyWarning));
   const ports = new Set<number>();
   const services = new ServiceMonitor();
+  const sharing = new SharingCheck(options, admin?.path ?? null, report);
   return ok({
+    sharing,
     etcds,
     admin,
     proxy,
@@ -73,6 +76,7 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
     ports,
     services,
     close: async () => {
+      sharing.close();
       services.close();
       await remote.value?.close();
       await within(proxy.close(), closeTimeoutMs);

@@ -54,6 +54,7 @@ import { explainRemovals } from './removed-members.ts';
 import type { Report } from './report.ts';
 import type { OpenResources } from './resources.ts';
 import { RunLogs } from './run-logs.ts';
+import { commandEnv } from './sharing/test-env.ts';
 import { unreachedVariables } from './unreached-variables.ts';
 import { runVariable } from './variables.ts';
 
@@ -81,6 +82,8 @@ export class Run {
   readonly remote: RemoteCluster | null;
   /** The in-flight requests that change the run. */
   readonly requests = new Activity();
+  /** Why the run has stopped itself: one of its processes would share data or a port with development. */
+  refusal: string | null = null;
   readonly #plan: RunPlan;
   readonly #report: Report;
   readonly #resources: OpenResources;
@@ -150,11 +153,13 @@ export class Run {
       {
         started: (spec, pid) => this.#started(spec, pid),
         exited: (spec, exit) => this.#exited(spec, exit),
+        mayStart: () => this.#mayStart(),
         changed: () => this.#changed(),
         // Nothing else would ever heal a cluster that runs elsewhere, so that gets all the time that it needs.
         ending: () => (remote === null ? healBeforeEnd(this.faults) : this.faults.close()),
       },
     );
+    resources.sharing.onRefused = (reason) => this.#refuse(reason);
     resources.services.onChanged = () => this.#servicesChanged();
     this.supervisor.servicesChanged(resources.services.facts);
     this.observer.watch(() => this.supervisor.processes);
@@ -371,10 +376,16 @@ export class Run {
     const { path } = this.#resources.etcds.usual;
     const ofRun = { ...this.remote?.variables, PATH: path, ...variables };
     // Without a Procfile, the files of the project apply only to the members.
-    if (options.procfile === null) return { ...process.env, ...ofRun };
+    if (options.procfile === null) return this.commandEnvironment({ ...process.env, ...ofRun });
     const base = { ...environment, ...ofRun };
     const settings = settingsEnv(config.defaults, base);
-    return { ...base, ...filledIn(settings, base), ...variables };
+    return this.commandEnvironment({ ...base, ...filledIn(settings, base), ...variables });
+  }
+
+  /** Returns `env`, changed so that etcdctl and clusterctl reach this run, which is a test. */
+  commandEnvironment(env: EnvironmentVariables): EnvironmentVariables {
+    const specs = this.supervisor.processes.map(({ spec }) => spec);
+    return commandEnv(env, specs, this.#plan);
   }
 
   /** Calls `listener` whenever a process exits. Its state is then still `running`, unless it was being stopped. */
@@ -478,6 +489,20 @@ export class Run {
     if (process !== undefined) for (const listener of this.#exitListeners) listener(process, exit);
   }
 
+  #refuse(reason: string): void {
+    if (this.refusal !== null) return;
+    this.refusal = reason;
+    this.#report(reason);
+    // The supervisor may be in the middle of a change.
+    queueMicrotask(() => this.stop());
+  }
+
+  /** A migration that waits for a member must not start before the member's folders have been checked. */
+  #mayStart(): boolean {
+    this.#resources.sharing.observe(this.supervisor.processes);
+    return this.refusal === null;
+  }
+
   #changed(): void {
     this.observer.changed();
     for (const { spec, containers } of this.relay === null ? [] : this.supervisor.processes)
@@ -494,6 +519,7 @@ export class Run {
   #reconcile(): void {
     this.#control?.reconcile();
     if (this.#resources.admin?.restore() === true) this.faults.rewriteOrders();
+    this.#resources.sharing.observe(this.supervisor.processes);
     this.#dataFolders.check(this.supervisor.processes);
     this.#logs.reconcile();
   }

@@ -1,6 +1,7 @@
 /** Decides what happens to each process when a running supervisor reads its files again. Pure. */
 
 import { referencedVariables } from '../base/expand.ts';
+import { testEndpointsVariable } from '../etcd/member-endpoint.ts';
 import { settingRows } from './config/setting-table.ts';
 import { endpointsVariable } from './etcd/endpoint.ts';
 import { joiningEnv } from './etcd/members.ts';
@@ -51,6 +52,8 @@ function programText(spec: ProcessSpec): string {
   const { command, cwd, env, tty, wrapper, generated } = spec;
   const isLeftOut = (name: string) =>
     name === endpointsVariable ||
+    name === testEndpointsVariable ||
+    (name === 'ETCDCTL_ENDPOINTS' && env[name] === env[testEndpointsVariable]) ||
     name.startsWith('CLUSTERCTL_PORT_') ||
     (generated !== null && (name === 'ETCD_INITIAL_CLUSTER' || Object.hasOwn(joiningEnv, name)));
   const variables = Object.entries(env).filter(([name, value]) => value !== undefined && !isLeftOut(name));

@@ -63,6 +63,8 @@ export interface RunWatcher {
   exited(spec: ProcessSpec, exit: Exit): void;
   /** The state of a process, or whether it is ready, may have changed. */
   changed(): void;
+  /** Called at each change, before waiting processes start. False keeps them waiting. */
+  mayStart?(): boolean;
   /**
    * All processes are about to be stopped. They get their signal when the promise resolves, or at once if it is null.
    */
@@ -210,7 +212,7 @@ export class Supervisor {
   }
 
   #changed(): void {
-    if (!this.#stopping) this.#processes.reconcile();
+    if (!this.#stopping && this.#watcher.mayStart?.() !== false) this.#processes.reconcile();
     this.#watcher.changed();
     if (!this.#running) return;
     this.#processes.removeLeft();

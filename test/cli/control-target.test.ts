@@ -1,13 +1,16 @@
-import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { sourcesHere, wordsNaming } from '../../src/cli/control-target.ts';
 import { valuesOf } from '../../src/cli/flags.ts';
 import { resolveSettings } from '../../src/cli/read-settings.ts';
 import { parseSettings } from '../../src/cli/settings-file.ts';
 import { targetFlags } from '../../src/cli/shared-flags.ts';
+import { defaultOptions } from '../../src/run/options.ts';
+import { testFlagsEnv } from '../../src/run/sharing/test-flags.ts';
 import { runVariable } from '../../src/run/variables.ts';
+import { noteOrigin } from '../../src/supervisor/control/origin.ts';
 import type { Source } from '../../src/supervisor/control/path.ts';
 import { parsed } from './command-line.ts';
 
@@ -54,6 +57,43 @@ describe('a command beside a `.foreman` that names a Procfile', () => {
     expect(await meant(...settings, '-p', '9000', 'status', '--state-dir', 'x')).toEqual([
       { type: 'number', number: 9000 },
     ]);
+  });
+});
+
+describe('a command inside `test -f P --members 3`', () => {
+  const test = cluster('/tmp/around');
+  let folder: string;
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'ctl-'));
+    const flags = testFlagsEnv({ ...defaultOptions, procfile: 'P', procfileCluster: { members: 3, flags: '' } });
+    const variables = { ...flags, [runVariable]: '/tmp/around', XDG_RUNTIME_DIR: folder, HOME: folder };
+    for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
+  });
+  afterEach(() => {
+    vi.unstubAllEnvs();
+    rmSync(folder, { recursive: true });
+  });
+
+  it.each([
+    ['-f ./P', test],
+    ['--members 3', test],
+    ['-f P --state-dir /tmp/around', test],
+    ['-f Other', procfile('Other')],
+    ['--members 1', cluster('.clusterctl')],
+    ['--members 3 --state-dir x', cluster('x')],
+    ['-f P -p 9000', { type: 'number', number: 9000 }],
+  ])('with %s means %j', async (flags, source) => {
+    expect(await meant('.goreman', '', ...flags.split(' '), 'status')).toEqual([source]);
+  });
+
+  it('with -f P means the test, although .goreman has the number of the development run', async () => {
+    expect(await meant('.goreman', 'port: 9000\n', 'status', '-f', 'P')).toEqual([test]);
+  });
+
+  it('with -f P means the run of P once the script has started it', async () => {
+    mkdirSync(join(folder, 'clusterctl'), { mode: 0o700 });
+    noteOrigin(join(folder, 'clusterctl'), procfile('P'), []);
+    expect(await meant('.goreman', '', 'status', '-f', 'P')).toEqual([procfile('P')]);
   });
 });
 

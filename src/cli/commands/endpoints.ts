@@ -6,7 +6,7 @@ import { clustersOf, electorateOf } from '../../supervisor/observe/cluster-progr
 import { isEtcd, type Member, type Observation } from '../../supervisor/observe/model.ts';
 import { defineCommand } from '../command.ts';
 import { failed } from '../complain.ts';
-import { askTarget, findSupervisorToShow } from '../control-target.ts';
+import { askTarget, findSupervisor, findSupervisorToShow } from '../control-target.ts';
 import { switchFlag } from '../flags.ts';
 import { printResult, wantsJson } from '../output.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
@@ -17,7 +17,8 @@ export const command = defineCommand({
   flags: { ...targetFlags, shell: switchFlag('Print a line for the shell to evaluate'), ...outputFlags },
   ignores: (_, flags) => (wantsJson(flags) ? { form: 'endpoints --json', flags: ['shell'] } : null),
   async run({ flags }) {
-    const target = await findSupervisorToShow(flags);
+    // Later commands write to the exported endpoints, so those must not be another project's.
+    const target = await (flags.shell ? findSupervisor(flags) : findSupervisorToShow(flags));
     if (!target.ok) return failed(target.error);
     const { pid, processes } = target.value.status;
     const isAnyDown = processes.some(({ clientUrl, ready }) => clientUrl !== null && !ready);

@@ -15,10 +15,12 @@ import { processSettings, settingsEnv } from '../../run/process-settings.ts';
 import { configFile, readConfig, withSharedTemplates } from '../../run/read-config.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import { readProcfile } from '../../run/read-procfile.ts';
+import { keptEtcdctlEnv } from '../../run/sharing/etcdctl-env.ts';
 import { unsetVariables } from '../../run/unset-variables.ts';
-import { portVariables, unlessSet } from '../../run/variables.ts';
+import { portVariables, runVariable, unlessSet } from '../../run/variables.ts';
 import { emptyConfig } from '../../supervisor/config/settings.ts';
 import { askSupervisor } from '../../supervisor/control/client.ts';
+import { realPath } from '../../supervisor/control/path.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
 import { filledIn, mentionedIn } from '../../supervisor/env-file/template.ts';
 import { findOnPath } from '../../supervisor/etcd/binary.ts';
@@ -115,6 +117,9 @@ export async function exec(
   const added = neighbourEnv(etcds, process.env[endpointsVariable])({ endpoint: null, env: set });
   const told = { ...set, ...added, ...unlessSet(portVariables(run?.status.processes ?? []), set) };
   const env = { ...madeCertificatesEnv(etcds), ...told, ...filledIn(templates, told) };
+  const isInTest = run !== null && run.status.source === realPath(process.env[runVariable] ?? '/');
+  const ownEnv = ofEntry === null ? {} : processSettings(instance, config, wanted).own.env;
+  const ofTest = isInTest ? keptEtcdctlEnv(env, 'ETCDCTL_ENDPOINTS' in ownEnv) : {};
   if (others.length > 0 && ofEntry === null && isUnknown(program, env.PATH)) {
     etcd.value.close();
     const near = suggest(program, others);
@@ -129,7 +134,7 @@ export async function exec(
   const ownFolder = settings.cwd === null ? undefined : resolve(dirname(configFile(wanted)), settings.cwd);
   const cwd = ofEntry === null ? here : ownFolder;
   const { runInForeground } = await import('../foreground.ts');
-  const child = runInForeground(file, rest, env, cwd);
+  const child = runInForeground(file, rest, { ...env, ...ofTest }, cwd);
   passSignalsOn(child);
   const code = await child.ended;
   etcd.value.close();

@@ -120,11 +120,12 @@ class CommandTask implements RunTask {
     return this.#interruptedBy === null ? code : signalCode(this.#interruptedBy);
   }
 
-  async #runCommand({ supervisor, ending }: Run): Promise<number> {
+  async #runCommand(run: Run): Promise<number> {
+    const { supervisor, ending } = run;
     const tag = supervisor.newTag();
     const outer = process.env[tagVariable] ?? '';
     const child = this.#start({
-      ...process.env,
+      ...run.commandEnvironment(process.env),
       ...runVariables(supervisor.processes, this.#run.stateDir),
       ...madeCertificatesEnv(supervisor.processes.map(({ spec }) => spec)),
       [tagVariable]: outer === '' ? tag : `${outer}/${tag}`,

@@ -18,7 +18,8 @@ export function locateDataFolder(path: string, stateDir: string): DataFolder {
   return { path, realPath, isInStateDir: isWithin(resolveLinks(stateDir), realPath) };
 }
 
-function resolveLinks(path: string): string {
+/** Returns an absolute path without links. The path need not exist. */
+export function resolveLinks(path: string): string {
   return tryOr(() => realpathSync.native(path), null) ?? join(resolveLinks(dirname(path)), basename(path));
 }
 

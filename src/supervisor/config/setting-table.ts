@@ -63,6 +63,11 @@ const settingTable = {
   },
   data: { schema: (from) => from.dataFolder, reload: 'derived' },
   notData: { schema: (from) => from.notData, reload: 'adjust' },
+  shareData: {
+    schema: (from) =>
+      from.flag('Whether tests may use and change its data outside their state folder (default: false)'),
+    reload: 'adjust',
+  },
   observeContainers: {
     schema: (from) =>
       from.flag('Whether stops and faults reach the containers that it runs with docker (default: true)'),

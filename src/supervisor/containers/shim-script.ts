@@ -1,11 +1,10 @@
 /** The script that stands in for `docker` and `docker-compose`. It is the same for all runs. Pure. */
+import { leaveShimFolder } from '../process/shims.ts';
 
 export type ClientProgram = 'docker' | 'docker-compose';
 
 /** Names the folder of a process's socket. Without it, a shim runs the client directly. */
 export const clientFolderVariable = 'CLUSTERCTL_DOCKER';
-/** How the name of each folder of shims begins. */
-export const shimFolderPrefix = 'clusterctl-shims-';
 
 /** The Compose project that a probe lists. It never has a container. */
 export const probeProject = 'clusterctl-probe';
@@ -55,15 +54,9 @@ const probes: Readonly<Record<ClientProgram, string>> = {
  * engine, its context has a unix socket, and a probe has passed through. Every other client costs no further process.
  * A subcommand that is misread leaves the client unobserved, so that faults are refused.
  */
-export function shimScript(program: ClientProgram, shell: string): string {
+export function shimScript(program: ClientProgram): string {
   const { socket, called, unreachable, announcement, acceptance, buildxStore } = clientFiles;
-  const script = `#!${shell}
-__rest=$PATH: PATH=
-while [ -n "$__rest" ]; do
-  case \${__rest%%:*} in */${shimFolderPrefix}*/*) ;; *) PATH=$PATH\${__rest%%:*}: ;; esac
-  __rest=\${__rest#*:}
-done
-PATH=\${PATH%:}
+  const script = `${leaveShimFolder}
 __folder=\${${clientFolderVariable}-} __command=${program === 'docker' ? '' : "'compose '"}
 __socket=unix://$__folder/${socket} __client=$__folder/$$
 

@@ -14,11 +14,20 @@ export interface Origin {
   readonly folders: readonly string[];
 }
 
+/** Describes the test that a program runs in. */
+export const testFlagsVariable = 'CLUSTERCTL_RUN_FLAGS';
+
 const extension = '.from';
 
 /** Notes that this process runs the source, and was started from these folders. Throws the error of the system. */
 export function noteOrigin(controlFolder: string, source: Source, folders: readonly string[]): void {
-  const note = { ...source, pid: process.pid, folders, stateHome: process.env['XDG_STATE_HOME'] };
+  const note = {
+    ...source,
+    pid: process.pid,
+    folders,
+    stateHome: process.env['XDG_STATE_HOME'],
+    test: process.env[testFlagsVariable],
+  };
   writeFileSync(noteFile(controlFolder, source), JSON.stringify(note), { mode: 0o600 });
   publishControlFolder(controlFolder);
 }
@@ -38,9 +47,18 @@ export function readOrigins(): Origin[] {
 
 /** Returns the XDG_STATE_HOME of the source's last run, if it had one. Its log history is there. */
 export function stateHomeOf(source: Source): string | undefined {
+  return notedText(source, 'stateHome');
+}
+
+/** Returns the description of the test whose script has started the source's last run, if one has. */
+export function testOf(source: Source): string | undefined {
+  return notedText(source, 'test');
+}
+
+function notedText(source: Source, field: string): string | undefined {
   return searchedFolders()
-    .map((folder) => parseObject(readIfThere(noteFile(folder, source)))?.['stateHome'])
-    .find((home) => typeof home === 'string');
+    .map((folder) => parseObject(readIfThere(noteFile(folder, source)))?.[field])
+    .find((value) => typeof value === 'string');
 }
 
 function noteFile(controlFolder: string, source: Source): string {

@@ -16,6 +16,7 @@ const socketBytesMax = 103;
 const suffix = '.admin';
 
 export interface AdminFolder {
+  readonly path: string;
   /** Returns the socket's path for the process of this name. It is short enough for the kernel and stays the same for the whole run. */
   socketOf(name: string): string;
   /** Makes the folder again if it is gone, as after a logout. Returns true if it did; the folder is empty then. Never throws. */
@@ -36,7 +37,7 @@ export function openAdminFolder(): Result<AdminFolder, string> {
     remove(folder);
     giveUpOwnPath(folder);
   };
-  return ok({ socketOf: (name) => socketIn(folder, name), restore: () => restore(folder), close });
+  return ok({ path: folder, socketOf: (name) => socketIn(folder, name), restore: () => restore(folder), close });
 }
 
 function restore(folder: string): boolean {

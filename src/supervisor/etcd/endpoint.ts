@@ -113,15 +113,21 @@ export function proxyAddress(command: string, env: EnvironmentVariables): string
 /** Reads flags as etcd does: from the command line, and where that does not set them, from the environment. */
 export function commandOption(command: string, env: EnvironmentVariables): EtcdOption {
   return (flag) => {
-    const value = new RegExp(`\\s--?${flag}(?:=|\\s+)(?:'([^']*)'|"([^"]*)"|([^\\s'"]+))`, 'g');
-    // If a flag is there twice, the last one counts.
-    const [, quoted, doubled, bare] = [...command.matchAll(value)].at(-1) ?? [];
-    if (quoted !== undefined) return quoted;
-    const given = doubled ?? bare;
-    if (given !== undefined) return expanded(given, env);
+    // If a flag is there twice, the last one counts. A quote may open before the flag, as in '--name=a b'.
+    const found = [...command.matchAll(new RegExp(`\\s(?:(['"]?)--?${flag}=|--?${flag}\\s+)`, 'g'))].at(-1);
+    const given = found && firstWord((found[1] ?? '') + command.slice(found.index + found[0].length), env);
     // An empty variable sets nothing.
-    return (assigned(command, variableOf(flag)) ?? env[variableOf(flag)]) || null;
+    return given ?? ((assigned(command, variableOf(flag), env) ?? env[variableOf(flag)]) || null);
   };
+}
+
+/** Returns the value of the shell word with which a text begins, such as `"$HOME"/data`. Null if there is none. */
+function firstWord(text: string, env: EnvironmentVariables): string | null {
+  const parts = [...text.matchAll(/'([^']*)'|"([^"]*)"|\\(.)|([^\s'"\\;&|<>]+)/gy)];
+  const values = parts.map(
+    ([, quoted, doubled, escaped, bare = '']) => quoted ?? escaped ?? expanded(doubled ?? bare, env),
+  );
+  return values.length === 0 ? null : values.join('');
 }
 
 /** Replaces `$NAME`, `${NAME}` and `${NAME:-default}` as a shell does. */
@@ -134,9 +140,9 @@ function variableOf(flag: string): string {
 }
 
 /** Returns the value of `NAME=value` before the program. */
-function assigned(command: string, name: string): string | null {
-  const [, quoted, bare] = new RegExp(`(?:^|\\s)${name}=(?:['"]([^'"]*)['"]|(\\S+))`).exec(command) ?? [];
-  return quoted ?? bare ?? null;
+function assigned(command: string, name: string, env: EnvironmentVariables): string | null {
+  const found = new RegExp(`(?:^|\\s)${name}=`).exec(command);
+  return found && firstWord(command.slice(found.index + found[0].length), env);
 }
 
 /** Reads flags from a config file. With such a file, etcd looks at nothing else. `content` is the parsed YAML. */

@@ -159,11 +159,14 @@ const defaultPorts = { 'listen-client-urls': 2379, 'listen-peer-urls': 2380 } as
 const namesElsewhere = /[$`]|\s(?:gateway|grpc-proxy|help|--?version|--?h(?:elp)?)\b/;
 
 /**
- * Returns the addresses in the flags or environment of an etcd, or its defaults. Addresses in a config file are not found. Ports that do not
- * exist are left out: etcd itself reports them.
+ * Returns the addresses in the flags or environment of an etcd, or its defaults. For a config file, pass its `option`.
+ * Ports that do not exist are left out: etcd itself reports them.
  */
-export function listenUrlsOf(command: string, env: EnvironmentVariables): ListenUrl[] {
-  const option = commandOption(command, env);
+export function listenUrlsOf(
+  command: string,
+  env: EnvironmentVariables,
+  option = commandOption(command, env),
+): ListenUrl[] {
   return (['listen-client-urls', 'listen-peer-urls'] as const).flatMap((flag): ListenUrl[] => {
     const urls = option(flag) ?? '';
     if (urls === '' && !namesElsewhere.test(command) && (option('config-file') ?? '') === '') {

@@ -29,6 +29,8 @@ const isLost: Readonly<Record<Key, (settings: Settings, target: Target) => boole
   data: () => false,
   notData: () => false,
   observeContainers: () => false,
+  // This concerns only tests.
+  shareData: () => false,
   autostart: ({ autostart }) => autostart === false,
   ready: ({ ready }, { format, inEtcdImage }) =>
     ready !== null && (isEngine(format) ? inEtcdImage : ready.type !== 'started' && ready.type !== 'finished'),

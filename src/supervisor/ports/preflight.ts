@@ -39,13 +39,13 @@ export async function portConflicts(
       ({ name, variable, port }) => `port ${port}, the ${variable} of ${name}, is in use${holderText(port)}: ${advice}`,
     );
   const busy = await Promise.all(
-    etcds.map(async ({ name, command, env }) => [name, await busyUrls(command, env)] as const),
+    etcds.map(async ({ name, command, env }) => [name, await busyUrls(listenUrlsOf(command, env))] as const),
   );
   return { refused: new Map(busy.filter(([, reasons]) => reasons.length > 0)), warnings };
 }
 
-async function busyUrls(command: string, env: ProcessSpec['env']): Promise<readonly string[]> {
-  const urls = listenUrlsOf(command, env);
+/** Resolves to an error for each address that is in use. */
+export async function busyUrls(urls: readonly ListenUrl[]): Promise<readonly string[]> {
   const busy = await Promise.all(urls.map(async (url) => ((await staysTaken(url)) ? [url] : [])));
   return busy.flat().map(({ port, flag, isDefault }) => {
     const of = isDefault ? `, etcd's default for --${flag},` : ` of --${flag}`;

@@ -9,6 +9,7 @@ import type { ShellPlace } from '../../../base/shell.ts';
 import type { MemberEndpoint } from '../../../etcd/member-endpoint.ts';
 import { relayedCommand } from '../../../run/command-route.ts';
 import type { Run } from '../../../run/run.ts';
+import { followingEndpoints } from '../../../run/sharing/etcdctl-env.ts';
 import { besideRunEnv, withVariables } from '../../../run/variables.ts';
 import type { Observation } from '../../../supervisor/observe/model.ts';
 import { etcdHealth } from '../../../supervisor/ready/attempt.ts';
@@ -226,14 +227,15 @@ export class StepContext {
   startAppending(command: string, name: string, env: EnvironmentVariables = {}, place?: ShellPlace): Program {
     const { run, cwd, logs } = this.#options;
     const tag = run.supervisor.newTag();
+    const base = place?.env ?? run.sharedEnvironment(this.#variables());
     const program = new Program(
       {
         command,
         cwd: place?.cwd ?? cwd,
         env: {
-          ...(place?.env ?? run.sharedEnvironment(this.#variables())),
+          ...base,
           ...this.assertions.open(name, tag),
-          ...env,
+          ...followingEndpoints(base, env),
         },
         log: join(logs, `${name}.log`),
         tag,

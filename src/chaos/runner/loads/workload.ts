@@ -10,6 +10,7 @@ import { err, ok, type Result } from '../../../base/result.ts';
 import { runShell } from '../../../base/shell.ts';
 import { isInjection } from '../../../faults/table.ts';
 import { seenBy } from '../../../run/own-addresses.ts';
+import { followingEndpoints } from '../../../run/sharing/etcdctl-env.ts';
 import { portVariables } from '../../../run/variables.ts';
 import { selectorsOf } from '../../../supervisor/participant.ts';
 import { addressVariables } from '../../../supervisor/process/address-variables.ts';
@@ -196,14 +197,15 @@ function startClient(
   const log = join(place.logs, `client-of-${node}.log`);
   const errors = openSync(log, 'a');
   const logStart = fstatSync(errors).size;
+  const shared = run.sharedEnvironment(place.variables);
   const shell = runShell(way.launcher === undefined ? command : 'exec "$@"', {
     cwd: place.cwd,
     env: taggedEnvironment(
       {
         PYTHONUNBUFFERED: '1',
-        ...run.sharedEnvironment(place.variables),
+        ...shared,
         ...assertions.open(`client-of-${node}`, tag),
-        ...way.env,
+        ...followingEndpoints(shared, way.env),
       },
       tag,
     ),

@@ -4,6 +4,7 @@ import { commandOf, inheritedFlags, nameOf } from '../../../base/cobra/command.t
 import type { FlagTable } from '../../../base/cobra/flags.ts';
 import { assignFlag, type ParsedFlags } from '../../../base/cobra/parse-flags.ts';
 import { goQuote } from '../../../base/go/quote.ts';
+import { testEndpointsVariable } from '../../../etcd/member-endpoint.ts';
 import { badArguments, exitCode, Failure } from '../cobra/failure.ts';
 import type { Log } from '../cobra/log.ts';
 import type { Call } from '../cobra/program.ts';
@@ -19,6 +20,7 @@ export function withEnvironment({ path, parsed, host }: Call, log: Log): ParsedF
   let merged = parsed;
   for (const [variable, value = ''] of Object.entries(host.env)) {
     const name = names.get(variable);
+    if (name === 'endpoints' && parsed.given.has(name) && hasTestEndpoints(host)) continue;
     if (name !== undefined && parsed.given.has(name)) {
       log.fatal(
         'conflicting environment variable is shadowed by corresponding command-line flag (either unset environment variable or disable flag))',
@@ -31,6 +33,11 @@ export function withEnvironment({ path, parsed, host }: Call, log: Log): ParsedF
       log.warn('unrecognized environment variable', { 'environment-variable': `${variable}=${value}` });
   }
   return merged;
+}
+
+/** Whether a test has set ETCDCTL_ENDPOINTS in place of the developer's value. That is only a default. */
+export function hasTestEndpoints({ env }: Call['host']): boolean {
+  return env[testEndpointsVariable] !== undefined && env[testEndpointsVariable] === env[variableOf('endpoints')];
 }
 
 export function variableOf(flag: string): string {

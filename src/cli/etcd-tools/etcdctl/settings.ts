@@ -11,7 +11,7 @@ import { badArguments, exitCode, Failure } from '../cobra/failure.ts';
 import type { Host } from '../cobra/host.ts';
 import { Log } from '../cobra/log.ts';
 import type { Call } from '../cobra/program.ts';
-import { variableOf, withEnvironment } from './environment.ts';
+import { hasTestEndpoints, variableOf, withEnvironment } from './environment.ts';
 import { type clusterFlags, type GlobalFlags, type OutputFormat, outputFormats } from './flags.ts';
 
 export interface Settings {
@@ -30,7 +30,9 @@ export async function readSettings(call: Call): Promise<Settings> {
   const { host, path } = call;
   const { values, given } = withEnvironment(call, new Log(host, 'json', 'etcdctl/environment.ts'));
   const typed = values as unknown as GlobalFlags; // they were parsed by the table of that type
-  const defaults: Readonly<Record<string, unknown>> = await folderDefaults(path, given);
+  const isOfTest = hasTestEndpoints(host) && host.env['ETCDCTL_ENDPOINTS'] === host.env['CLUSTERCTL_ENDPOINTS'];
+  const chosen = { has: (flag: string) => (flag === 'endpoints' && isOfTest ? call.parsed.given : given).has(flag) };
+  const defaults: Readonly<Record<string, unknown>> = await folderDefaults(path, chosen);
   const flags = { ...typed, ...defaults };
   if (flags.debug) {
     for (const [name, flag] of Object.entries(inheritedFlags(path)).sort(([a], [b]) => (a < b ? -1 : 1)))

@@ -1,0 +1,103 @@
+/**
+ * Leads a plain `etcdctl` in a test to the test's cluster.
+ *
+ * ETCDCTL_ENDPOINTS cannot simply be set, because etcdctl refuses `--endpoints` beside it. Nor can it be removed,
+ * because applications read it too. So a shim sets it for each call that names no endpoints, and a value that was meant
+ * for development is replaced. For example, if the shell has `ETCDCTL_ENDPOINTS=dev:2379`:
+ *
+ *   etcdctl get a                              reaches the test's cluster
+ *   etcdctl --endpoints other:2379 get a       reaches other
+ *   ETCDCTL_ENDPOINTS=dev:2379 etcdctl get a   reaches dev
+ */
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { testEndpointsVariable } from '../../etcd/member-endpoint.ts';
+import { endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
+import { installShims, leaveShimFolder, withShims } from '../../supervisor/process/shims.ts';
+import { bundledFolders } from '../bundled-folders.ts';
+
+type Variables = Readonly<Record<string, string>>;
+
+const localAddress = /^(?:https?:\/\/)?(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\]):(\d+)\/?$/;
+
+/**
+ * Returns the variables that make `endpoints` the default of etcdctl in `env`. An ETCDCTL_ENDPOINTS that has only
+ * addresses `ofRun` stays, since the user has chosen a member or a proxy of the test.
+ */
+export function endpointsEnv(env: EnvironmentVariables, endpoints: string, ofRun: readonly string[]): Variables {
+  const inherited = env['ETCDCTL_ENDPOINTS'];
+  if (inherited === undefined) return { [testEndpointsVariable]: endpoints };
+  const chosen = areAllAmong(inherited, ofRun) ? inherited : endpoints;
+  return { [testEndpointsVariable]: chosen, ETCDCTL_ENDPOINTS: chosen };
+}
+
+/** Whether each of these comma-separated endpoints is one of the addresses, however it spells the loopback host. */
+export function areAllAmong(endpoints: string, addresses: readonly string[]): boolean {
+  const keyOf = (address: string): string => localAddress.exec(address)?.[1] ?? address.replace(/^\w+:\/\//, '');
+  const keys = addresses.map(keyOf);
+  return endpoints.split(',').every((endpoint) => keys.includes(keyOf(endpoint.trim())));
+}
+
+/** Returns `changes` for `env`, completed so that etcdctl follows a new CLUSTERCTL_ENDPOINTS, as for `on: leader`. */
+export function followingEndpoints(env: EnvironmentVariables, changes: EnvironmentVariables): EnvironmentVariables {
+  const endpoints = changes[endpointsVariable];
+  const current = env[testEndpointsVariable];
+  if (endpoints === undefined || current === undefined) return changes;
+  return {
+    [testEndpointsVariable]: endpoints,
+    ...(env['ETCDCTL_ENDPOINTS'] === current && { ETCDCTL_ENDPOINTS: endpoints }),
+    ...changes,
+  };
+}
+
+/**
+ * Returns the variables that keep etcdctl on the test around this process, although `exec` has read the project's
+ * files into `env` again. `isSetByEntry`: the command is an entry whose own settings have ETCDCTL_ENDPOINTS.
+ */
+export function keptEtcdctlEnv(env: EnvironmentVariables, isSetByEntry: boolean): EnvironmentVariables {
+  const endpoints = process.env[testEndpointsVariable];
+  if (endpoints === undefined) return {};
+  const isReplaced = env['ETCDCTL_ENDPOINTS'] !== undefined && !isSetByEntry;
+  return {
+    PATH: pathWithEtcdctl(env['PATH'] ?? '') ?? env['PATH'],
+    ETCDCTL_DISCOVERY_SRV: process.env['ETCDCTL_DISCOVERY_SRV'],
+    ...(isReplaced && { ETCDCTL_ENDPOINTS: process.env['ETCDCTL_ENDPOINTS'] ?? endpoints }),
+  };
+}
+
+/** Returns a PATH that begins with the shim, or null if no temporary folder can hold programs. */
+export function pathWithEtcdctl(path: string): string | null {
+  const bundled = bundledFolders();
+  const shims = installShims({ etcdctl: scriptFor(bundled.ok ? `${bundled.value.last}/etcdctl` : 'etcdctl') });
+  return shims === null ? null : withShims(shims, path);
+}
+
+/** The shim executes the next etcdctl on the PATH, or else the `bundled` one. */
+function scriptFor(bundled: string): string {
+  return `_clusterctl_path=$PATH
+${leaveShimFolder}
+_clusterctl_program=$(command -v etcdctl) || _clusterctl_program=${shellWord(bundled)}
+_clusterctl_test=\${${testEndpointsVariable}-} _clusterctl_last=
+_clusterctl_default=$_clusterctl_test
+# etcdctl's own default is one of the test's members.
+case \${ETCDCTL_ENDPOINTS+set},$_clusterctl_test, in ,*http://localhost:2379,* | ,*http://127.0.0.1:2379,*) _clusterctl_default= ;; esac
+
+for _clusterctl_word; do
+  case $_clusterctl_word in
+    --) break ;;
+    --endpoints | --endpoints=* | --discovery-srv | --discovery-srv=* | -d | -d=*) _clusterctl_default= ;;
+    # A snapshot comes from exactly one member.
+    save) [ "$_clusterctl_last" != snapshot ] || _clusterctl_default=\${_clusterctl_default%%,*} ;;
+    # These run a command, which needs the shim too.
+    lock | watch) PATH=$_clusterctl_path ;;
+  esac
+  case $_clusterctl_word in snapshot) _clusterctl_last=$_clusterctl_word ;; esac
+done
+
+if [ -n "$_clusterctl_test" ] && [ "\${ETCDCTL_ENDPOINTS:-$_clusterctl_test}" = "$_clusterctl_test" ]; then
+  unset ETCDCTL_ENDPOINTS
+  [ -z "$_clusterctl_default" ] || export ETCDCTL_ENDPOINTS="$_clusterctl_default"
+fi
+exec "$_clusterctl_program" "$@"
+`;
+}

@@ -1,0 +1,62 @@
+/**
+ * Decides whether a test may use a data or WAL folder of etcd. Pure.
+ *
+ * Example: with `db: etcd --data-dir data`, `start` has stored the developer's keys in `data`. A test of that Procfile
+ * is refused, because its `etcdctl del` would delete them. If `data` is a fixture that `start` has never opened, the
+ * test runs with a warning. If `data` is empty, the test runs, and later tests may use what it leaves there.
+ */
+import { relative } from 'node:path';
+import { type Notice, warning } from '../../base/notice.ts';
+import { isWithin } from '../../base/paths.ts';
+
+export interface EtcdFolder {
+  /** The flag of etcd that names the folder. */
+  readonly flag: 'data-dir' | 'wal-dir';
+  /** Absolute, and without links. */
+  readonly path: string;
+}
+
+/** Who has written the data in a folder. `probably-start`: `start` has run the Procfile, but recorded no folder. */
+export type DataOwner = 'start' | 'probably-start' | 'test' | 'unknown';
+
+export interface FolderUse extends EtcdFolder {
+  /** The Procfile entry that runs the etcd. */
+  readonly entry: string;
+  /** The working folder of the etcd, without links. */
+  readonly cwd: string;
+  /** Null if the folder had no data before the test. */
+  readonly owner: DataOwner | null;
+}
+
+/** Returns a refusal, a warning, or null. Call this only for a folder to which the user has not consented. */
+export function folderNotice({ entry, flag, path, cwd, owner }: FolderUse): Notice | null {
+  if (owner === null) return null;
+  const folder = `its ${flag === 'data-dir' ? 'data' : 'WAL'} folder ${path}`;
+  if (owner === 'test' || owner === 'unknown')
+    return warning(
+      `${entry}: ${folder} already has data, which the test uses and changes: ` +
+        `keep it below $CLUSTERCTL_STATE_DIR, or ${consentAdvice(entry)}`,
+    );
+
+  const used =
+    owner === 'start' ? 'clusterctl start has used' : 'clusterctl start has run this Procfile, and may have used';
+  return [
+    `${entry}: ${used} ${folder}, so the test would change development data`,
+    `  To give each test its own folder, write --${flag} ${perRunPath(path, cwd)}`,
+    '  With that, clusterctl start keeps its folder. A config file expands no variable, so replace it by flags.',
+    `  To test on this data, ${consentAdvice(entry)}.`,
+  ].join('\n');
+}
+
+/** Returns how to consent to the data of an entry, as the end of a sentence. */
+export function consentAdvice(entry: string): string {
+  return `set processes: { ${entry}: { shareData: true } } in clusterctl.yaml`;
+}
+
+/** Returns a shell word that means `path` under `start`, and a folder in the state folder in a test. */
+function perRunPath(path: string, cwd: string): string {
+  const escaped = (text: string): string => text.replace(/["$`\\]/g, '\\$&');
+  return isWithin(cwd, path)
+    ? `"\${CLUSTERCTL_RUN:-.}/${escaped(relative(cwd, path))}"`
+    : `"\${CLUSTERCTL_RUN:-}${escaped(path)}"`;
+}

@@ -1,0 +1,64 @@
+/** Installs shims: shell scripts that stand first on a PATH, and execute the program of the same name. */
+import { createHash } from 'node:crypto';
+import { chmodSync, existsSync, lstatSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join, resolve } from 'node:path';
+import { tryOr } from '../../base/try-or.ts';
+import { isProgram } from './direct-command.ts';
+
+/** The text of each shim without its `#!` line, by the name of the program. */
+type Scripts = Readonly<Record<string, string>>;
+
+/** How the name of each folder of shims begins. */
+const shimFolderPrefix = 'clusterctl-shims-';
+
+/**
+ * Shell commands that remove all shims of the running program from the PATH, so that its name means the real program.
+ * Variables have a prefix, because one that the user has exported would reach the program with the script's value.
+ */
+export const leaveShimFolder = `_clusterctl_rest=$PATH: PATH=
+while [ -n "$_clusterctl_rest" ]; do
+  _clusterctl_first=\${_clusterctl_rest%%:*} _clusterctl_rest=\${_clusterctl_rest#*:}
+  case $_clusterctl_first in */${shimFolderPrefix}*/*) [ ! -e "$_clusterctl_first/\${0##*/}" ] || continue ;; esac
+  PATH=$PATH$_clusterctl_first:
+done
+PATH=\${PATH%:}`;
+
+/**
+ * Returns the folder with these shims, and writes those that are missing. All runs of the user share the folder, so none
+ * removes it. Null if no temporary folder is writable, safe from other users, and allows programs to run.
+ */
+export function installShims(scripts: Scripts): string | null {
+  const install = (parent: string): string | null => tryOr(() => installIn(parent, scripts), null);
+  // Some shells set a new TMPDIR each time, and build tools key their caches on the PATH.
+  return install('/tmp') ?? install(resolve(tmpdir()));
+}
+
+/** Returns the PATH with the folder of shims first. */
+export function withShims(folder: string, path: string): string {
+  return path === '' ? folder : `${folder}${delimiter}${path}`;
+}
+
+function installIn(parent: string, scripts: Scripts): string | null {
+  const uid = process.getuid?.() ?? 0;
+  const root = join(parent, `${shimFolderPrefix}${uid}`);
+  const folder = join(root, createHash('sha256').update(JSON.stringify(scripts)).digest('hex').slice(0, 12));
+  if (folder.includes(delimiter)) return null;
+  for (const path of [root, folder]) {
+    // A process that changes its user must be able to search its PATH, whatever the umask.
+    if (mkdirSync(path, { recursive: true, mode: 0o755 }) !== undefined) chmodSync(path, 0o755);
+    const stat = lstatSync(path);
+    if (!stat.isDirectory() || stat.uid !== uid || (stat.mode & 0o022) !== 0) return null;
+  }
+
+  // dash drops variables such as `discovery.type`. With -p, bash reads no file and no option from the environment.
+  const shell = existsSync('/bin/bash') ? '/bin/bash -p' : '/bin/sh';
+  for (const [name, script] of Object.entries(scripts)) {
+    if (existsSync(join(folder, name))) continue;
+    const unfinished = join(folder, `.${name}.${process.pid}`);
+    writeFileSync(unfinished, `#!${shell}\n${script}`, { mode: 0o755 });
+    chmodSync(unfinished, 0o755);
+    renameSync(unfinished, join(folder, name));
+  }
+  return Object.keys(scripts).every((name) => isProgram(join(folder, name))) ? folder : null;
+}

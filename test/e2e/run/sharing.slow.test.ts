@@ -1,0 +1,160 @@
+/** Tests beside a real development cluster. test/run/sharing.test.ts decides the other rows without processes. */
+import { createHash } from 'node:crypto';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { freePorts } from '../../support/ports.ts';
+
+const root = join(import.meta.dirname, '../../..');
+const entryPoints = [
+  'clusterctl test touch ran',
+  'clusterctl chaos run s.yaml',
+  'clusterctl chaos explore s.yaml --plan',
+  'node library.mjs',
+];
+let parent = '';
+let cwd = '';
+let url = '';
+let flags = '';
+
+beforeEach(async () => {
+  parent = mkdtempSync(join(tmpdir(), 'ctl-'));
+  cwd = join(parent, 'my app');
+  mkdirSync(cwd);
+  const [client, peer] = await freePorts(2);
+  url = `http://127.0.0.1:${client}`;
+  flags = `--listen-client-urls ${url} --advertise-client-urls ${url} --listen-peer-urls http://127.0.0.1:${peer}`;
+  write('s.yaml', 'cluster: { procfile: Procfile }\nsetup: [{ run: touch ran }]\nsteps: [{ wait: 1ms }]');
+  write(
+    'library.mjs',
+    `import { startCluster } from ${JSON.stringify(join(root, 'dist/index.js'))};
+     await (await startCluster({ procfile: 'Procfile' })).close();`,
+  );
+});
+afterEach(async () => {
+  await run('clusterctl stop -f Procfile');
+  rmSync(parent, { recursive: true, force: true });
+});
+
+function write(file: string, text: string): void {
+  writeFileSync(join(cwd, file), `${text}\n`);
+}
+
+/** Runs the words of `line`, followed by `more`. */
+async function run(line: string, ...more: readonly string[]): Promise<{ code: number | undefined; output: string }> {
+  const [program = '', ...words] = line.split(' ');
+  const env = {
+    PATH: `${root}/bin:${process.env['PATH']}`,
+    XDG_STATE_HOME: parent,
+    XDG_RUNTIME_DIR: parent,
+    TMPDIR: parent,
+  };
+  const file = program === 'clusterctl' ? join(root, 'bin/clusterctl') : program;
+  const { exitCode, all } = await execa(file, [...words, ...more], {
+    cwd,
+    env,
+    reject: false,
+    all: true,
+    stdin: 'ignore',
+  });
+  return { code: exitCode, output: all };
+}
+
+async function succeed(line: string, ...more: readonly string[]): Promise<string> {
+  const { code, output } = await run(line, ...more);
+  expect(code, output).toBe(0);
+  return output;
+}
+
+async function expectRefusal(line: string, reason: string): Promise<void> {
+  const { code, output } = await run(line);
+  expect(output, line).toContain(reason);
+  expect(code, line).not.toBe(0);
+  expect(existsSync(join(cwd, 'ran')), line).toBe(false);
+}
+
+async function developBehindScript(program: string): Promise<void> {
+  write('db.sh', `exec "${program}" --data-dir "$(pwd)/data" ${flags}`);
+  write('Procfile', 'db: sh db.sh');
+  write('clusterctl.yaml', `processes: { db: { etcd: { endpoint: "${url}" } } }`);
+  await succeed('clusterctl start --detach');
+  await succeed('clusterctl etcdctl put mine precious');
+}
+
+function dataDigest(): string {
+  const hash = createHash('sha256');
+  for (const name of readdirSync(join(cwd, 'data'), { recursive: true, encoding: 'utf8' }).sort()) {
+    const path = join(cwd, 'data', name);
+    hash.update(name).update(statSync(path).isFile() ? readFileSync(path) : '');
+  }
+  return hash.digest('hex');
+}
+
+it('each entry point refuses the live etcd and the data behind a script, and changes no byte', async () => {
+  await developBehindScript('etcd');
+  for (const line of entryPoints) await expectRefusal(line, `its endpoint ${url} is already in use`);
+
+  await succeed('clusterctl stop');
+  const before = dataDigest();
+  for (const line of entryPoints) await expectRefusal(line, 'clusterctl start has used its data folder');
+  expect(dataDigest()).toBe(before);
+
+  write('clusterctl.yaml', `processes: { db: { shareData: true, etcd: { endpoint: "${url}" } } }`);
+  expect(await succeed('clusterctl test etcdctl get mine')).toBe('mine\nprecious');
+}, 240_000);
+
+it('a script that calls etcd by its path is refused before a dependent process or the command runs', async () => {
+  await developBehindScript(join(root, 'dist/shims/etcd'));
+  await succeed('clusterctl stop');
+  write('Procfile', 'db: sh db.sh\nmigrate: touch ran');
+  write('clusterctl.yaml', `processes: { db: { etcd: { endpoint: "${url}" } }, migrate: { dependsOn: [db] } }`);
+  await expectRefusal('clusterctl test touch ran', 'was not known until etcd had opened it');
+
+  rmSync(join(cwd, 'data'), { recursive: true });
+  expect(await succeed('clusterctl test true')).toBe('');
+});
+
+it('a member whose files cannot be seen gets a warning', async () => {
+  write('Procfile', 'db: exec sleep 1000');
+  write('clusterctl.yaml', `processes: { db: { ready: started, etcd: { endpoint: "${url}" } } }`);
+  expect(await succeed('clusterctl test true')).toContain('cannot see where its etcd keeps its data');
+});
+
+it('commands reach the test, although .env and their flags name the running development cluster', async () => {
+  write('Procfile', 'etcd: etcd');
+  await succeed(`clusterctl start -f Procfile --members 1 --detach --client-port ${new URL(url).port}`);
+  await succeed('clusterctl etcdctl put mine precious');
+  write('.env', `ETCDCTL_ENDPOINTS=${url}`);
+  const commands = [
+    'etcdctl del mine',
+    'clusterctl etcdctl del mine',
+    'clusterctl exec etcdctl del mine',
+    'clusterctl reset -f Procfile',
+    `clusterctl etcdctl --endpoints ${url} get mine | grep precious`,
+  ];
+  write(
+    's.yaml',
+    JSON.stringify({ cluster: { procfile: 'Procfile' }, load: false, steps: commands.map((line) => ({ run: line })) }),
+  );
+
+  await succeed('clusterctl chaos run s.yaml');
+  await succeed('clusterctl test', commands.join(' && '));
+  const elsewhere = await run('sh -c', 'cd .. && clusterctl endpoints --shell');
+  expect(elsewhere).toEqual({ code: 1, output: expect.stringContaining('no supervisor runs') });
+});
+
+it('damage --wipe is refused for a member with --wal-dir', async () => {
+  const line = 'clusterctl test --members 1 --etcd-flags=--wal-dir=wal clusterctl fault damage etcd1 --wipe --force';
+  await expectRefusal(line, 'start it without --wal-dir');
+});

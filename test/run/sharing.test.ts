@@ -1,0 +1,291 @@
+/**
+ * Crosses the four entry points of a test with each way to name data or endpoints. The runs are opened but never
+ * started; test/e2e/run/sharing.slow.test.ts has real members.
+ */
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import type { EnvironmentVariables } from '../../src/base/environment-variables.ts';
+import { type Notice, noticeText } from '../../src/base/notice.ts';
+import { runOptionsOf } from '../../src/chaos/runner/options/run-options.ts';
+import { parseScenario } from '../../src/chaos/scenario/parse.ts';
+import { runOptions } from '../../src/cli/run-options.ts';
+import { headlessOptions, noOutput } from '../../src/run/headless.ts';
+import { isolatedRun } from '../../src/run/isolated.ts';
+import { openRun } from '../../src/run/open-run.ts';
+import { defaultOptions, type RunOptions } from '../../src/run/options.ts';
+import { planRun } from '../../src/run/plan.ts';
+import type { Run } from '../../src/run/run.ts';
+import { followingEndpoints } from '../../src/run/sharing/etcdctl-env.ts';
+import { freePorts } from '../support/ports.ts';
+
+type Files = Readonly<Record<string, string>>;
+
+const [clientPort = 0, peerPort = 0] = await freePorts(2);
+const url = `http://127.0.0.1:${clientPort}`;
+const etcd = `etcd --name db --listen-client-urls ${url} --listen-peer-urls http://127.0.0.1:${peerPort}`;
+const etcdConfig = `name: db\nlisten-client-urls: ${url}\n`;
+const segment = '0000000000000000-0000000000000000.wal';
+const database = 'data/member/snap/db';
+const consent = { 'clusterctl.yaml': 'processes: { db: { shareData: true } }' };
+const plainProcfile = { Procfile: `db: ${etcd} --data-dir data` };
+
+const cwd = process.cwd();
+let root = '';
+let printed = '';
+const runs: Run[] = [];
+
+beforeEach(() => {
+  root = realpathSync(mkdtempSync(join(tmpdir(), 'ctl-')));
+  mkdirSync(join(root, 'my app'));
+  process.chdir(join(root, 'my app'));
+  for (const name of ['XDG_STATE_HOME', 'XDG_RUNTIME_DIR', 'TMPDIR']) vi.stubEnv(name, root);
+  vi.stubEnv('PROJECT', process.cwd());
+  vi.stubEnv('ETCDCTL_ENDPOINTS', undefined);
+  vi.stubEnv('PATH', `${process.cwd()}/bin:/usr/bin:/bin`);
+  write({ 'bin/etcd': '#!/bin/sh\n', 'bin/etcdctl': '#!/bin/sh\nprintenv ETCDCTL_ENDPOINTS || echo unset\n' });
+});
+afterEach(async () => {
+  await Promise.all(runs.splice(0).map((run) => run.close()));
+  vi.unstubAllEnvs();
+  process.chdir(cwd);
+  rmSync(root, { recursive: true });
+});
+
+function write(files: Files): void {
+  for (const [file, text] of Object.entries(files)) {
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text, { mode: 0o755 });
+  }
+}
+
+/** Resolves to null if the run is refused. `printed` then has its messages. */
+async function open(options: RunOptions): Promise<Run | null> {
+  printed = '';
+  const report = (notice: Notice): void => {
+    printed += `${noticeText(notice)}\n`;
+  };
+  const reader = { report, checkKeys: () => [] };
+  const plan = await planRun({ ...options, etcd: 'system', links: false, history: null }, reader);
+  const run = plan.ok ? await openRun(plan.value, { ...reader, output: noOutput(), style: 'ndjson' }) : plan;
+  if (!run.ok) return null;
+  runs.push(run.value);
+  return run.value;
+}
+
+async function develop(): Promise<void> {
+  expect(await open({ ...defaultOptions, setPorts: false }), printed).not.toBeNull();
+}
+
+/** Leaves the only trace of a `start` of 0.8.0: its log history, in a folder with this name. */
+function developWithEarlierRelease(): void {
+  write({ [join(root, 'clusterctl', `${hashOf(`procfile:${process.cwd()}/Procfile`)}-logs`, 'db.log')]: '' });
+}
+
+function hashOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 16);
+}
+
+function scenarioOptions(text: string, procfile: string | null): RunOptions {
+  const scenario = parseScenario('s.yaml', `${text}\nsteps: [{ wait: 1s }]`);
+  if (!scenario.ok) throw new Error(JSON.stringify(scenario.error));
+  return headlessOptions(
+    runOptionsOf(scenario.value, 's.yaml', { etcd: null, members: null, formation: null, procfile }),
+  );
+}
+
+/** Returns the ETCDCTL_ENDPOINTS with which the user's etcdctl runs. */
+function reached(env: EnvironmentVariables | undefined, command = 'etcdctl del app/'): string {
+  return execFileSync('/bin/sh', ['-c', command], { env: { ...env }, encoding: 'utf8' }).trim();
+}
+
+function envOf(run: Run | null, name: string): EnvironmentVariables | undefined {
+  return run?.supervisor.processes.find(({ spec }) => spec.name === name)?.spec.env;
+}
+
+describe.each<[string, () => RunOptions]>([
+  ['test', () => runOptions({})],
+  ['chaos run', () => scenarioOptions('cluster: { procfile: Procfile }', null)],
+  ['chaos explore', () => scenarioOptions('fair: true', 'Procfile')],
+  ['startCluster()', () => headlessOptions({ procfile: 'Procfile' })],
+])('%s', (entryPoint, optionsOf) => {
+  const openTest = async (more: Partial<RunOptions> = {}): Promise<Run | null> =>
+    open((await isolatedRun({ ...optionsOf(), ...more })).options);
+
+  describe.each<[string, Files, string]>([
+    ['--data-dir', plainProcfile, database],
+    ['a quoted variable in a flag', { Procfile: `db: ${etcd} --data-dir="$PROJECT"/data` }, database],
+    ['--wal-dir', { Procfile: `db: ${etcd} '--wal-dir=my wal'` }, `my wal/${segment}`],
+    ['an inline ETCD_DATA_DIR', { Procfile: `db: ETCD_DATA_DIR=$PROJECT/data ${etcd}` }, database],
+    ['ETCD_DATA_DIR in .env', { Procfile: `db: ${etcd}`, '.env': 'ETCD_DATA_DIR=data' }, database],
+    ['a config file', { Procfile: 'db: etcd --config-file e.yml', 'e.yml': `${etcdConfig}data-dir: data` }, database],
+    [
+      'the default of a config file',
+      { Procfile: 'db: etcd --config-file e.yml', 'e.yml': etcdConfig },
+      'db.etcd/member/snap/db',
+    ],
+  ])('with a folder from %s', (_, files, dataFile) => {
+    beforeEach(() => write({ ...files, [dataFile]: 'precious' }));
+
+    it.each([
+      ['this release', develop],
+      ['0.8.0', developWithEarlierRelease],
+    ])('refuses data of a start of %s, leaves its bytes, and runs with shareData', async (_, start) => {
+      await start();
+      expect(await openTest()).toBeNull();
+      expect(printed).toMatch(/would change development data.*CLUSTERCTL_RUN:-\..*db: \{ shareData: true/s);
+      expect(readFileSync(dataFile, 'utf8')).toBe('precious');
+
+      write(consent);
+      expect(await openTest()).not.toBeNull();
+      expect(printed).toBe('');
+    });
+
+    it('runs twice on a fixture, and warns once', async () => {
+      expect(await openTest()).not.toBeNull();
+      expect(printed).toMatch(/^warning: db: its \w+ folder .* already has data/);
+      expect(await openTest()).not.toBeNull();
+      expect(printed).toBe('');
+    });
+  });
+
+  describe('after a start on ./data', () => {
+    beforeEach(async () => {
+      write({ ...plainProcfile, [database]: 'precious' });
+      await develop();
+      developWithEarlierRelease();
+    });
+
+    it('accepts the folder with a state folder above it, and not with one beside it', async () => {
+      expect(await openTest({ stateDir: 'dat' })).toBeNull();
+      expect(await openTest({ stateDir: '.' })).not.toBeNull();
+    });
+
+    it('refuses a link to the folder in another Procfile', async () => {
+      symlinkSync('data', 'link');
+      write({ Other: `other: ${etcd} --data-dir link` });
+      expect(await openTest({ procfile: 'Other' })).toBeNull();
+      expect(printed).toContain('clusterctl start has used');
+    });
+
+    it('runs with the flag that the refusal shows, and start gives no warning for it', async () => {
+      await openTest();
+      write({ Procfile: `db: ${etcd} ${/--data-dir ".*"/.exec(printed)?.[0]}` });
+      expect(await openTest()).not.toBeNull();
+      expect(printed).toBe('');
+      await develop();
+      expect(printed).toBe('');
+    });
+
+    it('only warns about a fixture in another folder', async () => {
+      write({ Procfile: `db: ${etcd} --data-dir fixture`, 'fixture/member/snap/db': '' });
+      expect(await openTest()).not.toBeNull();
+    });
+
+    it('runs repeatedly once the user has deleted the data, until the next start', async () => {
+      rmSync('data', { recursive: true });
+      expect(await openTest()).not.toBeNull();
+      write({ [database]: 'of the test' });
+      expect(await openTest()).not.toBeNull();
+      await develop();
+      expect(await openTest()).toBeNull();
+    });
+  });
+
+  it('refuses a folder that has a record in the documented format', async () => {
+    const path = join(process.cwd(), 'data');
+    const record = join(root, 'clusterctl/data', `${hashOf(path)}.json`);
+    write({ ...plainProcfile, [database]: '', [record]: `{"path":"${path}","owner":"start"}\n` });
+    expect(await openTest()).toBeNull();
+  });
+
+  it('refuses the folder of a member that start has generated', async () => {
+    await open({ ...defaultOptions, members: 1 });
+    write({ Procfile: `db: ${etcd} --data-dir .clusterctl/etcd1`, '.clusterctl/etcd1/member/snap/db': '' });
+    expect(await openTest()).toBeNull();
+    expect(printed).toContain('clusterctl start has used');
+  });
+
+  it('warns about a data setting outside the state folder', async () => {
+    write({ Procfile: 'db: true', 'clusterctl.yaml': 'processes: { db: { data: files } }' });
+    expect(await openTest()).not.toBeNull();
+    expect(printed).toContain('is outside the state folder');
+  });
+
+  it.each<[string, boolean, Files]>([
+    ['a flag', false, { ...plainProcfile, ...consent }],
+    ['a config file', false, { Procfile: 'db: etcd --config-file e.yml', 'e.yml': etcdConfig }],
+    [
+      'a script',
+      false,
+      { Procfile: 'db: sh db.sh', 'clusterctl.yaml': `processes: { db: { etcd: { endpoint: "${url}" } } }` },
+    ],
+    ['a service', true, { Procfile: 'web: true', 'clusterctl.yaml': `services: { db: "${url}" }` }],
+  ])('sends no request to a live server at the address of %s, and runs: %s', async (_, isAccepted, files) => {
+    const onData = vi.fn();
+    const server = createServer((socket) => socket.on('data', onData).on('error', () => {}));
+    onTestFinished(() => void server.close());
+    await once(server.listen(clientPort, '127.0.0.1'), 'listening');
+    write(files);
+
+    expect((await openTest()) !== null, printed).toBe(isAccepted);
+    expect(printed.includes(' in use')).toBe(!isAccepted);
+    await once(server.close(), 'close');
+    expect(onData).not.toHaveBeenCalled();
+  });
+
+  describe.each<[string, () => void]>([
+    ['nothing', () => {}],
+    ['the shell', () => void vi.stubEnv('ETCDCTL_ENDPOINTS', 'dev:1')],
+    ['.env', () => write({ '.env': 'ETCDCTL_ENDPOINTS=dev:1' })],
+  ])('if %s sets ETCDCTL_ENDPOINTS', (source, set) => {
+    beforeEach(set);
+
+    it('leads etcdctl to the members, unless the command or its entry names endpoints', async () => {
+      write({
+        Procfile: 'etcd: etcd\nweb: true\nmirror: true',
+        'clusterctl.yaml': 'processes: { etcd: { replicas: 2 }, mirror: { env: { ETCDCTL_ENDPOINTS: "dev:1" } } }',
+      });
+      const run = await openTest({ application: { command: 'true', cwd: root, env: {}, hasPort: false, ready: null } });
+      const members = run?.supervisor.processes.flatMap(({ spec }) => spec.endpoint?.url ?? []) ?? [];
+      const ofCommand =
+        (entryPoint === 'test' ? run?.commandEnvironment(process.env) : run?.sharedEnvironment({})) ?? {};
+
+      expect(members).toHaveLength(2);
+      for (const env of [envOf(run, 'web'), envOf(run, 'app'), ofCommand]) expect(reached(env)).toBe(members.join());
+      expect(envOf(run, 'web')?.['ETCDCTL_ENDPOINTS']).toBe(source === 'nothing' ? undefined : members.join());
+      expect(reached(envOf(run, 'etcd2'))).toBe(members[1]);
+      expect(reached(envOf(run, 'mirror'))).toBe('dev:1');
+      expect(reached(ofCommand, 'etcdctl get a --endpoints=other:1')).toBe('unset');
+      expect(reached(ofCommand, 'etcdctl put a -- --endpoints')).toBe(members.join());
+      expect(reached(ofCommand, 'ETCDCTL_ENDPOINTS=dev:1 etcdctl get a')).toBe('dev:1');
+      expect(reached(ofCommand, 'etcdctl snapshot save file')).toBe(members[0]);
+      expect(reached({ ...ofCommand, ...followingEndpoints(ofCommand, { CLUSTERCTL_ENDPOINTS: 'leader:1' }) })).toBe(
+        'leader:1',
+      );
+    });
+
+    it('leaves etcdctl alone in a run without etcd', async () => {
+      write({ Procfile: 'web: true' });
+      expect(reached(envOf(await openTest(), 'web'))).toBe(source === 'nothing' ? 'unset' : 'dev:1');
+    });
+  });
+});
+
+it('a test keeps CLUSTERCTL_ENDPOINTS of .env with a warning, and still leads etcdctl to its member', async () => {
+  write({ Procfile: `db: ${etcd}\nweb: true`, '.env': 'CLUSTERCTL_ENDPOINTS=dev:1' });
+  const env = envOf(await open((await isolatedRun(defaultOptions)).options), 'web');
+  expect(printed).toContain("bypass the test's cluster");
+  expect(env?.['CLUSTERCTL_ENDPOINTS']).toBe('dev:1');
+  expect(reached(env)).toBe(url);
+});
+
+it('start leaves ETCDCTL_ENDPOINTS as it is', async () => {
+  write({ Procfile: `db: ${etcd}\nweb: true`, '.env': 'ETCDCTL_ENDPOINTS=dev:1' });
+  expect(reached(envOf(await open(defaultOptions), 'web'))).toBe('dev:1');
+});
