@@ -11,7 +11,7 @@ import { isFolder, type WatchedPaths } from './watched-paths.ts';
 export interface TreeOptions {
   readonly paths: Pick<
     WatchedPaths,
-    'appeared' | 'counts' | 'enters' | 'isPassage' | 'leadsToBase' | 'listed' | 'namedIn'
+    'appeared' | 'counts' | 'enters' | 'follows' | 'isPassage' | 'leadsToBase' | 'listed' | 'namedIn'
   >;
   /** `folders`: a watcher for each. `tree`: one for all, as macOS needs. A number is the interval of polls, in milliseconds. */
   readonly method: 'folders' | 'tree' | number;
@@ -246,7 +246,8 @@ export class FileTree {
     if (known !== undefined && folder.folders.delete(name)) this.#drop(known, onChanged);
     if (hasFolder && paths.enters(path))
       folder.folders.set(name, this.#newFolder(path, { isTop: isLink || this.#passages.has(folder), isLink }, scan));
-    this.#updateFile(folder, name, !isFile ? undefined : isSymlink ? targetOf(path) : statsOf(path), scan);
+    const stat = isFile && isSymlink && paths.follows(path) ? targetOf : statsOf;
+    this.#updateFile(folder, name, isFile ? stat(path) : undefined, scan);
   }
 
   #updateFile(folder: Folder, name: string, stats: Stats | undefined, scan: Scan): void {

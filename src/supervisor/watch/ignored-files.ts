@@ -1,29 +1,31 @@
 /** Knows which files of a project are not its sources: those that git ignores, and virtual environments. Paths are absolute. */
-import { type Dirent, existsSync, statSync } from 'node:fs';
+import { type Dirent, existsSync, lstatSync, statSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import ignore, { type Ignore } from 'ignore';
 import { readTextFile } from '../../base/files/text-file.ts';
 import { tryOr } from '../../base/try-or.ts';
-import { globalIgnoreFile, indexFile, trackedDespiteRules } from './repository.ts';
+import { gitFile, globalIgnoreFile, ignoresCase, trackedDespiteRules } from './repository.ts';
 
 /** A folder with one of these in it is an environment of Python or conda, whatever its name is. */
 const environmentMarks = ['pyvenv.cfg', 'conda-meta'];
 
 const rulesName = '.gitignore';
-const options = { ignoreCase: false, allowRelativePaths: true };
 
 export type Entry = Pick<Dirent, 'name'>;
 
 interface Rules {
   readonly folder: string;
   readonly patterns: Ignore;
+  readonly ignoreCase: boolean;
   /** The results of `patternsAt`, by depth. */
   readonly byDepth: Ignore[];
 }
 
 interface Repository {
   readonly globalFile: string;
+  readonly excludeFile: string;
+  readonly ignoreCase: boolean;
   readonly indexFile: string;
   indexVersion: string;
   /** See `trackedDespiteRules`. */
@@ -134,7 +136,10 @@ export class IgnoredFiles {
     if (known !== undefined) return known;
     const isTop = join(this.#top, '/').startsWith(join(folder, '/')) || this.#exists(folder, '.git');
     const { rules, repository } = isTop ? this.#scopeAbove(folder) : this.#scopeOf(dirname(folder));
-    const own = this.#exists(folder, rulesName) ? this.#rulesOf(folder, join(folder, rulesName)) : [];
+    const file = join(folder, rulesName);
+    // git does not follow a `.gitignore` that is a symbolic link.
+    const hasRules = this.#exists(folder, rulesName) && (repository === null || !isSymlink(file));
+    const own = hasRules ? this.#rulesOf(folder, file, repository?.ignoreCase ?? false) : [];
     const scope = { rules: [...own, ...rules], repository };
     this.#scopes.set(folder, scope);
     return scope;
@@ -142,18 +147,21 @@ export class IgnoredFiles {
 
   #scopeAbove(top: string): Scope {
     // Outside a repository git is never run: on a Mac without the developer tools, that opens a dialog.
-    const repository = this.#exists(top, '.git') ? this.#repositoryAt(top) : null;
+    if (!this.#exists(top, '.git')) return { rules: [], repository: null };
+    const repository = this.#repositoryAt(top);
     // Without an answer from git, the global file could hide tracked files.
-    const files = [join(top, '.git/info/exclude'), ...(repository?.tracked ? [repository.globalFile] : [])];
-    return { rules: files.flatMap((file) => this.#rulesOf(top, file)), repository };
+    const files = [repository.excludeFile, ...(repository.tracked ? [repository.globalFile] : [])];
+    return { rules: files.flatMap((file) => this.#rulesOf(top, file, repository.ignoreCase)), repository };
   }
 
   #repositoryAt(top: string): Repository {
     const known = this.#repositories.get(top);
     if (known !== undefined) return known;
-    const index = indexFile(top);
+    const index = gitFile(top, 'index');
     const repository = {
       globalFile: globalIgnoreFile(top),
+      excludeFile: gitFile(top, 'info/exclude'),
+      ignoreCase: ignoresCase(top),
       indexFile: index,
       indexVersion: versionOf(index),
       tracked: trackedDespiteRules(top),
@@ -162,11 +170,11 @@ export class IgnoredFiles {
     return repository;
   }
 
-  #rulesOf(folder: string, file: string): readonly Rules[] {
+  #rulesOf(folder: string, file: string, ignoreCase: boolean): readonly Rules[] {
     this.#track(file);
     try {
       const { text } = readTextFile(file);
-      return [{ folder, patterns: ignore(options).add(text), byDepth: [] }];
+      return [{ folder, patterns: noPatterns(ignoreCase).add(text), ignoreCase, byDepth: [] }];
     } catch {
       return []; // git also goes on without a file that it cannot read
     }
@@ -178,11 +186,19 @@ export class IgnoredFiles {
 }
 
 /** Returns patterns that judge a path below `depth` folders, but not those folders, which another file may have included again. */
-function patternsAt({ patterns, byDepth }: Rules, depth: number): Ignore {
-  byDepth[depth] ??= ignore(options)
+function patternsAt({ patterns, ignoreCase, byDepth }: Rules, depth: number): Ignore {
+  byDepth[depth] ??= noPatterns(ignoreCase)
     .add(patterns)
     .add(Array.from({ length: depth }, (_, at) => `!/${'*/'.repeat(at + 1)}`));
   return byDepth[depth];
+}
+
+function noPatterns(ignoreCase: boolean): Ignore {
+  return ignore({ ignoreCase, allowRelativePaths: true });
+}
+
+function isSymlink(path: string): boolean {
+  return tryOr(() => lstatSync(path).isSymbolicLink(), false);
 }
 
 function versionOf(file: string): string {

@@ -16,10 +16,15 @@ export function globalIgnoreFile(top: string): string {
   return join(process.env['XDG_CONFIG_HOME'] || join(tryOr(homedir, '/'), '.config'), 'git/ignore');
 }
 
-/** Returns the file that lists the tracked files. In a worktree or a submodule, it is outside of `top`. */
-export function indexFile(top: string): string {
-  const usual = join(top, '.git/index');
-  return existsSync(usual) ? usual : resolve(top, askGit(top, 'rev-parse', '--git-path', 'index')?.trimEnd() ?? usual);
+/** Returns a file of the git directory. In a linked worktree or a submodule, it is outside of `top`. */
+export function gitFile(top: string, name: 'index' | 'info/exclude'): string {
+  const usual = join(top, '.git', name);
+  return existsSync(usual) ? usual : resolve(top, askGit(top, 'rev-parse', '--git-path', name)?.trimEnd() ?? usual);
+}
+
+/** Whether ignore rules match in any case. `git init` sets that on a case-insensitive file system, as on macOS. */
+export function ignoresCase(top: string): boolean {
+  return askGit(top, 'config', '--bool', '--get', 'core.ignoreCase')?.trimEnd() === 'true';
 }
 
 /** Returns the tracked files that an ignore rule matches, and their folders below `top`, in NFC. Null if git cannot be asked. */

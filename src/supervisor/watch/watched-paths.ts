@@ -1,6 +1,6 @@
 /** Decides which files a `watch` setting means, and which folders can hold none. Paths are absolute. */
-import { existsSync, statSync } from 'node:fs';
-import { dirname, isAbsolute, resolve } from 'node:path';
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { basename, dirname, isAbsolute, resolve } from 'node:path';
 import picomatch from 'picomatch';
 import { tryOr } from '../../base/try-or.ts';
 import { type Entry, IgnoredFiles } from './ignored-files.ts';
@@ -48,6 +48,8 @@ export class WatchedPaths {
   /** Whether each unmatched pattern matches a folder. */
   readonly #unmatched: Map<Glob, boolean>;
   readonly #folder: string;
+  /** For each folder that a link shares with its target, the pattern that means everything in it. */
+  readonly #wholeFolders = new Map<string, Glob>();
 
   constructor({ folder, paths, ignore }: WatchSettings) {
     this.#folder = folder;
@@ -135,6 +137,38 @@ export class WatchedPaths {
     if (this.#unmatched.size > 0)
       for (const glob of this.#unmatched.keys()) if (isWanted(glob)) this.#unmatched.delete(glob);
     return true;
+  }
+
+  /**
+   * Whether a change of this symbolic link's target counts as a change of the link. It does unless the target is
+   * ignored: with `public/app.css -> ../dist/app.css`, a process that writes `dist` would restart for ever. A link that
+   * a pattern names is always followed.
+   */
+  follows(link: string): boolean {
+    const isNamed = (glob: Glob) => {
+      const below = within(glob.base, link);
+      return below === '' || (below !== null && glob.matches(below) && glob.names(basename(link)));
+    };
+    if (this.#wanted.some(isNamed)) return true;
+
+    const target = this.#resolved(link);
+    let shared = this.#resolved(dirname(link));
+    if (target === null || shared === null) return false;
+
+    // The link counts, so the folders that it shares with its target are no reason to ignore the target.
+    while (within(shared, target) === null) shared = dirname(shared);
+    const whole = this.#wholeFolders.get(shared) ?? globOf(shared, '.');
+    this.#wholeFolders.set(shared, whole);
+    return this.#admits(whole, target, false) && !this.#isUnwanted(target);
+  }
+
+  /** Resolves symbolic links, but keeps the run's spelling of the project's folder. Null if the path leads nowhere. */
+  #resolved(path: string): string | null {
+    return tryOr(() => {
+      const real = realpathSync.native(path);
+      const below = within(realpathSync.native(this.#folder), real);
+      return below === null ? real : resolve(this.#folder, below);
+    }, null);
   }
 
   /** Whether a file that counts can be in this folder, at any depth. A virtual environment shows only once it is listed. */

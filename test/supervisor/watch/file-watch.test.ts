@@ -32,11 +32,17 @@ function project(...files: readonly string[]) {
   return { folder, at, write };
 }
 
-async function mirror(folder: string, patterns: readonly string[], method: TreeOptions['method'], project = folder) {
+async function mirror(
+  folder: string,
+  patterns: readonly string[],
+  method: TreeOptions['method'],
+  project = folder,
+  ignore: readonly string[] = [],
+) {
   const changed = new Set<string>();
   const scanned = deferred();
   const tree = new FileTree(folder, {
-    paths: new WatchedPaths({ folder: project, paths: patterns, ignore: [], debounceMs: 0 }),
+    paths: new WatchedPaths({ folder: project, paths: patterns, ignore, debounceMs: 0 }),
     method,
     sinceMs: Number.POSITIVE_INFINITY,
     onChanged: (file) => changed.add(relative(folder, file)),
@@ -117,6 +123,27 @@ describe.each([process.platform === 'darwin' ? 'tree' : 'folders', 5] as const)(
     write('a/b/c.ts', 'changed');
     await expectChanged('a/b/c.ts');
   });
+});
+
+it.each([
+  ['.', 'app/dist/app.css', false],
+  ['public/*.css', 'app/dist/app.css', false],
+  ['.', 'app/node_modules/app.css', false],
+  ['.', 'app/generated/app.css', false],
+  ['.', 'lib/dist/app.css', false],
+  ['.', 'lib/app.css', true],
+  ['public', 'app/src/app.css', true],
+  ['public/app.css', 'app/dist/app.css', true],
+  ['**/app.css', 'app/dist/app.css', true],
+])('with the pattern %s, a write to %s changes the link public/app.css: %s', async (pattern, target, isChanged) => {
+  const { at, write } = project('.git/HEAD', 'app/public/index.html', target);
+  write('.gitignore', 'dist');
+  fs.symlinkSync(`../../${target}`, at('app/public/app.css'));
+  const { tree, expectChanged } = await mirror(at('app'), [pattern], 3_600_000, at('app'), ['generated/**']);
+
+  write(target, 'changed');
+  tree.pollLinks();
+  await expectChanged(...(isChanged ? ['public/app.css'] : []));
 });
 
 it('watches a tree at its root, whose events name paths', async () => {

@@ -1,6 +1,6 @@
 /** The ignore rules of `watch`, in real repositories. */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
@@ -22,13 +22,14 @@ function project(files: Readonly<Record<string, string>>) {
     writeFileSync(join(folder, path), text);
   }
   const git = (...args: string[]) => execFileSync('git', args, { cwd: folder, stdio: 'ignore' });
-  const watch = () => {
-    const paths = new WatchedPaths({ folder, paths: ['**/*.js', '.env*'], ignore: [], debounceMs: 0 });
+  const watch = (checkout = '.') => {
+    const top = join(folder, checkout);
+    const paths = new WatchedPaths({ folder: top, paths: ['**/*.js', '.env*'], ignore: [], debounceMs: 0 });
     const counted = (...names: string[]) =>
-      names.filter((name) => paths.enters(dirname(join(folder, name))) && paths.counts(join(folder, name)));
+      names.filter((name) => paths.enters(dirname(join(top, name))) && paths.counts(join(top, name)));
     return { paths, counted };
   };
-  return { git, watch };
+  return { folder, git, watch };
 }
 
 it.each([
@@ -62,4 +63,34 @@ it('the global file applies only inside a repository, and only if git can be ask
   expect(watch().counted('bin/www.js', 'lib/bin/www.js')).toEqual(['bin/www.js']);
   vi.stubEnv('PATH', '/nonexistent');
   expect(watch().counted('lib/bin/www.js')).toEqual(['lib/bin/www.js']);
+});
+
+it('a linked worktree obeys info/exclude of its repository, also after a change', () => {
+  const { folder, git, watch } = project({ '.git/info/exclude': 'out.js' });
+  git('init');
+  git('-c', 'user.name=a', '-c', 'user.email=a@example.com', 'commit', '--allow-empty', '-m', 'first');
+  git('worktree', 'add', '../linked');
+  const { paths, counted } = watch('../linked');
+  expect(counted('out.js', 'main.js')).toEqual(['main.js']);
+
+  writeFileSync(join(folder, '.git/info/exclude'), 'main.js');
+  expect(paths.refresh()).toBe(true);
+  expect(counted('out.js', 'main.js')).toEqual(['out.js']);
+});
+
+it.each([
+  ['yes', []],
+  ['false', ['bin/www.js']],
+])('with core.ignoreCase %s, the rule BIN/ leaves %j', (value, expected) => {
+  const { git, watch } = project({ '.gitignore': 'BIN/' });
+  git('init');
+  git('config', 'core.ignoreCase', value);
+  expect(watch().counted('bin/www.js')).toEqual(expected);
+});
+
+it('a .gitignore that is a symbolic link has no effect in a repository, as in git', () => {
+  const { folder, git, watch } = project({ rules: 'bin/' });
+  git('init');
+  symlinkSync('rules', join(folder, '.gitignore'));
+  expect(watch().counted('bin/www.js')).toEqual(['bin/www.js']);
 });
