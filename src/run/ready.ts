@@ -62,11 +62,11 @@ export async function untilReady(
     if (readiness.type === 'ready') return ok(ok(undefined));
     if (stopping) return ok(err({ type: 'failed', reason: 'ended before everything was ready', words: '' }));
     // With a restart policy, a removed member exits again and again.
-    const exited = (only ?? processes).find((one) => one.exit !== null && !one.wasReady && !examined.has(one));
-    if (exited !== undefined) {
-      examined.add(exited);
-      const removal = await removalOf(exited, run.supervisor);
-      return removal === null ? poll() : ok(err({ type: 'failed', reason: removal, words: '', removed: exited }));
+    const exited = (only ?? processes).filter((one) => one.exit !== null && !one.wasReady && !examined.has(one));
+    if (exited.length > 0) {
+      for (const process of exited) examined.add(process);
+      const removal = await firstRemovalAmong(exited, run.supervisor);
+      return removal === undefined ? poll() : ok(err(removal));
     }
     if (readiness.type !== 'failed') {
       const stuck = blockedByUnset(run.supervisor).filter((process) => (only ?? processes).includes(process));
@@ -99,6 +99,18 @@ export async function untilReady(
   } finally {
     listening.abort();
   }
+}
+
+/** Asks about all these processes at once, so that their timeouts do not add up. */
+async function firstRemovalAmong(
+  exited: readonly SupervisedProcess[],
+  supervisor: Supervisor,
+): Promise<NotReady | undefined> {
+  const examine = async (removed: SupervisedProcess): Promise<NotReady | undefined> => {
+    const reason = await removalOf(removed, supervisor);
+    return reason === null ? undefined : { type: 'failed', reason, words: '', removed };
+  };
+  return (await Promise.all(exited.map(examine))).find((removal) => removal !== undefined);
 }
 
 function hintOf({ spec, hint }: SupervisedProcess): string {

@@ -1,7 +1,9 @@
 /** Explains the exit of a generated member that has been removed from its cluster from outside, as by `etcdctl member remove`. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { quorumOf } from '../base/quorum.ts';
 import { isAboutRights } from '../etcd/client/call-failure.ts';
 import type { FaultController } from '../faults/control/controller.ts';
+import { type ClientPool, withClientPool } from '../faults/etcd/client-pool.ts';
 import { memberClients } from '../faults/etcd/member-clients.ts';
 import { readMembership } from '../faults/etcd/membership-calls.ts';
 import { hasToBeReplaced, readFaultNote } from '../supervisor/etcd/fault-notes.ts';
@@ -31,24 +33,39 @@ export function explainRemovals(run: WatchedRun): void {
 }
 
 /** Resolves to a sentence with the remedy if the other members confirm that this one has been removed, else to null. */
-export async function removalOf(
-  { spec: { name, entry, generated } }: SupervisedProcess,
+export function removalOf(
+  member: SupervisedProcess,
   supervisor: Pick<Supervisor, 'processes' | 'stopping'>,
 ): Promise<string | null> {
+  return withClientPool(memberClients, (pool) => pollForRemoval(member, supervisor, pool));
+}
+
+async function pollForRemoval(
+  member: SupervisedProcess,
+  supervisor: Pick<Supervisor, 'processes' | 'stopping'>,
+  pool: ClientPool,
+): Promise<string | null> {
+  const { name, entry, generated } = member.spec;
   if (generated === null || hasToBeReplaced(generated.dataDir)) return null;
   for (const endMs = performance.now() + timeoutMs; performance.now() < endMs; await sleep(pollMs)) {
     const members = supervisor.processes.filter(({ spec }) => spec.entry === entry);
     const others = members.filter(({ spec, state }) => spec.name !== name && state.type === 'running');
     if (others.length === 0 || supervisor.stopping) break;
+
     const read = await readMembership(
       others.flatMap(({ spec }) => spec.endpoint ?? []),
-      memberClients,
+      pool,
     );
     if (!read.ok && isAboutRights(read.error)) break;
-    if (!read.ok) continue;
-    const removal = removalIn({ name, entry }, wantedMembers(members), read.value.members);
-    if (removal === null) break;
-    if (read.value.isCurrent) return removal;
+    if (read.ok) {
+      const removal = removalIn({ name, entry }, wantedMembers(members), read.value.members);
+      if (removal === null || read.value.isCurrent) return removal;
+    }
+
+    // Only a quorum can confirm a removal. A member that has exited with code 0 may have been removed, and then does not
+    // count towards it. So one of three members is worth waiting for after two such exits, but not after two crashes.
+    const crashed = members.filter((one) => !others.includes(one) && one.exit !== null && one.exit.code !== 0);
+    if (others.length < quorumOf(others.length + crashed.length)) break;
   }
   return null;
 }

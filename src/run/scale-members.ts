@@ -7,6 +7,7 @@ import { messageOf } from '../base/thrown.ts';
 import { isAboutRights } from '../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../etcd/client/etcd-client.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
+import { type ClientPool, withClientPool } from '../faults/etcd/client-pool.ts';
 import { explained, insist, requireRootAt } from '../faults/etcd/cluster-calls.ts';
 import { addMember, memberAt, readMembership, removeMember, tryPromotion } from '../faults/etcd/membership-calls.ts';
 import type { FaultTools } from '../faults/model/tools.ts';
@@ -102,10 +103,10 @@ export class GeneratedMembers {
   }
 
   async #differences(): Promise<readonly Difference[]> {
-    const attempt = async (): Promise<Result<readonly Difference[], { readonly message: string }>> => {
+    const attempt = async (pool: ClientPool): Promise<Result<readonly Difference[], { readonly message: string }>> => {
       const [members, running] = [this.#members, this.#running];
       if (running.length === 0) throw new Error(`no member is running: run clusterctl run start ${this.#cluster}`);
-      const read = await readMembership(endpointsOf(running), this.#run);
+      const read = await readMembership(endpointsOf(running), pool);
       if (!read.ok && isAboutRights(read.error)) {
         // Only voters are healthy.
         await this.#untilHealthy(members).catch((error: unknown) => {
@@ -125,7 +126,7 @@ export class GeneratedMembers {
         ? ok(differences)
         : err({ message: `the cluster has no quorum: run clusterctl run start ${this.#cluster}` });
     };
-    return insist(attempt, this.#run.ending);
+    return withClientPool(this.#run, (pool) => insist(() => attempt(pool), this.#run.ending));
   }
 
   /** Call this before a note is written. */
@@ -169,11 +170,12 @@ export class GeneratedMembers {
       const learner = this.#members.at(-1);
       if (learner?.dormant) orThrow(await this.#run.start(name));
       learner?.note('joining as a learner');
-      await insist(() => {
+      const promote = (pool: ClientPool) => {
         if (learner?.isDown !== false) throw new Error(`${name} has exited: see clusterctl logs ${name}`);
         mayVote = true;
-        return tryPromotion(addition.added.id, endpointsOf(others), this.#run);
-      }, ending);
+        return tryPromotion(addition.added.id, endpointsOf(others), pool);
+      };
+      await withClientPool(this.#run, (pool) => insist(() => promote(pool), ending));
       dropFaultNote(dataDir);
       learner?.note('promoted: it has caught up, and votes now');
     } catch (error) {

@@ -4,6 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pause } from '../../src/base/pause.ts';
 import { err, ok, type Result } from '../../src/base/result.ts';
 import type { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
 import { rpcErrors } from '../../src/etcd/grpc/status.ts';
@@ -35,6 +36,8 @@ export class ModelledCluster {
   readonly stateDir: string;
   entries: Entry[] = [];
   hasAuth = false;
+  /** How long the login of each new client takes. */
+  loginMs = 0;
   /** What must never happen. */
   readonly violations: string[] = [];
   readonly #addedByRun = new Set<bigint>();
@@ -244,7 +247,13 @@ export class ModelledRun {
     };
     const connect = async (endpoints: readonly MemberEndpoint[]) => {
       const names = endpoints.map(({ url }) => new URL(url).hostname);
-      const call = (path: string, request: Request) => this.#step(() => this.#respond(names, path, request));
+      const loggedInMs = performance.now() + this.cluster.loginMs;
+      const call = async (path: string, request: Request, { timeoutMs }: { readonly timeoutMs: number }) => {
+        const waitMs = loggedInMs - performance.now();
+        if (waitMs > 0) await pause(Math.min(waitMs, timeoutMs), this.#never);
+        if (waitMs > timeoutMs) return err({ message: 'context deadline exceeded', origin: 'caller' });
+        return this.#step(() => this.#respond(names, path, request));
+      };
       return { call, close() {} } as unknown as EtcdClient;
     };
     const roleOf = (name: string) => (this.loading.has(name) ? null : this.hasQuorum() ? 'follower' : 'pre-candidate');

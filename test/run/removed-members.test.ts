@@ -1,6 +1,11 @@
-import { expect, it } from 'vitest';
-import { removalIn } from '../../src/run/removed-members.ts';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { err, ok } from '../../src/base/result.ts';
+import type { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
+import { plainEndpoint } from '../../src/etcd/member-endpoint.ts';
+import { memberClients } from '../../src/faults/etcd/member-clients.ts';
+import { removalIn, removalOf } from '../../src/run/removed-members.ts';
 import type { FaultNote } from '../../src/supervisor/etcd/fault-notes.ts';
+import type { SupervisedProcess } from '../../src/supervisor/process/process.ts';
 
 const peerUrl = 'http://127.0.0.1:2380';
 const recorded: FaultNote = { type: 'joining', learnerId: 'a2' };
@@ -23,4 +28,34 @@ it('the exit of a member that is still listed is no removal', () => {
   expect(removal(recorded, 0xa2n, 'etcd2', true)).toBeNull();
   expect(removal(recorded, 0xa2n, '', false)).toBeNull();
   expect(removal(null, 0xa4n, 'etcd2', true)).toBeNull();
+});
+
+/** Returns a generated member that has exited with this code, or that runs if the code is null. */
+function memberWith(code: number | null, at: number): SupervisedProcess {
+  const name = `etcd${at + 1}`;
+  const generated = { dataDir: `/nonexistent/${name}`, peerUrl: `http://${name}:2380` };
+  return {
+    spec: { name, entry: 'etcd', endpoint: plainEndpoint(`http://${name}`), generated },
+    state: { type: code === null ? 'running' : 'idle' },
+    exit: code === null ? null : { code, signal: null },
+  } as unknown as SupervisedProcess;
+}
+
+it.each([
+  [[1, 1, null], false],
+  [[0, 0, null], true],
+  [[2, null, null], true],
+])('with the exit codes %j, silent members are asked again about a removal: %s', async (codes, isAskedAgain) => {
+  let requests = 0;
+  const call = async () => {
+    requests++;
+    return requests > 4 ? ok({ members: [] }) : err({ message: 'context deadline exceeded' });
+  };
+  const connect = vi.spyOn(memberClients, 'connect').mockResolvedValue({ call, close() {} } as unknown as EtcdClient);
+  onTestFinished(() => connect.mockRestore());
+
+  const processes = codes.map(memberWith);
+  const text = await removalOf(processes[0] ?? expect.unreachable(), { processes, stopping: false });
+  expect(text).toEqual(isAskedAgain ? expect.stringContaining('etcd1 has been removed') : null);
+  expect(connect).toHaveBeenCalledTimes(codes.filter((code) => code === null).length);
 });

@@ -21,14 +21,14 @@ afterEach(() => {
 const clusterOf = (size: number) => new ModelledCluster(mkdtempSync(join(folder, 'state-')), size);
 
 /** Lets virtual time pass, in large steps, until the work is done. */
-async function finished<T>(work: Promise<T>): Promise<T> {
+async function finished<T>(work: Promise<T>, stepMs = 4_000): Promise<T> {
   let isDone = false;
   const result = work.finally(() => {
     isDone = true;
   });
   while (!isDone) {
     await new Promise(setImmediate);
-    if (vi.getTimerCount() > 0) vi.advanceTimersByTime(4_000);
+    if (vi.getTimerCount() > 0) vi.advanceTimersByTime(stepMs);
   }
   return result;
 }
@@ -129,6 +129,20 @@ it('a new member joins although another was removed after it had been added', as
   const change = { type: 'replace', member: 0, isLearnerFirst: false } as const;
   await live(cluster, { change, endsAt: 12, removal: { at: 11, member: 0 } }, new Map());
   expect(await finished(new ModelledRun(cluster).scale(4))).toMatchObject({ ok: true });
+  expectWhole(cluster, 4);
+});
+
+it('with logins of 3 s, a start replaces a removed member, and scale adds another', async () => {
+  const cluster = clusterOf(3);
+  new ModelledRun(cluster).remove(0xa2n);
+  writeFaultNote(join(cluster.stateDir, 'etcd2'), { type: 'removed' });
+  cluster.loginMs = 3_000;
+
+  const run = new ModelledRun(cluster);
+  await finished(run.settle(), 100);
+  expectWhole(cluster, 3);
+
+  expect(await finished(run.scale(4), 100)).toMatchObject({ ok: true });
   expectWhole(cluster, 4);
 });
 

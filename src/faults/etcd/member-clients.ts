@@ -21,11 +21,11 @@ export async function answers(endpoint: MemberEndpoint): Promise<boolean> {
 }
 
 export const memberClients: Pick<FaultTools, 'connect' | 'metricsOf' | 'saveSnapshot' | 'restoreMember'> = {
-  async connect(endpoints) {
+  async connect(endpoints, options) {
     const { EtcdClient } = await import('../../etcd/client/etcd-client.ts');
     const [first] = endpoints;
     const tls = first === undefined ? null : targetOf(first).tls;
-    return new EtcdClient({ endpoints: endpoints.map(({ url }) => url), tls, user: environmentUser() });
+    return new EtcdClient({ ...options, endpoints: endpoints.map(({ url }) => url), tls, user: environmentUser() });
   },
   async metricsOf(endpoint) {
     const page = await getPage(endpoint, '/metrics', metricsTimeoutMs);

@@ -5,7 +5,7 @@ import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { Addition, ListedMember } from '../../supervisor/etcd/members.ts';
 import { listedAt } from '../../supervisor/etcd/membership-differences.ts';
-import type { FaultTools } from '../model/tools.ts';
+import type { ClientPool } from './client-pool.ts';
 import { callOptions, insist } from './cluster-calls.ts';
 
 export interface Membership {
@@ -19,26 +19,22 @@ const listOptions = { timeoutMs: 1_000 } as const;
 /** Asks all these members at once, because some may be removed or cut off. Fails if none responds with a list. */
 export async function readMembership(
   endpoints: readonly MemberEndpoint[],
-  { connect }: Pick<FaultTools, 'connect'>,
+  pool: ClientPool,
 ): Promise<Result<Membership, Pick<CallFailure, 'message'>>> {
-  const clients = await Promise.all(endpoints.map((endpoint) => connect([endpoint])));
+  const clients = await pool.clientsOf(endpoints);
   let failure = { message: 'no member is running' };
-  try {
-    for (const linearizable of [true, false]) {
-      const requests = clients.map(async (client) => {
-        const list = await client.call('/etcdserverpb.Cluster/MemberList', { linearizable }, listOptions);
-        if (list.ok) return list.value.members;
-        // The reason of a server says more than a timeout.
-        if (list.error.origin === 'server' || client === clients[0]) failure = list.error;
-        throw new Error(list.error.message);
-      });
-      const members = await Promise.any(requests).catch(() => null);
-      if (members !== null) return ok({ members, isCurrent: linearizable });
-    }
-    return err(failure);
-  } finally {
-    for (const client of clients) client.close();
+  for (const linearizable of [true, false]) {
+    const requests = clients.map(async (client) => {
+      const list = await client.call('/etcdserverpb.Cluster/MemberList', { linearizable }, listOptions);
+      if (list.ok) return list.value.members;
+      // The reason of a server says more than a timeout.
+      if (list.error.origin === 'server' || client === clients[0]) failure = list.error;
+      throw new Error(list.error.message);
+    });
+    const members = await Promise.any(requests).catch(() => null);
+    if (members !== null) return ok({ members, isCurrent: linearizable });
   }
+  return err(failure);
 }
 
 /**
@@ -89,25 +85,21 @@ export function addMember(
 export async function tryPromotion(
   id: bigint,
   voters: readonly MemberEndpoint[],
-  { connect }: Pick<FaultTools, 'connect'>,
+  pool: ClientPool,
 ): Promise<Result<unknown, Pick<CallFailure, 'message'>>> {
-  const clients = await Promise.all(voters.map((endpoint) => connect([endpoint])));
-  try {
-    // A follower of etcd 3.6.5 forwards the request without its user, which a leader with authentication refuses.
-    const client = await Promise.any(clients.map(ifLeader)).catch(() => clients[0]);
-    if (client === undefined) return err({ message: 'no other member is running' });
-    const list = await client.call('/etcdserverpb.Cluster/MemberList', { linearizable: true }, callOptions);
-    if (!list.ok) return list;
-    const member = list.value.members.find((one) => one.id === id);
-    if (member === undefined) throw new Error('the new member has been removed from the cluster');
-    return member.isLearner ? await client.call('/etcdserverpb.Cluster/MemberPromote', { id }, callOptions) : list;
-  } finally {
-    for (const client of clients) client.close();
-  }
+  const clients = await pool.clientsOf(voters);
+  // A follower of etcd 3.6.5 forwards the request without its user, which a leader with authentication refuses.
+  const client = await Promise.any(clients.map(ifLeader)).catch(() => clients[0]);
+  if (client === undefined) return err({ message: 'no other member is running' });
+  const list = await client.call('/etcdserverpb.Cluster/MemberList', { linearizable: true }, callOptions);
+  if (!list.ok) return list;
+  const member = list.value.members.find((one) => one.id === id);
+  if (member === undefined) throw new Error('the new member has been removed from the cluster');
+  return member.isLearner ? await client.call('/etcdserverpb.Cluster/MemberPromote', { id }, callOptions) : list;
 }
 
 async function ifLeader(client: EtcdClient): Promise<EtcdClient> {
-  const status = await client.call('/etcdserverpb.Maintenance/Status', {}, listOptions);
+  const status = await client.call('/etcdserverpb.Maintenance/Status', {}, callOptions);
   if (!status.ok || status.value.leader !== status.value.header?.memberId) throw new Error('not the leader');
   return client;
 }

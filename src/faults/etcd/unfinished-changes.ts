@@ -38,6 +38,7 @@ import {
 import type { ListedMember } from '../../supervisor/etcd/members.ts';
 import { isRecordedLearner, listedAt } from '../../supervisor/etcd/membership-differences.ts';
 import { type FaultTools, findProcess, ownMember, processCalled } from '../model/tools.ts';
+import { type ClientPool, withClientPool } from './client-pool.ts';
 import { clusterOf, endpointsWithout, explained, othersOf } from './cluster-calls.ts';
 import { type Membership, readMembership, tryPromotion } from './membership-calls.ts';
 
@@ -48,6 +49,7 @@ export type Replace = (name: string, isLearnerFirst: boolean) => Promise<Result<
 interface Finishing {
   readonly tools: FaultTools;
   readonly replace: Replace;
+  readonly pool: ClientPool;
   /** The members that have been started with their old data. One that exits is not started again. */
   readonly revived: Set<string>;
   /** For each member: the `performance.now()` since which its peers have been campaigning. */
@@ -65,13 +67,18 @@ const done: Step = ok(undefined);
 const noQuorum: Step = err('the cluster has no quorum');
 
 /** Never rejects. A change that fails or times out keeps its note, and the member's log gets the reason. */
-export async function finishChanges(tools: FaultTools, replace: Replace, signal: AbortSignal): Promise<void> {
-  const { processes } = tools;
+export function finishChanges(tools: FaultTools, replace: Replace, signal: AbortSignal): Promise<void> {
+  return withClientPool(tools, (pool) =>
+    finishAll({ tools, replace, pool, revived: new Set(), campaignsSinceMs: new Map() }, signal),
+  );
+}
+
+async function finishAll(finishing: Finishing, signal: AbortSignal): Promise<void> {
+  const { processes } = finishing.tools;
   // For each member with an unfinished change: what the change waits for.
   const open = new Map(
     processes.all().flatMap(({ name, generated }) => (generated && hasToJoin(generated.dataDir) ? [[name, '']] : [])),
   );
-  const finishing: Finishing = { tools, replace, revived: new Set(), campaignsSinceMs: new Map() };
   const giveUp = (name: string, reason: string) => {
     open.delete(name);
     if (!signal.aborted) processes.note(name, `the change of membership is not finished: ${reason}`);
@@ -98,21 +105,21 @@ export async function finishChanges(tools: FaultTools, replace: Replace, signal:
 
 /** Takes the next step of the change that this member's note records. Throws if another attempt would not help. */
 async function takeStep(name: string, finishing: Finishing): Promise<Step> {
-  const { tools } = finishing;
+  const { tools, pool } = finishing;
   const dataDir = findProcess(name, tools)?.generated?.dataDir;
   if (dataDir === undefined || !hasToJoin(dataDir)) return done;
 
   const process = processCalled(name, tools);
   const ownEndpoint = process.state === 'running' && process.endpoint !== null ? [process.endpoint] : [];
   const noteBefore = JSON.stringify(readFaultNote(dataDir));
-  const read = await readMembership([...endpointsWithout(name, tools), ...ownEndpoint], tools);
+  const read = await readMembership([...endpointsWithout(name, tools), ...ownEndpoint], pool);
   // If the note has changed during the request, a new fault is responsible for the member.
   if (JSON.stringify(readFaultNote(dataDir)) !== noteBefore) return done;
 
   if (read.ok)
     return hasToBeReplaced(dataDir)
       ? finishRemoval(name, read.value, finishing)
-      : finishJoining(name, read.value, tools);
+      : finishJoining(name, read.value, finishing);
   if (isAboutRights(read.error)) throw new Error(explained(read.error));
 
   // No member has responded. The peers may be waiting for this member's vote.
@@ -160,7 +167,11 @@ async function finishRemoval(name: string, { members, isCurrent }: Membership, f
 }
 
 /** Takes the next step for the note `joining`. */
-async function finishJoining(name: string, { members, isCurrent }: Membership, tools: FaultTools): Promise<Step> {
+async function finishJoining(
+  name: string,
+  { members, isCurrent }: Membership,
+  { tools, pool }: Finishing,
+): Promise<Step> {
   const { dataDir, peerUrl } = ownMember(name, tools);
   const listed = listedAt(members, peerUrl);
 
@@ -179,7 +190,7 @@ async function finishJoining(name: string, { members, isCurrent }: Membership, t
 
   if (!isCurrent || listed === undefined) return noQuorum;
   if (listed.isLearner) {
-    const promoted = await tryPromotion(listed.id, endpointsWithout(name, tools), tools);
+    const promoted = await tryPromotion(listed.id, endpointsWithout(name, tools), pool);
     if (!promoted.ok && isAboutRights(promoted.error)) throw new Error(explained(promoted.error));
     if (!promoted.ok) return err(promoted.error.message);
     tools.processes.note(name, 'promoted: it has caught up, and votes now');

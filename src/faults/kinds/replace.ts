@@ -11,6 +11,7 @@ import { messageOf } from '../../base/thrown.ts';
 import { rpcErrors } from '../../etcd/grpc/status.ts';
 import { dropFaultNote, hasToBeReplaced, replaceData, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
 import { awaitOtherVoters } from '../etcd/absent-voters.ts';
+import { withClientPool } from '../etcd/client-pool.ts';
 import { clientWithout, endpointsWithout, insist, requireRoot } from '../etcd/cluster-calls.ts';
 import { addMember, memberAt, removeMember, tryPromotion } from '../etcd/membership-calls.ts';
 import { type CommandOn, defineEtcdFault, type Plan, planOn } from '../model/kind.ts';
@@ -182,7 +183,9 @@ async function replaceMember(
     await pause(learnerMs, signal);
     signal.throwIfAborted();
     if (isLearnerFirst)
-      await insist(() => tryPromotion(addition.added.id, endpointsWithout(target, tools), tools), signal);
+      await withClientPool(tools, (pool) =>
+        insist(() => tryPromotion(addition.added.id, endpointsWithout(target, tools), pool), signal),
+      );
     return await becomesReady(target, tools, signal);
   } catch (error) {
     return notReplaced(target, error);

@@ -2,7 +2,7 @@
 
 import { ok, type Result } from '../../base/result.ts';
 import type { AdminClockRule, AdminStatus } from '../../etcd/admin-protocol.ts';
-import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
+import type { ClientOptions, EtcdClient } from '../../etcd/client/etcd-client.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { ReleaseName } from '../../etcd/releases.ts';
 import type { RestoreOptions, RestoreProblem } from '../../server/restore/restore.ts';
@@ -67,7 +67,7 @@ export interface FaultTools extends ProcessTools, LinkTools {
   /** Sets the release of a bundled member from its next start on. Returns the function that reverts the choice. */
   chooseRelease(name: string, release: ReleaseName): Result<() => void, string>;
   /** Returns a client of these members, which the caller has to close. */
-  connect(endpoints: readonly MemberEndpoint[]): Promise<EtcdClient>;
+  connect(endpoints: readonly MemberEndpoint[], options?: Pick<ClientOptions, 'reconnectDelayMs'>): Promise<EtcdClient>;
   /** Absent unless the cluster runs elsewhere. */
   readonly remote?: {
     steps(plan: { readonly command: { readonly type: string }; readonly targets: readonly string[] }): Steps;
