@@ -8,7 +8,11 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { ok } from '../../../src/base/result.ts';
 import { checkWorkload } from '../../../src/chaos/history/workloads/check.ts';
+import type { OperationType } from '../../../src/chaos/history/workloads/history.ts';
 import { HttpConnection } from '../../../src/chaos/load/workloads/http-connection.ts';
+import { replyOf } from '../../../src/chaos/load/workloads/http-messages.ts';
+import type { Reply } from '../../../src/chaos/load/workloads/plan.ts';
+import { ResponseForms } from '../../../src/chaos/load/workloads/response-forms.ts';
 import { WorkloadRun } from '../../../src/chaos/load/workloads/workload-run.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import { freePorts } from '../../support/ports.ts';
@@ -102,7 +106,9 @@ async function perform(leader: Respond, follower: Respond | null, options: Optio
     await run.close();
   }
 
-  const [failed] = checkWorkload(parsed(readFileSync(history, 'utf8')), { writeGapMs: null }).flatMap(({ verdict }) =>
+  const recorded = parsed(readFileSync(history, 'utf8'));
+  if (recorded.mistakes.length > 0) return `inconclusive: ${recorded.mistakes[0]}`;
+  const [failed] = checkWorkload(recorded, { writeGapMs: null }).flatMap(({ verdict }) =>
     verdict.type === 'failed' ? verdict : [],
   );
   return failed === undefined ? ['passed', ...warnings].join('; ') : `failed: ${run.adviceOn(failed.witness)}`;
@@ -134,6 +140,76 @@ it.each<[Response]>([[[202]], [[200, '{"Err":"OK"}']]])(
   },
 );
 
+describe('a doubtful form that the first pass has trusted', () => {
+  const timeout: Response = [200, '{"Err":"Timeout"}'];
+  const noKey: Response = [200, '{"Err":"NoKey"}'];
+
+  /** Returns a function that weighs and records a response of the only node. The first is that of the first pass. */
+  function responder(forms: ResponseForms, type: OperationType) {
+    let call = 0;
+    return ([status, body = '']: Response): Reply['type'] => {
+      call++;
+      const exchange = { method: 'PUT', url: new URL('http://localhost/'), status, body };
+      const given = replyOf('register', type, { path: type === 'read' ? 'Ok' : null, failed: [] }, exchange);
+      const reply = forms.weigh(type, { ...given, exchange }, 'n1', call === 1).type;
+      const request = { type, key: 'k1', client: 'c1', node: 'n1', phase: 'steps', call, return: call } as const;
+      const attempt = {
+        ...request,
+        outcome: reply === 'ok' ? 'ok' : 'unknown',
+        reply,
+        answer: null,
+        error: '',
+        exchange,
+      } as const;
+      forms.record(attempt);
+      if (call === 1) forms.confirm(attempt);
+      return reply;
+    };
+  }
+
+  it.each<[OperationType, Response, Response, Reply['type']]>([
+    ['write', timeout, [200, '{"Ok":"1"}'], 'error'],
+    ['write', [202], [204], 'error'],
+    ['read', timeout, [200, '{"Ok":null}'], 'error'],
+    ['read', timeout, [404], 'error'],
+    ['read', noKey, [200, '{"Ok":"1"}'], 'ok'],
+    ['cas', [202], [409], 'ok'],
+    ['release', [202], [404], 'ok'],
+  ])('for a %s, %j after the plain response %j counts as %s', (type, doubtful, other, expected) => {
+    const respond = responder(new ResponseForms(1), type);
+    expect([doubtful, other, doubtful].map(respond)).toEqual(['ok', 'ok', expected]);
+  });
+
+  it('is the unusual response of a finding once a plain success has appeared', () => {
+    const forms = new ResponseForms(1);
+    const respond = responder(forms, 'write');
+    respond(timeout);
+    respond(timeout);
+    expect(forms.unusualAt(2)).toBeUndefined();
+
+    respond([200, '{"Ok":"1"}']);
+    expect(forms.unusualAt(2)?.exchange?.body).toBe(timeout[1]);
+    expect(forms.unusualAt(3)).toBeUndefined();
+  });
+});
+
+describe('a redirect without a host', () => {
+  const redirectingLateTo =
+    (location: string): Respond =>
+    ({ isLate, atLeader }) => [307, '', isLate ? location : atLeader];
+
+  it.each(['http:///kv/k1', '///kv/k1', 'http://:80/k1', 'http://'])(
+    'to %s is an unknown outcome after the first pass',
+    async (location) => {
+      expect(await perform(plain, redirectingLateTo(location))).toBe('passed');
+    },
+  );
+
+  it('fails the first pass, with the remedy', async () => {
+    expect(await perform(plain, () => [307, '', 'http:///kv/k1'])).toMatch(/before any fault.*without a host.*503/);
+  });
+});
+
 it.each<[string, Respond, string, string]>([
   [
     'a redirect to a missing page',
@@ -153,17 +229,20 @@ it.each<[string, Respond, string, string]>([
     'GET http://127.0.0.1',
     `failed: [{ status: 200, contains: '{"Err":"leader"}' }]`,
   ],
-])('reads that a follower answers with %s fail the first pass, and pass with the suggested rule', async (_, follower, shown, line) => {
-  const leader: Respond = ({ isWrite, value }) =>
-    isWrite ? [200] : value === undefined ? [404] : [200, `{"v":"${value}"}`];
-  const error = await perform(leader, follower, { read: 'path: v' });
-  expect([error, error]).toEqual([
-    expect.stringContaining(shown),
-    expect.stringContaining(`add ${line} to load.http.read`),
-  ]);
-  expect(error).not.toMatch(/status 307.*add empty/);
-  expect(await perform(leader, follower, { read: `path: v, ${line}`, write: line })).toBe('passed');
-});
+])(
+  'reads that a follower answers with %s fail the first pass, and pass with the suggested rule',
+  async (_, follower, shown, line) => {
+    const leader: Respond = ({ isWrite, value }) =>
+      isWrite ? [200] : value === undefined ? [404] : [200, `{"v":"${value}"}`];
+    const error = await perform(leader, follower, { read: 'path: v' });
+    expect([error, error]).toEqual([
+      expect.stringContaining(shown),
+      expect.stringContaining(`add ${line} to load.http.read`),
+    ]);
+    expect(error).not.toMatch(/status 307.*add empty/);
+    expect(await perform(leader, follower, { read: `path: v, ${line}`, write: line })).toBe('passed');
+  },
+);
 
 it('a late rejection with status 200 is shown in the finding, and passes with a `done` rule', async () => {
   const leader = rejecting(() => [200, '{"code":"success"}']);

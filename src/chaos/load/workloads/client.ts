@@ -95,6 +95,7 @@ export class Client {
       ok(this.isRetired ? retired : await connection.ask(request)),
     );
     const given: Reply = replied.ok ? replied.value : { type: 'timeout', reason: replied.error };
+    if (given.type === 'malformed' && given.mayFollowFault && phase !== 'first') return { ...given, type: 'error' };
     const reply = forms.weigh(request.type, given, this.node.name, phase === 'first');
     return request.type === 'read' ? refusals.weigh(reply) : reply;
   }

@@ -11,6 +11,7 @@ import {
   type HttpRequest,
   type HttpResponse,
   isAmbiguousRedirect,
+  lacksHost,
   redirected,
   replyAfter,
   replyOf,
@@ -62,6 +63,10 @@ export class HttpConnection implements Connection {
           const exchange = { method: first.value.method, url: first.value.url, ...redirect, ...response };
           const reply = replyOf(workload, operation.type, request, response);
           return { ...replyAfter(reply, first.value, request, exchange), exchange };
+        }
+        if (lacksHost(response)) {
+          const reason = `status ${response.status} redirects to a URL without a host: respond with 503 while no leader is known`;
+          return { type: 'malformed', reason, mayFollowFault: true };
         }
         redirectStatus ??= response.status;
         if (isAmbiguousRedirect(request, response, next)) {

@@ -180,7 +180,8 @@ function errorIn(json: unknown): unknown {
   return valueAt(json, 'ok') === false || valueAt(json, 'success') === false ? false : null;
 }
 
-function isEmpty(field: unknown): boolean {
+/** Whether a JSON value is missing, null, false, 0, or an empty string, array or object. */
+export function isEmpty(field: unknown): boolean {
   return !field || (typeof field === 'object' && Object.keys(field).length === 0);
 }
 
@@ -220,6 +221,11 @@ export function replyAfter(reply: Reply, first: HttpRequest, last: HttpRequest, 
   return !isSamePath && status === missingPage
     ? { ...reply, doubt: { form: 'redirect to a missing page', reason } }
     : reply;
+}
+
+/** Whether the location is like `http:///kv/k1`, in which the URL parser would take `kv` for the host. */
+export function lacksHost({ location = '' }: HttpResponse): boolean {
+  return /^(?:https?:)?\/{3}/i.test(location);
 }
 
 /** Whether a 301 or 302 comes from a follower that points to its leader. A GET there would not acknowledge a POST. */

@@ -82,7 +82,12 @@ export type Reply = { readonly exchange?: Exchange } & (
       /** Present if such a response may also be a failure. Equal responses have an equal `form`. */
       readonly doubt?: { readonly form: string; readonly reason: string };
     }
-  | { readonly type: Failure; readonly reason: string }
+  | {
+      readonly type: Failure;
+      readonly reason: string;
+      /** A fault can cause this `malformed` response, so after the first pass it is only an `error`. */
+      readonly mayFollowFault?: true;
+    }
 );
 
 type Failure =

@@ -11,6 +11,10 @@
  *        202              503                    202 is a success, once n2 has responded
  *        {"Err":"OK"}     {"Err":"NotLeader"}    both are errors: either could be the rejection
  *
+ *    The trust ends for good, also after the first pass, when a plain success has the same meaning. If the first write
+ *    gets `{"Err":"Timeout"}` and the second `{"Ok":1}`, every later timeout is an error. But a read that returns a value
+ *    does not end the trust in `{"Err":"NoKey"}`, which means "no value".
+ *
  * 2. Reads that lack the field at `path`. Many servers omit an empty field, but an error lacks the field too. Such a
  *    read means "no value" unless it lacks more keys of `path` than the read of an empty key did. With `path: kv.value`,
  *    if the empty key gave `{"kv":{}}` (one key is missing), then `{"leader":"n1"}` (two are missing) is an error.
@@ -19,20 +23,32 @@
  *
  * Add no further inference here: a new case gets a setting or a message.
  */
-import { hasChanged, type OperationType } from '../../history/workloads/history.ts';
+import { hasChanged, hasResult, type OperationType } from '../../history/workloads/history.ts';
+import { isEmpty } from './http-messages.ts';
 import type { Attempt, Exchange, Reply } from './plan.ts';
 
 /** What the first pass has seen of one type of operation. */
 interface Seen {
   /** The nodes to which the operation was sent. */
   readonly nodes: Set<string>;
-  readonly doubtfulForms: Set<string>;
+  /** The meaning of each doubtful form. */
+  readonly doubtfulForms: Map<string, string>;
   /** The number of doubtful responses. */
   doubts: number;
   hasPlainSuccess: boolean;
-  /** The doubtful form that counts as a success, once that is decided. */
-  trusted?: string;
+  trust: Trust | null;
 }
+
+/** A doubtful form that counts as a success. */
+interface Trust {
+  readonly form: string;
+  /** See `meaningOf`. */
+  readonly meaning: string;
+  /** The acknowledged writes or empty reads that rest on this trust. */
+  readonly attempts: Attempt[];
+}
+
+type Success = Extract<Reply, { readonly type: 'ok' }>;
 
 /**
  * This many doubtful responses per node, in total, count as having asked every node. Some operations never reach every
@@ -61,34 +77,53 @@ export class ResponseForms {
 
   /** Learns from the reply, and returns it: as an `error` if rule 1 or 2 above rejects it, and otherwise unchanged. */
   weigh(type: OperationType, reply: Reply, node: string, isFirstPass: boolean): Reply {
-    const seen = this.#seen.get(type) ?? { nodes: new Set(), doubtfulForms: new Set(), doubts: 0, hasPlainSuccess: false };
+    const seen = this.#seen.get(type) ?? {
+      nodes: new Set(),
+      doubtfulForms: new Map(),
+      doubts: 0,
+      hasPlainSuccess: false,
+      trust: null,
+    };
     this.#seen.set(type, seen);
-    if (isFirstPass && reply.type !== 'unsent') this.#learn(seen, reply, node);
+    if (isFirstPass && reply.type !== 'unsent') this.#learn(seen, type, reply, node);
     if (reply.type !== 'ok') return reply;
 
     const { doubt, missing, value } = reply;
-    if (doubt !== undefined && doubt.form !== seen.trusted) return { ...reply, type: 'error', reason: doubt.reason };
-    if (type !== 'read') return reply;
+    if (doubt !== undefined && doubt.form !== seen.trust?.form)
+      return { ...reply, type: 'error', reason: doubt.reason };
 
     // Until a write has been read back, a read without a value shows how an empty key looks.
-    if (this.#usualShapes === null && (value ?? null) === null)
+    if (type === 'read' && this.#usualShapes === null && (value ?? null) === null)
       this.#keysMissingWhenEmpty = Math.min(this.#keysMissingWhenEmpty ?? Infinity, missing?.keys ?? 0);
-    const isError = missing !== undefined && missing.keys > (this.#keysMissingWhenEmpty ?? 0);
-    return isError ? { ...reply, type: 'error', reason: missing.reason } : reply;
+    if (type === 'read' && missing !== undefined && missing.keys > (this.#keysMissingWhenEmpty ?? 0))
+      return { ...reply, type: 'error', reason: missing.reason };
+
+    if (doubt === undefined && seen.trust?.meaning === meaningOf(type, reply)) this.#withdrawTrust(seen, reply);
+    return reply;
   }
 
-  #learn(seen: Seen, reply: Reply, node: string): void {
+  /** The history already has the attempts that rested on the trust. They become unusual, so a finding shows them. */
+  #withdrawTrust(seen: Seen, plain: Success): void {
+    for (const attempt of seen.trust?.attempts ?? []) this.#unusual.set(attempt.call, attempt);
+    if (plain.exchange !== undefined) this.#usualShapes?.add(shapeOf(plain.exchange));
+    seen.hasPlainSuccess = true;
+    seen.trust = null;
+  }
+
+  #learn(seen: Seen, type: OperationType, reply: Reply, node: string): void {
     seen.nodes.add(node);
     if (reply.type === 'ok' && reply.doubt === undefined) seen.hasPlainSuccess = true;
     if (reply.type === 'ok' && reply.doubt !== undefined) {
-      seen.doubtfulForms.add(reply.doubt.form);
+      seen.doubtfulForms.set(reply.doubt.form, meaningOf(type, reply));
       seen.doubts++;
     }
 
-    const [form] = seen.doubtfulForms;
-    const isOnlyForm = form !== undefined && seen.doubtfulForms.size === 1 && !seen.hasPlainSuccess;
+    const [first] = seen.doubtfulForms;
+    const isOnlyForm = first !== undefined && seen.doubtfulForms.size === 1 && !seen.hasPlainSuccess;
     const hasSeenEnough = seen.nodes.size >= this.#nodeCount || seen.doubts >= doubtsMax * this.#nodeCount;
-    if (isOnlyForm && hasSeenEnough) seen.trusted = form;
+    if (!isOnlyForm || !hasSeenEnough) return;
+    const [form, meaning] = first;
+    seen.trust ??= { form, meaning, attempts: [] };
   }
 
   /** Records that this write has been read back, so the shape of its response is a usual one. */
@@ -110,18 +145,24 @@ export class ResponseForms {
     const shape = shapeOf(exchange);
     if (isEmptyRead && !this.#emptyShapes.has(node)) this.#emptyShapes.set(node, shape);
 
+    const abridged = { ...attempt, exchange: { ...exchange, body: exchange.body.slice(0, shapeLengthMax) } };
     const isUnusual = this.#usualShapes?.has(shape) === false || attempt.inference === 'rule';
-    if (isUnusual && this.#unusual.size < unusualMax)
-      this.#unusual.set(attempt.call, {
-        ...attempt,
-        exchange: { ...exchange, body: exchange.body.slice(0, shapeLengthMax) },
-      });
+    if (isUnusual && this.#unusual.size < unusualMax) this.#unusual.set(attempt.call, abridged);
+
+    const trusted = this.#seen.get(type)?.trust?.attempts;
+    if (trusted !== undefined && trusted.length < unusualMax) trusted.push(abridged);
   }
 
   /** Returns the attempt whose request was sent at `callMs`, if `record` has kept it. */
   unusualAt(callMs: number): Attempt | undefined {
     return this.#unusual.get(callMs);
   }
+}
+
+/** Returns what a success says: `done`, `denied` (404 to a release), or an empty result such as `null` or `false`. */
+function meaningOf(type: OperationType, { value, exchange }: Success): string {
+  if (hasResult(type)) return isEmpty(value) ? JSON.stringify(value ?? null) : 'done';
+  return exchange !== undefined && exchange.status >= 400 ? 'denied' : 'done';
 }
 
 export function haveSameShape({ exchange: one }: Attempt, { exchange: other }: Attempt): boolean {
