@@ -33,7 +33,7 @@ export default class ResultsReporter implements Reporter {
         name,
         message: result.note ?? (test.tags.includes('slow') ? 'tagged slow' : ''),
       });
-    else appendFailure(file, name, result.errors ?? []);
+    else appendFailure(file, name, result.errors ?? [], [test]);
   }
 
   onTestModuleEnd(module: TestModule): void {
@@ -41,7 +41,7 @@ export default class ResultsReporter implements Reporter {
     for (const test of module.children.allTests()) this.onTestCaseResult(test);
     for (const suite of [module, ...module.children.allSuites()]) {
       const name = `${suite.type === 'suite' ? suite.fullName : ''} (load or hooks)`;
-      if (suite.errors().length > 0) appendFailure(file, name, suite.errors(), titlesIn(suite));
+      if (suite.errors().length > 0) appendFailure(file, name, suite.errors(), testsIn(suite));
     }
     append({
       state: 'finished',
@@ -55,28 +55,40 @@ export default class ResultsReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly SerializedError[]): void {
     for (const error of unhandledErrors) {
       const module = modules.find(({ moduleId }) => moduleId === error['VITEST_TEST_PATH']);
-      appendFailure(module?.relativeModuleId ?? '', 'unhandled error', [error], module && titlesIn(module));
+      appendFailure(module?.relativeModuleId ?? '', 'unhandled error', [error], module ? testsIn(module) : []);
     }
   }
 }
 
-function titlesIn({ children }: Pick<TestModule, 'children'>): string {
-  return [...children.allTests()].map(({ fullName }) => fullName).join('\n');
+function testsIn({ children }: Pick<TestModule, 'children'>): readonly TestCase[] {
+  return [...children.allTests()];
 }
 
 function withCauses(error: SerializedError, depth = causesMax): readonly SerializedError[] {
   return error.cause && depth > 0 ? [error, ...withCauses(error.cause, depth - 1)] : [error];
 }
 
-/** `titles` are those of all tests that the failure may belong to. */
-function appendFailure(file: string, name: string, errors: readonly SerializedError[], titles = name): void {
-  // An assertion message abbreviates objects, so the diff is included.
-  const texts = errors
-    .flatMap((error) => withCauses(error))
+/** `tests` are all that the failure may belong to. It is retried only if each of its errors allows that. */
+function appendFailure(
+  file: string,
+  name: string,
+  errors: readonly SerializedError[],
+  tests: readonly TestCase[],
+): void {
+  const titles = tests.map(({ fullName }) => fullName).join('\n');
+  const hasVerdict = tests.some((test) => test.meta().hasVerdict);
+  const texts = errors.map(textsOf);
+  const [problem = null] = texts.flatMap(
+    (parts) => retryProblem({ file, name: titles, message: parts.join('\n'), hasVerdict }) ?? [],
+  );
+  append({ state: 'failed', file, name, message: texts.flat().map(inBrief).join('\n'), retryProblem: problem });
+}
+
+/** An assertion message abbreviates objects, so the diff is included. */
+function textsOf(error: SerializedError): readonly string[] {
+  return withCauses(error)
     .flatMap(({ message, diff }) => (typeof diff === 'string' ? [message, diff] : [message]))
     .map((text) => stripVTControlCharacters(String(text)));
-  const problem = retryProblem({ file, name: titles, message: texts.join('\n') });
-  append({ state: 'failed', file, name, message: texts.map(inBrief).join('\n'), retryProblem: problem });
 }
 
 function append(line: object): void {

@@ -20,11 +20,15 @@ import { until } from '../support/until.ts';
 
 const root = join(import.meta.dirname, '../..');
 const vitest = `'${process.execPath}' '${root}/node_modules/vitest/vitest.mjs' run --globals --reporter=./.ci/reporter.ts`;
+const countingConfig = `export default { server: { fs: { strict: false } }, test: { setupFiles: '${root}/test/support/runner/count-starts.ts' } };`;
 
 let folder: string;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'clusterctl-ci-'));
   cpSync(join(root, '.ci'), join(folder, '.ci'), { recursive: true });
+  // Lists all files as depending on time.
+  const rule = join(folder, '.ci/retry-rule.ts');
+  writeFileSync(rule, readFileSync(rule, 'utf8').replace('timedTests = [', "$&'',"));
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
@@ -80,6 +84,16 @@ it('does not retry a file with a safety violation', async () => {
   const { exitCode, lines } = await run(`suite 5 '' ${vitest}`, { 'a.test.js': recording('a', 1, 'a stale read') });
   expect([exitCode, runs()]).toEqual([1, ['a']]);
   expect(lines[0]).toMatch(/^FAILED \(not retried: .*safety violation.*\): a.test.js > works$/);
+});
+
+it('does not retry a test that has started chaos run', async () => {
+  const { lines } = await run(`suite 5 .test.js ${vitest}`, {
+    clusterctl: '#!/bin/sh',
+    'vitest.config.mts': countingConfig,
+    'a.test.js': `import { execFile } from 'node:child_process';
+      it('finds', () => new Promise((_, fail) => execFile('./clusterctl', ['chaos', 'run'], () => fail(new Error('x')))));`,
+  });
+  expect(lines[0]).toBe('FAILED (not retried: it may be a wrong verdict): a.test.js > finds');
 });
 
 it('fails for a file that fails twice, and repeats only the failed files and gates with --failed', async () => {
@@ -257,7 +271,7 @@ it('fails for a file that exceeds the budget, counts a retried file once, and pa
     { one: `suite 5 .test.js ${vitest}` },
     {
       clusterctl: '#!/bin/sh',
-      'vitest.config.mts': `export default { server: { fs: { strict: false } }, test: { setupFiles: '${root}/test/support/runner/count-starts.ts' } };`,
+      'vitest.config.mts': countingConfig,
       '.ci/budget.json': JSON.stringify({ exempt, steps: { one } }),
       'below.test.js': starting('start', 'status'),
       'flaky.test.js': starting('chaos run') + recording('flaky', 1),
