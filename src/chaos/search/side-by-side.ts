@@ -8,7 +8,7 @@
 import type { CheckKind } from '../result/result.ts';
 import { type Lab, type Purpose, type Ran, recovered } from './lab.ts';
 import type { Symptom } from './symptom.ts';
-import { type Violations, violationsOf, violationTexts } from './violations.ts';
+import { type Violations, violationsOf } from './violations.ts';
 
 export type SideBySide =
   | { readonly type: 'independent' }
@@ -78,20 +78,16 @@ function isBrokenGuarantee({ type, kind }: Symptom): boolean {
 }
 
 function disturbed(runs: readonly Ran[], violations: Violations): SideBySide {
-  for (const ran of runs) violations.markReported(ran);
-
   const evidence = runs.find((ran) => !hasWorked(ran))?.evidence;
   return {
     type: 'disturbed',
     text: `one trial runs at a time: two copies of the application did not work side by side${evidence ? ` (${evidence})` : ''}; to run several, replace fixed ports with $PORT`,
-    failedChecks: violationTexts(violationsOf(runs)).map((text) => `with two copies side by side, ${text}`),
+    failedChecks: violations.take(runs).map((text) => `with two copies side by side, ${text}`),
   };
 }
 
 function unexplained(runs: readonly Ran[], violations: Violations): SideBySide {
-  for (const ran of runs) violations.markReported(ran);
-
-  const failures = violationTexts(violationsOf(runs)).join('; ');
+  const failures = violations.take(runs).join('; ');
   return {
     type: 'unexplained',
     text: `with two copies side by side and no fault, ${failures}. It has not failed again, so this is a rare bug, or the copies share a port or data: to rule out sharing, search with --jobs 1`,

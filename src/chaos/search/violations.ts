@@ -29,6 +29,12 @@ export class Violations {
     this.#reportedRuns.add(ran);
   }
 
+  /** Describes all failed checks of these runs, and forgets the runs. The caller must show the texts. */
+  take(runs: readonly Ran[]): readonly string[] {
+    for (const ran of runs) this.#failedRuns.delete(ran);
+    return violationTexts(violationsOf(runs));
+  }
+
   /** Describes the failed checks that nothing else reports, each once. Any of them prevents a pass. */
   unreported(findings: Findings): readonly string[] {
     const reported = [...this.#reportedRuns].flatMap(({ symptoms }) => symptoms.slice(0, 1));
@@ -59,7 +65,7 @@ export function violationsOf(runs: readonly Ran[]): readonly Violation[] {
 }
 
 /** Describes the first violation of each check. */
-export function violationTexts(violations: readonly Violation[]): readonly string[] {
+function violationTexts(violations: readonly Violation[]): readonly string[] {
   const texts = new Map<string, string>();
   for (const { ran, symptom } of violations) {
     const where = ran.evidence === null ? '' : ` (${ran.evidence})`;

@@ -46,6 +46,14 @@ it.each(seeds(8))(
   },
 );
 
+it('names a lost write that a trial shows only beside a stale read', async () => {
+  const draw = { ...plainDraw, explore: 'only: [restart db]', hasSweep: false, forMs: 60_000 };
+  expect(await simulateSearch({ ...draw, ...plantedIn([1], staleRead, lostWrite) })).toMatchObject({
+    findings: [{ check: 'linearizability' }],
+    caveats: ['beside another check, the check "lost writes" has failed: planted'],
+  });
+});
+
 describe('a stale read while two copies run side by side', () => {
   // Runs 1 and 2 are the pair, 3 and 4 run alone, and 5 and 6 are the second pair.
   const search = (draw: Partial<SearchDraw>) =>
