@@ -10,9 +10,9 @@ steps:
       - { names: { a: leader, b: follower, c: voters } }
       - { fault: partition --only a=c }
       - { writes: 3, to: a, until: acknowledged }
-      - { fault: move-leader b --ask a, say: $a may refuse the transfer to $b. It must accept writes again afterwards. }
+      - { fault: move-leader b --ask a, say: $a may refuse the transfer to $b. Afterwards it or a new leader must accept writes. }
       - { wait: 2 timeouts }
-      - { writes: 3, to: a, until: acknowledged }
+      - { writes: 3, until: acknowledged }
       - { fault: partition --only b=c }
       - { fault: pause a }
       - { wait: b or c is leader }

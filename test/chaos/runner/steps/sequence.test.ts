@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { err, ok } from '../../../../src/base/result.ts';
 import type { WriteOptions } from '../../../../src/chaos/load/chosen-writes.ts';
@@ -199,4 +200,11 @@ it('examines the members if nobody replaces the leader while the election timeou
   const examined: Examined[] = ['unknown'];
   await play(elect, { failsOver: false, examined });
   expect(examined).toEqual([]);
+});
+
+it('sends the writes after the unfinished transfer of transfer.yaml to a member that was elected meanwhile', async () => {
+  const file = readFileSync(new URL('../../../../examples/chaos/elections/transfer.yaml', import.meta.url), 'utf8');
+  const [, writes] = /--ask a.*?(\{ writes:.*?\})/s.exec(file) ?? [];
+  const { results } = await play(`{ names: { a: follower } }, ${writes}`);
+  expect(results.map(({ detail }) => detail)).toContain('b acknowledged 3 writes');
 });
