@@ -3,6 +3,7 @@
  * leaders comes from `leadership.ts`, which also has to judge reports that arrive late. Pure.
  */
 
+import { panicExitCode } from '../../base/go/panic.ts';
 import { type Electorate, electorate } from '../../base/quorum.ts';
 import { alarmAdvice } from '../../etcd/alarms.ts';
 import { etcdCluster } from '../config/clusters.ts';
@@ -283,12 +284,17 @@ export function electorateOf(members: readonly Member[], faults: readonly FaultF
   return electorate(voters, outside, Math.max(0, unstarted - unidentified.length));
 }
 
-/** Returns the names of the etcds that have exited without an error, and that their cluster no longer lists. */
+/**
+ * Returns the names of the etcds that have exited by themselves, and that their cluster no longer lists. A removed
+ * member exits with 0, but a real one may panic instead (etcd#21966).
+ */
 export function removedMembers({ processes }: Observation): readonly string[] {
   return clustersOf(processes.filter(isEtcd)).flatMap((members) => {
     const { voters } = electorateOf(members, []);
+    const hasLeft = ({ exit, member }: Member) =>
+      exit?.code === 0 || (exit?.code === panicExitCode && member.memberId !== null);
     const isRemoved = (one: Member) =>
-      one.state === 'stopped' && one.exit?.code === 0 && one.member.role !== 'learner' && !voters.includes(one);
+      one.state === 'stopped' && hasLeft(one) && one.member.role !== 'learner' && !voters.includes(one);
     return members.filter(isRemoved).map(({ name }) => name);
   });
 }

@@ -74,12 +74,15 @@ it('names the members that faults keep down while a scenario waits for another o
 });
 
 it.each([
-  [[one, two], true],
-  [[one, two, three], false],
-])('with the voters %j, status --cluster calls the stopped etcd3 removed: %s', (voters, isRemoved) => {
+  [[one, two], 0, true],
+  [[one, two], 2, true],
+  [[one, two], 1, false],
+  [[one, two, three], 0, false],
+  [[one, two, three], 2, false],
+])('with the voters %j, status --cluster calls etcd3 with exit code %i removed: %s', (voters, code, isRemoved) => {
   const observation = cluster(voters, [2]);
   const processes = observation.processes.map((one) =>
-    one.state === 'stopped' ? { ...one, exit: { code: 0, signal: null } } : one,
+    one.state === 'stopped' ? { ...one, exit: { code, signal: null } } : one,
   );
   expect(etcdLines({ ...observation, processes }).includes('etcd3 has been removed from its cluster')).toBe(isRemoved);
 });

@@ -2,11 +2,13 @@
 
 import { setMaxListeners } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
+import { panicExitCode } from '../../../base/go/panic.ts';
 import { groupBy } from '../../../base/group-by.ts';
 import type { Clock } from '../../../base/ports.ts';
 import { injectionOf } from '../../../faults/planning/check-command.ts';
 import { kindOf } from '../../../faults/table.ts';
 import type { Run } from '../../../run/run.ts';
+import { isEtcd, type Member } from '../../../supervisor/observe/model.ts';
 import { describeExit, type Exit } from '../../../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../../../supervisor/process/process.ts';
 import { isDone } from '../../../supervisor/process/process-status.ts';
@@ -15,7 +17,9 @@ import { type CheckReport, moment, type Span } from '../../result/result.ts';
 import type { FaultRecord, FaultTimeline } from '../faults/timeline.ts';
 import { watcherReportingCrash } from '../logs/crash-error.ts';
 import type { LogFiles } from '../logs/log-files.ts';
+import { gistSourceLines } from '../logs/log-tail.ts';
 import { crashGraceMs, isCrashLoop, lastHealMs, requiredUptimeMs } from './crash-loop.ts';
+import { endsWithRemovalPanic, isUnlisted, removalPanicWarning } from './removal-panic.ts';
 
 /** An exit that the supervisor did not request. */
 export interface Crash {
@@ -33,6 +37,8 @@ export interface Crash {
   readonly restarts: boolean;
   /** Its last lines of output. */
   readonly words: string;
+  /** The member at the time of the crash, if that was the panic of `removal-panic.ts`. */
+  readonly panicked?: Member | undefined;
 }
 
 /** How far a restarted process is from having recovered. */
@@ -53,9 +59,11 @@ export interface WatchedRun extends Pick<Run, 'application' | 'onExit' | 'listen
 /** Resolves to true if the run itself has caused the first exit of a process, and has started the process again. */
 type ExcuseFirstExit = (process: SupervisedProcess) => Promise<boolean>;
 
+type CrashLogs = Pick<LogFiles, 'lastWords'> & Partial<Pick<LogFiles, 'lastLines'>>;
+
 export class Crashes {
   readonly #run: WatchedRun;
-  readonly #logs: Pick<LogFiles, 'lastWords'>;
+  readonly #logs: CrashLogs;
   /** Each resolves when the output of its process has been read, or to null if the exit is excused. */
   readonly #crashes: Promise<Crash | null>[] = [];
   readonly #excuse: ExcuseFirstExit | undefined;
@@ -69,13 +77,7 @@ export class Crashes {
   /** When `stability` was first called. */
   #stepsEndMs: number | undefined;
 
-  constructor(
-    run: WatchedRun,
-    logs: Pick<LogFiles, 'lastWords'>,
-    clock: Clock,
-    timeline: FaultTimeline,
-    excuse?: ExcuseFirstExit,
-  ) {
+  constructor(run: WatchedRun, logs: CrashLogs, clock: Clock, timeline: FaultTimeline, excuse?: ExcuseFirstExit) {
     this.#timeline = timeline;
     this.#excuse = excuse;
     this.#clock = clock;
@@ -165,7 +167,21 @@ export class Crashes {
     });
   }
 
+  /** Resolves to a warning for each crash that `checks` leaves out although no fault has caused it. */
+  async warnings(): Promise<readonly string[]> {
+    const crashes = await this.#withoutFault();
+    return crashes.filter((crash) => this.#isCausedByRemoval(crash)).map(({ name }) => removalPanicWarning(name));
+  }
+
   async #unexplained(): Promise<readonly Crash[]> {
+    return (await this.#withoutFault()).filter((crash) => !this.#isCausedByRemoval(crash));
+  }
+
+  #isCausedByRemoval({ panicked }: Crash): boolean {
+    return panicked !== undefined && isUnlisted(panicked, this.#run.observer.observation());
+  }
+
+  async #withoutFault(): Promise<readonly Crash[]> {
     const crashes = await Promise.all(this.#crashes);
     const { records } = this.#timeline;
     return crashes.filter((crash) => crash !== null).filter((crash) => !isCausedByFault(crash, records));
@@ -174,6 +190,8 @@ export class Crashes {
   async #crashOf(process: SupervisedProcess, exit: Exit): Promise<Crash | null> {
     const { spec, starts, startedAt } = process;
     const atMs = this.#clock.now();
+    const observed = exit.code === panicExitCode ? this.#run.observer.observation().processes : [];
+    const member = observed.filter(isEtcd).find(({ name }) => name === spec.name);
     let restarts = false;
     await process.until(() => {
       restarts = process.state.type === 'waiting' && process.state.for === 'delay';
@@ -189,6 +207,7 @@ export class Crashes {
       atMs,
       restarts,
       words: this.#logs.lastWords(name),
+      ...(member && endsWithRemovalPanic(this.#logs.lastLines?.(name, gistSourceLines) ?? []) && { panicked: member }),
       ...(process === this.#run.application && { application: spec.command }),
     };
     return this.#abortIfFatal(crash);

@@ -9,6 +9,7 @@ import { judge } from '../../../../src/chaos/runner/judge.ts';
 import { parseFault } from '../../../../src/faults/planning/parse.ts';
 import type { Run } from '../../../../src/run/run.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
+import { calm, facts, member as memberFacts } from '../../../ui/observations.ts';
 
 const exit = { code: 1, signal: null };
 const crash: Crash = {
@@ -125,4 +126,37 @@ it('does not count the time since the previous start as uptime while a restart i
   const crashes = new Crashes(run as unknown as Run, { lastWords: () => '' }, clock, new FaultTimeline());
   await clock.advance(60_000);
   expect(await crashes.stability([])).toMatchObject([{ uptimeMs: 0 }]);
+});
+
+describe('the panic of a real etcd', () => {
+  const removalPanic = 'panic: failed to find local ID in cluster members';
+  const [one = '', two = '', three = ''] = [0, 1, 2].map((index) => memberFacts(index).memberId ?? '');
+  const observationOf = (voters: readonly string[]) => ({
+    ...calm,
+    processes: [0, 1, 2].map((index) =>
+      facts(index, { member: memberFacts(index, { voters, memberId: voters[index] ?? memberFacts(index).memberId }) }),
+    ),
+  });
+
+  it.each([
+    ['a warning if its cluster no longer lists it', [removalPanic], [one, two], true],
+    ['a warning if it has joined again with another id', [removalPanic], [one, two, 'new'], true],
+    ['a failure if its cluster lists it', [removalPanic], [one, two, three], false],
+    ['a failure if no member tells its list', [removalPanic], [], false],
+    ['a failure if its last panic is another one', [removalPanic, 'panic: nil map'], [one, two], false],
+  ])('is %s', async (_, lines, voters, isWarning) => {
+    let observation = observationOf([one, two, three]);
+    const process = { spec: { name: 'etcd3', endpoint: {} }, state: { type: 'running' }, until: async () => {} };
+    const run = {
+      observer: { observation: () => observation },
+      onExit: (listener: (...args: unknown[]) => void) => listener(process, { code: 2, signal: null }),
+    };
+    const logs = { lastWords: () => '', lastLines: () => lines };
+    const crashes = new Crashes(run as unknown as Run, logs, new ManualClock(), new FaultTimeline());
+
+    observation = observationOf(voters);
+
+    expect(await crashes.checks()).toMatchObject(isWarning ? [] : [{ outcome: 'failed' }]);
+    expect(await crashes.warnings()).toEqual(isWarning ? [expect.stringMatching(/^etcd3 panicked.*21966/)] : []);
+  });
 });
