@@ -2,7 +2,7 @@
 import type { Result } from '../../base/result.ts';
 
 export interface WriteOptions {
-  /** All are sent at once, because no response is expected soon. */
+  /** No response is expected soon, so as many writes as the load allows are sent at once. */
   readonly isBurst: boolean;
   /** The other clients of the load begin no operation until `signal` aborts. */
   readonly isAlone: boolean;
@@ -10,6 +10,8 @@ export interface WriteOptions {
   readonly signal: AbortSignal;
   /** No write begins after this has aborted. */
   readonly enough?: AbortSignal;
+  /** Is called when a write is handed to its client. */
+  onSend?(): void;
   /** Is called when a write has failed. */
   onFailure?(): void;
 }
@@ -34,14 +36,16 @@ export const sequentialClients = 8;
 export async function shareWrites(
   count: number,
   clients: number,
-  { signal, enough, onFailure }: Pick<WriteOptions, 'signal' | 'enough' | 'onFailure'>,
+  { signal, enough, onSend, onFailure }: Pick<WriteOptions, 'signal' | 'enough' | 'onSend' | 'onFailure'>,
   withClient: (use: (write: Write) => Promise<void>) => Promise<unknown>,
 ): Promise<Written> {
-  let [left, acknowledged] = [count, 0];
+  let left = count;
+  let acknowledged = 0;
   let error: string | null = null;
   const use = async (write: Write) => {
     while (left > 0 && !signal.aborted && !enough?.aborted) {
       left--;
+      onSend?.();
       const written = await write();
       if (!written.ok) {
         error = written.error;

@@ -121,8 +121,10 @@ export interface StepResult {
     | 'state'
     | 'writes'
     | 'reads';
-  /** Present if it has passed although it did less than it says: an optional sequence, or writes with `for`. */
+  /** Present if it has passed although it did less than it says: an optional sequence, or too few writes. */
   readonly isPartial?: true;
+  /** With `until: appended`: how many writes found no free client. Absent if all were sent. */
+  readonly unsentWrites?: number;
   /** In a sequence: the number of its try, from 1. */
   readonly try?: number;
   /** What a member was seen to do in this step, such as `n3 voted for n1 in term 4`. */

@@ -2,7 +2,7 @@
 import { groupBy } from '../../../base/group-by.ts';
 import { typicalFailoverMs } from '../../../faults/elections/election-time.ts';
 import { isRaft } from '../../../supervisor/participant.ts';
-import type { ScenarioResult } from '../../result/result.ts';
+import type { ScenarioResult, StepResult } from '../../result/result.ts';
 import { type Scenario, stormPattern } from '../../scenario/scenario.ts';
 import type { Limits, Proposal } from '../../search/phase.ts';
 import type { SequenceFile } from '../../search/search.ts';
@@ -22,7 +22,7 @@ export class ClusterPlan {
   readonly #sequences: readonly SequenceFile[];
   readonly #sequenceGaps: string[] = [];
   readonly #sequenceCaveats: string[] = [];
-  /** The sentences about steps that did less than they say, by those steps. */
+  /** The sentences about steps that did less than they say, one for each consequence. */
   readonly #shortfalls = new Map<string, string>();
   /** By cluster. */
   readonly #gaps = new Map<string, readonly string[]>();
@@ -115,13 +115,11 @@ export class ClusterPlan {
 
   /** Only the first run with failovers counts, so that a storm is repeated with the same steps. */
   observe({ steps }: Pick<ScenarioResult, 'steps'>): void {
-    for (const { action, detail } of steps.filter(({ isPartial }) => isPartial))
-      this.#shortfalls.set(
-        action ?? '',
-        action === 'writes'
-          ? `a follower was away for fewer writes than planned: ${detail}`
-          : `a member's copy may not have been read: its election was ${detail.replace(/line \d+, /, '')}`,
-      );
+    for (const step of steps.filter(({ isPartial }) => isPartial)) {
+      const { consequence, cause } = shortfallOf(step);
+      this.#shortfalls.set(consequence, `${consequence}: ${cause}`);
+    }
+
     const failovers = steps.flatMap(({ name, detail, failover }) =>
       failover === undefined ? [] : { ...failover, name, detail },
     );
@@ -172,6 +170,20 @@ export class ClusterPlan {
       ],
     };
   }
+}
+
+/** Says what a step with `isPartial` has left out. */
+function shortfallOf({ action, detail, unsentWrites }: StepResult): { consequence: string; cause: string } {
+  if (unsentWrites !== undefined)
+    return {
+      consequence: 'a long tail of uncommitted entries was not tried',
+      cause: `${detail}; load.http sends more writes at once than a client program`,
+    };
+  if (action === 'writes') return { consequence: 'a follower was away for fewer writes than planned', cause: detail };
+  return {
+    consequence: "a member's copy may not have been read",
+    cause: `its election was ${detail.replace(/line \d+, /, '')}`,
+  };
 }
 
 /** Returns the clusters whose failover a trial waits for. */

@@ -26,7 +26,9 @@ interface Roles {
 
 type Writes = Extract<Action, { type: 'writes' }>;
 /** `isUnwritable`: the load has no way to write to the member, so the error says nothing about the member. */
-type Sent = Result<Pick<StepResult, 'detail' | 'isPartial'>, string> & { readonly isUnwritable?: true };
+type Sent = Result<Pick<StepResult, 'detail' | 'isPartial' | 'unsentWrites'>, string> & {
+  readonly isUnwritable?: true;
+};
 
 /** How long requests that are not awaited get to reach the member, or to be refused. */
 const sendMs = 100;
@@ -48,6 +50,7 @@ export class MemberRequests {
   readonly #roles: Roles;
   #open = new AbortController();
   readonly #pending = new Set<Promise<unknown>>();
+  #tail = { sent: 0, planned: 0 };
 
   constructor(context: Pick<StepContext, 'run' | 'clock' | 'interrupted'>, client: MemberClient, roles: Roles) {
     this.#context = context;
@@ -60,6 +63,11 @@ export class MemberRequests {
     return this.#open.signal;
   }
 
+  /** The writes of all steps with `until: appended` since the last `end`. */
+  get tail(): { readonly sent: number; readonly planned: number } {
+    return this.#tail;
+  }
+
   /** Lets the load's own clients rest until `end`. */
   rest(): void {
     this.#client.restUntil(this.signal);
@@ -69,6 +77,7 @@ export class MemberRequests {
   async end(): Promise<void> {
     this.#open.abort();
     this.#open = new AbortController();
+    this.#tail = { sent: 0, planned: 0 };
     await Promise.all(this.#pending);
   }
 
@@ -111,19 +120,40 @@ export class MemberRequests {
     if (member === undefined) return err('nobody leads');
     const standings = mustAppend && (await this.#roles.standings());
     if (standings && standings.get(member)?.role !== 'leader') return err(standingsText([member], standings));
+
+    let sent = 0;
     let failures = 0;
-    const options = { isBurst: true, isAlone, signal: this.signal, onFailure: () => void failures++ };
-    const sent = this.#client.sendWrites(member, count, options);
-    if (sent === null) return unwritable(member);
-    const written = await this.#until(
-      sent,
-      this.#context.clock.monotonicMs() + sendMs + (mustAppend ? count * appendMs : 0),
-    );
+    const writes = this.#client.sendWrites(member, count, {
+      isBurst: true,
+      isAlone,
+      signal: this.signal,
+      onSend() {
+        sent++;
+      },
+      onFailure() {
+        failures++;
+      },
+    });
+    if (writes === null) return unwritable(member);
+
+    const waitMs = sendMs + (mustAppend ? count * appendMs : 0);
+    const written = await this.#until(writes, this.#context.clock.monotonicMs() + waitMs);
     if (written?.acknowledged === count) return ok({ detail: `${member} acknowledged ${counted(count, 'write')}` });
     if (written !== null) return err(shortfallText(member, written.acknowledged, count, written));
-    return mustAppend && 2 * failures > count
-      ? err(`${member} has not taken ${failures} of ${counted(count, 'write')}`)
-      : ok({ detail: `${member} left writes without a response` });
+
+    // A client sends its next write only after a response, so a leader without a quorum gets one write from each.
+    const detail = `${member} was sent ${sent < count ? `only ${sent} of ` : ''}${counted(count, 'write')}`;
+    if (!mustAppend) return ok({ detail: sent < count ? `${detail} so far` : detail });
+    if (sent === 0) return err(detail);
+    if (2 * failures > sent) return err(`${member} has not taken ${failures} of ${counted(sent, 'write')}`);
+
+    this.#tail = { sent: this.#tail.sent + sent, planned: this.#tail.planned + count };
+    if (sent === count) return ok({ detail });
+    return ok({
+      detail: `${detail} (each client waits for its response)`,
+      isPartial: true,
+      unsentWrites: count - sent,
+    });
   }
 
   async #awaitWrites({ to, isAlone, forMs }: Writes, count: number, withinMs: number): Promise<Sent> {
@@ -131,7 +161,8 @@ export class MemberRequests {
     const endMs = clock.monotonicMs() + (forMs ?? 0) + withinMs;
     const enough = new AbortController();
     const timer = forMs === undefined ? undefined : clock.after(forMs, () => enough.abort());
-    let [done, problem] = [0, 'nobody leads'];
+    let done = 0;
+    let problem = 'nobody leads';
     try {
       do {
         const member = await this.#roles.memberOf(to);

@@ -20,7 +20,7 @@ import { pause } from '../waits.ts';
 import { Installs } from './installs.ts';
 import { type MemberClient, MemberRequests } from './member-requests.ts';
 
-export type MemberResult = Pick<StepResult, 'outcome' | 'detail' | 'observed' | 'isPartial'>;
+export type MemberResult = Pick<StepResult, 'outcome' | 'detail' | 'observed' | 'isPartial' | 'unsentWrites'>;
 export type MemberAction = Extract<Action, { type: 'names' | 'state' | 'writes' | 'reads' }>;
 
 type Hears = Extract<MemberState, { type: 'hears' }>;

@@ -60,11 +60,14 @@ async function tryAll(task: Extract<Task, { type: 'sequence' }>, tools: Sequence
     triedMs = context.clock.monotonicMs();
     const miss = await tools.carryOut(task.stepsAt(electionMs.value), number);
     if (context.interrupted.aborted) break;
+
+    const { sent, planned } = members.requests.tail;
+    const shortfall = sent < planned ? `, but with a tail of only ${sent} of ${planned} writes` : '';
     const healed = await context.run.faults.execute({ type: 'heal', ids: 'all' });
     await members.requests.end();
     if (!healed.ok) return err({ detail: `not reached: ${healed.error}` });
     if (miss === null)
-      return ok(`reached in try ${number}, with an election timeout of ${durationText(electionMs.value)}`);
+      return ok(`reached in try ${number}, with an election timeout of ${durationText(electionMs.value)}${shortfall}`);
     problem = `line ${miss.line}, ${miss.text}: ${miss.detail.replace(/^not reached: /, '')}`;
   }
   return err({ detail: `not reached in ${counted(task.tries, 'try', 'tries')}: ${problem}` });

@@ -304,6 +304,16 @@ describe('the election sequences of a search', () => {
     expect(limits().caveats).toContain('the election sequence second-vote was not reached in 5 tries: line 9');
   });
 
+  it('with a short tail and a short absence, report both in the caveats', async () => {
+    const { phase, limits } = await planned(raft, workload);
+    const steps = [
+      { action: 'writes', isPartial: true, detail: 'a acknowledged only 9 of 300 writes' },
+      { action: 'writes', isPartial: true, unsentWrites: 112, detail: 'a was sent only 8 of 120 writes' },
+    ];
+    phase.observe({ result: { steps } } as unknown as Ran);
+    expect(limits().caveats?.join('\n')).toMatch(/away for fewer .* 9 of 300.*\n.*tail .* 8 of 120 .*load\.http/);
+  });
+
   it('are repeated with other seeds in at most half of the time that is left', async () => {
     const { phase, ledger, entries } = await planned(etcdOf(3));
     for (const entry of ledger.waiting) ledger.settle(entry, { outcome: 'passed', detail: '' });
