@@ -29,16 +29,7 @@ const harmfulStallMs = 1_000;
 
 export type ExpectContext = Pick<
   StepContext,
-  | 'clock'
-  | 'interrupted'
-  | 'members'
-  | 'prefix'
-  | 'expand'
-  | 'variable'
-  | 'poll'
-  | 'start'
-  | 'end'
-  | 'stalls'
+  'clock' | 'interrupted' | 'members' | 'prefix' | 'expand' | 'variable' | 'poll' | 'start' | 'end' | 'stalls'
 > & { readonly faults: Pick<StepContext['faults'], 'timeline'> };
 
 /**
