@@ -12,8 +12,8 @@ type NamedCommands = readonly (readonly [string, Command])[];
 /** The commands that the overview describes, by job. It only names the others, in order to fit a screen of 80 by 24. */
 const jobs = {
   'Run processes': ['init', 'start', 'stop', 'restart', 'status', 'logs', 'test'],
-  'Watch and break a cluster': ['tour', 'fault', 'wait', 'timeline', 'etcdctl'],
-  'Find bugs': ['chaos init', 'chaos explore', 'chaos run'],
+  'Watch and break a cluster': ['tour', 'fault', 'wait', 'etcdctl'],
+  'Find bugs': ['chaos init', 'chaos explore', 'chaos run', 'chaos watch'],
 } as const;
 
 /** `commands` includes subcommands, under names such as `chaos run`. */

@@ -12,6 +12,8 @@ export interface YamlFormat<T> {
   keysAt(path: YamlPath): readonly string[];
   /** Returns the display name of the value at a path, such as `web.grace`. The root has an empty name. */
   nameOf(path: YamlPath): string;
+  /** Returns a better hint for an error of the schema at a path, if there is one. `content` is the whole file. */
+  hintAt?(path: YamlPath, content: unknown): string | undefined;
   /** Reads values that are neither lists nor maps. By default, YAML decides what they are. */
   readonly readScalar?: ReadScalar;
 }
@@ -47,6 +49,15 @@ export function readYaml<T>(
   };
   const value = yaml.read(format.readScalar);
   if (!value.ok) {
+    const fence = text.search(/^```/m);
+    if (fence >= 0)
+      return err([
+        problemAt('yaml', {
+          offset: fence,
+          message: 'a Markdown fence is not YAML',
+          hint: 'remove the lines with ```',
+        }),
+      ]);
     const problems = yaml.problems.length > 0 ? yaml.problems : [value.error];
     return err(problems.map((problem) => problemAt('yaml', problem)));
   }
@@ -60,7 +71,11 @@ export function readYaml<T>(
   if (checked.success) return ok({ data: checked.data, problemsOf, lineOf });
   const space = yaml.noBreakSpace();
   if (space !== null) return err([problemAt('yaml', space)]);
-  return err(problemsOf(checked.error.issues.flatMap((issue) => complaintsOf(issue, [], format))));
+  const withHint = (complaint: Complaint): Complaint => {
+    const hint = format.hintAt?.(complaint.path, value.value);
+    return hint === undefined ? complaint : { ...complaint, hint };
+  };
+  return err(problemsOf(checked.error.issues.flatMap((issue) => complaintsOf(issue, [], format)).map(withHint)));
 }
 
 function complaintsOf(issue: core.$ZodIssue, above: YamlPath, format: YamlFormat<unknown>): Complaint[] {

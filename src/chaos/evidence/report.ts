@@ -125,7 +125,7 @@ function heading(result: ScenarioResult, [cause, ...others]: readonly Cause[]): 
 const words: Readonly<Record<Outcome, string>> = {
   passed: '✓ passed',
   failed: '✕ failed',
-  inconclusive: '? undecided',
+  inconclusive: '? inconclusive',
 };
 
 function badge(outcome: Outcome): Markup {

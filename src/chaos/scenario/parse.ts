@@ -30,6 +30,7 @@ import {
 } from './scenario.ts';
 import { knownKeys, type RawScenario, scenarioSchema, stepsError } from './schema.ts';
 import { explainSlips } from './slips.ts';
+import { stepHint } from './step-hints.ts';
 import { limitMs } from './value-schemas.ts';
 
 const readyWithinDefault = '1m';
@@ -38,7 +39,7 @@ const passwordDefault = 'clusterctl';
 
 /** Parses the text of a file. Never throws on user input. */
 export function parseScenario(file: string, text: string): Result<Scenario, readonly Problem[]> {
-  const read = readYaml(file, text, { schema: scenarioSchema, keysAt, nameOf, readScalar });
+  const read = readYaml(file, text, { schema: scenarioSchema, keysAt, nameOf, readScalar, hintAt: stepHint });
   if (!read.ok) return err(explainSlips(read.error, text));
   const { data } = read.value;
   const setup = parseSteps('setup', data.setup ?? [], read.value.lineOf);

@@ -240,14 +240,24 @@ function* resumeWarnings({ setup, steps }: Scenario): Generator<Complaint> {
   }
 }
 
-/** Ids are known only at run time, so this finds only the scenarios in which no step can inject a fault. */
+/** Ids are known only at run time, so this finds only words that are no id, and scenarios without any fault. */
 function* healComplaints({ setup, steps }: Scenario): Generator<Complaint> {
   const leaves = leavesOf([...setup, ...steps]);
-  if (leaves.some(({ action }) => action.type === 'run' || (action.type === 'fault' && isInjection(action.command))))
-    return;
-  for (const { action, path } of leaves)
-    if (action.type === 'fault' && action.command.type === 'heal' && action.command.ids !== 'all')
-      yield { path: [...path, 'fault'], target: 'value', message: 'nothing to heal: no step injects a fault' };
+  const mayInject = leaves.some(
+    ({ action }) => action.type === 'run' || (action.type === 'fault' && isInjection(action.command)),
+  );
+  for (const { action, path } of leaves) {
+    if (action.type !== 'fault' || action.command.type !== 'heal' || action.command.ids === 'all') continue;
+    const place = { path: [...path, 'fault'], target: 'value' } as const;
+    const name = action.command.ids.find((id) => !/^f\d+$/.test(id));
+    if (name !== undefined)
+      yield {
+        ...place,
+        message: `heal takes ids of faults such as f1, and ${name} is none`,
+        hint: 'write fault: heal to end all faults, or give the fault a time, as in for: 5s',
+      };
+    else if (!mayInject) yield { ...place, message: 'nothing to heal: no step injects a fault' };
+  }
 }
 
 function* restoreComplaints({ setup, steps, load }: Scenario, { participants }: Scope): Generator<Complaint> {

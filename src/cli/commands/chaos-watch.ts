@@ -36,7 +36,7 @@ const ownFlags = { ...unlisted(scenarioFlags), etcd: scenarioFlags.etcd, color, 
 type OwnValues = Values<typeof ownFlags>;
 
 export const command = defineCommand({
-  summary: 'Go through an election sequence or a scenario, step by step',
+  summary: 'Step through an election sequence or a scenario',
   usage: '[NAME|FILE]',
   details: `NAME is one of the sequences:\n${lessonNames.join(', ')}`,
   example: 'clusterctl chaos watch figure-8',

@@ -143,7 +143,7 @@ it('gives the job page the verdict, the operations, and the time without a leade
 8000.000  ┬  b  get x, outcome unknown  (line 9)
 \`\`\`
 
-**fault kill leader --for 3s (line 6)** is undecided: no effect
+**fault kill leader --for 3s (line 6)** is inconclusive: no effect
 
 9 s · 3 members (bundled 3.6.5) · seed 7
 

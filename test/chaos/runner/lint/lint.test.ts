@@ -122,6 +122,7 @@ it.each([
   [`etcd: ${process.execPath}`, 'partition --halves --mode drop', '--mode drop needs a bundled member'],
   [`etcd: ${process.execPath}, tls: true`, 'loss 5%', 'TLS hides the Raft messages'],
   [`etcd: ${process.execPath}, flags: { peer-auto-tls: true }`, 'loss 5%', 'TLS hides the Raft messages'],
+  ['members: 1', 'heal etcd1', 'heal takes ids of faults'],
   ['members: 1', 'heal f9', 'nothing to heal'],
   ['members: 1', 'kill follower', 'no follower is running'],
   ['members: 2', 'remove etcd1', 'a quorum is 2'],
