@@ -228,6 +228,16 @@ describe.concurrent('a workload', () => {
     },
   );
 
+  it('quotes the error of a stuck leader, and not the refusal that its follower has always given', async (test) => {
+    let isStuck = false;
+    const { finish } = await start(test, { workload: 'register', settleWithin: '300ms' }, (request, node, serve) => {
+      if (node === 'n2') return notPrimary;
+      return isStuck ? { type: 'error', error: 'commits are blocked' } : serve(request);
+    });
+    isStuck = true;
+    expect(await finish()).toContainEqual(expect.stringMatching(/succeeded on n1, n2 .*commits are blocked/));
+  });
+
   it('reports a single kind of operation that stops working on a single node', async (test) => {
     let isBroken = false;
     const { finish } = await start(test, { workload: 'register', settleWithin: '300ms' }, (request, node, serve) =>

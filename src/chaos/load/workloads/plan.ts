@@ -125,6 +125,8 @@ export interface Connection {
 }
 
 export interface StoreNode {
+  /** Whether it claims to lead at the moment. Absent if it has no role. */
+  leads?(): boolean;
   readonly name: string;
   /** It is a member of a declared cluster, and so may be a follower. */
   readonly isMember?: boolean;

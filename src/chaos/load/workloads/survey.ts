@@ -36,6 +36,8 @@ export class Survey {
   #doesCasLag = false;
   /** Whether every node of a queue returned a value before the first fault. */
   #didAllDeliver = false;
+  /** The errors with which nodes refused requests before the first fault. */
+  #usualRefusals: ReadonlySet<Attempt['error']> = new Set();
 
   /** `clients` has one client for each node. */
   constructor(clients: readonly Client[], traffic: Traffic, context: ClientContext) {
@@ -46,6 +48,7 @@ export class Survey {
 
   async takeBaseline(): Promise<void> {
     await this.#tryAll(this.#clients, 'first');
+    this.#usualRefusals = new Set(this.#attempts.filter(({ reply }) => reply === 'refused').map(({ error }) => error));
     this.#doesCasLag = this.clientsWith('cas').length === 0;
     this.#didAllDeliver = this.#clients.every((client) => this.#hasDelivered(client));
     this.#universal = this.#abilities.filter((ability) => this.clientsWith(ability).length === this.#clients.length);
@@ -133,12 +136,18 @@ export class Survey {
   #regressionOf(ability: Ability): Regression {
     const nodes = this.#lacking(ability).map(({ node }) => node.name);
     const attempts = this.#attempts.filter(({ node }) => nodes.includes(node));
-    const last = attempts.findLast(({ type }) => type === ability) ?? attempts.at(-1);
+    const ofAbility = attempts.filter(({ type }) => type === ability);
+    const latest = [...new Map((ofAbility.length > 0 ? ofAbility : attempts).map((one) => [one.node, one])).values()];
+    const last = ofAbility.at(-1) ?? attempts.at(-1);
     invariant(last !== undefined, 'every node has been tried');
+    // Followers refuse with or without a fault, so only the leader's response says what is wrong.
+    const isNew = ({ reply, error }: Attempt): boolean => reply !== 'refused' || !this.#usualRefusals.has(error);
+    const leaders = this.#clients.filter(({ node }) => node.leads?.()).map(({ node }) => node.name);
+    const telling = latest.find(({ node }) => leaders.includes(node)) ?? latest.findLast(isNew) ?? last;
     const what = ability === 'definite' || ability === 'response' ? 'request was answered' : `${ability} succeeded`;
     const within = `within ${this.#context.plan.settleWithinMs / 1_000} s (load.settleWithin)`;
     return {
-      text: `in the end, no ${what} on ${nodes.join(', ')} ${within}; ${attemptText(last)}`,
+      text: `in the end, no ${what} on ${nodes.join(', ')} ${within}; ${attemptText(telling)}`,
       isTimeout: last.reply === 'timeout',
       doubt: last.answer === false ? (this.#traffic.doubt ?? null) : null,
     };

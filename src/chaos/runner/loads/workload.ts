@@ -128,7 +128,11 @@ function storeNodes(plan: WorkloadPlan, context: StepContext): Promise<readonly 
     throw new Error('load.from is not supported for etcd members: remove it');
   return Promise.all(
     chosen.map(async (node): Promise<StoreNode> => {
-      const store = await storeNode(node, plan, context);
+      const leads = () =>
+        context.run.observer
+          .observation()
+          .processes.some(({ name, member }) => name === node.name && member?.role === 'leader');
+      const store = { ...(await storeNode(node, plan, context)), leads };
       if (node.membership?.commands === undefined) return store;
       const isAbsent = () => context.faults.timeline.absent.includes(node.name);
       return { ...store, connect: (side) => withoutOldReads(store.connect(side), isAbsent) };
