@@ -5,17 +5,10 @@ import { counted } from '../base/english.ts';
 import type { Notice } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import type { Redacted } from '../base/redactor.ts';
-import { causeNotes, causesOf, outputTitle } from '../chaos/evidence/causes.ts';
-import { timeAxis } from '../chaos/history/time-axis.ts';
+import { causeNotes, causesOf, outputTitle, rerunCommand } from '../chaos/evidence/causes.ts';
+import { failureStory, storyLines, tellingOutput } from '../chaos/evidence/failure-story.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
-import { drawingLines } from '../chaos/result/race.ts';
-import {
-  type CheckResult,
-  type Outcome,
-  type ScenarioResult,
-  type StepResult,
-  sinceStart,
-} from '../chaos/result/result.ts';
+import type { CheckResult, Outcome, ScenarioResult, StepResult } from '../chaos/result/result.ts';
 import { wrongAnswerLines } from '../chaos/result/wrong-answers.ts';
 import { complain } from './complain.ts';
 import { wantsColour } from './output.ts';
@@ -24,6 +17,8 @@ import type { ColourChoice } from './shared-flags.ts';
 const colours: Readonly<Record<Outcome, number>> = { passed: 32, failed: 31, inconclusive: 33 };
 const outcomeWidth = 'inconclusive'.length;
 const columnsDefault = 80;
+/** More faults below the cause would push its diagram off the screen. */
+const faultsBelowDiagramMax = 2;
 
 export class ChaosScreen {
   #isQuiet: boolean;
@@ -65,22 +60,20 @@ export class ChaosScreen {
     );
   }
 
-  check({ name, outcome, detail, witness, race }: Redacted<CheckResult>): void {
+  check({ name, outcome, detail }: Redacted<CheckResult>): void {
     this.#print(
       `${this.#time()}  ${this.#mark(outcome)}  ${oneLine(name)}${detail === '' ? '' : `: ${oneLine(detail)}`}`,
     );
-    for (const line of race === undefined ? [] : drawingLines(race)) this.#print(`  ${plainText(line)}`);
-    if (witness.length > 0)
-      for (const line of timeAxis(sinceStart(witness, { startMs: this.#startMs })))
-        this.#print(`    ${plainText(line)}`);
   }
 
-  /** Prints the verdict. If the scenario has not passed, the last lines of the application come before it, and the cause after it. */
+  /** Prints the log tails and the story of a failure, then the verdict, and then the cause. */
   close(result: Redacted<ScenarioResult>, folder: string | null): void {
-    const { outcome, seed, output = [] } = result;
+    const { outcome, seed } = result;
     this.#status = '';
-    for (const log of output) this.#print(plainText([`${outputTitle(log)}:`, ...log.lines].join('\n    ')));
+    for (const log of tellingOutput(result))
+      this.#print(plainText([`${outputTitle(log)}:`, ...log.lines].join('\n    ')));
     for (const line of wrongAnswerLines(result.probes)) this.#print(plainText(line));
+    this.#printStory(result);
     const again = outcome === 'passed' ? '' : `; --seed ${seed} repeats the run`;
     this.#print(
       `${this.#coloured(outcome, outcome)}${again}${folder === null ? '' : `; the evidence is in ${folder}`}`,
@@ -91,6 +84,7 @@ export class ChaosScreen {
   /** Ends several runs with the cause of this one, which later ones have pushed off the screen. */
   recall(result: Redacted<ScenarioResult>): void {
     const { file, seed, outcome } = result;
+    this.#printStory(result);
     this.#print(`\n${oneLine(file)} with seed ${seed}: ${this.#coloured(outcome, outcome)}`);
     this.#printCause(result);
   }
@@ -104,11 +98,20 @@ export class ChaosScreen {
     this.#print(`\n${counted(outcomes.length, 'run')}: ${counts.join(', ')}`);
   }
 
+  #printStory(result: ScenarioResult): void {
+    const story = failureStory(result);
+    if (story === null) return;
+    this.#print(`\n${this.#coloured('failed', 'Failure:')} ${oneLine(story.title)}`);
+    for (const line of [...storyLines(story, result), `repeat it: ${rerunCommand(result)}`])
+      this.#print(`  ${plainText(line)}`);
+  }
+
   #printCause(result: ScenarioResult): void {
     const [cause] = causesOf(result);
     if (cause === undefined) return;
     this.#print(`${this.#coloured(result.outcome, 'Cause:')} ${oneLine(cause.name)}: ${oneLine(cause.detail)}`);
-    for (const text of causeNotes(cause, result)) this.#print(`    ${oneLine(text)}`);
+    const notes = causeNotes(cause, result, cause.witness.length > 0 ? faultsBelowDiagramMax : undefined);
+    for (const text of notes) this.#print(`    ${oneLine(text)}`);
   }
 
   report(notice: Redacted<Notice>): void {

@@ -22,7 +22,7 @@ it.for(etcds.flatMap((etcd) => namesFor(etcd).map((name) => [name, etcd])))(
 
 it.concurrent.for([
   ['vote-forgotten-at-restart', 'second-vote', /voted for \S+ in term (\d+), \S+ restarted, \S+ led term \1 too/],
-  ['commits-earlier-terms', 'figure-8', /the sequence figure-8 runs: .* voted for/],
+  ['commits-earlier-terms', 'figure-8', /the sequence figure-8 runs.*(?:voted for|became the leader)/s],
 ] as const)('searches and finds %s, with a scenario that fails again', async ([bug, name, story], test) => {
   const file = `cluster: { members: 3, etcd: member/shims, recovery: etcd }\nexplore: { only: [${name}] }`;
   const { folder, chaos } = chaosProject(test, { 's.yaml': file });

@@ -17,11 +17,14 @@ import {
 } from '../result/result.ts';
 
 /** A step or a check that has not passed. */
-export type Cause = Pick<CheckResult, 'name' | 'outcome' | 'detail' | 'witness' | 'when' | 'failure'>;
+export type Cause = Pick<CheckResult, 'name' | 'outcome' | 'detail' | 'witness' | 'when' | 'failure' | 'race'> & {
+  /** Absent for a step. */
+  readonly kind?: CheckKind;
+};
 
 /** The checks that report a process which has crashed, has not started, or has broken an assertion. */
 const processKinds: readonly CheckKind[] = ['application', 'process', 'assertion'];
-/** A cause names no more faults than this: the latest ones. */
+/** By default, a cause names no more faults than this: the latest ones. */
 const faultsMax = 5;
 const responseLengthMax = 300;
 
@@ -53,10 +56,13 @@ function stepCause({ text, line, outcome, detail, when, startMs, endMs }: StepRe
 }
 
 /** Returns the lines below a cause: the faults around it, and the failed response unless its detail has that. */
-export function causeNotes(cause: Cause, result: Pick<ScenarioResult, 'faults'>): readonly string[] {
+export function causeNotes(cause: Cause, result: Pick<ScenarioResult, 'faults'>, max = faultsMax): readonly string[] {
   const response = cause.failure?.body?.trim() ? responseText(cause.failure) : undefined;
   const isNew = response !== undefined && !cause.detail.includes(cause.failure?.body?.trim() ?? '');
-  return [...faultsAround(cause, { faults: writtenFaults(result) }), ...(isNew ? [`response: ${response}`] : [])];
+  return [
+    ...latest(faultsAround(cause, { faults: writtenFaults(result) }), max),
+    ...(isNew ? [`response: ${response}`] : []),
+  ];
 }
 
 /** Returns the status and the start of the body, or a command's output, in one line. */
@@ -80,13 +86,13 @@ function writtenFaults({ faults = [] }: Pick<ScenarioResult, 'faults'>): readonl
 function faultsAround(cause: Cause, { faults = [] }: Pick<ScenarioResult, 'faults'>): readonly string[] {
   if (faults.length === 0 || cause.outcome !== 'failed') return [];
   const when = cause.when ?? spanOf(cause.witness);
-  if (when === undefined) return latest(faults.map(({ command }) => `in a run with fault ${command}`));
+  if (when === undefined) return faults.map(({ command }) => `in a run with fault ${command}`);
   const begun = faults.filter(({ fromMs }) => fromMs <= when.toMs);
   const relative = (ms: number) =>
     `${durationText(Math.abs(when.fromMs - ms))} ${ms <= when.fromMs ? 'before' : 'into it'}`;
   const active = begun.filter(({ toMs }) => toMs >= when.fromMs);
   if (active.length > 0)
-    return latest(active.map(({ command, fromMs }) => `during fault ${command}, which began ${relative(fromMs)}`));
+    return active.map(({ command, fromMs }) => `during fault ${command}, which began ${relative(fromMs)}`);
   const [last] = begun.sort((a, b) => b.toMs - a.toMs);
   if (last === undefined) return ['before the first fault'];
   // Silenced connections never work again.
@@ -94,8 +100,8 @@ function faultsAround(cause: Cause, { faults = [] }: Pick<ScenarioResult, 'fault
   return [`after fault ${last.command}, which began ${relative(last.fromMs)}${end}`];
 }
 
-function latest(sentences: readonly string[]): readonly string[] {
-  const more = sentences.length - faultsMax;
+function latest(sentences: readonly string[], max: number): readonly string[] {
+  const more = sentences.length - max;
   return more > 0 ? [...sentences.slice(more), `and ${more} more before these`] : sentences;
 }
 

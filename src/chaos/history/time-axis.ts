@@ -1,21 +1,27 @@
 /** Draws a witness for people. Time goes down, and each operation has a bar from its call to its return. */
 import type { WitnessEntry } from './verdict.ts';
 
-interface Moment {
+/** An event beside the operations, such as the restart of a member. */
+export interface AxisNote {
   readonly ms: number;
-  readonly type: 'call' | 'return' | 'told';
-  readonly entry: WitnessEntry;
+  readonly who: string;
+  readonly text: string;
 }
 
-const marks = { call: '┬', return: '┴', told: '•' } as const;
+type Moment =
+  | { readonly ms: number; readonly type: 'call' | 'return' | 'told'; readonly entry: WitnessEntry }
+  | { readonly ms: number; readonly type: 'note'; readonly entry: AxisNote };
+
+const marks = { call: '┬', return: '┴', told: '•', note: '·' } as const;
 const timeDigits = 3;
 
 /** Returns a line for each moment at which something began or ended. */
-export function timeAxis(witness: readonly WitnessEntry[]): string[] {
-  const moments = witness.flatMap(momentsOf).sort((a, b) => a.ms - b.ms);
+export function timeAxis(witness: readonly WitnessEntry[], notes: readonly AxisNote[] = []): string[] {
+  const noted = notes.map((entry): Moment => ({ ms: entry.ms, type: 'note', entry }));
+  const moments = [...witness.flatMap(momentsOf), ...noted].sort((a, b) => a.ms - b.ms);
   const times = ['ms', ...moments.map(({ ms }) => ms.toFixed(timeDigits))];
   const timeWidth = Math.max(...times.map((time) => time.length));
-  const whoWidth = Math.max(...witness.map(({ who }) => who.length));
+  const whoWidth = Math.max(...moments.map(({ entry }) => entry.who.length));
   const bars = barsOf(moments);
   const barsWidth = Math.max(...bars.map((bar) => bar.length));
   const lines = moments.map((moment, at) => {
@@ -34,7 +40,7 @@ function momentsOf(entry: WitnessEntry): Moment[] {
 
 /** Returns the bars of all operations that are going on at each moment. A bar keeps its column until it ends. */
 function barsOf(moments: readonly Moment[]): string[] {
-  const columns: (WitnessEntry | null)[] = [];
+  const columns: (Moment['entry'] | null)[] = [];
   return moments.map(({ type, entry }) => {
     const free = columns.includes(null) ? columns.indexOf(null) : columns.length;
     const column = type === 'return' ? columns.indexOf(entry) : free;
@@ -45,7 +51,9 @@ function barsOf(moments: readonly Moment[]): string[] {
   });
 }
 
-function textOf({ type, entry: { request, answer, line, returnMs } }: Moment): string {
+function textOf({ type, entry }: Moment): string {
+  if (type === 'note') return entry.text;
+  const { request, answer, line, returnMs } = entry;
   if (type === 'return') return `→ ${answer}`;
   const told = type === 'told' ? `: ${answer}` : returnMs === null ? `, ${answer}` : '';
   return `${request}${told}  (line ${line})`;

@@ -1,5 +1,5 @@
 /** What the result of a scenario says about a traced data folder. Pure. */
-import type { FileCall, Period } from '../../faults/model/file-call.ts';
+import { type FileCall, noLossLine, type Period, unaimedCutLine } from '../../faults/model/file-call.ts';
 
 export interface DiskResult {
   readonly process: string;
@@ -17,4 +17,24 @@ export function cutLines(disks: readonly DiskResult[] = []): readonly string[] {
   return disks.flatMap(({ process, cut }) =>
     cut.length === 0 ? [] : [`the disk of ${process}:`, ...cut.map((line) => `  ${line}`)],
   );
+}
+
+/** How many calls before an aimed cut or a disk error the terminal shows. */
+const tellingCallsMax = 5;
+
+/**
+ * Returns those of the lines that can explain a failure. An aimed cut or a disk error keeps its last calls, because
+ * their order may be the bug. Any other cut keeps only what the files have lost.
+ */
+export function tellingCutLines(disks: readonly DiskResult[]): readonly string[] {
+  const aimed = disks
+    .filter(({ cut }) => !cut.includes(unaimedCutLine))
+    .map((disk) => {
+      const cutAt = disk.cut.findIndex((line) => line.startsWith('--- '));
+      return { ...disk, cut: disk.cut.slice(Math.max(0, cutAt - tellingCallsMax)) };
+    });
+  const losses = disks
+    .filter(({ cut }) => cut.includes(unaimedCutLine) && !cut.includes(noLossLine))
+    .map(({ process, cut }) => `the disk of ${process}: ${cut.slice(cut.indexOf(unaimedCutLine) + 1).join('; ')}`);
+  return [...cutLines(aimed), ...losses];
 }

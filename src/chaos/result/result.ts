@@ -60,10 +60,22 @@ export interface ScenarioResult {
   readonly calls?: CallSequence;
   /** If it has failed: the members that reported a lower term after a restart than before. Absent if there are none. */
   readonly forgetfulMembers?: readonly string[];
+  /** If it has failed: what was observed of the members, in order. Absent if there are none. */
+  readonly memberEvents?: readonly MemberEvent[];
   /** The warnings of the run. Absent if there were none. */
   readonly warnings?: readonly string[];
   /** Who has called whom. Only a scenario with `fair: true` has it. */
   readonly topology?: ReportedTopology;
+}
+
+/** A member has restarted, become the leader, or installed a snapshot. */
+export interface MemberEvent {
+  /** When it was observed, on the clock of the history. */
+  readonly atMs: number;
+  readonly member: string;
+  readonly type: 'restart' | 'leader' | 'snapshot';
+  /** The term of a leader. Null if the cluster has no terms. */
+  readonly term?: number | null;
 }
 
 export interface ProcessOutput {

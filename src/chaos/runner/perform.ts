@@ -32,6 +32,7 @@ import type { Check, Shutdown } from './check.ts';
 import { checksOf } from './checks.ts';
 import { Failovers } from './clusters/failovers.ts';
 import { ForgetfulMembers } from './clusters/forgetful-members.ts';
+import { MemberEvents } from './clusters/member-events.ts';
 import { MemberSteps } from './clusters/member-steps.ts';
 import { StepContext } from './context/step-context.ts';
 import { Crashes } from './crashes/crashes.ts';
@@ -131,6 +132,7 @@ class ScenarioRun {
   readonly #checkList: readonly Check[];
   readonly #checks: CheckResult[] = [];
   readonly #forgetful: ForgetfulMembers | null;
+  readonly #memberEvents: MemberEvents;
   readonly #startup: Startup;
   readonly #stateDir: string;
   readonly #untilStarted: () => Promise<void>;
@@ -198,6 +200,7 @@ class ScenarioRun {
       request.scenario.isFair && declaredClusters(run.participants).length > 0
         ? new ForgetfulMembers(run.observer)
         : null;
+    this.#memberEvents = new MemberEvents(run, clock);
     this.#checkList = checksOf({
       request,
       context: this.#context,
@@ -405,6 +408,7 @@ class ScenarioRun {
     const { processes } = this.#run.observer.observation();
     const version = processes.find(({ member }) => member?.version != null)?.member?.version ?? 'unknown';
     const outcome = severest([...steps, ...checks].map((result) => result.outcome));
+    const memberEvents = outcome === 'failed' ? this.#memberEvents.all : [];
     return {
       version: 1,
       name: scenario.name,
@@ -425,6 +429,7 @@ class ScenarioRun {
       output: outcome === 'passed' ? [] : this.#output(),
       ...(outcome === 'failed' && { logSizes: this.#logs.sizes() }),
       ...(outcome === 'failed' && forgetfulMembers.length > 0 && { forgetfulMembers }),
+      ...(memberEvents.length > 0 && { memberEvents }),
       flags: flagWords(flags),
       ...(shownTrial && { calls: shownTrial.calls }),
       ...(shownTrial && outcome === 'failed' && { logStarts: shownTrial.logStarts }),

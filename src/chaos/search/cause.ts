@@ -4,6 +4,7 @@ import { abridged } from '../../base/shortened.ts';
 import { maskPasswords } from '../../base/shown-url.ts';
 import { isEtcd } from '../../supervisor/participant.ts';
 import { responseText } from '../evidence/causes.ts';
+import { type FailureStory, failureStory } from '../evidence/failure-story.ts';
 import { timeAxis } from '../history/time-axis.ts';
 import { cutLines } from '../result/disk-result.ts';
 import { type ProcessOutput, sinceStart } from '../result/result.ts';
@@ -18,6 +19,8 @@ export interface Explanation {
   readonly disk?: readonly string[];
   /** The operations that contradict each other, on a time axis. They replace `log`. */
   readonly diagram?: readonly string[];
+  /** What the terminal shows in place of `diagram` and `disk`, with what was observed and what else has failed. */
+  readonly story?: FailureStory;
   /** The new log lines of each process, the likeliest cause first. */
   readonly log?: readonly ProcessOutput[];
 }
@@ -41,7 +44,9 @@ export function explain(failed: Failed, baseline: Ran): Explanation {
   const { witness, failure, process } = failed.symptom;
   // A run without faults that has failed shows the cause itself.
   const usual = baseline.result.outcome === 'passed' ? baseline.logs : [];
+  const story = failureStory(failed.ran.result, failed.symptom.check);
   return {
+    ...(story !== null && { story }),
     ...(disk.length > 0 && { disk }),
     response: responseText(failure),
     ...(witness !== undefined && { diagram: timeAxis(sinceStart(witness, failed.ran.result)) }),

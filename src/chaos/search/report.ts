@@ -101,20 +101,21 @@ function findingSection(finding: Finding, at: number, trials: readonly TrialResu
     trial.finding === file && trial.faults !== faults && !trial.call ? trial.faults : [],
   );
   const cause = causeLines(finding);
+  const whole = [...(finding.diagram ?? []), ...(finding.disk ?? [])];
   return html`<section class="finding"><h3 id="finding-${at}">${title}</h3>
 ${(finding.writes ?? finding.race) === undefined ? html`<p>${detail}</p>` : null}
 ${cause.length === 0 ? null : html`<pre>${cause.join('\n')}</pre>`}
+${whole.length === 0 ? null : html`<details><summary>All operations and file calls</summary><pre>${whole.join('\n')}</pre></details>`}
 ${finding.calls === undefined ? null : callDiagram(finding.calls)}
 <p class="note"><code>${faults}</code> · failed runs: ${rateText(finding)} · <code>${file}</code> · ${linked(evidence, 'evidence')}</p>
 ${alike.length === 0 ? null : html`<p class="note">Also seen with: ${alike.join('; ')}</p>`}</section>`;
 }
 
-/** Returns the writes, the response, the disk, the new log lines and the hint of a finding. */
+/** Returns the writes, the response, the story, the new log lines and the hint of a finding. */
 function causeLines({
   detail,
   response,
-  diagram = [],
-  disk = [],
+  story,
   log = [],
   hint,
   calls,
@@ -129,9 +130,9 @@ function causeLines({
     ...(writes === undefined ? [] : comparisonLines(writes)),
     ...(accept === undefined || writes?.isOwnData ? [] : [`if that is intended: ${accept}`]),
     ...(response === undefined || detail.endsWith(`: ${response}`) ? [] : [`response: ${response}`]),
-    ...diagram,
-    ...disk,
+    ...(story === undefined ? [] : [...story.operations, ...story.observed]),
     ...log.flatMap(({ name, lines }) => lines.map((line) => `${name.padEnd(width)} | ${line}`)),
+    ...(story?.others ?? []),
     ...(hint === undefined ? [] : [`hint: ${hint}`]),
   ];
 }
@@ -178,6 +179,12 @@ export function inconclusiveLines({ trials, findings }: Pick<Exploration, 'trial
       ? `? ${faults}: ${detail}`
       : [],
   );
+}
+
+/** Explains the first failure again, because the progress and the gaps have pushed it off the screen. */
+export function failureLines({ findings }: Pick<Exploration, 'findings'>): readonly string[] {
+  const finding = findings.find(({ outcome }) => outcome === 'failed');
+  return finding === undefined ? [] : ['', `Failure: ${finding.title}`, ...detailLines(finding)];
 }
 
 /** Returns the last lines of a search: what was found, what is open, and what to do next. */

@@ -21,7 +21,7 @@ import { actionsFile, scenarioOfCommands } from '../../chaos/scenario/from-comma
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import { withRaces } from '../../chaos/scenario/scenario.ts';
 import { calledHosts, configuredHosts } from '../../chaos/search/other-hosts.ts';
-import { baselineLines, closingLines, inconclusiveLines } from '../../chaos/search/report.ts';
+import { baselineLines, closingLines, failureLines, inconclusiveLines } from '../../chaos/search/report.ts';
 import { type Exploration, extentText, sequencesText, suitesOf } from '../../chaos/search/result.ts';
 import type { Shard } from '../../chaos/search/selection.ts';
 import { completed, type Subject } from '../../chaos/search/subject.ts';
@@ -219,7 +219,7 @@ function conclude(
   for (const line of inconclusiveLines(result)) screen.note(line);
   for (const line of checkedLines(result)) screen.note(line);
   for (const line of [...result.caveats, ...result.gaps, ...baselineLines(result)]) screen.note(line);
-  for (const line of summaryLines) screen.note(line);
+  for (const line of [...summaryLines, ...failureLines(result)]) screen.note(line);
   for (const line of closingLines(result, flags.action.length > 0 ? answersFlags : answersLine)) screen.note(line);
   const extent = result.extent.planned === 0 ? '' : `: ${extentText(result.extent)}`;
   const reached = result.extent.sequences === undefined ? '' : `: ${sequencesText(result.extent.sequences)}`;

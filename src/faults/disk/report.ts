@@ -1,7 +1,8 @@
 /** Describes what a power failure has discarded, or why it is impossible. Pure. */
+
 import { counted } from '../../base/english.ts';
 import { groupBy } from '../../base/group-by.ts';
-import { fileCallText, fileName } from '../model/file-call.ts';
+import { fileCallText, fileName, noLossLine, unaimedCutLine } from '../model/file-call.ts';
 import type { Blindness, KeptReason, TracerResponse } from './protocol.ts';
 
 /** A summary names this many files of each kind. */
@@ -66,8 +67,8 @@ export function describeCut(response: TracerResponse): readonly string[] {
   const { lines } = describeLoss({ ...response, kept: [] });
   return [
     ...calls.map(fileCallText),
-    `--- cut${held === null ? '' : ` before ${fileCallText(held)}`} ---`,
-    ...(lines.length === 0 ? ['no file lost anything'] : lines.slice(0, linesMax)),
+    held === null ? unaimedCutLine : `--- cut before ${fileCallText(held)} ---`,
+    ...(lines.length === 0 ? [noLossLine] : lines.slice(0, linesMax)),
     ...(lines.length > linesMax ? [`and ${lines.length - linesMax} more in the log`] : []),
   ];
 }

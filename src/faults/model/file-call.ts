@@ -68,3 +68,7 @@ export function fileCallText({ type, file, bytes }: FileCall): string {
 export function fileName(file: string): string {
   return file.replace(/\p{Cc}/gu, '?');
 }
+
+/** In the lines about a power failure, these mark a cut that was aimed at no call, and one that took nothing. */
+export const unaimedCutLine = '--- cut ---';
+export const noLossLine = 'no file lost anything';

@@ -150,7 +150,7 @@ expect: { http: { http://localhost:$PORT/: 200 } }`;
       { name: 'probe fatal', outcome: 'failed', detail: expect.stringMatching(/^app printed at .*: FATAL <b>$/) },
     ]);
     expect(run.stdout.toString()).toMatch(
-      /\nThe last line of app:\n {4}FATAL <b>\nfailed; .*\nCause: probe health: .*\n {4}during fault pause app.*\n$/,
+      /\nThe last line of app:\n {4}FATAL <b>\n\nFailure: .*\n(?: {2}.*\n)+failed; .*\nCause: probe health: .*\n {4}during fault pause app.*\n$/,
     );
     const page = readFileSync(join(folder, 'probed/report.html'), 'utf8');
     expect(page).toMatch(/FATAL &lt;b&gt;<\/pre>.*title="Faults".*title="app".*"paused".*title="health".*"found"/s);

@@ -173,7 +173,7 @@ steps: [{ fault: pause db }, { fault: heal --all }, { wait: 1s }, { fault: pause
   it('ends with the cause of an earlier round, and the total', async (test) => {
     const { run } = scenarioFolder(test, { Procfile: db }, 'steps: [{ run: test -e tried || ! touch tried }]');
     expect(await run('--repeat=2', '--seed=1')).toMatch(
-      /\npassed.*\n\ns.yaml with seed 1: failed\nCause: run test .*\n+2 runs: .*\nexit 1$/,
+      /\npassed.*\n\nFailure: .*\n(?: {2}.*\n)+\ns.yaml with seed 1: failed\nCause: run test .*\n+2 runs: .*\nexit 1$/,
     );
   });
 });

@@ -10,7 +10,6 @@ import { calledBy, groupsOf, peersIn } from '../../topology.ts';
 import { samples } from './choices.ts';
 import { injectedIn } from './injected.ts';
 import { type ElectionSequence, faultsIn, type Move, sequencesIn, type Trial } from './move.ts';
-import { storyOf } from './sequence-steps.ts';
 import { isPermanent, takesBackData, trialSentence } from './trial.ts';
 
 type Failed = Failure<Move>;
@@ -45,12 +44,11 @@ export function failureText(failed: Failed, scenario: Scenario): FailureText {
 }
 
 function sequenceText(failed: Failed, { file }: ElectionSequence, trial: Trial, scenario: Scenario): FailureText {
-  const { symptom, ran } = failed;
-  const story = storyOf(ran.result.steps, symptom);
+  const { symptom } = failed;
   const rule = file.scenario.steps.flatMap(({ says }) => says ?? []).join(' ');
   return {
     name: file.scenario.name,
-    title: `${symptom.says} ${trialSentence(trial)}${story === '' ? '' : `: ${story}`}`,
+    title: `${symptom.says} ${trialSentence(trial)}`,
     hint: [
       `the sequence aims at this rule, but also finds other bugs: ${rule.replace(/\.$/, '')}`,
       ...designHints(trial, failed, scenario),

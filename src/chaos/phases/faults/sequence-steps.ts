@@ -1,10 +1,8 @@
 /** Turns an election sequence, and the ending that reads each member's copy, into steps and times. Pure. */
 import { shellWord } from '../../../base/shell-word.ts';
-import type { StepResult } from '../../result/result.ts';
 import { allSteps } from '../../scenario/references.ts';
 import { pastSnapshot, type Step } from '../../scenario/scenario.ts';
 import type { WrittenStep } from '../../search/lab.ts';
-import type { Symptom } from '../../search/symptom.ts';
 import type { Crash, ElectionSequence, Ending } from './move.ts';
 
 /** Guesses, in failover times: the measurement and the recovery, and each `elect`. */
@@ -13,8 +11,6 @@ const electElections = 4;
 /** Guesses of the writes up to a snapshot, and of a restart. */
 const snapshotMs = 2_000;
 const restartMs = 2_000;
-/** A title has only so many of the last observations. */
-const storyMax = 8;
 
 /** Each rewrites the words of a kill. */
 export const crashes: Readonly<Record<Crash, (words: string) => string>> = {
@@ -87,17 +83,4 @@ export function sequenceMs({ file, failoverMs, ending }: ElectionSequence): numb
 
 function isPastSnapshot({ action }: Step): boolean {
   return action.type === 'writes' && action.count === pastSnapshot;
-}
-
-/** Returns what the members were seen to do in the try that led to the symptom. Empty if nothing was seen. */
-export function storyOf(steps: readonly StepResult[], { when }: Pick<Symptom, 'when'>): string {
-  const inTries = steps.filter((step) => step.try !== undefined);
-  const isLater = ({ startMs }: StepResult) => startMs > (when?.toMs ?? Number.POSITIVE_INFINITY);
-  const last = inTries.findLast((step) => !isLater(step))?.try;
-  // A wait may begin only after the state that it reports, which can be the symptom itself.
-  const end = inTries.findIndex((step) => isLater(step) && step.action !== 'state' && step.action !== 'pause');
-  const clauses = (end < 0 ? inTries : inTries.slice(0, end))
-    .flatMap((step) => (step.try === last ? (step.observed ?? []) : []))
-    .filter((clause, at, all) => clause !== all[at - 1]);
-  return [...(clauses.length > storyMax ? ['…'] : []), ...clauses.slice(-storyMax)].join(', ');
 }

@@ -18,14 +18,9 @@ export class Installs {
   follow(members: readonly string[], signal: AbortSignal): void {
     const installers = new Set<string>();
     this.#installers = installers;
-    const { etcd, declared } = this.#run.participants.find(({ name }) => members.includes(name)) ?? {};
-    const source = etcd === undefined ? declared?.installedPattern : etcdPattern;
-    if (source === undefined) return;
-    const pattern = new LinePattern(new RegExp(source, 'u'));
-    this.#run.listen((name, block) => {
-      if (members.includes(name) && pattern.testAll(textLines(block.toString())).includes('match'))
-        installers.add(name);
-    }, signal);
+    followInstalls(this.#run, signal, (member) => {
+      if (members.includes(member)) installers.add(member);
+    });
   }
 
   has(member: string): boolean {
@@ -36,4 +31,24 @@ export class Installs {
   isLoggedBy(member: string): boolean {
     return this.#run.participants.find(({ name }) => name === member)?.declared?.installedPattern !== undefined;
   }
+}
+
+/** Calls `onInstall` whenever a member logs that it has installed a snapshot, until `signal` aborts. */
+export function followInstalls(
+  run: Pick<Run, 'listen' | 'participants'>,
+  signal: AbortSignal,
+  onInstall: (member: string) => void,
+): void {
+  const matchers = new Map<string, (block: Buffer) => boolean>();
+  for (const { name, etcd, declared } of run.participants) {
+    if (etcd !== undefined) matchers.set(name, (block) => block.includes(etcdPattern));
+    if (declared?.installedPattern === undefined) continue;
+    const pattern = new LinePattern(new RegExp(declared.installedPattern, 'u'));
+    matchers.set(name, (block) => pattern.testAll(textLines(block.toString())).includes('match'));
+  }
+
+  if (matchers.size === 0) return;
+  run.listen((name, block) => {
+    if (matchers.get(name)?.(block)) onInstall(name);
+  }, signal);
 }

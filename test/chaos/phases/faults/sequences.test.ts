@@ -2,11 +2,11 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
+import { sequenceStory } from '../../../../src/chaos/evidence/failure-story.ts';
 import { type FaultEntry, isElectionSequence } from '../../../../src/chaos/phases/faults/batches.ts';
 import { endangersData, leftOutByUser, termsOf } from '../../../../src/chaos/phases/faults/choices.ts';
 import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
 import { sequencesIn } from '../../../../src/chaos/phases/faults/move.ts';
-import { storyOf } from '../../../../src/chaos/phases/faults/sequence-steps.ts';
 import { expectedMs, trialWords } from '../../../../src/chaos/phases/faults/trial.ts';
 import type { StepResult } from '../../../../src/chaos/result/result.ts';
 import { stepReferences } from '../../../../src/chaos/scenario/member-references.ts';
@@ -390,7 +390,7 @@ describe('the sequences about absent members', () => {
   });
 });
 
-it('storyOf lists the observations of the failing try, up to the symptom', () => {
+it('sequenceStory lists the observations of the failing try, up to the symptom', () => {
   const step = (number: number, startMs: number, observed: string) =>
     ({ try: number, startMs, observed }) as StepResult;
   const steps = [
@@ -399,11 +399,11 @@ it('storyOf lists the observations of the failing try, up to the symptom', () =>
     step(1, 3, 'n2 won'),
     step(2, 9, 'n1 won'),
   ];
-  expect(storyOf(steps, { when: { fromMs: 2, toMs: 2 } })).toBe('n3 voted for n1 in term 4, n3 restarted');
-  expect(storyOf(steps, {})).toBe('n1 won');
+  expect(sequenceStory(steps, { when: { fromMs: 2, toMs: 2 } })).toBe('n3 voted for n1 in term 4, n3 restarted');
+  expect(sequenceStory(steps, {})).toBe('n1 won');
 });
 
-it('storyOf includes a state that a wait reports just after the symptom', () => {
+it('sequenceStory includes a state that a wait reports just after the symptom', () => {
   const steps = [
     { action: 'fault', try: 1, startMs: 0, observed: 'n3 restarted' },
     { action: 'pause', try: 1, startMs: 3 },
@@ -411,10 +411,10 @@ it('storyOf includes a state that a wait reports just after the symptom', () => 
     { action: 'fault', try: 1, startMs: 5 },
     { action: 'state', try: 1, startMs: 6, observed: 'n1 led term 5' },
   ] as StepResult[];
-  expect(storyOf(steps, { when: { fromMs: 2, toMs: 2 } })).toBe('n3 restarted, n2 led term 4 too');
+  expect(sequenceStory(steps, { when: { fromMs: 2, toMs: 2 } })).toBe('n3 restarted, n2 led term 4 too');
 });
 
-it('storyOf shortens 11 observations to the last 8, without repetitions', () => {
+it('sequenceStory shortens 11 observations to the last 8, without repetitions', () => {
   const steps = [...'abcdefghiij'].map((observed, startMs) => ({ try: 1, startMs, observed })) as StepResult[];
-  expect(storyOf(steps, {})).toBe('…, c, d, e, f, g, h, i, j');
+  expect(sequenceStory(steps, {})).toBe('…, c, d, e, f, g, h, i, j');
 });

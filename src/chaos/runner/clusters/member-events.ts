@@ -1,0 +1,39 @@
+/** Collects what happens to the members during a scenario, for the explanation of a failure. */
+import type { Clock } from '../../../base/ports.ts';
+import type { Run } from '../../../run/run.ts';
+import { fromUnixMs } from '../../clock.ts';
+import type { MemberEvent } from '../../result/result.ts';
+import { followInstalls } from './installs.ts';
+
+/** A result has at most this many events, the latest ones. */
+const eventsMax = 1_000;
+
+export class MemberEvents {
+  readonly #run: Run;
+  readonly #clock: Clock;
+  readonly #installs: MemberEvent[] = [];
+
+  /** Follows the logs until the run ends. */
+  constructor(run: Run, clock: Clock) {
+    this.#run = run;
+    this.#clock = clock;
+    followInstalls(run, run.ending, (member) => {
+      this.#installs.push({ atMs: clock.monotonicMs(), member, type: 'snapshot' });
+      if (this.#installs.length > eventsMax) this.#installs.shift();
+    });
+  }
+
+  /** The events so far, in their order. */
+  get all(): readonly MemberEvent[] {
+    const events = [...this.#installs];
+    const exited = new Set<string>();
+    for (const event of this.#run.observer.observation().events) {
+      const atMs = fromUnixMs(event.atMs, this.#clock);
+      if (event.type === 'member-exited') exited.add(event.name);
+      if (event.type === 'member-started' && exited.has(event.name))
+        events.push({ atMs, member: event.name, type: 'restart' });
+      if (event.type === 'leader-changed') events.push({ atMs, member: event.to, type: 'leader', term: event.term });
+    }
+    return events.sort((a, b) => a.atMs - b.atMs).slice(-eventsMax);
+  }
+}
