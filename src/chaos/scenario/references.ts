@@ -254,7 +254,7 @@ function* healComplaints({ setup, steps }: Scenario): Generator<Complaint> {
       yield {
         ...place,
         message: `heal takes ids of faults such as f1, and ${name} is none`,
-        hint: 'write fault: heal to end all faults, or give the fault a time, as in for: 5s',
+        hint: 'write fault: heal --all to end all faults, or give the fault a time, as in for: 5s',
       };
     else if (!mayInject) yield { ...place, message: 'nothing to heal: no step injects a fault' };
   }

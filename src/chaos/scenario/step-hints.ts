@@ -31,7 +31,7 @@ function rightLine(key: string, step: unknown): string | undefined {
   }
 
   if (has('fault')) return undefined;
-  if (key === 'heal') return 'fault: heal';
+  if (key === 'heal') return 'fault: heal --all';
   const kind = faultKinds.find(({ type }) => type === key);
   if (kind === undefined) return undefined;
   // `pause: 2s` and `delay: 2s` mean a wait.

@@ -6,7 +6,7 @@ it.each([
   ['', 'sleep: 2s', 'wait: 2s'],
   ['', 'sleep: 2', 'wait: 2s'],
   ['', 'pause: 2s', 'wait: 2s'],
-  ['', 'heal: all', 'fault: heal'],
+  ['', 'heal: all', 'fault: heal --all'],
   ['fault: kill leader,', 'duration: 5s', 'for: 5s'],
   ['wait: new-leader,', 'timeout: 5s', 'within: 5s'],
 ])('the step { %s %s } is refused with the line %s, which is valid', (rest, wrong, right) => {
