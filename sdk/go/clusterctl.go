@@ -98,7 +98,8 @@ func (c *Cluster) Leader(options ...Options) (leader Leader) {
 	return leader
 }
 
-// NewLeader is like [Cluster.Leader], but the leader must have been elected after the last fault.
+// NewLeader is like [Cluster.Leader], but the leader must have been elected after the last fault or,
+// without a fault, after the first leader.
 func (c *Cluster) NewLeader(options ...Options) (leader Leader) {
 	c.t.Helper()
 	c.must("new-leader", &leader, options...)

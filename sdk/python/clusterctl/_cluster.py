@@ -121,7 +121,7 @@ class Cluster:
         return _leader(self.call("leader", within=within))
 
     def new_leader(self, *, within: float | str | None = None) -> Leader:
-        """Waits for a leader that was elected after the last fault."""
+        """Waits for a leader that was elected after the last fault or, without one, after the first leader."""
         return _leader(self.call("new-leader", within=within))
 
     def caught_up(self, *, within: float | str | None = None) -> None:
