@@ -1,0 +1,127 @@
+/** Runs steps, probes and expectations whose cause is taken away. As parallel branches, many share one stack. */
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { ScenarioResult } from '../../../src/chaos/result/result.ts';
+import { sabotages } from '../../chaos/scenario/sabotages.ts';
+import { chaosProject } from './project.ts';
+
+const rows = Object.entries(sabotages).map(([key, row]) => ({ key, ...row }));
+const clusterctl = join(import.meta.dirname, '../../../bin/clusterctl');
+
+const application = `let count = 0;
+require('node:http').createServer(({ url }, response) => {
+  if (url === '/flaky' && count++ % 2) response.statusCode = 500;
+  if (url !== '/hang') setTimeout(() => response.end('{"ok":false}'), url === '/slow' ? 500 : 0);
+}).listen(process.env.PORT, 'localhost');`;
+
+/** A long election timeout keeps the first leader on a busy machine. */
+const steady = 'members: 3, fsync: false, flags: { election-timeout: 5000 }';
+const names = '{ names: { a: leader, b: follower, c: follower } }';
+const stacks = {
+  isolated: `cluster: { ${steady}, procfile: Procfile }
+run: { command: node app.cjs, ready: port }
+settle: 0s
+load: { puts: 5/s, gets: 5/s }
+probes: { ${rows.flatMap((row) => (row.type === 'probe' ? `${row.key}: { ${row.yaml} }` : [])).join(', ')} }
+steps:
+  - do: [${names}, { run: touch broken }, { fault: partition --isolate c }, { writes: 3, until: acknowledged }]`,
+  leaderless: `cluster: { ${steady} }
+load: { puts: 5/s, gets: 5/s }
+expect: { ${rows.flatMap((row) => (row.type === 'expect' ? row.yaml : [])).join(', ')} }
+steps:
+  - do: [${names}, { writes: 1, until: acknowledged }, { fault: kill b }, { fault: pause a }]`,
+};
+
+describe.concurrent('a sabotaged scenario', { timeout: 180_000 }, () => {
+  it.for(['isolated', 'leaderless'] as const)('passes no row of the stack %s', async (stack, context) => {
+    const branches = rows.filter((row) => row.type === 'step').filter((row) => row.stack === stack);
+    const head = [...stacks[stack].split('\n'), '  - parallel:'];
+    const { chaos, read } = chaosProject(context, {
+      's.yaml': [...head, ...branches.map(({ yaml }) => `      - { ${yaml} }`)].join('\n'),
+      ...(stack === 'isolated' && {
+        'app.cjs': application,
+        Procfile: 'etcd: etcd\nmute: echo panic; exec sleep 1000\ndormant: exec sleep 1000\n',
+        'clusterctl.yaml': 'processes: { mute: { ready: { exec: test ! -e broken } }, dormant: { autostart: false } }',
+      }),
+    });
+    await chaos('run s.yaml --report evidence', 1);
+
+    const { steps, checks }: ScenarioResult = JSON.parse(read('evidence/result.json'));
+    for (const [index, { key, reason }] of branches.entries()) {
+      const result = steps.findLast(({ line }) => line === head.length + index + 1);
+      context.expect.soft(result?.outcome, `${key}: ${result?.detail}`).toMatch(/failed|inconclusive/);
+      context.expect.soft(result?.detail, key).toMatch(reason);
+    }
+
+    const unpassed = checks.filter(({ outcome }) => outcome !== 'passed');
+    for (const row of rows) {
+      if (row.type === 'probe' && stack === 'isolated')
+        context.expect.soft(unpassed.find(({ subject }) => subject === row.key)?.detail ?? 'passed', row.key).toMatch(row.reason);
+      if (row.type === 'expect' && stack === 'leaderless')
+        context.expect.soft(unpassed.map(({ name }) => name).join(), row.key).toMatch(row.reason);
+    }
+  });
+
+  it('steps that pass without their cause get a warning in the run and its reports', async (context) => {
+    const { chaos, read } = chaosProject(context, {
+      Procfile: 'etcd: etcd\nweb: exec sleep 1000\ndb: exec sleep 1000\n',
+      's.yaml': `awaitCalls: [web]
+probes: { calm: { never: /panic/ } }
+steps:
+  - run: "false; true"
+  - run: sleep 1000 &
+  - run: sh -c 'sleep 1000 &'
+  - run: sleep 1000 & kill $!
+  - run: ${clusterctl} restart leader
+  - { wait: new-leader, within: 1m }
+  - wait: new-leader
+  - run: echo no process has matched
+  - wait: new-leader
+  - { wait: 1ms, expect: { exec: [] } }
+  - run: ${clusterctl} fault partition --link web=db && ${clusterctl} fault heal --all 2> healed
+  - run: ${clusterctl} stop db
+  - fault: kill web
+  - wait: recovered
+cluster: { procfile: Procfile, members: 1 }
+fair: true
+load: false
+settle: 0s`,
+    });
+    const output = await chaos('run s.yaml --report evidence', 0);
+
+    const expected = [
+      /s.yaml:2:.* slashes/,
+      /s.yaml:4:.* set -e/,
+      /s.yaml:5:.* background command/,
+      /s.yaml:6:.* background process/,
+      /s.yaml:12:.* same election as before the command in line 11/,
+      /s.yaml:13:.* checks nothing/,
+      /s.yaml:1:.* web has neither made nor received a call/,
+      /partition .* without an observed effect/,
+    ];
+    for (const text of [output, ...['junit.xml', 'summary.md', 'report.html'].map((file) => read(`evidence/${file}`))])
+      for (const warning of expected) expect(text).toMatch(warning);
+    expect(output.match(/s.yaml:\d.*warning/g)).toHaveLength(expected.length - 1);
+    expect(read('healed')).toContain('without an observed effect');
+    expect(read('evidence/result.json')).toContain('`kill web` still keeps web down; db is still stopped');
+  });
+
+  it('a failed etcdctl in the setup fails the run, and skips the steps', async (context) => {
+    const { chaos, read } = chaosProject(context, {
+      's.yaml': `cluster: { members: 1 }
+load: false
+setup:
+  - etcdctl: "txn <<E\\n\\nput a hello\\n\\n\\nE"
+  - etcdctl: get a | grep -q hello
+  - etcdctl: get a && echo --endpoints > ran
+  - etcdctl: lease revoke 1 || echo handled >> ran
+  - etcdctl: lease revoke 1 && true
+steps: [{ wait: 1ms }]`,
+    });
+    await chaos('run s.yaml --report evidence', 1);
+
+    const { steps }: ScenarioResult = JSON.parse(read('evidence/result.json'));
+    expect(steps.map(({ outcome }) => outcome)).toEqual(['passed', 'passed', 'passed', 'passed', 'failed']);
+    expect(read('ran')).toBe('--endpoints\nhandled\n');
+  });
+});
