@@ -325,7 +325,7 @@ export interface Cluster extends AsyncDisposable {
 
   /** Resolves with the leader when it is running and a quorum follows it. */
   leader(options?: WaitOptions): Promise<Leader>;
-  /** The same, but the leader's term must be later than the term at the last fault. */
+  /** The same, but the leader's term must be later than at the last fault or, without a fault, than the first leader's. */
   newLeader(options?: WaitOptions): Promise<Leader>;
   /** Resolves when every running member has applied what was committed when this was called. */
   caughtUp(options?: WaitOptions): Promise<void>;

@@ -172,7 +172,7 @@ class ScenarioRun {
       warn: (text, line) => request.report(warning(text, line === undefined ? null : `${request.file}:${line}`)),
     });
     this.#load = new ScenarioLoad(request, this.#context);
-    this.#untilStarted = callWaiter(request.scenario.awaitCalls, this.#context);
+    this.#untilStarted = callWaiter(request.scenario, this.#context);
     this.#stateDir = stateDir;
     this.#actions = new Actions(request.scenario, this.#context, () => logs.sizes(), request.drive !== undefined);
     const failovers = new Failovers(request.scenario, this.#context, this.#load);

@@ -357,5 +357,13 @@ export function stepExpectationsOf(raw: NonNullable<RawStep['expect']>): StepExp
       : Object.entries(http).map(([http, status]) => ({ http, status }));
   const commands = [raw.command ?? raw.exec ?? []].flat().map((command) => ({ command }));
   const checks = [...requests, { port }, ...commands].flatMap(scenarioChecks);
-  return { majority, minority, checks: checks.map((check) => ({ ...check, ...toTiming(raw) })) };
+  const emptyKey = (['http', 'exec', 'command'] as const).find(
+    (key) => typeof raw[key] === 'object' && Object.keys(raw[key]).length === 0,
+  );
+  return {
+    majority,
+    minority,
+    ...(emptyKey && { emptyKey }),
+    checks: checks.map((check) => ({ ...check, ...toTiming(raw) })),
+  };
 }

@@ -186,8 +186,23 @@ export function referenceWarnings(scenario: Scenario, scope: Scope): readonly Co
   return [
     ...[...stepReferences(named, scope.participants, scenario.load)].map((complaint) => ({ ...complaint, hint })),
     ...resumeWarnings(scenario),
+    ...emptyCheckWarnings(scenario),
     ...patternWarnings(scenario, scope),
   ];
+}
+
+function* emptyCheckWarnings(scenario: Scenario): Generator<Complaint> {
+  const owners = [...allSteps([...scenario.setup, ...scenario.steps]), { path: [], expect: scenario.expect }];
+  for (const { path, expect } of owners) {
+    if (expect.emptyKey === undefined) continue;
+    const message = `expect.${expect.emptyKey} is empty, so it checks nothing`;
+    yield {
+      path: [...path, 'expect', expect.emptyKey],
+      target: 'key',
+      message,
+      hint: 'add a check, or remove the key',
+    };
+  }
 }
 
 /** Finds misspelled words in `only` and `except`. The search checks whole patterns once it has seen the links. */

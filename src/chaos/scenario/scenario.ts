@@ -311,6 +311,8 @@ export type WriteAnswer = 'accepts' | 'refuses';
 
 /** What must hold while a fault lasts, or right after any other step. */
 export interface StepExpectations {
+  /** A key whose list of checks is empty, as in `exec: []`. */
+  readonly emptyKey?: 'http' | 'exec' | 'command';
   /** The members that can agree on something. */
   readonly majority: WriteAnswer | null;
   /** The running members that are cut off from a majority. */

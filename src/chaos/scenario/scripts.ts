@@ -7,7 +7,7 @@ import { checksIn, leavesOf } from './references.ts';
 import type { Scenario } from './scenario.ts';
 
 export const backgroundAdvice =
-  'use parallel to run it beside other steps, or end the script with wait, or with kill $!; wait';
+  'use parallel to run it beside other steps, or end the script with wait $!, or with kill $!; wait';
 
 /**
  * Refuses a second statement in an `etcdctl` step, because its exit code would hide that of etcdctl. After a pipe or

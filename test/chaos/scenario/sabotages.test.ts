@@ -9,7 +9,9 @@ import { scenarioSchema } from '../../../src/chaos/scenario/schema.ts';
 import { sabotages, settings } from './sabotages.ts';
 
 /** `A is leader|up` is two states. */
-const states = stateForms.split(', ').flatMap((form) => (form.includes('|') ? form.replaceAll('|', '|A is ').split('|') : form));
+const states = stateForms
+  .split(', ')
+  .flatMap((form) => (form.includes('|') ? form.replaceAll('|', '|A is ').split('|') : form));
 
 /** Returns the keys of the rows that a part of the schema requires: one for each key, or for each value of an enum. */
 function requiredRows(part: keyof typeof settings, shape: Readonly<Record<string, z.ZodOptional>>): readonly string[] {
@@ -33,13 +35,18 @@ it('every step, wait, probe and expectation of the schema has a sabotage', () =>
     ...requiredRows('probe', file.probes.unwrap().valueType.shape),
     ...requiredRows('expect', { ...step.expect.unwrap().shape, ...file.expect.unwrap().shape }),
     `step.writes=${pastSnapshot}`,
-    'workloads', 'assertions', 'containers', 'remote clusters',
+    'workloads',
+    'assertions',
+    'containers',
+    'remote clusters',
   ];
   expect(Object.keys(sabotages).sort()).toEqual(required.sort());
 });
 
 it('every test that a sabotage names exists', () => {
   const textOf = (file: string) => readFileSync(join(import.meta.dirname, '../..', file), 'utf8');
-  const missing = Object.values(sabotages).filter((row) => row.type === 'test' && !textOf(row.file).includes(`'${row.title}`));
+  const missing = Object.values(sabotages).filter(
+    (row) => row.type === 'test' && !textOf(row.file).includes(`'${row.title}`),
+  );
   expect(missing).toEqual([]);
 });

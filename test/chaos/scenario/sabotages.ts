@@ -19,7 +19,12 @@ export type Sabotage =
   /** Another test, by its file below `test` and its title. */
   | { readonly type: 'test'; readonly file: string; readonly title: string };
 
-const step = (yaml: string, reason: RegExp, stack: Stack = 'isolated'): Sabotage => ({ type: 'step', yaml, reason, stack });
+const step = (yaml: string, reason: RegExp, stack: Stack = 'isolated'): Sabotage => ({
+  type: 'step',
+  yaml,
+  reason,
+  stack,
+});
 const wait = (state: string, reason: RegExp, stack?: Stack) => step(`wait: ${state}, within: 500ms`, reason, stack);
 const stepExpect = (yaml: string, reason: RegExp) => step(`wait: 1ms, expect: { ${yaml} }`, reason);
 const probe = (yaml: string, reason: RegExp): Sabotage => ({ type: 'probe', yaml, reason });
@@ -57,7 +62,10 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
   'file.run': test('e2e/chaos/verdicts.slow', 'has time to crash after the last heal'),
   'file.load': test('chaos/runner/loads/history-coverage', 'finds what is missing if a load %s'),
   'file.awaitCalls': test(real, 'steps that pass without their cause get a warning in the run and its reports'),
-  'file.awaitEtcd': test('chaos/runner/usage/etcd-waits', 'delays the first fault for a bounded time while the use has %j'),
+  'file.awaitEtcd': test(
+    'chaos/runner/usage/etcd-waits',
+    'delays the first fault for a bounded time while the use has %j',
+  ),
 
   'step.fault': step('fault: pause b', /etcd\d/, 'leaderless'),
   'step.run': step('run: exit 3', /code 3/),
@@ -69,7 +77,11 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
   'step.sequence': missedState,
   'step.names': step('names: { x: leader }, within: 500ms', /lead/, 'leaderless'),
   'step.writes': step('writes: 3, to: b', /acknowledged 0 of 3|reports no role/, 'leaderless'),
-  'step.writes=past-snapshot': step('writes: past-snapshot, until: acknowledged, within: 500ms', /not reached/, 'leaderless'),
+  'step.writes=past-snapshot': step(
+    'writes: past-snapshot, until: acknowledged, within: 500ms',
+    /not reached/,
+    'leaderless',
+  ),
   'step.reads=last': step('reads: last', /nobody leads/, 'leaderless'),
   'step.reads=all': step('reads: all, to: b, until: served, within: 500ms', /not served/, 'leaderless'),
   'step.until=served': step('reads: last, to: c, until: served, within: 500ms', /not served/),
@@ -108,7 +120,7 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
   'probe.ready': probe('ready: mute', /code 1/),
   'probe.never': probe('never: panic', /mute printed/),
   'probe.in': probe('never: panic, in: dormant', /start the process/),
-  'probe.invariant': probe('http: /, contains: welcome, invariant: true, outage: 1h', /welcome/),
+  'probe.invariant': probe('exec: test -e audited || ! touch audited, invariant: true, outage: 1h', /code 1/),
   'probe.outage': probe('http: /, status: 204, outage: 100ms', /200/),
   'probe.good': probe('http: /flaky, good: 99%', /99/),
   'probe.latency': probe('http: /slow, latency: 10ms', /10 ms/),
@@ -117,7 +129,10 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
   'expect.majority=accepts': step('wait: 1ms, expect: { majority: accepts }', /expected majority/, 'leaderless'),
   'expect.majority=refuses': stepExpect('majority: refuses', /expected majority/),
   'expect.minority=accepts': stepExpect('minority: accepts', /expected minority/),
-  'expect.minority=refuses': test('chaos/runner/expect/answers', 'is undecided for a minority if a fault drops only some message types'),
+  'expect.minority=refuses': test(
+    'chaos/runner/expect/answers',
+    'is undecided for a minority if a fault drops only some message types',
+  ),
   'expect.leaderless': final('leaderless: < 100ms', /leaderless/),
   'expect.writeGap': final('writeGap: < 100ms', /write ?gap/i),
   'expect.lostWrites': plantedHistory,
@@ -135,12 +150,30 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
   workloads: test('e2e/chaos/workloads.slow', 'fails a %s that forgets what it has acknowledged'),
   assertions: test('e2e/chaos/verdicts.slow', 'fails the run with an assertion from an earlier start'),
   containers: test('engines/faults', 'no false pass: a kill that misses the server of the ready check fails'),
-  'remote clusters': test('e2e/faults/remote-faults.slow', 'commands that do nothing, fail or hang give no green verdict'),
+  'remote clusters': test(
+    'e2e/faults/remote-faults.slow',
+    'commands that do nothing, fail or hang give no green verdict',
+  ),
 };
 
 /** The keys that assert nothing themselves: they hold other keys, or configure them. */
 export const settings = {
-  file: ['name', 'rounds', 'seed', 'cwd', 'passwordsFrom', 'fair', 'fileCalls', 'explore', 'cluster', 'actions', 'probes', 'steps', 'settle', 'expect'],
+  file: [
+    'name',
+    'rounds',
+    'seed',
+    'cwd',
+    'passwordsFrom',
+    'fair',
+    'fileCalls',
+    'explore',
+    'cluster',
+    'actions',
+    'probes',
+    'steps',
+    'settle',
+    'expect',
+  ],
   step: ['for', 'heal', 'atLeast', 'to', 'alone', 'tries', 'required', 'say', 'ids', 'at', 'repeat', 'expect'],
   probe: ['headers', 'interval', 'every'],
   expect: ['headers', 'interval', 'every', 'allow'],

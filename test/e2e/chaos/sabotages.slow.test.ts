@@ -56,7 +56,9 @@ describe.concurrent('a sabotaged scenario', { timeout: 180_000 }, () => {
     const unpassed = checks.filter(({ outcome }) => outcome !== 'passed');
     for (const row of rows) {
       if (row.type === 'probe' && stack === 'isolated')
-        context.expect.soft(unpassed.find(({ subject }) => subject === row.key)?.detail ?? 'passed', row.key).toMatch(row.reason);
+        context.expect
+          .soft(unpassed.find(({ subject }) => subject === row.key)?.detail ?? 'passed', row.key)
+          .toMatch(row.reason);
       if (row.type === 'expect' && stack === 'leaderless')
         context.expect.soft(unpassed.map(({ name }) => name).join(), row.key).toMatch(row.reason);
     }

@@ -39,6 +39,27 @@ it('runs a command beside the processes, twice at once in one folder, and passes
   for (const run of runs) nothingIsLeftOf(run);
 });
 
+it('warns of a crash, but not of a fault, a stop or a task, and keeps the exit code', async () => {
+  const wait = 'until test -e go; do sleep 0.1; done';
+  const entries = [
+    `worker: ${wait}; exit 3`,
+    `task: ${wait}`,
+    ...['web', 'db', 'idle'].map((name) => `${name}: exec sleep 1000`),
+  ];
+  writeFileSync(join(place.cwd, 'Procfile'), entries.join('\n'));
+  const commands = ['fault kill web', 'stop db', 'wait --for exit worker task'];
+  const run = test('--', ['touch go', ...commands.map((words) => `${place.installation.bin} ${words}`)].join(' && '));
+
+  expect((await run.ended).code).toBe(0);
+  expect(run.stderr.match(/warning: .*/g)).toEqual([
+    expect.stringMatching(/worker exited with code 3.*--exit-on-error/),
+  ]);
+});
+
+it('refuses an empty command', async () => {
+  expect((await test('--', ' ').ended).code).toBe(2);
+});
+
 it('does not run the command if something cannot start, and says what', async () => {
   writeFileSync(join(place.cwd, 'Procfile'), 'web: echo no port; exit 4\n');
   const run = test('touch', 'ran');

@@ -12,7 +12,8 @@ const startMaxMs = 10_000;
 const handshakeMs = 500;
 
 /** Returns a function that waits for the processes that have started since its last call. */
-export function callWaiter(names: Scenario['awaitCalls'], context: StepContext): () => Promise<void> {
+export function callWaiter(scenario: Scenario, context: StepContext): () => Promise<void> {
+  const names = scenario.awaitCalls;
   const awaitedStarts = new Map<string, number>();
   return async () => {
     const starting = context.run.supervisor.processes.filter(
@@ -35,7 +36,21 @@ export function callWaiter(names: Scenario['awaitCalls'], context: StepContext):
     });
     await pause(handshakeMs, context.interrupted, context.clock);
     for (const { spec, starts } of starting) awaitedStarts.set(spec.name, starts);
+
+    // `true` also covers processes that are not meant to make calls.
+    if (names !== true && !context.interrupted.aborted)
+      for (const { spec, starts } of starting) if (starts === 1) warnIfSilent(spec.name, scenario, context);
   };
+}
+
+function warnIfSilent(name: string, scenario: Scenario, context: StepContext): void {
+  const { calls = [] } = context.run.observer.observation();
+  if (calls.some(({ caller, server }) => caller === name || server === name)) return;
+
+  const advice = 'give it a ready check, or remove it from awaitCalls';
+  const message = `awaitCalls: ${name} has neither made nor received a call, so faults may miss it (${advice})`;
+  const [problem] = scenario.problemsOf([{ path: ['awaitCalls'], target: 'key', message }]);
+  context.warn(message, problem?.line);
 }
 
 export function* awaitCallsComplaints(

@@ -36,11 +36,13 @@ export function readinessProblem({ supervisor }: Run): string | null {
   return readiness.type === 'ready' ? null : readiness.reason;
 }
 
-/** Returns a clause for each fault that is still active. The wait does not require the recovery of their targets. */
+/** Returns a clause for each active fault, and for each process that a command has stopped. The wait excludes both. */
 export function unrecovered({ faults, processes }: Observation): readonly string[] {
-  return faults.map(({ command, targets, links }) => {
+  const stopped = processes.flatMap(({ name, idle }) => (idle === 'stopped' ? `${name} is still stopped` : []));
+  const active = faults.map(({ command, targets, links }) => {
     const down = processes.flatMap(({ name, state }) => (state !== 'running' && targets.includes(name) ? name : []));
     const keepsDown = links.length === 0 && down.length > 0;
     return `\`${command}\` ${keepsDown ? `still keeps ${listed(down, 'and')} down` : 'is still active'}`;
   });
+  return [...active, ...stopped];
 }
