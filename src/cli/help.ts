@@ -11,15 +11,17 @@ type NamedCommands = readonly (readonly [string, Command])[];
 
 /** The commands that the overview describes, by job. It only names the others, in order to fit a screen of 80 by 24. */
 const jobs = {
-  'Run processes': ['init', 'start', 'stop', 'restart', 'status', 'logs', 'test'],
-  'Watch and break a cluster': ['tour', 'fault', 'wait', 'etcdctl'],
+  'Run processes': ['init', 'start', 'stop', 'status', 'logs', 'test'],
+  'Watch and break a cluster': ['tour', 'fault', 'wait', 'timeline', 'etcdctl'],
   'Find bugs': ['chaos init', 'chaos explore', 'chaos run', 'chaos watch'],
 } as const;
 
 /** `commands` includes subcommands, under names such as `chaos run`. */
 export function overview(commands: NamedCommands): string {
   const described: readonly string[] = Object.values(jobs).flat();
-  const rows = rowLines(commandRows(described.flatMap((name) => commands.filter(([other]) => other === name))));
+  const terms = commandRows(described.flatMap((name) => commands.filter(([other]) => other === name)));
+  // `[NAME|FILE]` would widen the column until summaries wrap, so only the first alternative is shown.
+  const rows = rowLines(terms.map(([term, summary]) => [term.replace(/\|\w+/g, ''), summary]));
   const sections = Object.entries(jobs).flatMap(([job, names]) => [
     `${job}:`,
     ...rows.slice(described.indexOf(names[0])).slice(0, names.length),
