@@ -132,7 +132,11 @@ function crashCheck(performance: Performance): Check {
   return {
     afterViolation: 'all',
     start: () => crashes.start(),
-    judge: async () => crashes.checks(await untilStable(request, context, performance)),
+    async judge() {
+      const reports = await crashes.checks(await untilStable(request, context, performance));
+      for (const text of await crashes.warnings()) context.warn(text);
+      return reports;
+    },
   };
 }
 

@@ -69,5 +69,6 @@ it.each([
   const failed = resultsOf([{ version: 1, workload: 'register' }, ...operations]).filter(
     ({ outcome }) => outcome === 'failed',
   );
-  expect(failed.map((check) => [check.name, check.stillHolds])).toEqual([['linearizability', stillHolds]]);
+  const names = stillHolds === undefined ? ['linearizability', 'lost writes'] : ['linearizability'];
+  expect(failed.map((check) => [check.name, check.stillHolds])).toEqual(names.map((name) => [name, stillHolds]));
 });
