@@ -11,6 +11,7 @@ import { leavesOf } from '../../scenario/references.ts';
 import type { Scenario } from '../../scenario/scenario.ts';
 import { mainRafts } from '../../tested-clusters.ts';
 import type { Check } from '../check.ts';
+import { blameMachine } from '../context/stalls.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { isBack } from '../faults/downtime.ts';
 import type { FaultListener } from '../faults/fault-watch.ts';
@@ -107,9 +108,7 @@ export class Failovers implements Check {
     const limitMs = this.#limitMs;
     if (limitMs === undefined) return [];
     const judged = this.#all.filter((failover) => this.#isJudged(failover));
-    const late = judged
-      .filter((failover) => this.#lastedMs(failover) >= limitMs)
-      .map((one) => this.#failure(one, limitMs));
+    const late = judged.flatMap((failover) => this.#miss(failover, limitMs) ?? []);
     const worst = late.find(({ outcome }) => outcome === 'failed') ?? late[0];
     if (worst !== undefined) return [this.#context.faults.timeline.excuseMissedProgress(worst)];
     const complete = judged.filter(({ problem }) => problem === null);
@@ -148,17 +147,39 @@ export class Failovers implements Check {
     return (toMs ?? this.#context.clock.monotonicMs()) - fromMs;
   }
 
-  #failure(failover: Failover, limitMs: number): CheckReport {
+  /**
+   * Returns the report of a failover that has missed its limit, or null. Stalls extend the limit: with 5 s and a stall of
+   * 0.3 s, a failover after 5.2 s is in time, and none after 5.3 s is a failure. The miss is inconclusive if the fault
+   * ended before the extended limit, or if stalls took a quarter of the wait.
+   */
+  #miss(failover: Failover, limitMs: number): CheckReport | null {
+    const { clock, stalls, faults } = this.#context;
     const { cluster, fault, fromMs, problem } = failover;
-    const lastedMs = this.#lastedMs(failover);
-    const what = problem ?? `the majority took over only after ${durationText(lastedMs)}`;
+    const when = { fromMs, toMs: failover.toMs ?? clock.monotonicMs() };
+    if (when.toMs < fromMs + limitMs) return null;
+
+    const deadlineMs = stalls.extendedEndMs(fromMs, limitMs);
+    const isOverdue = when.toMs >= deadlineMs;
+    // A stall after the deadline excuses nothing, and an early stall does not excuse a much longer outage.
+    const isSpoiled = stalls.explain({ fromMs, toMs: Math.min(deadlineMs, when.toMs) }) && stalls.explain(when);
+    if (problem === null && !isOverdue && !isSpoiled) return null;
+
+    const what = problem ?? `the majority took over only after ${durationText(when.toMs - fromMs)}`;
     const detail = `${cluster} made no progress within ${durationText(limitMs)} of ${fault.command}: ${what} (expect.failover sets the limit)`;
-    const when = { fromMs, toMs: fromMs + lastedMs };
-    const missed = this.#context.stalls.excuse<CheckReport>(
-      { kind: 'failover', outcome: 'failed', code: 'no-failover', detail, when },
-      limitMs,
-    );
-    return this.#context.faults.timeline.excuseUnverifiedCut(missed);
+    const report: CheckReport = { kind: 'failover', outcome: 'failed', code: 'no-failover', detail, when };
+    if (!isOverdue || isSpoiled) return blameMachine(report, stalls.within(when));
+    return faults.timeline.excuseUnverifiedCut(report);
+  }
+
+  /** Notes a violation as soon as the limit is missed. `ended` aborts when the failover is over. */
+  async #watchLimit(failover: Failover, ended: AbortSignal): Promise<void> {
+    const { clock, stalls } = this.#context;
+    const limitMs = this.#limitMs;
+    if (limitMs === undefined || !this.#isJudged(failover)) return;
+
+    const leftMs = () => stalls.extendedEndMs(failover.fromMs, limitMs) - clock.monotonicMs();
+    while (leftMs() > 0 && !ended.aborted) await pause(leftMs(), ended, clock);
+    if (this.#miss(failover, limitMs)?.outcome === 'failed') this.#context.noteViolation();
   }
 
   #endWatch(): void {
@@ -219,16 +240,12 @@ export class Failovers implements Check {
 
   async #follow(failover: Failover, away: string, others: readonly string[], signal: AbortSignal): Promise<void> {
     const { clock } = this.#context;
-    const limitMs = this.#isJudged(failover) ? this.#limitMs : undefined;
-    const noteIfLate = () => {
-      const isLate = limitMs !== undefined && this.#lastedMs(failover) >= limitMs;
-      if (isLate && this.#failure(failover, limitMs).outcome === 'failed') this.#context.noteViolation();
-    };
-    const timer =
-      limitMs === undefined ? null : clock.after(failover.fromMs + limitMs - clock.monotonicMs(), noteIfLate);
-    const key = await this.#untilProgress(failover, others, signal);
-    timer?.cancel();
-    noteIfLate();
+    const ended = new AbortController();
+    const [key] = await Promise.all([
+      this.#untilProgress(failover, others, signal).finally(() => ended.abort()),
+      this.#watchLimit(failover, ended.signal),
+    ]);
+
     const leader = failover.leader?.name;
     const read = key === null || leader === undefined ? undefined : this.#client.readAt?.(away, { key, leader });
     if (read !== undefined) await Promise.race([read, pause(staleReadMs, signal, clock)]);

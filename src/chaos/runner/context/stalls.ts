@@ -53,6 +53,15 @@ export class Stalls {
     return atMs - (this.#totalMs - laterMs);
   }
 
+  /** Returns when a wait of `limitMs` ends if each stall within it extends it. A future stall may extend it further. */
+  extendedEndMs(fromMs: number, limitMs: number): number {
+    this.#tick();
+    let endMs = fromMs + limitMs;
+    for (const stall of this.#spans)
+      if (stall.toMs > fromMs && stall.fromMs < endMs) endMs += stall.toMs - Math.max(fromMs, stall.fromMs);
+    return endMs;
+  }
+
   /** Whether stalls explain that this time was longer than `limitMs`. Without a limit, it is that of a wait that has run out. */
   explain(span: Span, limitMs = (1 - spoilingShare) * (span.toMs - span.fromMs)): boolean {
     const stalledMs = this.within(span);

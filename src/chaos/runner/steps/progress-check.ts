@@ -16,6 +16,8 @@
  *   never leads itself.
  * - The majority has no leader, and the user has turned off the limit for elections.
  * - The members keep advancing, but have not caught up after four times the longer limit.
+ *
+ * Stalls of the machine count toward no limit. If they took a quarter of a wait, its failure is inconclusive.
  */
 import { listed } from '../../../base/english.ts';
 import { namesOf } from '../../../faults/model/link-resolver.ts';
@@ -82,16 +84,16 @@ export class ProgressCheck implements Check {
   async examine(): Promise<Examined> {
     if (this.#limits === undefined) return 'unknown';
     const { catchUpMs, electionMs } = this.#limits;
-    const { clock, interrupted } = this.#context;
+    const { clock, interrupted, stalls } = this.#context;
     const caughtUp = checkOf('caught-up', clock.now());
     const startMs = clock.monotonicMs();
-    const endMs = startMs + limitsMax * Math.max(catchUpMs, electionMs ?? 0);
+    const endMs = stalls.runningMs() + limitsMax * Math.max(catchUpMs, electionMs ?? 0);
     let leaderSeenMs = startMs;
     let lastProgressMs = startMs;
     let lowestIndex: number | null = null;
     let hasWritten = false;
 
-    for (let round = 0; !interrupted.aborted && clock.monotonicMs() < endMs; round++) {
+    for (let round = 0; !interrupted.aborted && stalls.runningMs() < endMs; round++) {
       const now = await this.#context.poll();
       const majority = this.#majorityIn(now);
       if (majority === null) return 'unknown';
@@ -99,13 +101,14 @@ export class ProgressCheck implements Check {
 
       const leader = newestLeader(majority.members);
       const nowMs = clock.monotonicMs();
+      const runningSince = (fromMs: number) => nowMs - fromMs - stalls.within({ fromMs, toMs: nowMs });
       if (leader === undefined) {
         // No member can catch up without a leader, so this time counts only toward the limit for elections.
         lastProgressMs = nowMs;
-        const leaderlessMs = nowMs - leaderSeenMs;
+        const leaderlessMs = runningSince(leaderSeenMs);
         const mustElect = electionMs !== null && !majority.hasWitness;
         if (mustElect && leaderlessMs >= electionMs)
-          return this.#fail('no-leader', noLeaderText(majority, electionMs), leaderSeenMs, electionMs);
+          return this.#fail('no-leader', noLeaderText(majority, electionMs), leaderSeenMs);
         if (!mustElect && leaderlessMs >= catchUpMs) return 'unknown';
       } else {
         leaderSeenMs = nowMs;
@@ -117,13 +120,8 @@ export class ProgressCheck implements Check {
 
         const problem = writeProblem ?? (now.faults.length === 0 ? caughtUp(now) : null);
         if (problem === null) return 'working';
-        if (nowMs - lastProgressMs >= catchUpMs)
-          return this.#fail(
-            'no-progress',
-            noProgressText(majority, now, problem, catchUpMs),
-            lastProgressMs,
-            catchUpMs,
-          );
+        if (runningSince(lastProgressMs) >= catchUpMs)
+          return this.#fail('no-progress', noProgressText(majority, now, problem, catchUpMs), lastProgressMs);
       }
 
       await pause(pollMs, interrupted, clock);
@@ -159,10 +157,10 @@ export class ProgressCheck implements Check {
     };
   }
 
-  #fail(code: CheckCode, detail: string, fromMs: number, limitMs: number): CheckReport {
+  #fail(code: CheckCode, detail: string, fromMs: number): CheckReport {
     const { clock, stalls, faults } = this.#context;
     const when = { fromMs, toMs: clock.monotonicMs() };
-    const missed = stalls.excuse<CheckReport>({ kind: 'progress', outcome: 'failed', code, detail, when }, limitMs);
+    const missed = stalls.excuse<CheckReport>({ kind: 'progress', outcome: 'failed', code, detail, when });
     this.#report = faults.timeline.excuseUnverifiedCut(missed);
     if (this.#report.outcome === 'failed') this.#context.noteViolation();
     return this.#report;

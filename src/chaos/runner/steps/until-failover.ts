@@ -15,12 +15,7 @@ export async function untilFailover(
   const startMs = clock.monotonicMs();
   const over = new AbortController();
   const signal = AbortSignal.any([interrupted, over.signal]);
-  const leftMs = () => {
-    const span = { fromMs: failover.fromMs, toMs: clock.monotonicMs() };
-    const stalledMs = stalls.within(span);
-    // Stalls would excuse a time that only equals the limit of `expect.failover`.
-    return span.fromMs + maxMs + (stalledMs > 0 ? stalledMs + 1 : 0) - span.toMs;
-  };
+  const leftMs = () => stalls.extendedEndMs(failover.fromMs, maxMs) - clock.monotonicMs();
   const timeout = async () => {
     for (let ms = leftMs(); ms > 0 && !signal.aborted; ms = leftMs()) await pause(ms, signal, clock);
   };

@@ -1,9 +1,10 @@
 /** Steps and checks on a cluster without processes, in virtual time. */
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { err, ok } from '../../../../src/base/result.ts';
 import { type FailoverClient, Failovers } from '../../../../src/chaos/runner/clusters/failovers.ts';
 import { termCheck } from '../../../../src/chaos/runner/clusters/term-check.ts';
 import { judge } from '../../../../src/chaos/runner/judge.ts';
+import { Probes } from '../../../../src/chaos/runner/probes/probes.ts';
 import { checkRecovery, type Watchers } from '../../../../src/chaos/runner/steps/recovery.ts';
 import { StepRunner } from '../../../../src/chaos/runner/steps/steps.ts';
 import { parseScenario } from '../../../../src/chaos/scenario/parse.ts';
@@ -162,6 +163,34 @@ describe('expect.failover', () => {
     expect(await play()).toMatchObject({ outcome: 'failed', code: 'no-failover' });
   });
 
+  it.each([
+    [300, 'passed'],
+    [2_000, 'inconclusive'],
+  ])('after a stall of %i ms, an election that is 200 ms late is %s', async (stallMs, outcome) => {
+    const { cluster, clock, play } = rehearse(under('{ fault: kill a, for: 5s, until: failover }'));
+    clock.after(1_000, () => clock.jump(stallMs));
+    clock.after(5_200, () => cluster.elect('b'));
+    expect(await play()).toMatchObject({ outcome });
+  });
+
+  it.each([
+    [2_000, '{ fault: kill a, for: 5s, until: failover }', 'machine-stalled'],
+    [2_000, '{ fault: kill a, for: 60s, until: failover }', 'no-failover'],
+    [300, '{ fault: kill a }, { wait: 5100ms }', 'machine-stalled'],
+  ])('with no election and a stall of %i ms under %s, reports %s', async (stallMs, steps, code) => {
+    const { clock, play } = rehearse(under(steps));
+    clock.after(1_000, () => clock.jump(stallMs));
+    expect(await play()).toMatchObject({ code });
+  });
+
+  it('ends a run without an election at the extended limit, and lets no later stall excuse it', async () => {
+    const { clock, context, play } = rehearse(under('{ fault: kill a }, { wait: 1h }'));
+    clock.after(1_000, () => clock.jump(300));
+    context.interrupted.addEventListener('abort', () => clock.skip(10_000));
+    expect(await play()).toMatchObject({ code: 'no-failover' });
+    expect(clock.now()).toBeLessThan(16_000);
+  });
+
   it('fails a leader that accepts no write while a follower is away', async () => {
     const { play } = rehearse(under('{ fault: kill c }, { wait: 6s }'), undefined, async () => err('status 503'));
     expect(await play()).toMatchObject({
@@ -216,6 +245,34 @@ it('demands no failover from an isolation that misses the links between members'
   );
   cluster.calls = [{ caller: 'web', server: 'a', connections: 1 }];
   expect(await play()).toMatchObject({ outcome: 'inconclusive' });
+});
+
+describe('with a member that was not added again', () => {
+  it('a missing failover is inconclusive', async () => {
+    const { context, play } = rehearse('expect: { failover: < 5s }\nsteps: [{ fault: kill a }, { wait: 9s }]');
+    vi.spyOn(context.faults.timeline, 'absent', 'get').mockReturnValue(['b']);
+    expect(await play()).toMatchObject({ outcome: 'inconclusive', code: 'undecided' });
+  });
+
+  it.each([
+    [75, 'undecided'],
+    [1, 'wrong-answer'],
+  ])('a probe whose command begins to exit with %i reports %s', async (exitCode, code) => {
+    const {
+      clock,
+      scenario,
+      context: { run },
+    } = rehearse('probes: { audit: { exec: audit, invariant: true, outage: < 1s } }');
+    const context = new SimulatedContext(run, { clock, interrupted, scenario }, async () =>
+      clock.now() === 0 ? 0 : exitCode,
+    );
+    vi.spyOn(context.faults.timeline, 'absent', 'get').mockReturnValue(['b']);
+    const probes = new Probes(scenario.probes, context, 0);
+
+    await clock.run(probes.start());
+    await clock.advance(5_000);
+    expect(await clock.run(probes.judgeAnswers())).toMatchObject([{ code }]);
+  });
 });
 
 describe('expect.monotonicTerms', () => {
@@ -276,6 +333,13 @@ describe('the final wait for a recovery', () => {
       detail: 'not within 62 s: c has committed 2 of 9 entries',
     });
     expect(run.clock.now()).toBe(62_000);
+  });
+
+  it('is inconclusive without a leader if a member was not added again', async () => {
+    const run = rehearse('');
+    vi.spyOn(run.context.faults.timeline, 'absent', 'get').mockReturnValue(['b']);
+    run.cluster.inject('kill a');
+    expect(await recover(run)).toMatchObject({ outcome: 'inconclusive', code: 'undecided' });
   });
 
   it('says only what it has checked without a commit index', async () => {

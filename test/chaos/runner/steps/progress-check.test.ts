@@ -44,6 +44,7 @@ async function examine(prepare: (cluster: FakeCluster) => void, behaviour: Behav
     }),
   });
 
+  context.stalls.start();
   const examined = await clock.run(check.examine());
   const verdicts = check.judge().map(({ outcome, detail }) => `${outcome}: ${detail}`);
   expect(verdicts).toHaveLength(typeof examined === 'string' ? 0 : 1);
@@ -73,6 +74,30 @@ it('reports "working" if a member needs 12 s to catch up, but advances within ev
     withLaggard(cluster);
     for (const [at, raftIndex] of [5, 7, 10].entries())
       cluster.clock.after(4_000 * (at + 1), () => cluster.set('c', { raftIndex }));
+  });
+  expect(text).toBe('working');
+});
+
+const withoutLeader = (cluster: FakeCluster) => cluster.inject('kill a');
+
+it.each([
+  ['no leader', 300, /^failed: .* elected no leader/, withoutLeader],
+  ['no leader', 1_000, /^inconclusive: .* the machine stood still/, withoutLeader],
+  ['a stuck member', 480, /^failed: no progress/, withLaggard],
+  ['a stuck member', 2_000, /^inconclusive: .* the machine stood still/, withLaggard],
+])('with %s and a stall of %i ms, reports %s', async (_, stallMs, verdict, prepare) => {
+  const { text } = await examine((cluster) => {
+    prepare(cluster);
+    cluster.clock.after(500, () => cluster.clock.jump(stallMs));
+  });
+  expect(text).toMatch(verdict);
+});
+
+it('reports "working" if an election exceeds its limit by less than a stall', async () => {
+  const { text } = await examine((cluster) => {
+    withoutLeader(cluster);
+    cluster.clock.after(500, () => cluster.clock.jump(400));
+    cluster.clock.after(2_200, () => cluster.elect('b'));
   });
   expect(text).toBe('working');
 });
