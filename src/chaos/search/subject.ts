@@ -234,8 +234,11 @@ function addProgressCheck(document: Document, { expect }: Scenario, raftLimitMs:
 /** A sequence gets a line for each of its steps, also for those in a group. */
 function stepNode(document: Document, step: WrittenStep | string, isOneLine: boolean, isInSequence = false): Node {
   const entries = typeof step === 'string' ? [] : Object.entries(step);
+  const isSequence = (inner: WrittenStep | string) => typeof inner !== 'string' && 'sequence' in inner;
   const [key, steps] =
-    entries.find(([key, value]) => Array.isArray(value) && (isInSequence || key === 'sequence')) ?? [];
+    entries.find(
+      ([key, value]) => Array.isArray(value) && (isInSequence || key === 'sequence' || value.some(isSequence)),
+    ) ?? [];
   if (typeof step === 'string' || key === undefined || !Array.isArray(steps))
     return document.createNode(step, { flow: isOneLine });
   return document.createNode({ ...step, [key]: steps.map((inner) => stepNode(document, inner, true, true)) });

@@ -257,7 +257,7 @@ describe('the election sequences of a search', () => {
       if (entry.essential !== undefined || !(isElectionSequence(entry) || phase.isLong(entry)))
         ledger.settle(entry, { outcome: 'passed', detail: '' });
     const steps = [{ name: '', detail: '', failover: { cluster: 'etcd', electionMs: 1_000 } }];
-    phase.observe({ result: { steps } } as unknown as Ran);
+    phase.observe({ result: { steps, checks: [] } } as unknown as Ran);
     const running = steered.slice(0, 2).map((entry) => [entry]);
     for (const entry of running.flat()) ledger.start(entry);
     const offered = ledger.waiting as readonly FaultEntry[];
@@ -272,14 +272,14 @@ describe('the election sequences of a search', () => {
     expect(summary).not.toMatch(/\b(kill|pause|partition)\b/);
   });
 
-  it('are written as scenarios with roles, a line for each step, and the check of one leader', async () => {
-    const { phase, steered } = await planned(etcdOf(3), 'explore: { only: [laggard] }');
+  it.each(['laggard', 'held-read'])('are written with roles, a line for each step, and oneLeader: %s', async (name) => {
+    const { phase, steered } = await planned(etcdOf(3), `explore: { only: [${name}] }`);
     const text = 'cluster: { members: 3 }\nexpect: { leaderless: < 3s }\n';
     const flags = { etcd: null, members: null, procfile: null, formation: null };
     const script = { ...phase.scriptOf(steered[0]?.trial ?? []), seed: 1, cwd: '.' };
     const written = scenarioText({ file: 's.yaml', text, scenario: scenarioOf(text), flags }, script);
     expect(written).toContain('\n      - { names: { a: leader, b: follower, c: voters } }\n');
-    expect(written).toMatch(/\n +do:\n +- \{ fault: partition --only b>c \}\n/);
+    expect(written).toMatch(/\n +do:\n +- \{ fault: partition --only [ab]>[bc] \}\n/);
     expect(parseScenario('s.yaml', written)).toMatchObject({
       value: { expect: { oneLeader: 'per-term', leaderless: [] } },
     });
@@ -310,7 +310,7 @@ describe('the election sequences of a search', () => {
       { action: 'writes', isPartial: true, detail: 'a acknowledged only 9 of 300 writes' },
       { action: 'writes', isPartial: true, unsentWrites: 112, detail: 'a was sent only 8 of 120 writes' },
     ];
-    phase.observe({ result: { steps } } as unknown as Ran);
+    phase.observe({ result: { steps, checks: [] } } as unknown as Ran);
     expect(limits().caveats?.join('\n')).toMatch(/away for fewer .* 9 of 300.*\n.*tail .* 8 of 120 .*load\.http/);
   });
 
