@@ -21,6 +21,8 @@ export interface TestedCluster {
   readonly isCalled: boolean;
   /** Whether faults reach the links between its members. */
   readonly hasPeerLinks: boolean;
+  /** Whether several of its members have a UDP socket. */
+  readonly usesUdp: boolean;
 }
 
 /** Leaves time for several elections with a timeout of a few seconds. */
@@ -37,7 +39,8 @@ export function testedClusters(topology: Topology): readonly TestedCluster[] {
     if (name === etcdCluster && (isCalled || groupUses(topology).some(({ group }) => group !== name))) return [];
     // Bundled members apply link rules themselves, and generated ones have the fabric.
     const hasPeerLinks = callers.some(isMember) || members.every(({ etcd }) => etcd?.isBundled || etcd?.isGenerated);
-    return { name, members, isCalled, hasPeerLinks };
+    const usesUdp = (topology.udpUsers ?? []).filter(isMember).length > 1;
+    return { name, members, isCalled, hasPeerLinks, usesUdp };
   });
 }
 

@@ -11,6 +11,8 @@ export interface Topology {
   readonly calls: readonly CallFacts[];
   /** Only a scenario with `awaitEtcd` has them. */
   readonly etcdUses?: readonly EtcdUse[];
+  /** The members of declared clusters that have a UDP socket. Only a scenario without faults has them. */
+  readonly udpUsers?: readonly string[];
 }
 
 /** A topology as the result of a scenario has it. `processes` is a summary for other programs. */

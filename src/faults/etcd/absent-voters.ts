@@ -27,18 +27,18 @@ export async function awaitOtherVoters(
   clock?: Clock,
 ): Promise<Outcome> {
   return withClientPool(tools, async (pool) => {
-  const version = await versionThatNeedsAll(name, tools, pool);
-  if (version === null) return success;
+    const version = await versionThatNeedsAll(name, tools, pool);
+    if (version === null) return success;
 
-  const check = async (): Promise<Outcome> => {
-    const absences = await absencesBeside(name, tools, pool);
-    if (absences.length === 0) return success;
-    return err(
-      `${name} is not replaced, and nothing was removed: ${listed(absences, 'and')}, and etcd ${version} takes no new member while a voter is absent; bring each absent voter back, or remove it first`,
-    );
-  };
-  return pollUntil(check, { timeoutMs, signal, pause: () => pause(pollMs, signal, clock), ...(clock && { clock }) });
-});
+    const check = async (): Promise<Outcome> => {
+      const absences = await absencesBeside(name, tools, pool);
+      if (absences.length === 0) return success;
+      return err(
+        `${name} is not replaced, and nothing was removed: ${listed(absences, 'and')}, and etcd ${version} takes no new member while a voter is absent; bring each absent voter back, or remove it first`,
+      );
+    };
+    return pollUntil(check, { timeoutMs, signal, pause: () => pause(pollMs, signal, clock), ...(clock && { clock }) });
+  });
 }
 
 /** Resolves to null if any of the other running members would accept a new member without all voters. */
@@ -47,7 +47,9 @@ async function versionThatNeedsAll(name: string, tools: FaultTools, pool: Client
   if (others.some((other) => other.cluster().skipsReconfigCheck)) return null;
 
   const clients = await pool.clientsOf(endpointsWithout(name, tools));
-  const statuses = await Promise.all(clients.map((client) => client.call('/etcdserverpb.Maintenance/Status', {}, callOptions)));
+  const statuses = await Promise.all(
+    clients.map((client) => client.call('/etcdserverpb.Maintenance/Status', {}, callOptions)),
+  );
   const versions = statuses.flatMap((status) => (status.ok ? status.value.version : []));
   return versions.every((version) => addingNeedsOf(version) === 'all') ? (versions[0] ?? null) : null;
 }
@@ -65,7 +67,11 @@ async function absencesBeside(name: string, tools: FaultTools, pool: ClientPool)
   return absences.filter((absence) => absence !== null);
 }
 
-async function absenceOf({ name, peerUrls }: ListedMember, tools: FaultTools, pool: ClientPool): Promise<string | null> {
+async function absenceOf(
+  { name, peerUrls }: ListedMember,
+  tools: FaultTools,
+  pool: ClientPool,
+): Promise<string | null> {
   const process = tools.processes.all().find(({ generated }) => generated && peerUrls.includes(generated.peerUrl));
   // A voter outside the run counts as running once it has started, which gives it its name.
   if (process === undefined) return name === '' ? `the voter at ${peerUrls.join()} has never started` : null;

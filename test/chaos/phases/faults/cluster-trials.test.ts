@@ -65,7 +65,7 @@ function ranWith(...times: (number | null)[]): Ran {
     detail: 'nobody took over',
     failover: { cluster: 'kv', electionMs },
   }));
-  return { result: { steps } } as unknown as Ran;
+  return { result: { steps, checks: [] } } as unknown as Ran;
 }
 
 describe('the essential trials of a cluster', () => {
@@ -151,6 +151,17 @@ describe('the essential trials of a cluster', () => {
     const { words, limits } = await planned(topology, text, isSpared);
     expect(words).toEqual(expected);
     expect(limits().gaps).toEqual([expect.stringContaining(gap), expect.stringContaining('set clusters.kv.commit')]);
+  });
+
+  it('tell a Raft over UDP which trials it does not get, and do not advise it to use the tap', async () => {
+    const udpUsers = raft.participants.map(({ name }) => name);
+    const overUdp = await planned({ ...raft, calls: [], udpUsers }, '');
+    const gap = overUdp.limits().gaps?.[0];
+    expect(gap).toMatch(/UDP.*no isolation, no election sequence, and only restarts in a storm/);
+    expect(gap).not.toMatch(/use the tap|CLUSTERCTL_PORT/);
+
+    const alsoOverTcp = await planned({ ...raft, udpUsers }, '');
+    expect(alsoOverTcp.limits().gaps?.join()).not.toContain('UDP');
   });
 
   it.each<[Topology, number | null, readonly string[]]>([
