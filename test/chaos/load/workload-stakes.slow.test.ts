@@ -231,8 +231,8 @@ describe.concurrent('a workload', () => {
   it('quotes the error of a stuck leader, and not the refusal that its follower has always given', async (test) => {
     let isStuck = false;
     const { finish } = await start(test, { workload: 'register', settleWithin: '300ms' }, (request, node, serve) => {
-      if (node === 'n2') return { type: 'refused', text: 'not the leader' };
-      return isStuck ? { type: 'error', text: 'commits are blocked' } : serve(request);
+      if (node === 'n2') return { type: 'refused', reason: 'not the leader' };
+      return isStuck ? { type: 'error', reason: 'commits are blocked' } : serve(request);
     });
     isStuck = true;
     expect(await finish()).toContainEqual(expect.stringMatching(/succeeded on n1, n2 .*commits are blocked/));
