@@ -4,7 +4,10 @@ import type { CheckReport, StepResult } from '../../result/result.ts';
 import type { StepContext } from '../context/step-context.ts';
 import { judge } from '../judge.ts';
 
-export type Verdict = Pick<StepResult, 'outcome' | 'detail' | 'when' | 'failover' | 'observed'>;
+export type Verdict = Pick<
+  StepResult,
+  'outcome' | 'detail' | 'when' | 'failover' | 'observed' | 'isPartial' | 'unsentWrites'
+>;
 
 /** The result of a step. */
 export interface Done extends Verdict {
@@ -51,5 +54,7 @@ export function withAnswers(done: Verdict, reports: readonly CheckReport[]): Ver
     when,
     ...(done.failover && { failover: done.failover }),
     ...(done.observed !== undefined && { observed: done.observed }),
+    ...(done.isPartial && { isPartial: true }),
+    ...(done.unsentWrites !== undefined && { unsentWrites: done.unsentWrites }),
   };
 }

@@ -1,7 +1,8 @@
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { err, ok } from '../../../../src/base/result.ts';
-import type { WriteOptions } from '../../../../src/chaos/load/chosen-writes.ts';
+import { shareWrites, type WriteOptions } from '../../../../src/chaos/load/chosen-writes.ts';
 import { MemberSteps } from '../../../../src/chaos/runner/clusters/member-steps.ts';
 import type { StepContext } from '../../../../src/chaos/runner/context/step-context.ts';
 import type { Examined } from '../../../../src/chaos/runner/steps/progress-check.ts';
@@ -18,6 +19,8 @@ interface Behaviour {
   readonly victories?: readonly boolean[];
   readonly failsOver?: boolean;
   readonly acknowledges?: boolean;
+  /** The writes use so many clients, and get no response, except for the first `refusals`. */
+  readonly burst?: { readonly clients: number; readonly refusals?: number };
   /** How many waits for a recovery succeed. The default is all. */
   readonly recoveries?: number;
   /** The links, as `from>to`, that carry traffic all the time. The default is all. */
@@ -78,6 +81,7 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
   const members = new MemberSteps(context, {
     async sendWrites(_, count, options) {
       writes.push(options);
+      if (behaviour.burst !== undefined) return sendUnanswered(count, options, behaviour.burst);
       return acknowledges ? { acknowledged: count, error: null } : { acknowledged: 0, error: 'status 421' };
     },
     sendReads: async () => ({ acknowledged: 0, error: acknowledges ? null : 'status 421' }),
@@ -104,6 +108,44 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
   const unpassed = steps.results.filter(({ outcome }) => outcome !== 'passed');
   return { log, said, results: steps.results, unpassed, recoveryWaits, writes };
 }
+
+function sendUnanswered(
+  count: number,
+  options: WriteOptions,
+  { clients, refusals = 0 }: NonNullable<Behaviour['burst']>,
+) {
+  const abandoned = once(options.signal, 'abort');
+  let sent = 0;
+  const write = async () => {
+    sent++;
+    if (sent > refusals) await abandoned;
+    return err('no quorum');
+  };
+  return shareWrites(count, clients, options, (use) => use(write));
+}
+
+const tail = '{ writes: 120, until: appended }';
+
+it('with 8 clients for a tail of 120 writes, the step and the sequence say that only 8 were sent', async () => {
+  const { results } = await play(tail, { burst: { clients: 8 } });
+  expect(results).toMatchObject([
+    { isPartial: true, unsentWrites: 112, detail: expect.stringContaining('b was sent only 8 of 120 writes') },
+    { outcome: 'passed', detail: expect.stringMatching(/^reached .*, but with a tail of only 8 of 120 writes$/) },
+  ]);
+});
+
+it('with a client for each write of a tail, the step says that all 120 were sent', async () => {
+  const { results } = await play(tail, { burst: { clients: 128 } });
+  expect(results.map(({ detail, isPartial }) => [detail, isPartial])).toEqual([
+    ['b was sent 120 writes', undefined],
+    [expect.stringMatching(/^reached .* ms$/), undefined],
+  ]);
+});
+
+it('misses the state if the leader refuses 7 of the 8 writes that were sent', async () => {
+  const { unpassed } = await play(tail, { burst: { clients: 8, refusals: 7 } });
+  expect(unpassed).toMatchObject([{ detail: expect.stringContaining('b has not taken 7 of 8 writes') }]);
+});
 
 const elect = '{ names: { x: follower } }, { fault: elect x, until: elected, say: $x costs $5 }, { fault: pause x }';
 
