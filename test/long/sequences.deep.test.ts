@@ -1,9 +1,8 @@
 /** All election sequences on real members, and whole searches that use them. */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
-import { sequenceNames } from '../../src/chaos/scenario/scenario.ts';
+import { sequenceNames } from '../../src/chaos/scenario/sequence-table.ts';
 import { chaosProject } from '../e2e/chaos/project.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -33,9 +32,8 @@ it.concurrent.for([
 
 // held-read finds read-confirmed-by-any-heartbeat only by chance: see docs/spec/elections.md.
 it.concurrent.for(['read-one-early', 'read-contexts-mixed-up'])('finds %s with held-read', async (bug, test) => {
-  // On a busy machine, a read may reach its member too late.
-  const file = `rounds: 3\n${readFileSync(`${root}/examples/chaos/elections/held-read.yaml`, 'utf8')}`;
-  const { folder, chaos } = chaosProject(test, { 's.yaml': file });
+  const { folder, chaos } = chaosProject(test, {});
   await execa(process.execPath, ['scripts/plant-bug.mjs', bug, join(folder, 'member')], { cwd: root });
-  expect(await chaos('run s.yaml --etcd member/shims --discard-data', 1)).toMatch(/failed +(serializ|lineariz)ability/);
+  const run = `run ${root}/examples/chaos/elections/held-read.yaml --etcd member/shims --discard-data`;
+  expect(await chaos(run, 1)).toMatch(/failed +(serializ|lineariz)ability/);
 });
