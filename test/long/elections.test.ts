@@ -1,5 +1,5 @@
 /** The election sequences find planted bugs in real members, and pass without them. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
@@ -28,12 +28,20 @@ it.for(bugs)('passes without %s, because the voter refuses', async ([, name], te
 });
 
 it.concurrent('finds a read that is served one entry too early, and passes without that bug', async (test) => {
-  // A read may reach its member too late to show the bug.
-  const file = `rounds: 3\n${readFileSync(sequence('held-read'), 'utf8')}`;
-  const { folder, chaos } = chaosProject(test, { 's.yaml': file });
+  const { folder, chaos } = chaosProject(test, {});
   await execa(process.execPath, ['scripts/plant-bug.mjs', 'read-at-once', join(folder, 'member')], { cwd: root });
-  expect(await chaos('run s.yaml --etcd member/shims --discard-data', 1)).toMatch(/failed +(serializ|lineariz)ability/);
-  expect(await chaos(`run ${sequence('held-read')} --discard-data`, 0)).toContain('sequence: reached');
+  const run = `run ${sequence('held-read')} --discard-data`;
+  expect(await chaos(`${run} --etcd member/shims`, 1)).toMatch(/failed +(serializ|lineariz)ability/);
+  expect(await chaos(run, 0)).toContain('sequence: reached');
+});
+
+it('cut-off-removals gets both removals past the check of connections, so that Raft ignores the second', async (test) => {
+  const { folder, chaos } = chaosProject(test, {});
+  await chaos(`run ${sequence('cut-off-removals')} --report evidence`, 0);
+
+  const logs = join(folder, 'evidence/logs');
+  const lines = readdirSync(logs).flatMap((name) => readFileSync(join(logs, name), 'utf8').split('\n'));
+  expect(lines.filter((line) => line.includes('ignoring conf change'))).not.toEqual([]);
 });
 
 const slowFaults = ['elect follower --election-timeout 60s', 'replace follower --learner --promote-after 1h'];

@@ -5,6 +5,7 @@ expect: { oneLeader: per-term }
 steps:
   - say: A leader without a quorum cannot get one by removing the members that it does not reach.
     sequence:
+      - { wait: 6s } # etcd refuses a removal before its Raft sees it, unless the voters have been connected for 5 s.
       - { names: { a: leader, b: voters, c: voters } }
       - { writes: 3, to: a, until: acknowledged }
       - { fault: partition --only b=c }
