@@ -29,10 +29,10 @@ import {
   type Scenario,
   type Step,
   type StepExpectations,
-  sequenceNames,
   sequencePattern,
   stormPattern,
 } from './scenario.ts';
+import { sequenceNames } from './sequence-table.ts';
 import { workloadReferences } from './workload-references.ts';
 
 /** What a scenario can refer to. */

@@ -392,18 +392,3 @@ export const lessonNames = [
   'late-vote',
   'second-reign',
 ] as const;
-/** The sequence that a pass requires. */
-export const essentialSequence = 'comeback';
-/** The files in examples/chaos/elections, in the order in which a search tries them. */
-export const sequenceNames = [
-  essentialSequence,
-  ...lessonNames,
-  'held-read',
-  'over-tail',
-  'second-snapshot',
-  'held-sync',
-  'interrupted',
-  'rejoin',
-  'cut-off-removals',
-  'transfer',
-] as const;

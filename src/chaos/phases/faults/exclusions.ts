@@ -4,13 +4,8 @@ import type { Complaint } from '../../../base/files/checked-yaml.ts';
 import { faultVerbs } from '../../../faults/table.ts';
 import { scenarioProblems } from '../../runner/lint/lint.ts';
 import { parseScenario } from '../../scenario/parse.ts';
-import {
-  type ExplorePlan,
-  operationsPattern,
-  sequenceNames,
-  sequencePattern,
-  stormPattern,
-} from '../../scenario/scenario.ts';
+import { type ExplorePlan, operationsPattern, sequencePattern, stormPattern } from '../../scenario/scenario.ts';
+import { sequenceNames } from '../../scenario/sequence-table.ts';
 import { isAddress } from '../../search/reach.ts';
 import { TrialSelection } from '../../search/selection.ts';
 import { type Subject, scenarioText } from '../../search/subject.ts';
