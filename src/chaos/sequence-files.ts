@@ -22,26 +22,14 @@ export function readSequences(examples: string, names: readonly string[] = seque
   });
 }
 
-/** These have a file of their own in `lessons`, whose steps wait for the logs and votes of which their sentences speak. */
-const ownLessons: readonly string[] = ['figure-8', 'late-vote', 'second-vote'];
-/** Any other lesson has one write for this many of its sequence. */
-const writesPerLessonWrite = 10;
-/** A tail of more than 100 entries is shown with so many. */
-const lessonTail = 4;
-/** The last step elects a member for the load to read, and a lesson has no load. */
-const finalElection = /^ +- \{ fault: elect .*\n$(?!\n|.)/m;
-
-/** Returns a sequence for people to watch on bundled members: without a load, and with few entries. */
-export function lessonOf(examples: string, { text, scenario: { name } }: SequenceFile): ScenarioFile {
-  const shortened = text
-    .replace(/(?<=writes: )\d+/g, (count) => String(Math.ceil(Number(count) / writesPerLessonWrite)))
-    .replace(/(?<=writes: )\d+(?=.*until: appended)/g, String(lessonTail))
-    .replace(finalElection, '');
-  const lesson = ownLessons.includes(name)
-    ? readOwnFile(join(examples, 'lessons', `${name}.yaml`)).toString()
-    : `${shortened}load: false\n`;
+/**
+ * Returns a sequence for people to watch on bundled members. It has no load and few entries, and its steps wait for the
+ * logs and votes of which their sentences speak. Throws unless `name` is one of `lessonNames`.
+ */
+export function readLesson(examples: string, name: string): ScenarioFile {
   const file = `${name}.yaml`;
-  const parsed = parseScenario(file, lesson);
+  const text = readOwnFile(join(examples, 'lessons', file)).toString();
+  const parsed = parseScenario(file, text);
   invariant(parsed.ok, `the lesson ${name} is a valid scenario`);
-  return { file, text: lesson, scenario: parsed.value };
+  return { file, text, scenario: parsed.value };
 }

@@ -1,7 +1,9 @@
 /** Shows a scenario in the dashboard while it runs, and makes slides of its recording. */
 
 import { causesOf } from '../chaos/evidence/causes.ts';
+import type { StateCaption } from '../chaos/recording/format.ts';
 import { readRecording } from '../chaos/recording/read.ts';
+import { recordingProgress } from '../chaos/recording/shown-states.ts';
 import { type Ending, type Slide, slidesOf } from '../chaos/recording/slides.ts';
 import type { ScenarioResult } from '../chaos/result/result.ts';
 import type { Scenario } from '../chaos/scenario/scenario.ts';
@@ -23,15 +25,24 @@ export async function dashboardAudience(
 ): Promise<Audience> {
   const topic = steps.slice(0, 1).flatMap(({ says }) => says ?? []);
   let narration: Narration = { title, sentence, notes: topic };
+  let captions: StateCaption[] = [];
   let shown: Run | null = null;
   const newScreen = () => dashboardScreen(settings, null, () => narration);
   let screen = await newScreen();
   return {
     begin(text) {
-      narration = { title, sentence, notes: [...topic, `Now: ${text}`] };
+      narration = { ...narration, notes: [...topic, `Now: ${text}`] };
+      shown?.observer.changed();
+    },
+    reached(caption) {
+      captions.push(caption);
+      const progress = recordingProgress(steps, captions);
+      // After a missed try, the counter starts again with the next one.
+      if (caption.kind !== 'miss') narration = { ...narration, progress };
       shown?.observer.changed();
     },
     async open(run) {
+      captions = [];
       shown = run;
       await screen.open(run, () => interrupted.abort());
     },

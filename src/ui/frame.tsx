@@ -15,6 +15,7 @@ import { lessonOf } from './tour/tour-state.ts';
 import { abilityOf } from './view-model/ability.ts';
 import { headerLine, type KeyBarView, keyBarView, statusLine, titleLine } from './view-model/chrome.ts';
 import { dialogView } from './view-model/dialog.ts';
+import type { Playback } from './view-model/help.ts';
 import {
   type Layout,
   layoutOf,
@@ -27,7 +28,7 @@ import {
 import { type Line, printable, span } from './view-model/line.ts';
 import { linksView } from './view-model/links.ts';
 import { type MembersTopic, membersView, rowNames } from './view-model/members.ts';
-import { narrationView } from './view-model/narration.ts';
+import { evidenceRows, narrationView } from './view-model/narration.ts';
 import { hasCluster } from './view-model/offers.ts';
 import { type ProcessScreen, screenRows } from './view-model/process-screen.ts';
 import { raftLogLines, raftLogsLegend, raftMembers } from './view-model/raft-logs.ts';
@@ -127,15 +128,8 @@ export class Frame {
       // Steps and the tour must not move what people are reading.
       ...(state.frozen === null && !hasPanel(state) && { timelineRows: (body: Size) => timelineOf(body).lines.length }),
     };
-    const isCrowded = isSlide(state) && size.height < slideRowsBesideMembers + 2 * contents.raftLogs;
     const zoomed = state.zoomed ? state.focus : null;
-    const layout = layoutOf(
-      size,
-      shownView(state),
-      zoomed,
-      contents,
-      hasPanel(state) ? (isCrowded ? crowdedPanelRows : panelRows) : 0,
-    );
+    const layout = layoutOf(size, shownView(state), zoomed, contents, panelRowsOf(state, size, contents.raftLogs));
     const place = { observation, newest, writes, processScreen, state, theme, timelineOf };
     const bars = this.#bars(title, place, layout);
     const screen = new Rows(layout);
@@ -152,7 +146,7 @@ export class Frame {
     screen.put(layout.keys, bars.keys);
     let helpScrollMax = 0;
     if (state.dialog !== null) {
-      const view = dialogView(state.dialog, newest, keymap, pane !== null, layout);
+      const view = dialogView(state.dialog, newest, keymap, pane !== null, layout, this.#playback(state));
       const rows = this.#surface('dialog').draw(
         JSON.stringify(view),
         () => <DialogBox view={view} />,
@@ -189,6 +183,11 @@ export class Frame {
 
   close(): void {
     for (const surface of this.#surfaces.values()) surface.close();
+  }
+
+  #playback(state: UiState): Playback {
+    if (isSlide(state)) return 'slides';
+    return this.#setting.isOver ? 'replay' : 'live';
   }
 
   #bars(
@@ -245,7 +244,16 @@ export class Frame {
       const key = `${body.width} ${body.height}`;
       const view =
         views.get(key) ??
-        timelineView(observation, window, steps, body, this.#setting.offsetMinutes, writes, this.#replayKey(state));
+        timelineView(
+          observation,
+          window,
+          steps,
+          body,
+          this.#setting.offsetMinutes,
+          writes,
+          this.#replayKey(state),
+          state.narration !== undefined,
+        );
       views.set(key, view);
       return { ...view, steps };
     };
@@ -361,6 +369,14 @@ interface Place {
 
 function hasPanel({ tour, narration }: UiState): boolean {
   return tour !== null || narration !== undefined;
+}
+
+function panelRowsOf(state: UiState, { width, height }: Size, raftLogs: number): number {
+  if (!hasPanel(state)) return 0;
+
+  const isCrowded = isSlide(state) && height < slideRowsBesideMembers + 2 * raftLogs;
+  const usualRows = isCrowded ? crowdedPanelRows : panelRows;
+  return Math.max(usualRows, state.narration === undefined ? 0 : evidenceRows(state.narration, width));
 }
 
 function isSlide({ narration }: UiState): boolean {

@@ -41,6 +41,10 @@ export interface Narration {
   readonly title: string;
   readonly sentence: string;
   readonly notes: readonly string[];
+  /** Preformatted lines below the sentence, such as the operations that contradict each other. */
+  readonly evidence?: readonly string[];
+  /** The slide that is being recorded, while the scenario runs. `at` counts from 0. */
+  readonly progress?: { readonly at: number; readonly count: number };
   /** Present for a slide. `at` counts from 0. */
   readonly position?: { readonly at: number; readonly count: number; readonly isPlaying: boolean };
 }

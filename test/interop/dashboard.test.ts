@@ -45,7 +45,7 @@ describe.skipIf(etcd === null)('the dashboard over real etcd', () => {
     terminal.type(':');
     await terminal.shows(/Commands/);
     terminal.type('isol lead\r');
-    await terminal.shows(/≠ cut off[\s\S]*★ leader|★ leader[\s\S]*≠ cut off/, 60_000);
+    await terminal.shows(/, cut off[\s\S]*★ leader, link cut|★ leader, link cut[\s\S]*, cut off/, 60_000);
     terminal.type('H');
     await terminal.shows(/● follower[\s\S]*★ leader|★ leader[\s\S]*● follower/, 60_000);
   });

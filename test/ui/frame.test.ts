@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { Observation } from '../../src/supervisor/observe/model.ts';
+import type { Observation, RunEvent } from '../../src/supervisor/observe/model.ts';
 import { Frame } from '../../src/ui/frame.tsx';
 import type { Pane } from '../../src/ui/pane.ts';
 import { plainText, visibleWidth } from '../../src/ui/terminal/ansi.ts';
@@ -194,4 +194,71 @@ it.each(sizes)('shows at %s who has crashed, and into whom somebody types', (siz
 it('does not give the old leader the term of a candidate', () => {
   const processes = calm.processes.with(1, facts(1, { member: member(1, { role: 'candidate', term: 3 }) }));
   expect(plainText(draw({ ...calm, processes }, '80x24')[0] ?? '')).toContain('★ etcd1 term 2');
+});
+
+const screenOf = (...args: Parameters<typeof draw>) =>
+  draw(...args)
+    .map(plainText)
+    .join('\n');
+
+describe('a stopped member that the others follow', () => {
+  const stopped = facts(0, { state: 'stopped', idle: 'stopped', pid: null });
+  const exit: RunEvent = { type: 'member-exited', atMs: calm.atMs - 9_000, name: 'etcd1', code: 0, signal: null };
+  const screenAfter = (term: number, ...events: RunEvent[]) => {
+    const followers = [1, 2].map((index) => facts(index, { member: member(index, { term }) }));
+    return screenOf({ ...calm, processes: [stopped, ...followers], events: [...calm.events, ...events] }, '80x24');
+  };
+
+  it('is the leader if it was elected after its exit', () => {
+    const change = { cluster: member(0).clusterId ?? '', from: 'etcd2', to: 'etcd1', term: 4, downtimeMs: 0 };
+    expect(screenAfter(4, exit, { type: 'leader-changed', atMs: calm.atMs, ...change })).toMatch(
+      /★ etcd1 term 4.*etcd1 leads from outside this run.*etcd1 +★ leader, outside/s,
+    );
+  });
+
+  it('is no leader if it was elected before its exit', () => {
+    expect(screenAfter(2, exit)).toMatch(/∘ no leader.*writes wait.*etcd1 +○ stopped/s);
+  });
+});
+
+describe('a slide', () => {
+  const narration = {
+    title: 'lesson',
+    sentence: 'It has failed.',
+    notes: [],
+    position: { at: 0, count: 1, isPlaying: false },
+  };
+  const slide = { view: 'leadership', narration } as const;
+
+  it('has a help that begins with its own keys, and has no faults', () => {
+    const screen = screenOf(calm, '160x50', { ...slide, dialog: { type: 'help', scroll: 0 } });
+    expect(screen).toMatch(/Help.*\n.*In a recording.*\n.*Space +Play or pause/);
+    expect(screen).not.toContain('Kill');
+  });
+
+  it('lists neither "effective after" nor the heal of a replaced partition', () => {
+    const { atMs, faults } = leaderCutOff;
+    const command = 'partition --only none';
+    const ids = ['f8', 'f9'];
+    const events: RunEvent[] = [
+      ...faults.flatMap((fault) =>
+        ids.map((id): RunEvent => ({ type: 'fault-injected', atMs, fault: { ...fault, id, command } })),
+      ),
+      { type: 'fault-effective', atMs, id: 'f9', afterMs: 25 },
+      ...ids.map((id): RunEvent => ({ type: 'fault-healed', atMs, id, command })),
+    ];
+    const listed = (state: Partial<UiState>) =>
+      screenOf({ ...calm, atMs, events }, '160x50', state).match(/f\d (?:healed|effective)/g);
+
+    expect(listed({ view: 'leadership' })).toEqual(['f9 healed', 'f8 healed', 'f9 effective']);
+    expect(listed(slide)).toEqual(['f9 healed']);
+  });
+
+  it.each([
+    [14, /read {3}14 *\n.*Members/],
+    [20, /read {3}13 *\n +… 7 more lines/],
+  ])('with %i lines of evidence shows those that fit 80x24, and counts the others', (length, expected) => {
+    const evidence = Array.from({ length }, (_, at) => `read   ${at + 1}`);
+    expect(screenOf(calm, '80x24', { ...slide, narration: { ...narration, evidence } })).toMatch(expected);
+  });
 });

@@ -3,11 +3,14 @@ import { isMember, type Observation } from '../../supervisor/observe/model.ts';
 import type { StateRecord } from './format.ts';
 import type { RecordedRun } from './read.ts';
 import { Replay } from './replay.ts';
+import { shownStates } from './shown-states.ts';
 
 export interface Slide {
   readonly sentence: string;
   /** Explanations of what else the state shows. */
   readonly notes: readonly string[];
+  /** Preformatted lines that prove the sentence. */
+  readonly evidence?: readonly string[];
   readonly observation: Observation;
 }
 
@@ -57,7 +60,7 @@ export function slidesOf(recorded: RecordedRun, { violationMs, ...ending }: Endi
   const unexplained = new Set(explanations);
   const slides: Slide[] = [];
   let before: Observation | undefined;
-  for (const state of shownStates(states).filter(({ at }) => at <= (violationMs ?? at))) {
+  for (const state of shownStates(states, violationMs ?? undefined)) {
     const whole = withLogs(replay.observationAt(state.at), state);
     const observation = withNewRefusals(whole, before ?? whole);
     before = whole;
@@ -70,21 +73,6 @@ export function slidesOf(recorded: RecordedRun, { violationMs, ...ending }: Endi
   const next = states.find(({ at }) => at >= violationMs && at <= violationMs + reportDelayMs);
   const observation = replay.observationAt(next?.at ?? violationMs + reportDelayMs);
   return [...slides, { ...ending, observation: next === undefined ? observation : withLogs(observation, next) }];
-}
-
-/** In a sequence that has sentences, the steps without one only lead to the next. */
-function shownStates(states: readonly StateRecord[]): readonly StateRecord[] {
-  const groups: StateRecord[][] = [];
-  for (const state of states) {
-    if (state.kind === 'miss') groups.pop();
-    else if (state.kind === 'start' || state.try === undefined) groups.push([state]);
-    else groups.at(-1)?.push(state);
-  }
-  return groups.flatMap((group) =>
-    group.some(({ kind, say }) => kind === 'step' && say !== undefined)
-      ? group.filter(({ say }) => say !== undefined)
-      : group,
-  );
 }
 
 function withLogs(observation: Observation, { logs }: StateRecord): Observation {

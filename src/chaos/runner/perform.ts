@@ -89,6 +89,7 @@ export async function perform(
   const reached = async (caption: StateCaption) => {
     await run.observer.refreshRoles(namesOf(run.participants), refreshTimeoutMs);
     recording.state(caption);
+    viewer?.reached?.(caption);
   };
   const progress: ProgressListener = {
     ...(viewer && { reached }),

@@ -83,6 +83,8 @@ export function programOf({ scenario: { cluster }, flags }: Pick<ScenarioRequest
 export interface Viewer {
   /** Gets the run before anything starts. */
   open(run: Run): Promise<void>;
+  /** Gets each state that has been recorded. */
+  reached?(caption: StateCaption): void;
   /** Replaces `close` if the scenario starts afresh. `open` then gets the next run. */
   detach(): Promise<void>;
   /** Gets the result, which is null after an interruption, and the complete recording, before the run closes. */

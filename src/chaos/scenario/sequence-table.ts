@@ -31,20 +31,23 @@ export interface SequenceRow {
   readonly ending: 'none' | 'read-copies';
   /** A search that plans the sequence cannot pass without reaching it. */
   readonly isEssential?: true;
-  /** `chaos watch` offers the sequence. */
-  readonly isLesson?: true;
+  /**
+   * `chaos watch` plays the sequence by name, from its file in examples/chaos/lessons. A lesson is `listed` only if a
+   * test compares each of its sentences with the screen.
+   */
+  readonly lesson?: 'listed' | 'unlisted';
 }
 
 /** In the order in which a search tries them. */
 export const sequenceTable: readonly SequenceRow[] = [
   { name: 'comeback', needs: ['writes'], prefers: ['restarts', 'snapshots'], ending: 'read-copies', isEssential: true },
-  { name: 'deposed', needs: ['writes'], ending: 'none', isLesson: true },
-  { name: 'second-vote', needs: ['restarts'], ending: 'none', isLesson: true },
-  { name: 'laggard', needs: ['writes', 'restarts'], ending: 'none', isLesson: true },
-  { name: 'long-tail', needs: ['writes'], ending: 'none', isLesson: true },
-  { name: 'figure-8', needs: ['writes'], ending: 'none', isLesson: true },
-  { name: 'late-vote', needs: [], ending: 'none', isLesson: true },
-  { name: 'second-reign', needs: ['writes', 'five-voters'], ending: 'none', isLesson: true },
+  { name: 'deposed', needs: ['writes'], ending: 'none', lesson: 'listed' },
+  { name: 'second-vote', needs: ['restarts'], ending: 'none', lesson: 'listed' },
+  { name: 'laggard', needs: ['writes', 'restarts'], ending: 'none', lesson: 'listed' },
+  { name: 'long-tail', needs: ['writes'], ending: 'none', lesson: 'listed' },
+  { name: 'figure-8', needs: ['writes'], ending: 'none', lesson: 'listed' },
+  { name: 'late-vote', needs: [], ending: 'none', lesson: 'listed' },
+  { name: 'second-reign', needs: ['writes', 'five-voters'], ending: 'none', lesson: 'unlisted' },
   { name: 'held-read', needs: ['writes', 'reads'], ending: 'none' },
   { name: 'over-tail', needs: ['writes', 'snapshots'], ending: 'read-copies' },
   { name: 'second-snapshot', needs: ['writes', 'snapshots', 'restarts'], ending: 'read-copies' },
@@ -56,4 +59,7 @@ export const sequenceTable: readonly SequenceRow[] = [
 ];
 
 export const sequenceNames: readonly string[] = sequenceTable.map(({ name }) => name);
-export const lessonNames: readonly string[] = sequenceTable.filter(({ isLesson }) => isLesson).map(({ name }) => name);
+export const lessonNames: readonly string[] = sequenceTable.filter(({ lesson }) => lesson).map(({ name }) => name);
+export const listedLessonNames: readonly string[] = sequenceTable
+  .filter(({ lesson }) => lesson === 'listed')
+  .map(({ name }) => name);

@@ -7,9 +7,9 @@ import { ok, type Result } from '../../base/result.ts';
 import type { Slide } from '../../chaos/recording/slides.ts';
 import type { ClusterFlags } from '../../chaos/runner/options/run-options.ts';
 import { programOf } from '../../chaos/runner/request.ts';
-import { lessonNames } from '../../chaos/scenario/scenario.ts';
+import { lessonNames, listedLessonNames } from '../../chaos/scenario/sequence-table.ts';
 import type { ScenarioFile } from '../../chaos/scenario-file.ts';
-import { lessonOf, readSequences } from '../../chaos/sequence-files.ts';
+import { readLesson, readSequences } from '../../chaos/sequence-files.ts';
 import { examplesFolder } from '../../run/programs.ts';
 import { SlideShow } from '../../ui/slide-show.ts';
 import { wrapWords } from '../../ui/view-model/line.ts';
@@ -98,11 +98,13 @@ async function watch([name, another]: readonly string[], flags: OwnValues): Prom
 }
 
 function listLessons(): number {
-  const indent = 4 + Math.max(...lessonNames.map((name) => name.length));
+  const indent = 4 + Math.max(...listedLessonNames.map((name) => name.length));
   const width = Math.max(sentenceWidthMin, (process.stdout.columns || 80) - indent - 1);
-  const lines = readSequences(examplesFolder, lessonNames).flatMap(({ scenario: { name, steps } }) =>
-    wrapWords(steps[0]?.says ?? '', width).map((line, row) => (row === 0 ? `  ${name}` : '').padEnd(indent) + line),
-  );
+  const lines = listedLessonNames.flatMap((name) => {
+    const introduction = readLesson(examplesFolder, name).scenario.steps[0]?.says ?? '';
+    const [rule = ''] = introduction.split(/(?<=\.) /);
+    return wrapWords(rule, width).map((line, row) => (row === 0 ? `  ${name}` : '').padEnd(indent) + line);
+  });
   process.stdout.write(['clusterctl chaos watch NAME shows one of these lessons:', ...lines, ''].join('\n'));
   return exitCode.ok;
 }
@@ -112,7 +114,7 @@ async function scenarioCalled(name: string, flags: ClusterFlags): Promise<Result
   if (known !== undefined) {
     const isBundled = flags.procfile === null && programOf({ scenario: known.scenario, flags }) === 'bundled';
     // The folder of the examples may be within the single executable.
-    return ok(isBundled ? lessonOf(examplesFolder, known) : { ...known, file: `${name}.yaml` });
+    return ok(isBundled ? readLesson(examplesFolder, name) : { ...known, file: `${name}.yaml` });
   }
   const read = await readScenarios([name], flags);
   const [file] = read.ok ? read.value : [];

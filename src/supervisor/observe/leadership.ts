@@ -54,8 +54,8 @@ export interface Leadership {
   readonly clusters: ReadonlyMap<string, Cluster>;
   /** The faults of all clusters that have not been healed. */
   readonly faults: readonly Fault[];
-  /** Processes that have ended and not started again. Anything that still arrives from them is old. */
-  readonly down: ReadonlySet<string>;
+  /** The exit time of each process that has not started again. Anything that still arrives from it is old. */
+  readonly down: ReadonlyMap<string, number>;
   readonly paused: ReadonlySet<string>;
   /** Processes that have started and not said yet which member they are. One of them may be a leader whose name is not known. */
   readonly unidentified: ReadonlySet<string>;
@@ -116,6 +116,9 @@ export const faultReachMs = 10_000;
  */
 const newsMs = 250;
 
+/** A follower's report of an election can arrive up to this long after the winner's exit. */
+const lateReportMs = 1_000;
+
 const silent = {
   term: 0,
   role: 'follower',
@@ -130,7 +133,7 @@ const silent = {
 export const noLeadership: Leadership = {
   clusters: new Map(),
   faults: [],
-  down: new Set(),
+  down: new Map(),
   paused: new Set(),
   unidentified: new Set(),
 };
@@ -147,7 +150,7 @@ export function stepLeadership(state: Leadership, input: LeadershipInput): Leade
     case 'claim':
       return onClaim(state, input.claim);
     case 'started': {
-      const down = new Set(state.down);
+      const down = new Map(state.down);
       down.delete(input.process);
       const paused = new Set(state.paused);
       paused.delete(input.process);
@@ -308,11 +311,23 @@ function lose(
   const { leader, lostMs, members, term } = cluster;
   if (leader === null) return { cluster, lost: [] };
   const process = members.get(leader)?.process;
-  const ended = cluster.ended || (process !== undefined && down.has(process));
+  const exitMs = process === undefined ? undefined : down.get(process);
+  const ended = cluster.ended || (exitMs !== undefined && !leadsFromOutside(cluster, leader, exitMs));
   const isPaused = process !== undefined && paused.has(process);
   if (lostMs !== null || !(ended || isPaused || isLost(cluster))) return { cluster: { ...cluster, ended }, lost: [] };
   const event: LeadershipEvent = { type: 'leader-lost', atMs, cluster: id, from: nameOf(cluster, leader), term };
   return { cluster: { ...cluster, lostMs: atMs, ended }, lost: [event] };
+}
+
+/**
+ * Whether a leader whose process exited at `exitMs` was restarted outside the run, as under a debugger. It has then won
+ * a term that the process never reached, well after the exit. It leads for as long as a member names it.
+ */
+function leadsFromOutside({ members, term, sinceMs }: Cluster, leader: string, exitMs: number): boolean {
+  const wasElectedLater = sinceMs > exitMs + lateReportMs && (members.get(leader)?.term ?? 0) < term;
+  return (
+    wasElectedLater && [...members.values()].some((one) => one.alive && one.term === term && one.leader === leader)
+  );
 }
 
 function stateAfter(claim: Claim, old: MemberState | undefined): MemberState {
@@ -345,7 +360,7 @@ function isCampaign(role: Role): boolean {
 }
 
 function onExited(state: Leadership, process: string, atMs: number): LeadershipStep {
-  const gone = { ...withoutClaims(identified(state, process), process), down: new Set(state.down).add(process) };
+  const gone = { ...withoutClaims(identified(state, process), process), down: new Map(state.down).set(process, atMs) };
   const clusters = new Map(gone.clusters);
   const events: LeadershipEvent[] = [];
   for (const [id, before] of clusters) {

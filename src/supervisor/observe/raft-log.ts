@@ -7,6 +7,13 @@ export function termAt({ lastIndex, terms }: AdminLog, index: number): number | 
   return index > lastIndex ? null : (terms.findLast((start) => start.index <= index)?.term ?? null);
 }
 
+/** Compares two logs as a voter does: by the term of the last entry, and then by length (Raft §5.4.1). */
+export function isOlderLog(log: AdminLog, other: AdminLog): boolean {
+  const lastTerm = termAt(log, log.lastIndex) ?? 0;
+  const otherLastTerm = termAt(other, other.lastIndex) ?? 0;
+  return lastTerm === otherLastTerm ? log.lastIndex < other.lastIndex : lastTerm < otherLastTerm;
+}
+
 /** Returns the log of a status, with the entries that the member has discarded in its current term. */
 export function logAfter(
   { log: before, raftIndex }: Pick<MemberFacts, 'log' | 'raftIndex'>,

@@ -18,6 +18,7 @@ import {
   type Observation,
 } from '../../supervisor/observe/model.ts';
 import { printable, type Span } from './line.ts';
+import { outsideLeaders } from './outside-leaders.ts';
 
 /** A delay up to this is far from the default timeouts of elections and clients. */
 const harmlessDelayMs = 200;
@@ -60,6 +61,8 @@ function abilityOfEtcds(members: readonly Member[], observation: Observation): S
   const alarm = alarmText(members, steady);
   if (alarm !== null) return { text: `${alarm}, ${share}: writes fail`, style: 'bad' };
   if (led === undefined) {
+    const outsider = outsideLeaders(observation).find((leader) => members.some(({ name }) => name === leader));
+    if (outsider !== undefined) return { text: `${printable(outsider)} leads from outside this run`, style: 'dim' };
     if (followsOutsider(members)) return { text: `${share}: the leader is outside this run`, style: 'dim' };
     if (count < needed && isMembershipUnknown(members))
       return { text: `Membership unknown, ${share}: writes may work`, style: 'warn' };

@@ -1,28 +1,17 @@
-/** What surrounds the parts of the screen: the header, titles, the status line, the key bar and help. Pure. */
+/** What surrounds the parts of the screen: the header, titles, the status line and the key bar. Pure. */
 
 import { clustersOf } from '../../supervisor/observe/cluster-progress.ts';
 import { elapsedText } from '../../supervisor/observe/format.ts';
 import { isEtcd, isMember, type Observation, type ProcessFacts } from '../../supervisor/observe/model.ts';
-import {
-  type AnyBinding,
-  type Binding,
-  dialogBindings,
-  type LogBinding,
-  logBindings,
-  namesOf,
-  screenBindings,
-  switchBindings,
-  textBindings,
-  tourBindings,
-  typingBindings,
-} from '../input/bindings.ts';
+import { type AnyBinding, type Binding, type LogBinding, logBindings, namesOf } from '../input/bindings.ts';
 import { type Keymap, keyText } from '../input/keymap.ts';
 import type { StyleName } from '../theme.ts';
 import { leadersOf } from './actions.ts';
 import { addressesOf } from './addresses.ts';
 import { type SectionName, type ViewName, viewNames } from './layout.ts';
-import { clip, clipLine, type Line, lineWidth, padLine, padTo, printable, type Span, span, spread } from './line.ts';
-import { hasCluster, isOffered, linkBindings } from './offers.ts';
+import { clip, clipLine, type Line, lineWidth, padLine, printable, type Span, span, spread } from './line.ts';
+import { isOffered, linkBindings } from './offers.ts';
+import { outsideLeaders } from './outside-leaders.ts';
 import type { Notice } from './ui-state.ts';
 
 /** Screens narrower than this do not show the name of the program. */
@@ -35,9 +24,10 @@ export function headerLine(title: string, observation: Observation, view: ViewNa
   const members = processes.filter(isMember);
   const facts = [countSpan(processes)];
   if (members.length > 0) {
-    const leaders = leadersOf(observation);
+    const supervised = leadersOf(observation);
+    const leaders = [...supervised, ...outsideLeaders(observation)];
     // A candidate is already in the next term while the old leader still leads its own.
-    const named = leaders.length === 0 ? members : members.filter(({ name }) => leaders.includes(name));
+    const named = supervised.length === 0 ? members : members.filter(({ name }) => leaders.includes(name));
     const term = Math.max(0, ...named.map((process) => process.member.term ?? 0));
     facts.push(span('  '));
     facts.push(
@@ -292,53 +282,3 @@ function cellSpans(key: string, label: string): Line {
 function cellsWidth(cells: readonly KeyCell[]): number {
   return cells.reduce((sum, cell) => sum + lineWidth(cell.spans), 0);
 }
-
-/** Returns the help: all keys as they are set, and the meaning of the signs. */
-export function helpLines(keymap: Keymap, hasLogs: boolean, observation: Observation): readonly Line[] {
-  const row = (name: AnyBinding): Line => {
-    const keys = keymap.keysOf(name).map(keyText).join(' ');
-    return [span(padTo(keys === '' ? '-' : keys, helpKeysWidth), 'accent'), span(keymap.describe(name).help)];
-  };
-  const part = (title: string, names: readonly AnyBinding[]): readonly Line[] => [
-    [span(title, 'title')],
-    ...names.map(row),
-    [],
-  ];
-  const onScreen = namesOf(screenBindings).filter((name) => isOffered(name, observation));
-  const split = onScreen.indexOf('copy');
-  return [
-    ...part('On the run', onScreen.slice(0, split)),
-    ...part('On the screen', onScreen.slice(split)),
-    ...(hasLogs ? part('In the logs', namesOf(logBindings)) : []),
-    ...(hasLogs ? part('Switching processes on and off', namesOf(switchBindings)) : []),
-    ...part('In menus, questions and help', namesOf(dialogBindings)),
-    ...part('While a text is typed', namesOf(textBindings)),
-    ...part('While you type into a process', namesOf(typingBindings)),
-    ...(hasCluster(observation) ? part('In clusterctl tour', namesOf(tourBindings)) : []),
-    [span('Signs', 'title')],
-    ...[...processSigns, ...(hasCluster(observation) ? clusterSigns : [])].map(
-      ([sign, text]): Line => [span(padTo(sign, helpKeysWidth), 'accent'), span(text)],
-    ),
-    [],
-    [span('Every action is shown as the command that does the same.', 'dim')],
-    [span('To rebind a key, set keys in clusterctl.yaml.', 'dim')],
-  ];
-}
-
-const helpKeysWidth = 12;
-
-type Sign = readonly [signs: string, meaning: string];
-
-const processSigns: readonly Sign[] = [['● … ✓ ○ ✗ ‖', 'running, waiting, done, stopped, failed, paused']];
-
-const clusterSigns: readonly Sign[] = [
-  ['★ ● ▲ △ ◇', 'leader, follower, candidate, pre-candidate, learner'],
-  ['‼ ▒', 'claims to lead at the same time as another member'],
-  ['≠', 'cut off from all other members by a fault'],
-  ['0.1s of 1s', 'election timer: heartbeats reset it, or the member campaigns'],
-  ['[2] (2) [?]', 'Raft entry of term 2: committed, uncommitted; term unknown'],
-  ['! + ▲ × ↑', 'fault, heal, election, end and start of a member'],
-  ['█ ▓ ░ ×', 'leads, leads under a fault, under a fault, down'],
-  ['▁ ▅ ×', 'in the row of the load: writes acknowledged, slow, failed'],
-  ['≠f1 ~f2 %f3', 'a link that fault f1 cuts, f2 delays, f3 loses from'],
-];

@@ -6,8 +6,8 @@ import type { DialogBinding } from '../input/bindings.ts';
 import { type Keymap, keyText } from '../input/keymap.ts';
 import { commandText } from '../source.ts';
 import { isAlive } from './actions.ts';
-import { helpLines } from './chrome.ts';
 import type { Dialog } from './dialog-state.ts';
+import { helpLines, type Playback } from './help.ts';
 import type { Size } from './layout.ts';
 import { clip, clipStart, type Line, padLine, padTo, printable, span, spread, wrapWords } from './line.ts';
 import { paletteItems, preselected, queryProblem } from './palette.ts';
@@ -38,6 +38,7 @@ export function dialogView(
   keymap: Keymap,
   hasLogs: boolean,
   screen: Size,
+  playback: Playback = 'live',
 ): DialogView {
   const width = Math.min(widthMax, screen.width - 2);
   const inner = width - dialogFrameColumns;
@@ -46,7 +47,7 @@ export function dialogView(
   const closes = `${shown('dialog-close')} closes`;
   switch (dialog.type) {
     case 'help': {
-      const all = helpLines(keymap, hasLogs, newest);
+      const all = helpLines(keymap, hasLogs, newest, playback);
       const scrollMax = Math.max(0, all.length - room);
       const first = Math.min(dialog.scroll, scrollMax);
       const lines = all.slice(first, first + room).map((line) => padLine(line, inner));

@@ -70,6 +70,23 @@ export function eventLines(
 }
 
 /**
+ * Omits the events that are about the injector and not about the cluster: that a fault became effective, and the heal
+ * of a `partition --only` that the next one has replaced.
+ */
+export function lessonEvents(events: readonly RunEvent[]): readonly RunEvent[] {
+  const setsOpenLinks = (command: string) => command.startsWith('partition --only ');
+  const kept: RunEvent[] = [];
+  let newestId: string | null = null;
+
+  for (const event of events) {
+    if (event.type === 'fault-injected' && setsOpenLinks(event.fault.command)) newestId = event.fault.id;
+    const isReplaced = event.type === 'fault-healed' && setsOpenLinks(event.command) && event.id !== newestId;
+    if (event.type !== 'fault-effective' && !isReplaced) kept.push(event);
+  }
+  return kept;
+}
+
+/**
  * Returns the last change of leader, its cause and the winner's campaign, the most important first. `events` has the
  * latest first. The result is empty once something else has happened, such as another fault.
  */

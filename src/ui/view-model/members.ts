@@ -12,7 +12,7 @@ import {
   type ServiceFacts,
 } from '../../supervisor/observe/model.ts';
 import { namesIn } from '../../supervisor/observe/process-names.ts';
-import { withLeadersUpToDate } from '../../supervisor/observe/raft-log.ts';
+import { isOlderLog, withLeadersUpToDate } from '../../supervisor/observe/raft-log.ts';
 import { processStyle } from '../theme.ts';
 import { addressesOf, addressesText } from './addresses.ts';
 import { clip, type Line, lineWidth, padTo, printable, type Span, shortName, span } from './line.ts';
@@ -71,7 +71,7 @@ const columns: readonly Column[] = [
     title: 'ROLE',
     align: 'left',
     priority: 99,
-    // `≠ cut off, no leader` is the longest role that members often have.
+    // `● follower, link cut` is the longest role that members often have.
     widthMin: 20,
     widthMax: 25,
     cell: (process, observation) => roleSpan(roleAmong(process, observation)),
@@ -237,12 +237,26 @@ const refusalColumn: Column = {
   priority: 93,
   widthMax: 2 * nameWidthMax,
   cell: (process, observation) =>
-    memberCell(({ refusal }) => {
-      if (refusal == null) return null;
+    memberCell((member) => {
+      const { refusal } = member;
+      if (refusal == null || isRefusalOutdated(member, observation)) return null;
       const candidate = printable(namesIn(observation)(refusal.candidate));
       return span(`${candidate}${refusal.isPreVote ? ' (pre-vote)' : ''}: ${refusalTexts[refusal.reason]}`, 'warn');
     })(process, observation),
 };
+
+/**
+ * A voter reports a refusal for the rest of its term, but "older log" is true only until the candidate catches up. A
+ * candidate that has a leader again counts as caught up, because under load two samples of logs are seldom equal.
+ */
+function isRefusalOutdated({ refusal, term, log }: MemberFacts, { processes }: Observation): boolean {
+  if (refusal?.reason !== 'log') return false;
+
+  const candidate = processes.find(({ member }) => member?.memberId === refusal.candidate)?.member;
+  if (candidate == null) return false;
+  if ((candidate.leader ?? '0') !== '0' && (candidate.term ?? 0) >= (term ?? 0)) return true;
+  return log !== undefined && candidate.log !== undefined && !isOlderLog(candidate.log, log);
+}
 
 /** Adds the votes after the term, if any member reports them. The refusals come last, where their width moves nothing. */
 function withVotes(all: readonly Column[], processes: readonly ProcessFacts[], topic: MembersTopic): readonly Column[] {

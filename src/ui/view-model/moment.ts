@@ -2,7 +2,14 @@
  * Makes a past moment agree with itself. The facts about processes are samples, whereas events and messages are exact, so at the moment of
  * a step the last sample does not show it yet. Pure.
  */
-import type { MemberFacts, Observation, ProcessFacts, Role, RunEvent } from '../../supervisor/observe/model.ts';
+import type {
+  MemberFacts,
+  MessageFacts,
+  Observation,
+  ProcessFacts,
+  Role,
+  RunEvent,
+} from '../../supervisor/observe/model.ts';
 
 /** The messages that only one role sends. */
 const senderRoles: Readonly<Record<string, Role>> = {
@@ -12,13 +19,17 @@ const senderRoles: Readonly<Record<string, Role>> = {
   MsgSnap: 'leader',
 };
 
-/** Returns the observation with the states, roles and terms that follow from its own events and messages. */
+/** Returns the observation with the states, roles, terms and votes that follow from its own events and messages. */
 export function agreedMoment(observation: Observation): Observation {
   const processes = observation.processes.map((sampled) => {
     const process = withLife(withResume(sampled, observation.events), observation.events);
     const { name, member, state } = process;
     if (member === null || state !== 'running') return process;
-    return { ...process, member: withRole(name, withTerm(member, observation), observation) };
+
+    // A live run names the sender by its member id, and a recording by its process.
+    const sent = observation.messages.filter(({ from }) => from === member.memberId || from === name);
+    const agreed = withRole(name, withTerm(member, sent), observation);
+    return { ...process, member: withVote(agreed, member.term, sent) };
   });
   const clusters = observation.clusters?.map((cluster) => {
     const last = observation.events.findLast((event) => isAboutLeader(event) && event.cluster === cluster.name);
@@ -58,12 +69,26 @@ function withLife(process: ProcessFacts, events: readonly RunEvent[]): ProcessFa
 }
 
 /** A member is at least in the term of the last message that it has sent. A pre-vote is about a term that has not begun. */
-function withTerm(member: MemberFacts, { messages }: Observation): MemberFacts {
-  const last = messages.findLast(({ from, type }) => from === member.memberId && !type.startsWith('MsgPreVote'));
+function withTerm(member: MemberFacts, sent: readonly MessageFacts[]): MemberFacts {
+  const last = sent.findLast(({ type }) => !type.startsWith('MsgPreVote'));
   if (last === undefined || member.term === null || last.term < member.term) return member;
   const role = senderRoles[last.type] ?? (member.role === 'learner' ? 'learner' : 'follower');
   const hasWon = member.role === 'candidate' && role === 'leader';
   return last.term > member.term || hasWon ? { ...member, term: last.term, role } : member;
+}
+
+/**
+ * A vote and a refusal hold for one term, so those of a sample from another term are dropped. A candidate or leader
+ * has voted for itself, and any other vote follows from the member's response.
+ */
+function withVote(member: MemberFacts, sampledTerm: number | null, sent: readonly MessageFacts[]): MemberFacts {
+  if (member.vote === undefined) return member;
+
+  const current = member.term === sampledTerm ? member : { ...member, vote: '0', refusal: null };
+  if (member.role === 'candidate' || member.role === 'leader') return { ...current, vote: member.memberId ?? '0' };
+
+  const grant = sent.findLast(({ type, term, reject }) => type === 'MsgVoteResp' && term === member.term && !reject);
+  return grant === undefined ? current : { ...current, vote: grant.to };
 }
 
 function withRole(name: string, member: MemberFacts, { events, atMs }: Observation): MemberFacts {

@@ -4,19 +4,49 @@ import type { Narration } from '../source.ts';
 import type { PanelView } from '../tour/panel.ts';
 import { wrapLine } from '../tour/wrap.ts';
 import { titleLine } from './chrome.ts';
-import { span } from './line.ts';
+import type { Size } from './layout.ts';
+import { clip, type Line, printable, span } from './line.ts';
 
-export function narrationView(
-  { title, sentence, notes, position }: Narration,
-  { width, height }: { readonly width: number; readonly height: number },
-): PanelView {
-  const lines = [sentence, ...notes].flatMap((text, at) => {
-    const wrapped = wrapLine([span(plainText(text), at === 0 ? 'title' : 'dim')], Math.max(1, width - 2));
-    return wrapped.map((line, row) => [span(at === 0 && row === 0 ? '▸ ' : '  ', 'accent'), ...line]);
-  });
-  const isPaused = position !== undefined && !position.isPlaying && position.at + 1 < position.count;
-  const right = position
-    ? [span(`step ${position.at + 1} of ${position.count}${isPaused ? ', paused' : ''}`, 'warn')]
-    : [];
-  return { title: titleLine(plainText(title), right, width, false), lines: lines.slice(0, height - 1) };
+const indent = '  ';
+
+export function narrationView(narration: Narration, { width, height }: Size): PanelView {
+  const title = titleLine(plainText(narration.title), counterOf(narration), width, false);
+  const room = height - 1;
+  const story = storyLines(narration, width);
+
+  if (story.length > room && narration.evidence?.length && room > 1) {
+    const more = `${indent}… ${story.length - room + 1} more lines: enlarge the terminal, or quit to read them`;
+    return { title, lines: [...story.slice(0, room - 1), [span(clip(more, width), 'dim')]] };
+  }
+  return { title, lines: [...story, ...noteLines(narration, width)].slice(0, room) };
+}
+
+/** Returns the height at which the panel shows all of a slide with evidence, or 0 if the slide has none. */
+export function evidenceRows(narration: Narration, width: number): number {
+  if (!narration.evidence?.length) return 0;
+  return 1 + storyLines(narration, width).length + noteLines(narration, width).length;
+}
+
+function counterOf({ position, progress }: Narration): Line {
+  if (progress !== undefined) return [span(`recording step ${progress.at + 1} of ${progress.count}`, 'warn')];
+  if (position === undefined) return [];
+
+  const isPaused = !position.isPlaying && position.at + 1 < position.count;
+  return [span(`step ${position.at + 1} of ${position.count}${isPaused ? ', paused' : ''}`, 'warn')];
+}
+
+/** The evidence is clipped and not wrapped, so that its columns stay aligned. */
+function storyLines({ sentence, evidence = [] }: Narration, width: number): readonly Line[] {
+  return [
+    ...wrapped(sentence, 'title', width).map((line, row) => [span(row === 0 ? '▸ ' : indent, 'accent'), ...line]),
+    ...evidence.map((text) => [span(clip(indent + printable(text), width))]),
+  ];
+}
+
+function noteLines({ notes }: Narration, width: number): readonly Line[] {
+  return notes.flatMap((note) => wrapped(note, 'dim', width)).map((line) => [span(indent), ...line]);
+}
+
+function wrapped(text: string, style: 'title' | 'dim', width: number): readonly Line[] {
+  return wrapLine([span(plainText(text), style)], Math.max(1, width - indent.length));
 }

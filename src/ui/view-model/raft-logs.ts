@@ -84,8 +84,8 @@ function cellOf(report: MemberFacts | null, index: Column, previous: number, wid
   if (index === null) return span(padTo(' …', width), 'dim');
   const term = report.log === undefined ? null : termAt(report.log, index);
   const text = String(term ?? '?').padStart(width - 2);
-  if (index > (report.raftIndex ?? 0)) return span(`(${text})`, 'match');
-  return span(`[${text}]`, term === null ? 'dim' : processStyle(term));
+  const isCommitted = index <= (report.raftIndex ?? 0);
+  return span(isCommitted ? `[${text}]` : `(${text})`, term === null ? 'dim' : processStyle(term));
 }
 
 /** Labels each index if its label fits in its cell. Otherwise the first column, the one after each gap, and each fifth index. */

@@ -3,6 +3,7 @@ import { isCut } from '../../supervisor/observe/links.ts';
 import { isEtcd, type Observation, type ProcessFacts, type ServiceFacts } from '../../supervisor/observe/model.ts';
 import type { StyleName } from '../theme.ts';
 import { printable } from './line.ts';
+import { outsideLeaders } from './outside-leaders.ts';
 
 export interface RoleView {
   readonly badge: string;
@@ -67,6 +68,9 @@ function runningRole(process: ProcessFacts): RoleView {
 
 /** Returns the role of a process in the table. One that claims to lead at the same time as another is marked. */
 export function roleAmong(process: ProcessFacts, observation: Observation): RoleView {
+  if (process.state === 'stopped' && outsideLeaders(observation).includes(process.name))
+    return { badge: '★', text: 'leader, outside', style: 'leader' };
+
   const role = roleView(process, reachOf(process.name, observation));
   const isRival = observation.clusters?.some(({ rivals }) => rivals.includes(process.name)) === true;
   return isRival ? { badge: '‼', text: role.text, style: 'bad' } : role;
@@ -82,13 +86,8 @@ export function serviceRole({ name, isUp }: ServiceFacts, { faults }: Observatio
 }
 
 function withReach(role: RoleView, reach: Reach): RoleView {
-  if (reach === 'cut-off') return { badge: '≠', text: `cut off, ${cutOffRole(role)}`, style: 'fault' };
+  if (reach === 'cut-off') return { ...role, text: `${role.text}, cut off`, style: 'fault' };
   return reach === 'partly' ? { ...role, text: `${role.text}, link cut` } : role;
-}
-
-/** Returns the role of an isolated member. It campaigns repeatedly, so the role stays the same between campaigns. */
-function cutOffRole({ badge, text }: RoleView): string {
-  return badge === '▲' || badge === '△' ? 'no leader' : text;
 }
 
 /** Returns whether faults cut all directions of all links of a member, some of them, or none. */

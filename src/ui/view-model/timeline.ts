@@ -8,7 +8,7 @@ import { isMember, type Observation, type ProcessFacts, type RunEvent } from '..
 import { namesIn } from '../../supervisor/observe/process-names.ts';
 import { processStyle } from '../theme.ts';
 import { type Axis, axisOf, type Cell, columnOf, covered, joined } from './axis.ts';
-import { electionRows, eventLines, eventSpans, marks } from './event-lines.ts';
+import { electionRows, eventLines, eventSpans, lessonEvents, marks } from './event-lines.ts';
 import { absencesOf, type Interval, lanesOf, type TimelineLane } from './lanes.ts';
 import { clipLine, type Line, padTo, printable, shortName, span, spread } from './line.ts';
 import { type Step, stepLines, winningSteps } from './steps.ts';
@@ -56,6 +56,7 @@ export interface ShownSteps {
 /**
  * `steps` take the place of the events, if somebody goes through them. `offsetMinutes` is local time minus UTC. `writes` are those of the
  * gentle load, which have a row of their own if the window has any. `replayKey` is the key that shows the steps.
+ * `isLesson` lists only the `lessonEvents`.
  */
 export function timelineView(
   observation: Observation,
@@ -65,6 +66,7 @@ export function timelineView(
   offsetMinutes: number,
   writes: readonly WriteFacts[] = [],
   replayKey: string | null = null,
+  isLesson = false,
 ): TimelineView {
   const { width, height } = size;
   const shown = windowOf(window, observation);
@@ -98,9 +100,10 @@ export function timelineView(
   left -= marks.length;
   const scale = left > 0 && full ? [axisLine(axis, labelWidth, offsetMinutes, window.endMs === null)] : [];
   const room = Math.max(1, height - drawn.length - marks.length - scale.length);
+  const listed = isLesson ? { ...observation, events: lessonEvents(observation.events) } : observation;
   const captions =
     steps === null
-      ? storyLines(observation, shown.toMs, { width, height: room }, offsetMinutes, replayKey)
+      ? storyLines(listed, shown.toMs, { width, height: room }, offsetMinutes, replayKey)
       : stepLines(steps.all, steps.at, { width, height: room }, observation, offsetMinutes, eventSpans);
   return {
     range,

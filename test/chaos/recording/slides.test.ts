@@ -1,6 +1,9 @@
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { type RecordingRecord, recordSchema } from '../../../src/chaos/recording/format.ts';
+import { recordingProgress } from '../../../src/chaos/recording/shown-states.ts';
 import { slidesOf } from '../../../src/chaos/recording/slides.ts';
+import { readLesson } from '../../../src/chaos/sequence-files.ts';
 
 const heading = { type: 'recording', version: 1, at: 0, wallMs: 0, program: 'test' } as const;
 
@@ -83,4 +86,37 @@ it('shows a refusal only on the first slide after it', () => {
     null,
     null,
   ]);
+});
+
+it("shows a search's generic ending as one step, with its last state before the violation", () => {
+  const parts = ['All members restart.', 'n1 leads, so that its copy is read.', 'n2 leads, so that its copy is read.'];
+  const ending = parts.flatMap((say, at) => [
+    state('sequence', { kind: 'start', say, try: 1 }),
+    state('writes 1', { try: 1, ...logOf(at + 1) }),
+  ]);
+
+  const shown = slides([member({}), state('kill'), ...ending], 5_500);
+  expect(shown.map(({ sentence }) => sentence)).toEqual([
+    'kill',
+    expect.stringMatching(/restarts all members, and reads each/),
+    'verdict',
+  ]);
+  expect(shown[1]?.observation.processes[0]?.member?.log?.lastIndex).toBe(2);
+});
+
+it('shows the try that led to the violation, although it missed its state afterwards', () => {
+  const lines = [state('sequence', { kind: 'start', try: 1 }), state('kill', { try: 1 }), state('', { kind: 'miss' })];
+  expect(slides(lines, 1_500).map(({ sentence }) => sentence)).toEqual(['sequence', 'kill', 'verdict']);
+});
+
+it('counts the recorded slides of figure-8, and starts again after a missed try', () => {
+  const { steps } = readLesson(join(import.meta.dirname, '../../../examples/chaos'), 'figure-8').scenario;
+  const progress = (...kinds: ('start' | 'step' | 'miss')[]) =>
+    recordingProgress(
+      steps,
+      kinds.map((kind) => ({ kind, try: 1 })),
+    );
+
+  expect(progress('start', 'step', 'step', 'step')).toEqual({ at: 2, count: 12 });
+  expect(progress('start', 'step', 'miss', 'start')).toEqual({ at: 1, count: 12 });
 });

@@ -45,7 +45,9 @@ it('shows how the entries of an isolated leader are replaced, and requests logs 
   terminal.type('2w');
   await terminal.shows(/(?:\[\d\]){12}/);
   await clusterctl('fault', 'partition', '--isolate', 'leader');
-  await terminal.shows(/cut off, no leader[\s\S]*\]\(\d\).* \d+ uncommitted[\s\S]*after etcd\d +Space replays it/);
+  await terminal.shows(
+    /(?:no leader|pre-candidate), cut off[\s\S]*\]\(\d\).* \d+ uncommitted[\s\S]*after etcd\d +Space replays it/,
+  );
   terminal.type('H');
   await terminal.shows(/commit \d+, \d+ replaced/);
   const reportsLogs = async () => (await clusterctl('status', '--cluster', '--json')).stdout.includes('"lastIndex"');

@@ -127,7 +127,7 @@ it('counts down to the campaign of a member that hears nothing, and marks its li
   await fault('partition', '--isolate', follower);
   await expectSoon(links, /≠ cut by f/);
   await expectSoon(() => figure(follower, 'ELECTION TIMER'), /^(?:0\.[4-9]|[1-9]\.\d)s of /);
-  await terminal.shows(new RegExp(`^[ ▸] ${follower} +≠ cut off, no leader `, 'm'), measuredMs);
+  await terminal.shows(new RegExp(`^[ ▸] ${follower} +△ pre-candidate, cut off `, 'm'), measuredMs);
   await expectSoon(() => figures(follower, ['HEALTH', 'COMMIT/S']), /^none 0$/);
 });
 

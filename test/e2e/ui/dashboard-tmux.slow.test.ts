@@ -127,7 +127,7 @@ describe.skipIf(skipped !== null)(`the dashboard in tmux${skipped === null ? '' 
       await terminal.type('isol lead');
       await terminal.until('what is looked for', (screen) => screen.includes('▸ Isolate the leader'));
       await terminal.press('Enter');
-      return / ≠ cut off, no leader [\s\S]*≠ cut by f\d/;
+      return / △ pre-candidate, cut off [\s\S]*≠ cut by f\d/;
     });
     const [minority, majority] = [clientOf(cut.hit), clientOf(cut.leads)];
     const [refused, acknowledged] = await Promise.all([minority.put('a', '1', refusalMs), majority.put('b', '2')]);

@@ -118,7 +118,7 @@ describe('the dashboard', () => {
     terminal.type('isol lead');
     await terminal.shows(/▸ Isolate the leader/);
     terminal.type('\r');
-    await terminal.shows(new RegExp(`${first} +≠ cut off`));
+    await terminal.shows(new RegExp(`${first} +. [a-z -]+, cut off`));
     await terminal.shows(new RegExp(`★ etcd\\d leads in term \\d+, .* after ${first}`));
     terminal.type('3');
     // The overview has the links, too, but only their own page says more about the fault.

@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, type TestContext } from 'vitest';
+import { listedLessonNames } from '../../../src/chaos/scenario/sequence-table.ts';
 import { fileRaft } from '../chaos/file-raft.ts';
 import { DashboardTerminal, environmentIn } from './dashboard-terminal.ts';
 
@@ -46,17 +47,20 @@ async function watch(
     await terminal.ended;
     rmSync(cwd, { recursive: true, force: true });
   });
-  await terminal.shows(/step \d+ of \d+/, timeout);
+  await terminal.shows(/recording step \d+ of \d+ /, timeout);
+  const announced = Number(/step \d+ of (\d+)/.exec(terminal.screen)?.[1]);
+  await terminal.shows(/─ step \d+ of \d+/, timeout);
   terminal.type('\x1b[H');
   const count = Number(/step \d+ of (\d+)/.exec(terminal.screen)?.[1]);
+  if (code === 0) expect(count).toBe(announced);
   const screens: string[] = [];
   for (let step = 1; step <= count; step++) {
     await terminal.shows(new RegExp(`step ${step} of ${count}${step < count ? ', paused' : ''} `));
     // A frame may arrive in pieces, and the help is drawn after it.
     terminal.type('?');
-    await terminal.shows(/On the run/);
+    await terminal.shows(/In a recording/);
     terminal.type('q');
-    await terminal.shows(/^[^│╰]*── Links [^│╰]*Space play[^│╰]*$/);
+    await terminal.shows(/^[^│╰]*━━ Members [^│╰]*Space play[^│╰]*$/);
     screens.push(terminal.screen);
     terminal.type('\x1b[C');
   }
@@ -98,7 +102,7 @@ function expectSteps(screens: readonly string[], names: readonly (string | undef
   }
 }
 
-const leads = expect.stringContaining('leader');
+const leads = expect.stringMatching(/^leader/);
 const equalLogs: Step[1] = (a, b, c) =>
   expect([b, c]).toMatchObject([0, 1].map(() => ({ commit: a.commit, uncommitted: [] })));
 const oldEntryOnMajority: Step[1] = (a, b, c) => {
@@ -107,8 +111,141 @@ const oldEntryOnMajority: Step[1] = (a, b, c) => {
   expect([old < b.term, b.term < a.term, b.commit, c.commit]).toEqual([true, true, a.commit, a.commit]);
 };
 
-it('figure-8 says what each step shows', { timeout }, async (test) => {
-  const screens = await watch(test, 'figure-8', 0);
+const lengthOf = ({ commit, uncommitted }: Member) => commit + uncommitted.length;
+const caughtUp: Step[1] = (a, b, c, screen) => {
+  equalLogs(a, b, c, screen);
+  expect([a.role, b.role, c.role]).toEqual([
+    'follower',
+    ...(b.role === 'leader' ? ['leader', 'follower'] : ['follower', 'leader']),
+  ]);
+  expect(screen).not.toContain('older log');
+};
+
+/** Returns the members in the order in which the sentence of a screen names them. */
+function namedOn(screen = ''): readonly string[] {
+  return [...new Set(sentenceOf(screen).match(/etcd\d/g))];
+}
+
+const lessons = new Map<string, (screens: readonly string[]) => void>();
+
+it.for(listedLessonNames)('%s says what each step shows', { timeout }, async (name, test) => {
+  expect([...lessons.keys()]).toContain(name);
+  lessons.get(name)?.(await watch(test, name, 0));
+});
+
+lessons.set('deposed', (screens) => {
+  expectSteps(screens, namedOn(screens[1]), [
+    [/has been deposed/, equalLogs],
+    [
+      /does not know it/,
+      (a, b, c) =>
+        expect([a, b, c]).toMatchObject([
+          { role: 'leader, cut off', uncommitted: [a.term] },
+          { uncommitted: [] },
+          { uncommitted: [] },
+        ]),
+    ],
+    [
+      /elected a successor/,
+      (a, b, c) => {
+        expect([b.role, c.role]).toContainEqual(leads);
+        expect([a.uncommitted, b.lastTerm > a.term, b.commit > a.commit]).toEqual([[a.term], true, true]);
+      },
+    ],
+    [/have replaced/, caughtUp],
+    [/has passed/, caughtUp],
+  ]);
+});
+
+lessons.set('laggard', (screens) => {
+  const voterLeads: Step[1] = (_, b, c) => {
+    expect([b, c]).toMatchObject([
+      { vote: c.name, lastTerm: c.term },
+      { role: leads, refused: '-' },
+    ]);
+    expect(lengthOf(b)).toBe(lengthOf(c));
+  };
+  expectSteps(screens, namedOn(screens[1]), [
+    [/all committed entries/, equalLogs],
+    [
+      /three writes without/,
+      (a, b, c) =>
+        expect([a.commit, lengthOf(c), b.role]).toEqual([
+          lengthOf(b) + 3,
+          a.commit,
+          expect.stringContaining('cut off'),
+        ]),
+    ],
+    [
+      /refuses .* shorter/,
+      (a, b, c) => {
+        expect([a.role, c.refused]).toEqual(['paused', `${b.name} (pre-vote): older log`]);
+        expect([b.lastTerm, lengthOf(b)]).toEqual([c.lastTerm, lengthOf(c) - 3]);
+      },
+    ],
+    [/copied the missing entries/, voterLeads],
+    [/has passed/, voterLeads],
+  ]);
+});
+
+lessons.set('long-tail', (screens) => {
+  expectSteps(screens, namedOn(screens[1]), [
+    [/by its last term/, equalLogs],
+    [/four entries/, (a, b, c) => expect([a, b, c].map(({ uncommitted }) => uncommitted.length)).toEqual([4, 0, 0])],
+    [
+      /the longest log/,
+      (a, b, c) => {
+        expect([b, c]).toMatchObject([{ role: leads, lastTerm: b.term, uncommitted: [] }, { vote: b.name }]);
+        expect(lengthOf(a)).toBeGreaterThan(lengthOf(b));
+      },
+    ],
+    [
+      /refuses .* longer/,
+      (a, b, c) => {
+        expect([b.role, c.refused]).toEqual(['down, SIGKILL', `${a.name} (pre-vote): older log`]);
+        expect([lengthOf(a) > lengthOf(c), a.lastTerm < c.lastTerm]).toEqual([true, true]);
+      },
+    ],
+    [/has replaced/, caughtUp],
+    [/has passed/, caughtUp],
+  ]);
+});
+
+lessons.set('late-vote', (screens) => {
+  const [voter, winner, loser] = namedOn(screens[1]);
+  const oneLeader: Step[1] = (a, b) => expect([a.role, b.role]).toEqual([leads, expect.not.stringMatching(/^leader/)]);
+  expectSteps(
+    screens,
+    [winner, loser, voter],
+    [
+      [/counts only in the term/, equalLogs],
+      [
+        /missed an entry/,
+        (_, b, c) => expect([c.role, lengthOf(c)]).toEqual([expect.stringContaining('cut off'), lengthOf(b) - 1]),
+      ],
+      [
+        /response is held/,
+        (_, b, c) =>
+          expect([b, c]).toMatchObject([
+            { role: expect.stringContaining('candidate'), vote: b.name },
+            { vote: b.name, term: b.term },
+          ]),
+      ],
+      [
+        /in a later term/,
+        (a, b, c) => expect([a.role, b.role, c.vote, a.term > b.term]).toEqual([leads, 'paused', a.name, true]),
+      ],
+      [
+        /wants to lead the term/,
+        (a, b) => expect(b).toMatchObject({ role: expect.stringMatching(/^pre-candidate/), term: a.term - 1 }),
+      ],
+      [/has not counted it/, oneLeader],
+      [/has passed/, oneLeader],
+    ],
+  );
+});
+
+lessons.set('figure-8', (screens) => {
   const [, ...names] = /(\w+) is its S1, (\w+) its S5, and (\w+)/.exec(sentenceOf(screens[1] ?? '')) ?? [];
   expectSteps(screens, names, [
     [/^Figure 8/, equalLogs],
@@ -167,8 +304,7 @@ it('figure-8 says what each step shows', { timeout }, async (test) => {
   ]);
 });
 
-it('second-vote says what each step shows, and refuses a real vote', { timeout }, async (test) => {
-  const screens = await watch(test, 'second-vote', 0);
+lessons.set('second-vote', (screens) => {
   const [, voter, second, first] =
     /^(\w+) refuses (\w+), .*? voted for (\w+)/.exec(sentenceOf(screens.at(-2) ?? '')) ?? [];
   expect(sentenceOf(screens[1] ?? '')).toContain('it is a pre-candidate');
@@ -181,7 +317,7 @@ it('second-vote says what each step shows, and refuses a real vote', { timeout }
       [/only once in a term/, equalLogs],
       [
         /Nobody leads/,
-        (a, b, c) => expect([a, b, c].map(({ role }) => role)).toEqual(Array(3).fill('cut off, no leader')),
+        (a, b, c) => expect([a, b, c].map(({ role }) => role)).toEqual(Array(3).fill('pre-candidate, cut off')),
       ],
       [/is paused before/, (_, b, c) => expect(b).toMatchObject({ role: 'paused', term: c.term })],
       [

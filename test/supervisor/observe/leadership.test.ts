@@ -436,3 +436,19 @@ it('reports a second campaign for a term if the member has followed a leader sin
   const { events } = run([...aLeads, campaign, campaign, says('b', 2, 'follower', 'a'), campaign]);
   expect(brief(events).filter((text) => text === 'b wants 3')).toHaveLength(2);
 });
+
+describe('a member that is named as the leader of a new term after its process has exited', () => {
+  const eventsAfter = (...inputs: LeadershipInput[]) =>
+    brief(run([...aLeads, { type: 'exited', process: 'c', atMs: 1_000 }, ...inputs]).events);
+
+  it('leads from outside the run until nobody names it', () => {
+    const named = [says('a', 3, 'follower', 'c', 9_000), says('b', 3, 'follower', 'c', 9_001)];
+    expect(eventsAfter(...named).at(-1)).toMatch(/^a → c in 3/);
+    const abandoned = ['a', 'b'].map((name) => says(name, 3, 'pre-candidate', null, 12_000));
+    expect(eventsAfter(...named, ...abandoned)).toContain('c lost in 3');
+  });
+
+  it('is lost at once if the report has only crossed its exit', () => {
+    expect(eventsAfter(says('a', 3, 'follower', 'c', 1_050)).at(-1)).toBe('c lost in 3');
+  });
+});

@@ -161,11 +161,11 @@ describe('a role', () => {
   });
 
   it.each<[Partial<ProcessFacts['member']>, string]>([
-    [{ role: 'leader' }, '≠ cut off, leader'],
-    [{ role: 'follower', leader: '0' }, '≠ cut off, no leader'],
-    [{ role: 'pre-candidate' }, '≠ cut off, no leader'],
-    [{ role: 'candidate' }, '≠ cut off, no leader'],
-  ])('of who is cut off does not change with each try to lead: %j', (changes, expected) => {
+    [{ role: 'leader' }, '★ leader, cut off'],
+    [{ role: 'follower', leader: '0' }, '∘ no leader, cut off'],
+    [{ role: 'pre-candidate' }, '△ pre-candidate, cut off'],
+    [{ role: 'candidate' }, '▲ candidate, cut off'],
+  ])('of a member that is cut off keeps its word and its sign: %j', (changes, expected) => {
     const { badge, text } = roleView(facts(0, { member: member(0, changes ?? {}) }), 'cut-off');
     expect(`${badge} ${text}`).toBe(expected);
   });
@@ -281,4 +281,19 @@ it('a leader does not seem to lag behind a follower that has reported later', ()
     facts(3, { member: member(3, { role: 'follower', ...at(900), term: 4 }) }),
   ];
   expect(text(membersView({ ...calm, processes }, null, 200, 9).rows[0] ?? null)).toMatch(/leader +3 +512 +512 /);
+});
+
+it.each([
+  ['a shorter log', 4, 2, '0', true],
+  ['a longer log of an earlier term', 9, 1, '0', true],
+  ['an equal log', 5, 2, '0', false],
+  ['a leader again', 4, 2, 'a1', false],
+])('shows "older log" only while it is true, for a candidate with %s', (_, lastIndex, term, leader, isShown) => {
+  const candidate = member(1, { leader, log: { lastIndex, terms: [{ index: 1, term }] } });
+  const refusal = { candidate: candidate.memberId ?? '', isPreVote: true, reason: 'log' } as const;
+  const voter = member(0, { vote: '0', refusal, log: { lastIndex: 5, terms: [{ index: 1, term: 2 }] } });
+  const processes = [facts(0, { member: voter }), facts(1, { member: candidate })];
+
+  const [row = null] = membersView({ ...calm, processes }, null, 80, 9, 'votes').rows;
+  expect(text(row).includes('older log')).toBe(isShown);
 });

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { lastElected } from '../../../src/supervisor/observe/campaigns.ts';
-import type { Observation, RunEvent } from '../../../src/supervisor/observe/model.ts';
+import type { MessageFacts, Observation, RunEvent } from '../../../src/supervisor/observe/model.ts';
 import { RecentPast } from '../../../src/ui/past.ts';
 import { headerLine, keyBarView, statusLine } from '../../../src/ui/view-model/chrome.ts';
 import type { Line } from '../../../src/ui/view-model/line.ts';
 import { agreedMoment } from '../../../src/ui/view-model/moment.ts';
 import { keymap } from '../keymap.ts';
-import { calm, healed, leaderKilled, member } from '../observations.ts';
+import { calm, facts, healed, leaderKilled, member } from '../observations.ts';
 
 const textOf = (line: Line) => line.map(({ text }) => text).join('');
 
@@ -101,3 +101,31 @@ describe('a leader that returns after a pause of all members', () => {
     expect(lastElected([...paused, { ...back, term: 9 }])).toMatchObject({ term: 9 });
   });
 });
+
+describe.each([member(1).memberId ?? '', 'etcd2'])(
+  'the sender %s, sampled with a vote and a refusal in term 2',
+  (from) => {
+    const refusal = { candidate: 'c3', isPreVote: true, reason: 'log' } as const;
+    const processes = [facts(1, { member: member(1, { vote: 'a1', refusal }) })];
+
+    it.each([
+      ['a pre-vote', { type: 'MsgPreVoteResp' }, { term: 2, vote: 'a1', refusal }],
+      ['a vote', { type: 'MsgVoteResp' }, { term: 3, vote: 'c3', refusal: null }],
+      ['a refusal', { type: 'MsgVoteResp', reject: true }, { term: 3, vote: '0', refusal: null }],
+      ['a campaign', { type: 'MsgVote' }, { term: 3, vote: member(1).memberId, refusal: null }],
+    ])('has only the vote of its shown term after %s for term 3', (_, fields, expected) => {
+      const figures = { logTerm: 0, index: 0, commit: 0, entries: 0, contextBytes: 0, fate: null, silentMs: null };
+      const sent: MessageFacts = {
+        ...figures,
+        atMs: calm.atMs,
+        seen: 'sent',
+        from,
+        to: 'c3',
+        term: 3,
+        reject: false,
+        ...fields,
+      };
+      expect(agreedMoment({ ...calm, processes, messages: [sent] }).processes[0]?.member).toMatchObject(expected);
+    });
+  },
+);

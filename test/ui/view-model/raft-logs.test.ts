@@ -64,3 +64,13 @@ it('never draws a follower ahead of its leader in the current term', () => {
   expect(beside('1333', 3)).toBe('etcd1 [1][3][3](3) commit 3, 1 uncommitted');
   expect(beside('1222', 1)).toBe('etcd1 [1](3)       commit 1, 1 uncommitted');
 });
+
+it('colours an entry by its term, whether it is committed or not', () => {
+  const one: Member = { ...facts(0), member: member(0, { log: logOf('223'), raftIndex: 1 }) };
+  const cells = raftLogLines([one], { width: 80, height: 1 })[0]?.slice(1, 4);
+  expect(cells).toEqual([
+    { text: '[2]', style: 'process-2' },
+    { text: '(2)', style: 'process-2' },
+    { text: '(3)', style: 'process-3' },
+  ]);
+});

@@ -3,8 +3,9 @@ import type { Observation } from '../../../src/supervisor/observe/model.ts';
 import type { InputEvent } from '../../../src/ui/input/event.ts';
 import { commandText } from '../../../src/ui/source.ts';
 import { faultAction } from '../../../src/ui/view-model/actions.ts';
-import { headerLine, helpLines, keyBarView, statusLine } from '../../../src/ui/view-model/chrome.ts';
+import { headerLine, keyBarView, statusLine } from '../../../src/ui/view-model/chrome.ts';
 import { dialogView } from '../../../src/ui/view-model/dialog.ts';
+import { helpLines } from '../../../src/ui/view-model/help.ts';
 import { layoutOf } from '../../../src/ui/view-model/layout.ts';
 import { paletteItems } from '../../../src/ui/view-model/palette.ts';
 import {

@@ -1,5 +1,6 @@
 /** Turns an election sequence, and the ending that reads each member's copy, into steps and times. Pure. */
 import { shellWord } from '../../../base/shell-word.ts';
+import { electionSentence, readSentence, restartSentence } from '../../scenario/ending-sentences.ts';
 import { allSteps } from '../../scenario/references.ts';
 import { pastSnapshot, type Step } from '../../scenario/scenario.ts';
 import type { WrittenStep } from '../../search/lab.ts';
@@ -44,12 +45,12 @@ export function endingSteps(ending: Ending | undefined): readonly WrittenStep[] 
   const restart = crash === 'cut' ? [] : [write, { fault: crashes[crash]('kill all'), for: '1ms' }, caughtUp];
   if (!elects) {
     const steps = [...restart, ...members.flatMap(reads)];
-    return steps.length === 0 ? [] : [part("Each member's copy is read.", steps)];
+    return steps.length === 0 ? [] : [part(readSentence, steps)];
   }
   return [
-    ...(restart.length === 0 ? [] : [part('All members restart.', restart)]),
+    ...(restart.length === 0 ? [] : [part(restartSentence, restart)]),
     ...members.map((name) =>
-      part(`${name} leads, so that its copy is read.`, [
+      part(electionSentence(name), [
         // Under load, the candidate gets a longer log than its voters, and wins without a split vote.
         { fault: `elect ${shellWord(name)}`, until: 'elected' },
         { writes: '1', to: name, until: 'acknowledged' },
