@@ -58,6 +58,7 @@ import { Disks, unusedFolderWarnings } from './usage/disks.ts';
 import { EtcdWaits } from './usage/etcd-waits.ts';
 import { findIdleCuts } from './usage/idle-cuts.ts';
 import { openFilesOf } from './usage/open-files.ts';
+import { udpUsersOf } from './usage/udp-users.ts';
 import { pause } from './waits.ts';
 
 /** How many lines of how many processes a result quotes. The logs have the rest. */
@@ -233,7 +234,7 @@ class ScenarioRun {
         ...(this.#followsEtcd && { etcdUses: await this.#etcdUses() }),
         ...(clustersWithOwnAddresses(this.#run).length > 0 && { hasOwnAddresses: true }),
         undeclared: await this.#run.undeclared(),
-        ...(isBaseline && { openFiles: openFilesOf(this.#run, this.#stateDir) }),
+        ...(isBaseline && { openFiles: openFilesOf(this.#run, this.#stateDir), udpUsers: udpUsersOf(this.#run) }),
         ...(containerData.length > 0 && { containerData }),
       };
     }
