@@ -83,16 +83,18 @@ export interface CampaignSigns {
 
 type Report = Pick<MemberFacts, 'role' | 'term'> & Partial<Pick<MemberFacts, 'memberId' | 'log' | 'refusal' | 'vote'>>;
 
-/** Returns why a state is not reached, or null. `membersOf` resolves a name. */
+/** Returns why a state is not reached, or null. `membersOf` resolves a name. A `paused` member has its term, but no role. */
 export function unmetState(
   state: Exclude<MemberState, { type: 'hears' | 'installed' }>,
   standings: ReadonlyMap<string, Report>,
   membersOf: (name: string) => readonly string[],
   { isStalled = false, unseenCandidates = [] }: CampaignSigns = {},
+  paused: readonly string[] = [],
 ): Unmet | null {
   const all = state.members.flatMap(membersOf);
   if (state.type === 'role') {
     const hasRole = (name: string) => {
+      if (paused.includes(name)) return false;
       const role = standings.get(name)?.role ?? null;
       if (state.role === 'up') return role !== null;
       return role === state.role || (role === 'pre-candidate' && state.role === 'candidate');
@@ -102,7 +104,7 @@ export function unmetState(
       state.role === 'leader'
         ? all.some((name) => hasRole(name) && standings.get(name)?.term === newestTerm)
         : state.members.some((name) => membersOf(name).every(hasRole));
-    return isMet ? null : { text: standingsText(all, standings), isFinal: false };
+    return isMet ? null : { text: standingsText(all, standings, paused), isFinal: false };
   }
   const [other = ''] = membersOf(state.other);
   if (state.type !== 'term') {
@@ -138,8 +140,13 @@ function isRelated(state: Extract<MemberState, { type: 'log' | 'refusal' }>, own
   );
 }
 
-export function standingsText(names: readonly string[], standings: MemberReports): string {
+export function standingsText(
+  names: readonly string[],
+  standings: MemberReports,
+  paused: readonly string[] = [],
+): string {
   const clauses = names.map((name) => {
+    if (paused.includes(name)) return `${name} is paused`;
     const { role = null, term = null } = standings.get(name) ?? {};
     return role === null ? `${name} reports no role` : `${name} is ${role}${term === null ? '' : ` in term ${term}`}`;
   });

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import * as z from 'zod';
-import { stateForms } from '../../../src/chaos/scenario/member-state.ts';
+import { stateForms, unmetState } from '../../../src/chaos/scenario/member-state.ts';
 import { milestones, pastSnapshot } from '../../../src/chaos/scenario/scenario.ts';
 import { scenarioSchema } from '../../../src/chaos/scenario/schema.ts';
 import { sabotages, settings } from './sabotages.ts';
@@ -49,4 +49,13 @@ it('every test that a sabotage names exists', () => {
     (row) => row.type === 'test' && !textOf(row.file).includes(`'${row.title}`),
   );
   expect(missing).toEqual([]);
+});
+
+it('a member in an earlier term is not in the term of the leader', () => {
+  const state = { type: 'term', members: ['b'], other: 'a', behind: 0, isCampaign: false } as const;
+  const standings = new Map([
+    ['a', { role: 'leader', term: 3 }],
+    ['b', { role: 'follower', term: 2 }],
+  ] as const);
+  expect(unmetState(state, standings, (name) => [name])?.text).toContain('b is follower in term 2');
 });

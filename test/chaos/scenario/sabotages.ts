@@ -11,7 +11,7 @@
 export type Stack = 'isolated' | 'leaderless';
 
 export type Sabotage =
-  /** A step or probe, in YAML, that must not pass. Its detail must match `reason`. */
+  /** A step or probe, in YAML, that must not pass without a warning. Its detail or that warning must match `reason`. */
   | { readonly type: 'step'; readonly yaml: string; readonly reason: RegExp; readonly stack: Stack }
   | { readonly type: 'probe'; readonly yaml: string; readonly reason: RegExp }
   /** A key of the top-level `expect`, in the stack `leaderless`. `reason` also matches the name of the check. */
@@ -41,7 +41,7 @@ const checks = {
   tcp: ['tcp: $CLUSTERCTL_PORT_MUTE', /refused|listen/i],
   exec: ['exec: exit 4', /code 4/],
   command: ['command: exit 5', /code 5/],
-  timeout: ['http: /hang, timeout: 100ms', /100 ms/],
+  timeout: ['http: /hang, timeout: 100ms', /within 0.1 s/],
 } as const;
 
 const plantedHistory = test('chaos/history/check', 'is found and named: %s, when %s');
@@ -76,13 +76,13 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
   'step.parallel': step('parallel: [{ wait: 1ms }, { run: exit 9 }]', /code 9/),
   'step.sequence': missedState,
   'step.names': step('names: { x: leader }, within: 500ms', /lead/, 'leaderless'),
-  'step.writes': step('writes: 3, to: b', /acknowledged 0 of 3|reports no role/, 'leaderless'),
+  'step.writes': step('writes: 3, to: b', /acknowledged 0 of 3|is down/, 'leaderless'),
   'step.writes=past-snapshot': step(
     'writes: past-snapshot, until: acknowledged, within: 500ms',
     /not reached/,
     'leaderless',
   ),
-  'step.reads=last': step('reads: last', /nobody leads/, 'leaderless'),
+  'step.reads=last': step('reads: last, to: b', /is down/, 'leaderless'),
   'step.reads=all': step('reads: all, to: b, until: served, within: 500ms', /not served/, 'leaderless'),
   'step.until=served': step('reads: last, to: c, until: served, within: 500ms', /not served/),
   'step.until=acknowledged': step('writes: 1, to: c, until: acknowledged, within: 500ms', /acknowledged 0 of 1/),
@@ -103,19 +103,22 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
   'step.wait=caught-up': wait('caught-up', /has applied/),
   'step.wait=healed': wait('healed', /still active/),
   'step.wait=recovered': wait('recovered', /has applied/),
-  'step.wait=A is leader': wait('a is leader', /no role/, 'leaderless'),
+  'step.wait=A is leader': wait('a is leader', /is paused/, 'leaderless'),
   'step.wait=A is candidate': wait('b is candidate', /is follower/),
   'step.wait=A is follower': wait('b is follower', /no role/, 'leaderless'),
-  'step.wait=A is up': wait('a is up', /no role/, 'leaderless'),
-  'step.wait=A is in the term of B': wait('b is in the term of c', /no role/, 'leaderless'),
+  'step.wait=A is up': wait('a is up', /is paused/, 'leaderless'),
+  'step.wait=A is in the term of B': test(
+    'chaos/scenario/sabotages',
+    'a member in an earlier term is not in the term of the leader',
+  ),
   'step.wait=A campaigns in the term of B': wait('b campaigns in the term of a', /is follower/),
   'step.wait=A is one term behind B': wait('b is one term behind a', /is follower/),
-  'step.wait=A hears B': wait('c hears a', /nothing/),
+  'step.wait=A hears B': wait('c hears a', /link is cut/),
   'step.wait=A has the log of B': wait('c has the log of a', /not as expected/),
   'step.wait=A is one entry behind B': wait('c is one entry behind a', /not as expected/),
   'step.wait=A refuses a second vote to B': wait('b refuses a second vote to c', /has not refused/),
   'step.wait=A refuses the log of B': wait('b refuses the log of c', /has not refused/),
-  'step.wait=A has installed a snapshot': wait('c has installed a snapshot', /no line/),
+  'step.wait=A has installed a snapshot': wait('c has installed a snapshot', /checks nothing/),
 
   'probe.ready': probe('ready: mute', /code 1/),
   'probe.never': probe('never: panic', /mute printed/),

@@ -46,11 +46,12 @@ describe.concurrent('a sabotaged scenario', { timeout: 180_000 }, () => {
     });
     await chaos('run s.yaml --report evidence', 1);
 
-    const { steps, checks }: ScenarioResult = JSON.parse(read('evidence/result.json'));
+    const { steps, checks, warnings = [] }: ScenarioResult = JSON.parse(read('evidence/result.json'));
     for (const [index, { key, reason }] of branches.entries()) {
-      const result = steps.findLast(({ line }) => line === head.length + index + 1);
-      context.expect.soft(result?.outcome, `${key}: ${result?.detail}`).toMatch(/failed|inconclusive/);
-      context.expect.soft(result?.detail, key).toMatch(reason);
+      const line = head.length + index + 1;
+      const result = steps.find((step) => step.line === line && step.outcome !== 'passed');
+      const warning = warnings.find((text) => text.startsWith(`s.yaml:${line}:`));
+      context.expect.soft(result?.detail ?? warning ?? 'passed', key).toMatch(reason);
     }
 
     const unpassed = checks.filter(({ outcome }) => outcome !== 'passed');

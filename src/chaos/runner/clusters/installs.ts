@@ -8,7 +8,7 @@ const etcdPattern = 'applied snapshot';
 
 export class Installs {
   readonly #run: Pick<Run, 'listen' | 'participants'>;
-  #installers = new Set<string>();
+  #installers: Set<string> | null = null;
 
   constructor(run: Pick<Run, 'listen' | 'participants'>) {
     this.#run = run;
@@ -23,8 +23,13 @@ export class Installs {
     });
   }
 
+  /** False until the first call of `follow`. */
+  get hasFollowed(): boolean {
+    return this.#installers !== null;
+  }
+
   has(member: string): boolean {
-    return this.#installers.has(member);
+    return this.#installers?.has(member) ?? false;
   }
 
   /** Whether each install of this member shows in its log. */

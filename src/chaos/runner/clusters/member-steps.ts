@@ -7,7 +7,7 @@ import type { Link } from '../../../faults/model/link-backend.ts';
 import { namesOf, othersThan } from '../../../faults/model/link-resolver.ts';
 import type { FaultCommand } from '../../../faults/table.ts';
 import { withVotes } from '../../../supervisor/observe/cluster-progress.ts';
-import { isMember } from '../../../supervisor/observe/model.ts';
+import { isMember, type ProcessFacts } from '../../../supervisor/observe/model.ts';
 import { electorateAmong } from '../../../supervisor/participant.ts';
 import type { StepResult } from '../../result/result.ts';
 import { type MemberState, newestLeader, standingsText, type Unmet, unmetState } from '../../scenario/member-state.ts';
@@ -94,12 +94,41 @@ export class MemberSteps {
   }
 
   /** A state that is not reached makes the step inconclusive, because the steps after it would prove nothing. */
-  async carryOut(action: MemberAction): Promise<MemberResult> {
+  async carryOut(action: MemberAction): Promise<MemberResult & { readonly warning?: string }> {
     const done = await this.#do(action);
     if (!done.ok) return { outcome: 'inconclusive', detail: `not reached: ${done.error}` };
     const { observed: own = action.type === 'writes' ? done.value.detail : undefined } = done.value;
     const clauses = [...this.newLeaders(), ...(own === undefined ? [] : [own])];
-    return { outcome: 'passed', ...done.value, ...(clauses.length > 0 && { observed: clauses.join(', ') }) };
+    const warning = this.#warningFor(action);
+    return {
+      outcome: 'passed',
+      ...done.value,
+      ...(warning && { warning }),
+      ...(clauses.length > 0 && { observed: clauses.join(', ') }),
+    };
+  }
+
+  /** Returns why a step that has just passed cannot have done what it says, or undefined. */
+  #warningFor(action: MemberAction): string | undefined {
+    if (action.type === 'names') return undefined;
+    if (action.type !== 'state') {
+      const [member = ''] = this.#membersOf(action.to);
+      if (action.withinMs !== null || !this.#inState('stopped').includes(member)) return undefined;
+      return `${member} is down, so the ${action.type} cannot reach it (heal it first, or choose another member with to)`;
+    }
+
+    const { state } = action;
+    if (state.type === 'installed' && !this.#installs.hasFollowed)
+      return `this wait checks nothing, because installs are observed only after writes: ${pastSnapshot} (add that step)`;
+    if (state.type !== 'hears') return undefined;
+
+    const awaited = this.#linksOf(state).map(keyOf);
+    const blocked = this.#context.run.faults
+      .faults()
+      .flatMap(({ links, isFlapping }) => (isFlapping ? [] : links))
+      .find((link) => link.cut && link.messages === undefined && awaited.includes(keyOf(link)));
+    if (blocked === undefined) return undefined;
+    return `${blocked.from} has sent to ${blocked.to}, but that link is cut (heal it before this wait)`;
   }
 
   async #do(action: MemberAction): Promise<Result<Omit<MemberResult, 'outcome'>, string>> {
@@ -163,6 +192,11 @@ export class MemberSteps {
     return new Map(processes.flatMap(({ name, member }) => (members.includes(name) ? [[name, member] as const] : [])));
   }
 
+  #inState(wanted: ProcessFacts['state']): readonly string[] {
+    const { processes } = this.#context.run.observer.observation();
+    return processes.flatMap(({ name, state }) => (state === wanted ? name : []));
+  }
+
   readonly #membersOf = (name: string): readonly string[] => this.#names.get(name) ?? [name];
 
   /** Each call starts with another follower, because it may matter which of two members dials the other. */
@@ -171,7 +205,9 @@ export class MemberSteps {
     const witnesses = namesOf(this.#context.run.participants.filter(({ memberKind }) => memberKind === 'witness'));
     let names: Names = new Map();
     const reached = await this.until(withinMs, async (standings) => {
-      const followers = [...standings].flatMap(([name, { role }]) => (role === 'follower' ? name : []));
+      const paused = this.#inState('paused');
+      const awake = new Map([...standings].filter(([name]) => !paused.includes(name)));
+      const followers = [...awake].flatMap(([name, { role }]) => (role === 'follower' ? name : []));
       // Or a witness could get the name of a member that has to lead.
       if (witnesses.length > 0 && [...standings.values()].some(({ role }) => role?.endsWith('candidate')))
         return { text: 'an election is in progress', isFinal: false };
@@ -180,9 +216,12 @@ export class MemberSteps {
         ...electable.flatMap((_, at) => electable[(at + turn) % electable.length] ?? []),
         ...othersThan(electable, followers),
       ];
-      const assigned = assignNames(roles, standings.size, newestLeader(standings), rotated);
+      const assigned = assignNames(roles, standings.size, newestLeader(awake), rotated);
       if (!assigned.ok)
-        return { text: `${assigned.error}: ${standingsText([...standings.keys()], standings)}`, isFinal: false };
+        return {
+          text: `${assigned.error}: ${standingsText([...standings.keys()], standings, paused)}`,
+          isFinal: false,
+        };
       names = assigned.value;
       return null;
     });
@@ -211,7 +250,7 @@ export class MemberSteps {
     const reached = await this.until(withinMs, async (standings) => {
       const isStalled = clock.monotonicMs() > stalledMs && termsOf(standings) === firstTerms;
       const unseenCandidates = hidden.filter((name) => standings.get(name)?.term !== earlier.get(name)?.term);
-      return unmetState(state, standings, this.#membersOf, { isStalled, unseenCandidates });
+      return unmetState(state, standings, this.#membersOf, { isStalled, unseenCandidates }, this.#inState('paused'));
     }).finally(unwatchLogs);
     return reached.ok ? ok(standingsText(members, this.#known)) : reached;
   }
