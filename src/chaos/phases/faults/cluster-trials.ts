@@ -46,7 +46,7 @@ export function clusterTrials(
 ): ClusterTrials {
   const { name, members, hasPeerLinks } = cluster;
   const bypass = cluster.usesUdp
-    ? 'its members have UDP sockets, and no TCP connection between them passes the relay, so the search has no isolation, no election sequence, and only restarts in a storm. Under the tap, a partition in a scenario of your own does cut UDP'
+    ? 'its members have UDP sockets, and no TCP connection between them passes the relay, so it gets no failover check under a partition, no election sequence, and only restarts in a storm'
     : 'the links between its members bypass the relay: let them connect over TCP, to the ports in CLUSTERCTL_PORT_NAME';
   const reasonOf = (fault: FaultChoice) =>
     exclusions.get(fault) ?? (fault.sample === samples.isolate && !hasPeerLinks ? bypass : undefined);

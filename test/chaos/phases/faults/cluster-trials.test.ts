@@ -157,7 +157,7 @@ describe('the essential trials of a cluster', () => {
     const udpUsers = raft.participants.map(({ name }) => name);
     const overUdp = await planned({ ...raft, calls: [], udpUsers }, '');
     const gap = overUdp.limits().gaps?.[0];
-    expect(gap).toMatch(/UDP.*no isolation, no election sequence, and only restarts in a storm/);
+    expect(gap).toMatch(/UDP.*no failover check under a partition, no election sequence, and only restarts in a storm/);
     expect(gap).not.toMatch(/use the tap|CLUSTERCTL_PORT/);
 
     const alsoOverTcp = await planned({ ...raft, udpUsers }, '');
