@@ -6,7 +6,8 @@ import { commandCaller, groupOf, whyNoLinkFaults } from '../../supervisor/partic
 import { isLocalhost } from '../../supervisor/services/connection-string.ts';
 import { undeclaredLines } from '../../supervisor/services/undeclared.ts';
 import { newUses } from '../etcd-uses.ts';
-import { type ExplorePlan, essentialSequence, type Scenario, sequencePattern } from '../scenario/scenario.ts';
+import { type ExplorePlan, type Scenario, sequencePattern } from '../scenario/scenario.ts';
+import { sequenceTable } from '../scenario/sequence-table.ts';
 import { termGaps, testedClusters } from '../tested-clusters.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { containerGaps } from './containers.ts';
@@ -73,9 +74,10 @@ function uncutClusters(topology: ReportedTopology, explore: ExplorePlan): readon
   const selection = new TrialSelection(explore);
   return testedClusters(topology).flatMap(({ name, members }) => {
     const isolation = `partition --isolate leader leader:${name} ${name}`;
-    const isWanted = [isolation, `${isolation} ${sequencePattern} ${essentialSequence}`].some((terms) =>
-      selection.allows([terms]),
-    );
+    const sequences = sequenceTable
+      .filter(({ isEssential }) => isEssential)
+      .map((sequence) => `${isolation} ${sequencePattern} ${sequence.name}`);
+    const isWanted = [isolation, ...sequences].some((terms) => selection.allows([terms]));
     return isWanted && members.length > 1 && whyNoLinkFaults(members) !== null ? name : [];
   });
 }
