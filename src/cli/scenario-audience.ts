@@ -1,11 +1,10 @@
 /** Shows a scenario in the dashboard while it runs, and makes slides of its recording. */
 
-import { causesOf } from '../chaos/evidence/causes.ts';
+import { endingOf } from '../chaos/evidence/last-slide.ts';
 import type { StateCaption } from '../chaos/recording/format.ts';
 import { readRecording } from '../chaos/recording/read.ts';
 import { recordingProgress } from '../chaos/recording/shown-states.ts';
-import { type Ending, type Slide, slidesOf } from '../chaos/recording/slides.ts';
-import type { ScenarioResult } from '../chaos/result/result.ts';
+import { type Slide, slidesOf } from '../chaos/recording/slides.ts';
 import type { Scenario } from '../chaos/scenario/scenario.ts';
 import type { Run } from '../run/run.ts';
 import type { Narration } from '../ui/source.ts';
@@ -58,17 +57,5 @@ export async function dashboardAudience(
       if (recorded?.ok === false) complain(recorded.error);
       onClosed(result && recorded?.ok ? slidesOf(recorded.value, endingOf(result)) : []);
     },
-  };
-}
-
-function endingOf(result: Pick<ScenarioResult, 'steps' | 'checks'>): Ending {
-  const [cause] = causesOf(result);
-  const notes = ['Quit to end it, or go back to any step.'];
-  if (cause === undefined) return { sentence: 'The scenario has passed.', notes, violationMs: null };
-  const isFailure = cause.outcome === 'failed';
-  return {
-    sentence: `The scenario ${isFailure ? 'has failed' : 'is inconclusive'}: ${cause.name}: ${cause.detail}`,
-    notes,
-    violationMs: isFailure ? (cause.when?.toMs ?? null) : null,
   };
 }

@@ -124,6 +124,7 @@ export class Frame {
       raftLogs:
         state.frozen === null && (!isSlide(state) || hasLogs) ? raftMembers(observation, state.selected).length : 0,
       isSlide: isSlide(state),
+      hasEvidence: state.narration?.evidence !== undefined,
       hasOnlyEtcds: observation.processes.every(isEtcd),
       // Steps and the tour must not move what people are reading.
       ...(state.frozen === null && !hasPanel(state) && { timelineRows: (body: Size) => timelineOf(body).lines.length }),

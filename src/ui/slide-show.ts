@@ -74,8 +74,8 @@ export class SlideShow implements SlideControls {
   }
 
   #narrate(): Narration {
-    const { sentence, notes, evidence = [] } = this.#slide;
+    const { sentence, notes, evidence } = this.#slide;
     const position = { at: this.#at, count: this.#slides.length, isPlaying: this.#timer !== null };
-    return { title: this.#title, sentence, notes, evidence, position };
+    return { title: this.#title, sentence, notes, position, ...(evidence && { evidence }) };
   }
 }

@@ -41,7 +41,7 @@ export interface Narration {
   readonly title: string;
   readonly sentence: string;
   readonly notes: readonly string[];
-  /** Preformatted lines below the sentence, such as the operations that contradict each other. */
+  /** Present for a failure: preformatted lines below the sentence, such as the contradicting operations. */
   readonly evidence?: readonly string[];
   /** The slide that is being recorded, while the scenario runs. `at` counts from 0. */
   readonly progress?: { readonly at: number; readonly count: number };

@@ -255,8 +255,8 @@ describe('a slide', () => {
   });
 
   it.each([
-    [14, /read {3}14 *\n.*Members/],
-    [20, /read {3}13 *\n +… 7 more lines/],
+    [17, /read {3}17 *\n.*Members/],
+    [20, /read {3}16 *\n +… 4 more lines/],
   ])('with %i lines of evidence shows those that fit 80x24, and counts the others', (length, expected) => {
     const evidence = Array.from({ length }, (_, at) => `read   ${at + 1}`);
     expect(screenOf(calm, '80x24', { ...slide, narration: { ...narration, evidence } })).toMatch(expected);

@@ -48,6 +48,8 @@ export interface Contents {
   readonly raftLogs?: number;
   /** Whether the leadership view shows a slide, for which the open links matter more than the timeline. */
   readonly isSlide?: boolean;
+  /** Whether the slide explains a failure, which matters more than any section. */
+  readonly hasEvidence?: boolean;
   /** Whether all processes are etcds, whose routine lines the overview leaves out. */
   readonly hasOnlyEtcds?: boolean;
   /** Returns how many rows the timeline fills of a body of this size. The logs get the others. */
@@ -57,6 +59,8 @@ export interface Contents {
 /** A smaller screen is laid out as if it had this size, and then cut off. */
 const widthMin = 20;
 const heightMin = 8;
+/** The header, the status line and the key bar. */
+const barRows = 3;
 /** From this width on, links stand beside the timeline. */
 const besideWidthMin = 130;
 /** The smallest section has a title and one row. */
@@ -81,8 +85,9 @@ export function layoutOf(
 ): Layout {
   const width = Math.max(widthMin, screen.width);
   const height = Math.max(heightMin, screen.height);
-  const panel: Rect = { row: 1, column: 0, width, height: Math.max(0, Math.min(panelRows, height - heightMin)) };
-  const body: Rect = { row: 1 + panel.height, column: 0, width, height: height - 3 - panel.height };
+  const otherRows = contents.hasEvidence && view === 'leadership' && zoomed === null ? barRows + sectionMin : heightMin;
+  const panel: Rect = { row: 1, column: 0, width, height: Math.max(0, Math.min(panelRows, height - otherRows)) };
+  const body: Rect = { row: 1 + panel.height, column: 0, width, height: height - barRows - panel.height };
   return {
     width,
     height,

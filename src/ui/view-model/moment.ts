@@ -62,7 +62,14 @@ function withResume(process: ProcessFacts, events: readonly RunEvent[]): Process
 function withLife(process: ProcessFacts, events: readonly RunEvent[]): ProcessFacts {
   const last = events.findLast((event) => 'name' in event && event.name === process.name);
   if (last?.type === 'member-exited')
-    return { ...process, state: 'stopped', pid: null, exit: { code: last.code, signal: last.signal } };
+    return {
+      ...process,
+      state: 'stopped',
+      pid: null,
+      cpu: null,
+      rssBytes: null,
+      exit: { code: last.code, signal: last.signal },
+    };
   if (last?.type !== 'member-started' || process.pid !== null) return process;
   const member = process.member && { ...process.member, role: null };
   return { ...process, state: 'running', pid: last.pid, exit: null, idle: null, member };

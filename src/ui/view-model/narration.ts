@@ -12,19 +12,18 @@ const indent = '  ';
 export function narrationView(narration: Narration, { width, height }: Size): PanelView {
   const title = titleLine(plainText(narration.title), counterOf(narration), width, false);
   const room = height - 1;
-  const story = storyLines(narration, width);
+  const lines = linesOf(narration, width);
 
-  if (story.length > room && narration.evidence?.length && room > 1) {
-    const more = `${indent}… ${story.length - room + 1} more lines: enlarge the terminal, or quit to read them`;
-    return { title, lines: [...story.slice(0, room - 1), [span(clip(more, width), 'dim')]] };
+  if (lines.length > room && narration.evidence !== undefined && room > 1) {
+    const more = `${indent}… ${lines.length - room + 1} more lines: enlarge the terminal, or quit to read them`;
+    return { title, lines: [...lines.slice(0, room - 1), [span(clip(more, width), 'dim')]] };
   }
-  return { title, lines: [...story, ...noteLines(narration, width)].slice(0, room) };
+  return { title, lines: lines.slice(0, room) };
 }
 
-/** Returns the height at which the panel shows all of a slide with evidence, or 0 if the slide has none. */
+/** Returns the height at which the panel shows all of a failure, or 0 for any other slide. */
 export function evidenceRows(narration: Narration, width: number): number {
-  if (!narration.evidence?.length) return 0;
-  return 1 + storyLines(narration, width).length + noteLines(narration, width).length;
+  return narration.evidence === undefined ? 0 : 1 + linesOf(narration, width).length;
 }
 
 function counterOf({ position, progress }: Narration): Line {
@@ -36,15 +35,12 @@ function counterOf({ position, progress }: Narration): Line {
 }
 
 /** The evidence is clipped and not wrapped, so that its columns stay aligned. */
-function storyLines({ sentence, evidence = [] }: Narration, width: number): readonly Line[] {
+function linesOf({ sentence, notes, evidence = [] }: Narration, width: number): readonly Line[] {
   return [
     ...wrapped(sentence, 'title', width).map((line, row) => [span(row === 0 ? '▸ ' : indent, 'accent'), ...line]),
     ...evidence.map((text) => [span(clip(indent + printable(text), width))]),
+    ...notes.flatMap((note) => wrapped(note, 'dim', width)).map((line) => [span(indent), ...line]),
   ];
-}
-
-function noteLines({ notes }: Narration, width: number): readonly Line[] {
-  return notes.flatMap((note) => wrapped(note, 'dim', width)).map((line) => [span(indent), ...line]);
 }
 
 function wrapped(text: string, style: 'title' | 'dim', width: number): readonly Line[] {

@@ -1,6 +1,7 @@
 import { expect, it, vi } from 'vitest';
 import { Redactor } from '../../../src/base/redactor.ts';
 import { failureStory, tellingOutput } from '../../../src/chaos/evidence/failure-story.ts';
+import { endingOf } from '../../../src/chaos/evidence/last-slide.ts';
 import type { WitnessEntry } from '../../../src/chaos/history/verdict.ts';
 import type { CheckResult, MemberEvent, ScenarioResult } from '../../../src/chaos/result/result.ts';
 import { ChaosScreen } from '../../../src/cli/chaos-screen.ts';
@@ -119,4 +120,14 @@ it('20 operations, 40 events, 9 disks and 9 failed checks end within 30 lines, w
   expect(lines.slice(-30).join('\n')).toMatch(
     /^Failure: .*also failed: n1.*repeat it: clusterctl chaos run s.yaml --seed 7\nfailed; .*\nCause: n0/ms,
   );
+});
+
+it('the last slide of a stale read has the title and the operations of its story, at the time of the response', () => {
+  const ending = endingOf({ ...result, memberEvents: [{ atMs: 400, member: 'n3', type: 'snapshot' }] });
+  expect(ending).toMatchObject({
+    sentence: 'Failure: the check "linearizability" has failed',
+    notes: [stale.detail],
+    violationMs: 901,
+  });
+  expect(ending.evidence?.join('\n')).toMatch(/write k = 2.*installed a snapshot.*read k/s);
 });

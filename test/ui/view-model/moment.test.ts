@@ -30,6 +30,7 @@ describe('a step between two samples', () => {
   it('shows a member as down from its exit on, and a fault from its beginning', () => {
     const exit = leaderKilled.events.find((event) => event.type === 'member-exited');
     expect(titleAt(exit?.atMs ?? 0)).toMatch(/3\/4 up +∘ no leader/);
+    expect(agreedMoment(past.observationAt(exit?.atMs ?? 0)).processes[0]).toMatchObject({ cpu: null, rssBytes: null });
     const fault = healed.events.findLast((event) => event.type === 'fault-injected');
     expect(titleAt(fault?.atMs ?? 0)).toContain('1 fault');
   });
