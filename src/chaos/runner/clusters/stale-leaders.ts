@@ -57,7 +57,11 @@ export class StaleLeaders {
     // An unconfirmed term is only a lower bound, and would make a correct leader look stale.
     if (term === null || isTermUnconfirmed) return;
 
-    const history: MemberHistory = this.#histories.get(process) ?? { askedMsByTerm: new Map(), highestTerm: 0, lastLedTerm: null };
+    const history: MemberHistory = this.#histories.get(process) ?? {
+      askedMsByTerm: new Map(),
+      highestTerm: 0,
+      lastLedTerm: null,
+    };
     this.#histories.set(process, history);
     history.askedMsByTerm.set(term, askedMs);
     history.highestTerm = Math.max(history.highestTerm, term);
@@ -97,7 +101,9 @@ function earliestCampaignMs({ askedMsByTerm, lastExit }: MemberHistory, term: nu
   const lastLowerReportMs = Math.max(Number.NEGATIVE_INFINITY, ...lowerReports.map(([, askedMs]) => askedMs));
   if (lastExit === undefined) return lastLowerReportMs;
 
-  const hasRestartedBelowTerm = lowerReports.some(([reportedTerm, askedMs]) => reportedTerm >= lastExit.highestTerm && askedMs > lastExit.ms);
+  const hasRestartedBelowTerm = lowerReports.some(
+    ([reportedTerm, askedMs]) => reportedTerm >= lastExit.highestTerm && askedMs > lastExit.ms,
+  );
   const mayHaveLedUnobserved = term >= lastExit.highestTerm && !hasRestartedBelowTerm;
   if (term === lastExit.lastLedTerm || mayHaveLedUnobserved) return Number.NEGATIVE_INFINITY;
 
