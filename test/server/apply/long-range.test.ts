@@ -12,8 +12,8 @@ import { rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts'
 import { applyTxn } from '../../../src/server/apply/kv.ts';
 import { readMany } from '../../../src/server/apply/long-range.ts';
 import type { KvStore } from '../../../src/server/mvcc/store.ts';
+import { readRange } from '../../simulator/checks/read-range.ts';
 import { commit, finishCompactions, type MemoryStore, memoryStore } from '../../support/memory-store.ts';
-import { readRange } from '../../support/read-range.ts';
 
 const open = Uint8Array.of(0);
 const all = rangeRequest.create({ key: open, rangeEnd: open });

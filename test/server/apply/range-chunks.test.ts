@@ -6,8 +6,8 @@ import { rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts'
 import { releases } from '../../../src/etcd/releases.ts';
 import { RangeChunks } from '../../../src/server/apply/range-chunks.ts';
 import type { KvStore } from '../../../src/server/mvcc/store.ts';
+import { readRange } from '../../simulator/checks/read-range.ts';
 import { memoryStore } from '../../support/memory-store.ts';
-import { readRange } from '../../support/read-range.ts';
 
 const keyOf = (at: number) => Buffer.from(`a${String(at).padStart(5, '0')}`);
 

@@ -14,7 +14,6 @@ import { decodeV2Store } from '../../../src/server/cluster/v2-store.ts';
 import type { LocalMember } from '../../../src/server/member/member.ts';
 import type { MemberState } from '../../../src/server/member/state/state.ts';
 import type { KvHash } from '../../../src/server/mvcc/store-types.ts';
-import { readRange } from '../../support/read-range.ts';
 import { answerText, rangeText } from '../model/answers.ts';
 import { historyHash } from '../model/history-hash.ts';
 import { textOf } from '../model/key-history.ts';
@@ -24,6 +23,7 @@ import type { StateModel } from '../model/state-model.ts';
 import { grantOf, grantsText } from '../model/users-model.ts';
 import { Violation } from '../violation.ts';
 import type { Machine } from '../world/machine.ts';
+import { readRange } from './read-range.ts';
 
 const lookIntervalMs = 10_000;
 /** A range from this key to itself has all keys. */

@@ -6,13 +6,13 @@ import { type Entry, emptyConfState } from '../../../../src/etcd/proto/raftpb.ts
 import { CommittedEntries, type CommittedEntriesPorts } from '../../../../src/server/member/state/committed-entries.ts';
 import { Slices } from '../../../../src/server/member/state/slices.ts';
 import type { MemberState } from '../../../../src/server/member/state/state.ts';
+import { readRange } from '../../../simulator/checks/read-range.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { unmeasured } from '../../../simulator/world/unmeasured.ts';
 import { AppliedState, request } from '../../../support/applied-state.ts';
 import { encodePutRequest } from '../../../support/kv-requests.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { MemoryBackend } from '../../../support/memory-backend.ts';
-import { readRange } from '../../../support/read-range.ts';
 
 const open = Uint8Array.of(0);
 
