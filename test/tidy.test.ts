@@ -252,6 +252,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base/certificates',
     'src/cli/etcd-tools/cobra',
     'src/etcd/client',
+    'src/etcd/member-endpoint.ts',
     'src/server/concurrency',
     ...['json', 'peer-urls'].map((file) => `src/server/cluster/${file}.ts`),
     'src/etcd/proto',

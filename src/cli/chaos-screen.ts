@@ -5,7 +5,7 @@ import { counted } from '../base/english.ts';
 import type { Notice } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import type { Redacted } from '../base/redactor.ts';
-import { causeNotes, causesOf, outputTitle, rerunCommand } from '../chaos/evidence/causes.ts';
+import { causeNotes, causesOf, earliest, outputTitle, rerunCommand } from '../chaos/evidence/causes.ts';
 import { failureStory, storyLines, tellingOutput } from '../chaos/evidence/failure-story.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
 import type { CheckResult, Outcome, ScenarioResult, StepResult } from '../chaos/result/result.ts';
@@ -17,8 +17,6 @@ import type { ColourChoice } from './shared-flags.ts';
 const colours: Readonly<Record<Outcome, number>> = { passed: 32, failed: 31, inconclusive: 33 };
 const outcomeWidth = 'inconclusive'.length;
 const columnsDefault = 80;
-/** More faults below the cause would push its diagram off the screen. */
-const faultsBelowDiagramMax = 2;
 
 export class ChaosScreen {
   #isQuiet: boolean;
@@ -110,7 +108,7 @@ export class ChaosScreen {
     const [cause] = causesOf(result);
     if (cause === undefined) return;
     this.#print(`${this.#coloured(result.outcome, 'Cause:')} ${oneLine(cause.name)}: ${oneLine(cause.detail)}`);
-    const notes = causeNotes(cause, result, cause.witness.length > 0 ? faultsBelowDiagramMax : undefined);
+    const notes = causeNotes(cause, result, cause.witness.length > 0 ? earliest : undefined);
     for (const text of notes) this.#print(`    ${oneLine(text)}`);
   }
 

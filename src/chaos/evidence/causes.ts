@@ -56,11 +56,11 @@ function stepCause({ text, line, outcome, detail, when, startMs, endMs }: StepRe
 }
 
 /** Returns the lines below a cause: the faults around it, and the failed response unless its detail has that. */
-export function causeNotes(cause: Cause, result: Pick<ScenarioResult, 'faults'>, max = faultsMax): readonly string[] {
+export function causeNotes(cause: Cause, result: Pick<ScenarioResult, 'faults'>, shorten = latest): readonly string[] {
   const response = cause.failure?.body?.trim() ? responseText(cause.failure) : undefined;
   const isNew = response !== undefined && !cause.detail.includes(cause.failure?.body?.trim() ?? '');
   return [
-    ...latest(faultsAround(cause, { faults: writtenFaults(result) }), max),
+    ...shorten(faultsAround(cause, { faults: writtenFaults(result) })),
     ...(isNew ? [`response: ${response}`] : []),
   ];
 }
@@ -100,9 +100,17 @@ function faultsAround(cause: Cause, { faults = [] }: Pick<ScenarioResult, 'fault
   return [`after fault ${last.command}, which began ${relative(last.fromMs)}${end}`];
 }
 
-function latest(sentences: readonly string[], max: number): readonly string[] {
-  const more = sentences.length - max;
+function latest(sentences: readonly string[]): readonly string[] {
+  const more = sentences.length - faultsMax;
   return more > 0 ? [...sentences.slice(more), `and ${more} more before these`] : sentences;
+}
+
+/**
+ * Keeps the first two faults, for a cause below its diagram. More would push the diagram off the screen, and the last
+ * ones tend to be the elections with which a sequence ends.
+ */
+export function earliest(sentences: readonly string[]): readonly string[] {
+  return sentences.length > 3 ? [...sentences.slice(0, 2), `and ${sentences.length - 2} more after these`] : sentences;
 }
 
 /** Returns the heading for the last lines of a process. */

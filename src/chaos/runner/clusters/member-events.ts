@@ -27,12 +27,19 @@ export class MemberEvents {
   get all(): readonly MemberEvent[] {
     const events = [...this.#installs];
     const exited = new Set<string>();
+    const reigns = new Set<string>();
     for (const event of this.#run.observer.observation().events) {
       const atMs = fromUnixMs(event.atMs, this.#clock);
       if (event.type === 'member-exited') exited.add(event.name);
       if (event.type === 'member-started' && exited.has(event.name))
         events.push({ atMs, member: event.name, type: 'restart' });
-      if (event.type === 'leader-changed') events.push({ atMs, member: event.to, type: 'leader', term: event.term });
+      if (event.type !== 'leader-changed') continue;
+
+      // A leader that was presumed lost is reported again, although it has led all along.
+      const reign = `${event.to} ${event.term}`;
+      const isRepeated = event.term !== null && event.from === event.to && reigns.has(reign);
+      if (!isRepeated) events.push({ atMs, member: event.to, type: 'leader', term: event.term });
+      reigns.add(reign);
     }
     return events.sort((a, b) => a.atMs - b.atMs).slice(-eventsMax);
   }
