@@ -382,13 +382,3 @@ export const operationsPattern = 'operations';
 export const stormPattern = 'storm';
 /** The word by which they name all election sequences. */
 export const sequencePattern = 'sequence';
-/** The sequences that `chaos watch` shows. */
-export const lessonNames = [
-  'deposed',
-  'second-vote',
-  'laggard',
-  'long-tail',
-  'figure-8',
-  'late-vote',
-  'second-reign',
-] as const;
