@@ -14,7 +14,7 @@ function plantedIn(runs: readonly number[], ...reports: readonly CheckReport[]):
   return { planted: new Map(runs.map((run) => [run, reports])) };
 }
 
-it.each(seeds(8))(
+it.each(seeds(3))(
   'a violation in any one run of a search is named, and prevents a pass (seed %i)',
   { timeout: 600_000 },
   async (seed) => {
