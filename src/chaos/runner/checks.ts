@@ -2,6 +2,7 @@
 import type { CheckReport } from '../result/result.ts';
 import type { Actions } from './actions/actions.ts';
 import type { Check, Verdicts } from './check.ts';
+import { CutWatch } from './clusters/cut-watch.ts';
 import type { Failovers } from './clusters/failovers.ts';
 import { FaultImpact } from './clusters/fault-impact.ts';
 import { rivalsCheck } from './clusters/rivals-check.ts';
@@ -9,7 +10,6 @@ import { termCheck } from './clusters/term-check.ts';
 import type { StepContext } from './context/step-context.ts';
 import { checkAnswers } from './expect/answers.ts';
 import { LeaderChecks } from './expect/leader-checks.ts';
-import { CutWatch } from './faults/cut-watch.ts';
 import type { ScenarioLoad } from './loads/scenario-load.ts';
 import type { Probes } from './probes/probes.ts';
 import type { ScenarioRequest } from './request.ts';

@@ -6,8 +6,8 @@ import { clustersWithOwnAddresses } from '../../../run/own-addresses.ts';
 import { type FaultFacts, isMember } from '../../../supervisor/observe/model.ts';
 import type { Check } from '../check.ts';
 import type { StepContext } from '../context/step-context.ts';
+import { type Cut, type CutSample, isMisrouted, type PeerConnection, whyUnverified } from '../faults/cut-evidence.ts';
 import { pause } from '../waits.ts';
-import { type Cut, type CutSample, isMisrouted, type PeerConnection, whyUnverified } from './cut-evidence.ts';
 
 /** A sample runs ps and lsof on macOS. Most cuts of a sequence are over before the first one. */
 const sampleMs = 700;
