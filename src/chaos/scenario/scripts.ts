@@ -9,16 +9,11 @@ import type { Scenario } from './scenario.ts';
 export const backgroundAdvice =
   'use parallel to run it beside other steps, or end the script with wait $!, or with kill $!; wait';
 
-/**
- * Refuses a second statement in an `etcdctl` step, because its exit code would hide that of etcdctl. After a pipe or
- * `&`, that exit code is not the step's anyway, so such a script gets the warnings of a `run` step.
- */
+/** Refuses a second statement in an `etcdctl` step, because its exit code would hide that of etcdctl. */
 export function scriptComplaints({ setup, steps }: Scenario): readonly Complaint[] {
   return leavesOf([...setup, ...steps]).flatMap(({ action, path }): readonly Complaint[] => {
-    if (action.type !== 'etcdctl') return [];
-    const [first, second] = parseShell(`etcdctl ${action.line}`);
-    if (first === undefined || second === undefined) return [];
-    if (first.isBackground || first.commands[1]?.operator === '|') return [];
+    const second = action.type === 'etcdctl' ? refusedStatement(action.line) : undefined;
+    if (second === undefined) return [];
 
     const message = `etcdctl: this step takes one command, but a second starts in line ${second.line} of its text`;
     const hint = 'write a step for each etcdctl command, or append a shell command with && or ||';
@@ -26,7 +21,13 @@ export function scriptComplaints({ setup, steps }: Scenario): readonly Complaint
   });
 }
 
-/** Yields a warning for each ignored exit code and abandoned background command. None quotes a script: it may have secrets. */
+/** After a pipe or `&`, the exit code of etcdctl is not the step's anyway, so any script may follow. */
+function refusedStatement(etcdctlArguments: string): Statement | undefined {
+  const [first, second] = parseShell(`etcdctl ${etcdctlArguments}`);
+  return first?.isBackground || first?.commands[1]?.operator === '|' ? undefined : second;
+}
+
+/** Warns of ignored exit codes and abandoned background commands. Scripts may have secrets, so none is quoted. */
 export function* scriptWarnings(scenario: Scenario): Generator<Complaint> {
   for (const { script, path } of scriptsIn(scenario)) {
     const statements = parseShell(script);
@@ -63,7 +64,8 @@ function* scriptsIn(scenario: Scenario): Generator<{ readonly script: string; re
   const { setup, steps, actions, app } = scenario;
   for (const { action, path } of leavesOf([...setup, ...steps])) {
     if (action.type === 'run') yield { script: action.command, path: [...path, 'run'] };
-    if (action.type === 'etcdctl') yield { script: `etcdctl ${action.line}`, path: [...path, 'etcdctl'] };
+    if (action.type === 'etcdctl' && refusedStatement(action.line) === undefined)
+      yield { script: `etcdctl ${action.line}`, path: [...path, 'etcdctl'] };
   }
   for (const { check, path } of checksIn(scenario))
     if (check.type === 'exec') yield { script: check.command, path: [...path, 'exec'] };
