@@ -6,14 +6,21 @@ settle: 0s
 expect: { oneLeader: per-term }
 steps:
   - say: A log is more up to date by its last term, not by its length.
+    tries: 6 # On a busy machine, $a may step down before it has all four writes.
     sequence:
       - { names: { a: leader, b: follower, c: voters } }
+      - { writes: 1, to: a, until: acknowledged }
+      - { wait: caught-up, within: 20 timeouts }
       # Or $c could win before $a has asked for its vote.
       - { fault: "loss 100% --link c>a,c>b --messages MsgPreVote" }
       - { fault: partition --only none }
-      - writes: 4
-        to: a
-        until: appended
+      # The first write shows that the client is connected. The others then arrive while $a still leads.
+      - { writes: 1, to: a }
+      - { wait: c is one entry behind a, within: 0.5 timeouts }
+      - { writes: 3, to: a, until: appended }
+      - { wait: 0.2 timeouts }
+      - wait: a is leader
+        within: 0.1 timeouts
         say: $a is cut off from $b and $c. It has appended four entries, which reach nobody.
       - { fault: elect b --voters c, until: elected }
       - { fault: partition --only b=c }
