@@ -120,6 +120,7 @@ describe.each<[string, () => RunOptions]>([
   describe.each<[string, Files, string]>([
     ['--data-dir', plainProcfile, database],
     ['a quoted variable in a flag', { Procfile: `db: ${etcd} --data-dir="$PROJECT"/data` }, database],
+    ['a later command of the line', { Procfile: 'db: mkdir -p data && nice bin/etcd --data-dir data' }, database],
     ['--wal-dir', { Procfile: `db: ${etcd} '--wal-dir=my wal'` }, `my wal/${segment}`],
     ['an inline ETCD_DATA_DIR', { Procfile: `db: ETCD_DATA_DIR=$PROJECT/data ${etcd}` }, database],
     ['ETCD_DATA_DIR in .env', { Procfile: `db: ${etcd}`, '.env': 'ETCD_DATA_DIR=data' }, database],
@@ -288,4 +289,26 @@ it('a test keeps CLUSTERCTL_ENDPOINTS of .env with a warning, and still leads et
 it('start leaves ETCDCTL_ENDPOINTS as it is', async () => {
   write({ Procfile: `db: ${etcd}\nweb: true`, '.env': 'ETCDCTL_ENDPOINTS=dev:1' });
   expect(reached(envOf(await open(defaultOptions), 'web'))).toBe('dev:1');
+});
+
+it('a test keeps an ETCDCTL_ENDPOINTS that is the address of a declared service', async () => {
+  const service = `http://127.0.0.1:${peerPort}`;
+  write({
+    Procfile: 'etcd: etcd\nweb: true',
+    '.env': `ETCDCTL_ENDPOINTS=${service}`,
+    'clusterctl.yaml': 'services: { ext: { env: ETCDCTL_ENDPOINTS } }',
+  });
+  expect(reached(envOf(await open((await isolatedRun(defaultOptions)).options), 'web'))).toBe(service);
+});
+
+it('etcdctl gets a warning after env -i, and no variable if it is a script that adds --endpoints', async () => {
+  write({ Procfile: 'etcd: etcd\nweb: true' });
+  const env = envOf(await open((await isolatedRun(defaultOptions)).options), 'web');
+  expect(reached(env, 'env -i PATH="$PATH" etcdctl get a 2>&1')).toContain('uses its default address');
+
+  write({ 'bin/etcdctl': '#!/bin/sh\necho "[$ETCDCTL_ENDPOINTS]" --endpoints own "$@"' });
+  expect(reached(env)).toBe('[] --endpoints own del app/');
+
+  write({ 'bin/etcdctl': '#!/bin/sh\ncase "$@" in *--endpoints*) exit ;; esac\necho "$ETCDCTL_ENDPOINTS"' });
+  expect(reached(env)).toBe(env?.['CLUSTERCTL_ENDPOINTS']);
 });

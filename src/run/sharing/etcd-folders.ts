@@ -17,6 +17,14 @@ export function isLiteralEtcd(command: string): boolean {
   return runsEtcdMember(command) && !/[$`~*?;&{]/.test(command);
 }
 
+/**
+ * Whether a command such as `mkdir -p data && nice bin/etcd --data-dir data` shows etcd's folder, although etcd is not
+ * its first word. After a `cd`, a relative path means another folder, so such a command does not count.
+ */
+export function showsEtcdFolder(command: string): boolean {
+  return /[\s/]etcd\s/.test(command) && /\s--?data-dir[=\s]/.test(command) && !/\b(?:cd|pushd)\s/.test(command);
+}
+
 /** Resolves to the folders that etcd takes from its flags, variables or config file, or uses by default. */
 export async function configuredFolders(call: EtcdCall): Promise<readonly EtcdFolder[]> {
   const option = await etcdOptionOf(call);

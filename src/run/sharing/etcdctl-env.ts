@@ -56,7 +56,7 @@ export function followingEndpoints(env: EnvironmentVariables, changes: Environme
  */
 export function keptEtcdctlEnv(env: EnvironmentVariables, isSetByEntry: boolean): EnvironmentVariables {
   const endpoints = process.env[testEndpointsVariable];
-  if (endpoints === undefined) return {};
+  if (!endpoints) return {};
   const isReplaced = env['ETCDCTL_ENDPOINTS'] !== undefined && !isSetByEntry;
   return {
     PATH: pathWithEtcdctl(env['PATH'] ?? '') ?? env['PATH'],
@@ -81,11 +81,16 @@ _clusterctl_test=\${${testEndpointsVariable}-} _clusterctl_last=
 _clusterctl_default=$_clusterctl_test
 # etcdctl's own default is one of the test's members.
 case \${ETCDCTL_ENDPOINTS+set},$_clusterctl_test, in ,*http://localhost:2379,* | ,*http://127.0.0.1:2379,*) _clusterctl_default= ;; esac
+_clusterctl_named=
+# The user's etcdctl may be a script that adds the flag to its arguments.
+if [ "$(command -p dd bs=2 count=1 <"$_clusterctl_program" 2>/dev/null)" = '#!' ]; then
+  ! command -p grep -qs -e '^[^#]* --endpoints[= ].*"[$]@"' -e '^[^#|]*"[$]@" --endpoints[= ]' "$_clusterctl_program" || _clusterctl_named=1
+fi
 
 for _clusterctl_word; do
   case $_clusterctl_word in
     --) break ;;
-    --endpoints | --endpoints=* | --discovery-srv | --discovery-srv=* | -d | -d=*) _clusterctl_default= ;;
+    --endpoints | --endpoints=* | --discovery-srv | --discovery-srv=* | -d | -d=*) _clusterctl_named=1 ;;
     # A snapshot comes from exactly one member.
     save) [ "$_clusterctl_last" != snapshot ] || _clusterctl_default=\${_clusterctl_default%%,*} ;;
     # These run a command, which needs the shim too.
@@ -96,7 +101,9 @@ done
 
 if [ -n "$_clusterctl_test" ] && [ "\${ETCDCTL_ENDPOINTS:-$_clusterctl_test}" = "$_clusterctl_test" ]; then
   unset ETCDCTL_ENDPOINTS
-  [ -z "$_clusterctl_default" ] || export ETCDCTL_ENDPOINTS="$_clusterctl_default"
+  [ -n "$_clusterctl_named" ] || [ -z "$_clusterctl_default" ] || export ETCDCTL_ENDPOINTS="$_clusterctl_default"
+elif [ -z "\${${testEndpointsVariable}+set}\${ETCDCTL_ENDPOINTS-}$_clusterctl_named" ]; then
+  echo 'clusterctl: warning: this etcdctl uses its default address: pass ${testEndpointsVariable} on to it' >&2
 fi
 exec "$_clusterctl_program" "$@"
 `;

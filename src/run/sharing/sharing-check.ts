@@ -21,7 +21,7 @@ import { procfileOf, type RunOptions, stateDirOf } from '../options.ts';
 import type { EtcdCall } from '../process-endpoint.ts';
 import type { Report } from '../report.ts';
 import { DataRecords } from './data-records.ts';
-import { configuredFolders, dataIn, isLiteralEtcd, openFolders } from './etcd-folders.ts';
+import { configuredFolders, dataIn, isLiteralEtcd, openFolders, showsEtcdFolder } from './etcd-folders.ts';
 import { etcdShimEnv, respondToShims } from './etcd-shim.ts';
 import { busyListenPorts, liveEndpointProblem } from './live-etcd.ts';
 import { consentAdvice, type EtcdFolder, folderNotice } from './rules.ts';
@@ -53,6 +53,8 @@ export class SharingCheck {
   readonly #observations = new Map<string, { readonly firstMs: number; readonly lastMs: number }>();
   #shimTimer: NodeJS.Timeout | undefined;
   #isClosed = false;
+  /** Data that a process of this run has created, as by copying a fixture, is the test's own. */
+  readonly #hasOldData = (folder: EtcdFolder): boolean => hasDataSince(folder, this.#startMs);
 
   /** `requestFolder` is a private folder of the run. Without one, calls of etcd are not observed. */
   constructor(options: RunOptions, requestFolder: string | null, report: Report) {
@@ -72,7 +74,7 @@ export class SharingCheck {
     if (portProblems.length > 0) return err(portProblems.map((problem) => `${name}: ${problem}`).join('\n'));
 
     // A process without autostart may never run, so its folders count only once it does.
-    const isEtcd = runsEtcdMember(command) && spec.isManual !== true;
+    const isEtcd = (runsEtcdMember(command) || showsEtcdFolder(command)) && spec.isManual !== true;
     const refusal = isEtcd ? this.#use(spec, spec.cwd, await configuredFolders(spec), hasData) : null;
     if (refusal !== null) return err(refusal);
     if (isIsolated && spec.endpoint === null) this.#warnOfDeclaredData(spec);
@@ -110,7 +112,7 @@ export class SharingCheck {
 
     const folders = openFolders(process);
     if (folders.length > 0) {
-      const refusal = this.#use(spec, spec.cwd, folders, (folder) => hasDataSince(folder, this.#startMs));
+      const refusal = this.#use(spec, spec.cwd, folders, this.#hasOldData);
       this.#settle(spec);
       if (refusal !== null) this.onRefused(`${refusal}\n  The folder was not known until etcd had opened it.`);
       return;
@@ -145,10 +147,16 @@ export class SharingCheck {
     const spec = this.#specs.get(name);
     if (spec === undefined || !runsEtcdMember(call.command) || helpFlag.test(call.command)) return true;
 
+    if ([...this.#specs.values()].every(({ endpoint }) => endpoint === null))
+      this.warnOnce(
+        `${spec.entry} runs an etcd that the test does not know as a member, so etcdctl may reach your development etcd: ` +
+          `give its client URL as processes: { ${spec.entry}: { etcd: { endpoint: URL } } } in clusterctl.yaml`,
+      );
+
     // At a restart, the previous instance may still hold the ports.
     const [busy] = this.#settled.has(name) ? [] : await busyListenPorts(call);
     const folders = await configuredFolders(call);
-    const refusal = busy === undefined ? this.#use(spec, call.cwd, folders, hasData) : `${name}: ${busy}`;
+    const refusal = busy === undefined ? this.#use(spec, call.cwd, folders, this.#hasOldData) : `${name}: ${busy}`;
     this.#settle(spec);
     if (refusal !== null) this.onRefused(refusal);
     return refusal === null;

@@ -16,7 +16,11 @@ export function commandEnv(
   all: readonly ProcessSpec[],
   plan: RunPlan,
 ): EnvironmentVariables {
-  return { ...env, ...testFlagsEnv(plan.options), ...etcdctlEnv(env, membersOf(all), all, () => false) };
+  return {
+    ...env,
+    ...testFlagsEnv(plan.options),
+    ...etcdctlEnv(env, membersOf(all), all, (variable) => isOfService(variable, plan)),
+  };
 }
 
 /** Returns the variables for the programs that a user of the library starts. Their PATH is the user's to choose. */
@@ -40,10 +44,11 @@ export function withTestEnv(
   const members = membersOf(all);
   if (!options.isIsolated) {
     const isNested = members !== '' && process.env[testEndpointsVariable] !== undefined;
-    return isNested ? { ...process, env: { ...process.env, [testEndpointsVariable]: undefined } } : process;
+    return isNested ? { ...process, env: { ...process.env, [testEndpointsVariable]: '' } } : process;
   }
 
-  const isOwn = (variable: string): boolean => isSetByEntry(variable, process, spec, plan);
+  const isOwn = (variable: string): boolean =>
+    isOfService(variable, plan) || isSetByEntry(variable, process, spec, plan);
   const told = process.env[endpointsVariable] ?? members;
   const isBypassed =
     members !== '' &&
@@ -93,6 +98,11 @@ function isSetByEntry(variable: string, { env }: ProcessSpec, spec: Spec, plan: 
   // With `envFile: .env`, an entry only repeats what all processes get.
   const isRepeated = own.fromEnvFiles?.includes(variable) === true && env[variable] === plan.environment[variable];
   return own.env[variable] !== undefined && !isRepeated;
+}
+
+/** Whether the variable holds the address of a declared service, which a test uses on purpose. */
+function isOfService(variable: string, { services }: RunPlan): boolean {
+  return services.some(({ env }) => env.includes(variable));
 }
 
 function membersOf(all: readonly ProcessSpec[]): string {

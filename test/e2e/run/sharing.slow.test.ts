@@ -125,6 +125,14 @@ it('a script that calls etcd by its path is refused before a dependent process o
   expect(await succeed('clusterctl test true')).toBe('');
 });
 
+it('a script that copies the development data runs, with a warning that its etcd is no member', async () => {
+  await developBehindScript('etcd');
+  await succeed('clusterctl stop');
+  write('Procfile', `copy: cp -R data copy && etcd --data-dir copy ${flags}`);
+  write('clusterctl.yaml', 'processes: { copy: { ready: { log: ready to serve } } }');
+  expect(await succeed('clusterctl test true')).toMatch(/^[^\n]*does not know as a member[^\n]*$/);
+});
+
 it('a member whose files cannot be seen gets a warning', async () => {
   write('Procfile', 'db: exec sleep 1000');
   write('clusterctl.yaml', `processes: { db: { ready: started, etcd: { endpoint: "${url}" } } }`);
