@@ -24,7 +24,7 @@ const expectTimeoutMs = 60_000;
 
 /** What actions need from a scenario and its run. */
 export interface ActionContext
-  extends ExpectContext,
+  extends Omit<ExpectContext, 'faults'>,
     Pick<StepContext, 'faults' | 'actionVariables' | 'startAppending' | 'relayed' | 'untilBaseline'> {
   readonly ports: Pick<StepContext['ports'], 'until' | 'opensLate'>;
   readonly run: TracedRun & {
