@@ -11,7 +11,7 @@
  * Other results:
  * - `refused`: b does not win in two rounds although c got its request, for example because its log is older.
  * - `asked`: with `holdsVotes`, the election ends in step 3, before the link from c to b opens.
- * - `leads`: b led from the start, and within three election timeouts neither steps down nor is passed in its term.
+ * - `leads`: b led from the start, and for three election timeouts it leads on, and no voter reaches a higher term.
  * - An error: c wins a new term first, or 12 rounds decide nothing.
  *
  * This file acts and waits. The decisions are pure: `contest.ts` reads the reports, `exchange.ts` ends a round, and
@@ -67,7 +67,7 @@ export interface ElectionResult {
   readonly term: number;
 }
 
-/** How many election timeouts to wait if the member may not report its campaign. */
+/** How many election timeouts to wait if the member might not report its campaign. */
 export const timerMax = 3;
 /** How many election timeouts to wait for a campaign that the member will report. */
 const campaignMax = 5;

@@ -103,8 +103,8 @@ function needsHeadStart({ rounds, hasSplit }: Progress, situation: Situation): b
   // The voters refuse a pre-vote for an old term, however early it is requested.
   if (situation.term < situation.votersTerm) return false;
 
-  // A pause stops only a timer that counts ticks. A split vote suggests a timer that reads the clock, against which a
-  // fair race is quicker. Visible pre-votes keep a head start short, so then every second round still gets one.
+  // Pausing a voter delays its timer only if that timer counts ticks. A split vote suggests that it reads the clock
+  // instead, so the head start is skipped. With visible pre-votes a head start is short, and every second round gets one.
   return !hasSplit || (situation.showsPreVotes && rounds % 2 === 1);
 }
 

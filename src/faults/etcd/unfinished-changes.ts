@@ -8,12 +8,14 @@
  *     removed   no member, or one the quorum can spare   replace it with a new, empty member
  *     removed   a voter that the quorum needs            undo: start it with its old data, and drop the note
  *     removed   the same, but it has never started       start it without data: it is the replacement already
+ *     removed   the same, but its data is missing        give up, and log that
  *     joining   the learner that the note names          promote it, and drop the note
  *     joining   a voter                                  drop the note once the voter has started
  *     joining   no member, or another learner            none: `scale` deals with changes from outside
  *
  * A list that no quorum has confirmed may be outdated. It justifies starting a member, which may restore the quorum.
- * All other steps wait for a confirmed list.
+ * All other steps wait for a confirmed list. If no member responds until the timeout, no row applies, and the
+ * member's log says to start all members.
  *
  * Example: a run is killed during `replace etcd2`, after the note `removed` was written but before etcd was asked.
  * - With three voters, etcd1 and etcd3 are a quorum, so the next run replaces etcd2.
@@ -147,7 +149,7 @@ async function finishRemoval(name: string, { members, isCurrent }: Membership, f
   if (!isNeeded && !isCurrent) return noQuorum;
 
   note('this member has been removed, or was about to be: replacing it');
-  // Killing a process that waits for its replacement would count as its failure.
+  // Kill it only if it runs: a process that waits for its replacement would be marked as failed.
   if (processCalled(name, tools).state === 'running') await tools.processes.kill(name);
   const kept = keepOldData(dataDir);
   if (kept !== null) note(`the data of the removed member is kept in ${kept}: delete it if you do not need it`);

@@ -5,8 +5,8 @@
  * 1. An error status (`add`). n1 serves reads while n2 responds with 421. From then on, a read error with status 421 at
  *    any node is `refused`. An error with another status remains an `error`, whose outcome is unknown.
  * 2. A response that also means "no value" (`decide(true)`). The leader n1 responds to the read of an empty key with
- *    `{"code":"fail"}`, and the follower n2 to every read. An inferred "no value" then needs proof that its node was
- *    serving reads. The client gets it by reading `servedKeyAt(node)` again:
+ *    `{"code":"fail"}`, and the follower n2 gives that same response to every read. An inferred "no value" then needs
+ *    proof that its node was serving reads. The client gets it by reading `servedKeyAt(node)` again:
  *
  *        node   earlier read   read of k2        control read      k2 counts as
  *        n1     k1 = 7         {"code":"fail"}   k1 = 7            no value

@@ -51,8 +51,8 @@ interface Trust {
 type Success = Extract<Reply, { readonly type: 'ok' }>;
 
 /**
- * This many doubtful responses per node, in total, count as having asked every node. Some operations never reach every
- * node: only the holder of a lock releases it.
+ * This number times the number of nodes is how many doubtful responses, from any nodes, count as having asked every
+ * node. Some operations never reach every node: only the holder of a lock releases it.
  */
 const doubtsMax = 3;
 /** Limits the memory for a store that varies its responses. */

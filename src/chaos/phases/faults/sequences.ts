@@ -48,7 +48,7 @@ export interface SteeredRaft {
 const steering = ['partition --isolate TARGET --mode hold', 'pause TARGET'];
 const killing = ['kill TARGET'];
 
-/** Returns the faults for which a sequence stands in `only` and `except`. Each may hit any member. */
+/** Returns the faults that `only` and `except` must allow for this sequence. Each may hit any member. */
 export function sequenceParts(file: SequenceFile, cluster: TestedCluster, topology: Topology): readonly FaultChoice[] {
   if (!allowsChanges(file, cluster)) return [];
   const faults = [
