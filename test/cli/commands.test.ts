@@ -119,8 +119,7 @@ describe('help', () => {
     );
     const known = used.filter((name) => all.some(([other]) => other === name));
     expect(known).toContain('timeline');
-    for (const name of [...known, 'chaos watch'])
-      expect(text).toMatch(new RegExp(`^  ${name} .* [A-Z][a-z]+ `, 'm'));
+    for (const name of [...known, 'chaos watch']) expect(text).toMatch(new RegExp(`^  ${name} .* [A-Z][a-z]+ `, 'm'));
   });
 
   it.each(all)('on %s fits 80 columns, and lists only accepted flags and values', async (name, command) => {
