@@ -139,6 +139,8 @@ const common = {
 };
 const library = await build({
   ...common,
+  // Node prints the source line of an uncaught error before its message.
+  lineLimit: 200,
   entryPoints: { index: 'src/library/start-cluster.ts', ...late },
   plugins: [loadLate, withoutAjv],
 });
