@@ -8,6 +8,8 @@ export interface Statement {
   readonly commands: readonly ShellCommand[];
   /** Whether it ends with `&`. */
   readonly isBackground: boolean;
+  /** Whether it starts with `!`. */
+  readonly isNegated: boolean;
   /** The line of the script on which it starts, counted from 1. */
   readonly line: number;
 }
@@ -74,13 +76,14 @@ class Parser {
 
   #statement(): Statement {
     const line = this.#line;
+    const isNegated = this.#isAt('!');
     const commands = [this.#command(null)];
     for (let token = this.#token; token === '&&' || token === '||' || token === '|'; token = this.#token) {
       this.#advance();
       this.#skip('\n');
       commands.push(this.#command(token));
     }
-    return { commands, isBackground: this.#isAt('&'), line };
+    return { commands, isBackground: this.#isAt('&'), isNegated, line };
   }
 
   #command(operator: ShellCommand['operator']): ShellCommand {

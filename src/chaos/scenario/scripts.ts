@@ -16,7 +16,7 @@ export function scriptComplaints({ setup, steps }: Scenario): readonly Complaint
     if (second === undefined) return [];
 
     const message = `etcdctl: this step takes one command, but a second starts in line ${second.line} of its text`;
-    const hint = 'write a step for each etcdctl command, or append a shell command with && or ||';
+    const hint = 'write a step for each etcdctl command, or append a whole command, as in && etcdctl put b 2';
     return [{ path: [...path, 'etcdctl'], target: 'value', message, hint }];
   });
 }
@@ -39,6 +39,12 @@ export function* scriptWarnings(scenario: Scenario): Generator<Complaint> {
           ? 'join the commands with &&, or use a run step with set -e'
           : 'start the script with set -e, or with set +e if that is intended';
       yield { path, target: 'key', message, hint };
+    }
+
+    const negated = unchecked === undefined ? firstUncheckedNegation(statements) : undefined;
+    if (negated !== undefined) {
+      const message = `set -e does not stop at a command with !, so a failure in line ${negated.line} of this script is ignored`;
+      yield { path, target: 'key', message, hint: 'append || exit 1' };
     }
 
     const abandoned = firstAbandoned(statements);
@@ -94,11 +100,21 @@ function firstUnchecked(statements: readonly Statement[], isLastChecked: boolean
     for (const { words, bodies, isFunctionDefinition } of commands) {
       // In `until check; do sleep 1; done`, the condition decides.
       if (isFunctionDefinition || words[0] === 'until') continue;
-      const [nested] = bodies.flatMap((body) => firstUnchecked(body, isChecked) ?? []);
+      // A `for` loop has the exit code of its last iteration only.
+      const [nested] = bodies.flatMap((body) => firstUnchecked(body, isChecked && words[0] !== 'for') ?? []);
       if (nested !== undefined) return nested;
     }
   }
   return undefined;
+}
+
+/** Returns the first `! check` whose exit code nothing reads. Such a statement has no other purpose. */
+function firstUncheckedNegation(statements: readonly Statement[]): Statement | undefined {
+  return statements.find(({ isNegated, commands }, index) => {
+    const next = statements[index + 1];
+    const isPipeline = commands.every(({ operator }) => operator === null || operator === '|');
+    return isNegated && isPipeline && next !== undefined && !readsExitCode(next);
+  });
 }
 
 function choosesErrexit({ words: [name, ...options] }: ShellCommand): boolean {

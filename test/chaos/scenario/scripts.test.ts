@@ -34,6 +34,8 @@ describe('a script', () => {
     ['{ check; echo done; } > log', 1],
     ['for k in a b; do\n check $k\n echo ok\ndone', 2],
     ['if a; then b; fi\nc', 1],
+    ['for k in a b; do check $k; done', 1],
+    ['set -e\n! check\necho done', 2],
     ["cat <<-'E' || exit\n\tit's\n\tE\ncheck\necho done", 4],
   ])('%j gets a warning that line %i is unchecked', (script, line) => {
     expect(warningsOf(script)).toEqual([expect.stringContaining(`a failure in line ${line} of`)]);
@@ -49,6 +51,8 @@ describe('a script', () => {
     'set -o errexit; a; b',
     'set +e\na\nb',
     'a; test $? = 1',
+    'set -e\n! a || exit 1\n! b',
+    'for k in a b; do check $k || exit 1; done',
     'a\nif [ $? = 1 ]; then exit 75; fi',
     'a || { echo down; exit 75; }\nb',
     'a && exit 1\nb',
