@@ -8,6 +8,7 @@ import type { Redacted } from '../base/redactor.ts';
 import { causeNotes, causesOf, earliest, outputTitle, rerunCommand } from '../chaos/evidence/causes.ts';
 import { failureStory, storyLines, tellingOutput } from '../chaos/evidence/failure-story.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
+import { drawingLines } from '../chaos/result/race.ts';
 import type { CheckResult, Outcome, ScenarioResult, StepResult } from '../chaos/result/result.ts';
 import { wrongAnswerLines } from '../chaos/result/wrong-answers.ts';
 import { complain } from './complain.ts';
@@ -58,10 +59,11 @@ export class ChaosScreen {
     );
   }
 
-  check({ name, outcome, detail }: Redacted<CheckResult>): void {
+  check({ name, outcome, detail, race }: Redacted<CheckResult>): void {
     this.#print(
       `${this.#time()}  ${this.#mark(outcome)}  ${oneLine(name)}${detail === '' ? '' : `: ${oneLine(detail)}`}`,
     );
+    for (const line of race === undefined ? [] : drawingLines(race)) this.#print(`  ${plainText(line)}`);
   }
 
   /** Prints the log tails and the story of a failure, then the verdict, and then the cause. */

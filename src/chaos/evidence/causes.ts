@@ -17,7 +17,7 @@ import {
 } from '../result/result.ts';
 
 /** A step or a check that has not passed. */
-export type Cause = Pick<CheckResult, 'name' | 'outcome' | 'detail' | 'witness' | 'when' | 'failure' | 'race'> & {
+export type Cause = Pick<CheckResult, 'name' | 'outcome' | 'detail' | 'witness' | 'when' | 'failure'> & {
   /** Absent for a step. */
   readonly kind?: CheckKind;
 };

@@ -75,7 +75,7 @@ export function failureStory(result: ScenarioResult, check?: string): FailureSto
 
 /** Returns the lines below the title of a scenario's story. */
 export function storyLines({ operations, observed, others }: FailureStory, result: ScenarioResult): readonly string[] {
-  const race = causesOf(result)[0]?.race;
+  const race = result.checks.find((check) => check.race !== undefined)?.race;
   return [...(race === undefined ? [] : drawingLines(race)), ...operations, ...observed, ...others];
 }
 

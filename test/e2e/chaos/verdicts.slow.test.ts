@@ -83,8 +83,8 @@ describe.concurrent('a process', () => {
       Procfile: 'web: sh show.sh > new; mv new seen; exec sleep 1000',
       '.env': 'A=file',
       'clusterctl.yaml': 'defaults: { env: { B: $CLUSTERCTL_STATE_DIR/b } }',
-      // If Docker is installed, the PATH of a process begins with its shims.
-      'show.sh': 'set -u; echo "$A $B $CLUSTERCTL_STATE_DIR $PATH" | sed "s|[^ :]*clusterctl-shims-[^:]*:||"',
+      // The PATH of a process begins with the shims of etcd and Docker.
+      'show.sh': 'set -u; echo "$A $B $CLUSTERCTL_STATE_DIR $PATH" | sed "s|[^ :]*clusterctl-shims-[^:]*:||g"',
       'same.sh': `${untilThere('seen')}; test -s seen && sh show.sh | diff seen -`,
     };
     const scenario =

@@ -110,21 +110,24 @@ describe('an entry that only points to an etcd', () => {
     await run(['start', '--detach']);
     const faults = ['kill leader', 'stop db', 'pause all', 'restart db', 'rolling-restart', 'throttle db 20%'];
     const results = await Promise.all(faults.map((words) => run(['fault', ...words.split(' ')])));
+    const reset = await run(['reset']);
     const { stdout } = await run(['status', '--json']);
     await run(['stop']);
     expect(results).toMatchObject(faults.map(() => refusal));
+    expect(reset.stderr).toContain('only points to an etcd that runs elsewhere');
     expect(JSON.parse(stdout).processes).toMatchObject([{ state: 'running', restarts: 0 }]);
   });
 
-  it('is refused to the library and to scenarios as well', async () => {
+  it('keeps the library and scenarios from starting, because its etcd is not theirs', async () => {
     const { endpoints, run, write, cwd } = await elsewhere({ members: 1 });
     write('Procfile', 'db: exec sleep 600\n');
     write('clusterctl.yaml', { processes: { db: { etcd: { endpoint: endpoints[0] } } } });
     const scenario = { cluster: { procfile: 'Procfile' }, load: false, steps: [{ fault: 'kill leader' }] };
-    expect(await run(['chaos', 'run', write('a.yaml', scenario)])).toMatchObject({ exitCode: 3, all: refusal.stderr });
-    await using cluster = await startCluster({ procfile: join(cwd, 'Procfile') });
-    await expect(cluster.kill('db')).rejects.toThrow('only points to the etcd at');
-    await expect(cluster.reset()).rejects.toThrow('only points to an etcd that runs elsewhere');
+    expect(await run(['chaos', 'run', write('a.yaml', scenario)])).toMatchObject({
+      exitCode: 3,
+      all: expect.stringContaining('declare it under services'),
+    });
+    await expect(startCluster({ procfile: join(cwd, 'Procfile') })).rejects.toThrow('is already in use');
   });
 
   it('is told apart from a script that runs one, which takes all faults', async () => {
