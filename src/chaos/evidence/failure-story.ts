@@ -9,6 +9,7 @@
  *   78049.105  ┴  c191 at n3  → "193"
  */
 import { counted } from '../../base/english.ts';
+import { groupBy } from '../../base/group-by.ts';
 import { abridged } from '../../base/shortened.ts';
 import { inTerm } from '../../supervisor/observe/event-text.ts';
 import { timeAxis } from '../history/time-axis.ts';
@@ -61,7 +62,7 @@ export function failureStory(result: ScenarioResult, check?: string): FailureSto
   const witness = [cause, ...failed].find((one) => one.witness.length > 0)?.witness ?? [];
   const operations = witness.length === 0 ? [] : operationLines(witness, result);
   const members = cause.witness.length === 0 ? memberLines(result, when) : [];
-  const room = Math.min(diskLinesMax, evidenceLinesMax - operations.length - members.length);
+  const room = Math.max(1, Math.min(diskLinesMax, evidenceLinesMax - operations.length - members.length));
 
   const others = failed.filter((other) => other !== cause).map(otherLine);
   const name = abridged(cause.name.replace(/\s+/g, ' '), titleLengthMax);
@@ -142,8 +143,23 @@ function memberLines({ steps, memberEvents = [] }: ScenarioResult, when: Span | 
   const before = memberEvents.filter(({ atMs }) => atMs <= (when?.toMs ?? Number.POSITIVE_INFINITY));
   // Every cluster gets a first leader.
   const clauses = before.length < 2 ? [] : before.map((event) => `${event.member} ${eventClause(event)}`);
-  const text = sequenceStory(steps, { when }) || lastClauses(clauses);
-  return text === '' ? [] : [`observed: ${text}`];
+  const told = sequenceStory(steps, { when });
+  const texts = told === '' ? [lastClauses(clauses)] : [told, sinceSnapshots(before)];
+  return texts.filter((text) => text !== '').map((text) => `observed: ${text}`);
+}
+
+/** Says what each member has done from its last installed snapshot on. Steps report only the snapshots they await. */
+function sinceSnapshots(events: readonly MemberEvent[]): string {
+  const sentences = [...groupBy(events, ({ member }) => member)].flatMap(([member, own]) => {
+    const from = own.findLastIndex(({ type }) => type === 'snapshot');
+    return from < 0
+      ? []
+      : `${member} ${own
+          .slice(from, from + 3)
+          .map(eventClause)
+          .join(', then ')}`;
+  });
+  return sentences.join('; ');
 }
 
 /** Returns what the members were seen to do in the try that led to a failure. Empty if nothing was seen. */

@@ -4,6 +4,8 @@ import { type ScenarioResult, spanOf } from '../result/result.ts';
 import { causesOf } from './causes.ts';
 import { failureStory, storyLines } from './failure-story.ts';
 
+const titleDetailLengthMax = 160;
+
 export function endingOf(result: ScenarioResult): Ending {
   const [cause] = causesOf(result);
   const story = failureStory(result);
@@ -18,11 +20,11 @@ export function endingOf(result: ScenarioResult): Ending {
 
   // Diagrams keep their columns, whereas notes are wrapped. A long detail must not push a diagram off the screen.
   const evidence = storyLines({ ...story, observed: [], others: [] }, result);
-  const hasDiagram = evidence.length > 0;
+  const isDetailBelow = evidence.length > 0 || cause.detail.length > titleDetailLengthMax;
   return {
-    sentence: `Failure: ${story.title}${hasDiagram ? '' : `: ${cause.detail}`}`,
+    sentence: `Failure: ${story.title}${isDetailBelow ? '' : `: ${cause.detail}`}`,
     evidence,
-    notes: [...(hasDiagram ? [cause.detail] : []), ...story.observed, ...story.others],
+    notes: [...(isDetailBelow ? [cause.detail] : []), ...story.observed, ...story.others],
     violationMs: (cause.when ?? spanOf(cause.witness))?.toMs ?? null,
   };
 }

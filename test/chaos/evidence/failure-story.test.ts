@@ -3,8 +3,10 @@ import { Redactor } from '../../../src/base/redactor.ts';
 import { failureStory, tellingOutput } from '../../../src/chaos/evidence/failure-story.ts';
 import { endingOf } from '../../../src/chaos/evidence/last-slide.ts';
 import type { WitnessEntry } from '../../../src/chaos/history/verdict.ts';
+import { checkWorkload } from '../../../src/chaos/history/workloads/check.ts';
 import type { CheckResult, MemberEvent, ScenarioResult } from '../../../src/chaos/result/result.ts';
 import { ChaosScreen } from '../../../src/cli/chaos-screen.ts';
+import { parsed } from '../history/workloads/histories.ts';
 
 function operation(callMs: number, who: string, request: string, answer: string): WitnessEntry {
   return { line: 1, who, callMs, returnMs: callMs + 1, request, answer };
@@ -130,4 +132,35 @@ it('the last slide of a stale read has the title and the operations of its story
     violationMs: 901,
   });
   expect(ending.evidence?.join('\n')).toMatch(/write k = 2.*installed a snapshot.*read k/s);
+});
+
+it('a failure in a sequence also names the snapshot that no step has waited for, and what that member did next', () => {
+  const step = { text: '', name: '', line: 1, try: 1, startMs: 0, endMs: 1, outcome: 'passed', detail: '' } as const;
+  const memberEvents: MemberEvent[] = [
+    { atMs: 2, member: 'n3', type: 'snapshot' },
+    { atMs: 3, member: 'n3', type: 'restart' },
+  ];
+  const story = failureStory({ ...result, checks: [crash], steps: [{ ...step, observed: 'n1 led' }], memberEvents });
+  expect(story?.observed).toEqual(['observed: n1 led', 'observed: n3 installed a snapshot, then restarted']);
+});
+
+it('a long detail goes below the title of the last slide', () => {
+  const detail = 'word '.repeat(50);
+  expect(endingOf({ ...result, checks: [{ ...crash, detail }] })).toMatchObject({
+    sentence: 'Failure: the check "process n2" has failed',
+    notes: [detail],
+  });
+});
+
+it('an element that three reads lack is shown with the first and the final one', () => {
+  const request = (call: number) => ({ key: 'k', client: 'c', node: 'n1', call, return: call + 1, outcome: 'ok' });
+  const lines = [
+    { version: 1, workload: 'set', consistency: 'linearizable' },
+    { ...request(1), type: 'add', value: '1' },
+    ...[3, 5, 7].map((call) => ({ ...request(call), type: 'read', answer: [], phase: call === 7 ? 'final' : 'steps' })),
+  ];
+  const findings = checkWorkload(parsed(lines.map((line) => JSON.stringify(line)).join('\n')), { writeGapMs: 1_000 });
+  expect(findings.find(({ check }) => check === 'lost elements')?.verdict).toMatchObject({
+    witness: [{ callMs: 1 }, { callMs: 3 }, { callMs: 7 }],
+  });
 });

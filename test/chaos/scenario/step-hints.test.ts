@@ -23,3 +23,14 @@ it.each([
 ])('the file %j is told about its Markdown fence on line %i', (text, line) => {
   expect(parseScenario('s.yaml', text)).toMatchObject({ error: [{ line, message: 'a Markdown fence is not YAML' }] });
 });
+
+it.each([
+  ['partition: leader', /^write it after fault:, as in fault: partition --/],
+  ['kill: [etcd1, etcd2]', /^write it after fault:, as in/],
+  ['fault: restart leader, duration: 2s', /^remove it/],
+  ['wait: 2s, timeout: 2s', /^remove it/],
+])('the step { %s } gets no line that lint would refuse, but %s', (step, hint) => {
+  expect(parseScenario('s.yaml', `steps: [{ ${step} }]`)).toMatchObject({
+    error: [{ hint: expect.stringMatching(hint) }],
+  });
+});

@@ -37,7 +37,10 @@ export function checkSet(history: KeyHistory): Objections {
     const found = wrong.filter((element) => faultOf(element, reads.at(-1)) === code);
     if (found[0] === undefined) return null;
     const { add, remove, firstSeen, missed, lastSeen } = found[0];
-    const witness = code === 'write-lost' ? [add, lastSeen, reads.at(-1)] : [add, firstSeen, remove, missed, lastSeen];
+    // The final read proves the loss, but the first read without the element shows when it happened.
+    const firstWithout = reads.find(({ callMs }) => callMs > (lastSeen ?? add).returnMs);
+    const witness =
+      code === 'write-lost' ? [add, lastSeen, firstWithout, reads.at(-1)] : [add, firstSeen, remove, missed, lastSeen];
     return failed(code, `${shown(add.value)}${andMore(found.length)} ${what}`, witness, String(add.value));
   };
   return {
