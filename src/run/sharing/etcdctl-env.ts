@@ -65,10 +65,13 @@ export function keptEtcdctlEnv(env: EnvironmentVariables, isSetByEntry: boolean)
   };
 }
 
+/** Scenarios build the environment of their commands for each variable that they look up. */
+let shims: string | null = null;
+
 /** Returns a PATH that begins with the shim, or null if no temporary folder can hold programs. */
 export function pathWithEtcdctl(path: string): string | null {
   const bundled = bundledFolders();
-  const shims = installShims({ etcdctl: scriptFor(bundled.ok ? `${bundled.value.last}/etcdctl` : 'etcdctl') });
+  shims ??= installShims({ etcdctl: scriptFor(bundled.ok ? `${bundled.value.last}/etcdctl` : 'etcdctl') });
   return shims === null ? null : withShims(shims, path);
 }
 
