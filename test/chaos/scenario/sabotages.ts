@@ -44,6 +44,8 @@ const checks = {
   timeout: ['http: /hang, timeout: 100ms', /within 0.1 s/],
 } as const;
 
+/** The isolated member lags at once, and fails its ready check a little later. */
+const isolatedLag = /has applied|not running and ready/;
 const plantedHistory = test('chaos/history/check', 'is found and named: %s, when %s');
 const missedState = test('chaos/runner/steps/sequence', 'is inconclusive if %s is never reached');
 const failovers = 'chaos/runner/clusters/failovers';
@@ -100,9 +102,9 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
 
   'step.wait=leader': wait('leader', /no leader/, 'leaderless'),
   'step.wait=new-leader': wait('new-leader', /as before/),
-  'step.wait=caught-up': wait('caught-up', /has applied/),
+  'step.wait=caught-up': wait('caught-up', isolatedLag),
   'step.wait=healed': wait('healed', /still active/),
-  'step.wait=recovered': wait('recovered', /has applied/),
+  'step.wait=recovered': wait('recovered', isolatedLag),
   'step.wait=A is leader': wait('a is leader', /is paused/, 'leaderless'),
   'step.wait=A is candidate': wait('b is candidate', /is follower/),
   'step.wait=A is follower': wait('b is follower', /no role/, 'leaderless'),

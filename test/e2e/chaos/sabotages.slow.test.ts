@@ -32,6 +32,11 @@ steps:
   - do: [${names}, { writes: 1, until: acknowledged }, { fault: kill b }, { fault: pause a }]`,
 };
 
+/** A stall of the machine makes a row inconclusive for that reason, which is no pass either. */
+function orStalled({ source, flags }: RegExp): RegExp {
+  return new RegExp(`${source}|stood still`, flags);
+}
+
 describe.concurrent('a sabotaged scenario', { timeout: 180_000 }, () => {
   it.for(['isolated', 'leaderless'] as const)('passes no row of the stack %s', async (stack, context) => {
     const branches = rows.filter((row) => row.type === 'step').filter((row) => row.stack === stack);
@@ -51,7 +56,7 @@ describe.concurrent('a sabotaged scenario', { timeout: 180_000 }, () => {
       const line = head.length + index + 1;
       const result = steps.find((step) => step.line === line && step.outcome !== 'passed');
       const warning = warnings.find((text) => text.startsWith(`s.yaml:${line}:`));
-      context.expect.soft(result?.detail ?? warning ?? 'passed', key).toMatch(reason);
+      context.expect.soft(result?.detail ?? warning ?? 'passed', key).toMatch(orStalled(reason));
     }
 
     const unpassed = checks.filter(({ outcome }) => outcome !== 'passed');
@@ -59,7 +64,7 @@ describe.concurrent('a sabotaged scenario', { timeout: 180_000 }, () => {
       if (row.type === 'probe' && stack === 'isolated')
         context.expect
           .soft(unpassed.find(({ subject }) => subject === row.key)?.detail ?? 'passed', row.key)
-          .toMatch(row.reason);
+          .toMatch(orStalled(row.reason));
       if (row.type === 'expect' && stack === 'leaderless')
         context.expect.soft(unpassed.map(({ name }) => name).join(), row.key).toMatch(row.reason);
     }

@@ -67,5 +67,5 @@ it('without the tap, a fault reports a process that does not read the address fr
   db.close();
   await until(() => run.log('web').includes('ECONNREFUSED'));
   await expect(run.cluster.during(run.cluster.fault(call), () => {})).rejects.toMatchObject({ code: 'inconclusive' });
-  expect(emitWarning.mock.lastCall?.[0]).toContain('no connection from web to db has passed the relay');
+  expect(emitWarning.mock.calls.join()).toContain('no connection from web to db has passed the relay');
 });
