@@ -66,6 +66,7 @@ processes:
       restart: { initialMs: 1_000, maxRestarts: 3 },
       stopSignal: 'SIGINT',
       signalChildren: null,
+      shareData: null,
       graceMs: null,
       host: null,
       env: { LOG: 'debug', LEVEL: '3', ON: 'true' },
@@ -155,7 +156,7 @@ processes:
     ['processes:\n  web: {ready: {prot: 80}}', '2:17: web.ready: unknown key prot'],
     [
       'processes:\n  web:\n    retsart: always',
-      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, signalChildren, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, observeContainers, tty, etcd, dependsOn, replicas, host, port, ports)',
+      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, signalChildren, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, shareData, observeContainers, tty, etcd, dependsOn, replicas, host, port, ports)',
     ],
     [
       'proceses: {}',
@@ -195,7 +196,7 @@ processes:
     ['processes:\n  web:\n', '2:3: web: expected settings, as in { restart: on-failure }'],
     [
       'defaults: {dependsOn: [web]}',
-      '1:12: defaults: unknown key dependsOn (known are ready, restart, stopSignal, signalChildren, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, observeContainers, tty, etcd, ports)',
+      '1:12: defaults: unknown key dependsOn (known are ready, restart, stopSignal, signalChildren, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, notData, shareData, observeContainers, tty, etcd, ports)',
     ],
     ['processes:\n  web: {\n', '3:1: Flow map in block collection must be sufficiently indented and end with a }'],
     [
@@ -274,6 +275,7 @@ processes:
       'ready',
       'replicas',
       'restart',
+      'shareData',
       'signalChildren',
       'stop',
       'stopSignal',
