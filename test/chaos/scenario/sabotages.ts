@@ -132,7 +132,7 @@ export const sabotages: Readonly<Record<string, Sabotage>> = {
   'probe.needs': test('chaos/runner/probes/fairness', '{ %s } is excused by %s: %s'),
 
   'expect.majority=accepts': step('wait: 1ms, expect: { majority: accepts }', /expected majority/, 'leaderless'),
-  'expect.majority=refuses': stepExpect('majority: refuses', /expected majority/),
+  'expect.majority=refuses': test('chaos/runner/expect/answers', 'of a refusal fails for a healthy majority'),
   'expect.minority=accepts': stepExpect('minority: accepts', /expected minority/),
   'expect.minority=refuses': test(
     'chaos/runner/expect/answers',

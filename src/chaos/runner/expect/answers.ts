@@ -88,12 +88,17 @@ async function checkSide(
       const problem =
         endpoint === undefined
           ? null
-          : await ask(name, new MemberWrites(endpoint, prefix + probeKey, done.signal, context.clock), {
-              endMs,
-              signal: done.signal,
-              failures,
-              clock: context.clock,
-            });
+          : await ask(
+              name,
+              new MemberWrites(endpoint, prefix + probeKey, done.signal, context.clock),
+              {
+                endMs,
+                signal: done.signal,
+                failures,
+                clock: context.clock,
+              },
+              context.stalls,
+            );
       if (problem === null) agreeing.add(name);
       if (agreeing.size >= enough) stop();
       return problem;
@@ -223,9 +228,22 @@ async function untilMet(
   }
 }
 
-async function checkRefusal(name: string, writes: MemberWrites, { endMs }: Attempts): Promise<Problem> {
+/** A write that times out counts as refused. A stall of the machine has that effect too, so such a write is repeated. */
+async function checkRefusal(name: string, writes: MemberWrites, attempts: Attempts, stalls: Stalls): Promise<Problem> {
+  const { endMs, clock, signal } = attempts;
+  const fromMs = clock.monotonicMs();
   const refuses = await writes.refuses(endMs - marginMs);
   if (!refuses.ok) return { outcome: 'inconclusive', text: refuses.error };
+
+  const toMs = clock.monotonicMs();
+  if (refuses.value && !signal.aborted && stalls.explain({ fromMs, toMs })) {
+    if (endMs - toMs > requestTimeoutMs) return checkRefusal(name, writes, attempts, stalls);
+    if (stalls.within({ fromMs, toMs }) >= harmfulStallMs)
+      return {
+        outcome: 'inconclusive',
+        text: `the machine stood still during the write to ${name}: run again when it is less busy`,
+      };
+  }
   return refuses.value
     ? null
     : { outcome: 'failed', text: `${name} has acknowledged a write that it should have refused` };

@@ -79,6 +79,20 @@ describe('an expectation during a fault', () => {
     expect(result).toMatchObject({ outcome: 'failed', detail: expect.stringContaining('etcd1 accepts no writes: ') });
   });
 
+  it('of a refusal fails for a healthy majority, also if a stall has made the first write time out', async () => {
+    let writes = 0;
+    const server = await grpcServer((stream) => {
+      writes++;
+      if (writes > 1) answerWith(stream, '/etcdserverpb.KV/Put', {});
+    });
+    onTestFinished(() => void server.close());
+    const stage = stageWith(server.url);
+    vi.spyOn(stage.stalls, 'within').mockImplementation(({ fromMs, toMs }) => toMs - fromMs);
+
+    const [result] = await checkAnswers({ ...nothing, majority: 'refuses' }, stage, clockMs() + 60_000);
+    expect(result).toMatchObject({ outcome: 'failed', detail: expect.stringContaining('should have refused') });
+  });
+
   it('is met by a quorum if the others reach the leader only through it', async () => {
     const accepting = await grpcServer((stream) => answerWith(stream, '/etcdserverpb.KV/Put', {}));
     const refusing = await grpcServer((stream) => fail(stream, statusCode.unavailable, 'etcdserver: no leader'));
