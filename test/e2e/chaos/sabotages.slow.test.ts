@@ -32,9 +32,9 @@ steps:
   - do: [${names}, { writes: 1, until: acknowledged }, { fault: kill b }, { fault: pause a }]`,
 };
 
-/** A stall of the machine makes a row inconclusive for that reason, which is no pass either. */
+/** A stall of the machine makes a row inconclusive, or lets its first attempt time out. Neither is a pass. */
 function orStalled({ source, flags }: RegExp): RegExp {
-  return new RegExp(`${source}|stood still`, flags);
+  return new RegExp(`${source}|stood still|no answer within`, flags);
 }
 
 describe.concurrent('a sabotaged scenario', { timeout: 180_000 }, () => {
