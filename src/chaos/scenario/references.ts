@@ -255,7 +255,7 @@ function* resumeWarnings({ setup, steps }: Scenario): Generator<Complaint> {
   }
 }
 
-/** Ids are known only at run time, so this finds only words that are no id, and scenarios without any fault. */
+/** Ids are known only at run time, so this finds only words that are not ids, and scenarios without any fault. */
 function* healComplaints({ setup, steps }: Scenario): Generator<Complaint> {
   const leaves = leavesOf([...setup, ...steps]);
   const mayInject = leaves.some(

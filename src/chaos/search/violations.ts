@@ -3,7 +3,7 @@
  *
  * The lab records each run here, whatever the run was for. Code that shows a failure to the user marks its run as
  * reported. A failure that is left over prevents a pass, so a new kind of run cannot lose a violation. For example, the
- * run that lists file calls is no trial, and nothing repeats it. If it loses a write, the search is inconclusive.
+ * run that lists file calls is not a trial, and nothing repeats it. If it loses a write, the search is inconclusive.
  */
 import type { Purpose, Ran } from './lab.ts';
 import type { Finding } from './result.ts';

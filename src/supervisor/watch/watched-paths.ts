@@ -155,7 +155,7 @@ export class WatchedPaths {
     let shared = this.#resolved(dirname(link));
     if (target === null || shared === null) return false;
 
-    // The link counts, so the folders that it shares with its target are no reason to ignore the target.
+    // The link counts, so the folders that it shares with its target are not a reason to ignore the target.
     while (within(shared, target) === null) shared = dirname(shared);
     const whole = this.#wholeFolders.get(shared) ?? globOf(shared, '.');
     this.#wholeFolders.set(shared, whole);

@@ -277,7 +277,7 @@ async function untilPassed(
   });
   const title = { kind: check.type === 'exec' ? 'command' : check.type, subject: targetOf(check) } as const;
   const report = failures.excuse(failures.resultOf(title, problem, text), context.stalls);
-  // A wrong response is no lack of progress.
+  // A wrong response is not a lack of progress.
   return report.failure?.type === 'unavailable' ? context.faults.timeline.excuseUnverifiedCut(report) : report;
 }
 

@@ -9,7 +9,7 @@
  *
  *   active faults     probe is excused   kv is lost   reason
  *   kill a            no                 no           b and c are a quorum
- *   kill a, pause b   yes                yes          c is no quorum, and web depends on kv
+ *   kill a, pause b   yes                yes          c is not a quorum, and web depends on kv
  *   kill web          yes                no           the probe's own process is down
  *   rolling restart   no                 no           only one member of kv is down at a time
  *   remove a          yes                yes          the quorum of a declared cluster is unknown during the change
