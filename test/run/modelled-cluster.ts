@@ -125,8 +125,8 @@ export class ModelledRun {
     return finishChanges(this.#tools, (name, isLearnerFirst) => this.replace(name, isLearnerFirst), this.#never);
   }
 
-  replace(target: string, isLearnerFirst: boolean): Promise<Result<unknown, string>> {
-    const steps = stepsOf({ type: 'replace', target, isLearnerFirst, isForced: true }, this.#tools);
+  replace(target: string, isLearnerFirst: boolean, learnerMs?: number): Promise<Result<unknown, string>> {
+    const steps = stepsOf({ type: 'replace', target, isLearnerFirst, isForced: true, learnerMs }, this.#tools);
     return steps.begin(this.#never).catch((error: unknown) => err(String(error)));
   }
 

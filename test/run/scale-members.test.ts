@@ -232,3 +232,24 @@ it.each([true, false])(
     expectWhole(cluster, 3);
   },
 );
+
+it('a learner that takes 5 s to join is promoted 11 s after its start with --promote-after 6s', async () => {
+  const cluster = clusterOf(3);
+  const run = new ModelledRun(cluster);
+  const join = cluster.join.bind(cluster);
+  let startedMs = Number.NaN;
+  let promotedMs = Number.NaN;
+  vi.spyOn(cluster, 'join').mockImplementation((name, entry) => {
+    startedMs = performance.now();
+    join(name, entry);
+    entry.name = '';
+    setTimeout(() => Object.assign(entry, { name }), 5_000);
+  });
+  vi.spyOn(cluster, 'promote').mockImplementation((entry) => {
+    promotedMs = performance.now();
+    entry.isLearner = false;
+  });
+
+  expect(await finished(run.replace('etcd1', true, 6_000), 100)).toMatchObject({ ok: true });
+  expect(promotedMs - startedMs).toBeGreaterThanOrEqual(11_000);
+});

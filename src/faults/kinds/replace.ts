@@ -8,6 +8,7 @@ import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
+import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { rpcErrors } from '../../etcd/grpc/status.ts';
 import { dropFaultNote, hasToBeReplaced, replaceData, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
 import { awaitOtherVoters } from '../etcd/absent-voters.ts';
@@ -33,7 +34,7 @@ interface ReplaceCommand extends CommandOn<'replace'> {
   readonly isForced: boolean;
   /** The new member has other ports for clients and peers. Absent if not, because earlier releases refuse the field. */
   readonly hasNewAddress?: boolean | undefined;
-  /** How long the new member runs as a learner before it is promoted. Absent if that happens at once. */
+  /** How long the new member stays a learner after it has joined. Absent if that happens at once. */
   readonly learnerMs?: number | undefined;
 }
 
@@ -180,6 +181,7 @@ async function replaceMember(
     await replaceData(dataDir, addition);
     const started = await startNewMember(target, tools, signal);
     if (!started.ok) return started;
+    if (learnerMs > 0) await untilJoined(client, ownMember(target, tools).peerUrl, signal);
     await pause(learnerMs, signal);
     signal.throwIfAborted();
     if (isLearnerFirst)
@@ -192,6 +194,15 @@ async function replaceMember(
   } finally {
     client.close();
   }
+}
+
+/** Clients find a new member only once it has published its name and client URLs, which may take seconds after its start. */
+async function untilJoined(client: EtcdClient, peerUrl: string, signal: AbortSignal): Promise<void> {
+  const hasJoined = async () => {
+    const found = await memberAt(client, peerUrl, false);
+    return found.ok && found.value?.name !== '';
+  };
+  await pollUntil(hasJoined, { timeoutMs: startTimeoutMs, signal });
 }
 
 /** Says what to do if the others do not accept a new member, because they have no quorum, for example. */
