@@ -1,7 +1,7 @@
 /** Asks the kernel whether an address is in use. Only the kernel knows which addresses exclude each other. */
 import { connect, createServer } from 'node:net';
 import { errnoCode } from '../go/errno.ts';
-import { tcpListeners } from './proc.ts';
+import { tcpListeners } from './proc-net.ts';
 
 /** A local connection that is still pending after this time has met a full backlog, or in WSL a closed port. */
 const connectMs = 1_000;

@@ -17,15 +17,12 @@ import {
   liveTaskOf,
   numbersIn,
   openFile,
-  parseHost,
   pipesOf,
   readProc,
   readStatus,
-  tcpListeners,
-  tcpSockets,
-  udpSockets,
   writableFilesOf,
 } from './proc.ts';
+import { listeningAmong, parseHost, tcpListeners, tcpSockets, udpSockets } from './proc-net.ts';
 
 /** Each call reads the kernel's present state, so one object serves every poll. */
 const table: ProcessTable & EnvironmentTable = {
@@ -63,10 +60,7 @@ export const linux: System = {
   // Where there is no such namespace, nothing can be claimed.
   claimPort: (port) => claimName(`clusterctl-port-${port}`).catch(() => async () => {}),
   listenError: bindError,
-  async listening(ports) {
-    const taken = new Set(tcpSockets('listening').map(({ localPort }) => localPort));
-    return ports.filter((port) => taken.has(port));
-  },
+  listening: async (ports) => listeningAmong(ports),
   async listeners() {
     const all = await tcpListeners();
     const byFile = new Map(all?.map((listener) => [listener.id, listener]));

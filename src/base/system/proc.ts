@@ -1,29 +1,15 @@
 /** Reads proc(5). An unreadable file counts as empty, since its process may have exited or belong to another user. */
 
-import {
-  closeSync,
-  constants,
-  createReadStream,
-  lstatSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  readlinkSync,
-  realpathSync,
-  statSync,
-} from 'node:fs';
-import { SocketAddress } from 'node:net';
+import { closeSync, constants, lstatSync, openSync, readdirSync, readlinkSync, readSync, statSync } from 'node:fs';
 import { errnoCode } from '../go/errno.ts';
 import { tryOr } from '../try-or.ts';
-import type { Listener, PipeEnd, ProcessStatus } from './api.ts';
+import type { PipeEnd, ProcessStatus } from './api.ts';
 
 /** Linux reports CPU time in hundredths of a second, whatever its clock. */
 const ticksPerSecond = 100;
 /** See "Group-stop" in ptrace(2). */
 const ptraceEventStop = 128;
 const sigtrap = 5;
-/** The kernel's numbers for the states of TCP sockets. */
-const socketStates = { established: '01', connecting: '02', listening: '0A' } as const;
 /** The permissions of a descriptor's link show how its file was opened. */
 const linkAccess: Readonly<Record<number, PipeEnd['access']>> = {
   [constants.S_IRUSR]: 'read',
@@ -31,20 +17,32 @@ const linkAccess: Readonly<Record<number, PipeEnd['access']>> = {
 };
 /** Shells use no higher descriptor, whereas a server may have thousands. */
 const shellDescriptorMax = 255;
-
-interface InetSocket {
-  /** What a descriptor of the socket refers to, such as `socket:[42]`. */
-  readonly file: string;
-  /** The host and the port, in the kernel's notation. */
-  readonly local: string;
-  readonly remote: string;
-  readonly localPort: number;
-  readonly remotePort: number;
-}
+/** All reads share it. Files in /proc have no size, so `readFileSync` would allocate 64 KiB for each read. */
+const readBuffer = Buffer.allocUnsafeSlow(16 * 1024);
 
 /** Returns a file below /proc, in which each character is a byte, or null if it cannot be read. */
 export function readProc(path: string): string | null {
-  return tryOr(() => readFileSync(`/proc/${path}`, 'latin1'), null);
+  let text = '';
+  const isRead = readPieces(path, readBuffer.length, (piece) => {
+    text += piece;
+    return 'continue';
+  });
+  return isRead ? text : null;
+}
+
+/** Passes a file below /proc to `onPiece`, in pieces of at most `pieceBytes`. Returns false if it cannot be read. */
+export function readPieces(path: string, pieceBytes: number, onPiece: (piece: string) => 'continue' | 'stop'): boolean {
+  const descriptor = tryOr(() => openSync(`/proc/${path}`, 'r'), null);
+  if (descriptor === null) return false;
+  try {
+    for (;;) {
+      const bytes = tryOr(() => readSync(descriptor, readBuffer, 0, pieceBytes, null), null);
+      if (bytes === null) return false;
+      if (bytes === 0 || onPiece(readBuffer.toString('latin1', 0, bytes)) === 'stop') return true;
+    }
+  } finally {
+    closeSync(descriptor);
+  }
 }
 
 /** Returns the entries of a folder below /proc that are numbers. */
@@ -142,77 +140,4 @@ export function parseStat(text: string): ProcessStatus | null {
     startedAt: field(22),
     cpuSeconds: (Number(field(14)) + Number(field(15))) / ticksPerSecond,
   };
-}
-
-/** Returns the TCP sockets of this machine, or those that are in a state. Takes some milliseconds. */
-export function tcpSockets(state?: keyof typeof socketStates): InetSocket[] {
-  return inetSockets('tcp', state && socketStates[state]);
-}
-
-export function udpSockets(): InetSocket[] {
-  return inetSockets('udp');
-}
-
-/** Resolves to null if /proc has no socket tables. */
-export async function tcpListeners(): Promise<Listener[] | null> {
-  const read = (name: string) => readListenerRows(name).catch(() => '');
-  const tables = await Promise.all(['tcp', 'tcp6'].map(read));
-  if (tables.every((table) => table === '')) return null;
-  return tables
-    .flatMap((table) => parseSockets(table, socketStates.listening))
-    .map(({ file, local, localPort }) => ({ id: file, host: parseHost(local), port: localPort }));
-}
-
-/**
- * Reads a TCP table up to its first socket in TIME_WAIT, of which a workload leaves tens of thousands. Linux lists the
- * listeners first. Sandboxes that imitate it may not, but they omit those sockets.
- */
-async function readListenerRows(name: string): Promise<string> {
-  let table = '';
-  for await (const rows of createReadStream(`/proc/net/${name}`, { encoding: 'latin1' })) {
-    table += rows;
-    if (/:\w{4} 06 /.test(rows)) break;
-  }
-  return table;
-}
-
-/** The kernel prints an address as 32-bit words in the machine's byte order, such as `0100007F:1F90`. */
-export function parseHost(local: string): string {
-  const words = Uint32Array.from(local.match(/\w{8}/g) ?? [], (word) => Number.parseInt(word, 16));
-  const mappedIpv4Prefix = /^0{20}ffff/;
-  const hex = Buffer.from(words.buffer).toString('hex').replace(mappedIpv4Prefix, '');
-  if (/^0+$/.test(hex)) return '*';
-  if (hex.length === 8) return Buffer.from(hex, 'hex').join('.');
-  return new SocketAddress({ family: 'ipv6', address: hex.replace(/.{4}(?!$)/g, '$&:') }).address;
-}
-
-function inetSockets(protocol: string, state?: string): InetSocket[] {
-  return [`net/${protocol}`, `net/${protocol}6`].flatMap((table) => parseSockets(readProc(table) ?? '', state));
-}
-
-function parseSockets(table: string, state?: string): InetSocket[] {
-  const portOf = (address: string) => Number.parseInt(address.slice(-4), 16);
-  return table
-    .split('\n')
-    .slice(1, -1)
-    .filter((line) => state === undefined || line.includes(` ${state} `))
-    .flatMap((line) => {
-      const [, local = '', remote = '', found, , , , , , inode] = line.trim().split(/\s+/);
-      if (state !== undefined && found !== state) return [];
-      return { file: `socket:[${inode}]`, remote, local, localPort: portOf(local), remotePort: portOf(remote) };
-    });
-}
-
-/** Returns where these processes have bound unix sockets: real paths, and abstract names after an `@`. */
-export function unixPathsOf(pids: readonly number[]): Set<string> {
-  const owners = new Map(pids.flatMap((pid) => filesOf(pid).map((file) => [file, pid])));
-  const table = Buffer.from(readProc('net/unix') ?? '', 'latin1').toString();
-  const paths = [...table.matchAll(/^(?:\S+ +){6}(\d+) (.+)$/gm)].flatMap(([, inode, path = '']) => {
-    const pid = owners.get(`socket:[${inode}]`);
-    if (pid === undefined) return [];
-    // The table shows each NUL as an @, also those with which some programs fill the name.
-    if (path.startsWith('@')) return path.replace(/@+$/, '');
-    return tryOr(() => realpathSync.native(path.startsWith('/') ? path : `/proc/${pid}/cwd/${path}`), path);
-  });
-  return new Set(paths);
 }

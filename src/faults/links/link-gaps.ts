@@ -2,7 +2,8 @@
 
 import { basename } from 'node:path';
 import { plainText } from '../../base/plain-text.ts';
-import { filesOf, isHidden, udpSockets, unixPathsOf } from '../../base/system/proc.ts';
+import { filesOf, isHidden } from '../../base/system/proc.ts';
+import { udpSockets, unixPathsOf } from '../../base/system/proc-net.ts';
 import { system } from '../../base/system/system.ts';
 import { formatAddress, isLocalhost } from '../../supervisor/services/connection-string.ts';
 import { protocolAtPort } from '../../supervisor/services/protocols.ts';

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Server, type TcpNetConnectOpts } from 'node:net';
 import { SerialQueue } from '../../base/serial-queue.ts';
 import { onLoopback } from '../../base/system/loopback.ts';
-import { tcpSockets } from '../../base/system/proc.ts';
+import { tcpSockets } from '../../base/system/proc-net.ts';
 import { system } from '../../base/system/system.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { Address } from '../../supervisor/participant.ts';

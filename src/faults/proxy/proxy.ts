@@ -9,7 +9,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { pollUntil } from '../../base/poll-until.ts';
 import type { Random } from '../../base/ports.ts';
 import { ok, type Result } from '../../base/result.ts';
-import { tcpSockets } from '../../base/system/proc.ts';
+import { tcpSockets } from '../../base/system/proc-net.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import type { Participant } from '../../supervisor/participant.ts';
 import { type CallHooks, CallInterceptor } from '../calls/interceptor.ts';

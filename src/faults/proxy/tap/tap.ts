@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
-import { tcpSockets } from '../../../base/system/proc.ts';
+import { listeningAmong } from '../../../base/system/proc-net.ts';
 import { messageOf } from '../../../base/thrown.ts';
 import type { Address } from '../../../supervisor/participant.ts';
 import { connectionError, isOfThisMachine } from '../../../supervisor/services/network.ts';
@@ -95,9 +95,13 @@ export class Tap {
 
   /** Call this when the proxy has new rules. Resolves when they apply to datagrams too. */
   applyRules(rules: readonly LinkRule[]): Promise<void> {
-    const listening = new Set(
-      this.#listeners.size === 0 ? [] : tcpSockets('listening').map(({ localPort }) => localPort),
-    );
+    const dependsOnServer = ({ call }: Listener): boolean => {
+      const callRules = this.#proxy.rulesOf(call);
+      return isRefused(callRules, false) !== isRefused(callRules, true);
+    };
+    // An election changes the rules every few milliseconds, and the tables of sockets are slow to read.
+    const ports = [...this.#listeners.values()].filter(dependsOnServer).map(({ address }) => address.port);
+    const listening = new Set(listeningAmong(ports));
     // A connection attempt blocked by a cut does not query the tap again, so only a closed port can refuse it.
     for (const [key, { call, address, server }] of this.#listeners) {
       if (!server.listening || !isRefused(this.#proxy.rulesOf(call), listening.has(address.port))) continue;
