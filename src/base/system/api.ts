@@ -116,8 +116,11 @@ export interface PipeEnd {
 }
 
 export interface ProcessTable {
-  /** Empty only if the system does not tell, as in a sandbox. */
-  ids(): readonly number[];
+  /**
+   * Empty only if the system does not tell, as in a sandbox.
+   * With `since`, it may omit those that are older than the calling process and all of these, and so descend from none.
+   */
+  ids(since?: readonly number[]): readonly number[];
   /** Null as for `System.status`. */
   status(pid: number): ProcessStatus | null;
   children(pid: number): readonly number[];

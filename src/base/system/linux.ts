@@ -15,9 +15,9 @@ import {
   filesOf,
   holdPipe,
   liveTaskOf,
-  numbersIn,
   openFile,
   pipesOf,
+  processIds,
   readProc,
   readStatus,
   writableFilesOf,
@@ -26,7 +26,7 @@ import { listeningAmong, parseHost, tcpListeners, tcpSockets, udpSockets } from 
 
 /** Each call reads the kernel's present state, so one object serves every poll. */
 const table: ProcessTable & EnvironmentTable = {
-  ids: () => numbersIn(''),
+  ids: processIds,
   status: readStatus,
   children: (pid) => readProc(`${pid}/task/${pid}/children`)?.match(/\d+/g)?.map(Number) ?? [],
   residentBytes: (pid) => Number(/^VmRSS:\s+(\d+) kB$/m.exec(readProc(`${pid}/status`) ?? '')?.[1] ?? 0) * 1024,

@@ -50,6 +50,27 @@ export function numbersIn(folder: string): number[] {
   return tryOr(() => readdirSync(`/proc/${folder}`).map(Number).filter(Number.isInteger), []);
 }
 
+/** See `ProcessTable.ids`. */
+export function processIds(since?: readonly number[]): number[] {
+  const ids = numbersIn('');
+  return since === undefined ? ids : startedSince(ids, [process.pid, ...since], (pid) => readProc(`${pid}/stat`));
+}
+
+/**
+ * Omits the processes that have started before all of `ancestors`, and so descend from none of them. A process stays
+ * if its start is unknown. No start is remembered between calls, because a new process may get the id of an old one.
+ */
+export function startedSince(
+  ids: readonly number[],
+  ancestors: readonly number[],
+  statOf: (pid: number) => string | null,
+): number[] {
+  const startOf = (pid: number): number => Number.parseInt(statFields(statOf(pid) ?? '')(22), 10);
+  // An ancestor that has exited may have been of any age. That makes this NaN, and nothing is less than NaN.
+  const firstStart = Math.min(...ancestors.map(startOf));
+  return ids.filter((pid) => !(startOf(pid) < firstStart));
+}
+
 export function openFile(pid: number, descriptor: number): string {
   return tryOr(() => readlinkSync(`/proc/${pid}/fd/${descriptor}`), '');
 }

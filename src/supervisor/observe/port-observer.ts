@@ -74,7 +74,7 @@ export class PortObserver {
     this.#processKey = keyOf(running);
     this.#socketKey = socketKey;
     if (listeners === null) return;
-    const treeOf = processTrees(await system.environments());
+    const treeOf = processTrees(await system.environments(), running);
     const owned = new Map(running.map(({ pid }) => [pid, treeOf(pid).flatMap((member) => listeners.of(member))]));
     const ownedIds = new Set([...owned.values()].flat().map(({ id }) => id));
     const entries = running.map((process) => {
@@ -103,8 +103,12 @@ function keyOf(running: readonly RunningProcess[]): string {
 }
 
 /** Returns a function that lists a process, the members of its process group, and the descendants of all these. */
-function processTrees(table: EnvironmentTable): (leader: number) => readonly number[] {
-  const processes = table.ids().map((pid) => ({ pid, status: table.status(pid) }));
+function processTrees(
+  table: EnvironmentTable,
+  running: readonly RunningProcess[],
+): (leader: number) => readonly number[] {
+  const ids = table.ids(running.map(({ pid }) => pid));
+  const processes = ids.map((pid) => ({ pid, status: table.status(pid) }));
   const children = groupBy(processes, ({ status }) => status?.parentId);
   const groups = groupBy(processes, ({ status }) => status?.groupId);
   return (leader) => {

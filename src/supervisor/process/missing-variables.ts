@@ -31,7 +31,7 @@ export function missingIn(
   program: (pid: number) => Pick<RunningProgram, 'command'>,
 ): readonly string[] {
   const all = new Map(
-    table.ids().flatMap((id) => {
+    table.ids([pid]).flatMap((id) => {
       const status = table.status(id);
       return status === null ? [] : [[id, status] as const];
     }),

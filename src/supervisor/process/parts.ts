@@ -15,7 +15,8 @@ export function partsOf(instance: RunningInstance, table: EnvironmentTable): Map
   const { groupId, launcherId, known } = instance;
   const all = new Map<number, ProcessStatus>();
   const children = new Map<number, number[]>();
-  for (const pid of table.ids()) {
+  // The process in a pid file may be older than the supervisor.
+  for (const pid of table.ids(known)) {
     const status = pid === process.pid ? null : table.status(pid);
     if (status === null || status.groupId === 0) continue; // the kernel's threads have no group
     all.set(pid, status);
@@ -39,8 +40,13 @@ export function partsOf(instance: RunningInstance, table: EnvironmentTable): Map
 /** Returns a table that reads nothing before it is used, and nothing twice, so that several searches can share it. */
 export function sharedTable(): EnvironmentTable {
   const table = remembered<void, EnvironmentTable>(() => system.environmentsNow());
+  const listings = new Map<string | undefined, readonly number[]>();
   return {
-    ids: remembered<void, readonly number[]>(() => table().ids()),
+    ids(since) {
+      const ids = listings.get(since?.join()) ?? table().ids(since);
+      listings.set(since?.join(), ids);
+      return ids;
+    },
     status: remembered((pid: number) => table().status(pid)),
     environment: remembered((pid: number) => table().environment(pid)),
   };

@@ -103,7 +103,8 @@ function taggedProcesses(
   const tags = new Set(requests.map((request) => request.tag));
   const byOutput = new Map(requests.flatMap(({ outputs, tag }) => outputs.map((output) => [output, tag])));
   const found = new Map<string, Found[]>();
-  for (const pid of table.ids()) {
+  // A tag and the outputs are inherited from this process.
+  for (const pid of table.ids([])) {
     const environment = pid === process.pid ? null : table.environment(pid);
     if (environment === null) continue;
     const carried = tagsInEnvironment(environment);
@@ -146,7 +147,7 @@ function membersOf(
   table: Pick<EnvironmentTable, 'ids' | 'status'>,
   groupId: number,
 ): ReadonlyMap<number, ProcessStatus> | null {
-  const ids = table.ids();
+  const ids = table.ids([groupId]);
   const members = new Map<number, ProcessStatus>();
   for (const pid of ids) {
     const status = pid === process.pid ? null : table.status(pid);

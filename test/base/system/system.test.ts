@@ -31,6 +31,13 @@ async function listener(host: string) {
 }
 
 describe('a process', () => {
+  it('is listed among the descendants of the caller, or of an older process', async () => {
+    const { pid, said: child } = await started('sleep 60 & echo $!; wait');
+    const table = await system.environments();
+    expect(table.ids([])).toEqual(expect.arrayContaining([process.pid, pid, child]));
+    expect(table.ids([process.ppid])).toContain(process.ppid);
+  });
+
   it('has a parent, a group, children and memory, can be suspended, and has no status after it exits', async () => {
     const { pid, said: child } = await started('sleep 60 & echo $!; wait');
     const status = system.status(pid);
