@@ -11,8 +11,9 @@
 // - THIRD-PARTY-LICENSES.txt has the licences of all bundled packages.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { chmod, copyFile, mkdir, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { chmod, copyFile, mkdir, mkdtemp, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -57,7 +58,10 @@ const late = {
   init: 'src/cli/init/set-up.ts',
   'load-dashboard': 'src/cli/load-dashboard.ts',
 };
+/** Every trial of a search loads these, so a launcher runs them with compiled code. They cannot import ES modules. */
+const cachedLate = ['chaos', 'config', 'yaml', 'execa'];
 const dashboard = 'src/ui/open.ts';
+const handover = './src/base/launch/handover.ts';
 /** Modules of Node that many runs never use. Each takes milliseconds to load, so that happens at the first use of what they export. */
 const lateBuiltins = /^node:(?:crypto|dns\/promises|https|tls|worker_threads)$/;
 /** How long a program may run during the build. */
@@ -67,7 +71,10 @@ const loadLate = {
   setup({ onResolve, onLoad }) {
     // Uses require(), because the first import() of a process takes three times as long: it starts Node's loader of ES modules.
     onLoad({ filter: /.*/, namespace: 'late' }, ({ path }) => ({
-      contents: `module.exports = require('./${path}.js');`,
+      contents: cachedLate.includes(path)
+        ? `module.exports = require('${handover}').launch().loadCached?.('${path}') ?? require('./${path}.js');`
+        : `module.exports = require('./${path}.js');`,
+      resolveDir: root,
     }));
     // This package is a single function, which our own code rarely calls. The first call loads it.
     onLoad({ filter: /^string-width$/, namespace: 'called' }, ({ path }) => ({
@@ -84,7 +91,9 @@ const loadLate = {
     onResolve({ filter: /^string-width$/ }, ({ importer, path }) =>
       importer.startsWith(join(root, 'src')) ? { path, namespace: 'called' } : undefined,
     );
-    onResolve({ filter: /.*/, namespace: 'late' }, ({ path }) => ({ path, external: true }));
+    onResolve({ filter: /.*/, namespace: 'late' }, ({ path }) =>
+      path === handover ? undefined : { path, external: true },
+    );
     onResolve({ filter: /^(?:yaml|execa)$/ }, ({ kind, path }) =>
       kind === 'entry-point' ? undefined : { path, namespace: 'late' },
     );
@@ -137,13 +146,19 @@ const common = {
   },
   logLevel: 'warning',
 };
+// import() needs a callback that functions from the code cache have lost, so it is compiled to require().
+const cached = { ...common, supported: { 'dynamic-import': false } };
+// Node prints the source line of an uncaught error before its message.
+const lineLimit = 200;
+const lateEntries = (isCached) =>
+  Object.fromEntries(Object.entries(late).filter(([name]) => cachedLate.includes(name) === isCached));
 const library = await build({
   ...common,
-  // Node prints the source line of an uncaught error before its message.
-  lineLimit: 200,
-  entryPoints: { index: 'src/library/start-cluster.ts', ...late },
+  lineLimit,
+  entryPoints: { index: 'src/library/start-cluster.ts', ...lateEntries(false) },
   plugins: [loadLate, withoutAjv],
 });
+const trial = await build({ ...cached, lineLimit, entryPoints: lateEntries(true), plugins: [loadLate] });
 const screen = await build({
   ...common,
   entryPoints: { dashboard },
@@ -156,8 +171,6 @@ const screen = await build({
   plugins: [loadLate, withoutDevtools],
   banner: { js: "import { createRequire } from 'node:module';const require = createRequire(import.meta.url);" },
 });
-// import() needs a callback that functions from the code cache have lost, so it is compiled to require().
-const cached = { ...common, supported: { 'dynamic-import': false } };
 const command = await build({
   ...cached,
   entryPoints: {
@@ -189,7 +202,7 @@ const member = await build({
 });
 await writeFile(join(dist, 'index.d.ts'), await declarations());
 await writeFile(join(dist, 'package.json'), '{"type":"commonjs"}\n');
-const metafiles = [library, screen, command, tools, member].map(({ metafile }) => metafile);
+const metafiles = [library, trial, screen, command, tools, member].map(({ metafile }) => metafile);
 await writeFile(join(dist, 'THIRD-PARTY-LICENSES.txt'), await licencesOf(root, metafiles));
 
 for (const shim of ['path-first/etcd', 'shims/etcd', 'shims/etcdctl', 'shims/etcdutl']) {
@@ -202,12 +215,6 @@ for (const folder of ['proxy/tap', 'disk'].map((name) => join(root, 'src', 'faul
 }
 const programs = ['clusterctl', 'host', 'member-host', 'etcd', 'etcdctl', 'etcdutl'];
 await writeLaunchers(dist, programs);
-for (const program of programs) {
-  // esbuild escapes other characters everywhere but in regular expressions.
-  const [, found] = /([^\0-\x7f].{0,20})/.exec(await readFile(join(dist, `${program}.bundle.js`), 'utf8')) ?? [];
-  if (found !== undefined)
-    throw new Error(`${program} has characters that its launcher misreads: write ${found} as \\u…`);
-}
 // Each program writes down what V8 compiles while it does its usual work. For member and host, that is a cluster of three, from its start to
 // its end. The cache is that of whichever member ends last, so each of them leads once, and answers etcdctl.
 const cluster = `
@@ -224,19 +231,31 @@ const cluster = `
     await cluster.reset();
     await cluster.close();
   });`;
+// The scenario in scripts/warm-up does what a trial of a search does.
+const scratch = await mkdtemp(join(tmpdir(), 'clusterctl-build-'));
 const warmUps = [
+  [
+    join(dist, 'clusterctl.js'),
+    'chaos',
+    'run',
+    join(root, 'scripts', 'warm-up', 'scenario.yaml'),
+    '--report',
+    join(scratch, 'report'),
+  ],
   ['-e', cluster],
   [join(dist, 'clusterctl.js'), 'test', '--members', '1', 'true'],
   [join(dist, 'etcdutl.js'), 'version'],
 ];
 for (const args of warmUps) {
-  const options = { env: { ...process.env, CLUSTERCTL_WRITE_CODE_CACHE: '1' }, timeout: warmUpMs };
+  const env = { ...process.env, CLUSTERCTL_WRITE_CODE_CACHE: '1', WARM_UP_NODE: process.execPath };
+  const options = { env, timeout: warmUpMs };
   await promisify(execFile)(process.execPath, args, options).catch((error) => {
     console.warn(
       `The programs work, but start more slowly, because they could not be run during the build: ${error.message}`,
     );
   });
 }
+await rm(scratch, { recursive: true });
 await writeFile(join(dist, '.built'), '');
 if (elsewhere === undefined) await swapIn();
 

@@ -20,7 +20,7 @@ export async function buildPrograms(node, work) {
     XDG_CACHE_HOME: join(work, 'cache'),
   };
   run(node, [join(root, 'scripts', 'build.mjs'), dist], { env: { ...env, NODE_OPTIONS: '' } });
-  const cold = programs.find((program) => !existsSync(join(dist, `${program}.cache`)));
+  const cold = [...programs, 'chaos'].find((program) => !existsSync(join(dist, `${program}.cache`)));
   if (cold !== undefined) throw new Error(`${cold} could not be run during the build: npm run build says why`);
   if (process.platform === 'linux') compileHelpers(dist, process.arch, () => ['cc']);
   const starters = join(root, 'src', 'base', 'launch', 'executable');

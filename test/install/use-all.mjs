@@ -22,4 +22,6 @@ await (await startCluster({ processes: false })).close();
 assert.match(clusterctl('test', '--members', '1', 'clusterctl status --cluster'), /^etcd1 +leader /m);
 
 const cached = readdirSync(join(process.env.XDG_CACHE_HOME, 'clusterctl/code')).map((name) => name.split('-v')[0]);
-assert.deepEqual(cached.sort(), ['clusterctl', 'etcd', 'etcdctl', 'etcdutl', 'host', 'member-host']);
+const programs = ['clusterctl', 'etcd', 'etcdctl', 'etcdutl', 'host', 'member-host'];
+// The bundles that a program loads late have caches too.
+assert.deepEqual(cached.filter((name) => programs.includes(name)).sort(), programs);

@@ -17,7 +17,7 @@ import {
 } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 
-/** When the folder has more files, the oldest ones are removed. One Node needs up to six, which take 8 MB together. */
+/** When the folder has more files, the oldest ones are removed. One Node needs up to ten, which take 12 MB together. */
 export const cacheFilesMax = 40;
 
 export function cacheFolder(): string {

@@ -5,10 +5,11 @@
  * says whether the program had warmed up, and a CRC-32. That sum also covers the Node that wrote the file and the source, so it fits only
  * them. The build leaves a cache for its own Node beside the bundle. Any other Node writes one to the user's cache folder.
  */
+import { isAscii } from 'node:buffer';
 import { renameSync, statSync, writeFileSync } from 'node:fs';
 import { Script } from 'node:vm';
 import { crc32 } from '../crc32.ts';
-import { isPacked, readOwnFile } from '../own-files.ts';
+import { hasOwnFile, isPacked, readOwnFile } from '../own-files.ts';
 import { cacheFolder, readPrivateFile, writePrivateFile } from './cache-folder.ts';
 import { nodeFlags } from './debugger.ts';
 
@@ -38,13 +39,15 @@ export class CachedScript {
     // V8 rejects code that was compiled under other flags, so each set of them has its own file.
     const flags = nodeFlags().filter((flag) => !flag.startsWith('--inspect'));
     this.#name = `${program}-${process.version}-${crc32(JSON.stringify(flags), this.#key).toString(16)}`;
-    this.#builtFile = bundle.replace(/bundle\.js$/, 'cache');
+    this.#builtFile = bundle.replace(/(?:bundle\.)?js$/, 'cache');
     const cache =
       this.#read(() => readPrivateFile(cacheFolder(), this.#name)) ??
       this.#packed() ??
       this.#read(() => readOwnFile(this.#builtFile));
-    // The wrapper adds no line, so that stack traces stay right. esbuild writes nothing but ASCII, which is decoded faster as Latin-1.
-    const wrapped = `(function (exports, require, module, __filename, __dirname) {${source.toString('latin1')}\n})`;
+    // ASCII is decoded faster as Latin-1. esbuild escapes other characters everywhere but in regular expressions.
+    const text = source.toString(isAscii(source) ? 'latin1' : 'utf8');
+    // The wrapper adds no line, so that stack traces stay right.
+    const wrapped = `(function (exports, require, module, __filename, __dirname) {${text}\n})`;
     this.#script = new Script(wrapped, { filename: bundle, cachedData: cache?.code });
     if (cache === null || this.#script.cachedDataRejected === true) this.#kept = 'nothing';
     else this.#kept = cache.isWarm ? 'warm' : 'cold';
@@ -64,7 +67,8 @@ export class CachedScript {
 
   /** The single executable holds its Node, the source and their code, so they fit although the sum names the path of another Node. */
   #packed(): Cache | null {
-    return isPacked() ? { code: readOwnFile(this.#builtFile).subarray(0, -sumBytes - 1), isWarm: true } : null;
+    if (!isPacked() || !hasOwnFile(this.#builtFile)) return null;
+    return { code: readOwnFile(this.#builtFile).subarray(0, -sumBytes - 1), isWarm: true };
   }
 
   /** Returns null if the file cannot be read, is damaged, or is meant for another Node or source. */

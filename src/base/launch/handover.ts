@@ -5,6 +5,8 @@ export interface Launch {
   readonly ignoredSignals: readonly NodeJS.Signals[];
   /** Says that the program has done its usual work, so that the code compiled so far is worth keeping. Never throws. */
   warmedUp(): void;
+  /** Returns the exports of NAME.js, run with compiled code. The build writes the calls. Absent without a launcher. */
+  loadCached?(name: string): unknown;
 }
 
 const key = Symbol.for('clusterctl.launch');

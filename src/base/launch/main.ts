@@ -7,6 +7,7 @@ import { join, parse } from 'node:path';
 import { CachedScript } from './code-cache.ts';
 import { keepDebuggerClosed } from './debugger.ts';
 import { handOver } from './handover.ts';
+import { LateBundles } from './late-bundles.ts';
 import { passNodeOn } from './node.ts';
 import { ignoreSignals, inheritedIgnoredSignals } from './signals.ts';
 
@@ -35,7 +36,15 @@ nameProcess(program.endsWith('host') ? 'clusterctl-host' : program);
 
 const bundle = join(__dirname, `${program}.bundle.js`);
 const script = new CachedScript(bundle, program);
-handOver({ ignoredSignals, warmedUp: () => script.warmedUp() });
+const late = new LateBundles(__dirname, require);
+handOver({
+  ignoredSignals,
+  warmedUp() {
+    script.warmedUp();
+    late.warmedUp();
+  },
+  loadCached: (name) => late.load(name),
+});
 script.run()(exports, require, module, bundle, __dirname);
 
 /**

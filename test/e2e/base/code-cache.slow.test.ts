@@ -66,6 +66,31 @@ it.each(['clusterctl', 'host', 'etcd', 'etcdctl', 'etcdutl'])(
   },
 );
 
+describe('the bundles that are loaded late', () => {
+  const scenario = resolve(dist, '../scripts/warm-up/scenario.yaml');
+  /** Resolves to the origins of clusterctl, chaos, yaml and config. */
+  async function origins(pose: object): Promise<string> {
+    const words = ['chaos', 'lint', scenario];
+    const { exitCode, stderr } = await start(join(dist, 'clusterctl.js'), words, pose, { WARM_UP_NODE: 'node' });
+    expect(exitCode).toBe(0);
+    return stderr;
+  }
+
+  it('start from the code of the build, and write none', async () => {
+    expect(await origins({})).toBe('cache'.repeat(4));
+    expect(readdirSync(folder)).not.toContain('home');
+  });
+
+  it('get caches of their own from another Node', async () => {
+    expect([await origins(otherNode), await origins(otherNode)]).toEqual(['source'.repeat(4), 'cache'.repeat(4)]);
+  });
+});
+
+it('runs a bundle that is not ASCII', async () => {
+  writeFileSync(join(folder, 'etcdctl.bundle.js'), 'console.log(/✗/.source)');
+  expect((await start(join(folder, 'etcdctl.js'), [], {})).stdout).toBe('✗');
+});
+
 it('tells an old Node which version it needs', async () => {
   const { exitCode, stderr } = await start(join(dist, 'etcd.js'), [], { versions: { node: '20.18.3' } });
   expect([exitCode, stderr]).toEqual([1, `etcd: needs Node 20.19 or newer, this is 20.18.3 (${process.execPath})`]);
