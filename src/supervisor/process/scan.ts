@@ -139,15 +139,16 @@ export function carriersOf(instance: Instance, table: EnvironmentTable): readonl
 
 /** Returns whether any process of a group is suspended. False if the system does not tell. */
 export function isGroupPartlySuspended(groupId: number): boolean {
-  return [...(membersOf(system.processes(), groupId)?.values() ?? [])].some((one) => one.isSuspended);
+  return [...(membersOf(system.processes(), groupId, [groupId])?.values() ?? [])].some((one) => one.isSuspended);
 }
 
-/** Returns the living processes of a group by their ids, or null if the system does not tell. */
+/** Returns the living processes of a group by their ids, or null if the system does not tell. See `ProcessTable.ids` for `since`. */
 function membersOf(
   table: Pick<EnvironmentTable, 'ids' | 'status'>,
   groupId: number,
+  since: readonly number[],
 ): ReadonlyMap<number, ProcessStatus> | null {
-  const ids = table.ids([groupId]);
+  const ids = table.ids(since);
   const members = new Map<number, ProcessStatus>();
   for (const pid of ids) {
     const status = pid === process.pid ? null : table.status(pid);
@@ -174,7 +175,7 @@ export function groupExists(groupId: number): boolean {
   }
 }
 
-/** Zombies do not count, if the table tells them. */
+/** This process must have started the group. Zombies do not count, if the table tells them. */
 function groupAlive(table: EnvironmentTable, groupId: number): boolean {
-  return groupExists(groupId) && membersOf(table, groupId)?.size !== 0;
+  return groupExists(groupId) && membersOf(table, groupId, [])?.size !== 0;
 }
