@@ -182,7 +182,8 @@ export class GrpcConnection {
   /** Keeps the process alive, and the server under watch, only while there are calls. */
   #count(change: number): void {
     this.#calls += change;
-    if (this.#lost !== null || this.#socket === null) return;
+    // On a destroyed socket, `ref` and `unref` add a listener each, and Node warns of the eleventh.
+    if (this.#lost !== null || this.#socket === null || this.#socket.destroyed) return;
     if (this.#calls > 0) this.#socket.ref();
     else this.#socket.unref();
     const { keepAlive } = this.#options;

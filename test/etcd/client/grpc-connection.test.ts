@@ -1,13 +1,13 @@
 import { EventEmitter, once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { type AddressInfo, createConnection, createServer } from 'node:net';
+import { type AddressInfo, createConnection, createServer, Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { EtcdClient } from '../../../src/etcd/client/etcd-client.ts';
 import { statusCode } from '../../../src/etcd/grpc/status.ts';
 import { createAuthority } from '../../support/certificates.ts';
-import { grpcServer } from '../../support/grpc-answers.ts';
+import { answerWith, grpcServer } from '../../support/grpc-answers.ts';
 
 const emptyMessage = Buffer.alloc(5);
 
@@ -58,4 +58,23 @@ it('ends a stream over TLS if a write is the first to notice a reset', async () 
   });
   sendRequest();
   expect(await once(call, 'end')).toMatchObject([{ code: statusCode.unavailable }]);
+});
+
+it('prints no warning of Node if 30 calls begin on a socket that has just been destroyed', async () => {
+  const emitWarning = vi.spyOn(process, 'emitWarning');
+  const unref = vi.spyOn(Socket.prototype, 'unref');
+  onTestFinished(() => void vi.restoreAllMocks());
+  const server = await grpcServer((stream) => answerWith(stream, '/etcdserverpb.KV/Put', {}));
+  onTestFinished(server.close);
+  const client = new EtcdClient({ endpoints: [server.url] });
+  onTestFinished(() => client.close());
+  const put = () => client.call('/etcdserverpb.KV/Put', {});
+  await put();
+
+  const port = Number(new URL(server.url).port);
+  const sockets = unref.mock.contexts.filter((one) => one instanceof Socket && one.remotePort === port);
+  expect(sockets).not.toEqual([]);
+  for (const socket of sockets) if (socket instanceof Socket) socket.destroy();
+  await Promise.all(Array.from({ length: 30 }, put));
+  expect(emitWarning).not.toHaveBeenCalled();
 });
