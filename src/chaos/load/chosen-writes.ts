@@ -1,11 +1,20 @@
 /** The writes and reads that a step sends to one member, through clients of their own. */
 import type { Result } from '../../base/result.ts';
 
+/** How the writes of a workload differ from its default: new keys, and padding only in a burst. */
+export interface WrittenValues {
+  /** They go to half of the keys of the last step with writes. */
+  readonly overwrite: boolean;
+  /** They are padded with text that does not compress, also if they are awaited. */
+  readonly hasRandomPadding: boolean;
+}
+
 export interface WriteOptions {
   /** No response is expected soon, so as many writes as the load allows are sent at once. */
   readonly isBurst: boolean;
   /** The other clients of the load begin no operation until `signal` aborts. */
   readonly isAlone: boolean;
+  readonly values?: WrittenValues | undefined;
   /** Abandons the writes that have no response yet. */
   readonly signal: AbortSignal;
   /** No write begins after this has aborted. */

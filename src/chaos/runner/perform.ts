@@ -178,7 +178,7 @@ class ScenarioRun {
     this.#stateDir = stateDir;
     this.#actions = new Actions(request.scenario, this.#context, () => logs.sizes(), request.drive !== undefined);
     const failovers = new Failovers(request.scenario, this.#context, this.#load);
-    const members = new MemberSteps(this.#context, this.#load);
+    const members = new MemberSteps(this.#context, this.#load, request.scenario.asksDeposed);
     const progress = new ProgressCheck(request.scenario.expect.progress, this.#context, members.requests);
     this.#steps = new StepRunner(this.#context, request.progress, {
       aroundFault: this.#load.aroundFault,

@@ -141,7 +141,7 @@ const workloadSchema = z.strictObject({
   padding: whole(1, paddingMax)
     .optional()
     .describe(
-      'For a store that takes any text as a value: so many characters are added to the writes that a step does not await',
+      'For a store that takes any text as a value: so many characters are added to the writes that a step does not await, or that have padding: random',
     ),
   settleWithin: duration(
     'How long the first pass, the recovery and the final reads each wait (default 30s)',

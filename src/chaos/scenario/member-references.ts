@@ -17,6 +17,7 @@ export function* stepReferences(
   const raft = steerableRaft(participants);
   const members = raft.ok ? namesOf(raft.value.filter(isVoter)) : [];
   let names: Names = new Map();
+  let hasWritten = false;
   for (const { action, path } of steps) {
     const about = (key: string, message: string, hint?: string): Complaint => ({
       path: [...path, key],
@@ -57,12 +58,25 @@ export function* stepReferences(
         ? whyNoReads(load, leaders)
         : (whyNoWrites(load, leaders) ?? (action.count === pastSnapshot ? whyNoSnapshots(leaders) : null));
     if (problem !== null) yield about(action.type, `${action.type}: ${problem}`);
+    if (action.type !== 'writes') continue;
+
+    if (action.values?.overwrite && load.type !== 'workload')
+      yield about('overwrite', 'overwrite requires a workload', 'leave it out: the built-in load writes to one key');
+    else if (action.values?.overwrite && !hasWritten)
+      yield about('overwrite', 'overwrite requires an earlier step with writes', 'add one');
+    if (action.values?.hasRandomPadding && !hasPadding(load))
+      yield about('padding', 'padding requires load.padding', 'set that to a number of characters');
+    hasWritten = true;
   }
 }
 
 function keyOf({ type }: Action): string | null {
   if (type === 'state') return 'wait';
   return type === 'names' || type === 'writes' || type === 'reads' || type === 'sequence' ? type : null;
+}
+
+export function hasPadding(load: LoadChoice): boolean {
+  return load.type === 'workload' && load.plan.padding !== undefined;
 }
 
 /** Returns why it is unknown how many writes lead to a snapshot, or null. */

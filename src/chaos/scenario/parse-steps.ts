@@ -79,6 +79,8 @@ const companions = {
   within: ['wait', 'run', 'etcdctl', 'names', 'writes', 'reads'],
   to: ['writes', 'reads'],
   alone: ['writes'],
+  overwrite: ['writes'],
+  padding: ['writes'],
   tries: ['sequence'],
   required: ['sequence'],
   on: ['run', 'etcdctl'],
@@ -204,7 +206,14 @@ class StepParser {
   }
 
   #writes(count: NonNullable<RawStep['writes']>, raw: RawStep, withinMs: number, path: YamlPath): Action | null {
-    const writes = { type: 'writes', count, to: raw.to ?? 'leader', isAlone: raw.alone ?? false } as const;
+    const values = { overwrite: raw.overwrite === true, hasRandomPadding: raw.padding === 'random' };
+    const writes = {
+      type: 'writes',
+      count,
+      to: raw.to ?? 'leader',
+      isAlone: raw.alone ?? false,
+      ...((values.overwrite || values.hasRandomPadding) && { values }),
+    } as const;
     if (raw.until === 'acknowledged')
       return {
         ...writes,

@@ -64,6 +64,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     awaitCalls: data.awaitCalls ?? [],
     ...(data.awaitEtcd && { awaitEtcd: data.awaitEtcd }),
     ...(data.fileCalls && { listsFileCalls: true }),
+    ...(data.askDeposed === false && { asksDeposed: false }),
     explore: exploreOf(data.explore ?? {}),
     cluster: clusterOf(data.cluster ?? {}),
     app: appOf(data),

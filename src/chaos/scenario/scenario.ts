@@ -10,7 +10,7 @@ import type { WrittenCommands } from '../../faults/remote/read-commands.ts';
 import type { FaultCommand } from '../../faults/table.ts';
 import type { Check, Timing } from '../../supervisor/ready/check.ts';
 import type { ReadySetting } from '../../supervisor/ready/setting.ts';
-import type { ReadKeys } from '../load/chosen-writes.ts';
+import type { ReadKeys, WrittenValues } from '../load/chosen-writes.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
 import type { WorkloadPlan } from '../load/workloads/plan.ts';
 import type { Answers } from './answers.ts';
@@ -32,6 +32,8 @@ export interface Scenario {
   /** `true` requires nothing, and observes the processes until their use of etcd is known. */
   readonly awaitEtcd?: true | AwaitedEtcd | undefined;
   readonly listsFileCalls?: true;
+  /** Absent if a step repeats its requests to a deposed leader until its timeout. */
+  readonly asksDeposed?: false;
   readonly explore: ExplorePlan;
   readonly cluster: ClusterPlan;
   /** The application under test, or null if there is none. */
@@ -277,6 +279,7 @@ export type Action =
       readonly forMs?: number;
       /** The member has to lead, and to take the writes. */
       readonly mustAppend?: true;
+      readonly values?: WrittenValues;
     }
   /** The same for reads of the last written key, or of all keys. */
   | { readonly type: 'reads'; readonly keys: ReadKeys; readonly to: string; readonly withinMs: number | null }

@@ -213,6 +213,15 @@ const stepKeys = {
     .describe('Reads the last written key of the load, or all of its keys, at one member of a Raft'),
   to: words('With writes or reads: a member, a name, or leader (default)', 'expected a member or a name').optional(),
   alone: promise("With writes: the load's own clients rest until the try of the sequence ends, or the last step"),
+  overwrite: promise(
+    'With writes and a workload: they go to half of the keys of the last step with writes, not to new keys',
+  ),
+  padding: z
+    .literal('random', { error: 'expected random' })
+    .optional()
+    .describe(
+      'With writes and load.padding, random: pads with seeded letters and digits, and also if the writes are awaited',
+    ),
   tries: whole(1, triesMax).optional().describe('With sequence: how often it may miss its state (default 3)'),
   required: promise('With sequence, false: it passes although it has missed its state in all tries'),
   say: words('A sentence about the step, for the output and the dashboard', 'expected a sentence').optional(),
@@ -533,6 +542,12 @@ export const scenarioSchema = z
         .boolean({ error: flagError })
         .optional()
         .describe('Traces all data folders, and lists their file calls in the result'),
+      askDeposed: z
+        .literal(false, { error: 'expected false' })
+        .optional()
+        .describe(
+          'false: awaited writes and reads end as soon as a former leader refuses them while another member leads a higher term',
+        ),
       explore: exploreSchema.optional().describe('What chaos explore tries'),
       cluster: clusterSchema.optional().describe('What to start (default: three members)'),
       setup: stepList().optional().describe('Steps that run when the etcds are ready, before any other process starts'),

@@ -29,6 +29,11 @@ export interface SequenceRow {
   readonly prefers?: readonly Extract<Need, 'restarts' | 'snapshots'>[];
   /** `read-copies`: after the steps of the file, a search restarts all members, and reads the copy of each. */
   readonly ending: 'none' | 'read-copies';
+  /**
+   * How a search varies the steps. `absence`: `a` leads, `b` is away, and `c` are the voters, and the first step with
+   * `writes` for a snapshot is the one that `b` misses. `sync`: `a` may get a slow disk before the steps.
+   */
+  readonly varies?: 'absence' | 'sync';
   /** A search that plans the sequence cannot pass without reaching it. */
   readonly isEssential?: true;
   /**
@@ -38,9 +43,16 @@ export interface SequenceRow {
   readonly lesson?: 'listed' | 'unlisted';
 }
 
-/** In the order in which a search tries them. */
+/** In the order in which a search tries them, apart from those that it moves to the front for what a user has declared. */
 export const sequenceTable: readonly SequenceRow[] = [
-  { name: 'comeback', needs: ['writes'], prefers: ['restarts', 'snapshots'], ending: 'read-copies', isEssential: true },
+  {
+    name: 'comeback',
+    needs: ['writes'],
+    prefers: ['restarts', 'snapshots'],
+    ending: 'read-copies',
+    varies: 'absence',
+    isEssential: true,
+  },
   { name: 'deposed', needs: ['writes'], ending: 'none', lesson: 'listed' },
   { name: 'second-vote', needs: ['restarts'], ending: 'none', lesson: 'listed' },
   { name: 'laggard', needs: ['writes', 'restarts'], ending: 'none', lesson: 'listed' },
@@ -50,9 +62,9 @@ export const sequenceTable: readonly SequenceRow[] = [
   { name: 'second-reign', needs: ['writes', 'five-voters'], ending: 'none', lesson: 'unlisted' },
   { name: 'held-read', needs: ['writes', 'reads'], ending: 'none' },
   { name: 'over-tail', needs: ['writes', 'snapshots'], ending: 'read-copies' },
-  { name: 'second-snapshot', needs: ['writes', 'snapshots', 'restarts'], ending: 'read-copies' },
-  { name: 'held-sync', needs: ['writes', 'restarts', 'disk-faults'], ending: 'read-copies' },
-  { name: 'interrupted', needs: ['writes', 'snapshots'], ending: 'read-copies' },
+  { name: 'second-snapshot', needs: ['writes', 'snapshots', 'restarts'], ending: 'read-copies', varies: 'absence' },
+  { name: 'held-sync', needs: ['writes', 'restarts', 'disk-faults'], ending: 'read-copies', varies: 'sync' },
+  { name: 'interrupted', needs: ['writes', 'snapshots'], ending: 'read-copies', varies: 'absence' },
   { name: 'rejoin', needs: ['writes', 'restarts', 'removals'], prefers: ['snapshots'], ending: 'read-copies' },
   { name: 'cut-off-removals', needs: ['writes', 'removals'], ending: 'read-copies' },
   { name: 'transfer', needs: ['writes', 'transfers'], ending: 'read-copies' },

@@ -28,6 +28,8 @@ export interface Script {
   readonly isQuiet?: boolean;
   /** No cluster can be expected to make progress under its faults, so all limits on outages are left out. */
   readonly demandsNoProgress?: boolean;
+  /** False adds `askDeposed: false`, so that a try ends as soon as its leader has been replaced. */
+  readonly asksDeposed?: false;
   /** Each key is used unless the `expect` of the file has it. */
   readonly expect?: Readonly<Record<string, string>>;
   /** Replaces the consistency that a workload is judged by. */

@@ -125,6 +125,7 @@ export function scenarioText(
     steps,
     setup = [],
     listsFileCalls,
+    asksDeposed,
     hasRaces,
     seed,
     cwd,
@@ -157,6 +158,7 @@ export function scenarioText(
   if (realAddresses !== undefined && scenario.cluster.realAddresses === null)
     document.setIn(['cluster', 'realAddresses'], String(realAddresses));
   if (listsFileCalls) document.set('fileCalls', 'true');
+  if (asksDeposed === false) document.set('askDeposed', 'false');
   if (consistency !== undefined && consistency !== consistencyOf(scenario)) {
     document.setIn(['expect', 'consistency'], consistency);
     document.deleteIn(['expect', 'linearizable']);

@@ -22,6 +22,7 @@ export class Requests {
   readonly #plan: WorkloadPlan;
   #values = 0;
   #loneSources = 0;
+  #lastLoneKeys: { readonly first: number; readonly count: number } | null = null;
 
   constructor(plan: WorkloadPlan, seed: number) {
     this.#plan = plan;
@@ -33,13 +34,26 @@ export class Requests {
     return { type, key, value: this.#plan.workload === 'counter' ? 1 : String(++this.#values) };
   }
 
-  /** Returns a source of writes. Unless the keys are fixed, no later write has their keys, so none can hide their loss. */
-  loneWrites(): () => Request {
+  /**
+   * Returns a source of writes. Unless the keys are fixed, they go to new keys that the load never writes, so nothing
+   * hides their loss. With `overwrite`, they go to the first half of the keys of the last source that has written new
+   * ones. The other half still shows a loss.
+   */
+  loneWrites(overwrite = false): () => Request {
     const { workload, keys } = this.#plan;
     const type = workload === 'register' ? 'write' : workload === 'queue' ? 'enqueue' : 'add';
-    const first = loneKeysFrom + loneKeysMax * this.#loneSources++;
+    if (keys !== null) return () => this.fresh(type, this.key());
+
+    const last = overwrite ? this.#lastLoneKeys : null;
+    const first = last?.first ?? loneKeysFrom + loneKeysMax * this.#loneSources++;
+    const keyCount = last === null ? loneKeysMax : Math.ceil(last.count / 2);
     let count = 0;
-    return () => this.fresh(type, keys === null ? keyAt(first + (count++ % loneKeysMax)) : this.key());
+    return () => {
+      const key = keyAt(first + (count % keyCount));
+      count++;
+      if (last === null) this.#lastLoneKeys = { first, count: Math.min(count, loneKeysMax) };
+      return this.fresh(type, key);
+    };
   }
 
   /** Returns a key to write to. Unless the keys are fixed, the first key keeps its value from before any fault. */

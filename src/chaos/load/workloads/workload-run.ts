@@ -87,7 +87,7 @@ export class WorkloadRun {
   /** Throws if the plan has too few clients, or if the history cannot be written. */
   constructor({ plan, nodes: given, seed, history, runningMs = now, failsFast = false }: WorkloadSpec) {
     this.#failsFast = failsFast;
-    this.#padding = new Padding(plan.padding);
+    this.#padding = new Padding(plan.padding ?? 0, seed);
     const nodes = given.map((node) => this.#padding.around(node));
     const placements = placeClients(plan, nodes);
     const names = nodes.map(({ name }) => name);
@@ -164,8 +164,8 @@ export class WorkloadRun {
   /** See `Visits.askMany`. */
   sendWrites(node: string, count: number, options: WriteOptions): Promise<Written> | null {
     if (options.isAlone) this.restUntil(options.signal);
-    const next = this.#requests.loneWrites();
-    return this.#visits.askMany(node, count, options, options.isBurst ? () => this.#padding.mark(next()) : next);
+    const next = this.#requests.loneWrites(options.values?.overwrite);
+    return this.#visits.askMany(node, count, options, () => this.#padding.mark(next(), options));
   }
 
   /** Reads each of these keys once. Null if the workload cannot read at this node. */

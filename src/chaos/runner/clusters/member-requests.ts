@@ -22,6 +22,8 @@ interface Roles {
   /** Resolves to the member that a name or `leader` stands for now. */
   memberOf(name: string): Promise<string | undefined>;
   standings(): Promise<MemberReports>;
+  /** Resolves to why further requests to a name that has refused one are pointless, or to null. */
+  whyHopeless(name: string): Promise<string | null>;
 }
 
 type Writes = Extract<Action, { type: 'writes' }>;
@@ -109,13 +111,15 @@ export class MemberRequests {
         // A refusal is as correct as silence.
         if (withinMs === null) return ok({ detail: `${member} has not served a read` });
         problem = `${member} has not served the reads (${read?.error ?? 'no response'})`;
+        const hopeless = read && (await this.#roles.whyHopeless(to));
+        if (hopeless !== null) return err(`${problem}, and ${hopeless}`);
       }
       await pause(retryMs, interrupted, clock);
     } while (withinMs !== null && clock.monotonicMs() < endMs && !interrupted.aborted);
     return err(problem);
   }
 
-  async #burst({ to, isAlone, mustAppend }: Writes, count: number): Promise<Sent> {
+  async #burst({ to, isAlone, mustAppend, values }: Writes, count: number): Promise<Sent> {
     const member = await this.#roles.memberOf(to);
     if (member === undefined) return err('nobody leads');
     const standings = mustAppend && (await this.#roles.standings());
@@ -126,6 +130,7 @@ export class MemberRequests {
     const writes = this.#client.sendWrites(member, count, {
       isBurst: true,
       isAlone,
+      values,
       signal: this.signal,
       onSend() {
         sent++;
@@ -156,7 +161,7 @@ export class MemberRequests {
     });
   }
 
-  async #awaitWrites({ to, isAlone, forMs }: Writes, count: number, withinMs: number): Promise<Sent> {
+  async #awaitWrites({ to, isAlone, forMs, values }: Writes, count: number, withinMs: number): Promise<Sent> {
     const { clock, interrupted } = this.#context;
     const endMs = clock.monotonicMs() + (forMs ?? 0) + withinMs;
     const enough = new AbortController();
@@ -172,6 +177,7 @@ export class MemberRequests {
           const sent = this.#client.sendWrites(member, left, {
             isBurst: false,
             isAlone,
+            values,
             signal: this.signal,
             ...limit,
           });
@@ -184,6 +190,8 @@ export class MemberRequests {
             return ok({ detail, isPartial: true });
           }
           problem = shortfallText(member, done, count, written);
+          const hopeless = written && (await this.#roles.whyHopeless(to));
+          if (hopeless !== null) return err(`${problem}, and ${hopeless}`);
         }
         await pause(retryMs, interrupted, clock);
       } while (clock.monotonicMs() < endMs && !interrupted.aborted);

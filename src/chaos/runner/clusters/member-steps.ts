@@ -49,11 +49,13 @@ export class MemberSteps {
   /** The leaders of each term that a step has reported. */
   readonly #told = new Map<number, Set<string>>();
 
-  constructor(context: MemberContext, client: MemberClient) {
+  /** `asksDeposed` is the scenario's key `askDeposed`. */
+  constructor(context: MemberContext, client: MemberClient, asksDeposed = true) {
     this.#context = context;
     this.#installs = new Installs(context.run);
     this.requests = new MemberRequests(context, client, {
       standings: () => this.standings(),
+      whyHopeless: async (name) => (asksDeposed ? null : this.#deposition(name)),
       memberOf: async (name) =>
         name === 'leader' && !this.#names.has(name) ? newestLeader(await this.standings()) : this.#membersOf(name)[0],
     });
@@ -184,6 +186,21 @@ export class MemberSteps {
       others.map((from) => ({ from, to: leader })),
       withinMs,
     );
+  }
+
+  /**
+   * Resolves to a clause if this name stands for a member that a step has seen leading, and another member leads a
+   * higher term now. Otherwise null, as for a member of etcd that is read without having been elected.
+   */
+  async #deposition(name: string): Promise<string | null> {
+    const [member = ''] = this.#membersOf(name);
+    const standings = await this.standings();
+    const ledTerms = [...this.#told].flatMap(([term, leaders]) => (leaders.has(member) ? term : []));
+    const leader = newestLeader(standings);
+    if (leader === undefined || leader === member || ledTerms.length === 0) return null;
+
+    const term = standings.get(leader)?.term ?? 0;
+    return term > Math.max(...ledTerms) ? `${leader} leads term ${term}` : null;
   }
 
   get #known(): MemberReports {

@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { err, ok } from '../../../../src/base/result.ts';
 import { shareWrites, type WriteOptions } from '../../../../src/chaos/load/chosen-writes.ts';
+import type { MemberClient } from '../../../../src/chaos/runner/clusters/member-requests.ts';
 import { MemberSteps } from '../../../../src/chaos/runner/clusters/member-steps.ts';
 import type { StepContext } from '../../../../src/chaos/runner/context/step-context.ts';
 import type { Examined } from '../../../../src/chaos/runner/steps/progress-check.ts';
@@ -19,6 +20,9 @@ interface Behaviour {
   readonly victories?: readonly boolean[];
   readonly failsOver?: boolean;
   readonly acknowledges?: boolean;
+  /** The first request deposes its member: `c` then leads a higher term. */
+  readonly deposes?: boolean;
+  readonly asksDeposed?: boolean;
   /** The writes use so many clients, and get no response, except for the first `refusals`. */
   readonly burst?: { readonly clients: number; readonly refusals?: number };
   /** How many waits for a recovery succeed. The default is all. */
@@ -78,15 +82,27 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
     },
     warn: () => {},
   } as unknown as StepContext;
-  const members = new MemberSteps(context, {
-    async sendWrites(_, count, options) {
+  let requests = 0;
+  const receive = (member: string) => {
+    requests++;
+    if (requests > 1 || !behaviour.deposes) return;
+    cluster.set(member, { role: 'follower' });
+    cluster.elect('c');
+  };
+  const client: MemberClient = {
+    async sendWrites(member, count, options) {
+      receive(member);
       writes.push(options);
       if (behaviour.burst !== undefined) return sendUnanswered(count, options, behaviour.burst);
       return acknowledges ? { acknowledged: count, error: null } : { acknowledged: 0, error: 'status 421' };
     },
-    sendReads: async () => ({ acknowledged: 0, error: acknowledges ? null : 'status 421' }),
+    async sendReads(member) {
+      receive(member);
+      return { acknowledged: 0, error: acknowledges ? null : 'status 421' };
+    },
     restUntil() {},
-  });
+  };
+  const members = new MemberSteps(context, client, behaviour.asksDeposed);
   const waiting =
     (text: string) =>
     <T>(run: () => Promise<T>) => {
@@ -106,7 +122,7 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
   for (; !isDone; await new Promise(setImmediate)) await clock.advance(50);
   await done;
   const unpassed = steps.results.filter(({ outcome }) => outcome !== 'passed');
-  return { log, said, results: steps.results, unpassed, recoveryWaits, writes };
+  return { log, said, results: steps.results, unpassed, recoveryWaits, writes, requests };
 }
 
 function sendUnanswered(
@@ -249,4 +265,29 @@ it('sends the writes after the unfinished transfer of transfer.yaml to a member 
   const [, writes] = /--ask a.*?(\{ writes:.*?\})/s.exec(file) ?? [];
   const { results } = await play(`{ names: { a: follower } }, ${writes}`);
   expect(results.map(({ detail }) => detail)).toContain('b acknowledged 3 writes');
+});
+
+describe.each(['writes: 3, until: acknowledged', 'reads: all, until: served'])('%s at a refusing member', (step) => {
+  const sequence = (role: string) => `{ names: { x: ${role} } }, { ${step}, to: x, within: 5s }`;
+  const refusing = { acknowledges: false, asksDeposed: false, deposes: true };
+
+  it('with askDeposed: false, ends at the first refusal of a deposed leader, and progress is examined', async () => {
+    const stuck = { kind: 'progress', outcome: 'failed', detail: 'stuck' } as const;
+    const { requests, unpassed } = await play(sequence('leader'), { ...refusing, examined: [stuck] });
+    expect([requests, unpassed]).toMatchObject([1, [{ outcome: 'failed', detail: 'stuck' }]]);
+  });
+
+  it('with askDeposed: false, names the successor in the miss', async () => {
+    const { said } = await play(sequence('leader'), refusing);
+    expect(said[0]).toMatch(/Try 1 has missed its state: b has .*\(status 421\), and c leads term 3\.$/);
+  });
+
+  it.each([
+    ['without that key', 'leader', { asksDeposed: true }],
+    ['while the member still leads', 'leader', { deposes: false }],
+    ['if the member has never led', 'follower', {}],
+  ])('asks until the timeout %s', async (_, role, change) => {
+    const { said } = await play(sequence(role), { ...refusing, ...change });
+    expect(said[0]).toMatch(/\(status 421\)\.$/);
+  });
 });
