@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs';
 import type { Complaint } from '../base/files/checked-yaml.ts';
 import type { Redacted } from '../base/redactor.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { isVolatile } from '../supervisor/participant.ts';
+import { isRaft, isVolatile } from '../supervisor/participant.ts';
 import { historyClock } from './clock.ts';
 import { awaitedEtcdOf } from './etcd-uses.ts';
 import { causesOf } from './evidence/causes.ts';
@@ -29,6 +29,7 @@ import { projectOf } from './search/subject.ts';
 import { sightingText } from './search/symptom.ts';
 import { noTotals } from './search/totals.ts';
 import { writeFinding } from './search/write.ts';
+import { testedClusters } from './tested-clusters.ts';
 import { groupsOf } from './topology.ts';
 
 /** In the order of their turns. */
@@ -82,14 +83,22 @@ async function runEngine(search: Search): Promise<Exploration> {
   }
   const volatile = groupsOf(search.topology.participants.filter(isVolatile));
   const spared = [...protectData(baseline, search.topology, search.lab, search.note), ...volatile];
-  const phases: Phase[] = [];
-  for (const kind of kinds) phases.push(...(await kind.phasesOf(search, spared)));
+  const phasesOf = async (some: readonly PhaseKind[]) => {
+    const phases: Phase[] = [];
+    for (const kind of some) phases.push(...(await kind.phasesOf(search, spared)));
+    return phases;
+  };
+  const later = request.forMs > 0 && testsOnlyRaft(search) ? kinds.filter(({ survey }) => survey !== undefined) : [];
+  const first = kinds.filter((kind) => !later.includes(kind));
+  for (const { survey } of first) if (survey !== undefined) request.listener.watch(() => survey);
+  const phases = await phasesOf(first);
   const saved = new SavedFindings(request.out, request.subject, search.lab);
   const engine = new SearchEngine({
     ...search,
     phases,
     findingsMax: request.findingsMax,
-    savedAs: (script) => saved.fileWith(script),
+    survey: later.length === 0 ? undefined : () => phasesOf(later),
+    saved,
     violations: search.lab.violations,
     jobLimit: search.lab.slots,
     listener: listenerOf(search, saved),
@@ -121,6 +130,13 @@ async function runEngine(search: Search): Promise<Exploration> {
     scenarios: [...start.scenarios, ...verdict.scenarios],
     ...(sweeps.length > 0 && { actions: sweeps.flatMap(({ sequence }) => sequence ?? []) }),
   };
+}
+
+/** Whether the search is about a Raft, and no application calls any of its clusters. */
+function testsOnlyRaft({ request, topology }: Search): boolean {
+  const clusters = testedClusters(topology);
+  const hasApplication = request.subject.scenario.actions.length > 0 || clusters.some(({ isCalled }) => isCalled);
+  return !hasApplication && clusters.some(({ members }) => isRaft(members));
 }
 
 function listenerOf(

@@ -42,7 +42,7 @@ export class BatchDriver implements Driver {
     const repeat = (trial: readonly unknown[], { consistency, result }: Ran) =>
       this.#budget.spend(
         // A failure may take long to show, as when a recovery is awaited in vain.
-        Math.max(this.#stackMs(trial), result.durationMs),
+        Math.max(this.stackMs(trial), result.durationMs),
         // A failure without faults needs no shrinking, so its repetitions only measure its rate.
         trial.length === 0 ? this.neededMs() : 0,
         () => lab.run({ ...phase.scriptOf(trial), consistency }, 'repetition'),
@@ -62,16 +62,31 @@ export class BatchDriver implements Driver {
 
   async plan(topology: ReportedTopology): Promise<void> {
     const proposals = await this.phase.propose(topology);
-    const added = this.ledger.add(proposals.map((proposal) => this.#promoted(proposal)));
+    const promoted = proposals.map((proposal) => this.#promoted(proposal) ?? proposal);
+    const added = this.ledger.add([...promoted, ...this.#savedVariations(proposals)]);
     this.isPlanned = true;
     this.#options.onPlan(this.phase.wording.announce(added));
   }
 
-  /** The trial of an earlier finding runs first, and a pass requires it. */
-  #promoted(proposal: Proposal): Proposal {
-    const file = this.#options.savedAs?.(this.phase.scriptOf(proposal.trial));
-    if (file === undefined) return proposal;
+  /** The trial of an earlier finding runs first, and a pass requires it. Null for any other trial. */
+  #promoted(proposal: Proposal): Proposal | null {
+    const file = this.#options.saved?.fileWith(this.phase.scriptOf(proposal.trial));
+    if (file === undefined) return null;
     return { ...proposal, rank: Number.MIN_SAFE_INTEGER, essential: proposal.essential ?? `the trial of ${file}` };
+  }
+
+  /** Returns the trials of earlier findings that are variations of these proposals, but with other seeds. */
+  #savedVariations(proposals: readonly Proposal[]): readonly Proposal[] {
+    const keyOf = ({ trial }: Proposal) => JSON.stringify(this.phase.scriptOf(trial));
+    const variations = (this.#options.saved?.seeds ?? []).flatMap((seed) =>
+      proposals.flatMap((proposal) => {
+        const trial = this.phase.withSeed?.(proposal.trial, seed) ?? null;
+        return trial === null ? [] : (this.#promoted({ ...proposal, trial }) ?? []);
+      }),
+    );
+    const byScript = new Map(variations.map((variation) => [keyOf(variation), variation]));
+    for (const proposal of byScript.size === 0 ? [] : proposals) byScript.delete(keyOf(proposal));
+    return [...byScript.values()];
   }
 
   hasWork(tier: Tier): boolean {
@@ -82,22 +97,47 @@ export class BatchDriver implements Driver {
 
   async work(turn: Turn): Promise<void> {
     const { lab, deadline } = this.#options;
-    while (!turn.isOver() && deadline.leftForStepsMs() > 0 && this.#errors.length === 0 && this.problem === null) {
-      if (!(await lab.hasRoom(this.#nextMostlyWaits(turn.tier)))) continue;
-      if (this.#startChecks.size > 0) {
-        this.#budget.review();
-        await Promise.all(this.#startChecks);
-        continue;
-      }
-      const batch = this.#nextBatch(turn.tier);
-      if (batch.length > 0) this.#start(this.#try(batch));
-      this.#startsTrials = this.#running.size > 0;
-      this.#budget.review();
-      if (batch.length > 0) continue;
-      if (this.#tasks.size === 0) break;
-      await Promise.race(this.#tasks);
+    while (!turn.isOver() && deadline.leftForStepsMs() > 0 && !this.hasError && this.problem === null) {
+      if (!(await lab.hasRoom(this.nextMostlyWaits(turn.tier)))) continue;
+      if (this.isCheckingStart) await this.untilStartChecked();
+      else if (this.start(this.nextBatch(turn.tier))) continue;
+      else if (this.#tasks.size === 0) break;
+      else await Promise.race(this.#tasks);
     }
     await this.finish();
+  }
+
+  /** Whether a run has thrown. `finish` rejects with that error. */
+  get hasError(): boolean {
+    return this.#errors.length > 0;
+  }
+
+  /** Its running stacks, and the follow-ups of their failures. None of these promises rejects. */
+  get tasks(): readonly Promise<unknown>[] {
+    return [...this.#tasks];
+  }
+
+  /** The essential trials on its running stacks. */
+  get runningEssentials(): readonly Entry[] {
+    return [...this.#running].flat().filter(({ essential }) => essential !== undefined);
+  }
+
+  /** Whether a failure before any fault is being repeated. No trial may start meanwhile. */
+  get isCheckingStart(): boolean {
+    return this.#startChecks.size > 0;
+  }
+
+  async untilStartChecked(): Promise<void> {
+    this.#budget.review();
+    await Promise.all(this.#startChecks);
+  }
+
+  /** Starts a stack for a result of `nextBatch`. Returns false if that is empty. */
+  start(batch: readonly Entry[]): boolean {
+    if (batch.length > 0) this.#track(this.#try(batch));
+    this.#startsTrials = this.#running.size > 0;
+    this.#budget.review();
+    return batch.length > 0;
   }
 
   /** Resolves when no stack of the phase runs, and each failure is reported. */
@@ -113,14 +153,15 @@ export class BatchDriver implements Driver {
   }
 
   neededMs(entries = this.ledger.urgent): number {
-    return entries.reduce((sum, { trial }) => sum + this.#stackMs(trial), 0);
+    return entries.reduce((sum, { trial }) => sum + this.stackMs(trial), 0);
   }
 
   get important(): readonly Entry[] {
     return this.ledger.waiting.filter((entry) => this.phase.isImportant?.(entry));
   }
 
-  #stackMs(trial: readonly unknown[]): number {
+  /** Estimates the time of a stack for these moves, with its start and its end. */
+  stackMs(trial: readonly unknown[]): number {
     return this.#options.deadline.startupMs + closingMs + this.phase.expectedMs(trial);
   }
 
@@ -128,7 +169,7 @@ export class BatchDriver implements Driver {
   followUpStart(ran: Ran, symptom: Symptom): void {
     const sighting = { trial: [], history: [], symptom, ran, isDelayed: false };
     // The trials go on by a weaker guarantee, so they need not wait.
-    this.#start(this.#findings.followUp(sighting), symptom.stillHolds === undefined);
+    this.#track(this.#findings.followUp(sighting), symptom.stillHolds === undefined);
   }
 
   status(): string {
@@ -136,19 +177,19 @@ export class BatchDriver implements Driver {
     return `${this.phase.wording.progress(this.ledger.entries)}; ${this.#running.size} running${confirming === 0 ? '' : `, ${confirming} to confirm`}`;
   }
 
-  #nextMostlyWaits(tier: Tier): boolean {
+  /** Whether the next trial needs no idle CPU time. */
+  nextMostlyWaits(tier: Tier): boolean {
     const { phase, ledger } = this;
     const leftMs = this.#options.deadline.leftForStepsMs();
     // The start of a further stack must not take CPU time from an essential trial or a repetition.
-    const isUrgentRunning =
-      this.#findings.confirming > 0 || [...this.#running].flat().some(({ essential }) => essential !== undefined);
+    const isUrgentRunning = this.#findings.confirming > 0 || this.runningEssentials.length > 0;
     const early =
       tier === 'essential' || isUrgentRunning ? [] : ledger.waiting.filter((entry) => phase.mostlyWaits?.(entry));
     const times = [...ledger.urgent, ...early].map(({ trial }) => phase.expectedMs(trial));
     return times.some((ms) => ms >= waitingMs && ms <= leftMs);
   }
 
-  #start(work: Promise<void>, isStartCheck = false): void {
+  #track(work: Promise<void>, isStartCheck = false): void {
     const task: Promise<unknown> = work
       .catch((error: unknown) => this.#errors.push(error))
       .finally(() => {
@@ -159,14 +200,15 @@ export class BatchDriver implements Driver {
     if (isStartCheck) this.#startChecks.add(task);
   }
 
-  #nextBatch(tier: Tier): readonly Entry[] {
+  /** Returns the trials for the next stack. Of those that are planned but not essential, only the `accepted` count. */
+  nextBatch(tier: Tier, accepts = (_: Entry) => true): readonly Entry[] {
     const { phase, ledger } = this;
     const leftMs = this.#options.deadline.leftForStepsMs();
     const batchOf = (offered: readonly Entry[]) =>
       phase.batchOf({ entries: ledger.entries, offered, running: [...this.#running] }, leftMs);
     const urgent = batchOf(ledger.urgent);
     if (urgent.length > 0 || tier === 'essential') return urgent;
-    const planned = batchOf(ledger.waiting);
+    const planned = batchOf(ledger.waiting.filter(accepts));
     if (planned.length > 0 || tier === 'planned') return planned;
     const improvised = phase.improvise(ledger.entries, leftMs);
     return improvised === null ? [] : batchOf(ledger.add([improvised]));
@@ -222,6 +264,6 @@ export class BatchDriver implements Driver {
     if (last === undefined || symptom === undefined) return;
     const history = begun.flatMap(({ trial }) => trial);
     const suspects = phase.suspectsIn?.(ran, batch) ?? { trial: last.trial, history };
-    this.#start(this.#findings.followUp({ ...suspects, symptom, ran, isDelayed: false }, last, begun));
+    this.#track(this.#findings.followUp({ ...suspects, symptom, ran, isDelayed: false }, last, begun));
   }
 }

@@ -2,9 +2,10 @@
 import { causesOf } from '../evidence/causes.ts';
 import type { Deadline } from './deadline.ts';
 import type { FindingListener } from './findings.ts';
-import type { Lab, Ran, Script } from './lab.ts';
+import type { Lab, Ran } from './lab.ts';
 import type { TrialLedger } from './ledger.ts';
 import type { Entry, Phase } from './phase.ts';
+import type { SavedFindings } from './saved-findings.ts';
 import type { TrialSelection } from './selection.ts';
 import type { Violations } from './violations.ts';
 
@@ -25,8 +26,8 @@ export interface DriverOptions {
   readonly deadline: Deadline;
   readonly selection: TrialSelection;
   readonly listener: FindingListener;
-  /** Returns the file of an earlier finding that has this script. */
-  savedAs?(script: Script): string | undefined;
+  /** The scenarios of earlier findings. */
+  readonly saved?: Pick<SavedFindings, 'fileWith' | 'seeds'>;
   /** Is called whenever the phase has planned trials, with the lines for the user. */
   onPlan(lines: readonly string[]): void;
 }

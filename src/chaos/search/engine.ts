@@ -6,23 +6,28 @@ import type { ReportedTopology } from '../topology.ts';
 import { BatchDriver } from './batch-driver.ts';
 import { type Driver, type DriverOptions, type Tier, tiers } from './driver.ts';
 import type { FindingListener } from './findings.ts';
+import { Interleaving } from './interleaving.ts';
 import type { Drive, Purpose, Ran, Script } from './lab.ts';
 import { LiveDriver } from './live-driver.ts';
-import type { Failure, Phase } from './phase.ts';
+import type { Entry, Failure, Phase } from './phase.ts';
 import { withLaterRun } from './reach.ts';
 import type { Finding } from './result.ts';
 import { checkSideBySide, type JobLimit, type SideBySide } from './side-by-side.ts';
 import { addRun, noTotals } from './totals.ts';
 import { type Verdict, verdictOf } from './verdict.ts';
 
-export interface EngineOptions
-  extends Pick<DriverOptions, 'lab' | 'violations' | 'deadline' | 'selection' | 'savedAs'> {
+export interface EngineOptions extends Pick<DriverOptions, 'lab' | 'violations' | 'deadline' | 'selection' | 'saved'> {
   /** The lab's limit. Unless it is absent or 1, the engine checks that two stacks work side by side. */
   readonly jobLimit?: JobLimit;
   /** The search ends when so many findings have been confirmed. */
   readonly findingsMax?: number | undefined;
   /** In the order of their turns. */
   readonly phases: readonly Phase[];
+  /**
+   * Present for a Raft that no application calls. Its phases take no turns, but are interleaved, so all must be batch
+   * phases. The function runs the surveys between the first trials, and resolves to the phases that they have planned.
+   */
+  readonly survey?: (() => Promise<readonly Phase[]>) | undefined;
   /** What the run without faults has shown. */
   readonly topology: ReportedTopology;
   readonly listener: EngineListener;
@@ -41,7 +46,10 @@ export interface EngineListener extends FindingListener {
 export class SearchEngine {
   topology: ReportedTopology;
   readonly #options: EngineOptions;
-  readonly #drivers: readonly (BatchDriver | LiveDriver)[];
+  readonly #driverOptions: DriverOptions;
+  #drivers: readonly (BatchDriver | LiveDriver)[];
+  /** Whether `#drivers` is complete. */
+  #isSurveyed: boolean;
   readonly #found = new Map<Finding, Failure>();
   readonly #errors: string[] = [];
   #totals = noTotals;
@@ -55,7 +63,8 @@ export class SearchEngine {
     const { phases, topology, listener } = options;
     this.#options = options;
     this.topology = topology;
-    const shared: DriverOptions = {
+    this.#isSurveyed = options.survey === undefined;
+    this.#driverOptions = {
       ...options,
       lab: {
         hasRoom: (mostlyWaits) => this.#hasRoom(mostlyWaits),
@@ -74,9 +83,12 @@ export class SearchEngine {
         },
       },
     };
-    this.#drivers = phases.map((phase) =>
-      phase.type === 'batch' ? new BatchDriver(phase, shared) : new LiveDriver(phase, shared),
-    );
+    this.#drivers = phases.map((phase) => this.#driverOf(phase));
+  }
+
+  #driverOf(phase: Phase): BatchDriver | LiveDriver {
+    const options = this.#driverOptions;
+    return phase.type === 'batch' ? new BatchDriver(phase, options) : new LiveDriver(phase, options);
   }
 
   get #hasEnough(): boolean {
@@ -106,12 +118,7 @@ export class SearchEngine {
       if (isHopeless) this.#errors.push('no fault was tried, because the run without faults has failed');
       else await this.#planBatches();
       if (failed !== undefined && symptom !== undefined) driver?.followUpStart(failed, symptom);
-      for (const tier of isHopeless ? [] : tiers) {
-        if (tier === 'planned') await this.#importantRound();
-        await this.#round(tier, true);
-        // A later phase may have left some of its share.
-        await this.#round(tier, false);
-      }
+      if (!isHopeless) await (this.#options.survey === undefined ? this.#takeTurns() : this.#interleave());
       for (const driver of this.#drivers) if (driver instanceof LiveDriver) driver.reportUnconfirmed();
       await driver?.finish();
     } catch (error) {
@@ -148,7 +155,7 @@ export class SearchEngine {
     });
   }
 
-  /** Only the active driver calls this, and awaits each call. */
+  /** Only the active driver, or the interleaving, calls this, and awaits each call. */
   async #hasRoom(mostlyWaits?: boolean): Promise<boolean> {
     const { lab, jobLimit, violations } = this.#options;
     if (this.#sideBySide === undefined && jobLimit !== undefined && jobLimit.jobs !== 1) {
@@ -166,6 +173,41 @@ export class SearchEngine {
     if (sideBySide.type === 'fails-alone' && this.#active instanceof BatchDriver) {
       this.#weaken(sideBySide.ran);
       this.#active.followUpStart(sideBySide.ran, sideBySide.symptom);
+    }
+  }
+
+  async #interleave(): Promise<void> {
+    const drivers = () => this.#drivers.filter((driver) => driver instanceof BatchDriver);
+    const activate = (driver: BatchDriver) => {
+      this.#active = driver;
+      this.#options.deadline.spendOn(`trials of ${driver.phase.wording.name}, with their repetitions`);
+    };
+    for (const driver of drivers().slice(-1)) activate(driver);
+
+    await new Interleaving({
+      deadline: this.#options.deadline,
+      drivers,
+      hasRoom: (mostlyWaits) => this.#hasRoom(mostlyWaits),
+      survey: () => this.#addSurveyedPhases(),
+      onStart: activate,
+    }).run();
+  }
+
+  async #addSurveyedPhases(): Promise<void> {
+    const phases = (await this.#options.survey?.()) ?? [];
+    const added = phases.map((phase) => this.#driverOf(phase));
+    for (const driver of added) await driver.plan(this.topology);
+    this.#drivers = [...added, ...this.#drivers];
+    this.#isSurveyed = true;
+    this.#onPlan([]);
+  }
+
+  async #takeTurns(): Promise<void> {
+    for (const tier of tiers) {
+      if (tier === 'planned') await this.#importantRound();
+      await this.#round(tier, true);
+      // A later phase may have left some of its share.
+      await this.#round(tier, false);
     }
   }
 
@@ -189,7 +231,8 @@ export class SearchEngine {
   async #importantRound(): Promise<void> {
     for (const driver of this.#drivers) {
       if (!(driver instanceof BatchDriver)) continue;
-      const isOver = () => !driver.important.some((entry) => entry === driver.ledger.waiting[0]);
+      const isNext = (entry: Entry) => entry === driver.ledger.waiting[0] || driver.phase.comesEarly?.(entry);
+      const isOver = () => !driver.important.some(isNext);
       if (isOver() || !this.#drivers.some((other) => other !== driver && other.hasWork('planned'))) continue;
       if (this.#drivers.some(({ isStackBroken }) => isStackBroken)) return;
       this.#active = driver;
@@ -205,7 +248,7 @@ export class SearchEngine {
   #onPlan(lines: readonly string[]): void {
     const { listener } = this.#options;
     for (const line of lines) listener.note(line);
-    if (this.#isPlanned || !this.#drivers.every(({ isPlanned }) => isPlanned)) return;
+    if (this.#isPlanned || !this.#isSurveyed || !this.#drivers.every(({ isPlanned }) => isPlanned)) return;
     this.#isPlanned = true;
     listener.planned();
   }
@@ -220,7 +263,7 @@ export class SearchEngine {
   async #run(script: Script, purpose: Purpose, drive?: Drive): Promise<Ran | null> {
     const ran = await this.#options.lab.run(script, purpose, drive);
     if (ran === null) return null;
-    for (const phase of this.#options.phases) phase.observe?.(ran);
+    for (const { phase } of this.#drivers) phase.observe?.(ran);
     this.#weaken(ran);
     this.#totals = addRun(this.#totals, ran.result);
     const known = this.topology;

@@ -161,6 +161,10 @@ export interface BatchPhase<Move = unknown> extends CommonPhase<Move> {
   completedIn(ran: Ran, batch: readonly Entry<Move>[], byMs?: number): number;
   /** Whether repetitions must leave time for it, as for an essential trial. */
   isImportant?(entry: Entry<Move>): boolean;
+  /** Whether a search of a Raft runs it before all trials of other phases that are not essential. */
+  comesEarly?(entry: Entry<Move>): boolean;
+  /** Returns the trial as this seed varies it, or null if its steps do not depend on a seed. */
+  withSeed?(trial: readonly Move[], seed: number): readonly Move[] | null;
   /** Narrows the moves that may have caused the failure of a run. Null if it is the last trial that has begun. */
   suspectsIn?(ran: Ran, batch: readonly Entry<Move>[]): Suspects<Move> | null;
   /** Whether it may start without idle CPU time although it is not essential. */

@@ -19,8 +19,8 @@ interface Saved extends ScenarioFile {
   readonly contents: Contents;
 }
 
-/** The keys that may differ between two searches of the same file. */
-const incidentalKeys = ['seed', 'rounds', 'cwd', 'awaitCalls', 'awaitEtcd', 'passwordsFrom'];
+/** The keys that may differ between two searches of the same file, also by different releases. */
+const incidentalKeys = ['seed', 'rounds', 'cwd', 'awaitCalls', 'awaitEtcd', 'passwordsFrom', 'askDeposed'];
 
 export class SavedFindings {
   readonly #subject: Subject;
@@ -39,6 +39,11 @@ export class SavedFindings {
       .filter(({ scenario, file }) => folderOf(scenario, file) === folderOf(subject.scenario, subject.file));
   }
 
+  get seeds(): readonly number[] {
+    return [...new Set(this.#saved.flatMap(({ scenario }) => scenario.seed ?? []))];
+  }
+
+  /** Returns the file of an earlier finding that has this script. */
   fileWith(script: Script): string | undefined {
     return this.#having(script)[0]?.file;
   }

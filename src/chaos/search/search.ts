@@ -49,6 +49,8 @@ export interface Search {
 }
 
 export interface PhaseKind {
+  /** Present if `phasesOf` runs stacks of its own: the progress that is shown meanwhile. */
+  readonly survey?: string;
   /** Whether a pattern of `only` or `except` is about trials that are known only after a further run. */
   ownsPattern?(pattern: string, scenario: Scenario): boolean;
   /** Whether such a pattern deserves a warning if it matches no planned trial. */

@@ -7,15 +7,17 @@ import { FaultPhase } from '../../../src/chaos/phases/faults/fault-phase.ts';
 import type { CheckReport, FaultPeriod, ScenarioResult } from '../../../src/chaos/result/result.ts';
 import { judge } from '../../../src/chaos/runner/judge.ts';
 import { Deadline } from '../../../src/chaos/search/deadline.ts';
+import type { DriverOptions } from '../../../src/chaos/search/driver.ts';
 import { SearchEngine } from '../../../src/chaos/search/engine.ts';
 import { findingOf } from '../../../src/chaos/search/findings.ts';
-import type { Purpose, Ran, Script } from '../../../src/chaos/search/lab.ts';
+import type { Lab, Purpose, Ran, Script } from '../../../src/chaos/search/lab.ts';
 import type { Phase } from '../../../src/chaos/search/phase.ts';
 import { findingScript } from '../../../src/chaos/search/saved-findings.ts';
 import { TrialSelection } from '../../../src/chaos/search/selection.ts';
 import { symptomsOf } from '../../../src/chaos/search/symptom.ts';
 import { Violations } from '../../../src/chaos/search/violations.ts';
 import { readSequences } from '../../../src/chaos/sequence-files.ts';
+import type { ClusterTraits } from '../../../src/supervisor/config/clusters.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { call, scenarioOf } from '../phases/faults/shop.ts';
 import { membersOf } from '../runner/clusters/fake-cluster.ts';
@@ -26,20 +28,33 @@ export type Defect = (
   run: { startMs: number; consistency: string; number: number },
 ) => readonly CheckReport[];
 
-const topology = { participants: membersOf('kv', ['a', 'b', 'c']), tasks: [], calls: [call('a', 'b')], processes: [] };
 const sequences = readSequences(join(import.meta.dirname, '../../../examples/chaos'));
 const stepMs = 2_000;
 
-/** With `startsBroken`, the run without faults is given to the engine as failed. `earlier` phases have their turns first. One stack runs at a time. */
-export async function simulateRaftSearch(
-  defect: Defect,
-  { forMs = 300_000, startsBroken = false, failedRunMs = 0, earlier = [] as readonly Phase[] } = {},
-) {
+interface Options {
+  readonly forMs?: number;
+  /** The run without faults is given to the engine as failed. */
+  readonly startsBroken?: boolean;
+  readonly failedRunMs?: number;
+  /** These phases have their turns first. */
+  readonly earlier?: readonly Phase[];
+  /** If present, the phases are interleaved, and a survey plans these. */
+  readonly surveyed?: readonly Phase[];
+  /** How many stacks run at once. The default is one. */
+  readonly jobs?: number;
+  readonly traits?: Partial<ClusterTraits>;
+  readonly saved?: DriverOptions['saved'];
+}
+
+export async function simulateRaftSearch(defect: Defect, options: Options = {}) {
+  const { forMs = 300_000, startsBroken = false, failedRunMs = 0, earlier = [], surveyed, jobs = 1, saved } = options;
+  const participants = membersOf('kv', ['a', 'b', 'c'], options.traits);
+  const topology = { participants, tasks: [], calls: [call('a', 'b')], processes: [] };
   const scenario = scenarioOf('load: { workload: register, client: x }');
   const clock = new ManualClock({ startMs: 1 });
   const deadline = new Deadline(clock, forMs, new AbortController().signal);
   const queue = new SerialQueue();
-  const runs: { purpose: Purpose; faults: string; startMs: number }[] = [];
+  const runs: { purpose: Purpose; faults: string; startMs: number; script: Script }[] = [];
   const sightings: string[] = [];
   const scripts: Script[] = [];
   let current: Script['consistency'] = 'linearizable';
@@ -58,7 +73,7 @@ export async function simulateRaftSearch(
       const command = step['sequence'] ? 'sequence' : step['fault'];
       return typeof command === 'string' ? { ...span, command, type: command.split(' ')[0] ?? '', text: '' } : [];
     });
-    const number = runs.push({ purpose, faults: faults.map(({ command }) => command).join(), startMs });
+    const number = runs.push({ purpose, faults: faults.map(({ command }) => command).join(), startMs, script });
     const checks = defect(faults, { startMs, consistency: consistency ?? '', number }).map(judge);
     const durationMs = (timed.length + 1) * stepMs + (checks.length > 0 ? failedRunMs : 0);
     await pause(durationMs, deadline.signalFor(purpose), clock);
@@ -73,10 +88,26 @@ export async function simulateRaftSearch(
     return ran;
   }
 
+  const never = new AbortController().signal;
+  let running = 0;
+  const serialLab: Lab = {
+    run: (script, purpose) => queue.run(() => perform(script, purpose)),
+    hasRoom: () => queue.run(() => pause(1, never, clock)).then(() => true),
+  };
+  const parallelLab: Lab = {
+    run(script, purpose) {
+      running++;
+      return perform(script, purpose).finally(() => running--);
+    },
+    hasRoom: () => pause(250, never, clock).then(() => running < jobs),
+  };
+  const lab = jobs === 1 ? serialLab : parallelLab;
+
   const phase = new FaultPhase({
     scenario,
     sequences,
     probed: [],
+    mayProbeAnything: true,
     random: seededRandom(1),
     exclusionsOf: async () => new Map(),
   });
@@ -85,7 +116,9 @@ export async function simulateRaftSearch(
     deadline,
     topology,
     selection: new TrialSelection(scenario.explore),
-    lab: { run: (script, purpose) => queue.run(() => perform(script, purpose)), hasRoom: () => idle() },
+    lab,
+    ...(saved && { saved }),
+    survey: surveyed && (() => lab.run({ steps: [{ wait: 'survey' }] }, 'trial').then(() => surveyed)),
     phases: [...earlier, phase],
     listener: {
       note() {},
@@ -104,7 +137,6 @@ export async function simulateRaftSearch(
       },
     },
   });
-  const idle = () => queue.run(() => pause(1, new AbortController().signal, clock)).then(() => true);
   const first = startsBroken ? await clock.run(perform(phase.scriptOf([]), 'baseline')) : null;
   await clock.run(engine.search(first ?? undefined));
   return { ...engine.verdict(), runs, sightings, scripts };

@@ -2,6 +2,7 @@
 import type { Entry, Queue } from '../../search/phase.ts';
 import type { FaultChoice } from './choices.ts';
 import { faultsIn, type Move } from './move.ts';
+import { placeOf } from './order.ts';
 import type { Plan } from './plan.ts';
 import { expectedMs, isPermanent, isPlain } from './trial.ts';
 
@@ -20,7 +21,7 @@ export function batchOf(queue: Queue<Move>, leftMs: number, plan: Batching): rea
     fitting.length > 0 || running.length > 0 || leftMs <= 0
       ? fitting
       : unblocked.filter(({ kind }) => kind === 'single');
-  if (ready[0] !== undefined && isElectionSequence(ready[0])) return [ready[0]];
+  if (ready[0] !== undefined && (isElectionSequence(ready[0]) || placeOf(ready[0]) === 'storm')) return [ready[0]];
   // Long trials get every third stack, so that they neither delay the short ones nor wait for them.
   const longRuns = running.filter((batch) => batch.some((entry) => isLong(entry, plan))).length;
   const long = 3 * longRuns + 1 < running.length ? ready.find((entry) => isLong(entry, plan)) : undefined;

@@ -79,6 +79,7 @@ export const samples = {
   kill: 'kill PROCESS',
   pause: 'pause PROCESS',
   powerFailure: 'kill PROCESS --lose-unsynced',
+  powerFailureOfAll: 'kill all --lose-unsynced',
   killAll: 'kill all',
   restore: 'restore',
   rotation: 'rotate-certificates',

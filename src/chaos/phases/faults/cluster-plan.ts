@@ -1,7 +1,8 @@
 /** Proposes the trials of the clusters under test, and keeps what their failovers have shown. Pure. */
 import { groupBy } from '../../../base/group-by.ts';
+import type { Random } from '../../../base/ports.ts';
 import { typicalFailoverMs } from '../../../faults/elections/election-time.ts';
-import { isRaft } from '../../../supervisor/participant.ts';
+import { isEtcd, isRaft } from '../../../supervisor/participant.ts';
 import type { ScenarioResult, StepResult } from '../../result/result.ts';
 import { type Scenario, stormPattern } from '../../scenario/scenario.ts';
 import type { Limits, Proposal } from '../../search/phase.ts';
@@ -11,14 +12,16 @@ import type { Topology } from '../../topology.ts';
 import type { FaultEntry } from './batches.ts';
 import type { ExclusionsOf, FaultChoice } from './choices.ts';
 import { clusterFaults, clusterTrials } from './cluster-trials.ts';
-import { faultsIn, type Move, sequencesIn } from './move.ts';
-import { rankOf } from './order.ts';
+import { type ElectionSequence, faultsIn, type Move, sequencesIn } from './move.ts';
+import { comesEarly, type Place, rankOf } from './order.ts';
 import { planEnding, planSequences } from './sequences.ts';
 import { stormOf, stormParts } from './storm.ts';
+import { variationSeeds } from './variations.ts';
 
 export class ClusterPlan {
   readonly #scenario: Scenario;
   readonly #exclusionsOf: ExclusionsOf;
+  readonly #random: Random;
   readonly #sequences: readonly SequenceFile[];
   readonly #sequenceGaps: string[] = [];
   readonly #sequenceCaveats: string[] = [];
@@ -32,7 +35,8 @@ export class ClusterPlan {
   /** The sentences about faults after which nobody took over, by their steps. */
   readonly #unreplaced = new Map<string, string>();
 
-  constructor(scenario: Scenario, exclusionsOf: ExclusionsOf, sequences: readonly SequenceFile[] = []) {
+  constructor(scenario: Scenario, exclusionsOf: ExclusionsOf, random: Random, sequences: readonly SequenceFile[] = []) {
+    this.#random = random;
     this.#sequences = sequences;
     this.#scenario = scenario;
     this.#exclusionsOf = exclusionsOf;
@@ -81,15 +85,31 @@ export class ClusterPlan {
     );
     this.#sequenceGaps.push(...gaps);
     this.#sequenceCaveats.push(...caveats);
-    const rank = rankOf(cluster.isCalled ? 'election sequence on a called cluster' : 'election sequence');
-    return sequences.map((sequence) => ({
-      trial: [sequence],
-      kind: 'sequence',
-      rank,
-      shardKey: sequence.words,
-      ...(sequence.file.isEssential && {
-        essential: `the ${sequence.words} in ${cluster.name}`,
+    const early = firstOfEachFeature(sequences, cluster);
+    const placeOf = (sequence: ElectionSequence): Place => {
+      if (cluster.isCalled) return 'election sequence on a called cluster';
+      if (sequence.file.isEssential) return 'essential for a cluster';
+      return early.includes(sequence) ? 'sequence for a declared feature' : 'election sequence';
+    };
+    const plain = sequences.map(
+      (sequence): Proposal<Move> => ({
+        trial: [sequence],
+        kind: 'sequence',
+        rank: rankOf(placeOf(sequence)),
+        shardKey: sequence.words,
+        ...(sequence.file.isEssential && { essential: `the ${sequence.words} in ${cluster.name}` }),
       }),
+    );
+    return [...plain, ...sequences.flatMap((sequence) => this.#variations(sequence))];
+  }
+
+  #variations(sequence: ElectionSequence): readonly Proposal<Move>[] {
+    return variationSeeds(sequence, this.#random).map((seed) => ({
+      trial: [{ ...sequence, seed }],
+      kind: 'sequence',
+      rank: rankOf('variation'),
+      shardKey: sequence.words,
+      mayMiss: true,
     }));
   }
 
@@ -131,15 +151,17 @@ export class ClusterPlan {
       if (electionMs === null) this.#unreplaced.set(name, `${cluster} did not fail over: ${detail}`);
   }
 
-  /** While a storm awaits its failover time, only essential trials start, because it comes before all others. */
+  /**
+   * A storm waits until the essential trials have measured the failover time. On a cluster that an application calls,
+   * the other trials that are not essential wait too, so that the storm keeps its place among them.
+   */
   startable(entries: readonly FaultEntry[], offered: readonly FaultEntry[]): readonly FaultEntry[] {
     const isOpen = ({ state }: FaultEntry) => state === 'waiting' || state === 'running';
     const measuring = entries.filter(isOpen).flatMap(measuredIn);
     const isHeld = ({ trial: [move] }: FaultEntry) =>
       move?.type === 'storm' && measuring.includes(move.cluster) && !this.#failoversMs.has(move.cluster);
-    return entries.some((entry) => isOpen(entry) && isHeld(entry))
-      ? offered.filter((entry) => entry.essential !== undefined && !isHeld(entry))
-      : offered;
+    const holdsOthers = entries.some((entry) => isOpen(entry) && isHeld(entry) && !comesEarly(entry));
+    return offered.filter((entry) => !isHeld(entry) && (!holdsOthers || entry.essential !== undefined));
   }
 
   limits(entries: readonly FaultEntry[]): Required<Pick<Limits, 'passBlockers' | 'gaps' | 'caveats'>> {
@@ -170,6 +192,16 @@ export class ClusterPlan {
       ],
     };
   }
+}
+
+/** Returns the first sequence for each feature that the user has declared. Its code tends to be the least tested. */
+function firstOfEachFeature(
+  sequences: readonly ElectionSequence[],
+  { members }: TestedCluster,
+): readonly ElectionSequence[] {
+  if (members.some(isEtcd)) return [];
+  const features = ['snapshots', 'removals', 'transfers'] as const;
+  return features.flatMap((feature) => sequences.find(({ file }) => file.needs.includes(feature)) ?? []);
 }
 
 /** Says what a step with `isPartial` has left out. */

@@ -5,7 +5,7 @@ import type { Scenario } from '../../scenario/scenario.ts';
 import { holdOf } from '../../search/timing.ts';
 import { failoverMsOf, type TestedCluster } from '../../tested-clusters.ts';
 import { asStop, endangersData, type FaultChoice, isOnLeader, samples } from './choices.ts';
-import { type EssentialTrial, type SingleFault, singleFault } from './move.ts';
+import { type EssentialTrial, faultsIn, type SingleFault, singleFault, type Trial } from './move.ts';
 import { shortMs } from './singles.ts';
 
 export interface ClusterTrials {
@@ -13,6 +13,9 @@ export interface ClusterTrials {
   /** A sentence for each thing that a pass says nothing about. */
   readonly gaps: readonly string[];
 }
+
+const powerFailureRepetitions = 8;
+const powerOffMs = 100;
 
 /** An isolation leaves connections in TCP's back-off, which the restart after it ends. */
 const order: readonly string[] = [samples.kill, samples.pause, samples.isolate, samples.killAll];
@@ -78,6 +81,20 @@ export function clusterTrials(
         : []),
     ],
   };
+}
+
+/**
+ * Returns the trial as several power failures in a row, if it is one of a real etcd under test. Such an etcd gets no
+ * cuts at file calls, so each power failure takes something from its log only by chance.
+ */
+export function withRepeatedPowerFailure(trial: Trial, clusters: readonly TestedCluster[], holdMs: number): Trial {
+  const [fault] = faultsIn(trial);
+  const powerFailures: readonly string[] = [samples.powerFailure, samples.powerFailureOfAll];
+  if (fault?.ms !== holdMs || !powerFailures.includes(fault.choice.sample) || !fault.choice.aim.isMain) return trial;
+
+  const members = clusters.find(({ name, isCalled }) => name === fault.choice.aim.group && !isCalled)?.members;
+  const isRealEtcd = members?.every(({ etcd }) => etcd?.isGenerated && !etcd.isBundled) === true;
+  return isRealEtcd ? [{ ...fault, ms: powerOffMs, times: powerFailureRepetitions }] : trial;
 }
 
 function survivesLeader(members: readonly Participant[]): boolean {

@@ -9,6 +9,7 @@ import { learnedText } from '../../search/result.ts';
 import type { SequenceFile } from '../../search/search.ts';
 import type { Shard, Terms } from '../../search/selection.ts';
 import { holdOf, idleRunMs, judgesInTheEnd } from '../../search/timing.ts';
+import { testedClusters } from '../../tested-clusters.ts';
 import type { Topology } from '../../topology.ts';
 import { type Batching, batchOf, type FaultEntry, isElectionSequence, isLong } from './batches.ts';
 import { Breadth, pathOf } from './breadth.ts';
@@ -22,16 +23,18 @@ import {
   termsOf,
 } from './choices.ts';
 import { ClusterPlan } from './cluster-plan.ts';
+import { withRepeatedPowerFailure } from './cluster-trials.ts';
 import { etcdCaveats, etcdPassBlockers, slowReconnects } from './etcd-caveats.ts';
 import { etcdTrials } from './etcd-trials.ts';
 import { injectedIn } from './injected.ts';
 import { type EssentialTrial, faultsIn, type Move, sequencesIn, singleFault, type Trial } from './move.ts';
 import { operationsOf } from './operations.ts';
-import { type Place, placeOf, rankOf } from './order.ts';
+import { comesEarly, type Place, placeOf, rankOf } from './order.ts';
 import { combinationOf, planOf } from './plan.ts';
 import { faultShrinking } from './shrinking.ts';
 import { lostDependency, rolesOf } from './singles.ts';
 import { expectedMs, groupsHitBy, isOperations, isPlain, recoveriesOf, stepsOf, trialWords } from './trial.ts';
+import { drawSeed, isVaried } from './variations.ts';
 import { faultWording } from './wording.ts';
 
 interface FaultPhaseOptions {
@@ -50,11 +53,11 @@ interface FaultPhaseOptions {
 
 /** So many combinations are drawn to find one that fits into the remaining time. */
 const drawsMax = 20;
-const seedMax = 1_000_000;
 
 export class FaultPhase implements BatchPhase<Move> {
   readonly type = 'batch';
   readonly expectedMs = expectedMs;
+  readonly comesEarly = comesEarly;
   readonly shrinking: Shrinking<Move>;
   readonly wording: Wording<Move>;
   readonly #options: FaultPhaseOptions;
@@ -77,7 +80,7 @@ export class FaultPhase implements BatchPhase<Move> {
 
   constructor(options: FaultPhaseOptions) {
     this.#options = options;
-    this.#clusters = new ClusterPlan(options.scenario, options.exclusionsOf, options.sequences);
+    this.#clusters = new ClusterPlan(options.scenario, options.exclusionsOf, options.random, options.sequences);
     this.shrinking = faultShrinking(this.#knownFaults);
     this.wording = faultWording(options.scenario, options.shard, () => learnedText(this.#topology));
     this.#batching = { holdMs: holdOf(options.scenario), sharesClusters: !judgesInTheEnd(options.scenario) };
@@ -105,7 +108,9 @@ export class FaultPhase implements BatchPhase<Move> {
     for (const { trial } of ofClusters)
       if (!groupsHitBy(trial).some((group) => roles.dependencies.includes(group)))
         this.#knownTrials.add(trialWords(trial));
-    const added = this.#takeNew(singles, 'single', 0).map((single) => {
+    const tested = testedClusters(topology);
+    const repeated = singles.map((trial) => withRepeatedPowerFailure(trial, tested, ms));
+    const added = this.#takeNew(repeated, 'single', 0).map((single) => {
       const [lost] = faultsIn(single.trial).flatMap(({ choice }) => lostDependency(choice, roles, topology) ?? []);
       return {
         ...single,
@@ -129,7 +134,11 @@ export class FaultPhase implements BatchPhase<Move> {
       ...operations,
       ...disasters,
       ...ofClusters,
-      ...others.map((single, at) => ({ ...single, rank: rankOf(places[at] ?? 'fault off that path', round) })),
+      ...others.map((single, at) => {
+        // These stand for the cuts at file calls, so an earlier kill does not cover them.
+        const place = singles.includes(single.trial) ? places[at] : 'first fault of its kind';
+        return { ...single, rank: rankOf(place ?? 'fault off that path', round) };
+      }),
       ...this.#takeNew(pairs, 'pair', rankOf('pair')),
       ...[...exclusions].map(
         ([choice, exclusion]): Proposal<Move> => ({
@@ -187,7 +196,8 @@ export class FaultPhase implements BatchPhase<Move> {
     const leftOut = this.#leftOutOperations ?? [];
     const { passBlockers, gaps, caveats } = this.#clusters.limits(entries);
     const steered = entries.filter(isElectionSequence);
-    const countOf = (some: readonly FaultEntry[]) => new Set(some.map(({ trial }) => trialWords(trial))).size;
+    const countOf = (some: readonly FaultEntry[]) =>
+      new Set(some.map(({ trial }) => sequencesIn(trial)[0]?.words)).size;
     const reached = countOf(steered.filter(({ outcome }) => outcome === 'passed' || outcome === 'failed'));
     return {
       ...(steered.length > 0 && { sequences: { planned: countOf(steered), reached } }),
@@ -268,7 +278,7 @@ export class FaultPhase implements BatchPhase<Move> {
     const repeated = improvised.filter(isElectionSequence);
     const sequence = open[repeated.length % open.length];
     if (sequence === undefined) return null;
-    const trial = [{ ...sequence, seed: random.below(seedMax) }];
+    const trial = [{ ...sequence, seed: drawSeed(random) }];
     const fits = expectedMs(trial) <= Math.min(leftMs, timeOf(improvised) - 2 * timeOf(repeated));
     return fits ? { trial, kind: 'sequence', rank: rankOf('improvised'), mayMiss: true } : null;
   }
@@ -301,7 +311,12 @@ export class FaultPhase implements BatchPhase<Move> {
   }
 
   isImportant(entry: FaultEntry): boolean {
-    return isElectionSequence(entry) && placeOf(entry) !== 'improvised' && entry.outcome === 'not-tried';
+    return sequencesIn(entry.trial).some(({ seed }) => seed === undefined) && entry.outcome === 'not-tried';
+  }
+
+  withSeed(trial: Trial, seed: number): Trial | null {
+    const [sequence] = sequencesIn(trial);
+    return sequence !== undefined && isVaried(sequence) ? [{ ...sequence, seed }] : null;
   }
 
   /** An operation is tried alone first, because the earlier ones have passed. */
@@ -320,9 +335,13 @@ export class FaultPhase implements BatchPhase<Move> {
     return place === 'routine operations' || place === 'restore' || place === 'rotation of certificates';
   }
 
-  /** A fault gets no more trials if it has failed by itself, or has had no effect. */
+  /** A fault gets no more trials if it has failed by itself, or has had no effect. A failed sequence is not varied. */
   supersedes({ kind, outcome, detail, hasMissed, symptom, trial: [fault] }: FaultEntry, trial: Trial): string | null {
     const { holdMs } = this.#batching;
+    if (fault?.type === 'sequence' && outcome === 'failed' && symptom?.stillHolds === undefined) {
+      const isVariation = sequencesIn(trial).some((other) => other.file === fault.file && isVaried(other));
+      return isVariation ? `the ${fault.words} has failed` : null;
+    }
     if (kind !== 'single' || fault?.type !== 'fault' || fault.ms > holdMs) return null;
     if (!faultsIn(trial).some(({ choice }) => choice === fault.choice)) return null;
     // A stale connection says nothing about the longer trials of a held fault.
@@ -344,9 +363,9 @@ export class FaultPhase implements BatchPhase<Move> {
     const isIdle = trial.length === 0 && scenario.load.type === 'workload';
     return {
       steps: [...(isIdle ? [{ wait: formatMs(idleRunMs(scenario)) }] : []), ...stepsOf(trial)],
-      ...(trial.some(({ type }) => type !== 'fault') && { demandsNoProgress: true }),
+      ...(trial.some(({ type }) => type !== 'fault') && { demandsNoProgress: true, asksDeposed: false }),
+      ...(trial.some((move) => move.type !== 'fault' && !move.isCalled) && { settleMs: 0 }),
       ...(sequence && { expect: sequence.file.expect }),
-      ...(sequence?.isCalled === false && { settleMs: 0 }),
       ...(sequence?.seed !== undefined && { seed: sequence.seed }),
     };
   }

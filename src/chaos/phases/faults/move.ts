@@ -48,6 +48,8 @@ interface RaftMove {
   /** Those of all faults that it may inject, for `only` and `except`. */
   readonly terms: Terms;
   readonly restartsMembers: boolean;
+  /** Whether an application may show late harm after it. */
+  readonly isCalled: boolean;
   /** Absent unless each member's copy is read after it. */
   readonly ending?: Ending | undefined;
   /** Returns how long the cluster takes to replace its leader. Must not change once the move has begun. */
@@ -86,10 +88,17 @@ export interface ElectionSequence extends RaftMove {
   readonly hasReads: boolean;
   /** Present if its writes must be at least so many, so that they lead to a snapshot. */
   readonly writesMin?: number | undefined;
-  /** Whether an application may show late harm after it. */
-  readonly isCalled: boolean;
-  /** Present in a repetition, whose timing it varies. */
+  /** What its variations can use. Absent on a Raft that an application calls, which gets the steps of the file. */
+  readonly leeway?: Leeway | undefined;
+  /** Present in a repetition. It chooses the timing and, with `leeway`, the variation. */
   readonly seed?: number;
+}
+
+export interface Leeway {
+  /** Whether the load is a workload, whose writes have keys of their own. */
+  readonly hasKeys: boolean;
+  readonly hasPadding: boolean;
+  readonly snapshotEvery: number | undefined;
 }
 
 export interface EssentialTrial {

@@ -9,10 +9,13 @@ const order = [
   'restore',
   'rotation of certificates',
   // A Raft that no application calls
-  'election sequence',
   'storm',
+  'sequence for a declared feature',
+  'election sequence',
   // Single faults: each kind once, which includes the loss of each dependency
   'first fault of its kind',
+  // From here on, a search of such a Raft shares its time with the power failures that are not essential.
+  'variation',
   // A cluster that an application calls
   'essential for a called cluster',
   'election sequence on a called cluster',
@@ -31,6 +34,11 @@ export type Place = (typeof order)[number];
 /** Each newly seen link begins a `round` of proposals, whose trials come first within their place. */
 export function rankOf(place: Place, round = 0): number {
   return order.indexOf(place) + 1 / (round + 2);
+}
+
+/** Whether a search of a Raft runs this trial before the power failures that are not essential. */
+export function comesEarly({ rank }: { readonly rank: number }): boolean {
+  return rank < order.indexOf('variation');
 }
 
 /** Undefined for a trial that the engine has moved to the front. */

@@ -5,10 +5,12 @@ import { allSteps } from '../../scenario/references.ts';
 import { pastSnapshot, type Step } from '../../scenario/scenario.ts';
 import type { WrittenStep } from '../../search/lab.ts';
 import type { Crash, ElectionSequence, Ending } from './move.ts';
+import { isVaried, variedSteps } from './variations.ts';
 
-/** Guesses, in failover times: the measurement and the recovery, and each `elect`. */
+/** Guesses, in failover times: the measurement and the recovery, each `elect`, and the steps that a variation adds. */
 const overheadElections = 5;
 const electElections = 4;
+const variationElections = 6;
 /** Guesses of the writes up to a snapshot, and of a restart. */
 const snapshotMs = 2_000;
 const restartMs = 2_000;
@@ -21,7 +23,8 @@ export const crashes: Readonly<Record<Crash, (words: string) => string>> = {
   cut: (words) => words.replace(/^kill (\S+)/, 'partition --isolate $1 --mode reset'),
 };
 
-export function sequenceSteps({ file, crash, hasReads, writesMin }: ElectionSequence): readonly WrittenStep[] {
+export function sequenceSteps(sequence: ElectionSequence): readonly WrittenStep[] {
+  const { crash, hasReads, writesMin } = sequence;
   const rewritten = (step: WrittenStep): readonly WrittenStep[] => {
     if ('reads' in step && !hasReads) return [];
     const entries = Object.entries(step).map(([key, value]) => {
@@ -31,7 +34,7 @@ export function sequenceSteps({ file, crash, hasReads, writesMin }: ElectionSequ
     });
     return [Object.fromEntries(entries)];
   };
-  return file.steps.flatMap(rewritten);
+  return variedSteps(sequence).flatMap(rewritten);
 }
 
 /** Each part is a sequence that may miss its state, so that a member that is not elected does not keep the others from being read. */
@@ -75,10 +78,12 @@ export function sequenceVerbs({ file, crash }: ElectionSequence): readonly strin
   return verbs.flatMap((verb) => (verb === 'kill' ? crashes[crash]('kill NAME').split(' ', 1) : verb));
 }
 
-export function sequenceMs({ file, failoverMs, ending }: ElectionSequence): number {
+export function sequenceMs(sequence: ElectionSequence): number {
+  const { file, failoverMs, ending } = sequence;
   const steps = allSteps(file.scenario.steps);
   const isElect = ({ action }: Step) => action.type === 'fault' && action.command.type === 'elect';
-  const elections = overheadElections + electElections * steps.filter(isElect).length;
+  const elections =
+    overheadElections + electElections * steps.filter(isElect).length + (isVaried(sequence) ? variationElections : 0);
   return elections * failoverMs() + snapshotMs * steps.filter(isPastSnapshot).length + endingMs(ending, failoverMs());
 }
 

@@ -17,7 +17,13 @@ import { err, ok, type Result } from '../../../base/result.ts';
 import { namesOf } from '../../../faults/model/link-resolver.ts';
 import { canLead, electorateAmong, isEtcd, type Participant } from '../../../supervisor/participant.ts';
 import { writesPastSnapshot } from '../../runner/clusters/member-requests.ts';
-import { stepReferences, whyNoReads, whyNoSnapshots, whyNoWrites } from '../../scenario/member-references.ts';
+import {
+  hasPadding,
+  stepReferences,
+  whyNoReads,
+  whyNoSnapshots,
+  whyNoWrites,
+} from '../../scenario/member-references.ts';
 import { type Names, plannedNames, withNames } from '../../scenario/names.ts';
 import { allSteps } from '../../scenario/references.ts';
 import { type Scenario, sequencePattern } from '../../scenario/scenario.ts';
@@ -142,7 +148,8 @@ async function planSequence(
 
   const words = `${sequencePattern} ${file.name}`;
   const readsCopies = file.ending === 'read-copies';
-  const snapshotEvery = file.prefers?.includes('snapshots') ? cluster.members[0]?.declared?.snapshotEvery : undefined;
+  const snapshotEvery = cluster.members[0]?.declared?.snapshotEvery;
+  const leeway = { hasKeys: scenario.load.type === 'workload', hasPadding: hasPadding(scenario.load), snapshotEvery };
   return ok({
     type: 'sequence',
     cluster: cluster.name,
@@ -153,9 +160,10 @@ async function planSequence(
     file,
     crash,
     hasReads: whyNoReads(scenario.load, cluster.members.filter(canLead)) === null,
-    writesMin: snapshotEvery && writesPastSnapshot(snapshotEvery),
+    writesMin: file.prefers?.includes('snapshots') ? snapshotEvery && writesPastSnapshot(snapshotEvery) : undefined,
     ending: readsCopies ? endingOf(crash, raft) : undefined,
     isCalled: cluster.isCalled,
+    leeway: cluster.isCalled ? undefined : leeway,
     failoverMs,
   });
 }

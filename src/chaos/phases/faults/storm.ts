@@ -41,7 +41,7 @@ export function stormParts(cluster: TestedCluster, topology: Topology): Readonly
 
 /** Returns null if no cut and no restart is among the `allowed` parts. */
 export function stormOf(
-  { name, members }: TestedCluster,
+  { name, members, isCalled }: TestedCluster,
   { participants }: Topology,
   allowed: ReadonlyMap<StormPart, readonly FaultChoice[]>,
   failoverMs: () => number,
@@ -58,6 +58,7 @@ export function stormOf(
     says: `${name} is in a storm of ${listed([...new Set(chosen.map(({ noun }) => noun))], 'and')}`,
     terms: [words, ...[...allowed.values()].flat().flatMap(termsOf)],
     restartsMembers: chosen.some(({ verb }) => verb === 'restart'),
+    isCalled,
     parts: chosen,
     targets,
     failoverMs: () => Math.max(failoverMinMs, failoverMs()),

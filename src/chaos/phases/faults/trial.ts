@@ -8,6 +8,7 @@ import { recovered, type WrittenStep } from '../../search/lab.ts';
 import { type EtcdChange, faultsIn, type Move, type SingleFault, type Trial } from './move.ts';
 import { endingMs, endingSteps, sequenceMs, sequenceSteps } from './sequence-steps.ts';
 import { stormMs, stormSteps } from './storm.ts';
+import { isVaried } from './variations.ts';
 
 /** A guess at how long a run takes to recover from a fault. */
 const recoveryMs = 2_000;
@@ -138,7 +139,12 @@ export function trialSentence(moves: Trial): string {
 /** `field` has the text of a move that is not a single fault. */
 function joined(trial: Trial, field: 'words' | 'says', textOf: (fault: SingleFault, at: number) => string): string {
   const separatorAt = (at: number) => (at === 0 ? '' : hides(trial, at - 1) ? ', meanwhile ' : ', then ');
-  return trial.map((move, at) => separatorAt(at) + (move.type === 'fault' ? textOf(move, at) : move[field])).join('');
+  const textAt = (move: Move, at: number) => {
+    if (move.type === 'fault') return textOf(move, at);
+    const isVariation = field === 'words' && move.type === 'sequence' && isVaried(move);
+    return isVariation ? `${move.words}, variation ${move.seed}` : move[field];
+  };
+  return trial.map((move, at) => separatorAt(at) + textAt(move, at)).join('');
 }
 
 function faultAt(trial: Trial, at: number): SingleFault | undefined {

@@ -12,6 +12,7 @@ import { injectedIn } from './injected.ts';
 import { type Move, sequencesIn, type Trial } from './move.ts';
 import { sequenceVerbs } from './sequence-steps.ts';
 import { isOperations, trialSentence, trialWords, unrolled } from './trial.ts';
+import { isVaried } from './variations.ts';
 
 /** `learned` describes the application as it is known so far. */
 export function faultWording(scenario: Scenario, shard: Shard | undefined, learned: () => string): Wording<Move> {
@@ -29,7 +30,7 @@ export function faultWording(scenario: Scenario, shard: Shard | undefined, learn
 
     announce(added: readonly FaultEntry[]): readonly string[] {
       const countOf = (noun: Noun) => added.filter((entry) => nounOf(entry) === noun).length;
-      const first = (['election sequence', 'storm'] as const).flatMap((noun) =>
+      const first = (['election sequence', 'variation', 'storm'] as const).flatMap((noun) =>
         countOf(noun) === 0 ? [] : counted(countOf(noun), noun),
       );
       const operations = countOf('trial of routine operations') === 0 ? [] : ['The routine operations'];
@@ -45,6 +46,7 @@ const nouns = [
   'pair',
   'trial of routine operations',
   'election sequence',
+  'variation',
   'storm',
   'combination',
 ] as const;
@@ -53,7 +55,9 @@ type Noun = (typeof nouns)[number];
 function nounOf({ kind, trial }: FaultEntry): Noun {
   if (kind !== 'sequence') return kind === 'single' ? 'single fault' : 'pair';
   if (isOperations(trial)) return 'trial of routine operations';
-  return trial[0]?.type === 'sequence' ? 'election sequence' : trial[0]?.type === 'storm' ? 'storm' : 'combination';
+  const [move] = trial;
+  if (move?.type === 'sequence') return isVaried(move) ? 'variation' : 'election sequence';
+  return move?.type === 'storm' ? 'storm' : 'combination';
 }
 
 function aimText({ process, server }: Aim): string {

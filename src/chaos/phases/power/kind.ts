@@ -7,18 +7,22 @@ import { snapshotSurveyScript, surveyScript } from './cut.ts';
 import { PowerPhase } from './power-phase.ts';
 import { isPowerPattern, snapshotStoreOf, storesOf, surveyPassBlockers } from './stores.ts';
 
-export const powerKind: PhaseKind = { ownsPattern: isPowerPattern, mustMatch: (_, key) => key === 'only', phasesOf };
+export const powerKind: PhaseKind = {
+  survey: 'a run that lists the file calls',
+  ownsPattern: isPowerPattern,
+  mustMatch: (_, key) => key === 'only',
+  phasesOf,
+};
 
 async function phasesOf({ request, lab, topology }: Search, spared: readonly string[]): Promise<readonly Phase[]> {
   const { scenario } = request.subject;
   const stores = storesOf(topology, scenario.explore, spared);
   if (stores.length === 0) return [];
-  request.listener.watch(() => 'a run that lists the file calls');
   const purpose = request.forMs === 0 ? 'baseline' : 'trial';
   const member = snapshotStoreOf(stores, topology, scenario);
   const surveying = lab.run(surveyScript(namesOf(stores), namesOf(scenario.actions)), purpose);
-  // Two stacks that share data would fail each other's checks.
-  if (lab.slots.jobs === 1) await surveying;
+  // With one job, the two stacks may share data, and would fail each other's checks.
+  if (lab.slots.running >= (lab.slots.jobs ?? Number.POSITIVE_INFINITY)) await surveying;
   const [survey, ofSnapshots] = await Promise.all([
     surveying,
     member && lab.run(snapshotSurveyScript(member.process, member.peers), purpose),

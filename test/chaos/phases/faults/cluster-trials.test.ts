@@ -3,6 +3,7 @@ import { seededRandom } from '../../../../src/base/prng.ts';
 import type { FaultEntry } from '../../../../src/chaos/phases/faults/batches.ts';
 import { endangersData, leftOutByUser, termsOf } from '../../../../src/chaos/phases/faults/choices.ts';
 import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
+import { placeOf } from '../../../../src/chaos/phases/faults/order.ts';
 import { trialWords } from '../../../../src/chaos/phases/faults/trial.ts';
 import type { Ran } from '../../../../src/chaos/search/lab.ts';
 import { TrialLedger } from '../../../../src/chaos/search/ledger.ts';
@@ -10,7 +11,7 @@ import { TrialSelection } from '../../../../src/chaos/search/selection.ts';
 import { scenarioText } from '../../../../src/chaos/search/subject.ts';
 import { raftLimitMs, termGaps } from '../../../../src/chaos/tested-clusters.ts';
 import type { Topology } from '../../../../src/chaos/topology.ts';
-import { liveMember, liveProcess } from '../../../support/participants.ts';
+import { bundledEtcd, liveMember, liveProcess } from '../../../support/participants.ts';
 import { membersOf } from '../../runner/clusters/fake-cluster.ts';
 import { call, scenarioOf, shop } from './shop.ts';
 
@@ -198,10 +199,10 @@ describe('the essential trials of a cluster', () => {
 });
 
 describe('the storm', () => {
-  it('waits for the election time, and then comes before all other faults', async () => {
+  it('leaves free stacks to other faults until the election time is known, and then comes first', async () => {
     const { phase, ledger, urgent, storm, next, stormSteps } = await planned(raft);
     for (const entry of urgent) ledger.start(entry);
-    expect(next()).toEqual([]);
+    expect(next()).toMatchObject([{ kind: 'single' }]);
     phase.observe(ranWith(100, 2_000, 9_000));
     phase.observe(ranWith(500));
     expect(next()).toEqual([storm]);
@@ -282,5 +283,36 @@ describe('the scenarios of a search', () => {
     expect(storm.expect).toMatchObject({ leaderless: [], writeGapMs: null, hasMonotonicTerms: true });
     expect(storm.expect.failoverMs).toBeUndefined();
     expect(storm.probes).toMatchObject([{ name: 'audit', limits: { outageMs: null } }]);
+  });
+});
+
+describe('the power failures of etcd', () => {
+  const processOf = (name: string) =>
+    ({ runtime: 'linux', dependsOn: [], data: { realPath: `/${name}`, isInStateDir: true } }) as const;
+  const realEtcdOf = (...names: string[]): Topology => ({
+    ...etcd,
+    participants: names.map((name) =>
+      liveMember(name, { etcd: { ...bundledEtcd, isBundled: false }, process: processOf(name) }),
+    ),
+  });
+  const repeatedIn = async (topology: Topology) => {
+    const entries = (await planned(topology)).ledger.waiting as readonly FaultEntry[];
+    const repeated = entries.filter(({ trial }) => /--lose-unsynced.* times/.test(trialWords(trial)));
+    return repeated.map((entry) => [trialWords(entry.trial), placeOf(entry)]);
+  };
+
+  it('come 8 times on one stack, and early, on a real member', async () => {
+    expect(await repeatedIn(realEtcdOf('e1'))).toEqual([
+      ['kill e1 --lose-unsynced --for 100ms, 8 times', 'first fault of its kind'],
+    ]);
+    expect((await repeatedIn(realEtcdOf('e1', 'e2', 'e3'))).join()).toContain(
+      'kill all --lose-unsynced --for 100ms, 8',
+    );
+  });
+
+  it('come once on bundled members, and on a real member that an application calls', async () => {
+    const { participants } = realEtcdOf('e1');
+    const called = { participants: [...participants, liveProcess('web')], tasks: [], calls: [call('web', 'e1')] };
+    expect([await repeatedIn(etcd), await repeatedIn(called)]).toEqual([[], []]);
   });
 });

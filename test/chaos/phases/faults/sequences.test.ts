@@ -7,6 +7,7 @@ import { type FaultEntry, isElectionSequence } from '../../../../src/chaos/phase
 import { endangersData, leftOutByUser, termsOf } from '../../../../src/chaos/phases/faults/choices.ts';
 import { FaultPhase } from '../../../../src/chaos/phases/faults/fault-phase.ts';
 import { sequencesIn } from '../../../../src/chaos/phases/faults/move.ts';
+import { placeOf } from '../../../../src/chaos/phases/faults/order.ts';
 import { expectedMs, trialWords } from '../../../../src/chaos/phases/faults/trial.ts';
 import type { StepResult } from '../../../../src/chaos/result/result.ts';
 import { stepReferences } from '../../../../src/chaos/scenario/member-references.ts';
@@ -22,7 +23,7 @@ import type { Topology } from '../../../../src/chaos/topology.ts';
 import type { ClusterTraits } from '../../../../src/supervisor/config/clusters.ts';
 import { liveMember } from '../../../support/participants.ts';
 import { membersOf } from '../../runner/clusters/fake-cluster.ts';
-import { call, scenarioOf } from './shop.ts';
+import { call, scenarioOf, shop } from './shop.ts';
 
 const examples = join(import.meta.dirname, '../../../../examples/chaos');
 const sequences = readSequences(examples);
@@ -62,9 +63,10 @@ async function planned(topology: Topology, text = '', isSpared = false) {
   const ledger = new TrialLedger(phase, selection);
   ledger.add(await phase.propose(topology));
   const entries = () => ledger.entries as readonly FaultEntry[];
-  const steered = entries().filter(isElectionSequence);
+  const varied = entries().filter((entry) => placeOf(entry) === 'variation');
+  const steered = entries().filter((entry) => isElectionSequence(entry) && !varied.includes(entry));
   const names = steered.map(({ trial }) => sequencesIn(trial)[0]?.file.scenario.name);
-  return { phase, ledger, entries, steered, names, limits: () => phase.limits(entries()) };
+  return { phase, ledger, entries, steered, varied, names, limits: () => phase.limits(entries()) };
 }
 
 describe('the sequences that change members or transfer the leadership', () => {
@@ -110,7 +112,7 @@ describe('the sequences that change members or transfer the leadership', () => {
     'with %s, are planned as far as the cluster allows, and the rest is reported as a gap',
     async (_, topology, text, expected, gaps) => {
       const { names, limits } = await planned(topology, text);
-      expect(names.filter((name) => changing.includes(name ?? ''))).toEqual(expected);
+      expect(changing.filter((name) => names.includes(name))).toEqual(expected);
       expect(limits().gaps?.filter((gap) => gap.includes('are not tried on'))).toEqual(gaps);
     },
   );
@@ -164,13 +166,11 @@ describe('the election sequences of a search', () => {
     expect(limits().caveats?.join()).toContain(reason);
   });
 
-  it('come after the essential trials and before the storm, and only the first is essential', async () => {
+  it('come after the essential trials, and all but the essential first one after the storm', async () => {
     const { ledger, steered } = await planned(etcdOf(5));
     const words = (ledger.waiting as readonly FaultEntry[]).map(({ trial }) => trialWords(trial));
-    expect(words.slice(4, 5 + sequenceNames.length)).toEqual([
-      ...sequenceNames.map((name) => `sequence ${name}`),
-      'storm etcd',
-    ]);
+    const inTable = sequenceNames.map((name) => `sequence ${name}`);
+    expect(words.slice(4, 5 + sequenceNames.length)).toEqual(inTable.toSpliced(1, 0, 'storm etcd'));
     expect(steered.flatMap(({ essential }) => essential ?? [])).toEqual(['the sequence comeback in etcd']);
     expect(words.filter((text) => /^elect\b/.test(text))).toEqual([]);
   });
@@ -261,7 +261,11 @@ describe('the election sequences of a search', () => {
     const running = steered.slice(0, 2).map((entry) => [entry]);
     for (const entry of running.flat()) ledger.start(entry);
     const offered = ledger.waiting as readonly FaultEntry[];
-    expect(phase.batchOf({ entries: entries(), offered, running }, 600_000)).toEqual([steered[2]]);
+    const wordsOfNext = (from: number) =>
+      phase
+        .batchOf({ entries: entries(), offered: offered.slice(from), running }, 600_000)
+        .map(({ trial }) => trialWords(trial));
+    expect([wordsOfNext(0), wordsOfNext(1)]).toEqual([['storm etcd'], ['sequence second-vote']]);
   });
 
   it('count as tried faults in the summary', async () => {
@@ -387,6 +391,90 @@ describe('the sequences about absent members', () => {
     const progressOf = (trial: FaultEntry['trial']) =>
       scenarioOf(scenarioText(subject, { ...phase.scriptOf(trial), seed: 1, cwd: '.' })).expect.progress;
     expect([progressOf(steered[0]?.trial ?? []), progressOf([])]).toEqual([progress, undefined]);
+  });
+});
+
+describe('the variations', () => {
+  const padded = 'load: { workload: register, client: x, padding: 2000 }';
+  const called = (topology: Topology): Topology => ({
+    ...topology,
+    participants: [...topology.participants, ...shop.participants.filter(({ name }) => name === 'web')],
+    calls: [...topology.calls, call('web', 'a')],
+  });
+
+  async function scriptsOf(topology: Topology, text: string) {
+    const { phase, varied, steered } = await planned(topology, text);
+    const textsOf = (some: readonly FaultEntry[]) =>
+      some.map(({ trial }) => JSON.stringify(phase.scriptOf(trial).steps));
+    return { varied: textsOf(varied), plain: textsOf(steered) };
+  }
+
+  it.each<[string, Topology, string]>([
+    ['etcd', etcdOf(3), ''],
+    ['five members', etcdOf(5), ''],
+    ['a workload with padding', withSnapshots(), padded],
+  ])('are valid scenarios that keep their seed: %s', async (_, topology, text) => {
+    const { phase, varied } = await planned(topology, text);
+    const flags = { etcd: null, members: null, procfile: null, formation: null };
+    const subject = {
+      file: 's.yaml',
+      text: `cluster: {}\n${text}`,
+      scenario: scenarioOf(`cluster: {}\n${text}`),
+      flags,
+    };
+
+    expect(varied.length).toBeGreaterThanOrEqual(4);
+    for (const { trial } of varied) {
+      const { steps, load, seed } = scenarioOf(scenarioText(subject, { seed: 0, cwd: '.', ...phase.scriptOf(trial) }));
+      expect([...stepReferences(allSteps(steps), topology.participants, load)]).toEqual([]);
+      expect(trialWords(trial)).toMatch(new RegExp(`^sequence [\\w-]+, variation ${seed}$`));
+    }
+  });
+
+  it('of comeback restart and change the leader between the missed writes and the heal', async () => {
+    const { varied } = await scriptsOf(withSnapshots(), workload);
+    const leaderFaults = varied
+      .slice(0, 2)
+      .map((steps) => /"kill b".*?"overwrite".*?"writes":"300".*?"fault":"([^"]+)".*?heal --all/.exec(steps)?.[1]);
+    expect(leaderFaults.sort()).toEqual(['elect c --voters a', 'kill leader']);
+  });
+
+  it('differ in the distance to the snapshot, which stays within snapshotEvery', async () => {
+    const { phase, varied } = await planned(withSnapshots(), workload);
+    const distances = Array.from({ length: 100 }, (_, seed) => {
+      const { steps } = phase.scriptOf(phase.withSeed(varied[0]?.trial ?? [], seed) ?? []);
+      return Number(/"writes":"300".*?"writes":"(\d+)"/.exec(JSON.stringify(steps))?.[1]);
+    });
+    expect(new Set(distances).size).toBeGreaterThan(30);
+    expect(distances.filter((distance) => !(distance >= 1 && distance <= 50))).toEqual([]);
+  });
+
+  it('restart nobody with except: [kill], and follow only', async () => {
+    const { varied } = await scriptsOf(withSnapshots(), `${workload}\nexplore: { except: [kill] }`);
+    expect([varied.length, varied.join().match(/kill|restart /)]).toEqual([2, null]);
+    expect((await scriptsOf(withSnapshots(), `${workload}\nexplore: { only: [deposed] }`)).varied).toEqual([]);
+  });
+
+  it('pad awaited writes only with load.padding, and never those of the essential comeback', async () => {
+    const without = await scriptsOf(withSnapshots(), workload);
+    const { varied, plain } = await scriptsOf(withSnapshots(), padded);
+    expect([...without.varied, ...without.plain].join()).not.toContain('"padding"');
+    expect(varied.filter((steps) => !steps.includes('"padding":"random"'))).toEqual([]);
+    expect(plain[0]).not.toContain('"padding"');
+    expect(plain[1]).toMatch(/"writes":"past-snapshot"[^}]*"padding":"random"/);
+  });
+
+  it('are not planned for a Raft that an application calls, whose sequences get no padding', async () => {
+    const { varied, plain } = await scriptsOf(called(withSnapshots()), padded);
+    expect([varied, plain.length > 5, plain.join().includes('"padding"')]).toEqual([[], true, false]);
+  });
+
+  it('are skipped once their sequence has failed, and are not named when they miss their state', async () => {
+    const { ledger, steered, varied, limits } = await planned(withSnapshots(), workload);
+    ledger.settle(steered[0] ?? expect.unreachable(), { outcome: 'failed', detail: '' });
+    ledger.settle(varied[2] ?? expect.unreachable(), { outcome: 'not-tried', hasMissed: true, detail: 'not reached' });
+    expect(varied.map(({ state }) => state)).toEqual(['skipped', 'skipped', 'done', 'waiting']);
+    expect([limits().passBlockers, limits().caveats?.join().includes('not reached')]).toEqual([[], false]);
   });
 });
 
