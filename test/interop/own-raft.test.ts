@@ -1,5 +1,5 @@
 /** The store of the guide "Test your own Raft". client-guides.test.ts runs the whole page, with the tap. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { beforeEach, expect, it } from 'vitest';
@@ -33,6 +33,8 @@ it("the guide's search finds the stale read without the tap", { timeout: 600_000
   const env = { CLUSTERCTL_TAP: 'off', PATH: `${dirname(process.execPath)}:${dirname(python)}:${process.env['PATH']}` };
   const { chaos, folder, read } = chaosProject(test, Object.fromEntries(files), env);
   await chaos('init --from raft-kv', 0);
+  const [, setting] = /^\$ echo '(.*)' >> clusterctl\.yaml$/m.exec(guide) ?? [];
+  appendFileSync(join(folder, 'clusterctl.yaml'), `${setting}\n`);
 
   const output = await chaos(search, 1);
   expect(output).toContain('kv has twice failed to form behind the relay');
