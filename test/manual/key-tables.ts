@@ -17,10 +17,13 @@ export interface JsonSchema {
 }
 
 /** Fewer rows are easier to read again than to look up. */
-const sharedRowsMin = 12;
+const sharedRowsMin = 7;
 
-/** Returns one section for each mapping. A mapping with the same keys as an earlier one refers to it. */
-export function keyTables(root: JsonSchema): string {
+/**
+ * Returns one section for each mapping. A mapping with the same keys as an earlier one refers to it. The sections of
+ * `firstKey` precede those of its siblings, so they have the tables that others refer to.
+ */
+export function keyTables(root: JsonSchema, firstKey?: string): string {
   const alternatives = (schema: JsonSchema): readonly JsonSchema[] => {
     const target = root.$defs?.[schema.$ref?.split('/').at(-1) ?? ''];
     return [
@@ -41,9 +44,10 @@ export function keyTables(root: JsonSchema): string {
     seen.set(rows, path);
     const items = forms.flatMap((form) => form.items ?? []);
     const values = forms.flatMap(({ additionalProperties: value }) => (typeof value === 'object' ? value : []));
+    const orderedKeys = [...keys].sort(([a], [b]) => Number(b === firstKey) - Number(a === firstKey));
     return [
       ...(keys.size === 0 ? [] : [`${heading}\n${table}`]),
-      ...[...keys].flatMap(([key, children]) => sections(path === '' ? key : `${path}.${key}`, children)),
+      ...orderedKeys.flatMap(([key, children]) => sections(path === '' ? key : `${path}.${key}`, children)),
       ...(items.length === 0 ? [] : sections(`${path}[]`, items)),
       ...(values.length === 0 ? [] : sections(`${path}.NAME`, values)),
     ];

@@ -42,7 +42,7 @@ const pages = {
   'scenario-keys.md': [
     '# Keys of scenarios',
     '[The guide](../../guides/chaos.md) shows how to write a scenario.',
-    keyTables(scenarioJsonSchema()),
+    keyTables(scenarioJsonSchema(), 'steps'),
   ],
   'variables.md': [
     '# Environment variables',
