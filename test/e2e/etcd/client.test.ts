@@ -3,6 +3,6 @@ import { it } from 'vitest';
 import { surviveLeaderLoss } from '../../support/client-under-loss.ts';
 
 it('the v3 client writes, watches and keeps its leases while the leader is killed', async () => {
-  await using cluster = await startCluster();
+  await using cluster = await startCluster({ recovery: 'fast' });
   await surviveLeaderLoss(cluster);
 });

@@ -10,7 +10,7 @@ const etcdctl = fileURLToPath(new URL('../../../dist/shims/etcdctl', import.meta
 describe('a cluster whose members are objects', () => {
   let cluster: Cluster;
   beforeAll(async () => {
-    cluster = await startCluster({ processes: false, fsync: false });
+    cluster = await startCluster({ processes: false, fsync: false, recovery: 'fast' });
   });
   afterAll(() => cluster.close());
 

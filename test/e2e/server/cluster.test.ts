@@ -11,7 +11,7 @@ import { hashesOf, WriteLoad } from '../../support/write-load.ts';
 /** One after the other, the tests use the same cluster. Each leaves all members running. */
 let cluster: Cluster;
 beforeAll(async () => {
-  cluster = await startCluster();
+  cluster = await startCluster({ recovery: 'fast' });
 });
 afterAll(() => cluster.close());
 
@@ -128,7 +128,7 @@ it('members find each other over sockets that are files, and again after one was
   tags: 'slow',
 }, async () => {
   const procfile = await writeProcfile(scratchFolder(), ['etcd', 'etcd', 'etcd'], { peerScheme: 'unix' });
-  await using run = await startCluster({ procfile });
+  await using run = await startCluster({ procfile, recovery: 'fast' });
   expect((await clientOf(memberOf(run, 0)).put('foo', 'bar')).ok).toBe(true);
   await (await run.kill('etcd2')).heal();
   await run.caughtUp();

@@ -22,7 +22,7 @@ it.for([
   ['is stopped', (cluster: Cluster) => cluster.stop('leader')],
   ['cannot write any more', failToWrite],
 ] as const)('a watch ends with an error line and a complete answer when its member %s', async ([, end]) => {
-  await using cluster = await startCluster({ members: 1 });
+  await using cluster = await startCluster({ members: 1, recovery: 'fast' });
   const watch = await post(cluster, 'watch', { create_request: { key: 'YQ==' } });
   // This rejects if the answer is cut off.
   const [body] = await Promise.all([watch.text(), end(cluster)]);

@@ -18,7 +18,8 @@ describe('a member at its quota', () => {
     ['real etcd', realProgram('etcd')],
   ] as const)('%s', async ([, etcd], { skip }) => {
     if (etcd === null) return skip('REAL_ETCD_DIR names no folder with etcd');
-    const cluster = await startCluster({ members: 1, etcd, flags: { 'quota-backend-bytes': 300_000 } });
+    const recovery = etcd === 'bundled' ? 'fast' : 'etcd';
+    const cluster = await startCluster({ members: 1, etcd, recovery, flags: { 'quota-backend-bytes': 300_000 } });
     closers.push(() => cluster.close());
     const [url = ''] = cluster.endpoints;
     let client = new TestClient(url);
