@@ -2,32 +2,30 @@
 import { pause } from '../../../base/pause.ts';
 import { fingerprint } from '../../history/workloads/answer.ts';
 import type { Client, ClientContext } from './client.ts';
+import { KeyReader, type Lanes } from './key-reader.ts';
 import type { WriteLedger } from './ledger.ts';
 import type { Attempt } from './plan.ts';
 
 /** How long responses must stay the same. Nodes may agree by chance while they catch up or roll back. */
 const stableMs = 1_000;
 
-/** Reads until the nodes agree and show all acknowledged writes, or until the time is up or `isDecided`. One client for each node. */
+/** Reads until the nodes agree and show all acknowledged writes, or until the time is up or `isDecided`. */
 export async function readUntilSettled(
-  clients: readonly Client[],
+  lanes: Lanes,
   ledger: WriteLedger,
   { plan, signal, runningMs }: ClientContext,
   isDecided = () => false,
 ): Promise<void> {
   const endMs = runningMs() + plan.settleWithinMs;
+  const reader = new KeyReader(lanes, runningMs);
   /** The keys that have not settled, each with what the nodes agreed on in the last round. */
   const open = new Map<string, string | null>(ledger.usedKeys.map((key) => [key, null]));
   for (; ; await pause(stableMs, signal)) {
-    const isLast = runningMs() >= endMs || isDecided();
-    let answering = clients;
-    for (const [key, before] of open) {
-      const reads = await Promise.all(answering.map((client) => client.ask({ type: 'read', key }, 'final')));
-      // A silent node would cost a time-out for each key.
-      answering = answering.filter((_, at) => reads[at]?.outcome !== 'unknown');
+    const isLast = runningMs() >= endMs + reader.lostMs || isDecided();
+    for await (const { key, reads, isComplete } of reader.read([...open.keys()])) {
       const isUpToDate = reads.every((read) => read.outcome !== 'ok' || ledger.isUpToDate(read));
-      const agreed = answering.length === clients.length && isUpToDate ? agreedIn(reads) : null;
-      if (agreed !== null && agreed === before) open.delete(key);
+      const agreed = isComplete && isUpToDate ? agreedIn(reads) : null;
+      if (agreed !== null && agreed === open.get(key)) open.delete(key);
       else open.set(key, agreed);
     }
     if (open.size === 0 || isLast) return;

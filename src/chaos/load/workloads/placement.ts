@@ -10,6 +10,9 @@ export interface Placement {
   readonly isStandby: boolean;
 }
 
+/** How many keys the final reads ask for at once, at most. */
+const lanesMax = 4;
+
 /** Throws if the plan has too few clients. */
 export function placeClients(plan: WorkloadPlan, nodes: readonly StoreNode[]): readonly Placement[] {
   const sides = plan.from === 'both' ? (['outside', 'inside'] as const) : ([plan.from] as const);
@@ -36,4 +39,22 @@ export function placeClients(plan: WorkloadPlan, nodes: readonly StoreNode[]): r
     }));
   });
   return [...planned, ...standby];
+}
+
+/**
+ * Returns the clients with which the final reads may ask for further keys, beside the first client of each node: for
+ * each key, one client of each node. They are planned clients, so `load.clients` limits the concurrency.
+ */
+export function furtherLanes<Client>(
+  { guarantees }: Pick<WorkloadPlan, 'guarantees'>,
+  nodes: readonly StoreNode[],
+  clients: ReadonlyMap<Client, Placement>,
+): Client[][] {
+  // A sequential store is judged by what a session has seen before, and the further clients begin new sessions.
+  if (guarantees.consistency === 'sequential') return [];
+  const [first] = clients.values();
+  const planned = [...clients].filter(([, { side, isStandby }]) => side === first?.side && !isStandby);
+  const byNode = nodes.map((node) => planned.flatMap(([client, place]) => (place.node === node ? [client] : [])));
+  const lanes = Array.from({ length: lanesMax }, (_, at) => byNode.flatMap((own) => own.slice(at, at + 1)));
+  return lanes.slice(1).filter((lane) => lane.length === nodes.length);
 }

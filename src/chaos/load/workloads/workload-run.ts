@@ -15,9 +15,10 @@ import { Client, type ClientContext, now } from './client.ts';
 import { Exposure } from './exposure.ts';
 import { drain, readUntilSettled } from './final-reads.ts';
 import { FirstPass } from './first-pass.ts';
+import type { Lanes } from './key-reader.ts';
 import { WriteLedger } from './ledger.ts';
 import { Padding } from './padding.ts';
-import { type Placement, placeClients } from './placement.ts';
+import { furtherLanes, type Placement, placeClients } from './placement.ts';
 import type { Attempt, StoreNode, WorkloadPlan } from './plan.ts';
 import { ReadRefusals } from './read-refusals.ts';
 import { Recorder } from './recorder.ts';
@@ -70,6 +71,7 @@ export class WorkloadRun {
   readonly #clients: ReadonlyMap<Client, Placement>;
   /** One client of each node. */
   readonly #finalReaders: readonly Client[];
+  readonly #finalLanes: Lanes;
   readonly #steps = new Pause();
   readonly #life = new Pause();
   /** The pause between turns. It ends early when the faults change. */
@@ -99,6 +101,7 @@ export class WorkloadRun {
     this.#context = this.#clientContext(runningMs, new ResponseForms(nodes.length));
     this.#clients = new Map(placements.map((place) => [new Client(place.node, place.side, this.#context), place]));
     this.#finalReaders = nodes.flatMap((node) => this.#clientsAt(node).slice(0, 1));
+    this.#finalLanes = [this.#finalReaders, ...furtherLanes(plan, nodes, this.#clients)];
     this.#traffic = new trafficKinds[plan.workload]({
       plan,
       nodes: names,
@@ -238,7 +241,7 @@ export class WorkloadRun {
     const decidedMs = now() + cutShortMs;
     const isDecided = () => isStale() && now() >= decidedMs;
     if (workload === 'queue') await drain(this.#survey.clientsWith('definite'), this.#ledger, context);
-    else if (workload !== 'lock') await readUntilSettled(this.#finalReaders, this.#ledger, context, isDecided);
+    else if (workload !== 'lock') await readUntilSettled(this.#finalLanes, this.#ledger, context, isDecided);
     await this.close();
     return regression && isCutShort
       ? { ...regression, doubt: 'the wait was cut short after a stale read' }
