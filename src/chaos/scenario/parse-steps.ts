@@ -82,6 +82,7 @@ const companions = {
   overwrite: ['writes'],
   padding: ['writes'],
   tries: ['sequence'],
+  needs: ['sequence'],
   required: ['sequence'],
   on: ['run', 'etcdctl'],
   repeat: ['do'],
@@ -229,7 +230,7 @@ class StepParser {
 
   #sequence(
     raw: readonly RawStep[],
-    { tries = triesDefault, required = true }: RawStep,
+    { tries = triesDefault, required = true, needs }: RawStep,
     path: YamlPath,
   ): Action | null {
     if (this.#electionMs !== null || path.includes('parallel') || path[0] === 'setup')
@@ -240,7 +241,7 @@ class StepParser {
       );
     const steps = new StepParser(this.#lineOf, this.#complaints, assumedElectionMs).list(raw, path);
     const stepsAt = (electionMs: number) => new StepParser(this.#lineOf, [], electionMs).list(raw, path);
-    return { type: 'sequence', tries, isOptional: !required, steps, stepsAt };
+    return { type: 'sequence', tries, isOptional: !required, needsStepDown: needs === 'step-down', steps, stepsAt };
   }
 
   #spanOf(text: string): TimeSpan {

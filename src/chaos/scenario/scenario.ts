@@ -289,6 +289,8 @@ export type Action =
       readonly tries: number;
       /** It passes although it has missed its state. */
       readonly isOptional: boolean;
+      /** No try can succeed on a leader that does not step down without a majority. */
+      readonly needsStepDown: boolean;
       readonly steps: readonly Step[];
       stepsAt(electionMs: number): readonly Step[];
     }

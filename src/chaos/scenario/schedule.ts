@@ -52,6 +52,7 @@ export type Task =
       readonly type: 'sequence';
       readonly tries: number;
       readonly isOptional?: boolean;
+      readonly needsStepDown?: boolean;
       stepsAt(electionMs: number): readonly PlannedStep[];
     }
   | { readonly type: 'list'; readonly steps: readonly PlannedStep[] }
@@ -121,7 +122,8 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
       const own = seededRandom(random.below(2 ** 30));
       const stepsAt = (electionMs: number) =>
         action.stepsAt(electionMs).map((child) => plan(child, own, members, isChoice));
-      return planned('sequence', { type: 'sequence', tries: action.tries, isOptional: action.isOptional, stepsAt });
+      const { tries, isOptional, needsStepDown } = action;
+      return planned('sequence', { type: 'sequence', tries, isOptional, needsStepDown, stepsAt });
     }
     case 'repeat': {
       const rounds = Array.from({ length: action.times }, (_, at) => {

@@ -223,6 +223,10 @@ const stepKeys = {
       'With writes and load.padding, random: pads with seeded letters and digits, and also if the writes are awaited',
     ),
   tries: whole(1, triesMax).optional().describe('With sequence: how often it may miss its state (default 3)'),
+  needs: z
+    .literal('step-down')
+    .optional()
+    .describe('With sequence: makes no further try if elect misses its state because the leader does not step down'),
   required: promise('With sequence, false: it passes although it has missed its state in all tries'),
   say: words('A sentence about the step, for the output and the dashboard', 'expected a sentence').optional(),
   run: words('Runs a command, which has to exit with 0', commandError).optional(),

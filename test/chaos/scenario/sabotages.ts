@@ -189,6 +189,7 @@ export const settings = {
     'overwrite',
     'padding',
     'tries',
+    'needs',
     'required',
     'say',
     'ids',
