@@ -5,6 +5,7 @@ expect: { oneLeader: per-term }
 steps:
   - say: A member votes only once in a term, so it saves its term and its vote before it responds.
     tries: 6
+    needs: step-down # with pre-vote, nobody can depose the leader that is cut off
     sequence:
       - { names: { a: leader, b: follower, c: voters } }
       - { fault: partition --only a=b, say: "$c is cut off, so that it falls behind and may vote for $a and for $b." }

@@ -29,7 +29,7 @@ const explanations: readonly {
   applies(state: StateRecord, now: Observation, before?: Observation): boolean;
 }[] = [
   {
-    text: 'The test has already replaced the leader once, to measure the election timeout.',
+    text: 'The test has already replaced the leader, to measure the election timeout.',
     applies: ({ kind }) => kind === 'start',
   },
   {

@@ -137,6 +137,8 @@ export interface StepResult {
   readonly isPartial?: true;
   /** With `until: appended`: how many writes found no free client. Absent if all were sent. */
   readonly unsentWrites?: number;
+  /** With `until: elected`: present if nobody has voted, because the member has not stepped down as the leader. */
+  readonly isUndeposed?: true;
   /** In a sequence: the number of its try, from 1. */
   readonly try?: number;
   /** What a member was seen to do in this step, such as `n3 voted for n1 in term 4`. */

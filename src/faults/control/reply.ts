@@ -24,6 +24,7 @@ export function replyOf(faults: readonly Begun[], reports: readonly FaultReport[
     text,
     faults: faults.map(({ active }) => active.facts),
     ...(election && { isElected: election.isElected, election: election.summary ?? '' }),
+    ...(election?.isUndeposed && { isUndeposed: true }),
     ...(hint !== null && { hint }),
     ...(doubt !== undefined && { doubt }),
     ...(gaps.length > 0 && { gaps }),

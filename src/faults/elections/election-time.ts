@@ -6,9 +6,35 @@ const timeoutMinMs = 150;
 /** For estimates of a trial's duration, before anything is measured. */
 export const failoverGuessMs = 2_000;
 
-/** A sequence cuts the leader off, and takes the time until another member leads as the election timeout. It has no default. */
-export function timeoutFromFailover(failoverMs: number): number {
-  return Math.max(timeoutMinMs, Math.round(failoverMs));
+/** The time from the cut of a leader's links until another member led. */
+export interface FailoverSample {
+  readonly tookMs: number;
+  /** How far the term has risen. More than 1 shows a split vote. */
+  readonly terms: number;
+  readonly isOfEtcd: boolean;
+}
+
+/** A failover up to this time is not worth another sample. etcd's default timer alone takes 1 to 2 s. */
+const trustedMaxMs = { etcd: 2_500, other: 1_000 } as const;
+/** Raft's timers are random between one timeout and two, so two samples may differ by this factor. */
+const timerSpread = 2;
+
+/**
+ * A sequence takes the time of a failover as the election timeout. It has no default. Returns null if another sample is
+ * needed: a second after a slow failover or a split vote, and a third if those two disagree. The median then counts, so
+ * that neither one slow nor one fast sample decides: 1,800, 350 and 400 ms give 400 ms.
+ */
+export function timeoutFromFailovers(samples: readonly FailoverSample[]): number | null {
+  const [first, second, third] = samples;
+  if (first === undefined) return null;
+  const timeout = (failoverMs: number): number => Math.max(timeoutMinMs, Math.round(failoverMs));
+  if (second === undefined) {
+    const isTrusted = first.terms <= 1 && first.tookMs <= trustedMaxMs[first.isOfEtcd ? 'etcd' : 'other'];
+    return isTrusted ? timeout(first.tookMs) : null;
+  }
+  if (third !== undefined) return timeout(typicalFailoverMs(samples.map(({ tookMs }) => tookMs)));
+  const [shortMs, longMs] = [Math.min(first.tookMs, second.tookMs), Math.max(first.tookMs, second.tookMs)];
+  return longMs <= timerSpread * shortMs ? timeout((shortMs + longMs) / 2) : null;
 }
 
 /**

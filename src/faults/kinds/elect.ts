@@ -187,7 +187,7 @@ async function run(
       outcome === 'refused'
         ? refusalText(candidate, voters, await tools.reports([candidate, ...voters]))
         : summaryOf(held.value, candidate, listed(voters, 'and'), voters.length === Math.floor(targets.length / 2));
-    return ok({ summary, isElected: outcome === 'won' });
+    return ok({ summary, isElected: outcome === 'won', ...(outcome === 'leads' && { isUndeposed: true }) });
   } finally {
     await tools.steerLinks(null);
     await steering.setPaused([...paused], false);

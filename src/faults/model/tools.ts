@@ -156,7 +156,7 @@ export function failsCalls(rule: DiskRule | null): boolean {
 }
 
 /** What applying a fault has revealed. `summary` and `doubt` become a part of its text. */
-export interface FaultReport extends Pick<FaultReply, 'doubt' | 'lostWrites' | 'isElected'> {
+export interface FaultReport extends Pick<FaultReply, 'doubt' | 'lostWrites' | 'isElected' | 'isUndeposed'> {
   readonly summary?: string;
 }
 

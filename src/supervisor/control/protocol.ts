@@ -99,6 +99,8 @@ export interface FaultReply {
   readonly lostWrites?: readonly { readonly process: string; readonly file: string | null; readonly bytes: number }[];
   /** After `elect`: whether the member was elected, or led already. */
   readonly isElected?: boolean | undefined;
+  /** After `elect`: present if nobody has voted, because the member has not stepped down as the leader. */
+  readonly isUndeposed?: true | undefined;
   /** After `elect`: what was observed of the election. `text` includes this clause. */
   readonly election?: string;
   /** Why the injected fault has shown no effect, if that is known. */

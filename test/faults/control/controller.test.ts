@@ -305,7 +305,11 @@ describe('a fault', () => {
     reports.set('c', { role: 'pre-candidate', term: 2, raftIndex: null });
     await text(faults, 'partition --only none');
     expect(await faults.execute({ type: 'elect', target: 'a', voters: ['c'], electionTimeoutMs: 10 })).toMatchObject({
-      value: { isElected: false, election: 'nobody has voted, because a has not stepped down in term 2' },
+      value: {
+        isElected: false,
+        isUndeposed: true,
+        election: 'nobody has voted, because a has not stepped down in term 2',
+      },
     });
   });
 

@@ -6,7 +6,7 @@ import { judge } from '../judge.ts';
 
 export type Verdict = Pick<
   StepResult,
-  'outcome' | 'detail' | 'when' | 'failover' | 'observed' | 'isPartial' | 'unsentWrites'
+  'outcome' | 'detail' | 'when' | 'failover' | 'observed' | 'isPartial' | 'unsentWrites' | 'isUndeposed'
 >;
 
 /** The result of a step. */
@@ -54,6 +54,7 @@ export function withAnswers(done: Verdict, reports: readonly CheckReport[]): Ver
     when,
     ...(done.failover && { failover: done.failover }),
     ...(done.observed !== undefined && { observed: done.observed }),
+    ...(done.isUndeposed && { isUndeposed: true }),
     ...(done.isPartial && { isPartial: true }),
     ...(done.unsentWrites !== undefined && { unsentWrites: done.unsentWrites }),
   };

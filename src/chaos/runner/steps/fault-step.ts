@@ -138,9 +138,10 @@ export class FaultSteps {
       : execute());
     for (const name of chosen) this.#chosen.delete(name);
     if (!done.ok) return { outcome: 'inconclusive', detail: done.error };
-    const { faults, text, hint, doubt, election, isElected } = done.value;
+    const { faults, text, hint, doubt, election, isElected, isUndeposed } = done.value;
     if (staysDown) for (const { id } of faults) this.unhealed.add(id);
-    if (mustElect && !isElected) return { outcome: 'inconclusive', detail: `not reached: ${election}` };
+    if (mustElect && !isElected)
+      return { outcome: 'inconclusive', detail: `not reached: ${election}`, ...(isUndeposed && { isUndeposed }) };
     if ('env' in command && command.env !== undefined)
       await this.#warnOfUnreached(faults.flatMap(({ targets }) => targets));
     if (doubt !== undefined) return { outcome: 'inconclusive', detail: doubt };

@@ -1,9 +1,11 @@
 /** Carries out a `sequence`: steps that steer a Raft into one state, and start again if that is not reached. */
 import { counted } from '../../../base/english.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { timeoutFromFailover } from '../../../faults/elections/election-time.ts';
+import type { MemberReports } from '../../../faults/elections/contest.ts';
+import { timerMax } from '../../../faults/elections/election.ts';
+import { type FailoverSample, timeoutFromFailovers } from '../../../faults/elections/election-time.ts';
 import { durationText } from '../../../supervisor/observe/event-text.ts';
-import type { Observation } from '../../../supervisor/observe/model.ts';
+import { isEtcd, type Observation } from '../../../supervisor/observe/model.ts';
 import { fromUnixMs } from '../../clock.ts';
 import type { StepResult } from '../../result/result.ts';
 import { newestLeader } from '../../scenario/member-state.ts';
@@ -59,6 +61,7 @@ async function tryAll(task: Extract<Task, { type: 'sequence' }>, tools: Sequence
     if (!electionMs.ok) return err({ ...electionMs.error, detail: `not reached: ${electionMs.error.detail}` });
     triedMs = context.clock.monotonicMs();
     const miss = await tools.carryOut(task.stepsAt(electionMs.value), number);
+    const isFutile = task.needsStepDown && miss?.isUndeposed && (await leadsOn(tools, electionMs.value));
     if (context.interrupted.aborted) break;
 
     const { sent, planned } = members.requests.tail;
@@ -69,38 +72,83 @@ async function tryAll(task: Extract<Task, { type: 'sequence' }>, tools: Sequence
     if (miss === null)
       return ok(`reached in try ${number}, with an election timeout of ${durationText(electionMs.value)}${shortfall}`);
     problem = `line ${miss.line}, ${miss.text}: ${miss.detail.replace(/^not reached: /, '')}`;
+    if (isFutile)
+      return err({
+        detail: `not reached in ${counted(number, 'try', 'tries')}: ${problem}; the sequence needs a leader that steps down without a majority`,
+      });
   }
   return err({ detail: `not reached in ${counted(task.tries, 'try', 'tries')}: ${problem}` });
 }
 
+/**
+ * Whether the leader, which `elect` has just failed to depose, keeps its term for as long again. One that was only slow
+ * steps down meanwhile. The faults of the try must still be active.
+ */
+async function leadsOn({ members }: SequenceTools, electionMs: number): Promise<boolean> {
+  const reignIn = (standings: MemberReports): string => {
+    const leader = newestLeader(standings);
+    return leader === undefined ? '' : `${leader} ${standings.get(leader)?.term}`;
+  };
+  const reign = reignIn(await members.standings());
+  const ended = await members.until(timerMax * electionMs, async (standings) =>
+    reign !== '' && reignIn(standings) === reign ? { text: 'the leader has not stepped down', isFinal: false } : null,
+  );
+  return !ended.ok;
+}
+
 /** Resolves to the election timeout, when the cluster is whole. `triedMs` is the start of the last try, which may have waited for that already. */
 async function prepare(tools: SequenceTools, triedMs: number | null): Promise<Result<number, Miss>> {
+  const { members } = tools;
+  const unrecovered = await untilRecovered(tools, triedMs);
+  if (unrecovered !== null) return err(unrecovered);
+  const electionMs = members.electionMs === null ? await measureTimeout(tools) : ok(members.electionMs);
+  if (!electionMs.ok) return electionMs;
+  await rest(tools, electionMs.value);
+  return electionMs;
+}
+
+/** Measures failovers until they decide the election timeout, and lets the members recover after each. */
+async function measureTimeout(tools: SequenceTools): Promise<Result<number, Miss>> {
+  const samples: FailoverSample[] = [];
+  for (;;) {
+    const sample = await measureFailover(tools);
+    if (!sample.ok) return err({ detail: sample.error });
+    samples.push(sample.value);
+    const electionMs = timeoutFromFailovers(samples);
+    tools.members.electionMs = electionMs;
+    const unrecovered = await untilRecovered(tools, null);
+    if (unrecovered !== null) {
+      // No step shows that partition.
+      const detail = `after the leader was cut off to measure the election timeout, ${unrecovered.detail}`;
+      return err({ ...unrecovered, detail });
+    }
+    if (electionMs !== null) return ok(electionMs);
+    // A follower that has not heard the new leader yet would campaign early.
+    await rest(tools, Math.min(...samples.map(({ tookMs }) => tookMs)));
+  }
+}
+
+/** Resolves to why the members have not caught up, or to null. */
+async function untilRecovered(tools: SequenceTools, triedMs: number | null): Promise<Miss | null> {
   const { context, members } = tools;
   const nowMs = context.clock.monotonicMs();
   const waitedMs = triedMs === null ? 0 : Math.max(0, nowMs - lastHealMs(context.faults.periods, triedMs));
   const recovered = await context.until(Math.max(recoveryMinMs, recoveryTimeoutMs - waitedMs), tools.caughtUp());
-  if (!recovered.ok && (await tools.progress.examine().finally(() => members.requests.end())) !== 'working')
-    return err({ detail: recovered.error, until: 'caught-up' });
-  if (members.electionMs !== null) {
-    // Not every follower responds to heartbeats, so the try goes on regardless.
-    await members.untilConnected(connectTimeoutMs);
-    await pause(restTime * members.electionMs, context.interrupted, context.clock);
-    return ok(members.electionMs);
-  }
-  const measured = await measureElection(tools);
-  if (!measured.ok) return err({ detail: measured.error });
-  members.electionMs = timeoutFromFailover(measured.value);
-  const prepared = await prepare(tools, null);
-  if (prepared.ok) return prepared;
-  // No step shows that partition.
-  const detail = `after the leader was cut off to measure the election timeout, ${prepared.error.detail}`;
-  return err({ ...prepared.error, detail });
+  if (recovered.ok || (await tools.progress.examine().finally(() => members.requests.end())) === 'working') return null;
+  return { detail: recovered.error, until: 'caught-up' };
 }
 
-/** Cuts the leader off from its peers, and resolves to the time until another member leads. */
-async function measureElection({ context, members, progress }: SequenceTools): Promise<Result<number, string>> {
-  const { faults } = context.run;
-  const leader = newestLeader(await members.standings());
+async function rest({ context, members }: SequenceTools, electionMs: number): Promise<void> {
+  // Not every follower responds to heartbeats, so the sequence goes on regardless.
+  await members.untilConnected(connectTimeoutMs);
+  await pause(restTime * electionMs, context.interrupted, context.clock);
+}
+
+/** Cuts the leader off from its peers until another member leads. */
+async function measureFailover({ context, members, progress }: SequenceTools): Promise<Result<FailoverSample, string>> {
+  const { faults, observer } = context.run;
+  const before = await members.standings();
+  const leader = newestLeader(before);
   const others = members.members.filter((name) => name !== leader);
   const links = others.flatMap((from, at) => others.slice(at + 1).map((to) => ({ from, to, bothWays: true })));
   const cut = await faults.execute({
@@ -112,16 +160,21 @@ async function measureElection({ context, members, progress }: SequenceTools): P
   if (!cut.ok) return cut;
   const startMs = fromUnixMs(cut.value.faults[0]?.injectedMs ?? context.clock.now(), context.clock);
   const { hint } = cut.value;
+  let terms = 0;
   const replaced =
     hint === undefined
-      ? await members.until(failoverTimeoutMs, async (standings) =>
-          others.includes(newestLeader(standings) ?? '')
+      ? await members.until(failoverTimeoutMs, async (standings) => {
+          const successor = newestLeader(standings) ?? '';
+          terms = (standings.get(successor)?.term ?? 0) - (before.get(leader ?? '')?.term ?? 0);
+          return others.includes(successor)
             ? null
-            : { text: `nobody had replaced ${leader}, so the election timeout is unknown`, isFinal: false },
-        )
+            : { text: `nobody had replaced ${leader}, so the election timeout is unknown`, isFinal: false };
+        })
       : err(hint);
   const tookMs = context.clock.monotonicMs() - startMs;
   if (!replaced.ok && hint === undefined) await progress.examine().finally(() => members.requests.end());
   const healed = await faults.execute({ type: 'heal', ids: cut.value.faults.map(({ id }) => id) });
-  return !replaced.ok ? replaced : healed.ok ? ok(tookMs) : healed;
+  if (!replaced.ok) return replaced;
+  const isOfEtcd = observer.observation().processes.some((process) => process.name === leader && isEtcd(process));
+  return healed.ok ? ok({ tookMs, terms, isOfEtcd }) : healed;
 }

@@ -19,6 +19,12 @@ interface Behaviour {
   /** Whether each `elect` in turn is won. */
   readonly victories?: readonly boolean[];
   readonly failsOver?: boolean;
+  /** How long each failover in turn takes. */
+  readonly failoversMs?: readonly number[];
+  /** Each `elect` finds that the leader has not stepped down. It does so this much later. */
+  readonly stepDownMs?: number;
+  /** Further keys of the sequence, each with a comma. */
+  readonly keys?: string;
   readonly acknowledges?: boolean;
   /** The first request deposes its member: `c` then leads a higher term. */
   readonly deposes?: boolean;
@@ -35,10 +41,11 @@ interface Behaviour {
   readonly sentBefore?: Readonly<Record<string, number>>;
 }
 
-/** `a` leads, and `b` replaces it 400 ms after the first cut. */
+/** `a` leads, and `b` replaces it after the first cut, by default in 400 ms. They swap at each further failover. */
 async function play(sequence: string, behaviour: Behaviour = {}) {
   const { victories = [], failsOver = true, acknowledges = true, recoveries = Infinity } = behaviour;
-  const { busy, sentBefore = {}, examined = [] } = behaviour;
+  const { busy, sentBefore = {}, examined = [], failoversMs = [400], stepDownMs, keys = '' } = behaviour;
+  let cuts = 0;
   const cluster = new FakeCluster();
   const { clock } = cluster;
   cluster.elect('a');
@@ -51,17 +58,21 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
     links.reduce((sum, { from, to }) => sum + sentOn(`${from}>${to}`), 0);
   const execute = async (command: FaultCommand) => {
     const words = formatFault(command);
-    if (log.length === 1 && failsOver)
-      clock.after(400, () => {
-        cluster.set('a', { role: 'follower' });
-        cluster.elect('b');
+    const failoverMs = command.type === 'partition' && failsOver ? failoversMs[cuts++] : undefined;
+    if (failoverMs !== undefined)
+      clock.after(failoverMs, () => {
+        cluster.set(cuts % 2 === 1 ? 'a' : 'b', { role: 'follower' });
+        cluster.elect(cuts % 2 === 1 ? 'b' : 'a');
       });
+    const isUndeposed = command.type === 'elect' && stepDownMs !== undefined;
+    if (isUndeposed && Number.isFinite(stepDownMs)) clock.after(stepDownMs, () => cluster.elect('b'));
     log.push(words);
     const faults = command.type === 'heal' ? [] : faultsOf(words, cluster.participants, clock.now());
     return ok({
       text: '',
       faults,
       ...(command.type === 'elect' && { isElected: results.shift(), election: 'c has voted' }),
+      ...(isUndeposed && { isUndeposed }),
     });
   };
   const observer = { ...cluster.run.observer, refreshRoles: async () => {} };
@@ -116,9 +127,11 @@ async function play(sequence: string, behaviour: Behaviour = {}) {
   const steering = { members, progress: { examine }, around: waiting('wait for the workload') };
   const steps = new StepRunner(context, progress, { aroundFault, steering });
   let isDone = false;
-  const done = steps.carryOut(scheduleOf(scenarioOf(`steps: [{ sequence: [${sequence}] }]`), 1, [])).finally(() => {
-    isDone = true;
-  });
+  const done = steps
+    .carryOut(scheduleOf(scenarioOf(`steps: [{ ${keys} sequence: [${sequence}] }]`), 1, []))
+    .finally(() => {
+      isDone = true;
+    });
   for (; !isDone; await new Promise(setImmediate)) await clock.advance(50);
   await done;
   const unpassed = steps.results.filter(({ outcome }) => outcome !== 'passed');
@@ -177,6 +190,24 @@ it('measures the election timeout, waits once for the workload, and heals in the
   ]);
   expect([said, unpassed]).toEqual([['a costs $5'], []]);
   expect(results.flatMap(({ observed }) => observed ?? [])).toEqual(['b led term 2', 'c has voted']);
+});
+
+it('does not make all waits five times as long after one slow failover', async () => {
+  const { log, unpassed } = await play(elect, { victories: [true], failoversMs: [2_000, 300, 400] });
+  expect(log.filter((words) => words.startsWith('partition'))).toHaveLength(3);
+  expect([log.at(-3), unpassed]).toEqual([expect.stringMatching(/^elect \w --election-timeout 4\d\dms$/), []]);
+});
+
+it.each<[string, Behaviour, number]>([
+  ['never steps down', { keys: 'tries: 6, needs: step-down,', stepDownMs: Infinity }, 1],
+  ['steps down late', { keys: 'tries: 6, needs: step-down,', stepDownMs: 600 }, 6],
+  ['is refused', { keys: 'tries: 6, needs: step-down,' }, 6],
+  ['never steps down, but the sequence does not need that', { keys: 'tries: 6,', stepDownMs: Infinity }, 6],
+])('spends only the tries that can succeed if the leader %s', async (_, behaviour, tries) => {
+  const { log, unpassed } = await play('{ fault: elect b, until: elected }', behaviour);
+  expect(log.filter((words) => words.startsWith('elect'))).toHaveLength(tries);
+  expect(log.at(-1)).toBe('heal --all');
+  expect(unpassed).toMatchObject([{ outcome: 'inconclusive', detail: expect.stringContaining(`in ${tries} tr`) }]);
 });
 
 it('starts again after a missed state, with another follower', async () => {
