@@ -83,7 +83,7 @@ function withVariedAbsence({ file, crash }: ElectionSequence, leeway: Leeway, se
   const overwrites = leeway.hasKeys ? [{ ...acknowledged(1 + random.below(keysPerStep)), overwrite: 'true' }] : [];
   const afterwards = [
     acknowledged(1 + random.below(Math.min(distanceMax, leeway.snapshotEvery ?? distanceDefault))),
-    ...(crash !== 'cut' && seed % 2 === 0 ? leaderRestart : leaderChange),
+    ...(crash === 'cut' ? [election] : seed % 2 === 0 ? leaderRestart : changeByRestart),
     acknowledged(1),
   ];
 
@@ -99,7 +99,7 @@ function withVariedAbsence({ file, crash }: ElectionSequence, leeway: Leeway, se
     ...afterwards,
     ...steps.slice(missedAt + 1),
   ];
-  return [{ ...first, sequence }, ...others];
+  return [{ ...first, ...(crash === 'cut' && { needs: 'step-down' }), sequence }, ...others];
 }
 
 const caughtUp: WrittenStep = { wait: 'caught-up', within: '10 timeouts' };
@@ -110,8 +110,19 @@ const leaderRestart: readonly WrittenStep[] = [
   { wait: 'a or c is leader', within: '30 timeouts' },
 ];
 
-const leaderChange: readonly WrittenStep[] = [
-  { fault: 'elect c --voters a', until: 'elected', say: 'The leader changes while $b is away.' },
+const election: WrittenStep = {
+  fault: 'elect c --voters a',
+  until: 'elected',
+  say: 'The leader changes while $b is away.',
+};
+
+/** `c` needs the vote of `a`, which a leader never casts in a Raft with pre-vote. A restart ends any leader's term. */
+const changeByRestart: readonly WrittenStep[] = [
+  { fault: 'partition --only none' },
+  { fault: 'kill a', for: '1ms' },
+  { wait: 'a is up', within: '30s' },
+  election,
+  { fault: 'partition --only a=c --mode reset' },
 ];
 
 function largeState({ hasPadding }: Leeway, random: Random): readonly WrittenStep[] {

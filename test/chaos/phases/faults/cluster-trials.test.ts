@@ -288,7 +288,7 @@ describe('the scenarios of a search', () => {
 
 describe('the power failures of etcd', () => {
   const processOf = (name: string) =>
-    ({ runtime: 'linux', dependsOn: [], data: { realPath: `/${name}`, isInStateDir: true } }) as const;
+    ({ runtime: 'linux', dependsOn: [], data: { path: name, realPath: `/${name}`, isInStateDir: true } }) as const;
   const realEtcdOf = (...names: string[]): Topology => ({
     ...etcd,
     participants: names.map((name) =>

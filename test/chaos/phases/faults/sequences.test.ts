@@ -435,7 +435,10 @@ describe('the variations', () => {
     const { varied } = await scriptsOf(withSnapshots(), workload);
     const leaderFaults = varied
       .slice(0, 2)
-      .map((steps) => /"kill b".*?"overwrite".*?"writes":"300".*?"fault":"([^"]+)".*?heal --all/.exec(steps)?.[1]);
+      .map(
+        (steps) =>
+          /"kill b".*?"overwrite".*?"writes":"300".*"fault":"((?:kill|elect)[^"]+)".*?heal --all/.exec(steps)?.[1],
+      );
     expect(leaderFaults.sort()).toEqual(['elect c --voters a', 'kill leader']);
   });
 

@@ -303,7 +303,7 @@ describe.each(['writes: 3, until: acknowledged', 'reads: all, until: served'])('
   const refusing = { acknowledges: false, asksDeposed: false, deposes: true };
 
   it('with askDeposed: false, ends at the first refusal of a deposed leader, and progress is examined', async () => {
-    const stuck = { kind: 'progress', outcome: 'failed', detail: 'stuck' } as const;
+    const stuck = { kind: 'progress', outcome: 'failed', code: 'no-progress', detail: 'stuck' } as const;
     const { requests, unpassed } = await play(sequence('leader'), { ...refusing, examined: [stuck] });
     expect([requests, unpassed]).toMatchObject([1, [{ outcome: 'failed', detail: 'stuck' }]]);
   });
