@@ -11,23 +11,17 @@
  * `--clusterctl` names the built checkout that searches; the members always come from this one. `--out` keeps
  * the projects, with the output and the report of each search. `--build` only writes the projects, and prints their scenario files.
  */
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { execa } from 'execa';
 import { stringify } from 'yaml';
-import { type Exploration, extentText, rateText } from '../src/chaos/search/result.ts';
+import { extentText, rateText } from '../src/chaos/search/result.ts';
 import { type RecallBug, recallBugs } from './support/recall-bugs.ts';
+import { programOf, refuse, runSearch, type Search } from './support/search.ts';
 
 type Edits = ReadonlyMap<string, (source: string) => string>;
-
-interface Search {
-  readonly result: Exploration;
-  /** When the first finding was printed, which is after its repetitions. Null without a finding. */
-  readonly foundSeconds: number | null;
-}
 
 // These scripts locate the sources from their own paths, so they must stay out of the bundle.
 const { readMutants }: { readMutants(): ReadonlyMap<string, { readonly what: string; readonly edits: Edits }> } =
@@ -64,8 +58,7 @@ if (!Number.isInteger(limitSeconds) || limitSeconds < 1)
   refuse(`invalid --seconds ${values.seconds}: expected a positive integer`);
 if (values.build && (values.out === undefined || positionals.length === 0))
   refuse('--build requires --out FOLDER and the name of a bug');
-const program = resolve(values.clusterctl, 'bin/clusterctl');
-if (!existsSync(program)) refuse(`invalid --clusterctl ${values.clusterctl}: ${program} not found`);
+const program = programOf(values.clusterctl);
 if (values.sample !== undefined && (!/^[1-5]$/.test(values.sample) || positionals.length > 0))
   refuse(`invalid --sample ${values.sample}: expected a number from 1 to 5, and no names`);
 const unnamed =
@@ -91,11 +84,13 @@ else {
 }
 
 async function printRecall(folder: string): Promise<void> {
+  const args = ['explore.yaml', `--for=${limitSeconds}s`, `--seed=${values.seed}`, '--max-findings=1'];
+  if (values.jobs !== undefined) args.push(`--jobs=${values.jobs}`);
   const times: number[] = [];
   const found = new Set<RecallBug>();
   const isScored = (bug: RecallBug) => !controls.includes(bug) && bug.unobservable === undefined;
   for (const bug of chosen) {
-    const search = await runSearch(await buildProject(bug, folder));
+    const search = await runSearch(program, await buildProject(bug, folder), args);
     printRow(bug, searchText(search));
     if (controls.includes(bug) && search.result.outcome !== 'passed') process.exitCode = 1;
     if (isScored(bug) && search.foundSeconds !== null) times.push(search.foundSeconds);
@@ -123,27 +118,6 @@ async function buildProject(bug: RecallBug, parent: string): Promise<string> {
   return project;
 }
 
-async function runSearch(project: string): Promise<Search> {
-  const report = join(project, 'report');
-  // A search would first run the scenarios that an earlier one has found.
-  for (const earlier of [report, join(project, 'found')]) rmSync(earlier, { recursive: true, force: true });
-  const flags = [`--for=${limitSeconds}s`, `--seed=${values.seed}`, '--max-findings=1', `--report=${report}`];
-  if (values.jobs !== undefined) flags.push(`--jobs=${values.jobs}`);
-  const startMs = performance.now();
-  const child = execa(program, ['chaos', 'explore', 'explore.yaml', ...flags], {
-    cwd: project,
-    all: true,
-    reject: false,
-    forceKillAfterDelay: false,
-  });
-  let foundSeconds: number | null = null;
-  for await (const line of child) if (line.startsWith('✗')) foundSeconds ??= (performance.now() - startMs) / 1_000;
-  const { all: output } = await child;
-  writeFileSync(join(project, 'output.txt'), `${output}\n`);
-  if (!existsSync(join(report, 'result.json'))) throw new Error(`the search in ${project} has no result:\n${output}`);
-  return { result: JSON.parse(readFileSync(join(report, 'result.json'), 'utf8')), foundSeconds };
-}
-
 function searchText({ result, foundSeconds }: Search): string {
   const finding = result.findings.find(({ outcome }) => outcome === 'failed');
   if (finding === undefined || foundSeconds === null)
@@ -167,9 +141,4 @@ function printList(): void {
 
 function printRow({ name, members }: RecallBug, text: string): void {
   console.log(`${name.padEnd(nameWidth)}  ${members}  ${text}`);
-}
-
-function refuse(problem: string): never {
-  console.error(`bench: ${problem}`);
-  process.exit(2);
 }
