@@ -18,7 +18,7 @@ import { homedir, loadavg, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { extentText } from '../src/chaos/search/result.ts';
-import { type Bug, type Case, cases, type Release } from './real-bugs/bugs.ts';
+import { type Bug, bugsIn, type Case, cases, type Release } from './real-bugs/bugs.ts';
 import { readReport } from './real-bugs/report.ts';
 import { bugText, findingText, score } from './real-bugs/score.ts';
 import { writeProject } from './real-bugs/stores.ts';
@@ -72,12 +72,13 @@ else {
   }
 }
 
-function subjectsOf({ release, control, bugs }: Case): readonly Subject[] {
-  const remaining = bugs.filter(({ isInControl }) => isInControl);
-  return [
-    { ...release, isControl: false, bugs },
-    ...(control ? [{ ...control, isControl: true, bugs: remaining }] : []),
-  ];
+function subjectsOf(entry: Case): readonly Subject[] {
+  const subjectOf = (release: Release, isControl: boolean) => ({
+    ...release,
+    isControl,
+    bugs: bugsIn(entry, isControl),
+  });
+  return [subjectOf(entry.release, false), ...(entry.control ? [subjectOf(entry.control, true)] : [])];
 }
 
 async function printSearches(folder: string): Promise<void> {
@@ -119,8 +120,8 @@ function printList(): void {
   for (const { release, control, bugs } of chosen) {
     const beside = control === undefined ? 'no control' : `control: ${control.library} ${control.version}`;
     console.log(`${release.library} ${release.version} (${beside})`);
-    for (const { name, what, isInControl } of bugs)
-      printRow(name, isInControl ? `${what} (also in the control)` : what);
+    for (const { name, what, inControl } of bugs)
+      printRow(name, inControl ? `${what} (${inControl} in the control)` : what);
   }
 }
 

@@ -12,7 +12,7 @@ export interface Release {
 
 export interface Case {
   readonly release: Release;
-  /** A later release without the bugs, except those with `isInControl`. */
+  /** A later release without the bugs, except those with `inControl`. */
   readonly control?: Release;
   readonly bugs: readonly Bug[];
 }
@@ -21,7 +21,8 @@ export interface Bug {
   /** The number of its issue, or the commit that has fixed it, where there is one. */
   readonly name: string;
   readonly what: string;
-  readonly isInControl?: true;
+  /** Whether the control has the bug too, or is the only release in which it can show. */
+  readonly inControl?: 'also' | 'only';
   explains(evidence: Evidence): boolean;
 }
 
@@ -32,7 +33,10 @@ export interface Evidence {
   readonly trial: string;
   readonly result: Pick<ScenarioResult, 'faults' | 'disks'>;
   /** In the order of their calls. Empty for etcd. */
-  readonly operations: readonly Pick<Operation, 'line' | 'type' | 'node' | 'callMs' | 'outcome' | 'error'>[];
+  readonly operations: readonly Pick<
+    Operation,
+    'line' | 'type' | 'node' | 'callMs' | 'returnMs' | 'outcome' | 'error'
+  >[];
   /** The output of all members. */
   readonly lines: readonly string[];
 }
@@ -51,7 +55,7 @@ export const cases: readonly Case[] = [
       {
         name: 'snapshot-loop',
         what: 'the leader sends a snapshot again and again, and the follower never catches up, much as in #697',
-        isInControl: true,
+        inControl: 'also',
         explains: (evidence) =>
           isStuck(evidence) &&
           evidence.lines.filter(
@@ -89,9 +93,22 @@ export const cases: readonly Case[] = [
         explains: (evidence) => readerOf(evidence) === 'deposed',
       },
       {
+        name: 'refusal-counts',
+        what: 'a response with a later term counts as a confirmation, so a deposed leader serves a read',
+        // With three members, d60f1e85 serves the read before any response.
+        inControl: 'only',
+        explains: (evidence) => readerOf(evidence) === 'deposed',
+      },
+      {
         name: 'skipped-entries',
         what: 'a new leader never applies some committed entries: at its blank entry, or by 8cd24ba0',
         explains: (evidence) => readerOf(evidence) === 'leader',
+      },
+      {
+        name: 'early-read',
+        what: 'a new leader serves a read before it has applied the entries of earlier terms',
+        inControl: 'also',
+        explains: (evidence) => readerOf(evidence) === 'new leader',
       },
       {
         name: 'a48a3282',
@@ -150,6 +167,11 @@ export const cases: readonly Case[] = [
   },
 ];
 
+/** Returns the bugs that can show in the release of a case, or in its control. */
+export function bugsIn({ bugs }: Case, isControl: boolean): readonly Bug[] {
+  return bugs.filter(({ inControl }) => (isControl ? inControl !== undefined : inControl !== 'only'));
+}
+
 /** Returns the bug that explains a failure. Undefined if none does, or several do. */
 export function attribute(bugs: readonly Bug[], evidence: Evidence): Bug | undefined {
   const [bug, ...others] = bugs.filter(({ explains }) => explains(evidence));
@@ -192,17 +214,20 @@ function isLeaderBlocked(evidence: Evidence): boolean {
 }
 
 /**
- * Says who has served the read that ends a contradiction, in a store where only a leader acknowledges writes. It is the
- * `leader` if it has acknowledged the next write, or else the last one. It is `deposed` if one other member has
- * acknowledged the writes both before and after the read.
+ * Says who has served the read that ends a contradiction, in a store where only a leader acknowledges writes:
+ * - `leader`: it has acknowledged the last write before the read, so it should have applied all earlier entries.
+ * - `new leader`: it has acknowledged only the first write after the read.
+ * - `deposed`: others have acknowledged both writes, and it has acknowledged an earlier one.
  */
-function readerOf({ symptom, operations }: Evidence): 'leader' | 'deposed' | undefined {
+function readerOf({ symptom, operations }: Evidence): 'leader' | 'new leader' | 'deposed' | undefined {
   const lines = new Set(symptom.witness?.map(({ line }) => line));
   const read = operations.findLast(({ line, type }) => lines.has(line) && type === 'read');
   if (symptom.kind !== 'history' || read === undefined) return undefined;
   const writes = operations.filter(isAcknowledgedWrite);
-  const before = writes.findLast(({ callMs }) => callMs <= read.callMs)?.node;
+  const before = writes.findLast(({ returnMs }) => returnMs <= read.callMs)?.node;
   const after = writes.find(({ callMs }) => callMs > read.callMs)?.node;
-  if ((after ?? before) === read.node) return 'leader';
-  return before !== undefined && before === after ? 'deposed' : undefined;
+  if (before === read.node) return (after ?? before) === before ? 'leader' : undefined;
+  if (after === read.node) return 'new leader';
+  const hasLed = writes.some(({ node, callMs }) => node === read.node && callMs < read.callMs);
+  return hasLed && after !== undefined ? 'deposed' : undefined;
 }

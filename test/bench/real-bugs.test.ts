@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { attribute, type Bug, cases, type Evidence, type Library } from '../../bench/real-bugs/bugs.ts';
+import { attribute, type Bug, bugsIn, cases, type Evidence, type Library } from '../../bench/real-bugs/bugs.ts';
 import { bugText, type Sighting, score } from '../../bench/real-bugs/score.ts';
 import type { Finding } from '../../src/chaos/search/result.ts';
 
 type Operation = Evidence['operations'][number];
 
 const bugsOf = (library: Library): readonly Bug[] =>
-  cases.find(({ release }) => release.library === library)?.bugs ?? [];
+  cases.flatMap((entry) => (entry.release.library === library ? bugsIn(entry, false) : []));
 const nameOf = (library: Library, evidence: Evidence) => attribute(bugsOf(library), evidence)?.name;
 const kill = { type: 'kill', command: 'kill n1', text: 'n1 is killed', fromMs: 0, toMs: 1 };
 const stuck: Evidence = {
@@ -18,7 +18,15 @@ const stuck: Evidence = {
 };
 
 function write(node: string, callMs: number, error = ''): Operation {
-  return { line: callMs, type: 'write', node, callMs, outcome: error === '' ? 'ok' : 'unknown', error };
+  return {
+    line: callMs,
+    type: 'write',
+    node,
+    callMs,
+    returnMs: callMs + 1,
+    outcome: error === '' ? 'ok' : 'unknown',
+    error,
+  };
 }
 
 /** n1 serves a stale read at 50 ms. */
@@ -45,10 +53,11 @@ describe('the attribution of failures to real bugs', () => {
     expect(nameOf('hashicorp', { ...stuck, lines, operations })).toBeUndefined();
   });
 
-  it('tells the stale read of a deposed leader from that of a new leader', () => {
-    expect(nameOf('async-raft', staleRead(write('n2', 40), write('n2', 60)))).toBe('d60f1e85');
-    expect(nameOf('async-raft', staleRead(write('n2', 40), write('n1', 60)))).toBe('skipped-entries');
-    expect(nameOf('async-raft', staleRead(write('n2', 40)))).toBeUndefined();
+  it('tells stale reads apart by who acknowledged the writes around them', () => {
+    expect(nameOf('async-raft', staleRead(write('n1', 10), write('n2', 40), write('n2', 60)))).toBe('d60f1e85');
+    expect(nameOf('async-raft', staleRead(write('n2', 40), write('n1', 60)))).toBe('early-read');
+    expect(nameOf('async-raft', staleRead(write('n1', 40), write('n1', 60)))).toBe('skipped-entries');
+    expect(nameOf('async-raft', staleRead(write('n2', 40), write('n2', 60)))).toBeUndefined();
   });
 
   it('does not count a write that was lost after a restart for #169', () => {
@@ -75,14 +84,14 @@ describe('the attribution of failures to real bugs', () => {
       ...{ title: '', outcome: 'failed', check: 'linearizability', detail: 'k1', faults: '', file: '' },
       ...{ runs: 3, failures: 3, repeated: true, takesBackData: false, evidence: `/moved/${run}` },
     });
-    const skipped = staleRead(write('n1', 60));
+    const skipped = staleRead(write('n1', 40));
     const { bugs, unattributed } = score(
       bugsOf('async-raft'),
       [finding('run-5'), finding('run-9')],
       [
         sighting('run-5', 70, skipped),
         sighting('run-3', 40, skipped),
-        sighting('run-7', 90, staleRead(write('n2', 40), write('n2', 60))),
+        sighting('run-7', 90, staleRead(write('n1', 10), write('n2', 40), write('n2', 60))),
         sighting('run-9', 120, staleRead()),
       ],
     );
