@@ -24,7 +24,9 @@ function sightingsIn(folder: string, { trials, findings }: Exploration, startMs:
   if (symptoms.length === 0) return [];
   // The report may have been moved since.
   const run = basename(folder);
-  const trial = [...findings, ...trials].find(({ evidence }) => basename(evidence ?? '') === run)?.faults ?? '';
+  // Several trials may share a run.
+  const suspects = [...findings, ...trials.filter(({ outcome }) => outcome !== 'passed')];
+  const trial = suspects.find(({ evidence }) => basename(evidence ?? '') === run)?.faults ?? '';
   const seconds = (Date.parse(result.startedAt) + result.durationMs - startMs) / 1_000;
   const recorded = { trial, result, operations: operationsIn(folder), lines: linesIn(join(folder, 'logs')) };
   return symptoms.map((symptom) => ({ run, seconds, check: symptom.check, evidence: { ...recorded, symptom } }));
