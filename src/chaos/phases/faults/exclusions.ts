@@ -6,6 +6,7 @@ import { scenarioProblems } from '../../runner/lint/lint.ts';
 import { parseScenario } from '../../scenario/parse.ts';
 import { type ExplorePlan, operationsPattern, sequencePattern, stormPattern } from '../../scenario/scenario.ts';
 import { sequenceNames } from '../../scenario/sequence-table.ts';
+import type { WrittenStep } from '../../search/lab.ts';
 import { isAddress } from '../../search/reach.ts';
 import { TrialSelection } from '../../search/selection.ts';
 import { type Subject, scenarioText } from '../../search/subject.ts';
@@ -73,15 +74,32 @@ async function refusalsOf(
   choices: readonly FaultChoice[],
 ): Promise<ReadonlyMap<FaultChoice, string>> {
   if (choices.length === 0) return new Map();
-  const { file, flags, scenario } = subject;
-  const steps = stepsOf(choices.map((choice) => singleFault(choice, holdOf(scenario))));
-  const parsed = parseScenario(file, scenarioText(subject, { steps, seed: 0, cwd: scenario.cwd }));
-  const [problem] = parsed.ok ? await scenarioProblems(parsed.value, file, flags) : parsed.error;
-  if (problem === undefined) return new Map();
-  if (choices.length < 2) return new Map(choices.map((choice) => [choice, problem.message]));
+  const problem = await lintError(
+    subject,
+    stepsOf(choices.map((choice) => singleFault(choice, holdOf(subject.scenario)))),
+  );
+  if (problem === null) return new Map();
+  if (choices.length < 2) return new Map(choices.map((choice) => [choice, problem]));
   const middle = Math.ceil(choices.length / 2);
   return new Map([
     ...(await refusalsOf(subject, choices.slice(0, middle))),
     ...(await refusalsOf(subject, choices.slice(middle))),
   ]);
+}
+
+/** The results of `lintError`, by subject and steps. All election sequences ask about the same few faults. */
+const lintErrors = new WeakMap<Subject, Map<string, string | null>>();
+
+/** Resolves to the first lint error of the subject with these steps, or to null. */
+async function lintError(subject: Subject, steps: readonly WrittenStep[]): Promise<string | null> {
+  const known = lintErrors.get(subject) ?? new Map<string, string | null>();
+  lintErrors.set(subject, known);
+  const key = JSON.stringify(steps);
+  if (!known.has(key)) {
+    const { file, flags, scenario } = subject;
+    const parsed = parseScenario(file, scenarioText(subject, { steps, seed: 0, cwd: scenario.cwd }));
+    const [problem] = parsed.ok ? await scenarioProblems(parsed.value, file, flags) : parsed.error;
+    known.set(key, problem?.message ?? null);
+  }
+  return known.get(key) ?? null;
 }
