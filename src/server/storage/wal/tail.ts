@@ -107,9 +107,11 @@ async function copyTo(from: DiskFile, to: DiskFile): Promise<void> {
   const size = await from.size();
   await to.truncate(size);
   const buffer = Buffer.alloc(copyBytes);
+  // A loop in JavaScript would take a second for the 64 MB of a segment.
+  const zeros = Buffer.alloc(copyBytes);
   for (let at = 0; at < size; at += copyBytes) {
     const count = await from.read(buffer, at);
     const chunk = buffer.subarray(0, count);
-    if (chunk.some((octet) => octet !== 0)) await to.writev([chunk], at);
+    if (!chunk.equals(zeros.subarray(0, count))) await to.writev([chunk], at);
   }
 }

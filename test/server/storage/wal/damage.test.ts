@@ -63,6 +63,24 @@ describe('a WAL with a flipped bit', () => {
 });
 
 describe('a WAL whose file was cut short', () => {
+  it('is copied byte for byte, also where a few bytes follow megabytes of zeros', async () => {
+    const { disk } = await sample();
+    const file = await disk.open(first, 'readWrite');
+    // The third entry loses its second sector.
+    await file.truncate(512);
+    await file.writev([Buffer.from('stray')], 2_500_000);
+    const contentsOf = async (path: string) => {
+      const bytes = Buffer.alloc(2_600_000);
+      return bytes.subarray(0, await (await disk.open(path, 'read')).read(bytes, 0));
+    };
+    const torn = await contentsOf(first);
+
+    const opened = await Wal.open(disk, directory, start, { ...smallLimits, unsyncedBytesMax: 3_000_000 });
+    if (!opened.ok) throw new Error(opened.error.message);
+    await opened.value.wal.close();
+    expect((await contentsOf(`${first}.broken`)).equals(torn)).toBe(true);
+  });
+
   it('is repaired to the records that are whole, and a copy is kept', async () => {
     for (const cut of [1, 7, 8, 9, 60, 100, 199]) {
       const { disk, ends } = await sample();
