@@ -21,5 +21,12 @@ export async function passes(name: string, etcd: string): Promise<void> {
   const { stdout, stderr, exitCode } = await execa(`${root}/bin/clusterctl`, args, { reject: false });
   const scenarios: readonly ScenarioResult[] = stdout === '' ? [] : JSON.parse(stdout).scenarios;
   const bad = scenarios.flatMap(({ steps, checks }) => [...steps, ...checks]).filter((one) => one.outcome !== 'passed');
-  expect({ exitCode, bad, stderr }).toEqual({ exitCode: 0, bad: [], stderr: '' });
+  // CI keeps no evidence, and shortens a long diff.
+  const explanation = [
+    ...bad.map((one) => `${one.name}: ${one.detail}`),
+    ...scenarios.flatMap(({ output = [] }) =>
+      output.flatMap((log) => log.lines.map((line) => `${log.name} | ${line}`)),
+    ),
+  ];
+  expect({ exitCode, bad, stderr }, explanation.join('\n')).toEqual({ exitCode: 0, bad: [], stderr: '' });
 }
