@@ -69,6 +69,10 @@ function countOf(steps: readonly Step[]): number {
   return count;
 }
 
+function hasRequiredElection(steps: readonly Step[]): boolean {
+  return steps.some(({ action }) => ('steps' in action ? hasRequiredElection(action.steps) : 'mustElect' in action));
+}
+
 /** The verbs that each of the other keys belongs to. */
 const companions = {
   for: ['fault', 'writes'],
@@ -240,6 +244,12 @@ class StepParser {
         'move it to steps',
       );
     const steps = new StepParser(this.#lineOf, this.#complaints, assumedElectionMs).list(raw, path);
+    if (needs !== undefined && !hasRequiredElection(steps))
+      return this.#complain(
+        [...path.slice(0, -1), 'needs'],
+        'needs has no effect without elect and until: elected',
+        'leave it out',
+      );
     const stepsAt = (electionMs: number) => new StepParser(this.#lineOf, [], electionMs).list(raw, path);
     return { type: 'sequence', tries, isOptional: !required, needsStepDown: needs === 'step-down', steps, stepsAt };
   }

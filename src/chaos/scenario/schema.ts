@@ -224,7 +224,7 @@ const stepKeys = {
     ),
   tries: whole(1, triesMax).optional().describe('With sequence: how often it may miss its state (default 3)'),
   needs: z
-    .literal('step-down')
+    .literal('step-down', { error: 'expected step-down' })
     .optional()
     .describe('With sequence: makes no further try if elect misses its state because the leader does not step down'),
   required: promise('With sequence, false: it passes although it has missed its state in all tries'),
@@ -547,7 +547,7 @@ export const scenarioSchema = z
         .optional()
         .describe('Traces all data folders, and lists their file calls in the result'),
       askDeposed: z
-        .literal(false, { error: 'expected false' })
+        .boolean({ error: flagError })
         .optional()
         .describe(
           'false: awaited writes and reads end as soon as a former leader refuses them while another member leads a higher term',

@@ -41,6 +41,8 @@ describe('steps on single members', () => {
     ['{ writes: 5 }, { writes: 5, overwrite: true }', 'overwrite requires a workload'],
     ['{ writes: 5, padding: random }', 'padding requires load.padding'],
     ['{ writes: 5, padding: 100 }', 'expected random'],
+    ['{ sequence: [{ wait: 1s }], needs: stepdown }', 'needs: expected step-down'],
+    ['{ sequence: [{ wait: 1s }], needs: step-down }', 'needs has no effect without elect and until: elected'],
     ['{ reads: all, within: 1s }', 'within requires a step that waits'],
     ['{ reads: last, until: acknowledged }', 'served with reads'],
     ['{ reads: last, to: nobody }', 'there is no member nobody'],
