@@ -8,6 +8,8 @@ import { comparisonKey } from '../result/write-comparison.ts';
 const types = ['crash', 'promise', 'outage', 'recovery'] as const;
 /** How many leading words identify a forbidden line. Later words tend to be data. */
 const lineWords = 5;
+/** How many last words of a crash tell its cause from others. */
+const errorWords = 6;
 
 export interface Symptom
   extends Pick<CheckResult, 'kind' | 'code' | 'failure' | 'when' | 'writes' | 'race' | 'stillHolds'> {
@@ -103,6 +105,12 @@ function symptomOf(
     return result.backAfterMs === undefined ? down : { ...down, says: `${name} is back too late after`, isLate: true };
   }
   return { ...symptom('outage', name, `${name} ${code === 'too-slow' ? 'is too slow' : 'fails'} when`, check), manner };
+}
+
+/** Returns the last words of a crash, without numbers, addresses and paths. They are equal for crashes with one cause. */
+export function crashWords({ detail }: Symptom): readonly string[] {
+  const words = detail.split(/\s+/).filter((word) => /^[\p{L}-]+[:,.]?$/u.test(word));
+  return words.slice(-errorWords);
 }
 
 /** Describes a failure that has not been repeated yet. */

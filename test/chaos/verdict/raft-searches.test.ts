@@ -120,3 +120,22 @@ describe('the time of a search', () => {
     expect(extent.sequences).toEqual({ planned: 8, reached: 8 });
   });
 });
+
+it('two sequences that crash members with different panics are two findings, and the same panic is one', async () => {
+  const search = async (secondPanic: string) => {
+    const crash = (subject: string, panic: string): CheckReport => ({
+      kind: 'process',
+      subject,
+      outcome: 'failed',
+      code: 'crashed',
+      detail: `${subject} exited with code 2 before the end: panic: ${panic}`,
+    });
+    const { findings } = await simulateRaftSearch((_, { steps }) => {
+      if (steps.includes('has been deposed')) return [crash('n1', 'nil pointer dereference at 0x18')];
+      return steps.includes('votes only once') ? [crash('n2', secondPanic)] : [];
+    });
+    return findings.map(({ faults }) => faults);
+  };
+  expect(await search('a second leader was elected in term 7')).toEqual(['sequence deposed', 'sequence second-vote']);
+  expect(await search('nil pointer dereference at 0x20')).toEqual(['sequence deposed']);
+});

@@ -22,10 +22,10 @@ import { ManualClock } from '../../support/manual-clock.ts';
 import { call, scenarioOf } from '../phases/faults/shop.ts';
 import { membersOf } from '../runner/clusters/fake-cluster.ts';
 
-/** Returns the checks that fail in a run with these faults, which began at `startMs`. */
+/** Returns the checks that fail in a run with these faults, which began at `startMs`. `steps` is JSON. */
 export type Defect = (
   faults: readonly FaultPeriod[],
-  run: { startMs: number; consistency: string; number: number },
+  run: { startMs: number; consistency: string; number: number; steps: string },
 ) => readonly CheckReport[];
 
 const sequences = readSequences(join(import.meta.dirname, '../../../examples/chaos'));
@@ -74,7 +74,12 @@ export async function simulateRaftSearch(defect: Defect, options: Options = {}) 
       return typeof command === 'string' ? { ...span, command, type: command.split(' ')[0] ?? '', text: '' } : [];
     });
     const number = runs.push({ purpose, faults: faults.map(({ command }) => command).join(), startMs, script });
-    const checks = defect(faults, { startMs, consistency: consistency ?? '', number }).map(judge);
+    const checks = defect(faults, {
+      startMs,
+      consistency: consistency ?? '',
+      number,
+      steps: JSON.stringify(script.steps),
+    }).map(judge);
     const durationMs = (timed.length + 1) * stepMs + (checks.length > 0 ? failedRunMs : 0);
     await pause(durationMs, deadline.signalFor(purpose), clock);
     if (deadline.signalFor(purpose).aborted) return null;

@@ -1,7 +1,7 @@
 /** Groups the failures under faults on processes and links, and makes their trials shorter and milder. Pure. */
 
 import type { Shrinking } from '../../search/phase.ts';
-import type { Symptom } from '../../search/symptom.ts';
+import { crashWords, type Symptom } from '../../search/symptom.ts';
 import { type FaultChoice, samples } from './choices.ts';
 import { faultsIn, type Move, type Trial } from './move.ts';
 import { shortMs } from './singles.ts';
@@ -51,9 +51,13 @@ function milder(fault: Move): readonly { readonly move: Move; readonly proof: Mo
 
 /**
  * Returns a key that is equal for failures that probably have one cause. An outage or a crash looks the same for many
- * bugs, so its key includes the targets of the faults, and whether one fault was enough.
+ * bugs, so its key includes the targets of the faults, and whether one fault was enough. All sequences and the storm
+ * have the same target, so there the error tells crashes apart.
  */
-function causeOf({ key, type, manner, isLate }: Symptom, trial: Trial, takesBack = takesBackData(trial)): string {
+function causeOf(symptom: Symptom, trial: Trial, takesBack = takesBackData(trial)): string {
+  const { key, type, isLate } = symptom;
+  const isRaftCrash = type === 'crash' && trial.some((move) => move.type !== 'fault');
+  const manner = isRaftCrash ? crashWords(symptom) : symptom.manner;
   const groups = groupsHitBy(trial).toSorted();
   // A missing timeout, a stale connection and a leak each cause outages like those of a missing reconnect.
   const situation = type === 'outage' && [faultsIn(trial).some(isPermanent), faultsIn(trial).every(isPlain), isLate];

@@ -1,20 +1,17 @@
 /** Groups the failures after power failures, and finds the mildest loss that causes each. Pure. */
 
 import type { Shrinking } from '../../search/phase.ts';
-import type { Symptom } from '../../search/symptom.ts';
+import { crashWords, type Symptom } from '../../search/symptom.ts';
 import type { Cut, Loss, Trial } from './cut.ts';
 import { leniencyOf } from './cut.ts';
-
-/** How many last words of a crash tell its cause from others. */
-const errorWords = 6;
 
 export const powerShrinking: Shrinking<Cut> = {
   isDeterministic: true,
 
   /** A failure that could be a note belongs to a finding with the same symptom, but never the other way round. */
-  causesOf({ key, type, manner, detail }: Symptom, trial: Trial): readonly [string, string] {
-    const words = detail.split(/\s+/).filter((word) => /^[\p{L}-]+[:,.]?$/u.test(word));
-    const cause = [key, manner, type === 'crash' && words.slice(-errorWords), trial.at(-1)?.process];
+  causesOf(symptom: Symptom, trial: Trial): readonly [string, string] {
+    const { key, type, manner } = symptom;
+    const cause = [key, manner, type === 'crash' && crashWords(symptom), trial.at(-1)?.process];
     return [JSON.stringify([...cause, leniencyOf(trial)]), JSON.stringify([...cause, null])];
   },
 
