@@ -16,10 +16,13 @@ class Values(SyncObjConsumer):
         return self.values.get(key)
 
 
-def status():
+def publish_status():
+    """Runs in the library's thread. A leader that steps down saves the new term before it changes its role, so another
+    thread could see it lead that term."""
+    global status
     fields = node.getStatus()
     role = ("Follower", "Candidate", "Leader")[fields["state"]]
-    return {"role": role, "term": fields["raft_term"], "commit": fields["commit_idx"]}
+    status = {"role": role, "term": fields["raft_term"], "commit": fields["commit_idx"]}
 
 
 def execute(key, value):
@@ -39,4 +42,6 @@ settings = SyncObjConf(
     connectionRetryTime=0.5,
 )
 node = SyncObj(address, peers, settings, consumers=[values])
-serve(status, execute)
+publish_status()
+node.addOnTickCallback(publish_status)
+serve(lambda: status, execute)
