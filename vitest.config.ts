@@ -33,9 +33,10 @@ const common = {
   // What `.slow` in the name does for a file, this tag does for one test.
   tags: [{ name: 'slow', ...(!runsSlow && { skip: true }) }],
   // Most tests of programs wait half of the time. Projects overlap only if they have the same number of workers.
-  maxWorkers: Math.max(4, availableParallelism() - 1),
+  // Three workers with slow tests fill two cores: a fourth makes the requests of the others time out.
+  maxWorkers: Math.max(isFull ? 3 : 4, availableParallelism() - 1),
   // A timeout only ends a test that hangs, so a busy machine must not reach it.
-  expect: { poll: { timeout: 20_000 } },
+  expect: { poll: { timeout: 60_000 } },
   testTimeout: 120_000,
   hookTimeout: 120_000,
 };

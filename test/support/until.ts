@@ -4,6 +4,7 @@ import { setTimeout as passed } from 'node:timers/promises';
 export interface UntilOptions {
   /** What is awaited, for the error. The default is the code of the question. */
   readonly what?: string | (() => string);
+  /** Only ends a wait that hangs, so a busy machine must not reach it. The default is 60 s. */
   readonly withinMs?: number;
   /** The time between two questions. Asking all the time would slow down what is awaited. */
   readonly everyMs?: number;
@@ -12,7 +13,7 @@ export interface UntilOptions {
 /** Asks until the answer is neither false, null nor undefined, and resolves to it. Rejects when it has taken too long. */
 export async function until<T>(
   ask: () => T | Promise<T>,
-  { what = `${ask}`, withinMs = 20_000, everyMs = 2 }: UntilOptions = {},
+  { what = `${ask}`, withinMs = 60_000, everyMs = 2 }: UntilOptions = {},
 ): Promise<Exclude<T, false | null | undefined>> {
   const deadline = performance.now() + withinMs;
   for (;;) {

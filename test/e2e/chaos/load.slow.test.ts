@@ -19,14 +19,14 @@ afterAll(() => rmSync(folder, { recursive: true }));
 it('writes a history that gives every checker something to judge', async () => {
   await using cluster = await startCluster();
   const history = join(folder, 'history.jsonl');
-  const operations = { puts: 100, gets: 100, deletes: 10, swaps: 20, txns: 20, leases: 5, locks: 5, watchers: 3 };
+  // A load keeps its rates. If this process gets too little CPU time for them, requests queue up until all time out.
+  const operations = { puts: 10, gets: 10, deletes: 2, swaps: 2, txns: 2, leases: 1, locks: 2, watchers: 3 };
   const load = await cluster.load({ ...operations, clients: 2, seed: 1, history });
   await cluster.during(cluster.kill('leader'), () => cluster.newLeader());
   await cluster.change('compact');
-  // Everybody else's operations are more frequent.
-  await until(() => readFileSync(history, 'utf8').includes('"type":"unlock"'), { everyMs: 50 });
+  const hasUnlocked = () => readFileSync(history, 'utf8').includes('"type":"unlock"');
+  await until(() => load.tally.ok > 100 && hasUnlocked(), { everyMs: 50 });
   const kept = await cluster.check({ writeGap: '30s' });
-  expect(load.tally.ok).toBeGreaterThan(100);
   const names = ['serializability', 'lost writes', 'watches', 'leases', 'locks', 'hashes', 'write gap'];
   expect(kept.map(({ name }) => name)).toEqual(names);
 });
@@ -73,8 +73,8 @@ it('uses one of the clusters of a Procfile, with the certificates that its membe
   const killed = await both.kill('main');
   await killed.heal();
   expect(await both.newLeader()).toMatchObject({ name: 'main' });
-  const load = await both.load({ puts: 100, gets: 100 });
-  await expect.poll(() => load.tally.ok, { timeout: 10_000 }).toBeGreaterThan(50);
+  const load = await both.load({ puts: 20, gets: 20 });
+  await expect.poll(() => load.tally.ok).toBeGreaterThan(50);
   expect((await both.check()).map(({ name }) => name)).toContain('serializability');
 });
 

@@ -116,15 +116,18 @@ it('certificates and a login are taken as etcdctl takes them, and a stranger’s
   const cluster = { endpoints, cacert: ETCDCTL_CACERT, cert: ETCDCTL_CERT, key: ETCDCTL_KEY, writePrefix: 'chaos/' };
   const file = write('tls.yaml', {
     cluster,
-    steps: [{ etcdctl: 'get x', expect: { majority: 'accepts' } }, { wait: '500ms' }],
+    load: { puts: 5, gets: 5, watchers: 1 },
+    steps: [
+      { etcdctl: 'get x --dial-timeout=30s --command-timeout=30s', expect: { majority: 'accepts' } },
+      { wait: '500ms' },
+    ],
   });
-  const [untrusted, anonymous, wrong, right, chaos] = await Promise.all([
-    run([...status, '--user=root:secret']),
-    run(trusting),
-    run([...trusting, '--user=root:guess']),
-    run([...trusting, '--user=root'], { ETCDCTL_PASSWORD: 'secret' }),
-    run(['chaos', 'run', file, '--user=root', '--password=secret', '--json']),
-  ]);
+  // One at a time, because a login has a timeout of seconds.
+  const untrusted = await run([...status, '--user=root:secret']);
+  const anonymous = await run(trusting);
+  const wrong = await run([...trusting, '--user=root:guess']);
+  const right = await run([...trusting, '--user=root'], { ETCDCTL_PASSWORD: 'secret' });
+  const chaos = await run(['chaos', 'run', file, '--user=root', '--password=secret', '--json']);
   expect(untrusted).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('unknown authority') });
   expect(anonymous).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('add --user root') });
   expect(wrong).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('authentication failed') });
